@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -152,6 +153,7 @@ type generatedHandler struct {
 	Refusal    int
 	Calls      bool
 	Last       string
+	Jitter     time.Duration `json:",omitempty"`
 }
 
 func oneOf[T any](random *rand.Rand, all ...T) T { return all[random.IntN(len(all))] }
@@ -195,15 +197,26 @@ func (g generatedGroup) isComplete() bool {
 	return g.Count > 0 && (g.Bound == "" || g.Bound == orders.Autocommit)
 }
 
+func (g generatedServer) wholeSchema() string {
+	return strings.ReplaceAll(generatedSchema, "SPARE", "m int DEFAULT 0, spare int, "+conflictingColumn+" int") + g.schema
+}
+
+// copyService returns a copy of the service, which has no driver before the first search.
+func (g generatedServer) copyService(t *testing.T) exampleCopy {
+	s := copyExample(t, g.example)
+	s.folder = filepath.Join(s.folder, "generated")
+	require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/generated")))
+	return s
+}
+
 // search runs a journey of handlers, which must have no finding, and returns its groups by name.
 func (g generatedServer) search(
 	t *testing.T, s exampleCopy, handlers []generatedHandler, form *strings.Replacer, args ...string,
 ) map[string]generatedGroup {
 	journey := "name: generated\ntarget: http://localhost:8080\nworkflows:\n- name: all\n  steps:\n"
-	schema := strings.ReplaceAll(generatedSchema, "SPARE", "m int DEFAULT 0, spare int, "+conflictingColumn+" int")
-	schema += g.schema
+	schema := g.wholeSchema()
 	for i, h := range handlers {
-		name := strings.Repeat("h", 1+i)
+		name := handlerName(i)
 		schema += fmt.Sprintf("\nCREATE TABLE %s (n int);", name) // Each request has an effect that is compared.
 		h.Last = "INSERT INTO " + name + " VALUES (1)"
 		body, err := json.Marshal(h)
@@ -247,9 +260,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 	need.MySQL(t)
 	need.Redis(t)
 	for kind, server := range generatedServers {
-		s := copyExample(t, server.example)
-		s.folder = filepath.Join(s.folder, "generated")
-		require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/generated")))
+		s := server.copyService(t)
 		command := slices.Concat(server.with, []string{"--", ".", server.driver, server.source})
 		compare := func(t *testing.T, handlers []generatedHandler, flags ...string) {
 			ignore := "--ignore=a,b,parent,child,logged" + strings.Repeat(",redis:*", len(server.with)-1)

@@ -1,5 +1,6 @@
 // Command generated is a service whose handlers come in the bodies of its requests. It runs in a copy of an example,
 // to which the test adds a file that imports the driver. Its arguments are the driver, its source, and a query.
+// With the variable REAL, it listens on a free port, and prints its address.
 package main
 
 import (
@@ -8,6 +9,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"log"
+	mathrand "math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -24,6 +27,7 @@ type handler struct {
 	Refusal    int                // the status if the first statement fails, unless it is 0
 	Calls      bool               // it sends what it has read to a stand-in
 	Last       string             // follows the transaction
+	Jitter     time.Duration      // the longest random pause before each statement
 }
 
 type session interface {
@@ -31,7 +35,10 @@ type session interface {
 	QueryRow(string, ...any) *sql.Row
 }
 
-var db *sql.DB
+var (
+	db     *sql.DB
+	isReal = os.Getenv("REAL") != ""
+)
 
 // run returns the results of the statements, up to the first error.
 func (h handler) run(r *http.Request) (results []int64, err error) {
@@ -54,6 +61,9 @@ func (h handler) run(r *http.Request) (results []int64, err error) {
 		text = strings.NewReplacer("VALUE!", fmt.Sprint(value), "TOKEN!", rand.Text(), "PEER!", r.RemoteAddr,
 			"SECONDS!", fmt.Sprint(time.Now().Unix()-began.Unix()),
 			"TOOK!", time.Since(began).String(), "NOW!", time.Now().Format(time.RFC3339Nano)).Replace(text)
+		if h.Jitter > 0 {
+			time.Sleep(mathrand.N(h.Jitter))
+		}
 		n, err := ask(s, &cache, text)
 		if err != nil {
 			return results, err
@@ -92,6 +102,13 @@ var episode struct {
 	results []string
 }
 
+func readState() (state string) {
+	if err := db.QueryRow(os.Args[3]).Scan(&state); err != nil {
+		log.Fatal(err)
+	}
+	return state
+}
+
 // reportOutcome tells the test what a pair of requests has read and left behind.
 func reportOutcome() {
 	episode.Lock()
@@ -100,12 +117,8 @@ func reportOutcome() {
 		return
 	}
 	if episode.begun == 2 && len(os.Args) > 3 {
-		var state string
-		if err := db.QueryRow(os.Args[3]).Scan(&state); err != nil {
-			log.Fatal(err)
-		}
 		slices.Sort(episode.results)
-		assert.Reachable(strings.Join(append(episode.results, state), "; "))
+		assert.Reachable(strings.Join(append(episode.results, readState()), "; "))
 	}
 	episode.begun, episode.results = 0, nil
 }
@@ -126,7 +139,12 @@ func serve(w http.ResponseWriter, r *http.Request) {
 	}
 	episode.Lock()
 	defer episode.Unlock()
-	episode.results = append(episode.results, fmt.Sprint(r.URL.Path[1:], "; ", results, err == nil))
+	result := fmt.Sprint(r.URL.Path[1:], "; ", results, err == nil)
+	if isReal {
+		fmt.Fprint(w, result)
+		return
+	}
+	episode.results = append(episode.results, result)
 	time.AfterFunc(60*time.Millisecond, reportOutcome)
 }
 
@@ -134,6 +152,16 @@ func main() {
 	var err error
 	if db, err = sql.Open(os.Args[1], os.Args[2]); err != nil {
 		log.Fatal(err)
+	}
+	if isReal {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(listener.Addr())
+		http.HandleFunc("/", serve)
+		http.HandleFunc("/state", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, readState()) })
+		log.Fatal(http.Serve(listener, nil))
 	}
 	log.Fatal(http.ListenAndServe("[::1]:8080", http.HandlerFunc(serve)))
 }

@@ -1,0 +1,171 @@
+package manual_test
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// singleStatements has two races that need other statements between a plain write and its commit.
+var singleStatements = []generatedHandler{
+	{Statements: []string{"UPDATE a SET n = 2 WHERE n = 1"}},
+	{Statements: []string{"UPDATE a SET n = 1 WHERE n = 2"}},
+	{Statements: []string{"UPDATE b SET n = 5 WHERE id = 1"}},
+	{Statements: []string{"SELECT n FROM b WHERE id = 1 FOR UPDATE NOWAIT"}},
+}
+
+// The brute force of TestGeneratedServicesOnRealServers shares the steps of the search. This test shares nothing with
+// it: the service and PostgreSQL are ordinary processes, and the requests are really concurrent.
+func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) {
+	need.Postgres(t)
+	server := generatedServers["postgres"]
+	s := server.copyService(t)
+	journeys := [][]generatedHandler{singleStatements}
+	for seed := range need.AtFull(0, 18) {
+		random := rand.New(rand.NewPCG(uint64(seed), 0))
+		journeys = append(journeys, nil)
+		for range 9 {
+			journeys[1+seed] = append(journeys[1+seed], server.generateHandler(random))
+		}
+	}
+	var service realService
+	var complete, outcomes int
+	for _, handlers := range journeys {
+		// Each handler is paired with itself and the next one. Other groups may have further steps in their preparation.
+		var names []string
+		for i := range 2*len(handlers) - 1 {
+			names = append(names, handlerName(i/2)+","+handlerName((i+1)/2))
+		}
+		groups := server.search(t, s, handlers, reduced, "--with=postgres", "--ignore=a,b,parent,child,logged",
+			"--run=^("+strings.Join(names, "|")+")$", "--", ".", server.driver, server.source, server.readState)
+		if service.url == "" {
+			service = startRealService(t, s.folder, server)
+		}
+		service.execute("DROP SCHEMA public CASCADE; CREATE SCHEMA public;" + server.wholeSchema())
+		for i, name := range names {
+			if g := groups[name]; g.isComplete() {
+				seen := service.outcomes(handlers, i/2, (i+1)/2)
+				assert.Subset(t, g.outcomes, seen, "%+v\n%+v", handlers[i/2], handlers[(i+1)/2])
+				complete, outcomes = complete+1, outcomes+len(seen)
+			}
+			if i%2 == 1 {
+				service.send(i/2, handlers[i/2])
+			}
+		}
+	}
+	t.Logf("%d services have all orders, and %d outcomes on a real server", complete, outcomes)
+	require.GreaterOrEqual(t, complete, 2*len(singleStatements)-1)
+}
+
+func handlerName(i int) string { return strings.Repeat("h", 1+i) }
+
+// realService is testdata/generated outside of the simulation.
+type realService struct {
+	t   *testing.T
+	url string
+}
+
+func startRealService(t *testing.T, folder string, server generatedServer) realService {
+	binary := filepath.Join(t.TempDir(), "service")
+	printed, err := exec.Command("go", "build", "-C", folder, "-o", binary, ".").CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	command := exec.Command(binary, server.driver, "user=postgres host="+startRealPostgres(t), server.readState)
+	command.Env, command.Stderr = []string{"REAL=1"}, os.Stderr
+	output, err := command.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, command.Start())
+	t.Cleanup(func() { command.Process.Kill(); command.Wait() })
+	address, err := bufio.NewReader(output).ReadString('\n')
+	require.NoError(t, err)
+	return realService{t, "http://" + strings.TrimSpace(address) + "/"}
+}
+
+// startRealPostgres returns the folder of the server's socket.
+func startRealPostgres(t *testing.T) (folder string) {
+	const nobody = 65534
+	folder, err := os.MkdirTemp("", "postgres") // Only its owner may enter the parent of t.TempDir.
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(folder) })
+	var user *syscall.Credential
+	if os.Getuid() == 0 {
+		user = &syscall.Credential{Uid: nobody, Gid: nobody}
+		require.NoError(t, os.Chown(folder, nobody, nobody))
+	}
+	debian, _ := filepath.Glob("/usr/lib/postgresql/*/bin/pg_ctl")
+	redHat, _ := filepath.Glob("/usr/pgsql-*/bin/pg_ctl")
+	control := func(args ...string) {
+		command := exec.Command(slices.Concat(debian, redHat, []string{"pg_ctl"})[0], append(args, "-D", "data")...)
+		command.Dir, command.SysProcAttr = folder, &syscall.SysProcAttr{Credential: user}
+		printed, err := command.CombinedOutput()
+		require.NoError(t, err, "%s", printed)
+	}
+	control("initdb", "-o", "-U postgres --no-sync --locale=C")
+	control("start", "-t", "600", "-l", "log", "-o", "-c listen_addresses= -k "+folder)
+	t.Cleanup(func() { control("stop", "-t", "600", "-m", "immediate") })
+	return folder
+}
+
+func (s realService) post(path string, h generatedHandler) string {
+	body, _ := json.Marshal(h) // Strings and numbers cannot fail.
+	response, err := http.Post(s.url+path, "application/json", bytes.NewReader(body))
+	if !assert.NoError(s.t, err) {
+		return ""
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	assert.NoError(s.t, err)
+	return string(text)
+}
+
+func (s realService) execute(sql string) { s.post("execute", generatedHandler{Last: sql}) }
+
+// send returns the result of a handler with an index.
+func (s realService) send(i int, h generatedHandler) string {
+	h.Last = "SELECT 1"
+	return s.post(handlerName(i), h)
+}
+
+// outcomes sends two handlers at once, again and again from the same data.
+func (s realService) outcomes(handlers []generatedHandler, pair ...int) []string {
+	const tries = 40
+	save, restore := "", "DELETE FROM child;"
+	for _, table := range []string{"a", "b", "parent", "child"} {
+		save += fmt.Sprintf("DROP TABLE IF EXISTS saved_%s; CREATE TABLE saved_%[1]s AS TABLE %[1]s;", table)
+		restore += fmt.Sprintf("DELETE FROM %s; INSERT INTO %[1]s TABLE saved_%[1]s;", table)
+	}
+	s.execute(save)
+	seen := map[string]bool{}
+	for try := range tries {
+		results := make([]string, len(pair))
+		var senders sync.WaitGroup
+		for position, i := range pair {
+			h := handlers[i]
+			h.Jitter = time.Duration(try%4) * time.Millisecond
+			senders.Go(func() { results[position] = s.send(i, h) })
+		}
+		senders.Wait()
+		slices.Sort(results)
+		seen[strings.Join(append(results, s.post("state", generatedHandler{})), "; ")] = true
+		s.execute(restore)
+	}
+	return slices.Sorted(maps.Keys(seen))
+}
