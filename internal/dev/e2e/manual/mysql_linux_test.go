@@ -63,7 +63,7 @@ func TestMySQL(t *testing.T) {
 			"--for=1h",
 			"--setup=mariadb -uroot test < migrations/001_bank.sql", "--", ".", "-bug=lost-update")
 		require.NotContains(t, printed, "one at a time")
-		require.Contains(t, printed, "1 group: all 6 distinct orders")
+		require.Contains(t, printed, "1 group: all 12 distinct orders")
 		require.Contains(t, printed, "anomaly: lost update")
 	})
 }
