@@ -3,6 +3,7 @@ package manual_test
 import (
 	"bufio"
 	"bytes"
+	"database/sql"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -64,6 +65,9 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 		for i, name := range names {
 			if g := groups[name]; g.isComplete() {
 				seen := service.outcomes(handlers, i/2, (i+1)/2)
+				if handlers[i/2].Isolation == sql.LevelSerializable {
+					g.outcomes, seen = withoutAbortedResults(g.outcomes), withoutAbortedResults(seen)
+				}
 				assert.Subset(t, g.outcomes, seen, "%+v\n%+v", handlers[i/2], handlers[(i+1)/2])
 				complete, outcomes = complete+1, outcomes+len(seen)
 			}
@@ -74,6 +78,23 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 	}
 	t.Logf("%d services have all orders, and %d outcomes on a real server", complete, outcomes)
 	require.GreaterOrEqual(t, complete, 2*len(singleStatements)-1)
+}
+
+// withoutAbortedResults leaves out how far a failed handler has come. Which statement gets a serialization failure
+// depends on what runs between the scan and the write of one statement, and "all orders" does not cover that.
+func withoutAbortedResults(outcomes []string) (shortened []string) {
+	for _, outcome := range outcomes {
+		parts := strings.Split(outcome, "; ") // a name and a result for each handler, and the state
+		results := []string{parts[0] + parts[1], parts[2] + parts[3]}
+		for i, result := range results {
+			if strings.HasSuffix(result, "false") {
+				results[i] = parts[2*i]
+			}
+		}
+		slices.Sort(results)
+		shortened = append(shortened, fmt.Sprint(results, parts[4]))
+	}
+	return shortened
 }
 
 func handlerName(i int) string { return strings.Repeat("h", 1+i) }
@@ -136,7 +157,7 @@ func (s realService) post(path string, h generatedHandler) string {
 	return string(text)
 }
 
-func (s realService) execute(sql string) { s.post("execute", generatedHandler{Last: sql}) }
+func (s realService) execute(text string) { s.post("execute", generatedHandler{Last: text}) }
 
 // send returns the result of a handler with an index.
 func (s realService) send(i int, h generatedHandler) string {
