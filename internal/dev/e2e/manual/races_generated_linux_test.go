@@ -198,7 +198,8 @@ func (g generatedGroup) isComplete() bool {
 }
 
 func (g generatedServer) wholeSchema() string {
-	return strings.ReplaceAll(generatedSchema, "SPARE", "m int DEFAULT 0, spare int, "+conflictingColumn+" int") + g.schema
+	return strings.ReplaceAll(generatedSchema, "SPARE", "m int DEFAULT 0, spare int, "+conflictingColumn+" int") +
+		g.schema
 }
 
 // copyService returns a copy of the service, which has no driver before the first search.

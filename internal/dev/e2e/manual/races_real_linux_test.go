@@ -51,7 +51,7 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 	var service realService
 	var complete, outcomes int
 	for _, handlers := range journeys {
-		// Each handler is paired with itself and the next one. Other groups may have further steps in their preparation.
+		// Each handler is paired with itself and the next one. Other groups may need further steps first.
 		var names []string
 		for i := range 2*len(handlers) - 1 {
 			names = append(names, handlerName(i/2)+","+handlerName((i+1)/2))
