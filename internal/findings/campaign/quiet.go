@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -16,7 +17,8 @@ type Quiet struct {
 	mu        sync.Mutex
 	scenarios []learned
 	index     map[string]int
-	last      int // the scenario that was chosen last
+	last      int // the scenario whose turn was last
+	choices   int // calls of PreferNovel
 }
 
 // learned is what the runs of a scenario have shown.
@@ -26,7 +28,7 @@ type learned struct {
 	runs    int
 }
 
-// A feature is a state, a fault with an effect, a rare branch or a failure.
+// A feature is a state, a fault with an effect, a rare branch, a fault at a call site or a failure.
 type feature struct{ kind, name string }
 
 // NewQuiet returns a Quiet for the scenarios of a campaign.
@@ -54,6 +56,11 @@ func featuresOf(o explore.Outcome) (all []feature) {
 			all = append(all, feature{"rare branch", branch.Point})
 		}
 	}
+	for _, fault := range o.SiteFaults {
+		if fault.Taken > 0 {
+			all = append(all, feature{"call site", fault.Point})
+		}
+	}
 	if o.Failure != nil {
 		all = append(all, feature{"failure", o.Failure.Key})
 	}
@@ -74,12 +81,39 @@ func (q *Quiet) Saw(ran explore.Ran) (done bool) {
 	return !slices.ContainsFunc(q.scenarios, q.continues)
 }
 
-func (q *Quiet) continues(l learned) bool { return q.limit == 0 || l.runs-l.novelty.Last < q.limit }
+// quietRuns returns the number of runs since the last one that had something new.
+func (l *learned) quietRuns() int { return l.runs - l.novelty.Last }
+
+func (q *Quiet) continues(l learned) bool { return q.limit == 0 || l.quietRuns() < q.limit }
 
 // Choose is explore.Campaign.Choose: the scenarios that are not quiet take turns.
 func (q *Quiet) Choose(open []int) int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	return q.nextTurn(open)
+}
+
+// PreferNovel is like Choose, but gives two of three runs to the scenario that has had something new most recently,
+// counted in its own runs. So a scenario gets most of the time for as long as it shows more than the others, and none
+// is left out.
+func (q *Quiet) PreferNovel(open []int) int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.choices++
+	if q.choices%3 == 0 {
+		return q.nextTurn(open)
+	}
+	best := slices.MinFunc(open, func(a, b int) int {
+		x, y := &q.scenarios[a], &q.scenarios[b]
+		return cmp.Or(cmp.Compare(x.quietRuns(), y.quietRuns()), cmp.Compare(x.runs, y.runs))
+	})
+	if !q.continues(q.scenarios[best]) {
+		return -1
+	}
+	return best
+}
+
+func (q *Quiet) nextTurn(open []int) int {
 	later, _ := slices.BinarySearch(open, q.last+1)
 	for _, i := range slices.Concat(open[later:], open[:later]) {
 		if q.continues(q.scenarios[i]) {

@@ -220,7 +220,10 @@ func (s *SimCommand) explore(
 	defer stop()
 	watch := campaign.NewWatch(c.Out, onTerminal(c.Out), demands, time.Now())
 	defer watch.End()
-	if s.UntilQuiet > 0 {
+	switch {
+	case s.For > 0 && s.Seeds == 0 && len(s.Scenarios) == 0:
+		search.Choose = quiet.PreferNovel
+	case s.UntilQuiet > 0:
 		search.Choose = quiet.Choose
 	}
 	search.Each = func(ran explore.Ran) {
