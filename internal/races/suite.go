@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -101,8 +102,7 @@ func (s *suite) Rules(test string) run.Rules {
 	g, _ := s.group(test)
 	recorded := journey.Recorded{Settings: s.spec.Settings, Group: g}
 	return run.Rules{
-		Settings: []explore.Setting{recorded.Setting()}, UsualConditions: true, JudgedAtEnd: true,
-		OneBaseline: s.hasOrders(g),
+		Races: settings.Encode(recorded), UsualConditions: true, JudgedAtEnd: true, OneBaseline: s.hasOrders(g),
 	}
 }
 

@@ -41,7 +41,8 @@ const guestModel = 2
 
 // settings returns what the failure file of a run with some installed servers needs to run it again.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
-	c := settings.Config{Features: settings.AllFeatures &^ t.model.lacks, With: t.With.document(t.Package)}
+	c := settings.Config{With: t.With.document(t.Package), Races: t.harness().Rules(t.Name).Races}
+	c.Features = settings.AllFeatures &^ t.model.lacks
 	c.Inexact, c.RealSockets = t.Inexact, t.realSockets
 	if t.model != firstModel {
 		c.MachineModel = cmp.Or(t.model.older, lastModel)

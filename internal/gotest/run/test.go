@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
@@ -103,7 +104,7 @@ type Harness interface {
 
 // Rules say how the runs of a test differ from the runs of a Go test.
 type Rules struct {
-	Settings        []explore.Setting // what its failure files need to run it again
+	Races           settings.Document // what its failure files need to run it again
 	UsualConditions bool              // runs have neither another time of day nor short reads
 	JudgedAtEnd     bool              // a run that breaks an invariant still has its full length
 	OneBaseline     bool              // runs are costly, so only the search finds out whether they repeat

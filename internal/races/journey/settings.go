@@ -145,12 +145,6 @@ type Recorded struct {
 	Group Group `json:"group"`
 }
 
-// Setting returns r for a failure file.
-func (r Recorded) Setting() (s explore.Setting) {
-	settings.Config{Races: settings.Encode(r)}.Write(func(key, value string) { s.Name, s.Value = key, value })
-	return s
-}
-
 // RecordedIn returns what a failure file has recorded.
 func RecordedIn(file explore.File) (Recorded, error) {
 	r := Recorded{Settings: Settings{Copies: 2}}
