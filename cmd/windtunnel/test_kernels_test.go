@@ -11,7 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 )
 
 // kernels has the tests of testdata/kernels with a bug: the kind of its failure, and a part of the line at which a
@@ -40,7 +40,7 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 		var line struct {
 			Type, Test, Kind string
 			Runs             int
-			Held             []account.Delay
+			Held             []narrative.Delay
 		}
 		require.NoError(t, json.Unmarshal([]byte(text), &line), text)
 		switch line.Type {
@@ -49,7 +49,7 @@ func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
 		case "failure":
 			want, hasBug := kernels[line.Test]
 			require.True(t, hasBug, "a false alarm: %s", text)
-			atBug := func(d account.Delay) bool { return strings.Contains(d.Text, want.delayed) }
+			atBug := func(d narrative.Delay) bool { return strings.Contains(d.Text, want.delayed) }
 			if line.Kind == want.kind && (want.delayed == "" || slices.ContainsFunc(line.Held, atBug)) {
 				explained[line.Test] = true
 			}

@@ -1,13 +1,13 @@
 // Package gotest finds and builds the packages whose tests `windtunnel test` searches, and names lines of their source.
 // The packages below it do the rest:
 //
-//	run      runs a test once: settings in, a typed result out
-//	verdict  decides from the records of a run how it has ended
-//	account  describes a run by lines of source, statements and faults
-//	guide    plans the next run from the earlier ones
-//	explain  shrinks a failure, confirms it with plain go test, and writes its report
-//	provoke  plans the runs that are aimed at the code of a known failure
-//	search   takes all tests through these steps
+//	run        runs a test once: settings in, a typed result out
+//	verdict    decides from the records of a run how it has ended
+//	narrative  describes a run by lines of source, statements and faults
+//	guide      plans the next run from the earlier ones
+//	explain    shrinks a failure, confirms it with plain go test, and writes its report
+//	provoke    plans the runs that are aimed at the code of a known failure
+//	search     takes all tests through these steps
 //
 // Each top-level test is a scenario of package explore. A run is a process of its own (package overlay), and its
 // choices are the delays of goroutines. So the simulator shrinks, stores and replays its failures.

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
@@ -29,10 +29,10 @@ func signatureInGroup(f explain.Finding) signature { return signatureOf(f, verdi
 func wrongData(test, places string, statements ...string) explain.Finding {
 	f := explain.Finding{Test: test, Key: keyOf(test, journey.WrongData, strings.Fields(places)...)}
 	if len(statements) > 0 {
-		f.Statements = &account.Statements{Anomaly: dbwire.LostUpdate}
+		f.Statements = &narrative.Statements{Anomaly: dbwire.LostUpdate}
 	}
 	for _, text := range statements {
-		f.Statements.Shown = append(f.Statements.Shown, account.Statement{Text: text})
+		f.Statements.Shown = append(f.Statements.Shown, narrative.Statement{Text: text})
 	}
 	return f
 }

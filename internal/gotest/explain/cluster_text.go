@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 )
 
 // machines lists what went wrong on machines.
@@ -37,7 +37,7 @@ func (f Finding) machines(b *strings.Builder) {
 const maxThreadDelays = 4
 
 // summarizeThreadDelays replaces the delays of each node that has many by one fault, in the place of the first.
-func summarizeThreadDelays(faults []account.MachineFault) (summary []account.MachineFault) {
+func summarizeThreadDelays(faults []narrative.MachineFault) (summary []narrative.MachineFault) {
 	byNode := map[string][]int{}
 	for i, fault := range faults {
 		if fault.IsThreadDelay() {

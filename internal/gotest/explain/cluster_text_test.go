@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -67,6 +67,6 @@ func TestDisksAreKeptUnlessOnlyDatabasesLosePower(t *testing.T) {
 }
 
 func TestReportsHaveTheLastOutputOfNodes(t *testing.T) {
-	text := Finding{LastLines: account.Log{{Node: "a", At: 3 * time.Second, Text: "ready"}}, Log: "x.log"}.Text()
+	text := Finding{LastLines: narrative.Log{{Node: "a", At: 3 * time.Second, Text: "ready"}}, Log: "x.log"}.Text()
 	require.Contains(t, text, "last output of its nodes:\n  a after 3s: ready\nall output: x.log\n")
 }

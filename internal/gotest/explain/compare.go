@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -26,9 +26,9 @@ const (
 // without its delays or, if it has none, the run with one delay that makes it pass.
 func Describe(
 	ctx context.Context, t run.Test, cause *explore.Failure, choices explore.Choices,
-) (account.Account, error) {
+) (narrative.Narrative, error) {
 	a, err := t.Describe(ctx, choices)
-	if err != nil || a.Run.Nodes > 0 || t.Programs || len(a.Delays) > account.MaxDelays {
+	if err != nil || a.Run.Nodes > 0 || t.Programs || len(a.Delays) > narrative.MaxDelays {
 		return a, err
 	}
 	switch {
@@ -72,9 +72,11 @@ func withDelay(choices explore.Choices, d overlay.Delay) explore.Choices {
 
 // findRemedy adds one delay to a failing run without any, and returns a run that passes with it. If several subtests
 // fail, each may need its own delay, so it is enough that the first of them passes.
-func findRemedy(ctx context.Context, t run.Test, a account.Account, choices explore.Choices) (_ run.Result, ok bool) {
-	until, subtest, failing := time.Now().Add(remedyFor), firstFailed(a.Run), account.FailingGoroutines(a.Run)
-	points := account.PointsBeforeFailure(a.Run)
+func findRemedy(
+	ctx context.Context, t run.Test, a narrative.Narrative, choices explore.Choices,
+) (_ run.Result, ok bool) {
+	until, subtest, failing := time.Now().Add(remedyFor), firstFailed(a.Run), narrative.FailingGoroutines(a.Run)
+	points := narrative.PointsBeforeFailure(a.Run)
 	slices.Reverse(points)
 	for _, d := range remedies(t.Package, slices.Concat(a.Suspects, points)) {
 		with := withDelay(choices, d)
@@ -84,7 +86,7 @@ func findRemedy(ctx context.Context, t run.Test, a account.Account, choices expl
 			firstFailed(r.Result) != subtest
 		if err == nil && (passes || moved) {
 			if r, err = logged(ctx, t, with); err == nil &&
-				(passes || !slices.Contains(account.FailingGoroutines(r.Result), failing[0])) {
+				(passes || !slices.Contains(narrative.FailingGoroutines(r.Result), failing[0])) {
 				return r, true
 			}
 		}
@@ -111,7 +113,7 @@ func remedies(p gotest.Package, points []overlay.Taken) []overlay.Delay {
 	var yields, stalls []overlay.Delay
 	seen := map[pass]bool{}
 	for _, point := range points {
-		own := account.OwnFrame(p, point.Stack)
+		own := narrative.OwnFrame(p, point.Stack)
 		if own < 0 || seen[pass{point.Goroutine, point.Stack[own]}] || len(seen) == maxRemedies/2 {
 			continue
 		}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -114,7 +114,7 @@ var errNoPlace = errors.New("a goroutine is delayed where no sleep can be insert
 // scheduler. It returns an error if a delay has no place in the source, if that does not compile, or if this system
 // cannot keep the test away from real servers.
 func (x Explainer) Confirm(
-	ctx context.Context, t run.Test, a account.Account, cause *explore.Failure,
+	ctx context.Context, t run.Test, a narrative.Narrative, cause *explore.Failure,
 ) (Confirmation, error) {
 	if err := cannotConfirm(t, a, cause); err != nil {
 		return Confirmation{}, err
@@ -198,7 +198,7 @@ func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation
 
 // waitOf returns for how long a test waits in real time before it shows a failure. One that hangs has done so if it
 // outlasts the passing run, however long its timers go on in the simulation.
-func waitOf(a account.Account, cause *explore.Failure) time.Duration {
+func waitOf(a narrative.Narrative, cause *explore.Failure) time.Duration {
 	if failedAt, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
 		return failedAt
 	}
@@ -213,7 +213,7 @@ func waitOf(a account.Account, cause *explore.Failure) time.Duration {
 }
 
 // cannotConfirm returns why plain go test cannot show a failure, or nil.
-func cannotConfirm(t run.Test, a account.Account, cause *explore.Failure) error {
+func cannotConfirm(t run.Test, a narrative.Narrative, cause *explore.Failure) error {
 	switch {
 	case t.With != nil:
 		return errors.New("its simulated servers need `windtunnel test`")

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -141,7 +141,7 @@ func TestNoSleepForWhatHappensWhenAFunctionReturns(t *testing.T) {
 }
 
 func TestFailuresThatAreNotReducedAreNotTriedNatively(t *testing.T) {
-	a := account.Account{Run: overlay.Result{Delays: make([]overlay.Taken, maxPlaces+1)}}
+	a := narrative.Narrative{Run: overlay.Result{Delays: make([]overlay.Taken, maxPlaces+1)}}
 	err := cannotConfirm(run.Test{}, a, &explore.Failure{})
 	require.EqualError(t, err, "goroutines are delayed at 21 places, more than 20")
 }
@@ -216,7 +216,7 @@ func TestSleepMovesToTheFirstOperationOfAGoroutineWithArguments(t *testing.T) {
 }
 
 func TestHangIsConfirmedHoweverLongItsTimersRun(t *testing.T) {
-	a := account.Account{Run: overlay.Result{Virtual: time.Hour}, Passing: &account.Passing{Took: time.Second}}
+	a := narrative.Narrative{Run: overlay.Result{Virtual: time.Hour}, Passing: &narrative.Passing{Took: time.Second}}
 	require.Equal(t, time.Second, waitOf(a, &explore.Failure{Kind: string(verdict.OutOfSteps)}))
 	require.Equal(t, time.Hour, waitOf(a, &explore.Failure{}))
 }
@@ -286,10 +286,10 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 }
 
 func TestTheClearestExplanationIsShown(t *testing.T) {
-	delayedAt := func(lines ...int) account.Account {
-		a := account.Account{}
+	delayedAt := func(lines ...int) narrative.Narrative {
+		a := narrative.Narrative{}
 		for _, line := range lines {
-			h := account.Delay{}
+			h := narrative.Delay{}
 			if line > 0 {
 				h.Place = gotest.Place{File: "a.go", Line: line}
 			}
@@ -299,20 +299,20 @@ func TestTheClearestExplanationIsShown(t *testing.T) {
 	}
 	fails := func(failed int) *Confirmation { return &Confirmation{Runs: 20, Failed: failed} }
 	order := []Explanation{ // each is clearer than the next one
-		{Account: delayedAt(1), Native: fails(19)},
-		{Account: delayedAt(1), Native: fails(12)},
-		{Account: delayedAt(1, 2), Native: fails(20)},
-		{Account: delayedAt(1, 2, 3, 4), Native: fails(20)},
-		{Account: delayedAt(1, 0), Native: fails(20)},
-		{Account: delayedAt(1), Native: fails(0)},
-		{Account: delayedAt(0, 1, 2, 3, 4, 5, 6), Native: fails(0)},
+		{Narrative: delayedAt(1), Native: fails(19)},
+		{Narrative: delayedAt(1), Native: fails(12)},
+		{Narrative: delayedAt(1, 2), Native: fails(20)},
+		{Narrative: delayedAt(1, 2, 3, 4), Native: fails(20)},
+		{Narrative: delayedAt(1, 0), Native: fails(20)},
+		{Narrative: delayedAt(1), Native: fails(0)},
+		{Narrative: delayedAt(0, 1, 2, 3, 4, 5, 6), Native: fails(0)},
 	}
 	for i := range order[1:] {
 		require.True(t, order[i].clearer(order[i+1]), "%d", i)
 		require.False(t, order[i+1].clearer(order[i]), "%d", i)
 		require.Equal(t, i < 3, order[i].clear(), "%d", i)
 	}
-	require.True(t, Explanation{Account: delayedAt(1)}.clear(), "plain go test cannot run clusters, for example")
+	require.True(t, Explanation{Narrative: delayedAt(1)}.clear(), "plain go test cannot run clusters, for example")
 }
 
 func TestPinpointingEndsInTime(t *testing.T) {

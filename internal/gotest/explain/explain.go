@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -23,11 +23,11 @@ type Explainer struct {
 
 // Explanation is a failure that was reduced.
 type Explanation struct {
-	Test    run.Test // restricted to a single program if a program has failed
-	Cause   *explore.Failure
-	File    explore.File
-	Account account.Account
-	Native  *Confirmation // nil if plain go test was not tried
+	Test      run.Test // restricted to a single program if a program has failed
+	Cause     *explore.Failure
+	File      explore.File
+	Narrative narrative.Narrative
+	Native    *Confirmation // nil if plain go test was not tried
 	// NotTried says why it was not.
 	NotTried error
 }
@@ -50,7 +50,7 @@ func (x Explainer) Explain(
 	if err != nil {
 		return best, err
 	}
-	if best.Account.Program != nil {
+	if best.Narrative.Program != nil {
 		others = nil
 	}
 	for i, planned := range others {
@@ -103,10 +103,10 @@ func (x Explainer) reduce(
 
 // complete describes a reduced failure, and tries it with plain go test.
 func (x Explainer) complete(ctx context.Context, t run.Test, e Explanation) Explanation {
-	e.Account, e.NotTried = Describe(ctx, t, e.Cause, e.File.Choices)
-	if e.NotTried == nil && e.Account.Program == nil { // A program becomes a test of its own.
+	e.Narrative, e.NotTried = Describe(ctx, t, e.Cause, e.File.Choices)
+	if e.NotTried == nil && e.Narrative.Program == nil { // A program becomes a test of its own.
 		var native Confirmation
-		native, e.NotTried = x.Confirm(ctx, t, e.Account, e.Cause)
+		native, e.NotTried = x.Confirm(ctx, t, e.Narrative, e.Cause)
 		if e.NotTried == nil {
 			e.Native = &native
 		}
@@ -116,7 +116,7 @@ func (x Explainer) complete(ctx context.Context, t run.Test, e Explanation) Expl
 
 // clear reports whether an explanation needs no better one.
 func (e Explanation) clear() bool {
-	return e.unknown() == 0 && len(e.Account.Delays) <= 2 && (e.Native == nil || e.Native.confirmed())
+	return e.unknown() == 0 && len(e.Narrative.Delays) <= 2 && (e.Native == nil || e.Native.confirmed())
 }
 
 // clearer reports whether an explanation says more than another: plain Go confirms it, all its lines are known, and it
@@ -136,13 +136,13 @@ func (e Explanation) flaws() []int {
 	} else if e.NotTried != nil {
 		unconfirmed = 1
 	}
-	return []int{unconfirmed, min(e.unknown(), 1), len(e.Account.Delays), passed}
+	return []int{unconfirmed, min(e.unknown(), 1), len(e.Narrative.Delays), passed}
 }
 
 // unknown returns the number of delays whose line is not known.
 func (e Explanation) unknown() int {
 	unknown := 0
-	for _, d := range e.Account.Delays {
+	for _, d := range e.Narrative.Delays {
 		if d.File == "" {
 			unknown++
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
@@ -34,21 +34,21 @@ type Finding struct {
 	Times    int    `json:"times"` // So many runs have failed with it.
 	Runs     int    `json:"runs"`
 	// Delays make the test fail. If it needs none, PassesWith has a delay that makes it pass, if one was found.
-	Delays     []account.Delay `json:"held,omitempty"`
-	PassesWith []account.Delay `json:"passes_with,omitempty"`
+	Delays     []narrative.Delay `json:"held,omitempty"`
+	PassesWith []narrative.Delay `json:"passes_with,omitempty"`
 	// PassingSubtest is set if PassesWith makes only this subtest pass, while others still fail.
 	PassingSubtest string `json:"passing_subtest,omitempty"`
 	// Group is the same positive number for the findings of a search that need a delay at the same lines.
 	Group int `json:"group,omitempty"`
 	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
-	Machines []account.MachineFault `json:"machines,omitempty"`
-	Disks    string                 `json:"disks,omitempty"`
+	Machines []narrative.MachineFault `json:"machines,omitempty"`
+	Disks    string                   `json:"disks,omitempty"`
 	// Statements is what its databases were asked; nil if it has none.
-	Statements *account.Statements `json:"statements,omitempty"`
+	Statements *narrative.Statements `json:"statements,omitempty"`
 	// LastLines is what its nodes have printed last, and Log the file with all their output.
-	LastLines account.Log `json:"last_lines,omitempty"`
-	Log       string      `json:"log,omitempty"`
-	account.Conditions
+	LastLines narrative.Log `json:"last_lines,omitempty"`
+	Log       string        `json:"log,omitempty"`
+	narrative.Conditions
 	verdict.Details
 	// Native is what plain go test does; nil if that was not tried. NotTried says why.
 	Native   *Confirmation `json:"native,omitempty"`
@@ -60,9 +60,9 @@ type Finding struct {
 	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
 	Page       string     `json:"page,omitempty"`   // the file with the space-time diagram of a cluster
 
-	Steps        []account.Step `json:"-"`
-	PassingSteps []account.Step `json:"-"`
-	Stack        string         `json:"-"`
+	Steps        []narrative.Step `json:"-"`
+	PassingSteps []narrative.Step `json:"-"`
+	Stack        string           `json:"-"`
 	// Inexact reports that runs of the test with the same delays may differ.
 	Inexact bool `json:"inexact,omitempty"`
 	// Remark says why the failure could not be reduced, or what else a reader must know.
@@ -72,8 +72,8 @@ type Finding struct {
 // Name returns the name of the subtest, or else of the test.
 func (f Finding) Name() string { return cmp.Or(f.Subtest, f.Test) }
 
-// Describe adds the account of a failing run.
-func (f *Finding) Describe(a account.Account) {
+// Describe adds the narrative of a failing run.
+func (f *Finding) Describe(a narrative.Narrative) {
 	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
 	f.Statements, f.Conditions = a.Statements, a.Conditions
 	if a.Passing != nil {
@@ -83,8 +83,8 @@ func (f *Finding) Describe(a account.Account) {
 		f.Kind = KindOf(a.Failure, nil)
 	}
 	// The product's race has only surfaced in the test's code.
-	if f.Kind == TestCrash && len(f.Delays) <= account.MaxDelays &&
-		slices.ContainsFunc(slices.Concat(f.Delays, f.PassesWith), account.Delay.InProduct) {
+	if f.Kind == TestCrash && len(f.Delays) <= narrative.MaxDelays &&
+		slices.ContainsFunc(slices.Concat(f.Delays, f.PassesWith), narrative.Delay.InProduct) {
 		f.Kind = Crash
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -70,16 +70,17 @@ replay: windtunnel test --replay x.json
 }
 
 func TestCrashIsOfTheTestOnlyIfNoDelayInTheProductCausesIt(t *testing.T) {
-	calledFrom := func(file string) account.Delay {
-		return account.Delay{Origin: account.Dependency, Callers: []account.Caller{{Place: gotest.Place{File: file}}}}
+	calledFrom := func(file string) narrative.Delay {
+		callers := []narrative.Caller{{Place: gotest.Place{File: file}}}
+		return narrative.Delay{Origin: narrative.Dependency, Callers: callers}
 	}
-	for want, delays := range map[Kind][]account.Delay{
-		Crash:     {{Origin: account.Product}, calledFrom("a.go")},
-		TestCrash: {{Origin: account.Test}, calledFrom("a_test.go")},
+	for want, delays := range map[Kind][]narrative.Delay{
+		Crash:     {{Origin: narrative.Product}, calledFrom("a.go")},
+		TestCrash: {{Origin: narrative.Test}, calledFrom("a_test.go")},
 	} {
 		for _, d := range delays {
 			f := Finding{Kind: TestCrash}
-			f.Describe(account.Account{Delays: []account.Delay{d}})
+			f.Describe(narrative.Narrative{Delays: []narrative.Delay{d}})
 			require.Equal(t, want, f.Kind, d)
 		}
 	}
@@ -87,8 +88,8 @@ func TestCrashIsOfTheTestOnlyIfNoDelayInTheProductCausesIt(t *testing.T) {
 
 func TestFindingsWithTheSameDelayAreShownTogether(t *testing.T) {
 	at := func(test string, line int, accepted string) Finding {
-		delay := account.Delay{When: "before", Place: gotest.Place{File: "a.go", Line: line}}
-		return Finding{Test: test, Accepted: accepted, Delays: []account.Delay{delay}, Replay: test + ".json"}
+		delay := narrative.Delay{When: "before", Place: gotest.Place{File: "a.go", Line: line}}
+		return Finding{Test: test, Accepted: accepted, Delays: []narrative.Delay{delay}, Replay: test + ".json"}
 	}
 	grouped := Group([]Finding{at("A", 1, ""), at("B", 2, ""), at("C", 1, "harmless"), at("D", 1, ""), at("E", 1, "")})
 	var order []string
@@ -102,9 +103,9 @@ func TestFindingsWithTheSameDelayAreShownTogether(t *testing.T) {
 	require.Contains(t, text, "\n  replay: E.json\n")
 }
 
-// described returns the account of a run in a module.
-func described(module string, r overlay.Result) account.Account {
-	return account.Of(inModule(module), "TestX", r, verdict.Verdict{})
+// described returns the narrative of a run in a module.
+func described(module string, r overlay.Result) narrative.Narrative {
+	return narrative.Of(inModule(module), "TestX", r, verdict.Verdict{})
 }
 
 func inModule(folder string) gotest.Package {

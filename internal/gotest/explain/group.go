@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 )
 
 // delayedLines identifies the lines at which goroutines must be delayed for a finding, or to make its test pass. It is
 // empty if the finding is shown by itself.
 func (f Finding) delayedLines() string {
 	if f.Accepted != "" || f.Remark != "" || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() ||
-		len(f.Delays) > account.MaxDelays {
+		len(f.Delays) > narrative.MaxDelays {
 		return ""
 	}
 	var lines []string
@@ -22,7 +22,7 @@ func (f Finding) delayedLines() string {
 			return ""
 		}
 		line := fmt.Sprint(f.Module, " ", i < len(f.Delays), " ", d.When, " ", d.Place)
-		if d.Origin == account.Dependency && len(d.Callers) > 0 { // Unrelated code may share a line of a library.
+		if d.Origin == narrative.Dependency && len(d.Callers) > 0 { // Unrelated code may share a line of a library.
 			line += " " + d.Callers[0].String()
 		}
 		lines = append(lines, line)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -35,6 +35,6 @@ func TestPlainRunsReachRealServersOnlyWithOutside(t *testing.T) {
 		require.Equal(t, outside, result.Passed, result.Output)
 	}
 
-	refused := account.Account{Notes: []string{"refused tcp " + standIn.Addr().String()}}
+	refused := narrative.Narrative{Notes: []string{"refused tcp " + standIn.Addr().String()}}
 	require.NoError(t, cannotConfirm(run.Test{}, refused, &explore.Failure{}))
 }

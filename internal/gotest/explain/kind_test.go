@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -43,7 +43,7 @@ func TestFaultsOfTheProgramComeFirst(t *testing.T) {
 func TestARaceWithoutATimeoutDoesNotDependOnTiming(t *testing.T) {
 	for noTimeout, want := range map[bool]Kind{true: WrongResult, false: Timing} {
 		f := Finding{Kind: Timing}
-		f.Describe(account.Account{NoTimeout: noTimeout, Failure: &explore.Failure{Key: "x_test.go:14"}})
+		f.Describe(narrative.Narrative{NoTimeout: noTimeout, Failure: &explore.Failure{Key: "x_test.go:14"}})
 		require.Equal(t, want, f.Kind)
 	}
 }

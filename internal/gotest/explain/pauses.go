@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -17,7 +17,7 @@ type pause struct {
 	place gotest.Place
 	// turn counts the changes of the running goroutine from 1. It is 0 for the pause of a delay, and for a rival.
 	turn int
-	// rival reports that the operation overtakes a delayed goroutine; see account.Rival.
+	// rival reports that the operation overtakes a delayed goroutine; see narrative.Rival.
 	rival  bool
 	length time.Duration // 0 for no sleep
 	pass   int           // In the failing run, goroutines had passed the line so often before the delay.
@@ -58,15 +58,15 @@ const maxRivals = 4
 // delay needs no other pauses if the goroutines otherwise run as they do in plain Go. In the failing run, a goroutine
 // runs until it waits, while plain Go runs all at once: with all pauses, each change has its time. The pauses for
 // rivals come last.
-func pausesOf(pkg gotest.Package, a account.Account) []pause {
+func pausesOf(pkg gotest.Package, a narrative.Narrative) []pause {
 	var all []pause
-	points := account.Points(a.Run)
+	points := narrative.Points(a.Run)
 	for i, d := range a.Run.Delays {
 		p := pause{at: d, place: a.Delays[i].Place, length: sleepFor(d, a.Delays[i].Lasted), pass: a.Delays[i].Pass}
 		switch operation, _ := pkg.CallSite(d.Stack); {
 		case d.Point == 0:
 			p.where, p.pass = inGoroutine, 0
-		case account.DelayedAfter(d, operation):
+		case narrative.DelayedAfter(d, operation):
 			p.where = after
 		}
 		all = append(all, placed(pkg, p, points))
@@ -118,7 +118,7 @@ func portable(pkg gotest.Package, pauses []pause) []pause {
 	pauses = slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
 	for i, p := range pauses {
 		_, at := pkg.CallSite(p.at.Stack)
-		if own := account.OwnFrame(pkg, p.at.Stack); own >= 0 && p.at.Stack[own] != at {
+		if own := narrative.OwnFrame(pkg, p.at.Stack); own >= 0 && p.at.Stack[own] != at {
 			p.at.Stack = p.at.Stack[own:]
 			pauses[i] = p.movedTo(pkg, p.at)
 		}

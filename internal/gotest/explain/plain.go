@@ -14,7 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -57,7 +57,7 @@ const (
 // WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go test.
 // There is an error, and no file, if it never does.
 func (x Explainer) WritePlain(
-	ctx context.Context, t run.Test, a account.Account, path string,
+	ctx context.Context, t run.Test, a narrative.Narrative, path string,
 ) (PlainTest, error) {
 	if a.Program == nil {
 		return PlainTest{}, errors.New("the failure is not that of a program of ops.Check")
@@ -90,7 +90,7 @@ func (x Explainer) WritePlain(
 }
 
 // comment says how often the test fails, and what it needs for that.
-func (p PlainTest) comment(source plaintest.Source, a account.Account) string {
+func (p PlainTest) comment(source plaintest.Source, a narrative.Narrative) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "It failed in %d of %d runs of go test", p.Failed, p.Runs)
 	if len(p.Sleeps) == 0 {

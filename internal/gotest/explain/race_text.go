@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 )
 
 // maxExcerpts is the number of delays up to which a report shows the source around each.
@@ -23,7 +23,7 @@ func (f Finding) race(b *strings.Builder) {
 // delays writes the delays that decide whether the test fails.
 func (f Finding) delays(b *strings.Builder) {
 	switch {
-	case len(f.Delays) > account.MaxDelays:
+	case len(f.Delays) > narrative.MaxDelays:
 		fmt.Fprintf(b, "goroutines were delayed at %d places; few of them matter\n", len(f.Delays))
 	case len(f.Delays) == 1:
 		writeDelays(b, "it fails when a goroutine is delayed:", f.Delays)
@@ -37,7 +37,7 @@ func (f Finding) delays(b *strings.Builder) {
 	}
 }
 
-func writeDelays(b *strings.Builder, title string, delays []account.Delay) {
+func writeDelays(b *strings.Builder, title string, delays []narrative.Delay) {
 	fmt.Fprintln(b, title)
 	var shown []string
 	for _, d := range delays {
@@ -62,32 +62,32 @@ func writeDelays(b *strings.Builder, title string, delays []account.Delay) {
 }
 
 // duration says for how long a goroutine is delayed.
-func duration(d account.Delay) string {
+func duration(d narrative.Delay) string {
 	switch {
 	case d.When == "from":
 		return "runs only while no other can"
 	case d.Deadline:
-		return account.UntilDeadline(d.Stall)
+		return narrative.UntilDeadline(d.Stall)
 	case d.Timers:
 		return fmt.Sprintf("while timers fire, for at most %v", d.Stall)
 	}
 	return "until no other can run"
 }
 
-func origin(o account.Origin) string {
-	if o == account.Dependency {
+func origin(o narrative.Origin) string {
+	if o == narrative.Dependency {
 		return "a dependency"
 	}
 	return "the " + string(o)
 }
 
-func writeSteps(b *strings.Builder, title string, steps []account.Step) {
+func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {
 	if len(steps) == 0 {
 		return
 	}
 	fmt.Fprintln(b, title)
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	repeats := func(a, b account.Step) bool { // A call of a library may synchronise many times.
+	repeats := func(a, b narrative.Step) bool { // A call of a library may synchronise many times.
 		return a.Goroutine == b.Goroutine && a.Place == b.Place && slices.Equal(a.Notes, b.Notes)
 	}
 	for _, s := range slices.CompactFunc(slices.Clone(steps), repeats) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -40,7 +40,7 @@ func (x Explainer) Reuse(
 	if err != nil || undelayed.Failure != nil {
 		return Explanation{}, false
 	}
-	for _, d := range atSameLines(t, account.Points(undelayed.Result), earlier) {
+	for _, d := range atSameLines(t, narrative.Points(undelayed.Result), earlier) {
 		if s.late(ctx) {
 			break
 		}
@@ -63,7 +63,7 @@ func (x Explainer) Reuse(
 
 // SingleDelay returns the delay of an explanation for Reuse. It is not ok unless there is exactly one, at one line.
 func (e Explanation) SingleDelay() (_ overlay.Taken, ok bool) {
-	if delays := e.Account.Run.Delays; len(delays) == 1 && delays[0].Point != 0 && e.unknown() == 0 {
+	if delays := e.Narrative.Run.Delays; len(delays) == 1 && delays[0].Point != 0 && e.unknown() == 0 {
 		return delays[0], true
 	}
 	return overlay.Taken{}, false

@@ -8,7 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -133,7 +133,7 @@ func (s shrinker) pointsOf(ctx context.Context, choices explore.Choices) []overl
 	if err != nil {
 		return nil
 	}
-	return account.PointsBeforeFailure(result.Result)
+	return narrative.PointsBeforeFailure(result.Result)
 }
 
 // fewer returns each of the choices alone, and then each two of them.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -136,8 +136,8 @@ type line struct {
 // lines returns the lines of the module at which the usual run can be delayed, the latest first.
 func (a Challenge) lines() (lines []line) {
 	index := map[overlay.Frame]int{}
-	for _, point := range slices.Backward(account.Points(a.Usual)) {
-		own := account.OwnFrame(a.Package, point.Stack)
+	for _, point := range slices.Backward(narrative.Points(a.Usual)) {
+		own := narrative.OwnFrame(a.Package, point.Stack)
 		if own < 0 || point.Point == 0 {
 			continue
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -26,7 +26,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 	if len(r.Delays) > shm.MaxTargets {
 		return nil, false
 	}
-	points := account.Points(r)
+	points := narrative.Points(r)
 	for _, d := range r.Delays {
 		if at := slices.IndexFunc(points, func(o overlay.Taken) bool {
 			return o.Goroutine == d.Goroutine && o.Point == d.Point

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -114,8 +114,8 @@ func chooseSplits(chooser choice.Chooser) (splits [shm.SplitGroups]uint8) {
 // neededConditions returns the conditions of a failing run without those that its failure does not need, which a run
 // that is not shrunk usually has. fails reports whether a run with some choices has the same failure.
 func neededConditions(
-	c account.Conditions, choices explore.Choices, fails func(explore.Choices) bool,
-) account.Conditions {
+	c narrative.Conditions, choices explore.Choices, fails func(explore.Choices) bool,
+) narrative.Conditions {
 	without := func(stream string) explore.Choices {
 		fewer := maps.Clone(choices) // The first choice of a stream decides whether the run has the condition.
 		delete(fewer, firstKey(choice.Config, stream))

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -52,14 +52,14 @@ func TestRunsBeginOnOneDateAndNearItsEnds(t *testing.T) {
 
 func TestAReportHasOnlyTheConditionsThatItsFailureNeeds(t *testing.T) {
 	choices := explore.Choices{"config time-of-day 0": 1, "config short-reads 0": 1, "config short-reads 1": 1}
-	both := account.Conditions{Began: time.Unix(1, 0), ShortReads: []account.ShortRead{{Got: 1, Whole: 2}}}
+	both := narrative.Conditions{Began: time.Unix(1, 0), ShortReads: []narrative.ShortRead{{Got: 1, Whole: 2}}}
 	for name, c := range map[string]struct {
 		fails func(shifted, split bool) bool
-		want  account.Conditions
+		want  narrative.Conditions
 	}{
-		"neither": {func(_, _ bool) bool { return true }, account.Conditions{}},
-		"time":    {func(shifted, _ bool) bool { return shifted }, account.Conditions{Began: both.Began}},
-		"either":  {func(a, b bool) bool { return a || b }, account.Conditions{ShortReads: both.ShortReads}},
+		"neither": {func(_, _ bool) bool { return true }, narrative.Conditions{}},
+		"time":    {func(shifted, _ bool) bool { return shifted }, narrative.Conditions{Began: both.Began}},
+		"either":  {func(a, b bool) bool { return a || b }, narrative.Conditions{ShortReads: both.ShortReads}},
 		"both":    {func(a, b bool) bool { return a && b }, both},
 	} {
 		require.Equal(t, c.want, neededConditions(both, choices, func(fewer explore.Choices) bool {

@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -216,7 +216,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
-	describe(&f, e.Account, e.File.Choices)
+	describe(&f, e.Narrative, e.File.Choices)
 	stored := settings.Config{Rate: settings.Rate{Failed: f.Times, Runs: f.Runs}, Busy: r.env.Busy}
 	stored.Lines = linesOf(e, f)
 	if test.Name != e.Test.Name {
@@ -233,9 +233,9 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	} else {
 		f.File, f.Replay = written.Path, written.Story.Replay
 		r.keepDisks(&f, e)
-		writeCluster(r.env, &f, findings.Kept{Path: f.File, File: e.File}, e.Account)
+		writeCluster(r.env, &f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
 	}
-	if reduced && e.Account.Program != nil && e.NotTried == nil && test.With == nil {
+	if reduced && e.Narrative.Program != nil && e.NotTried == nil && test.With == nil {
 		r.confirmProgram(&f, e)
 	}
 	if e.NotTried != nil {
@@ -248,7 +248,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
 // build of the program can be started on them.
 func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
-	if !e.Account.HasDisksToKeep() {
+	if !e.Narrative.HasDisksToKeep() {
 		return
 	}
 	folder := findings.Beside(f.File, ".disks")
@@ -263,7 +263,7 @@ func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
 }
 
 // writeCluster writes the space-time diagram of a cluster's failure, and the output of its nodes, beside its file.
-func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a account.Account) {
+func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a narrative.Narrative) {
 	if a.Cluster == nil || a.Cluster.Outcome.Failure == nil {
 		return
 	}
@@ -288,11 +288,11 @@ func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a account.Ac
 func (r *reducer) unreduced(test run.Test, found explore.Found) explain.Explanation {
 	e := explain.Explanation{Test: test, Cause: found.Outcome.Failure, File: found.File}
 	ctx := context.WithoutCancel(r.env.ctx) // After an interrupt, a single run still says what was found.
-	e.Account, e.NotTried = test.Describe(ctx, found.File.Choices)
+	e.Narrative, e.NotTried = test.Describe(ctx, found.File.Choices)
 	if e.NotTried == nil {
 		e.NotTried = errors.New(r.whyNotReduced(test))
 	}
-	e.Account.Delays = slices.DeleteFunc(e.Account.Delays, func(d account.Delay) bool { return d.File == "" })
+	e.Narrative.Delays = slices.DeleteFunc(e.Narrative.Delays, func(d narrative.Delay) bool { return d.File == "" })
 	return e
 }
 
@@ -312,10 +312,10 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 // confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
 // other tests are.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
-	if f.File != "" && r.writePlain(f, e.Test, e.Account) {
+	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) {
 		return
 	}
-	native, err := r.build.explainer().Confirm(r.env.ctx, e.Test, e.Account, e.Cause)
+	native, err := r.build.explainer().Confirm(r.env.ctx, e.Test, e.Narrative, e.Cause)
 	if err != nil {
 		f.NotTried = err.Error()
 		return
@@ -325,7 +325,7 @@ func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
 
 // writePlain writes the failure of a program beside its file, as a test that needs only the standard library. It
 // reports whether that test fails with plain go test.
-func (r *reducer) writePlain(f *explain.Finding, test run.Test, a account.Account) bool {
+func (r *reducer) writePlain(f *explain.Finding, test run.Test, a narrative.Narrative) bool {
 	path := findings.Beside(f.File, "_test.go")
 	if r.env.Folder != "" { // go test ./... must not take the folder for a package
 		path = filepath.Join(r.env.Folder, "testdata", filepath.Base(path))
@@ -350,9 +350,9 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 	}
 }
 
-// describe adds the account of a run to its finding. A statement takes time, so a goroutine that another one overtakes
-// at a database is always delayed while timers fire: that alone does not make an anomaly a matter of timing.
-func describe(f *explain.Finding, a account.Account, choices explore.Choices) {
+// describe adds the narrative of a run to its finding. A statement takes time, so a goroutine that another one
+// overtakes at a database is always delayed while timers fire: that alone does not make an anomaly a matter of timing.
+func describe(f *explain.Finding, a narrative.Narrative, choices explore.Choices) {
 	f.Describe(a)
 	anomaly := a.Statements != nil && a.Statements.Anomaly != ""
 	if anomaly && f.Kind == explain.Timing && !gotest.NeedsLongDelay(choices) {
@@ -367,12 +367,12 @@ func linesOf(e explain.Explanation, f explain.Finding) []settings.Line {
 	add := func(role settings.Role, at gotest.Place) {
 		lines = append(lines, settings.Line{Role: role, File: at.File, Number: at.Line})
 	}
-	for _, a := range e.Account.Run.Assertions {
+	for _, a := range e.Narrative.Run.Assertions {
 		if assertions.Broken(a) && a.Name == e.Cause.Key {
 			add(settings.Failing, gotest.Place{File: p.Relative(a.File), Line: a.Line})
 		}
 	}
-	if len(f.Delays) <= account.MaxDelays { // More have not been reduced to those that matter.
+	if len(f.Delays) <= narrative.MaxDelays { // More have not been reduced to those that matter.
 		for _, d := range f.Delays {
 			add(settings.Racing, d.Place)
 		}

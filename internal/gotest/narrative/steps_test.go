@@ -1,4 +1,4 @@
-package account
+package narrative
 
 import (
 	"fmt"
@@ -68,7 +68,7 @@ func TestRivalIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
 	passing.lock(shm.Performs, reader, 2, library("Get", 6), own("read", 11))
 	passing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
 
-	a := sample().account(failing.Result, nil)
+	a := sample().narrate(failing.Result, nil)
 	a.Compare(passing.Result)
 	require.Equal(t, []string{"read 10 DELAYED before it", "stop 30 sync.(*Mutex).Lock below lib.Close; OVERTAKES"},
 		listed(a.Steps))
@@ -119,7 +119,7 @@ func TestTheTestsCodeThatLeadsToARivalIsShown(t *testing.T) {
 	s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: closer, Waker: relay},
 		shm.Operation{Action: shm.Runs, Goroutine: closer})
 	s.lock(shm.Performs, closer, 1, own("stop", 30))
-	steps := strings.Join(listed(sample().account(s.Result, nil).Steps), "\n")
+	steps := strings.Join(listed(sample().narrate(s.Result, nil).Steps), "\n")
 	require.Regexp(t, ` 7 in the test; leads to the next line\n\S+ 40 (?s:.*)30 OVERTAKES`, steps)
 	require.NotContains(t, steps, " 8 ")
 }

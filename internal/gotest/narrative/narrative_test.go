@@ -1,4 +1,4 @@
-package account
+package narrative
 
 import (
 	"testing"
@@ -21,9 +21,9 @@ func TestGoroutinesAreDelayedAfterTheyHaveSent(t *testing.T) {
 		{Function: "net.(*UDPConn).WriteTo", File: "/go/src/net/udpsock.go", Line: 1},
 		{Function: "example.com/m/queue.send", File: "/m/queue/queue.go", Line: 4},
 	}}
-	require.Equal(t, "after", sample().account(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
+	require.Equal(t, "after", sample().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
 	sent.Stack = sent.Stack[1:]
-	require.Equal(t, "before", sample().account(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
+	require.Equal(t, "before", sample().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
 }
 
 func TestDelayAtTheEndOfACancellationFollowsIt(t *testing.T) {

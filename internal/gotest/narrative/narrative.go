@@ -1,4 +1,4 @@
-package account
+package narrative
 
 import (
 	"slices"
@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// Account describes a failing run by lines of the program's source.
-type Account struct {
+// Narrative describes a failing run by lines of the program's source.
+type Narrative struct {
 	Delays []Delay
 	// Machines has what went wrong on the nodes of a cluster.
 	Machines []MachineFault
@@ -63,9 +63,9 @@ type narrator struct {
 }
 
 // Of describes a run of a test that had overlay.Run.Describe set.
-func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Account {
+func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Narrative {
 	t := narrator{p, test}
-	a := t.account(r, v.Failure)
+	a := t.narrate(r, v.Failure)
 	a.Details = v.Details
 	if r.Nodes == 0 {
 		return a
@@ -79,8 +79,8 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Acco
 	return a
 }
 
-func (t narrator) account(r overlay.Result, f *explore.Failure) Account {
-	a := Account{Notes: r.Notes, Run: r, narrator: t, Failure: f}
+func (t narrator) narrate(r overlay.Result, f *explore.Failure) Narrative {
+	a := Narrative{Notes: r.Notes, Run: r, narrator: t, Failure: f}
 	story := t.storyteller(r)
 	a.Machines, a.Conditions = t.machineFaults(r, story.source), t.conditions(r, story.source)
 	a.Delays = story.delays(r)
@@ -102,7 +102,7 @@ func (t narrator) account(r overlay.Result, f *explore.Failure) Account {
 }
 
 // Compare describes the race by the difference from a passing run. Only one of the two runs may have delays.
-func (a *Account) Compare(r overlay.Result) {
+func (a *Narrative) Compare(r overlay.Result) {
 	story := a.narrator.storyteller(a.Run, r)
 	failing, passing := story.timeline(a.Run), story.timeline(r)
 	races := slices.Concat(racesOf(a.Run.Delays, failing, passing), racesOf(r.Delays, passing, failing))

@@ -1,4 +1,4 @@
-// Package account describes a run of a Go test for people: its delays and steps by lines of the source, and for a
+// Package narrative describes a run of a Go test for people: its delays and steps by lines of the source, and for a
 // cluster its faults, statements, output and trace. It runs nothing.
 //
 // The steps of a report come from the run's log of operations. A timeline merges these into events, one for each visit
@@ -8,4 +8,4 @@
 // Not promised: that the steps include an access to plain memory, which no log has.
 //
 //simvet:outside it reads the source of other programs
-package account
+package narrative

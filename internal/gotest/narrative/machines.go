@@ -1,4 +1,4 @@
-package account
+package narrative
 
 import (
 	"cmp"
@@ -60,7 +60,7 @@ func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []Machin
 func (f MachineFault) IsThreadDelay() bool { return f.Kind == nodes.DelayedThread }
 
 // HasDisksToKeep reports whether a node has lost power whose disk is worth keeping; see nodes.Run.Keep.
-func (a Account) HasDisksToKeep() bool {
+func (a Narrative) HasDisksToKeep() bool {
 	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool {
 		return f.Kind == nodes.PowerCut && !f.onDatabase
 	})
