@@ -35,7 +35,10 @@ func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now co
 
 // updateProfile keeps what incident records need of a heartbeat.
 func (m *members) updateProfile(x *manager, in *protocol.ManagerHeartbeat) {
-	absences := in.Absences[:min(len(in.Absences), incident.MaxEvents)]
+	var absences []incident.Event
+	if in.Absences != nil {
+		absences = in.Absences.Events[:min(len(in.Absences.Events), incident.MaxEvents)]
+	}
 	if x.profile.Workers != in.Workers || x.profile.Cores != in.Cores || x.profile.Leaving != in.Leaving ||
 		!slices.Equal(x.profile.Absences, absences) {
 		profile := *x.profile

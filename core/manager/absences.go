@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -17,7 +18,7 @@ const maxAbsences = 16
 // manager's task updates them.
 type absences struct {
 	list      []absence
-	published atomic.Pointer[[]incident.Event] // for the gate task
+	published atomic.Pointer[incident.Record] // for the heartbeats of the gate task; nil without absences
 }
 
 // absence is an event of a worker, with the times of the wall clock.
@@ -25,14 +26,6 @@ type absence struct {
 	incident.Event
 	member  *member
 	endedAt core.Instant
-}
-
-// events returns what a heartbeat reports. Any task may call it.
-func (l *absences) events() []incident.Event {
-	if events := l.published.Load(); events != nil {
-		return *events
-	}
-	return nil
 }
 
 // update begins and ends absences by the present state of the members. A silence begins with the last heartbeat before
@@ -64,11 +57,12 @@ func (l *absences) update(all members, now core.Instant, wall time.Time, keep ti
 		changed = l.add(absence{e, x, now}) || changed
 	}
 	if changed {
-		var events []incident.Event
+		var record *incident.Record
 		for _, a := range l.list {
-			events = append(events, a.Event)
+			record = cmp.Or(record, &incident.Record{})
+			record.Events = append(record.Events, a.Event)
 		}
-		l.published.Store(&events)
+		l.published.Store(record)
 	}
 }
 

@@ -21,7 +21,7 @@ func TestAbsencesAreDatedBoundedAndExpire(t *testing.T) {
 		all = append(all, &member{name: strconv.Itoa(i), health: suspected, receivedAt: core.Instant(time.Second)})
 	}
 	update(all, 4)
-	require.Len(t, l.events(), maxAbsences)
+	require.Len(t, l.published.Load().Events, maxAbsences)
 
 	for _, x := range all {
 		x.health = dead
@@ -29,8 +29,8 @@ func TestAbsencesAreDatedBoundedAndExpire(t *testing.T) {
 	}
 	update(nil, 18)
 	require.Equal(t, incident.Event{Kind: incident.WorkerLost, Worker: "0", From: 1001_000, Until: 1018_000},
-		l.events()[0])
+		l.published.Load().Events[0])
 
 	update(nil, 79)
-	require.Empty(t, l.events())
+	require.Nil(t, l.published.Load())
 }

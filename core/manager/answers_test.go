@@ -206,9 +206,9 @@ registers again
 
 lost its gate
   worker.register               ok
-  worker.register, of several   not owner
+  worker.register, of several   not found
   worker.heartbeat              ok
-  worker.heartbeat, of several  not owner
+  worker.heartbeat, of several  not found
   worker.report                 -
   attempt.ended                 ok | not found
   attempt.refused               ok

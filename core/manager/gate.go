@@ -134,7 +134,7 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 		protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{
 			Datacenter: m.config.Datacenter, Boot: m.boot, Level: backpressure.Level(m.level.Load()),
 			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(), Older: older,
-			Workers: m.workers.count(), Absences: m.workers.absences.events(),
+			Workers: m.workers.count(), Absences: m.workers.absences.published.Load(),
 		})
 }
 

@@ -89,9 +89,9 @@ type ManagerHeartbeat struct {
 	// Older names its workers with an edition before ChangeEdition, one a line.
 	Older   string
 	Workers uint32 // as in ManagerHello
-	// Absences are its workers that were recently silent, were lost or have left, for incident records. Their times are
-	// Unix milliseconds of the manager's wall clock.
-	Absences []incident.Event
+	// Absences has, as its Events, the workers that were recently silent, were lost or have left; nil without any.
+	// Their times are Unix milliseconds of the manager's wall clock. A slice would make the heartbeat incomparable.
+	Absences *incident.Record
 }
 
 // Fields implements wire.Message.
@@ -104,7 +104,7 @@ func (m *ManagerHeartbeat) Fields(c *wire.Coder) {
 	c.Bool(6, &m.Leaving)
 	c.String(7, &m.Older)
 	wire.Enum(c, 8, &m.Workers)
-	wire.List(c, 9, &m.Absences)
+	wire.Optional(c, 9, &m.Absences)
 }
 
 // Complete is a datacenter's hint that every worker of a job has reported all windows up to and including Through.

@@ -58,8 +58,9 @@ func TestPushLogFollowsSessions(t *testing.T) {
 	gap := func(to uint64) fact.PushIn { return fact.PushIn{Job: "j1", From: 1, Number: to, Gap: true} }
 	again, ended := came(2), fact.NotFinished{Job: "j1"}
 	again.Known = true
-	reboots := history{func(_ *Audit, observe func(check.Observation)) {
-		observe(check.Observation{Node: topo.Gate, Incarnation: 1, Event: fact.Queue{}})
+	reboots := history{func(s *Audit, _ func(check.Observation)) { // An idle gate notes no fact.
+		s.World.AddNode(topo.Gate, nil).Restart()
+		s.World.Run()
 	}}
 	other := came(3)
 	other.Digest++
