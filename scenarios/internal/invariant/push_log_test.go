@@ -59,7 +59,9 @@ func TestPushLogFollowsSessions(t *testing.T) {
 	again, ended := came(2), fact.NotFinished{Job: "j1"}
 	again.Known = true
 	reboots := history{func(s *Audit, _ func(check.Observation)) { // An idle gate notes no fact.
-		s.World.AddNode(topo.Gate, nil).Restart()
+		gate := s.World.AddNode(topo.Gate, nil)
+		gate.Restart()
+		s.World.Workload(gate, "idle", func(core.Env) {})
 		s.World.Run()
 	}}
 	other := came(3)
