@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -184,7 +185,7 @@ func (p *Pipeline) keep(c *Cause, f Failure, from explore.Found, rate settings.R
 	if !repeats(from) {
 		return
 	}
-	lines := evidence.Lines(f.File.Failure, ModuleOf(p.Source), p.Source)
+	lines := evidence.Lines(f.File.Failure, gotool.ModuleOf(p.Source), p.Source)
 	c.File.Config = settings.Config{Incident: p.Incident, Rate: rate, Lines: lines}.AddTo(f.File.Config)
 	c.Err = c.Write(p.Folder, func(path string) string { return p.ReplayCommand(f.File.Scenario, path) })
 }

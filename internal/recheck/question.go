@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -34,7 +35,7 @@ type Question struct {
 // subject is a test that has been built.
 type subject interface {
 	// replay runs a failure file, and similar schedules if it passes.
-	replay(ctx context.Context, path string) Answer
+	replay(ctx context.Context, kept findings.Kept) Answer
 	search(ctx context.Context, r round) Answer
 	// reached reports for each watched line whether a run has reached it.
 	reached() []bool
@@ -101,7 +102,7 @@ func (s *session) replayFile(ctx context.Context) Answer {
 	if err != nil {
 		return Answer{Problem: err}
 	}
-	return s.replay(ctx, path)
+	return s.replay(ctx, findings.Kept{Path: path, File: file})
 }
 
 // isWanted reports whether a failure is the one that is looked for.

@@ -107,20 +107,19 @@ func (m *simulation) reached() (all []bool) {
 	return all
 }
 
-func (m *simulation) replay(ctx context.Context, path string) (a Answer) {
-	checked, output, err := m.run(ctx, filepath.Dir(path), "-sim.replay="+path)
-	recorded, unreadable := explore.ReadFile(path)
+func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) {
+	checked, output, err := m.run(ctx, filepath.Dir(kept.Path), "-sim.replay="+kept.Path)
 	// The released versions of package simtest report a replay only in their output.
 	says := func(v explore.Verdict) bool { return strings.Contains(output, "replayed: "+v.String()) }
 	switch {
 	case checked != nil && checked.Replayed != nil:
 		a.add(*checked.Replayed, m.session.isWanted(*checked.Replayed), 0, "")
 	case says(explore.Identical), says(explore.SameFailure), says(explore.Nearby):
-		a.add(recorded.Failure, true, 0, "")
+		a.add(kept.File.Failure, true, 0, "")
 	case says(explore.OtherFailure):
 		a.add(explore.FileFailure{Key: "in the replay"}, false, 0, "")
 	default:
-		a.Problem = errors.Join(err, unreadable)
+		a.Problem = err
 	}
 	return a
 }

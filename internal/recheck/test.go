@@ -54,12 +54,8 @@ func openTest(ctx context.Context, s *session) (subject, error) {
 func (t goTest) close()          { t.engine.Close() }
 func (t goTest) reached() []bool { return t.engine.Reached() }
 
-func (t goTest) replay(_ context.Context, path string) Answer {
-	file, err := explore.ReadFile(path)
-	if err != nil {
-		return Answer{Problem: err}
-	}
-	result, err := t.engine.Replay(findings.Kept{Path: path, File: file}, nil)
+func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
+	result, err := t.engine.Replay(kept, nil)
 	a := Answer{Problem: err}
 	for _, f := range result.Findings {
 		a.add(failureOf(f), t.isWanted(f), 0, "")

@@ -107,7 +107,7 @@ func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args .
 // ForModule is like ForPackages for the files of the module around a folder, whatever their build tags. It leaves out
 // the modules that this one requires, unless they are in its vendor folder, and hidden or linked folders within it.
 func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
-	module := moduleAround(folder)
+	module := gotool.ModuleOf(folder)
 	if module == "" {
 		return o, nil
 	}
@@ -157,18 +157,6 @@ func (o Overlay) withPointsIn(files []string, scratch string) (Overlay, error) {
 	}
 	o.File, err = gotool.WriteOverlay(replace, scratch)
 	return o, err
-}
-
-// moduleAround returns the nearest folder with a go.mod, from a folder upwards, or "" if there is none.
-func moduleAround(folder string) string {
-	folder, _ = filepath.Abs(folder) // Without a working folder, the go command fails.
-	for !exists(filepath.Join(folder, "go.mod")) {
-		if folder == filepath.Dir(folder) {
-			return ""
-		}
-		folder = filepath.Dir(folder)
-	}
-	return folder
 }
 
 // notOfModule reports whether a folder below a module is not part of it.

@@ -220,7 +220,7 @@ func (o Overlay) defaultsIn(folder string) gotool.Defaults {
 	if flags.Value("overlay") != "" {
 		flags = flags.With("overlay", o.File)
 	}
-	if moduleAround(folder) != moduleAround(o.Toolchain.folder) { // Another module has requirements of its own.
+	if gotool.ModuleOf(folder) != gotool.ModuleOf(o.Toolchain.folder) { // Another module has its own requirements.
 		flags = flags.Without("modfile")
 		if flags.Value("mod") == "vendor" {
 			flags = flags.Without("mod")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/stop"
@@ -162,7 +163,7 @@ func (s *suite) replayKept(t testing.TB, m *member) {
 	t.Helper()
 	here := s.pipeline.Source
 	kept, errs := findings.Read(filepath.Join(here, "testdata", "failures"))
-	if root := findings.ModuleOf(here); root != "" && root != here {
+	if root := gotool.ModuleOf(here); root != "" && root != here {
 		more, unreadable := findings.Read(filepath.Join(root, "testdata", "failures"))
 		kept, errs = append(kept, more...), append(errs, unreadable...)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -85,9 +86,9 @@ func fromRoot(path string) (string, error) {
 	if filepath.IsAbs(path) {
 		return path, nil
 	}
-	root, err := moduleRoot()
-	if err != nil {
-		return "", err
+	root := gotool.ModuleOf(".")
+	if root == "" {
+		return "", fmt.Errorf("%s: no go.mod at or above the folder of the test: use an absolute path", path)
 	}
 	return filepath.Join(root, filepath.FromSlash(path)), nil
 }

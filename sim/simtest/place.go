@@ -8,21 +8,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
-	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-// moduleRoot returns the nearest folder, at or above the working directory, that contains a go.mod.
-func moduleRoot() (string, error) {
-	start, err := os.Getwd()
-	if err != nil {
-		return "", fmt.Errorf("module root: %w", err)
-	}
-	if root := findings.ModuleOf(start); root != "" {
-		return root, nil
-	}
-	return "", fmt.Errorf("module root: no go.mod at or above %s", start)
-}
 
 // replayCommand returns the command that replays a recorded failure, to be run at the module's root.
 func replayCommand(test, file string) string {
@@ -55,9 +42,8 @@ func testCommand(test string) string {
 
 // relativeToRoot returns a path below the module's root relative to that root, and other paths unchanged.
 func relativeToRoot(path string) string {
-	root, noRoot := moduleRoot()
-	relative, err := filepath.Rel(root, path)
-	if noRoot != nil || err != nil || !filepath.IsLocal(relative) {
+	relative, err := filepath.Rel(gotool.ModuleOf("."), path) // Without a module, no absolute path is below it.
+	if err != nil || !filepath.IsLocal(relative) {
 		return path
 	}
 	return filepath.ToSlash(relative)

@@ -71,8 +71,8 @@ func loadPackages(config *packages.Config, patterns []string) ([]*packages.Packa
 	if _, err = packages.Load(&names, patterns...); err == nil {
 		return nil, errors.New("there is no package")
 	}
-	root, here := moduleRoot(config.Dir)
-	if !here || !strings.Contains(err.Error(), "updates to go.mod needed") {
+	root := gotool.ModuleOf(config.Dir)
+	if root == "" || !strings.Contains(err.Error(), "updates to go.mod needed") {
 		return nil, err
 	}
 	folder, failed := os.MkdirTemp("", "simvet")
@@ -91,18 +91,4 @@ func loadPackages(config *packages.Config, patterns []string) ([]*packages.Packa
 		return nil, err
 	}
 	return loaded, nil
-}
-
-// moduleRoot returns the nearest folder, at or above dir, that has a go.mod.
-func moduleRoot(dir string) (string, bool) {
-	folder, err := filepath.Abs(dir)
-	for ; err == nil; folder = filepath.Dir(folder) {
-		if _, missing := os.Stat(filepath.Join(folder, "go.mod")); missing == nil {
-			return folder, true
-		}
-		if folder == filepath.Dir(folder) {
-			break
-		}
-	}
-	return "", false
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -55,4 +56,18 @@ func List[T any](command *exec.Cmd) ([]T, error) {
 		all = append(all, listed)
 	}
 	return all, nil
+}
+
+// ModuleOf returns the root of the module that a path belongs to, or "".
+func ModuleOf(path string) string { return FolderWith(path, "go.mod") }
+
+// FolderWith returns the nearest folder, from a path upwards, that has an entry; "" if there is none.
+func FolderWith(path, entry string) string {
+	folder, err := filepath.Abs(path)
+	for below := ""; err == nil && folder != below; below, folder = folder, filepath.Dir(folder) {
+		if _, missing := os.Lstat(filepath.Join(folder, entry)); missing == nil {
+			return folder
+		}
+	}
+	return ""
 }

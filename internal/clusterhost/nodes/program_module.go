@@ -3,8 +3,9 @@ package nodes
 import (
 	"debug/elf"
 	"debug/gosym"
-	"os"
 	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // moduleOf returns the folder of the module whose program a binary is, or nothing if that is not known.
@@ -51,10 +52,8 @@ func mainFile(binary string) string {
 
 // moduleAbove returns the nearest folder above a file that has a go.mod, or nothing.
 func moduleAbove(file string) string {
-	for folder := filepath.Dir(file); folder != file; file, folder = folder, filepath.Dir(folder) {
-		if _, err := os.Stat(filepath.Join(folder, "go.mod")); err == nil && filepath.IsAbs(folder) {
-			return folder
-		}
+	if !filepath.IsAbs(file) {
+		return ""
 	}
-	return ""
+	return gotool.ModuleOf(file)
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/term"
+
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/transport"
 )
@@ -96,4 +98,9 @@ func (c *Console) ExitCode(err error) int {
 		code = exitcode.Crashed // the node's log has the stack
 	}
 	return code
+}
+
+// IsTerminal reports whether Out is a terminal, where a line can be rewritten.
+func (c *Console) IsTerminal() bool {
+	return c.Terminal != nil && term.IsTerminal(int(c.Terminal.Fd()))
 }

@@ -1,8 +1,6 @@
 package searchcmd
 
 import (
-	"golang.org/x/term"
-
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/demo"
 )
@@ -24,5 +22,5 @@ func (*DemoCommand) Help() string {
 // Run executes the command.
 func (d *DemoCommand) Run(c *console.Console) error {
 	c.StopWithReader()
-	return demo.Execute(c.Ctx, d.Fault, c.Out, c.Terminal != nil && term.IsTerminal(int(c.Terminal.Fd())))
+	return demo.Execute(c.Ctx, d.Fault, c.Out, c.IsTerminal())
 }

@@ -3,14 +3,11 @@ package searchcmd
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"os"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"strconv"
@@ -218,7 +215,7 @@ func (s *SimCommand) explore(
 ) ([]explore.Report, error) {
 	ctx, stop := context.WithCancel(c.Ctx)
 	defer stop()
-	watch := campaign.NewWatch(c.Out, onTerminal(c.Out), demands, time.Now())
+	watch := campaign.NewWatch(c.Out, c.IsTerminal(), demands, time.Now())
 	defer watch.End()
 	switch {
 	case s.For > 0 && s.Seeds == 0 && len(s.Scenarios) == 0:
@@ -249,25 +246,12 @@ func (s *SimCommand) explore(
 	})
 }
 
-// onTerminal reports whether out is a terminal, where a line can be rewritten.
-func onTerminal(out io.Writer) bool {
-	file, ok := out.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := file.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
-
 // baseSeed returns the seed for the flags --seed and --seed-of: a random one if neither is set.
 func baseSeed(seed uint64, commit string) (uint64, error) {
 	if commit != "" {
 		return seedOf(commit)
 	}
-	for seed == 0 {
-		seed = randomSeed()
-	}
-	return seed, nil
+	return cmp.Or(seed, 1+rand.Uint64N(1<<53-1)), nil // Every JSON reader keeps a number below 2^53 exact.
 }
 
 // commitDigits is how many digits of a commit's hash make its seed. The seed stays below 2^53, which every JSON reader
@@ -284,13 +268,6 @@ func seedOf(commit string) (uint64, error) {
 	}
 	return 0, fmt.Errorf("--seed-of %s: must be a commit's hash, or at least its first %d hexadecimal digits",
 		commit, commitDigits)
-}
-
-// randomSeed returns a seed below 2^53, which every JSON reader keeps exact.
-func randomSeed() uint64 {
-	var b [8]byte
-	_, _ = rand.Read(b[:]) // it never fails
-	return binary.LittleEndian.Uint64(b[:]) >> 11
 }
 
 // chosenScenarios finds scenarios by name. The error for an unknown name lists similar ones.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
@@ -30,7 +31,7 @@ type simFailures struct {
 func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) *simFailures {
 	_, source, _, _ := runtime.Caller(0) // The lines of a failure are in the source that this program was built from.
 	return &simFailures{SimCommand: s, c: c, recorder: recorder, pipeline: findings.Pipeline{
-		Folder: s.Out, Source: filepath.Join(findings.ModuleOf(source), "scenarios"), Incident: s.around.document(),
+		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"), Incident: s.around.document(),
 		Similar: maxSimilar, Shrink: s.Shrink, Progress: c.Err, SeedCommand: s.seedCommand,
 		ReplayCommand: func(_, path string) string { return campaign.ReplayCommand(path) },
 	}}
