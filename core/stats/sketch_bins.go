@@ -16,7 +16,7 @@ const (
 	linear    = 10.0 / 7
 )
 
-// logBase is the base of the logarithm that numbers the bins. Its exponent makes up for the approximation's error.
+// logBase is the base of the logarithm that numbers the bins. Its exponent corrects the approximation's error.
 var logBase = math.Pow((1+RelativeError)/(1-RelativeError), 10*math.Ln2/7)
 
 // binsPerOctave is the number of bins from a duration to twice that duration.

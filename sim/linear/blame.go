@@ -27,7 +27,7 @@ func (m *model) blame(operations []operation, found finding) *Contradiction {
 			}
 		}
 	}
-	if len(minimal.right) < len(history.right) { // It lacks an operation, such as the write of a right value.
+	if len(minimal.right) < len(history.right) { // An operation is missing, such as the write of a right value.
 		if complete := history.minimize(); m.left >= 0 {
 			minimal = complete
 		}

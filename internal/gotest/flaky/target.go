@@ -33,7 +33,7 @@ type clue struct {
 	symptom    verdict.Symptom // none for a message, Panics for any crash, Deadlock for any hang
 	file, line string          // The file has no folder, because go test prints none with a message.
 	gist       message.Gist    // of its message, its panic, or the last line before an exit, which has no file
-	inLibrary  bool            // It is a frame of the standard library.
+	inLibrary  bool            // the frame belongs to the standard library
 }
 
 func (c clue) equal(other clue) bool {

@@ -28,7 +28,7 @@ type Challenge struct {
 
 // A Trial is how a run of a Challenge has ended.
 type Trial struct {
-	Fails, Recurs bool          // It has a failure, and that is the recorded one.
+	Fails, Recurs bool          // whether the run has a failure, and whether that is the recorded one
 	Took          time.Duration // virtual time until the test has ended
 }
 

@@ -139,7 +139,7 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 		return b.obstructed(Differs, "two runs with one seed were different")
 	case first.Failure == nil:
 		return b.measured(first)
-	case t.realSockets: // They have not helped.
+	case t.realSockets: // Real sockets have not helped.
 		return b.obstructed(AlwaysFails, first.Failure.Key)
 	}
 	if passed, ok := t.findPassing(ctx, first, limit); ok {

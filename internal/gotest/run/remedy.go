@@ -105,7 +105,7 @@ func (t Test) Remedy(r Result) string {
 		sought = append(slices.Clip(sought), shm.DockerPort)
 	}
 	for _, port := range sought {
-		if port >= firstRandomPort && r.Records.Uses.Has(shm.UsesProcess) { // It is probably the port of a child.
+		if port >= firstRandomPort && r.Records.Uses.Has(shm.UsesProcess) { // probably the port of a child
 			continue
 		}
 		flag, name := serverAt(port)
