@@ -22,13 +22,13 @@ type Config struct {
 	Tests    bool     // check test files too
 	// TestTasks checks what runs inside a World in test files, too: functions that take a core.Env.
 	TestTasks bool
-	// Held selects the files to check. Nil selects all files except those of packages marked with
+	// Held selects the files to check. Nil selects all files except the files of packages marked with
 	// //simvet:outside. Generated files are never checked.
 	Held func(packagePath string, file *ast.File) bool
 }
 
 // Packages loads the packages of a module and checks them. Findings are sorted by position; files under Dir are
-// named relative to it. The error lists packages that do not load or compile; the findings are then those of
+// named relative to it. The error lists packages that do not load or compile; the findings then come from
 // the other packages.
 func Packages(config Config) ([]Finding, error) {
 	patterns := config.Patterns

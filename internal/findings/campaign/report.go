@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// class is that of all cases in JUnit.
+// class is the class of all cases in JUnit.
 const class = "windtunnel.sim"
 
 // Report returns the campaign for CI systems: the runs, each failure, and missing coverage.

@@ -150,7 +150,7 @@ func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) ove
 	return process
 }
 
-// A rank applies even if its number is that of the kind Deadline.
+// A rank applies even if its number equals the kind Deadline.
 func checkGivenRank(t *testing.T, p gotest.Package) {
 	process := unusualRun(t, p, "TestStart")
 	process.DelaySeed, process.Strategy = 1, overlay.Strategy{Ranked: 1}

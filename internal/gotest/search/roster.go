@@ -68,7 +68,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 	return all, nil
 }
 
-// admit returns those of the examined tests that can be searched, and accounts for the others.
+// admit returns the examined tests that can be searched, and accounts for the others.
 func (r *roster) admit(examined []*candidate) (searched []Searched) {
 	r.env.printf("%s", r.build.localhost.Notices())
 	for _, c := range examined {
@@ -315,7 +315,7 @@ func (r *roster) unexamined(c *candidate) {
 }
 
 // account adds how much a test was searched to the result. The report gets the failures of its baseline and
-// its enumeration, which replace those of random runs.
+// its enumeration, which replace the failures of random runs.
 func (r *roster) account(report *Report) {
 	baseline := r.examined[report.Scenario]
 	report.Runs += r.passed[report.Scenario]
@@ -371,7 +371,7 @@ func (r *roster) account(report *Report) {
 	r.accounted = append(r.accounted, searched)
 }
 
-// checkedRuns returns the number of runs that count for the coverage, with those of earlier calls.
+// checkedRuns returns the number of runs that count for the coverage, with the runs of earlier calls.
 func (s Searchable) checkedRuns() int { return s.Runs + s.Earlier - s.Throttled }
 
 // describeThrottled says why runs of a test do not count, and what to do.

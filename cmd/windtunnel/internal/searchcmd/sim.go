@@ -102,7 +102,7 @@ func demandsOf(sc *scenarios.Scenario) explore.Demands {
 	return d
 }
 
-// aimedInvariants returns all invariants, each with those of the searched scenarios that aim at it.
+// aimedInvariants returns all invariants, each with the searched scenarios that aim at it.
 func aimedInvariants(searched []explore.Scenario) map[string][]string {
 	aims := map[string][]string{}
 	for _, name := range scenarios.InvariantNames() {
