@@ -23,7 +23,7 @@ const NotSimulated = "not simulated: "
 const RunVariable = "WINDTUNNEL_RUN"
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e0b
+const RunMagic = 0x77696e6474756e0c
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -76,6 +76,8 @@ const (
 	FlagMonotonic                    // see overlay.Run.Monotonic
 	FlagRealSockets                  // see overlay.Run.RealSockets
 	FlagEndsAfterFailure             // see overlay.Run.EndsAfterFailure
+	FlagClockPoints                  // see overlay.Run.ClockPoints
+	FlagCollects                     // see overlay.Run.Collects
 )
 
 // Results is what the process writes while it runs.
@@ -98,6 +100,8 @@ type Results struct {
 	ReadsClock uint64 // 1: code outside of package testing has read the wall clock
 	LongWrites uint64 // TCP writes of more than one segment that have arrived
 	ShortReads uint64 // the number of recorded short reads
+
+	Collections uint64 // garbage collections during delays
 
 	// Sought has the first ports of localhost at which the program has looked for a server in vain, and then zeros. The
 	// Unix socket of Docker or PostgreSQL counts as its usual port.

@@ -7,18 +7,24 @@ import (
 )
 
 // Features is a set of changes to the simulated machine, each of which gives the choices of a run another meaning. A
-// new run has all of them, and a replay has those that its file lists.
+// new run has UsualFeatures, and a replay has those that its file lists.
 type Features uint32
 
 // The features, in the order of featureNames.
 const (
 	EndsAfterFailure Features = 1 << iota // see overlay.Run.EndsAfterFailure
 	Monotonic                             // see overlay.Run.Monotonic
+	ClockPoints                           // see overlay.Run.ClockPoints
+	Collections                           // some runs have overlay.Run.Collects
 	AllFeatures      Features = 1<<iota - 1
+
+	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
+	BusyFeatures  = ClockPoints | Collections
+	UsualFeatures = AllFeatures &^ BusyFeatures
 )
 
 // featureNames has the names in failure files. A released name never changes.
-var featureNames = []string{"ends-after-failure", "monotonic"}
+var featureNames = []string{"ends-after-failure", "monotonic", "clock-points", "collections"}
 
 // String returns the names of the features.
 func (f Features) String() string {

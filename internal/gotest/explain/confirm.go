@@ -22,6 +22,8 @@ type Confirmation struct {
 	OneCPU bool    `json:"one_cpu,omitempty"` // The runs had GOMAXPROCS=1.
 	Runs   int     `json:"runs"`
 	Failed int     `json:"failed"` // So many runs have failed in the same way.
+	// Collects reports that garbage was collected at each sleep.
+	Collects bool `json:"collects,omitempty"`
 }
 
 // Slept is a place with a sleep.
@@ -49,6 +51,9 @@ func (c Confirmation) String() string {
 	text := "plain go test, with " + sleeps(c.Places)
 	if len(c.Places) == 0 {
 		text = "plain go test, as it is"
+	}
+	if c.Collects {
+		text += ", and runtime.GC() there"
 	}
 	if c.OneCPU {
 		text += ", at GOMAXPROCS=1"
@@ -144,10 +149,14 @@ func (x Explainer) Confirm(
 	if _, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
 		built.until = func(output []byte) bool { return verdict.Logged(output, cause.Key) }
 	}
+	var env []string
+	if a.Collected {
+		env = []string{collectVariable + "=1"}
+	}
 	r := plainRunner{
 		fails: func(tried attempt) bool {
 			t.Timeout = nativeTimeout + 2*waitOf(a, cause) + tried.sleepsFor()
-			plain := built.run(ctx, t, tried.environment())
+			plain := built.run(ctx, t, append(tried.environment(), env...))
 			if built.until != nil {
 				return !plain.Passed && built.until([]byte(plain.Output))
 			}
@@ -159,7 +168,9 @@ func (x Explainer) Confirm(
 		r.limit = min(max(x.Share/3, minAttemptsFor), maxAttemptsFor)
 	}
 	r.until = time.Now().Add(r.limit)
-	return confirm(pauses, func(tried attempt, runs int) Confirmation { return r.try(ctx, tried, runs) }), ctx.Err()
+	c := confirm(pauses, func(tried attempt, runs int) Confirmation { return r.try(ctx, tried, runs) })
+	c.Collects = a.Collected
+	return c, ctx.Err()
 }
 
 // plainRunner runs the attempts of one confirmation within its time.

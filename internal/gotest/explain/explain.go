@@ -30,6 +30,8 @@ type Explanation struct {
 	Native    *Confirmation // nil if plain go test was not tried
 	// NotTried says why it was not.
 	NotTried error
+	// OutOfTime reports that shrinking has ended before it had tried the run without each of its delays.
+	OutOfTime bool
 }
 
 // maxExplained is how many failing runs of a cause are reduced until one has a clear explanation.
@@ -98,6 +100,7 @@ func (x Explainer) reduce(
 			e.File = found.File
 		}
 	}
+	e.OutOfTime = !shrunk.Complete() && len(e.File.Choices) > 1
 	return x.complete(ctx, t, e), nil
 }
 

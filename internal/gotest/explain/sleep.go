@@ -40,6 +40,9 @@ type statements struct {
 // the length in milliseconds, how many passes do not sleep, and how many then do.
 const sleepVariable = "WINDTUNNEL_SLEEP_"
 
+// collectVariable is set in the environment if each sleep begins with garbage collections. A sync.Pool survives one.
+const collectVariable = "WINDTUNNEL_COLLECT"
+
 // sleepFunction is what an inserted call calls; %[1]d is the number of the sleep. It takes real time also in a test
 // that has virtual time, where time.Sleep would keep a lock for ever if another goroutine waits for it.
 const sleepFunction = `
@@ -61,6 +64,10 @@ func windtunnelSleep%[1]d() {
 		return
 	}
 	if pass := windtunnelSleeps%[1]d.Add(1); pass > skip && pass <= skip+times {
+		if _, collects := windtunnelSyscall.Getenv("%[3]s"); collects {
+			windtunnelRuntime.GC()
+			windtunnelRuntime.GC()
+		}
 		left := windtunnelSyscall.NsecToTimespec(length * 1000000)
 		for windtunnelSyscall.Nanosleep(&left, &left) == windtunnelSyscall.EINTR {
 		}
@@ -86,7 +93,8 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 		return nil, errNoPlace
 	}
 	if !bytes.Contains(text, []byte("windtunnelSyscall ")) { // Imports follow the package clause on its line.
-		imports := `; import windtunnelSyscall "syscall"; import windtunnelAtomic "sync/atomic"`
+		imports := `; import windtunnelSyscall "syscall"; import windtunnelAtomic "sync/atomic"` +
+			`; import windtunnelRuntime "runtime"`
 		insertions = slices.Insert(insertions, 0, insertion{file.Name.End(), imports})
 	}
 	var changed bytes.Buffer
@@ -98,7 +106,7 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 		done = at
 	}
 	changed.Write(text[done:])
-	fmt.Fprintf(&changed, sleepFunction, s.number, sleepVariable)
+	fmt.Fprintf(&changed, sleepFunction, s.number, sleepVariable, collectVariable)
 	late := fmt.Sprintf("windtunnelLate%d", s.number)
 	if bytes.Contains(changed.Bytes(), []byte(late+"(")) { // Modules for Go before 1.18 have no type parameters.
 		fmt.Fprintf(&changed, "\nfunc %s[T any](value T) T {\n\twindtunnelSleep%d()\n\treturn value\n}\n",

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -255,6 +256,9 @@ func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	}
 	c.Pattern, c.WholeSuites, c.Race = ts.pattern(s.whole), s.whole, s.race
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
+	if s.delays != short {
+		c.Features = settings.BusyFeatures
+	}
 	return c
 }
 
@@ -313,8 +317,7 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	default:
 		o.Outcome, text = search.NoFailure, "no failures"
 	}
-	untried := append(slices.Clip(ts.untried), "a longer --for", "other top-level tests beside it",
-		"a garbage collection at any moment", "a delay between two readings of the clock")
+	untried := append(slices.Clip(ts.untried), "a longer --for", "other top-level tests beside it")
 	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(ts.result.Runs(), "run"),
 		strings.Join(ts.tried, "; "), strings.Join(untried, "; "))
 	if f := ts.ignored; f != nil {

@@ -16,6 +16,7 @@ type Conditions struct {
 	// Began is the time at which the run began. It is zero if that is the usual one, or if nothing has read the clock.
 	Began      time.Time   `json:"began,omitzero"`
 	ShortReads []ShortRead `json:"short_reads,omitempty"` // the first one of each line
+	Collected  bool        `json:"collected,omitempty"`   // garbage was collected during a delay
 	// Warnings say what of its installed servers is not simulated, which may be the cause of the failure.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -31,7 +32,7 @@ func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditio
 	if r.ClockShift != 0 && r.ReadsClock {
 		c.Began = time.Unix(0, shm.Epoch).Add(r.ClockShift).UTC()
 	}
-	c.Warnings = gotest.WarningsOf(r.Guests)
+	c.Warnings, c.Collected = gotest.WarningsOf(r.Guests), r.Collected
 	for _, read := range r.ShortReads {
 		operation, at := t.Package.CallSite(read.Stack)
 		place := t.Package.Place(source, operation, at)
@@ -43,7 +44,7 @@ func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditio
 }
 
 // Usual reports whether the run has the conditions of the baseline.
-func (c Conditions) Usual() bool { return c.Began.IsZero() && len(c.ShortReads) == 0 }
+func (c Conditions) Usual() bool { return c.Began.IsZero() && len(c.ShortReads) == 0 && !c.Collected }
 
 // Print writes a line for each unusual condition.
 func (c Conditions) Print(w io.Writer) {
@@ -56,6 +57,9 @@ func (c Conditions) Print(w io.Writer) {
 			fmt.Fprintf(w, ", at %s  %s", read.Place, read.Text)
 		}
 		fmt.Fprintln(w)
+	}
+	if c.Collected {
+		fmt.Fprintln(w, "it fails when garbage is collected during a delay")
 	}
 	for _, warning := range c.Warnings {
 		fmt.Fprintln(w, "warning:", warning)

@@ -6,18 +6,21 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The conditions of a run are the time of day at which it begins, and the TCP writes that arrive in two parts. They are
-// recorded choices with the default 0, so the baseline has neither, and shrinking removes what a failure does not need.
+// The conditions of a run are the time of day at which it begins, the TCP writes that arrive in two parts, and garbage
+// collections during delays. They are recorded choices with the default 0, so the baseline has none of them, and
+// shrinking removes what a failure does not need.
 
 // The names of the streams of these choices.
 const (
-	timeOfDayStream  = "time-of-day"
-	shortReadsStream = "short-reads"
+	timeOfDayStream   = "time-of-day"
+	shortReadsStream  = "short-reads"
+	collectionsStream = "collections"
 )
 
 // A beginning is a kind of time of day at which a run begins. Failure files store these values.
@@ -111,6 +114,15 @@ func chooseSplits(chooser choice.Chooser) (splits [shm.SplitGroups]uint8) {
 	return splits
 }
 
+// collectionWeights makes one run in six collect garbage. Such a run takes several times as long.
+var collectionWeights = []uint32{5, 1}
+
+// chooseCollections returns the value of overlay.Run.Collects.
+func (t Test) chooseCollections(chooser choice.Chooser) bool {
+	return t.Features&settings.Collections != 0 &&
+		choice.NewStream(choice.Config, collectionsStream).Ask(chooser, len(collectionWeights), collectionWeights) == 1
+}
+
 // neededConditions returns the conditions of a failing run without those that its failure does not need, which a run
 // that is not shrunk usually has. fails reports whether a run with some choices has the same failure.
 func neededConditions(
@@ -123,6 +135,9 @@ func neededConditions(
 	}
 	if !c.Began.IsZero() && fails(without(timeOfDayStream)) {
 		c.Began, choices = time.Time{}, without(timeOfDayStream)
+	}
+	if c.Collected && fails(without(collectionsStream)) {
+		c.Collected, choices = false, without(collectionsStream)
 	}
 	if len(c.ShortReads) > 0 && fails(without(shortReadsStream)) {
 		c.ShortReads = nil

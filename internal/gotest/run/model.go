@@ -21,7 +21,7 @@ const lastModel = 4
 
 var currentModel, firstModel, secondModel, thirdModel = model{}, older(1), older(2), older(3)
 
-func older(version int) model { return model{older: version, lacks: settings.AllFeatures} }
+func older(version int) model { return model{older: version, lacks: settings.UsualFeatures} }
 
 // modelOf returns the model under which a failure was recorded.
 func modelOf(file explore.File) model {
@@ -29,7 +29,7 @@ func modelOf(file explore.File) model {
 	if c.MachineModel < lastModel {
 		return older(max(c.MachineModel, 1))
 	}
-	return model{lacks: settings.AllFeatures &^ c.Features}
+	return model{lacks: settings.UsualFeatures &^ c.Features}
 }
 
 // precedesThird reports whether runs had no conditions yet, and keys were derived from the output of tests.
@@ -42,7 +42,7 @@ const guestModel = 2
 // settings returns what the failure file of a run with some installed servers needs to run it again.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
 	c := settings.Config{With: t.With.document(t.Package), Races: t.harness().Rules(t.Name).Races}
-	c.Features = settings.AllFeatures &^ t.model.lacks
+	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features
 	c.Inexact, c.RealSockets = t.Inexact, t.realSockets
 	if t.model != firstModel {
 		c.MachineModel = cmp.Or(t.model.older, lastModel)

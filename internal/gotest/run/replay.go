@@ -20,6 +20,7 @@ const maxReplay = 5 * time.Minute
 func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
 	symptom := verdict.SymptomOf(verdict.CauseOf(file))
 	config := settings.Read(file.Config)
+	t.Features = config.Features & settings.BusyFeatures
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
 		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets,

@@ -27,6 +27,8 @@ type Test struct {
 	Harness Harness    // GoTest by default
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
+	// Features has the settings.BusyFeatures of its runs.
+	Features settings.Features
 	// Ignore, if it is set, reports whether a run of Scenario or Planned passes although it has a failure.
 	Ignore func(*explore.Failure) bool
 	Profile

@@ -194,6 +194,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
+	test.Features = b.env.Features
 	if ignore := b.env.Ignore; ignore != nil {
 		test.Ignore = func(f *explore.Failure) bool { return ignore(findingOf(test, f, nil)) }
 	}

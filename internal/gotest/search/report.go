@@ -211,6 +211,9 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 			r.delays = append(r.delays, delay)
 		}
 	}
+	if e.OutOfTime && r.env.ctx.Err() == nil {
+		f.Remark = "shrinking has run out of time, so not all of this may matter; use a longer --shrink and --for"
+	}
 	if explain.NeedsLongDelays(e.Cause, e.File.Choices) {
 		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 	}
@@ -225,16 +228,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	if reduced {
 		r.addRates(&stored, e, limit)
 	}
-	written := findings.Failure{File: e.File}
-	written.File.Config = stored.AddTo(e.File.Config)
-	folder := cmp.Or(r.env.Folder, test.Package.FailureFolder(WorkingFolder()))
-	if err := written.Write(folder, r.env.replayCommand); err != nil {
-		r.env.problem(err)
-	} else {
-		f.File, f.Replay = written.Path, written.Story.Replay
-		r.keepDisks(&f, e)
-		writeCluster(r.env, &f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
-	}
+	r.write(&f, e, stored)
 	if reduced && e.Narrative.Program != nil && e.NotTried == nil && test.With == nil {
 		r.confirmProgram(&f, e)
 	}
@@ -243,6 +237,20 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	}
 	r.env.warn(r.env.Suite.Describe(&f))
 	return f
+}
+
+// write writes the failure file of a finding, and the files beside it.
+func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settings.Config) {
+	written := findings.Failure{File: e.File}
+	written.File.Config = stored.AddTo(e.File.Config)
+	folder := cmp.Or(r.env.Folder, e.Test.Package.FailureFolder(WorkingFolder()))
+	if err := written.Write(folder, r.env.replayCommand); err != nil {
+		r.env.problem(err)
+	} else {
+		f.File, f.Replay = written.Path, written.Story.Replay
+		r.keepDisks(f, e)
+		writeCluster(r.env, f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
+	}
 }
 
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary

@@ -1,0 +1,39 @@
+// Added to package runtime by windtunnel: what a busy machine does besides delaying goroutines that synchronise.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"internal/stringslite"
+)
+
+// seededMaxCollections bounds the collections during delays. Each takes milliseconds, and a region of addresses.
+const seededMaxCollections = 4
+
+// seededCountsAllocations is set once the program has read its memory statistics, as testing.AllocsPerRun does. It
+// would count what seededCollect allocates.
+var seededCountsAllocations bool
+
+// seededClockPoint is called before the program reads the clock, also to set a timer. The simulated sockets
+// and files read the clock within operations that must not be interrupted.
+func seededClockPoint() {
+	gp := getg()
+	if seeded.run.Flags&shm.FlagClockPoints == 0 || seeded.run.Started == 0 || seededNode != nil || gp != gp.m.curg {
+		return
+	}
+	caller := seededCaller()
+	if caller != "" && !seededOnlyMeasures(caller) && !stringslite.HasPrefix(caller, "net.") &&
+		!stringslite.HasPrefix(caller, "os.") && !stringslite.HasPrefix(caller, "internal/") {
+		seededPointAt(0, shm.Reads, nil, 0)
+	}
+}
+
+// seededCollectInDelay is called when the delay of a goroutine begins.
+func seededCollectInDelay() {
+	run := seeded.run
+	if run.Flags&shm.FlagCollects != 0 && run.Collections < seededMaxCollections && seededNode == nil &&
+		!seededCountsAllocations && gcController.gcPercent.Load() >= 0 {
+		run.Collections++
+		seededCollect()
+	}
+}
