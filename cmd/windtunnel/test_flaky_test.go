@@ -2,11 +2,13 @@ package main
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestFlakyDelaysAtTheClockAndCollectsGarbage(t *testing.T) {
@@ -16,16 +18,42 @@ func TestFlakyDelaysAtTheClockAndCollectsGarbage(t *testing.T) {
 		"TestTwoReadings": `before busy_test.go:14 `,
 		"TestWeakCache":   `garbage is collected during a delay(?s).*runtime.GC\(\) there: .*fails? in the same way`,
 	} {
-		out := search(exitcode.Failed, "--flaky", test, "--seeds", "100", "--shrink", "10m")
+		out := search(exitcode.Failed, "--flaky", test, "--no-loop", "--seeds", "100", "--shrink", "10m")
 		require.Regexp(t, want, out)
 		require.NotContains(t, out, "out of time")
 		file := regexp.MustCompile(`--replay (\S+)`).FindStringSubmatch(out)[1]
 		require.Contains(t, search(exitcode.Failed, "--replay", file), "identical")
 	}
-	search(exitcode.OK, "--flaky", "TestWithoutCollector", "--seeds", "100")
+	search(exitcode.OK, "--flaky", "TestWithoutCollector", "--no-loop", "--seeds", "100")
 }
 
 func TestReportSaysThatShrinkingHasRunOutOfTime(t *testing.T) {
 	out := searchIn(t, "testdata/flakes")(exitcode.Failed, "--run", "ManyLost", "--shrink", "3ns")
 	require.Contains(t, out, "shrinking has run out of time")
+}
+
+func TestFailureOfTheLoopBecomesTheTarget(t *testing.T) {
+	need.CC(t)
+	out := searchIn(t, "testdata/flakes")(exitcode.Failed, "--flaky", "TestDataRace", "--race")
+	require.Regexp(t, `(?s)go test -race has failed.*Previous.*short delays.*the loop has had it.*\nreplay: `, out)
+	require.Equal(t, 1, strings.Count(out, "--- FAIL"), out)
+	require.Contains(t, out, "TestDataRace: found a failure: data race at loop_test.go:")
+}
+
+func TestLoopNamesWhatAFailureNeeds(t *testing.T) {
+	search := searchIn(t, "testdata/flakes")
+	out := search(exitcode.OK, "--flaky", "TestRegisters", "--seeds", "10")
+	require.Regexp(t, `no failures(?s).*not counted: .* in round 2 of each process`, out)
+	out = search(exitcode.Failed, "--flaky", "TestAfterAnother", "--seeds", "50")
+	require.Regexp(t, `(?s)beside the other tests of its package has failed.*of: go test \S+ (-race )?-count=1\n`, out)
+}
+
+// simulateIn is searchIn for --flaky without its loop, whose failures depend on the load of the machine.
+func simulateIn(t *testing.T, module string) func(code int, flags ...string) string {
+	t.Helper()
+	search := searchIn(t, module)
+	return func(code int, flags ...string) string {
+		t.Helper()
+		return search(code, append(flags, "--no-loop")...)
+	}
 }

@@ -58,7 +58,7 @@ func TestRaceOfSharedGoroutinesIsConfirmedInTheSuite(t *testing.T) {
 }
 
 func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
-	search := searchIn(t, "testdata/suites")
+	search := simulateIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--flaky", "TestTwoFlakes", "--seeds", "1000", "--parallel", "1")
 	require.Regexp(t, `\n\d\d? runs? of 1 test`, out, "it stops at the failure")
 	require.Contains(t, out, "TestTwoFlakes: found a failure: suites_test.go:92\n")
@@ -74,7 +74,7 @@ func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
 }
 
 func TestFlakyImitatesABusyMachine(t *testing.T) {
-	search := searchIn(t, "testdata/suites")
+	search := simulateIn(t, "testdata/suites")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestElapsed"), "too slow")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestUnlucky", "--seeds", "2000"), "unlucky")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestAlways"), "is not flaky")
@@ -90,7 +90,7 @@ func TestFlakyImitatesABusyMachine(t *testing.T) {
 }
 
 func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
-	out := searchIn(t, "testdata/suites")(exitcode.Failed, "--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
+	out := simulateIn(t, "testdata/suites")(exitcode.Failed, "--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
 	require.Regexp(t, `(?s)wrong result.*when a goroutine is delayed.*fails? in the same way`, out)
 	files, err := filepath.Glob("testdata/failures/*.json")
 	require.NoError(t, err)
@@ -100,7 +100,7 @@ func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
 }
 
 func TestFlakyTellsTheErrorsOfOneLineApart(t *testing.T) {
-	search := searchIn(t, "testdata/suites")
+	search := simulateIn(t, "testdata/suites")
 	line := regexp.MustCompile(`suites_test.go:\d+`).FindString(search(exitcode.Failed, "--flaky", "TestTwoErrors"))
 	find := func(message string) string {
 		log := "--- FAIL: TestTwoErrors (1.00s)\n    " + line + ": " + message + "\n"

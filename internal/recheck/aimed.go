@@ -48,7 +48,8 @@ func (d demand) runs() int { return d.aimed + d.fresh }
 // searchesAgain is how many times as many fresh runs as a search has needed for the failure accompany the aimed ones.
 const searchesAgain = 3
 
-// demand lets the confidence rest on aimed runs if that saves half of the runs. Fresh runs cover more.
+// demand lets the confidence rest on aimed runs if that saves half of the runs. Fresh runs cover more, so they
+// decide if there have been enough of them.
 func (o observed) demand() demand {
 	d := demand{aimed: o.aimed.Runs, fresh: unratedRuns}
 	if !o.before.IsKnown() {
@@ -59,10 +60,20 @@ func (o observed) demand() demand {
 		return d
 	}
 	aimed := demand{o.needed(o.aimed.Before), max(minRound, searchesAgain*o.before.Runs/o.before.Failed), true}
-	if aimed.runs() <= d.fresh/2 {
+	if aimed.runs() <= d.fresh/2 && o.search.runs()-o.aimed.Runs < d.fresh {
 		return aimed
 	}
 	return demand{aimed: minRuns, fresh: d.fresh}
+}
+
+// spareRuns returns how many more fresh runs look for the same bug at other lines, if the confidence rests on aimed
+// runs. A fix at one of two sites leaves such a bug, which is rarer.
+func (o observed) spareRuns() int {
+	d := o.demand()
+	if !d.restsOnAim {
+		return 0
+	}
+	return int(min(float64(o.needed(o.before)), o.Rarer*float64(d.fresh))) - (o.search.runs() - o.aimed.Runs)
 }
 
 // describeCoverage says what a confidence that rests on the aimed ones among some runs is about.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -63,10 +64,13 @@ type session struct {
 // open builds the test in the working directory. isCopy says that the code is a disposable copy beside scratch.
 func (q Question) open(ctx context.Context, scratch string, t tracker, isCopy bool) (s *session, err error) {
 	s = &session{Question: q, tracker: t, scratch: scratch}
-	if q.Package == "" {
-		s.subject, err = openTest(ctx, s)
-	} else {
+	switch {
+	case q.Package != "":
 		s.subject, err = openSimulation(ctx, s, isCopy)
+	case settings.Read(q.File.Config).Loop != "":
+		s.subject, err = openLoop(ctx, s)
+	default:
+		s.subject, err = openTest(ctx, s)
 	}
 	return s, err
 }

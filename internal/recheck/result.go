@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -59,6 +60,8 @@ type observed struct {
 	long           provoke.Outlasted
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
+	isLoop         bool          // The runs are processes of plain go test, and there is no replay.
+	unrated        string        // why the control runs of a loop have measured no rate
 }
 
 func (o observed) result() Result {
@@ -71,10 +74,7 @@ func (o observed) result() Result {
 	if o.long.Runs > 0 {
 		r.LongDelays = &o.long
 	}
-	passed := "the replay and " + textfmt.Plural(r.Runs, "new run") + " pass"
-	if r.Runs == 0 {
-		passed = "the replay passes"
-	}
+	passed := o.describePassed()
 	switch {
 	case o.replay.Found != nil:
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
@@ -85,14 +85,16 @@ func (o observed) result() Result {
 		r.Advice = "wait for that goroutine, instead of sleeping or giving up so soon"
 	case all.Found != nil:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
-		r.Reason = fmt.Sprintf("the replay no longer shows the failure, but %d of %s had it",
-			all.Times, textfmt.Plural(r.Runs, "new run"))
+		r.Reason = fmt.Sprintf("%d of %s had it", all.Times, textfmt.Plural(r.Runs, "new run"))
+		if !o.isLoop {
+			r.Reason = "the replay no longer shows the failure, but " + r.Reason
+		}
 	case all.Failed > 0 && r.Runs == 0:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Caveats.Failures...)
 		r.Reason = "the replay does not have the recorded failure, but the test fails"
 	case all.Failed > 0:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Caveats.Failures...)
-		r.Reason = fmt.Sprintf("neither the replay nor any of %s has the recorded failure, but the test fails",
+		r.Reason = fmt.Sprintf("none of %s has the recorded failure, but the test fails",
 			textfmt.Plural(r.Runs, "new run"))
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
@@ -105,7 +107,7 @@ func (o observed) result() Result {
 		r.Status, r.Orders, r.Needed = Fixed, all.Orders, 0
 		r.Reason = fmt.Sprintf("all %d distinct orders of the statements pass; %s", all.Orders, passed)
 	case !o.before.IsKnown():
-		r.Reason = passed + ", but the file does not say how often the failure has happened"
+		r.Reason = passed + ", but " + cmp.Or(o.unrated, "the file does not say how often the failure has happened")
 		r.Advice = "measure that with --before COMMIT, for a commit without the fix"
 	case r.Runs-o.aimed.Runs < d.fresh, d.restsOnAim && o.aimed.Runs < d.aimed:
 		r.Reason, r.Advice = o.shortfall(passed, r.Needed)
@@ -118,6 +120,19 @@ func (o observed) result() Result {
 	return r
 }
 
+func (o observed) describePassed() string {
+	switch runs := o.search.runs(); {
+	case o.isLoop && runs == 0:
+		return "the test builds"
+	case o.isLoop:
+		return textfmt.Plural(runs, "new run") + " of plain go test pass"
+	case runs == 0:
+		return "the replay passes"
+	default:
+		return "the replay and " + textfmt.Plural(runs, "new run") + " pass"
+	}
+}
+
 // describeFix says what the runs have shown about a fix, and what they have not.
 func (o observed) describeFix() string {
 	text, restsOnAim := "before, "+o.describeBefore(), o.demand().restsOnAim
@@ -127,9 +142,9 @@ func (o observed) describeFix() string {
 		text += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
 	}
 	if o.long.Runs > 0 {
-		text += "; " + describeLimit(o.long)
+		return text + "; " + describeLimit(o.long)
 	}
-	return text
+	return text + "; no long delays were tried, so a sleep or a retry that only hides the bug may pass, too"
 }
 
 func (o observed) describeBefore() string {
@@ -173,6 +188,9 @@ func (r Result) String() string {
 	b.WriteString(string(r.Status))
 	if r.Status == Fixed && r.Orders == 0 {
 		fmt.Fprintf(&b, ", with %g%% confidence", r.Confidence)
+	}
+	if r.Aimed.Decides {
+		b.WriteString(" only for the aimed runs")
 	}
 	fmt.Fprintf(&b, "\n  %s\n", strings.ReplaceAll(r.Reason, "; ", "\n  "))
 	for _, f := range r.Failures {

@@ -82,15 +82,23 @@ func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {
 	}{
 		{
 			rare, frequent, aimed, fresh,
-			`^fixed.*\n.*\n.* 10 of 20 aimed .*\n.* 117 runs .* a.go:7\n.* other 300\n$`,
+			`^fixed.* for the aimed runs\n.*\n.* 10 of 20 aimed .*\n.* 117 runs .* a.go:7\n.* other 300\n  no long`,
 		},
 		{rare, frequent, aimed - 1, 2 * fresh, `^cannot tell(?s).* aimed runs fail at least 9 times`},
 		{rare, frequent, 2 * aimed, fresh - 1, `^cannot tell`},
 		{rare, settings.Rate{}, aimed, fresh, `^cannot tell\n.* 99\d{3} are needed`},
-		{frequent, rare, minRuns, 117, `^fixed.*\n.*\n  before, 10 of 20 runs failed\n.* rarer\n$`},
+		{frequent, rare, minRuns, 117, `^fixed.*\n.*\n  before, 10 of 20 runs failed\n.* rarer\n  no long`},
+		{rare, frequent, aimed, 100_000, `^fixed, with 99% confidence\n.*\n  before, 1 of 100 runs`},
 	} {
 		o := observed{Standard: usual, before: c.before, search: Answer{Clean: c.aimed + c.fresh}}
 		o.aimed = Aimed{Places: []string{"a.go:7"}, Before: c.aimedBefore, Runs: c.aimed}
 		require.Regexp(t, c.want, o.result().String())
 	}
+}
+
+func TestSpareRunsLookForARarerBugElsewhere(t *testing.T) {
+	o := observed{Standard: usual, before: settings.Rate{Failed: 1, Runs: 100}, search: Answer{Clean: 417}}
+	require.Zero(t, o.spareRuns())
+	o.aimed = Aimed{Before: settings.Rate{Failed: 10, Runs: 20}, Runs: 117}
+	require.Equal(t, 2700, o.spareRuns())
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -31,9 +30,9 @@ const (
 
 // simulation is a test of package simtest. It runs with the version of that package that the code requires.
 type simulation struct {
+	marks
 	session        *session
 	binary, folder string
-	placed         []bool // whether each watched line has a probe
 
 	runs int // runs so far; took is their total time
 	took time.Duration
@@ -68,14 +67,8 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 	if err != nil {
 		return nil, err
 	}
-	m.placed, err = probe.Replace(replace, s.locate(module), s.scratch, probe.Code{
-		Imports: `import windtunnel_os "os"`,
-		Call: func(i int) string { // The variable saves a system call each time.
-			return fmt.Sprintf(`if windtunnel_os.Getenv(%q) == "" { windtunnel_os.Setenv(%[1]q, "1"); `+
-				`windtunnel_os.Mkdir(%q, 0o700) }`, fmt.Sprint("WINDTUNNEL_REACHED_", i), m.mark(i))
-		},
-	})
-	if err != nil {
+	m.scratch = s.scratch
+	if err := m.watch(replace, s.locate(module)); err != nil {
 		return nil, err
 	}
 	if s.Source != "" {
@@ -93,19 +86,6 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 }
 
 func (m *simulation) close() {}
-
-// mark returns the folder that the probe of a watched line creates.
-func (m *simulation) mark(line int) string {
-	return filepath.Join(m.session.scratch, fmt.Sprint("reached", line))
-}
-
-func (m *simulation) reached() (all []bool) {
-	for i, hasProbe := range m.placed {
-		_, err := os.Stat(m.mark(i))
-		all = append(all, err == nil || !hasProbe)
-	}
-	return all
-}
 
 func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) {
 	checked, output, err := m.run(ctx, filepath.Dir(kept.Path), "-sim.replay="+kept.Path)

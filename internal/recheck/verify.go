@@ -40,6 +40,8 @@ type Verification struct {
 	Progress io.Writer
 	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
 	SearchRuns int
+
+	isMeasured bool // Measure has set Before.
 }
 
 // roundLength returns the number of runs of one search. A planned search finds less the longer it lasts, so the runs
@@ -63,7 +65,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 		return fmt.Errorf("none of %s has the failure: name a commit that has it, or use a longer --for",
 			textfmt.Plural(a.runs(), "run"))
 	}
-	v.Before, v.Seen = settings.Rate{Failed: a.Times, Runs: a.runs()}, a.Found
+	v.Before, v.Seen, v.isMeasured = settings.Rate{Failed: a.Times, Runs: a.runs()}, a.Found, true
 	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // a file of an earlier version
 		v.File.Config = settings.Config{Lines: evidence.Lines(*a.Found, s.module, "")}.AddTo(v.File.Config)
 	}
@@ -86,7 +88,13 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	}
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.replayFile(ctx)}
 	e.replay.Caveats = e.replay.Caveats.Plus(s.removedChecks())
+	plain, isLoop := s.subject.(*looped)
+	e.isLoop = isLoop
 	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
+		if isLoop && !v.isMeasured {
+			fmt.Fprintln(v.Progress, "measuring the rate of the binary that has failed")
+			e.before, e.unrated = plain.control(ctx, v.For/4)
+		}
 		v.search(ctx, s, &e)
 	}
 	result := e.result()
@@ -107,7 +115,9 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	planner, aimed := s.aim(v.Standard)
 	e.aimed = aimed
-	if e.replay.Failed == 0 {
+	if e.isLoop {
+		fmt.Fprintf(v.Progress, "repeating go test for up to %s\n", textfmt.Plural(e.demand().runs(), "run"))
+	} else if e.replay.Failed == 0 {
 		fmt.Fprintf(v.Progress, "the replay passes; searching for up to %s\n", textfmt.Plural(e.demand().runs(), "run"))
 	}
 	// After the first search, a longer one would not remove a caveat.
@@ -134,6 +144,12 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 		var broken Answer
 		e.long, broken = test.challenge(ctx, planner, began.Add(v.For))
 		e.search = e.search.plus(broken)
+	}
+	if left := v.For - time.Since(began); e.result().Confidence > 0 && e.spareRuns() > 0 && left > v.For/10 {
+		e.search = e.search.plus(v.searchUntil(ctx, s, round{
+			seed: v.Seed + 2, runs: e.spareRuns(), limit: v.For / 10, untilFound: true,
+			folder: filepath.Join(s.scratch, "spare"),
+		}, isDone))
 	}
 }
 

@@ -28,6 +28,7 @@ type Config struct {
 	With         Document // the servers on localhost: a run.With
 	Races        Document // the journey and the group: a journey.Recorded
 	Incident     Document // what the scenario was made of: an incidents.Incident
+	Loop         Document // how plain go test has had a failure that has no schedule: a loop.Record
 
 	Rate        Rate
 	RatedTest   string // the test that has Rate, if that has generated the test of the file
@@ -49,6 +50,7 @@ const (
 	withKey     = "with"
 	racesKey    = "races"
 	incidentKey = "incident"
+	loopKey     = "loop"
 	rateKey     = "failure rate"
 	ratedKey    = "failure rate of"
 	busyKey     = "failure rate on a busy machine"
@@ -63,7 +65,7 @@ func Read(config map[string]string) Config {
 		With: Document(config[withKey]), Races: Document(config[racesKey]), Incident: Document(config[incidentKey]),
 		Rate: parseRate(config[rateKey]), RatedTest: config[ratedKey], Busy: config[busyKey] != "",
 		Inexact: config[inexactKey] != "", RealSockets: config[socketsKey] != "",
-		Lines: readLines(config), Provocation: readProvocation(config),
+		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
 	}
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
 	c.GuestModel, _ = strconv.Atoi(config[guestKey])
@@ -94,6 +96,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.With != "", withKey, string(c.With))
 	putIf(c.Races != "", racesKey, string(c.Races))
 	putIf(c.Incident != "", incidentKey, string(c.Incident))
+	putIf(c.Loop != "", loopKey, string(c.Loop))
 	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
 	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
 	putIf(c.Busy, busyKey, "true")

@@ -53,6 +53,8 @@ type Finding struct {
 	// Native is what plain go test does; nil if that was not tried. NotTried says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
+	// Loop is set if the loop of --flaky has had the failure.
+	Loop *Looped `json:"loop,omitempty"`
 	// Plain is the failure of a program as a test of its own; nil if there is none. NotWritten says why.
 	Plain      *PlainTest `json:"plain,omitempty"`
 	NotWritten string     `json:"not_written,omitempty"`
@@ -116,6 +118,7 @@ func (f Finding) Text() string {
 	if f.Inexact {
 		b.WriteString("not exact: real processes, sockets or files have a part in this test, so a replay may differ\n")
 	}
+	f.Loop.write(&b, f.Kind)
 	f.reproduction(&b)
 	return b.String()
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -66,7 +65,7 @@ func weightOf(stages ...stage) (sum float64) {
 // each run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set
 // apply to all, and so does --race if the log has a data race.
 func stagesOf(t Target, c search.Config) (stages []stage) {
-	race := c.Race || slices.ContainsFunc(t.clues, func(c clue) bool { return c.symptom == verdict.DataRace })
+	race := c.Race || t.hasDataRace()
 	for _, s := range []stage{
 		{delays: short}, {delays: busy}, {delays: short, race: true}, {delays: busy, race: true},
 		{delays: busy, whole: true}, {delays: short, race: true, whole: true}, {delays: long},
@@ -82,16 +81,22 @@ func stagesOf(t Target, c search.Config) (stages []stage) {
 	return stages
 }
 
-// Search searches each target until it has its failure, and prints the results. The targets share c.For. packages
-// replace the packages of a log. The error means that some target could not be searched.
-func Search(ctx context.Context, c search.Config, packages []string, targets []Target) (search.Result, error) {
+// Options are the settings that no other search has.
+type Options struct {
+	Packages []string // replace the packages of a log
+	Loop     bool     // The tests also run by plain go test.
+}
+
+// Search searches each target until it has its failure, and prints the results. The targets share c.For. The error
+// means that some target could not be searched, or has no verdict.
+func Search(ctx context.Context, c search.Config, o Options, targets []Target) (search.Result, error) {
 	built := map[string]*search.Engine{} // by what decides the build
 	defer func() {
 		for _, engine := range built {
 			engine.Close()
 		}
 	}()
-	return searchWith(ctx, c, packages, targets, func(c search.Config) (search.Result, error) {
+	return searchWith(ctx, c, o, targets, func(c search.Config) (search.Result, error) {
 		build := fmt.Sprint(c.Suite, c.Race)
 		if engine := built[build]; engine != nil {
 			return engine.SearchWith(c)
@@ -110,7 +115,7 @@ func Search(ctx context.Context, c search.Config, packages []string, targets []T
 type searcher func(search.Config) (search.Result, error)
 
 func searchWith(
-	ctx context.Context, c search.Config, packages []string, targets []Target, do searcher,
+	ctx context.Context, c search.Config, o Options, targets []Target, do searcher,
 ) (total search.Result, failed error) {
 	total.Base = c.Base
 	c.Exhaustive, c.KnownToFail, c.CallerPrints, c.MeasureRate, c.MinShrink = true, true, true, true, 2*c.Shrink
@@ -118,12 +123,18 @@ func searchWith(
 	for i, t := range targets {
 		own := c
 		own.For = max((c.For-total.Took)/time.Duration(len(targets)-i), c.For/time.Duration(len(targets)))
-		own.Suite, own.Resume, own.StopAt = search.GoTests{Packages: t.packages(packages)}, false, t.isWanted
-		ts := targetSearch{Target: t}
+		own.Suite, own.Resume = search.GoTests{Packages: t.packages(o.Packages)}, false
+		ts := targetSearch{Target: t, loop: looper{target: t, config: own, problem: errors.New("--no-loop")}}
+		if o.Loop {
+			ts.loop.problem = ts.loop.open(ctx, t.packages(o.Packages))
+		}
 		ts.run(ctx, own, do)
+		ts.loop.close()
 		outcome, text := ts.conclude()
 		if outcome.Outcome == search.NotSearched {
 			failed = errors.Join(failed, fmt.Errorf("%s was not searched: %w", t.Test, cmp.Or(ts.err, ctx.Err())))
+		} else if outcome.Outcome == search.NoFailure {
+			failed = errors.Join(failed, ts.loop.doubt())
 		}
 		add(&total, ts.result)
 		total.Flaky, conclusions = append(total.Flaky, outcome), append(conclusions, t.Test+": "+text)
@@ -147,7 +158,8 @@ func (t Target) isWanted(f explain.Finding) bool {
 
 // A targetSearch is the search of one target.
 type targetSearch struct {
-	Target
+	Target   // Without clues from a log, it gets the clues of the loop.
+	loop     looper
 	result   search.Result
 	tried    []string // the stages that have run
 	untried  []string // the others, with the reason
@@ -169,16 +181,39 @@ const firstPassRuns = 1000
 
 // run makes all stages, and then gives the time that is left to those that have used up their runs.
 func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
+	ts.runLoop(ctx, min(firstLoopFor, c.For/4), true)
 	first, rest := c, c
-	first.Seeds = min(c.Seeds, firstPassRuns)
+	first.Seeds, first.For = min(c.Seeds, firstPassRuns), max(c.For-ts.result.Took, c.For/2)
 	stages := ts.pass(ctx, first, stagesOf(ts.Target, c), do)
 	rest.Seeds, rest.For, rest.Base = c.Seeds-first.Seeds, c.For-ts.result.Took, c.Base+1
 	if rest.Seeds > 0 && rest.For > c.For/10 {
 		ts.pass(ctx, rest, stages, do)
 	}
-	if ts.ignored != nil && ctx.Err() == nil && !slices.ContainsFunc(ts.result.Findings, ts.isWanted) {
+	if ts.runLoop(ctx, c.For-ts.result.Took, false) && len(ts.tried) > 0 {
+		first.For, first.Base = max(c.For-ts.result.Took, c.For/10), c.Base+2
+		ts.pass(ctx, first, stagesOf(ts.Target, c), do)
+	}
+	if ts.ignored != nil && ctx.Err() == nil && !ts.isDone() {
 		ts.reportIgnored(do)
 	}
+	ts.loop.addTo(&ts.result)
+}
+
+// isDone reports whether the simulation has the wanted failure.
+func (ts *targetSearch) isDone() bool { return slices.ContainsFunc(ts.result.Findings, ts.isWanted) }
+
+// runLoop gives some time to the loop, and reports whether it has found the wanted failure in that time. Without clues
+// from a log, the simulation then looks for that failure.
+func (ts *targetSearch) runLoop(ctx context.Context, limit time.Duration, isFirst bool) (found bool) {
+	if ts.isDone() || ts.loop.next(isFirst) == nil {
+		return false
+	}
+	ts.result.Took += ts.loop.run(ctx, limit, isFirst)
+	s, found := ts.loop.wanted()
+	if found && len(ts.clues) == 0 {
+		ts.clues = cluesOf(s.finding())
+	}
+	return found
 }
 
 // ignoring returns a search in which a failure at a line of the log passes if it has another message. Such a failure
@@ -215,10 +250,10 @@ func (ts *targetSearch) reportIgnored(do searcher) {
 func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stage, do searcher) (quick []stage) {
 	before, impossible := ts.result.Took, map[string]bool{} // the patterns whose tests cannot be searched
 	for i, s := range stages {
-		if ctx.Err() != nil || slices.ContainsFunc(ts.result.Findings, ts.isWanted) {
+		if ctx.Err() != nil || ts.isDone() {
 			return nil
 		}
-		if impossible[ts.pattern(s.whole)] {
+		if impossible[ts.pattern(s.whole)] || ts.hasDataRace() && !s.race {
 			continue
 		}
 		fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s)
@@ -226,6 +261,9 @@ func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stag
 		seconds := c.For.Seconds() * weightOf(s) / weightOf(stages...)
 		if len(quick) == 0 { // Otherwise the time that is left over is kept for the second pass.
 			seconds = max(seconds, left.Seconds()*weightOf(s)/weightOf(stages[i:]...))
+		}
+		if ts.loop.next(false) != nil { // It gets as much time as the stage takes.
+			seconds /= 2
 		}
 		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
 		r, err := do(ts.ignoring(own))
@@ -235,6 +273,7 @@ func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stag
 			if r.Runs() >= c.Seeds {
 				quick = append(quick, s)
 			}
+			ts.runLoop(ctx, min(r.Took, own.For), false)
 			continue
 		}
 		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s, err))
@@ -254,7 +293,7 @@ func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	if s.delays == long && !c.LongDelays {
 		c.Dismiss = ts.dismiss
 	}
-	c.Pattern, c.WholeSuites, c.Race = ts.pattern(s.whole), s.whole, s.race
+	c.Pattern, c.WholeSuites, c.Race, c.StopAt = ts.pattern(s.whole), s.whole, s.race, ts.isWanted
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
 	if s.delays != short {
 		c.Features = settings.BusyFeatures
@@ -288,7 +327,11 @@ func hasSubtest(r search.Result) bool {
 
 // conclude returns the outcome of the search, and the sentence for it.
 func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
-	o = search.Reproduction{Package: ts.Package, Test: ts.Test, Tried: ts.tried}
+	looped, unlooped, loopRuns := ts.loop.account()
+	o = search.Reproduction{
+		Package: ts.Package, Test: ts.Test, Tried: slices.Concat(looped, ts.tried),
+		LoopRuns: loopRuns, NotCounted: ts.loop.uncounted,
+	}
 	where := ""
 	found := func(outcome search.Outcome, is func(explain.Finding) bool) bool {
 		at := slices.IndexFunc(ts.result.Findings, is)
@@ -301,7 +344,7 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 		return at >= 0
 	}
 	switch {
-	case found(search.SameFailure, ts.matches):
+	case len(ts.loop.target.clues) > 0 && found(search.SameFailure, ts.matches):
 		return o, "found the failure of the log: " + o.Key
 	case ts.logged && found(search.SomeFailure, ts.isWanted):
 		return o, "found a failure, but the log does not show where its own was: " + o.Key + where
@@ -311,17 +354,21 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 		return o, "found a failure with the message of the log, at another line: " + o.Key
 	case found(search.OtherFailure, func(f explain.Finding) bool { return f.Accepted == "" }):
 		text = "found another failure (" + o.Key + "), but not that of the log"
-	case len(ts.tried) == 0:
+	case len(o.Tried) == 0:
 		o.Outcome = search.NotSearched
 		return o, "not searched"
 	default:
 		o.Outcome, text = search.NoFailure, "no failures"
 	}
-	untried := append(slices.Clip(ts.untried), "a longer --for", "other top-level tests beside it")
-	text = fmt.Sprintf("%s in %s\n  tried: %s\n  not tried: %s", text, textfmt.Plural(ts.result.Runs(), "run"),
-		strings.Join(ts.tried, "; "), strings.Join(untried, "; "))
+	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for"})
+	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
+		textfmt.Plural(ts.result.Runs(), "simulated run"), textfmt.Plural(loopRuns, "run"),
+		strings.Join(o.Tried, "; "), strings.Join(untried, "; "))
+	for _, failure := range o.NotCounted {
+		text += "\n  not counted: " + failure
+	}
 	if f := ts.ignored; f != nil {
-		text += fmt.Sprintf("\n  %s also fails with another message than the log has: %.200s", f.key,
+		text += fmt.Sprintf("\n  %s also fails with another message than the wanted one: %.200s", f.key,
 			strings.Join(strings.Fields(f.message), " "))
 	}
 	o.Timeouts = slices.Sorted(slices.Values(ts.timeouts))
@@ -338,7 +385,8 @@ func add(total *search.Result, r search.Result) {
 	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
 	for _, f := range r.Findings {
 		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {
-			return o.Package == f.Package && topOf(o.Test) == topOf(f.Test) && o.Key == f.Key
+			return o.Package == f.Package && topOf(o.Test) == topOf(f.Test) && o.Key == f.Key &&
+				(o.Loop == nil) == (f.Loop == nil) // The loop may have another message at the same line.
 		}) {
 			f.Group = 0 // Each search has its own numbers.
 			total.Findings = append(total.Findings, f)

@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
+var silent = search.Config{Out: io.Discard}
+
 func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 	named, logged := Target{Test: "TestA"}, parseLog(logs["check"].text)[0]
 	for name, c := range map[string]struct {
@@ -34,7 +36,7 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 			}
 			return r, nil
 		}
-		r, err := searchWith(t.Context(), search.Config{Out: io.Discard}, nil, []Target{c.target}, run)
+		r, err := searchWith(t.Context(), silent, Options{}, []Target{c.target}, run)
 		require.NoError(t, err, name)
 		require.Equal(t, c.outcome, r.Flaky[0].Outcome, name)
 		require.Equal(t, c.searches, r.Runs(), name)
@@ -59,7 +61,7 @@ func TestOtherMessageAtTheLineOfTheLogDoesNotEndTheSearch(t *testing.T) {
 			return r, nil
 		}
 		var out strings.Builder
-		r, err := searchWith(t.Context(), search.Config{Out: &out}, nil, parseLog(logs["check"].text), run)
+		r, err := searchWith(t.Context(), search.Config{Out: &out}, Options{}, parseLog(logs["check"].text), run)
 		require.NoError(t, err)
 		require.Equal(t, outcome, r.Flaky[0].Outcome)
 		require.Equal(t, []explain.Finding{withRace}, r.Findings)
@@ -85,7 +87,7 @@ func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
 				}
 				return search.Result{Tests: []search.Searchable{test}}, errors.New("nothing can be searched")
 			}
-			r, err := searchWith(t.Context(), search.Config{Out: io.Discard}, nil, []Target{{Test: "TestA/x"}}, run)
+			r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA/x"}}, run)
 			require.Equal(t, want, r.Flaky[0].Outcome)
 			require.Equal(t, want == search.NotSearched, err != nil)
 		}
@@ -102,7 +104,7 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 		return search.Result{Tests: []search.Searchable{{Runs: c.Seeds}}, Took: time.Second}, nil
 	}
 	c := search.Config{Out: io.Discard, Seeds: 5000, For: time.Minute}
-	_, err := searchWith(t.Context(), c, nil, []Target{{Test: "TestA"}}, run)
+	_, err := searchWith(t.Context(), c, Options{}, []Target{{Test: "TestA"}}, run)
 	require.NoError(t, err)
 	require.Equal(t, []int{1000, 1000, 1000, 1000, 1000, 4000, 4000, 4000}, seeds)
 }

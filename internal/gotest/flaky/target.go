@@ -157,6 +157,13 @@ func cluesOf(f explain.Finding) []clue {
 	return []clue{c}
 }
 
+// targetOf returns a target that wants a failure.
+func targetOf(f explain.Finding) Target { return Target{clues: cluesOf(f)} }
+
+func (t Target) hasDataRace() bool {
+	return slices.ContainsFunc(t.clues, func(c clue) bool { return c.symptom == verdict.DataRace })
+}
+
 // has reports whether a clue of the log and a clue of a finding are related.
 func (t Target) has(f explain.Finding, related func(logged, found clue) bool) bool {
 	return slices.ContainsFunc(cluesOf(f), func(found clue) bool {

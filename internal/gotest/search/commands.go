@@ -21,8 +21,8 @@ func (t Config) replayCommand(path string) string {
 	return t.withFlags("windtunnel test --replay "+textfmt.ShellQuote(ShortPath(path))) + t.replayFlags()
 }
 
-// verifyCommand returns the command that finds out whether the failure of a file is fixed.
-func (t Config) verifyCommand(path string) string {
+// VerifyCommand returns the command that finds out whether the failure of a file is fixed.
+func (t Config) VerifyCommand(path string) string {
 	return Config{Tags: t.Tags}.withFlags("windtunnel verify "+textfmt.ShellQuote(ShortPath(path))) + t.replayFlags()
 }
 
@@ -78,8 +78,8 @@ func (t Config) describePass(r findings.Replayed) string {
 	}
 	if len(r.Platform) > 0 {
 		return "it passes here, but the bug may still exist\n  " + strings.Join(r.Platform, "\n  ") +
-			"\n  to find out: " + t.verifyCommand(r.Path)
+			"\n  to find out: " + t.VerifyCommand(r.Path)
 	}
 	return "it passes now, but the file no longer fits the code, so the bug may still exist\n" +
-		"  to find out: " + t.verifyCommand(r.Path)
+		"  to find out: " + t.VerifyCommand(r.Path)
 }

@@ -1,11 +1,13 @@
 package search
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -59,8 +61,14 @@ func (p *replayer) replayKept(packages []gotest.Package, all []run.Test) {
 	}
 }
 
+var errNoSchedule = errors.New("only a loop of go test has had this failure; `windtunnel verify` repeats that loop")
+
 // replayOne replays a kept failure for the search of a scenario. accepted is why it does not count, if it does not.
 func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept, accepted string) {
+	if settings.Read(kept.File.Config).Loop != "" {
+		p.env.printf("not replayed: %s: %v\n", ShortPath(kept.Path), errNoSchedule)
+		return
+	}
 	if verdict.IsRace(kept.File) && !p.env.Race {
 		p.env.printf("not replayed: %s: a data race is found only with --race\n", ShortPath(kept.Path))
 		return

@@ -47,6 +47,9 @@ type Reproduction struct {
 	Tried   []string `json:"tried,omitempty"`
 	// Timeouts has the keys of failures that do not count, because they need longer delays than a busy machine has.
 	Timeouts []string `json:"timeouts,omitempty"`
+	// LoopRuns counts the runs of plain go test. NotCounted describes the failures that the loop may have caused.
+	LoopRuns   int      `json:"loop_runs,omitempty"`
+	NotCounted []string `json:"not_counted,omitempty"`
 }
 
 // Outcome says how what --flaky has found relates to the failure of a log.

@@ -33,5 +33,5 @@ func TestATestIsRemovedOnlyIfThatIsCertain(t *testing.T) {
 func TestVerifyGetsOnlyFlagsThatItHas(t *testing.T) {
 	config := Config{Tags: "db", Race: true, With: run.With{Servers: []string{"postgres"}, Setup: "make db"}}
 	require.Equal(t, "windtunnel verify a.json --tags=db --with=postgres --setup='make db'",
-		config.verifyCommand("a.json"))
+		config.VerifyCommand("a.json"))
 }

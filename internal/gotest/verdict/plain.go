@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// PlainRun is a run of plain go test, by which a failure is confirmed. Its toolchain is not patched, so it has no
-// records. Its output is searched for a failure that is known already, and never names a new one.
+// PlainRun is a run of plain go test. Its toolchain is not patched, so it has no records, and
+// its failure is read from its output.
 type PlainRun struct {
 	Passed, TimedOut bool
 	Output           string

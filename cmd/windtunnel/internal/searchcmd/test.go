@@ -23,6 +23,7 @@ type TestCommand struct {
 	Packages []string      `arg:"" optional:"" help:"Packages, as for go test; that of this directory by default."`
 	Pattern  string        `name:"run" help:"Tests to run, as for go test." placeholder:"REGEXP" default:"."`
 	Flaky    string        `help:"Reproduce a flaky test, or the failed tests of a CI log." placeholder:"TEST|LOG"`
+	NoLoop   bool          `help:"With --flaky: only simulate, without a loop of plain go test."`
 	For      time.Duration `help:"How long to search, in all." default:"1m"`
 	Seeds    int           `help:"Stop after this number of runs of each test." default:"1000"`
 	Seed     uint64        `help:"Base seed; random by default. It is printed." placeholder:"N" xor:"seed"`
@@ -194,6 +195,9 @@ func (t *TestCommand) validate() error {
 	}
 	if err := gotest.CheckFailures(cmp.Or(t.Failures, gotest.DefaultFailures)); err != nil {
 		return exitcode.With(exitcode.Usage, fmt.Errorf("--failures: %w", err))
+	}
+	if t.NoLoop && t.Flaky == "" {
+		return exitcode.With(exitcode.Usage, errors.New("--no-loop needs --flaky"))
 	}
 	if t.Debug && t.Replay == "" {
 		return exitcode.With(exitcode.Usage, errors.New("--debug and --debug-node need --replay FILE"))

@@ -32,6 +32,7 @@ func (t *TestCommand) searchFlaky(c *console.Console, base uint64) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, fmt.Errorf("--flaky: %w", err))
 	}
-	result, failed := flaky.Search(c.Ctx, t.config(c, base), t.Packages, targets)
+	options := flaky.Options{Packages: t.Packages, Loop: !t.NoLoop}
+	result, failed := flaky.Search(c.Ctx, t.config(c, base), options, targets)
 	return t.finish(c, result, failed, nil)
 }

@@ -1,0 +1,213 @@
+package flaky
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+const (
+	// firstLoopFor is the time of the loop before the simulation is built, and turnFor that of a variant at a time.
+	firstLoopFor, turnFor = 4 * time.Second, time.Second
+	// A process gets firstLimit, in addition to what its rounds have taken before. Once that was too short, it gets
+	// lastLimit, which outlasts the usual timeouts of tests.
+	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
+)
+
+// A looper runs the plain loop for one target. Its zero value has no variants, and does nothing.
+type looper struct {
+	target   Target
+	config   search.Config
+	overlay  overlay.Overlay // has only the toolchain
+	folder   string          // for the binaries
+	variants []*variant
+	problem  error // why there are no variants
+
+	known     []Target   // failures that are accepted, or have been examined
+	sightings []sighting // those that count
+	uncounted []string
+	timeouts  []sighting // processes that have not ended, although others have passed
+}
+
+// A sighting is a failure of the loop.
+type sighting struct {
+	loop.Sighting
+	test loop.Test
+}
+
+func (s sighting) finding() explain.Finding {
+	f := s.Failure
+	return explain.Finding{
+		Package: s.test.Package.Path, Module: s.test.Package.Module, Test: s.test.Name, Kind: explain.KindOf(f, nil),
+		Key: f.Key, Function: f.Function, Message: f.Message, Stack: f.Stack, Times: s.Rate.Failed, Runs: s.Rate.Runs,
+	}
+}
+
+// wanted returns the sighting that ends the loop, if there is one.
+func (l *looper) wanted() (_ sighting, ok bool) {
+	for _, s := range l.sightings {
+		if l.target.isWanted(s.finding()) {
+			return s, true
+		}
+	}
+	return sighting{}, false
+}
+
+// next returns the variant whose turn it is, or nil. The first stage has only those that run the test alone.
+func (l *looper) next(isFirst bool) *variant {
+	if _, found := l.wanted(); found || len(l.timeouts) > 1 || isFirst && len(l.timeouts) > 0 {
+		return nil
+	}
+	return next(l.variants, func(v *variant) bool {
+		return v.runs < l.config.Seeds && (!isFirst || v.company == alone)
+	})
+}
+
+// run gives turns to the variants for some time, and returns how much they have used.
+func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (spent time.Duration) {
+	for spent < limit && ctx.Err() == nil {
+		v := l.next(isFirst)
+		if v == nil {
+			break
+		}
+		if v.spent == 0 {
+			fmt.Fprintf(l.config.Out, "searching %s with %v\n", l.target.Test, v)
+		}
+		if b := v.binary; b.Package.Binary == "" && b.problem == nil {
+			path := filepath.Join(l.folder, fmt.Sprintf("%d.test", slices.Index(l.variants, v)))
+			b.Test, b.problem = b.Build(ctx, l.overlay, b.race, path)
+		}
+		if v.binary.problem != nil {
+			v.ended = gotest.LastLines(v.binary.problem.Error(), 1)
+			continue
+		}
+		took := l.turn(ctx, v, min(turnFor, limit-spent), limit-spent)
+		v.spent, spent = v.spent+took, spent+took
+	}
+	return spent
+}
+
+// limitOf returns the time limit of a process of a variant. left is the time that the loop has for now.
+func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
+	switch {
+	case v.company == inPackage:
+		return max(l.config.For/6, turnFor)
+	case v.binary.first == nil:
+		return max(firstLimit, left)
+	case len(l.timeouts) > 0:
+		return lastLimit + 2*overload*v.binary.first.Took
+	}
+	return firstLimit + 2*overload*v.binary.first.Took
+}
+
+// turn runs a variant for some time, or until it has a new failure. It returns the real time, or the CPU time for each
+// core if that is more.
+func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duration) time.Duration {
+	b, cores, limit := v.binary, cmp.Or(l.config.Parallel, runtime.GOMAXPROCS(0)), l.limitOf(v, left)
+	m := v.mode(cores)
+	m.Short, m.Skip = l.config.Short, l.config.Without
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	var found *sighting
+	began, cpu, isProbe := time.Now(), time.Duration(0), b.first == nil && !m.WholePackage
+	spent := func() time.Duration { return max(time.Since(began), cpu/time.Duration(cores)) }
+	err := b.Repeat(running, m, limit, func(e loop.Ended) bool {
+		cpu += e.CPU
+		v.count(e, limit)
+		if s := (sighting{loop.Sighting{Ended: e, Mode: m}, b.Test}); found == nil && l.isNew(s) {
+			found = &s
+			stop()
+		}
+		return found == nil && !isProbe && v.ended == "" && v.runs < l.config.Seeds && spent() < length
+	})
+	took := spent()
+	if found != nil {
+		l.judge(ctx, v, *found, limit)
+	} else if err != nil {
+		v.ended = err.Error()
+	}
+	return took
+}
+
+// count notes the rounds of a process that has had a time limit.
+func (v *variant) count(e loop.Ended, limit time.Duration) {
+	v.passed, v.runs = v.passed+e.Passed, v.runs+e.Passed
+	switch {
+	case e.TimedOut():
+	case e.Failure != nil:
+		v.runs++
+	case e.Passed > 0 && v.binary.first == nil && v.company == alone:
+		v.binary.first = &e
+	case v.runs > 0:
+	case len(e.Skipped) > 0:
+		v.ended = "the test skips itself"
+	case e.Took >= limit:
+		v.ended = fmt.Sprintf("the tests take longer than %v", limit.Round(time.Second))
+	default:
+		v.ended = "the test does not run"
+	}
+}
+
+func (l *looper) isNew(s sighting) bool {
+	return s.Failure != nil && !slices.ContainsFunc(l.known, func(t Target) bool { return t.matches(s.finding()) })
+}
+
+// maxKnown ends a variant whose test fails in ever new ways.
+const maxKnown = 10
+
+// judge shows a new failure, and decides whether it counts.
+func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.Duration) {
+	f := s.finding()
+	isLogged := l.target.matches(f)
+	if s.TimedOut() && (!isLogged || v.passed == 0) {
+		l.timeouts = append(l.timeouts, s)
+		return
+	}
+	fmt.Fprintf(l.config.Out, "%v has failed in run %d: %s\n  %s\n", v, v.runs, f.Key,
+		strings.ReplaceAll(gotest.Clip(strings.TrimSpace(f.Message), maxLoopOutput), "\n", "\n  "))
+	own := targetOf(f)
+	repeat := func(m loop.Mode, more func(loop.Ended) bool) {
+		if err := s.test.Repeat(ctx, m, limit, more); err != nil && ctx.Err() == nil {
+			l.config.Warn(fmt.Errorf("a control run of %s: %w", s.test.Name, err))
+		}
+	}
+	passed := v.passed - s.Passed
+	if v.company == underLoad { // It has passed alone.
+		passed++
+	}
+	s.Sighting = loop.Examine(s.Ended, s.Mode, passed, repeat, func(e loop.Ended) bool {
+		return own.matches(sighting{loop.Sighting{Ended: e}, s.test}.finding())
+	})
+	// A data race within the first round needs no other explanation.
+	isRace := verdict.SymptomOf(s.Failure) == verdict.DataRace && s.Passed == 0
+	if s.Artifact == loop.NoArtifact || isLogged || isRace {
+		l.sightings, l.known = append(l.sightings, s), append(l.known, own)
+		if len(l.sightings) >= maxKnown {
+			v.ended = "the test fails in too many ways"
+		}
+		return
+	}
+	text := fmt.Sprintf("%v fails at %s, but %s", v, f.Key, s.Needs[len(s.Needs)-1])
+	fmt.Fprintf(l.config.Out, "not counted: %s\n", text)
+	l.uncounted = append(l.uncounted, text)
+	switch s.Artifact {
+	case loop.LaterRound:
+		v.binary.oneRound = true
+	case loop.Collision:
+		v.binary.oneProcess = true
+	default:
+		v.ended = "no run passes"
+	}
+}

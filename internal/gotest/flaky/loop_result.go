@@ -1,0 +1,70 @@
+package flaky
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+)
+
+// maxLoopOutput is the number of lines that a report has of a failing round.
+const maxLoopOutput = 60
+
+// addTo adds the failures of the loop to the result of the simulation. One that the simulation has, too, keeps the
+// report and the file of the simulation.
+func (l *looper) addTo(r *search.Result) {
+	for _, s := range l.sightings {
+		f := s.finding()
+		looped := &explain.Looped{Command: s.test.Command(s.Mode), Processes: s.Mode.Processes, Rate: s.Rate}
+		if at := slices.IndexFunc(r.Findings, targetOf(f).matches); at >= 0 && r.Findings[at].File != "" {
+			r.Findings[at].Loop = looped
+			continue
+		}
+		looped.Only, looped.Needs, looped.Output = true, s.Needs, gotest.LastLines(s.Output, maxLoopOutput)
+		file, err := s.test.File(s.Sighting)
+		if err != nil {
+			l.config.Warn(fmt.Errorf("verify will need --before, because the test binary was not kept: %w", err))
+		}
+		if f.File, err = file.Write(s.test.Package.FailureFolder(search.WorkingFolder())); err != nil {
+			r.Problems = append(r.Problems, err)
+		} else {
+			looped.Verify = l.config.VerifyCommand(f.File)
+		}
+		f.Loop = looped
+		r.Findings = append(r.Findings, f)
+		for i, t := range r.Tests {
+			if t.Package == f.Package && topOf(t.Test) == topOf(f.Test) {
+				r.Tests[i].Status = search.HasFailed
+			}
+		}
+	}
+}
+
+// account returns the variants that have checked something, the others with their reasons, and the number of rounds.
+func (l *looper) account() (tried, untried []string, runs int) {
+	if l.problem != nil {
+		untried = []string{fmt.Sprintf("a loop of go test (%v)", l.problem)}
+	}
+	for _, v := range l.variants {
+		switch {
+		case v.passed > 0, v.runs > 0 && v.ended == "":
+			tried, runs = withOnce(tried, v.String()), runs+v.runs
+		case v.ended != "":
+			untried = withOnce(untried, fmt.Sprintf("%v (%s)", v, v.ended))
+		default:
+			untried = withOnce(untried, v.String())
+		}
+	}
+	return tried, untried, runs
+}
+
+// doubt returns an error if a process has not ended although others have passed. That is neither a failure nor a pass.
+func (l *looper) doubt() error {
+	if len(l.timeouts) == 0 || !slices.ContainsFunc(l.variants, func(v *variant) bool { return v.passed > 0 }) {
+		return nil
+	}
+	return fmt.Errorf("cannot tell whether %s hangs or only takes long in some runs of plain go test: %s",
+		l.target.Test, l.timeouts[len(l.timeouts)-1].Failure.Message)
+}

@@ -1,0 +1,47 @@
+package flaky
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestProcessesFitTheTest(t *testing.T) {
+	computes := &loop.Ended{Took: time.Second, CPU: time.Second}
+	sleeps := &loop.Ended{Took: time.Second, CPU: time.Millisecond}
+	for want, v := range map[int]variant{
+		1:  {binary: &plainBinary{first: sleeps, oneProcess: true}},
+		2:  {binary: &plainBinary{first: computes}},
+		16: {binary: &plainBinary{first: computes}, company: underLoad},
+		48: {binary: &plainBinary{first: sleeps}},
+		64: {binary: &plainBinary{first: sleeps}, company: underLoad},
+	} {
+		require.Equal(t, want, v.mode(4).Processes)
+	}
+}
+
+func TestLoopThatChecksNothingIsNotTried(t *testing.T) {
+	for want, e := range map[string]loop.Ended{
+		"skips itself": {Skipped: []string{"TestA"}}, "does not run": {}, "take longer": {Took: time.Minute},
+	} {
+		l := looper{variants: []*variant{{binary: &plainBinary{}}}}
+		l.variants[0].count(e, time.Minute)
+		tried, untried, _ := l.account()
+		require.Empty(t, tried)
+		require.Contains(t, untried[0], want)
+	}
+}
+
+func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
+	v := &variant{binary: &plainBinary{}, passed: 5}
+	l, s := looper{variants: []*variant{v}}, sighting{}
+	s.Failure = &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end at a.go:5"}
+	l.judge(t.Context(), v, s, time.Minute)
+	require.Empty(t, l.sightings)
+	require.ErrorContains(t, l.doubt(), "cannot tell")
+}

@@ -1,0 +1,93 @@
+package loop
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+)
+
+// maxOutput is how many bytes of the output of a process are kept.
+const maxOutput = 32 << 20
+
+// tail keeps the end of an output.
+type tail struct{ text []byte }
+
+func (t *tail) Write(data []byte) (int, error) {
+	if len(t.text) > maxOutput {
+		t.text = slices.Delete(t.text, 0, maxOutput/2)
+	}
+	t.text = append(t.text, data...)
+	return len(data), nil
+}
+
+var (
+	framing  = regexp.MustCompile(`^(?:=== (?:RUN|CONT|NAME) +|--- (?:PASS|FAIL|SKIP): )([^/\s]*)`)
+	skipLine = regexp.MustCompile(`--- SKIP: (\S+)`)
+)
+
+// read returns what the output of a process says about the test. succeeded reports that its exit code was 0.
+func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
+	name := t.Name
+	if t.Package.Ginkgo {
+		name = t.top()
+	}
+	if m.WholePackage {
+		output, succeeded = t.ownPart(output, name)
+	}
+	e.Passed = strings.Count(output, "--- PASS: "+name+" (")
+	if t.Package.Ginkgo {
+		if _, completed, ok := gotest.CountSpecs([]byte(output)); ok && completed == 0 {
+			e.Passed = 0
+		}
+	}
+	for _, skip := range skipLine.FindAllStringSubmatch(output, -1) {
+		e.Skipped = append(e.Skipped, skip[1])
+	}
+	e.Skipped = slices.Compact(slices.Sorted(slices.Values(e.Skipped)))
+	if succeeded && !strings.Contains(output, "\n--- FAIL: "+name+" (") { // TestMain may ignore the result.
+		return e
+	}
+	// A data race between two rounds fails neither, and is not in the last one.
+	before, _, _ := strings.Cut(output, raceWarning)
+	begins := max(strings.LastIndex(before, "=== RUN   "+t.top()+"\n"), 0)
+	e.Passed, e.Output = strings.Count(output[:begins], "--- PASS: "+name+" ("), output[begins:]
+	e.Failure = verdict.PlainRun{Output: e.Output}.Failure(t.Package)
+	return e
+}
+
+const raceWarning = "WARNING: DATA RACE"
+
+// ownPart returns the part of the output of all tests that is about one, and whether it shows no failure of that test.
+func (t Test) ownPart(output, name string) (own string, succeeded bool) {
+	var b strings.Builder
+	current := ""
+	for line := range strings.Lines(output) {
+		if parts := framing.FindStringSubmatch(line); parts != nil {
+			current = parts[1]
+		}
+		if current == t.top() {
+			b.WriteString(line)
+		}
+	}
+	own = b.String()
+	before, _, failed := strings.Cut(output, "--- FAIL: "+name+" (")
+	// The report of a data race is printed at once, when a parallel test may have printed last.
+	if at := strings.LastIndex(before, raceWarning); failed && at >= 0 && !strings.Contains(own, raceWarning) &&
+		strings.Contains(own, "race detected during") {
+		report, _, _ := strings.Cut(before[at:], "\n==========")
+		own += report
+	}
+	// A crash of another goroutine fails no test, but its stack may name the test that has started it.
+	if at := max(strings.LastIndex(output, "\npanic: "), strings.LastIndex(output, "\nfatal error: ")); at >= 0 {
+		_, stacks, _ := strings.Cut(output[at:], "\ngoroutine ")
+		first, _, _ := strings.Cut(stacks, "\n\n")
+		if !failed && !strings.HasSuffix(output, "PASS\n") && !strings.HasSuffix(output, "FAIL\n") &&
+			regexp.MustCompile(`\.`+regexp.QuoteMeta(t.top())+`[.( ]`).MatchString(first) {
+			return output[at+1:], false
+		}
+	}
+	return own, !failed
+}

@@ -1,0 +1,93 @@
+package loop
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// Mode says how a test is repeated. Failure files store it.
+type Mode struct {
+	Race      bool `json:"race,omitempty"`
+	Rounds    int  `json:"rounds"`    // of each process; with 0, they vary
+	Processes int  `json:"processes"` // that run side by side
+	// WholePackage runs all tests of the package. The failures of the others do not count.
+	WholePackage bool   `json:"whole_package,omitempty"`
+	Short        bool   `json:"short,omitempty"`
+	Skip         string `json:"skip,omitempty"`  // the value of -skip
+	Spins        bool   `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
+}
+
+// Test is a test that can be repeated.
+type Test struct {
+	Package gotest.Package // Build sets its Binary.
+	Name    string         // as go test prints it
+	Tags    string
+	Outside bool // Its processes are not isolated.
+}
+
+// Plain returns the overlay that replaces only what GOFLAGS replace in the working directory. With it, the go command
+// reuses what go test has compiled.
+func Plain(ctx context.Context) (overlay.Overlay, error) {
+	toolchain, err := overlay.FindToolchain(ctx, ".")
+	return overlay.Overlay{Toolchain: toolchain, File: gotool.Defaults(toolchain.Flags).Value("overlay")}, err
+}
+
+// Build returns the test with a binary at a path.
+func (t Test) Build(ctx context.Context, o overlay.Overlay, race bool, binary string) (Test, error) {
+	if !t.Outside && sandbox.Check() != nil {
+		return t, sandbox.Check()
+	}
+	t.Package.Binary = binary
+	folder, pattern := t.Package.Target()
+	flags := append(gotool.Build{Tags: t.Tags, Race: race}.Flags(), "-trimpath=false")
+	return t, o.Build(ctx, folder, pattern, binary, flags...)
+}
+
+func (t Test) top() string { return strings.Split(t.Name, "/")[0] }
+
+// simulated returns the test as a search names and selects it.
+func (t Test) simulated() run.Test {
+	levels := strings.Split(t.Name, "/")
+	for i := 1; i < len(levels); i++ {
+		levels[i] = gotest.Exactly(levels[i])
+	}
+	return run.Test{Package: t.Package, Name: strings.Join(levels, "/")}
+}
+
+// arguments returns the flags of the binary that decide what runs.
+func (t Test) arguments(m Mode) []string {
+	selected := t.simulated()
+	selected.Args = []string{fmt.Sprint("-test.count=", m.Rounds)}
+	if m.Short {
+		selected.Args = append(selected.Args, "-test.short")
+	}
+	if m.Skip != "" {
+		selected.Args = append(selected.Args, "-test.skip="+m.Skip)
+	}
+	if m.WholePackage {
+		return selected.Args
+	}
+	return append([]string{"-test.run=" + selected.Pattern(), "-test.failfast"}, selected.Arguments()...)
+}
+
+// Command returns the go command that does what one process does.
+func (t Test) Command(m Mode) string {
+	words := []string{"go", "test", t.Package.Path}
+	for _, flag := range append(gotool.Build{Tags: t.Tags, Race: m.Race}.Flags(), t.arguments(m)...) {
+		name, value, hasValue := strings.Cut(flag, "=")
+		name = strings.Replace(name, "-test.", "-", 1)
+		if hasValue {
+			name += "=" + textfmt.ShellQuote(value)
+		}
+		words = append(words, name)
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,123 @@
+package recheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+)
+
+// loopLimit is the time limit of a process of the loop.
+const loopLimit = 2 * time.Minute
+
+// looped is an ordinary test whose failure only a loop of plain go test has had. Each process counts as a run.
+type looped struct {
+	marks
+	session *session
+	record  loop.Record
+	// The probes of watched take a lock, which could hide a race. So only the runs of test count.
+	test, watched loop.Test
+}
+
+func openLoop(ctx context.Context, s *session) (subject, error) {
+	record, err := loop.RecordOf(s.File)
+	plain, noToolchain := loop.Plain(ctx)
+	if err := cmp.Or(err, noToolchain); err != nil {
+		return nil, err
+	}
+	path, name, _ := search.TestOf(s.File.Scenario)
+	packages, err := gotest.Packages(ctx, plain, ".", []string{path}, s.Tags)
+	if err != nil || len(packages) == 0 {
+		return nil, cmp.Or(err, fmt.Errorf("package %s has no tests", path))
+	}
+	l := &looped{marks: marks{scratch: s.scratch}, session: s, record: record}
+	test := loop.Test{Package: packages[0], Name: gotest.NameOf(name), Tags: s.Tags}
+	l.test, err = test.Build(ctx, plain, record.Race, filepath.Join(s.scratch, "loop.test"))
+	if err != nil || test.Package.Cached { // The go command replaces no file of the module cache.
+		return l, err
+	}
+	replace := maps.Clone(test.Package.Replaced)
+	if err := l.watch(replace, s.locate(test.Package.Module)); err != nil {
+		return nil, err
+	}
+	if plain.File, err = gotool.WriteOverlay(replace, s.scratch); err != nil {
+		return nil, err
+	}
+	l.watched, err = test.Build(ctx, plain, record.Race, filepath.Join(s.scratch, "watched.test"))
+	return l, err
+}
+
+func (l *looped) close() {}
+
+// replay has nothing to replay.
+func (l *looped) replay(context.Context, findings.Kept) Answer { return Answer{} }
+
+func (l *looped) search(ctx context.Context, r round) Answer {
+	until := time.Now().Add(r.limit)
+	isOver := func(a Answer) bool { return a.runs() >= r.runs || r.limit > 0 && time.Now().After(until) }
+	isWanted := func(e loop.Ended) bool { return l.session.isWanted(fileFailureOf(e.Failure)) }
+	a := l.repeat(ctx, l.test, isWanted, func(a Answer) bool {
+		return isOver(a) || r.untilFound && a.Found != nil
+	})
+	hasReached := func() bool { return !slices.Contains(l.reached(), false) }
+	if a.Found == nil && a.Problem == nil && !hasReached() {
+		l.repeat(ctx, l.watched, isWanted, func(a Answer) bool { return isOver(a) || hasReached() })
+	}
+	return a
+}
+
+// repeat runs processes of a binary until isDone says so.
+func (l *looped) repeat(
+	ctx context.Context, test loop.Test, isWanted func(loop.Ended) bool, isDone func(Answer) bool,
+) (a Answer) {
+	err := test.Repeat(ctx, l.record.Mode, loopLimit, func(e loop.Ended) bool {
+		a.Caveats = a.Caveats.Plus(Caveats{Skipped: e.Skipped})
+		switch {
+		case e.TimedOut() && !isWanted(e):
+			a.Problem = fmt.Errorf("a run has not ended: %s", e.Failure.Message)
+		case e.Failure != nil:
+			a.add(fileFailureOf(e.Failure), isWanted(e), 1, "")
+		case e.Passed == 0:
+			a.Problem = fmt.Errorf("%s does not run, or skips itself", test.Name)
+		default:
+			a.Clean++
+		}
+		return a.Problem == nil && !isDone(a)
+	})
+	a.Problem = cmp.Or(a.Problem, err)
+	return a
+}
+
+// control measures, within a time, how often the binary that has failed does so here and now. If the rate is not known
+// then, the text says why.
+func (l *looped) control(ctx context.Context, limit time.Duration) (_ settings.Rate, unknown string) {
+	old, until := l.test, time.Now().Add(limit)
+	var ok bool
+	if old.Package.Binary, ok = l.record.KeptBinary(); !ok {
+		return settings.Rate{}, "the rate of a loop depends on the machine, and the binary that has failed is not here"
+	}
+	isWanted := func(e loop.Ended) bool { // Failure may name a line that only logs, because the source has changed.
+		recorded := l.session.File.Failure
+		return same(recorded, fileFailureOf(e.Failure)) || verdict.Logged([]byte(e.Output), recorded.Key)
+	}
+	a := l.repeat(ctx, old, isWanted, func(a Answer) bool {
+		return a.Times >= enoughFailures || time.Now().After(until)
+	})
+	if a.Times == 0 {
+		return settings.Rate{}, fmt.Sprintf("the binary without the fix does not have the failure in %s either",
+			textfmt.Plural(a.runs(), "run"))
+	}
+	return settings.Rate{Failed: a.Times, Runs: a.runs()}, ""
+}
