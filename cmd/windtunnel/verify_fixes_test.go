@@ -35,6 +35,29 @@ func TestSend(t *testing.T) {
 }
 `
 
+// closingTest has a narrow window. Behind a sleep, one delay does not reach it.
+const closingTest = `package shop
+
+import ("sync/atomic"; "testing"; "time")
+
+var _ = time.Sleep
+
+func TestClose(t *testing.T) {
+	var closed atomic.Bool
+	queue, done := make(chan int, 1), make(chan bool)
+	go func() {
+		// FIX
+		if !closed.Load() {
+			queue <- 1
+		}
+		close(done)
+	}()
+	closed.Store(true)
+	close(queue)
+	<-done
+}
+`
+
 func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 	need.Compiler(t)
 	fix := func(code string) []string { return []string{"// FIX", code} }
@@ -58,6 +81,9 @@ func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 			{"retries", poll("5"), exitcode.Failed, broken + `80ms at a_test.go:1\d\n`},
 			{"generous polling", poll("100"), exitcode.OK, fixed + `only a delay of 1.28s at a_test`},
 			wait,
+		}},
+		"needs two": {closingTest, []edit{
+			{"sleep", fix("time.Sleep(15 * time.Millisecond)"), exitcode.Failed, broken + `.* other line`},
 		}},
 		"needs none": {strings.Replace(sendingTest, "\t<-accepted\n", "\tsent.Load()\n", 1), []edit{
 			{"sleep", fix("time.Sleep(time.Second / 2)"), exitcode.Failed, broken + `640ms at a_test`},

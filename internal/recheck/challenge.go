@@ -87,8 +87,7 @@ func fileFailureOf(f *explore.Failure) explore.FileFailure {
 // describeLimit says what the long delays have shown about a fix that they have not broken.
 func describeLimit(o provoke.Outlasted) string {
 	if o.Needed > 0 {
-		return fmt.Sprintf("only a delay of %v at %s brings the failure back, which is more than a busy machine has",
-			o.Needed, o.Place)
+		return "only a delay of " + o.Delay() + " brings the failure back, which is more than a busy machine has"
 	}
 	return fmt.Sprintf("%s with delays of up to %v do not bring the failure back",
 		textfmt.Plural(o.Runs, "more run"), o.Longest)

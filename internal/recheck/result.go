@@ -80,8 +80,7 @@ func (o observed) result() Result {
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
 	case all.Found != nil && o.long.Broken:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
-		r.Reason = fmt.Sprintf("the failure returns when a goroutine is delayed for %v at %s",
-			o.long.Needed, o.long.Place)
+		r.Reason = "the failure returns when a goroutine is delayed for " + o.long.Delay()
 		r.Advice = "wait for that goroutine, instead of sleeping or giving up so soon"
 	case all.Found != nil:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)

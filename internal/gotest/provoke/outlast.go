@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
@@ -15,7 +16,8 @@ import (
 )
 
 // A Challenge tries to break a fix. A sleep or a few retries hide a race from short delays, so it delays one goroutine
-// for longer than the whole test takes, and then looks for the shortest delay that brings the failure back.
+// for longer than the whole test takes, and then looks for the shortest delay that brings the failure back. A race with
+// a narrow window needs more: one delay outlasts the sleep, and those of the failure then have to outlast that delay.
 type Challenge struct {
 	Planner Planner // has the lines at which the failure has needed delays, if there are any
 	Package gotest.Package
@@ -39,6 +41,8 @@ type Outlasted struct {
 	// Needed is the shortest delay at Place that has brought the failure back, or 0 if none has.
 	Needed time.Duration `json:"needed_ns,omitempty"`
 	Place  string        `json:"place,omitempty"`
+	// Others is the number of further delays of that length that the run may have had.
+	Others int `json:"other_delays,omitempty"`
 	// Broken reports that the fix is none: a busy machine has such a delay, or the test sleeps instead of waiting.
 	Broken     bool       `json:"broken,omitempty"`
 	Incomplete bool       `json:"incomplete,omitempty"` // Try has ended the challenge.
@@ -46,7 +50,8 @@ type Outlasted struct {
 }
 
 const (
-	attempts = 100
+	attempts      = 100 // with one long delay
+	jointAttempts = 200 // with several
 	// longestKind lasts 82 s. The kinds above overlay.Deadline continue the doubling of stalls, but only in a
 	// shm.Target: a failure file cannot have them.
 	longestKind = overlay.Deadline + 5
@@ -79,18 +84,30 @@ func (a Challenge) Run() (o Outlasted) {
 		if !ok {
 			break
 		}
-		if needed := a.descend(&o, plan, kinds); needed >= 0 {
+		if needed := a.descend(&o, attempt{plan, 1}, kinds); needed >= 0 {
 			o.Place, kinds = place, kinds[:needed] // Longer delays would only show the same limit.
+		}
+	}
+	for i := 0; i < jointAttempts && o.Needed == 0 && !o.Incomplete && len(lines) > 0; i++ {
+		joint, place := a.jointAttempt(i, lines)
+		if a.descend(&o, joint, kinds) >= 0 {
+			o.Place = place
 		}
 	}
 	return o
 }
 
-// descend shortens the delay of a plan's first target until the test passes. It returns the index of the shortest kind
+// An attempt is a run whose first targets each have one long delay.
+type attempt struct {
+	guide.Plan
+	long int // the number of those targets
+}
+
+// descend shortens the long delays of an attempt until the test passes. It returns the index of the shortest kind
 // with the recorded failure, or -1. Other failures do not count: any test with a timeout has some.
-func (a Challenge) descend(o *Outlasted, plan guide.Plan, kinds []overlay.Kind) (needed int) {
+func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (needed int) {
 	try := func(kind overlay.Kind) Trial {
-		trial, ok := a.Try(withKind(plan, kind))
+		trial, ok := a.Try(tried.with(kind))
 		o.Incomplete = o.Incomplete || !ok
 		if ok {
 			o.Runs++
@@ -111,8 +128,9 @@ func (a Challenge) descend(o *Outlasted, plan guide.Plan, kinds []overlay.Kind) 
 	if needed < 0 {
 		return -1
 	}
-	o.Needed, o.Plan, o.Broken = lengthOf(kinds[needed]), withKind(plan, kinds[needed]), true
-	if kinds[needed] > guide.MaxBusyStall {
+	o.Needed, o.Plan, o.Others = lengthOf(kinds[needed]), tried.with(kinds[needed]), tried.long-1
+	o.Broken = o.Needed*time.Duration(tried.long) <= guide.MaxBusyStall.Stall()
+	if !o.Broken && tried.long == 1 {
 		// The control run: a test that waits ends later if the goroutine is delayed, and a test that sleeps does not.
 		control := try(overlay.Yield)
 		o.Broken = !o.Incomplete && at == needed-1 && !control.Fails &&
@@ -121,10 +139,13 @@ func (a Challenge) descend(o *Outlasted, plan guide.Plan, kinds []overlay.Kind) 
 	return needed
 }
 
-func withKind(plan guide.Plan, kind overlay.Kind) guide.Plan {
-	plan.Targets = slices.Clone(plan.Targets)
-	plan.Targets[0].Kind = uint64(kind)
-	return plan
+// with returns the plan whose long delays have a kind.
+func (a attempt) with(kind overlay.Kind) guide.Plan {
+	a.Targets = slices.Clone(a.Targets)
+	for i := range a.long {
+		a.Targets[i].Kind, a.Targets[i].Most = uint64(kind), 1
+	}
+	return a.Plan
 }
 
 // line is a line of the module, with the number of points that the usual run has there.
@@ -166,7 +187,6 @@ func (a Challenge) plan(attempt int, lines []line) (plan guide.Plan, place strin
 	if len(aimed) > 0 && (attempt%2 == 0 || len(lines) == 0) {
 		i := aimed[random.IntN(len(aimed))]
 		plan.Targets[0], plan.Targets[i] = plan.Targets[i], plan.Targets[0]
-		plan.Targets[0].Most = 1
 		return plan, a.Planner.targets[i].place, true
 	}
 	if len(lines) == 0 {
@@ -176,10 +196,41 @@ func (a Challenge) plan(attempt int, lines []line) (plan guide.Plan, place strin
 		attempt, plan.Targets = attempt/2, nil
 	}
 	l := lines[attempt%len(lines)]
-	long := shm.Target{Seed: seed, Most: 1, Every: uint64(1 + random.IntN(l.points))}
-	long.Spans[0] = shm.Span{File: shm.HashFile(l.File), First: uint64(l.Line), Last: uint64(l.Line)}
-	plan.Targets = slices.Insert(plan.Targets[:min(len(plan.Targets), shm.MaxTargets-1)], 0, long)
-	return plan, fmt.Sprintf("%s:%d", a.Package.Relative(l.File), l.Line), true
+	plan.Targets = slices.Insert(plan.Targets[:min(len(plan.Targets), shm.MaxTargets-1)], 0, l.target(random))
+	return plan, a.placeOf(l), true
+}
+
+// jointAttempt returns an attempt with long delays at one of the lines, whose place it returns, and at the lines of the
+// failure. In some attempts a second line replaces these, because a fix may have moved the race.
+func (a Challenge) jointAttempt(number int, lines []line) (_ attempt, place string) {
+	seed := explore.SeedAt(^a.Seed, number+1)
+	random := rand.New(rand.NewPCG(seed, 1))
+	plan, l := a.Planner.Plan(seed), lines[number%len(lines)]
+	others := slices.DeleteFunc(plan.Targets, func(t shm.Target) bool { return t.Ranks != 0 })
+	if len(others) == 0 || random.IntN(4) == 0 {
+		others = []shm.Target{lines[random.IntN(len(lines))].target(random)}
+	}
+	plan.Quiet, plan.Targets = true, slices.Insert(others[:min(len(others), shm.MaxTargets-1)], 0, l.target(random))
+	return attempt{plan, len(plan.Targets)}, a.placeOf(l)
+}
+
+// target returns a target for a random pass through the line.
+func (l line) target(random *rand.Rand) shm.Target {
+	t := shm.Target{Seed: random.Uint64(), Every: uint64(1 + random.IntN(l.points))}
+	t.Spans[0] = shm.Span{File: shm.HashFile(l.File), First: uint64(l.Line), Last: uint64(l.Line)}
+	return t
+}
+
+func (a Challenge) placeOf(l line) string {
+	return fmt.Sprintf("%s:%d", a.Package.Relative(l.File), l.Line)
+}
+
+// Delay describes what has brought the failure back: "20ms at a.go:7".
+func (o Outlasted) Delay() string {
+	if o.Others > 0 {
+		return fmt.Sprintf("%v at %s and at up to %s", o.Needed, o.Place, textfmt.Plural(o.Others, "other line"))
+	}
+	return fmt.Sprintf("%v at %s", o.Needed, o.Place)
 }
 
 // Replayable reports whether a failure file can have the run that has brought the failure back.
