@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	// firstLoopFor is the time of the loop before the simulation is built, and turnFor that of a variant at a time.
-	firstLoopFor, turnFor = 4 * time.Second, time.Second
+	// firstLoopFor is the time of the loop before the simulation is built. That build usually takes longer.
+	firstLoopFor = 8 * time.Second
+	turnFor      = time.Second // of one variant
 	// A process gets firstLimit, in addition to what its rounds have taken before. Once that was too short, it gets
 	// lastLimit, which outlasts the usual timeouts of tests.
 	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
@@ -65,13 +66,13 @@ func (l *looper) wanted() (_ sighting, ok bool) {
 	return sighting{}, false
 }
 
-// next returns the variant whose turn it is, or nil. The first stage has only those that run the test alone.
+// next returns the variant whose turn it is, or nil. The first stage runs no other tests.
 func (l *looper) next(isFirst bool) *variant {
 	if _, found := l.wanted(); found || len(l.timeouts) > 1 || isFirst && len(l.timeouts) > 0 {
 		return nil
 	}
 	return next(l.variants, func(v *variant) bool {
-		return v.runs < l.config.Seeds && (!isFirst || v.company == alone)
+		return v.runs < l.config.Seeds && (!isFirst || v.company != inPackage)
 	})
 }
 
@@ -94,16 +95,28 @@ func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (sp
 			continue
 		}
 		took := l.turn(ctx, v, min(turnFor, limit-spent), limit-spent)
+		if v.company == inPackage && v.runs == 0 { // The race detector would only make these tests slower.
+			l.endPackage(v)
+		}
 		v.spent, spent = v.spent+took, spent+took
 	}
 	return spent
+}
+
+// endPackage ends the variants that run the same whole package as one that has ended.
+func (l *looper) endPackage(ended *variant) {
+	for _, v := range l.variants {
+		if v.company == inPackage && v.binary.Package.Path == ended.binary.Package.Path {
+			v.ended = cmp.Or(v.ended, ended.ended)
+		}
+	}
 }
 
 // limitOf returns the time limit of a process of a variant. left is the time that the loop has for now.
 func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
 	switch {
 	case v.company == inPackage:
-		return max(l.config.For/6, turnFor)
+		return max(l.config.For/8, turnFor)
 	case v.binary.first == nil:
 		return max(firstLimit, left)
 	case len(l.timeouts) > 0:
@@ -144,6 +157,9 @@ func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duratio
 // count notes the rounds of a process that has had a time limit.
 func (v *variant) count(e loop.Ended, limit time.Duration) {
 	v.passed, v.runs = v.passed+e.Passed, v.runs+e.Passed
+	if v.company == alone && e.Failure == nil {
+		v.binary.took, v.binary.cpu = v.binary.took+e.Took, v.binary.cpu+e.CPU
+	}
 	switch {
 	case e.TimedOut():
 	case e.Failure != nil:

@@ -21,6 +21,7 @@ func TestProcessesFitTheTest(t *testing.T) {
 		48: {binary: &plainBinary{first: sleeps}},
 		64: {binary: &plainBinary{first: sleeps}, company: underLoad},
 	} {
+		v.binary.took, v.binary.cpu = v.binary.first.Took, v.binary.first.CPU
 		require.Equal(t, want, v.mode(4).Processes)
 	}
 }

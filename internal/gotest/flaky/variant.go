@@ -34,6 +34,8 @@ type plainBinary struct {
 
 	first   *loop.Ended // its first process that has passed
 	problem error       // why it does not build
+	// took and cpu are the sums for its processes without load. They show how much of its time the test sleeps.
+	took, cpu time.Duration
 	// oneRound and oneProcess are set once rounds, or processes, have disturbed each other.
 	oneRound, oneProcess bool
 }
@@ -56,7 +58,7 @@ func next(variants []*variant, isOpen func(*variant) bool) *variant {
 	}
 	weighted := func(v *variant) time.Duration {
 		if v.company == inPackage {
-			return 2*v.spent + turnFor
+			return 2 * (v.spent + turnFor)
 		}
 		return v.spent.Round(turnFor) // A binary has a whole turn before the next one is built.
 	}
@@ -82,7 +84,7 @@ func (v *variant) mode(cores int) loop.Mode {
 		return m
 	}
 	// Half of the cores are left for the other threads of each process, without which goroutines do not race.
-	m.Processes = max(1, cores*min(int(b.first.Took/max(b.first.CPU, 1)), 2*maxSleepers)/2)
+	m.Processes = max(1, cores*min(int(b.took/max(b.cpu, 1)), 2*maxSleepers)/2)
 	if v.company == underLoad {
 		m.Processes = overload * max(m.Processes, cores)
 	}
