@@ -60,11 +60,13 @@ func (o observed) demand() demand {
 		return d
 	}
 	aimed := demand{o.needed(o.aimed.Before), max(minRound, searchesAgain*o.before.Runs/o.before.Failed), true}
-	if aimed.runs() <= d.fresh/2 && o.search.runs()-o.aimed.Runs < d.fresh {
+	if aimed.runs() <= d.fresh/2 && o.freshRuns() < d.fresh {
 		return aimed
 	}
 	return demand{aimed: minRuns, fresh: d.fresh}
 }
+
+func (o observed) freshRuns() int { return o.search.runs() - o.aimed.Runs }
 
 // spareRuns returns how many more fresh runs look for the same bug at other lines, if the confidence rests on aimed
 // runs. A fix at one of two sites leaves such a bug, which is rarer.
@@ -73,7 +75,7 @@ func (o observed) spareRuns() int {
 	if !d.restsOnAim {
 		return 0
 	}
-	return int(min(float64(o.needed(o.before)), o.Rarer*float64(d.fresh))) - (o.search.runs() - o.aimed.Runs)
+	return int(min(float64(o.needed(o.before)), o.Rarer*float64(d.fresh))) - o.freshRuns()
 }
 
 // describeCoverage says what a confidence that rests on the aimed ones among some runs is about.

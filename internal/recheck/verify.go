@@ -133,24 +133,30 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 			e.aimed.Before = settings.Rate{}
 		}
 	}
-	if left := v.For - time.Since(began); e.search.Found == nil && e.search.Problem == nil && left > 0 {
-		e.search = e.search.plus(v.searchUntil(ctx, s, round{
-			seed: v.Seed, runs: e.demand().fresh, limit: left, untilFound: true,
-			folder: filepath.Join(s.scratch, "search"),
-		}, func(a Answer) bool { return isDone(e.search.plus(a)) }))
+	until := began.Add(v.For)
+	fresh := func(seed uint64, folder string, runs int, limit time.Duration) {
+		if e.search.Found == nil && e.search.Problem == nil && runs > 0 && limit > 0 {
+			r := round{seed: seed, runs: runs, limit: limit, untilFound: true, folder: filepath.Join(s.scratch, folder)}
+			e.search = e.search.plus(v.searchUntil(ctx, s, r, func(a Answer) bool { return isDone(e.search.plus(a)) }))
+		}
 	}
-	e.search, e.took = s.withLineCaveats(e.search), time.Since(began)
-	if test, ok := s.subject.(goTest); ok && e.result().Confidence > 0 {
+	isOpen := func() bool { return !isDone(e.search) && e.search.Problem == nil && e.before.IsKnown() }
+	// The long delays need few runs, so they do not wait for all fresh runs of a rare failure.
+	fresh(v.Seed, "search", min(e.demand().fresh, max(unratedRuns, v.roundLength())), time.Until(until))
+	e.took = time.Since(began)
+	if test, ok := s.subject.(goTest); ok && isOpen() {
 		var broken Answer
-		e.long, broken = test.challenge(ctx, planner, began.Add(v.For))
+		e.long, broken = test.challenge(ctx, planner, until)
 		e.search = e.search.plus(broken)
 	}
-	if left := v.For - time.Since(began); e.result().Confidence > 0 && e.spareRuns() > 0 && left > v.For/10 {
-		e.search = e.search.plus(v.searchUntil(ctx, s, round{
-			seed: v.Seed + 2, runs: e.spareRuns(), limit: v.For / 10, untilFound: true,
-			folder: filepath.Join(s.scratch, "spare"),
-		}, isDone))
+	if resumed := time.Now(); isOpen() && time.Until(until) > v.For/20 {
+		fresh(v.Seed+2, "rest", e.demand().fresh-e.freshRuns(), time.Until(until))
+		e.took += time.Since(resumed)
 	}
+	if e.result().Confidence > 0 && time.Until(until) > v.For/10 {
+		fresh(v.Seed+3, "spare", e.spareRuns(), v.For/10)
+	}
+	e.search = s.withLineCaveats(e.search)
 }
 
 // searchUntil divides the runs and the time of a round into searches, and makes them until isDone says so.

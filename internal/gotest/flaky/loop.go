@@ -56,19 +56,15 @@ func (s sighting) finding() explain.Finding {
 	}
 }
 
-// wanted returns the sighting that ends the loop, if there is one.
-func (l *looper) wanted() (_ sighting, ok bool) {
-	for _, s := range l.sightings {
-		if l.target.isWanted(s.finding()) {
-			return s, true
-		}
-	}
-	return sighting{}, false
+// hasWanted reports whether the loop has had a failure that the target wants.
+func (l *looper) hasWanted() bool {
+	return slices.ContainsFunc(l.sightings, func(s sighting) bool { return l.target.isWanted(s.finding()) })
 }
 
-// next returns the variant whose turn it is, or nil. The first stage runs no other tests.
+// next returns the variant whose turn it is, or nil. The first stage runs no other tests. Without clues it goes on
+// after a failure, because the user may have seen another one.
 func (l *looper) next(isFirst bool) *variant {
-	if _, found := l.wanted(); found || len(l.timeouts) > 1 || isFirst && len(l.timeouts) > 0 {
+	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) > 1 || isFirst && len(l.timeouts) > 0 {
 		return nil
 	}
 	return next(l.variants, func(v *variant) bool {

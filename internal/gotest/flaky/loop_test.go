@@ -46,3 +46,19 @@ func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
 	require.Empty(t, l.sightings)
 	require.ErrorContains(t, l.doubt(), "cannot tell")
 }
+
+func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
+	var ts targetSearch
+	for _, key := range []string{"a_test.go:3", "a_test.go:9"} {
+		var s sighting
+		s.Failure = &explore.Failure{Key: key}
+		ts.loop.sightings = append(ts.loop.sightings, s)
+	}
+	for _, s := range ts.loop.sightings {
+		ts.followLoop()
+		require.False(t, ts.isDone())
+		ts.result.Findings = append(ts.result.Findings, s.finding())
+	}
+	ts.followLoop()
+	require.True(t, ts.isDone())
+}

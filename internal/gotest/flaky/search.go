@@ -11,11 +11,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -196,24 +196,52 @@ func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 	if ts.ignored != nil && ctx.Err() == nil && !ts.isDone() {
 		ts.reportIgnored(do)
 	}
+	if ctx.Err() == nil {
+		ts.tryRaceDetector(first, do)
+	}
 	ts.loop.addTo(&ts.result)
 }
 
 // isDone reports whether the simulation has the wanted failure.
 func (ts *targetSearch) isDone() bool { return slices.ContainsFunc(ts.result.Findings, ts.isWanted) }
 
-// runLoop gives some time to the loop, and reports whether it has found the wanted failure in that time. Without clues
-// from a log, the simulation then looks for that failure.
+// runLoop gives some time to the loop, and reports whether it has found the wanted failure in that time.
 func (ts *targetSearch) runLoop(ctx context.Context, limit time.Duration, isFirst bool) (found bool) {
 	if ts.isDone() || ts.loop.next(isFirst) == nil {
 		return false
 	}
 	ts.result.Took += ts.loop.run(ctx, limit, isFirst)
-	s, found := ts.loop.wanted()
-	if found && len(ts.clues) == 0 {
-		ts.clues = cluesOf(s.finding())
+	ts.followLoop()
+	return ts.loop.hasWanted()
+}
+
+// followLoop makes the first failure of the loop that the simulation lacks the wanted one, unless a log names that.
+func (ts *targetSearch) followLoop() {
+	for _, s := range ts.loop.sightings {
+		seen := targetOf(s.finding())
+		if len(ts.loop.target.clues) == 0 && !slices.ContainsFunc(ts.result.Findings, seen.matches) {
+			ts.clues = seen.clues
+			return
+		}
 	}
-	return found
+}
+
+// tryRaceDetector adds a search for data races if all failures so far have needed a busy machine. Many tests have a
+// tight timeout besides the bug that the user has seen.
+func (ts *targetSearch) tryRaceDetector(c search.Config, do searcher) {
+	s, isOther := stage{delays: short, race: true}, func(f explain.Finding) bool { return f.Kind != explain.Timing }
+	if len(ts.clues) > 0 || !ts.isDone() || slices.ContainsFunc(ts.result.Findings, isOther) ||
+		c.LongDelays || slices.Contains(ts.tried, s.String()) || !slices.Contains(ts.tried, string(busy)) {
+		return
+	}
+	fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s)
+	c = ts.configOf(s, c)
+	c.For, c.StopAt = max(c.For/6, time.Second), isOther
+	c.Ignore = func(f explain.Finding) bool { return verdict.SymptomOf(causeOf(f)) != verdict.DataRace }
+	if r, err := do(c); err == nil { // The race detector may be unavailable.
+		add(&ts.result, r)
+		ts.tried = append(ts.tried, s.String())
+	}
 }
 
 // ignoring returns a search in which a failure at a line of the log passes if it has another message. Such a failure
@@ -268,6 +296,7 @@ func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stag
 		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
 		r, err := do(ts.ignoring(own))
 		add(&ts.result, r)
+		ts.followLoop()
 		if err == nil {
 			ts.tried = withOnce(ts.tried, s.String())
 			if r.Runs() >= c.Seeds {
@@ -323,92 +352,4 @@ func hasSubtest(r search.Result) bool {
 	return slices.ContainsFunc(r.Tests, func(s search.Searchable) bool {
 		return s.Test != "" && !s.Missing && !s.Skipped
 	})
-}
-
-// conclude returns the outcome of the search, and the sentence for it.
-func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
-	looped, unlooped, loopRuns := ts.loop.account()
-	o = search.Reproduction{
-		Package: ts.Package, Test: ts.Test, Tried: slices.Concat(looped, ts.tried),
-		LoopRuns: loopRuns, NotCounted: ts.loop.uncounted,
-	}
-	where := ""
-	found := func(outcome search.Outcome, is func(explain.Finding) bool) bool {
-		at := slices.IndexFunc(ts.result.Findings, is)
-		if at >= 0 {
-			o.Outcome, o.Key = outcome, ts.result.Findings[at].Key
-			if top := topOf(ts.Test); top != ts.Test && ts.result.Findings[at].Test == top {
-				where = " (in the whole of " + top + ", so perhaps in another subtest)"
-			}
-		}
-		return at >= 0
-	}
-	switch {
-	case len(ts.loop.target.clues) > 0 && found(search.SameFailure, ts.matches):
-		return o, "found the failure of the log: " + o.Key
-	case ts.logged && found(search.SomeFailure, ts.isWanted):
-		return o, "found a failure, but the log does not show where its own was: " + o.Key + where
-	case found(search.SomeFailure, ts.isWanted):
-		return o, "found a failure: " + o.Key + where
-	case found(search.SimilarFailure, ts.resembles):
-		return o, "found a failure with the message of the log, at another line: " + o.Key
-	case found(search.OtherFailure, func(f explain.Finding) bool { return f.Accepted == "" }):
-		text = "found another failure (" + o.Key + "), but not that of the log"
-	case len(o.Tried) == 0:
-		o.Outcome = search.NotSearched
-		return o, "not searched"
-	default:
-		o.Outcome, text = search.NoFailure, "no failures"
-	}
-	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for"})
-	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
-		textfmt.Plural(ts.result.Runs(), "simulated run"), textfmt.Plural(loopRuns, "run"),
-		strings.Join(o.Tried, "; "), strings.Join(untried, "; "))
-	for _, failure := range o.NotCounted {
-		text += "\n  not counted: " + failure
-	}
-	if f := ts.ignored; f != nil {
-		text += fmt.Sprintf("\n  %s also fails with another message than the wanted one: %.200s", f.key,
-			strings.Join(strings.Fields(f.message), " "))
-	}
-	o.Timeouts = slices.Sorted(slices.Values(ts.timeouts))
-	if len(o.Timeouts) > 0 {
-		text += "\n  not counted: with long delays it fails, as a correct test with a timeout does: " +
-			strings.Join(o.Timeouts, "; ") + "\n  if you have seen one of these, pass its log, or add --long-delays"
-	}
-	return o, text
-}
-
-// add adds the result of a search to those before it, whose failures it may have replayed.
-func add(total *search.Result, r search.Result) {
-	total.Took += r.Took
-	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
-	for _, f := range r.Findings {
-		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {
-			return o.Package == f.Package && topOf(o.Test) == topOf(f.Test) && o.Key == f.Key &&
-				(o.Loop == nil) == (f.Loop == nil) // The loop may have another message at the same line.
-		}) {
-			f.Group = 0 // Each search has its own numbers.
-			total.Findings = append(total.Findings, f)
-		}
-	}
-	for _, t := range r.Tests {
-		at := slices.IndexFunc(total.Tests, func(o search.Searchable) bool { return o.Name() == t.Name() })
-		if at < 0 {
-			total.Tests = append(total.Tests, t)
-		} else {
-			total.Tests[at] = sum(total.Tests[at], t)
-		}
-	}
-}
-
-// sum returns a test with the runs of two searches.
-func sum(a, b search.Searchable) search.Searchable {
-	if b.Status == search.HasFailed || a.Status == search.CouldNotRun {
-		a, b = b, a
-	}
-	subtests := search.Result{Tests: a.Subtests}
-	add(&subtests, search.Result{Tests: b.Subtests})
-	a.Runs, a.Subtests = a.Runs+b.Runs, subtests.Tests
-	return a
 }

@@ -117,3 +117,17 @@ func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {
 	require.False(t, ts.dismiss(explain.Finding{Key: "data race at a.go:5"}))
 	require.Equal(t, []string{"a_test.go:3", "panic at a.go:3"}, ts.timeouts)
 }
+
+func TestTightTimeoutDoesNotHideADataRace(t *testing.T) {
+	run := func(c search.Config) (r search.Result, _ error) {
+		if c.Busy {
+			r.Findings = []explain.Finding{{Key: "a_test.go:3", Kind: explain.Timing}}
+		} else if c.Race {
+			r.Findings = []explain.Finding{{Key: "data race at a.go:5", Kind: explain.Race}}
+		}
+		return r, nil
+	}
+	r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA"}}, run)
+	require.NoError(t, err)
+	require.Len(t, r.Findings, 2)
+}

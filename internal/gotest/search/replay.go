@@ -74,7 +74,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		return
 	}
 	if test.Ignores(verdict.CauseOf(kept.File)) {
-		p.env.printf("not replayed: %s: it has another message than the log\n", ShortPath(kept.Path))
+		p.env.printf("not replayed: %s: it is not the wanted failure\n", ShortPath(kept.Path))
 		return
 	}
 	test, ok := p.forKept(test, kept)

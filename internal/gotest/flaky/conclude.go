@@ -1,0 +1,99 @@
+package flaky
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+)
+
+// conclude returns the outcome of the search, and the sentence for it.
+func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
+	looped, unlooped, loopRuns := ts.loop.account()
+	o = search.Reproduction{
+		Package: ts.Package, Test: ts.Test, Tried: slices.Concat(looped, ts.tried),
+		LoopRuns: loopRuns, NotCounted: ts.loop.uncounted,
+	}
+	where := ""
+	found := func(outcome search.Outcome, is func(explain.Finding) bool) bool {
+		at := slices.IndexFunc(ts.result.Findings, is)
+		if at >= 0 {
+			o.Outcome, o.Key = outcome, ts.result.Findings[at].Key
+			if top := topOf(ts.Test); top != ts.Test && ts.result.Findings[at].Test == top {
+				where = " (in the whole of " + top + ", so perhaps in another subtest)"
+			}
+		}
+		return at >= 0
+	}
+	switch {
+	case len(ts.loop.target.clues) > 0 && found(search.SameFailure, ts.matches):
+		return o, "found the failure of the log: " + o.Key
+	case ts.logged && found(search.SomeFailure, ts.isWanted):
+		return o, "found a failure, but the log does not show where its own was: " + o.Key + where
+	case found(search.SomeFailure, ts.isWanted):
+		return o, "found a failure: " + o.Key + where
+	case found(search.SimilarFailure, ts.resembles):
+		return o, "found a failure with the message of the log, at another line: " + o.Key
+	case found(search.OtherFailure, func(f explain.Finding) bool { return f.Accepted == "" }):
+		text = "found another failure (" + o.Key + "), but not that of the log"
+	case len(o.Tried) == 0:
+		o.Outcome = search.NotSearched
+		return o, "not searched"
+	default:
+		o.Outcome, text = search.NoFailure, "no failures"
+	}
+	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for"})
+	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
+		textfmt.Plural(ts.result.Runs(), "simulated run"), textfmt.Plural(loopRuns, "run"),
+		strings.Join(o.Tried, "; "), strings.Join(untried, "; "))
+	for _, failure := range o.NotCounted {
+		text += "\n  not counted: " + failure
+	}
+	if f := ts.ignored; f != nil {
+		text += fmt.Sprintf("\n  %s also fails with another message than the wanted one: %.200s", f.key,
+			strings.Join(strings.Fields(f.message), " "))
+	}
+	o.Timeouts = slices.Sorted(slices.Values(ts.timeouts))
+	if len(o.Timeouts) > 0 {
+		text += "\n  not counted: with long delays it fails, as a correct test with a timeout does: " +
+			strings.Join(o.Timeouts, "; ") + "\n  if you have seen one of these, pass its log, or add --long-delays"
+	}
+	return o, text
+}
+
+// add adds the result of a search to those before it, whose failures it may have replayed.
+func add(total *search.Result, r search.Result) {
+	total.Took += r.Took
+	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
+	for _, f := range r.Findings {
+		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {
+			return o.Package == f.Package && topOf(o.Test) == topOf(f.Test) && o.Key == f.Key &&
+				(o.Loop == nil) == (f.Loop == nil) // The loop may have another message at the same line.
+		}) {
+			f.Group = 0 // Each search has its own numbers.
+			total.Findings = append(total.Findings, f)
+		}
+	}
+	for _, t := range r.Tests {
+		at := slices.IndexFunc(total.Tests, func(o search.Searchable) bool { return o.Name() == t.Name() })
+		if at < 0 {
+			total.Tests = append(total.Tests, t)
+		} else {
+			total.Tests[at] = sum(total.Tests[at], t)
+		}
+	}
+}
+
+// sum returns a test with the runs of two searches.
+func sum(a, b search.Searchable) search.Searchable {
+	if b.Status == search.HasFailed || a.Status == search.CouldNotRun {
+		a, b = b, a
+	}
+	subtests := search.Result{Tests: a.Subtests}
+	add(&subtests, search.Result{Tests: b.Subtests})
+	a.Runs, a.Subtests = a.Runs+b.Runs, subtests.Tests
+	return a
+}
