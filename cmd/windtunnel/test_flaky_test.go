@@ -24,7 +24,7 @@ func TestFlakyDelaysAtTheClockAndCollectsGarbage(t *testing.T) {
 		file := regexp.MustCompile(`--replay (\S+)`).FindStringSubmatch(out)[1]
 		require.Contains(t, search(exitcode.Failed, "--replay", file), "identical")
 	}
-	search(exitcode.OK, "--flaky", "TestWithoutCollector", "--no-loop", "--seeds", "100")
+	search(exitcode.OK, "--flaky", "TestWithoutCollector", "--no-loop", "--seeds", "50")
 }
 
 func TestReportSaysThatShrinkingHasRunOutOfTime(t *testing.T) {

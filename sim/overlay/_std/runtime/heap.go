@@ -79,7 +79,9 @@ func seededMoveHeap() {
 	gs := make([]*g, len(allgs), max(1<<16, 2*len(allgs)))
 	lock(&allglock)
 	gs = gs[:len(allgs)]
-	copy(gs, allgs)
+	for i := range gs { // The race detector would see copy, and report two goroutines that collect.
+		gs[i] = allgs[i]
+	}
 	allgs = gs
 	atomicstorep(unsafe.Pointer(&allgptr), unsafe.Pointer(&allgs[0]))
 	unlock(&allglock)
