@@ -38,6 +38,30 @@ func (r Run) shareVariable(memory *os.File) error {
 	return err
 }
 
+// startPattern returns the value of -test.run that the start sees.
+func (r Run) startPattern() string {
+	if r.Sharing.Test != "" {
+		return shm.AllTests
+	}
+	return r.Test
+}
+
+// shareSelection writes the test that is selected after the start.
+func (r Run) shareSelection(memory *os.File) error {
+	if r.Sharing.Test == "" {
+		return nil
+	}
+	selection := r.Sharing.Test + " " + r.Test
+	if len(selection) > shm.MaxSelection {
+		return fmt.Errorf("a test and its pattern of %d bytes, must be at most %d", len(selection), shm.MaxSelection)
+	}
+	var run *shm.Run
+	offset := unsafe.Offsetof(run.Server) + unsafe.Offsetof(run.Server.SelectionLen)
+	length := binary.NativeEndian.AppendUint64(nil, uint64(len(selection)))
+	_, err := memory.WriteAt(append(length, selection...), int64(offset))
+	return err
+}
+
 // obstacle returns why the settings of the test rule out a run server, or "".
 func (r Run) obstacle() string {
 	if r.Outside {
@@ -58,8 +82,9 @@ func (r Run) serve(ctx context.Context) (result Result, ok bool) {
 	}
 	seed, _ := r.seeds()
 	response, ok := r.Sharing.Pool.Serve(ctx, runserver.Request{
-		Test:       runserver.Test{Binary: r.Binary, Pattern: r.Test},
-		Start:      fmt.Sprintf("%q %q %q %d %d %d", r.Folder, r.Args, r.Env, seed, r.Memory, r.flags()),
+		Test: runserver.Test{Binary: r.Binary, Pattern: r.Test},
+		Start: fmt.Sprintf("%q %q %q %q %d %d %d %t",
+			r.Folder, r.startPattern(), r.Args, r.Env, seed, r.Memory, r.flags(), r.Sharing.Twin),
 		ClockShift: r.ClockShift, Blocks: min(max(r.Blocks, 0), shm.MaxBlocks),
 		Timeout: min(cmp.Or(r.Timeout, defaultTimeout), cmp.Or(r.MaxSpin, defaultMaxSpin)),
 		Command: func(memory *os.File, folder string) *exec.Cmd {

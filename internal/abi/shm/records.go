@@ -35,6 +35,8 @@ const (
 	UsesSocket                       // it has listened or dialed on this machine
 	UsesTestdata                     // it has opened a folder named testdata, usually to list it
 	UsesStartRandom                  // it has drawn or seeded random numbers before its first test
+	UsesGoroutines                   // a goroutine has run that is no test or subtest
+	UsesParallel                     // two or more subtests have called Parallel
 )
 
 // Has reports whether the set has one of the members.

@@ -6,6 +6,12 @@ const RequestFile = 4
 // MaxLateVariable is the size of Server.Variable, in bytes.
 const MaxLateVariable = 256
 
+// MaxSelection is the size of Server.Selection. Linux allows as many bytes in an argument.
+const MaxSelection = 128 << 10
+
+// AllTests is the value of -test.run until Server.Selection replaces it.
+const AllTests = ""
+
 // Server is what runs need in order to share a start, which is all that a process does before its first test.
 type Server struct {
 	Enabled uint64 // 1: the process stops where its first test begins, and serves runs from there
@@ -17,6 +23,11 @@ type Server struct {
 	// Variable is NAME=VALUE. When the first test begins, it replaces the environment variable of that name and length.
 	Variable    [MaxLateVariable]byte
 	VariableLen uint64
+
+	// Selection is the name of a top-level test, a space, and the value of -test.run for it. If there is one, the start
+	// ends before package testing looks at its tests, and is the same for all of them.
+	SelectionLen uint64
+	Selection    [MaxSelection]byte
 }
 
 // Start is what every process reports about its start.
@@ -25,6 +36,7 @@ type Start struct {
 	Memory   uint64   // bytes of the heap
 	Clock    uint64   // how it has used the wall clock: ClockRead and ClockOfFiles
 	Obstacle Obstacle // the first one, also of the rest of the run
+	Own      Obstacle // the value of Obstacle at the end of the start
 }
 
 // The bits of Start.Clock.
@@ -40,7 +52,6 @@ type Obstacle uint64
 const (
 	NoObstacle      Obstacle = iota
 	ObstacleSystem           // the processor or the kernel lacks something
-	ObstacleRace             // the binary has the race detector
 	ObstacleEffect           // the start changes something outside of its memory
 	ObstacleFile             // the start leaves a descriptor open
 	ObstacleSplit            // the start has a write that Schedule.Splits applies to

@@ -16,6 +16,7 @@ const (
 	Monotonic                             // see overlay.Run.Monotonic
 	ClockPoints                           // see overlay.Run.ClockPoints
 	Collections                           // some runs have overlay.Run.Collects
+	LateSelection                         // see runserver.Options.Test
 	AllFeatures      Features = 1<<iota - 1
 
 	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
@@ -24,7 +25,7 @@ const (
 )
 
 // featureNames has the names in failure files. A released name never changes.
-var featureNames = []string{"ends-after-failure", "monotonic", "clock-points", "collections"}
+var featureNames = []string{"ends-after-failure", "monotonic", "clock-points", "collections", "late-selection"}
 
 // String returns the names of the features.
 func (f Features) String() string {

@@ -48,16 +48,14 @@ type Baseline struct {
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
 	Points   uint64        `json:"points"`             // how often its goroutines synchronise
 	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
-	Alone    bool          `json:"alone,omitempty"`    // it had neither another goroutine nor a pending timer
+	Alone    bool          `json:"alone,omitempty"`    // see Result.Alone
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
 	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
 	// Servers reports that some of its nodes run installed servers.
 	Servers  bool     `json:"servers,omitempty"`
 	Warnings []string `json:"warnings,omitempty"` // about those, and about its library
-	// Sensitive reports that the time of day or a short read may change its result.
-	Sensitive bool  `json:"sensitive,omitempty"`
-	Start     Start `json:"start,omitzero"`
+	Start    Start    `json:"start,omitzero"`
 	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
 	OwnCluster   bool `json:"-"`
 	UsesEthernet bool `json:"-"` // see overlay.Result
@@ -72,8 +70,8 @@ type Baseline struct {
 	Divisible bool `json:"divisible,omitempty"`
 	Completed int  `json:"completed,omitempty"`
 	Specs     bool `json:"specs,omitempty"` // its subtests are specs of Ginkgo
-	// Goroutines is how many have run. It is 0 if that is not known, or if a deadline can pass.
-	Goroutines int `json:"goroutines,omitempty"`
+	// Concurrent reports that it has a goroutine that is no subtest, or that a deadline can pass.
+	Concurrent bool `json:"concurrent,omitempty"`
 	// Diverges reports that its two runs had different traces. It is then Inexact, as Profile describes, or Differs.
 	Diverges      bool `json:"diverges,omitempty"`
 	Inexact       bool `json:"inexact,omitempty"`
@@ -86,10 +84,6 @@ type Baseline struct {
 
 // minTimeout is long enough for a test on a busy machine.
 const minTimeout = time.Minute
-
-// aloneChanges is how often another goroutine than before runs in a test that starts none: the test's goroutine, and
-// before and after it the goroutines of package testing.
-const aloneChanges = 3
 
 // otherSchedules is the number of schedules that a test which fails without delays gets to pass.
 const otherSchedules = 40
@@ -110,7 +104,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 
 // examine returns the baseline with one kind of sockets.
 func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
-	t.Timeout, t.newProcesses = limit, true                  // The start must repeat, too.
+	t.Timeout = limit
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
@@ -125,8 +119,8 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 		return b.measured(first)
 	}
 	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow gets no other try.
-	second, err := t.Run(ctx, Options{})
-	b.Took = second.Took // the first run may have built programs
+	second, err := t.Run(ctx, Options{twin: true})
+	b.Took = min(first.Took, second.Took) // One may have built programs, or started a run server.
 	b.Diverges = second.Hash != first.Hash
 	b.Inexact = b.Inexact || b.Diverges && t.mayBeInexact(first)
 	t.Inexact = b.Inexact
@@ -158,7 +152,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
-		Sensitive: r.ReadsClock || r.LongWrites > 0, Start: startOf(r), UsesEthernet: r.UsesEthernet,
+		Start: startOf(r), UsesEthernet: r.UsesEthernet,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	b.Inexact, b.RealSockets, b.ListsTestdata = t.Inexact, t.realSockets, r.Records.Uses.Has(shm.UsesTestdata)
@@ -167,7 +161,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b.Specs = r.specs > 0
 	hasSubtests := r.Records.Has(records.Subtest) || b.Specs
 	b.Divisible = hasSubtests && !selectsSubtests && !b.Cluster && !r.PlaysPrograms && t.With == nil
-	b.Completed, b.Goroutines = r.Records.Completed, countGoroutines(r.Result)
+	b.Completed, b.Concurrent = r.Records.Completed, r.concurrent()
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
 	switch f := r.Failure; {
 	case errors.Is(err, handshake.ErrOldCommand):
@@ -191,17 +185,13 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	return b
 }
 
-// countGoroutines returns Baseline.Goroutines.
-func countGoroutines(r overlay.Result) int {
-	if len(r.Visits) == shm.MaxVisits || deadline.Possible(r) {
-		return 0
-	}
-	seen := map[uint32]bool{}
-	for _, v := range r.Visits {
-		seen[v.Goroutine] = true
-	}
-	return len(seen)
+// concurrent returns Baseline.Concurrent.
+func (r Result) concurrent() bool {
+	return r.Records.Uses.Has(shm.UsesGoroutines) || deadline.Possible(r.Result)
 }
+
+// Alone reports whether a run has had only one schedule: its subtests ran one after another, and nothing beside them.
+func (r Result) Alone() bool { return !r.concurrent() && !r.Records.Uses.Has(shm.UsesParallel) }
 
 func tooSlow(limit time.Duration) string {
 	unit := time.Second
@@ -219,7 +209,7 @@ func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 // measured returns the baseline with the figures of a run that has reached its end.
 func (b Baseline) measured(r Result) Baseline {
 	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
-	b.Alone = r.Changes <= aloneChanges && !deadline.Possible(r.Result)
+	b.Alone = r.Alone()
 	b.Skipped, b.OnlySkips = r.Skipped, len(r.Skipped) > 0 && r.Records.Completed == 0
 	if b.Diverges || b.RealSockets { // Real time may decide whether a goroutine is left.
 		b.EndsAll = false

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -103,7 +105,10 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 		chooser = usualTimeChooser{chooser}
 	}
 	p.ClockShift, p.Splits = t.chooseConditions(chooser)
-	p.Sharing = runserver.Options{CommonStart: common, NewProcess: t.newProcesses}
+	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin}
+	if t.model.lacks&settings.LateSelection == 0 {
+		p.Sharing.Test, _, _ = strings.Cut(t.Name, "/")
+	}
 	work := t.work(p.Seed, o.Play).Variable()
 	if common && o.Play.Test == "" { // The start must not see the seed. JSON may end with spaces.
 		placeholder := t.work(math.MaxUint64, o.Play).Variable()

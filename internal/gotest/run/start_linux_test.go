@@ -32,7 +32,7 @@ func TestRunServer(t *testing.T) {
 	for name, check := range map[string]func(*testing.T, gotest.Package){
 		"generated programs": checkGenerated, "obstacles": checkObstacles, "failures": checkRepeats,
 		"starts": checkStartsVary, "limits": checkLimits, "firewall": checkFirewall, "cancel": checkCancel,
-		"given rank": checkGivenRank,
+		"given rank": checkGivenRank, "one schedule": checkAlone, "first runs": checkFirstRuns,
 	} {
 		t.Run(name, func(t *testing.T) { check(t, p) })
 	}
@@ -71,14 +71,19 @@ func repeatable(r overlay.Result) overlay.Result {
 }
 
 func checkGenerated(t *testing.T, p gotest.Package) {
-	const runs = 25
-	for program := range uint64(need.AtFull(12, 120)) {
-		test := searched(t, p, "TestGenerated",
+	const runs = 50
+	for program := range uint64(need.AtFull(6, 60)) {
+		test := searched(t, p, "TestStart",
 			fmt.Sprint("-program=", program), "-start="+[]string{"", "clock", "read"}[program%3])
 		test.start.Random = false // Only runs with the common start are served.
 		served := 0
 		for seed := program * runs; seed < (program+1)*runs; seed++ {
+			test.Name = fmt.Sprint("TestGenerated", seed%23)
+			if seed%23 >= 3 {
+				test.Name = fmt.Sprintf("TestGenerated3/^%d$", seed%23-3)
+			}
 			process := test.process(Options{Chooser: choice.NewSeeded(seed), visits: seed%3 > 0})
+			process.Sharing.NewProcess = true
 			want := startProcess(t, process)
 			if seed%4 == 0 { // as in shrinking
 				process.DelaySeed = 0
@@ -87,7 +92,8 @@ func checkGenerated(t *testing.T, p gotest.Package) {
 				}
 				want = startProcess(t, process)
 			}
-			process.Sharing.Pool = test.RunServers
+			require.Equal(t, 1, bytes.Count(want.Output, []byte(test.Pattern()+" "+test.Pattern())))
+			process.Sharing.NewProcess = false
 			got := startProcess(t, process)
 			require.Equal(t, repeatable(want), repeatable(got), "program %d, seed %d", program, seed)
 			if got.Sharing.Served {
@@ -96,6 +102,51 @@ func checkGenerated(t *testing.T, p gotest.Package) {
 		}
 		require.Greater(t, served, runs/2, "program %d: %+v", program, test.RunServers.Cost(p.Binary))
 	}
+}
+
+func checkAlone(t *testing.T, p gotest.Package) {
+	for name, want := range map[string][2]bool{
+		"TestTable": {true, false}, "TestOneParallel": {true, false}, "TestTwoParallel": {false, false},
+		"TestGoroutine": {false, true}, "TestGoroutineOfStart": {false, true}, "TestTimerFunction": {false, true},
+		"TestDeadline": {false, true},
+	} {
+		b := Test{Package: p, Name: name, Args: []string{"-start=settle"}}.Examine(t.Context(), time.Minute)
+		require.Equal(t, want, [2]bool{b.Alone, b.Concurrent}, name)
+	}
+}
+
+// A served baseline still shows a start that does not repeat.
+func checkFirstRuns(t *testing.T, p gotest.Package) {
+	for _, start := range []string{"settle", "pid"} {
+		test, diverging := searched(t, p, "TestStart", "-start="+start), 0
+		for i := range 10 {
+			test.Name, test.Profile = fmt.Sprint("TestTable/.|", i), Profile{}
+			if test.Examine(t.Context(), time.Minute).Diverges {
+				diverging++
+			}
+		}
+		require.Equal(t, start == "pid", diverging > 5)
+		require.Positive(t, test.RunServers.Cost(p.Binary).Served)
+	}
+}
+
+func TestRunServerWithTheRaceDetector(t *testing.T) {
+	need.CC(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("run servers need amd64")
+	}
+	test, served := searched(t, buildModule(t, "served", "-race"), "TestRace"), map[bool]int{}
+	test.start.Random = false
+	for seed := range uint64(60) {
+		process := test.process(Options{Chooser: choice.NewSeeded(seed)})
+		got := startProcess(t, process)
+		process.Sharing.NewProcess = true
+		require.Equal(t, repeatable(startProcess(t, process)), repeatable(got), "seed %d", seed)
+		if got.Sharing.Served {
+			served[got.Passed]++
+		}
+	}
+	require.Greater(t, min(served[true], served[false]), 1, "a process reports a race once, but each run must")
 }
 
 func checkObstacles(t *testing.T, p gotest.Package) {
@@ -114,7 +165,8 @@ func checkObstacles(t *testing.T, p gotest.Package) {
 }
 
 func checkRepeats(t *testing.T, p gotest.Package) {
-	onlyServed, always := searched(t, p, "TestPid"), searched(t, p, "TestFails")
+	onlyServed, always := searched(t, p, "TestPid"), searched(t, p, "TestStart")
+	always.Name = "TestFails" // Its own baseline would try other seeds.
 	for _, served := range []bool{false, false, true} { // no server yet, repeated, confirmed
 		require.Nil(t, runSeed(t, onlyServed, 1).Failure)
 		r := runSeed(t, always, 1)
@@ -143,7 +195,6 @@ func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) ove
 	t.Helper()
 	test := searched(t, p, name, args...)
 	process := test.process(Options{Chooser: choice.NewReplayer(nil, nil)})
-	process.Sharing.Pool = test.RunServers
 	startProcess(t, process)
 	require.True(t, startProcess(t, process).Sharing.Served)
 	process.ClockShift = time.Hour

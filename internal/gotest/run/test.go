@@ -40,7 +40,6 @@ type Test struct {
 
 	RunServers   *runserver.Pool // If it is nil, each run is a new process.
 	CommonStarts bool            // most seeds draw the common start
-	newProcesses bool            // RunServers only learns from the runs
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.

@@ -20,7 +20,7 @@ import (
 )
 
 // buildModule builds a module in testdata.
-func buildModule(t *testing.T, name string) gotest.Package {
+func buildModule(t *testing.T, name string, flags ...string) gotest.Package {
 	t.Helper()
 	toolchain, err := overlay.FindToolchain(t.Context(), ".")
 	require.NoError(t, err)
@@ -30,7 +30,7 @@ func buildModule(t *testing.T, name string) gotest.Package {
 	require.NoError(t, err)
 	packages, err := gotest.Packages(t.Context(), o, filepath.Join("testdata", name), []string{"."}, "")
 	require.NoError(t, err)
-	require.NoError(t, packages[0].Build(t.Context(), o, t.TempDir(), nil))
+	require.NoError(t, packages[0].Build(t.Context(), o, t.TempDir(), flags))
 	require.Empty(t, packages[0].Problem)
 	return packages[0]
 }

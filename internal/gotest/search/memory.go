@@ -35,7 +35,7 @@ type Remembered struct {
 }
 
 // memoryFormat is the version of the file. One of another version is ignored: what it says is found out again.
-const memoryFormat = 2
+const memoryFormat = 3
 
 // Recall reads what earlier calls have found out about the tests of the package, run with these flags. Nothing is known
 // if the package has changed since.

@@ -93,7 +93,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 			r.admitWithoutRuns(test)
 			continue
 		}
-		searched = append(searched, Searched{test, b.Took, b.Alone, b.Sensitive, c.before, r.orders[name]})
+		searched = append(searched, Searched{test, b.Took, b.Alone, c.before, r.orders[name], c.part})
 	}
 	return searched
 }
@@ -333,6 +333,7 @@ func (r *roster) account(report *Report) {
 		report.Found = slices.Insert(slices.DeleteFunc(report.Found, same), 0, first)
 	}
 	searched := searchableOf(r.tests[report.Scenario], baseline)
+	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
 	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
 	if r.env.traits.Unjudged != nil && len(report.Found) == 0 {

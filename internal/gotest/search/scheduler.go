@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // scheduler divides the time of a search between the first runs of tests and their campaigns.
@@ -40,7 +41,8 @@ func (s *scheduler) left() time.Duration {
 }
 
 // searchTests examines tests and searches those that can be searched. If the time is too short to examine all at once,
-// those that wait keep their share of it. Time that a search does not need goes to them, and then to slow ones.
+// those that wait keep their share of it. Otherwise the tests first get the runs with which they count as searched,
+// then so do the subtests of suites, and all share the rest.
 func (s *scheduler) searchTests(all []run.Test) {
 	s.began, s.built = time.Now(), s.build.Programs.Took()
 	s.env.Recorder.OnSave(func() error {
@@ -50,66 +52,71 @@ func (s *scheduler) searchTests(all []run.Test) {
 	s.watch.started, s.watch.printed = s.began, s.began
 	s.watch.settleKnown(all)
 	waiting := s.candidates(s.enumerate(all))
+	campaign := s.campaign().open()
 	for first := true; len(waiting) > 0 && (first || s.left() > 0); first = false {
 		s.examine(waiting, first)
 		if s.env.ctx.Err() != nil {
 			break
 		}
-		examined := slices.DeleteFunc(slices.Clone(waiting), (*candidate).waits)
-		parts := s.candidates(s.splitter.split(waiting, s.memory, s.left()/3))
-		if len(examined)+len(parts) == 0 {
+		tried := slices.Clone(waiting)
+		waiting = slices.DeleteFunc(waiting, func(c *candidate) bool { return !c.waits() })
+		campaign.add(s.admit(slices.DeleteFunc(slices.Clone(tried), (*candidate).waits)))
+		searched, untried := len(campaign.tests), len(slices.DeleteFunc(slices.Clone(waiting), (*candidate).slow))
+		if untried > 0 {
+			s.search(campaign, s.left()/time.Duration(searched+untried)*time.Duration(searched), false)
+		} else {
+			s.search(campaign, s.left()/2, true)
+		}
+		parts := s.candidates(s.splitter.split(tried, s.memory, s.left()/3))
+		if len(waiting) == len(tried) && len(parts) == 0 {
 			break
 		}
-		waiting = slices.DeleteFunc(waiting, func(c *candidate) bool { return !c.waits() })
-		examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
-		searched := s.roster.admit(examined)
-		for _, c := range examined {
-			s.watch.recordBaseline(c)
-		}
-		s.describe(examined, searched)
-		untried := len(slices.DeleteFunc(slices.Clone(waiting), (*candidate).slow))
-		untried += min(len(parts), max(len(searched), subtestShares))
-		limit := s.left()
-		if first && len(s.roster.orders) == 0 {
-			limit = max(limit, s.env.For/4)
-		}
-		limit = limit * time.Duration(len(searched)) / time.Duration(max(len(searched)+untried, 1))
-		s.search(searched, max(limit, time.Millisecond))
 		waiting = slices.DeleteFunc(append(waiting, parts...), func(c *candidate) bool {
-			return s.splitter.isPart(c.test) && s.watch.isSettled(c.test)
+			return c.part && s.watch.isSettled(c.test)
 		})
 	}
+	limit := max(s.left(), time.Millisecond)
+	if len(s.roster.orders) == 0 { // The first runs may have taken all the time.
+		limit = max(limit, s.env.For/4-s.took)
+	}
+	s.search(campaign, limit, false)
+	reports := campaign.finish(s.env.ctx)
+	s.roster.reports = append(s.roster.reports, reports...)
+	s.remember(reports)
 	for _, c := range waiting {
 		s.roster.unexamined(c)
 	}
 }
 
-// subtestShares is how many times the time of one suite its subtests get. Beside many tests, all subtests get half.
-const subtestShares = 3
-
-// describe prints what the first runs of top-level tests have shown.
-func (s *scheduler) describe(examined []*candidate, searched []Searched) {
-	examined = slices.DeleteFunc(slices.Clone(examined), func(c *candidate) bool { return s.splitter.isPart(c.test) })
+// admit returns the examined tests that can be searched, and prints what the first runs of top-level tests have shown.
+func (s *scheduler) admit(examined []*candidate) []Searched {
+	examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
+	searched := s.roster.admit(examined)
+	for _, c := range examined {
+		s.watch.recordBaseline(c)
+	}
+	examined = slices.DeleteFunc(examined, func(c *candidate) bool { return c.part })
 	if !s.env.traits.ShowsFirstRuns && len(examined) > 0 {
 		s.env.printf("%s\n", describeRepeats(examined))
 	}
-	s.roster.leftBehind(slices.DeleteFunc(slices.Clone(searched), func(t Searched) bool {
-		return s.splitter.isPart(t.Test)
-	}))
+	s.roster.leftBehind(slices.DeleteFunc(slices.Clone(searched), func(t Searched) bool { return t.part }))
+	return searched
 }
 
-// search runs tests under many schedules, for some time.
-func (s *scheduler) search(tests []Searched, limit time.Duration) {
+// search continues a campaign for some time.
+func (s *scheduler) search(campaign *sharing, limit time.Duration, onlyEnough bool) {
 	started := time.Now()
-	reports := Campaign{
-		Base: s.env.Base, Seeds: s.env.Seeds, For: limit, Parallel: s.env.Parallel,
+	campaign.explore(s.env.ctx, limit, onlyEnough)
+	s.took += time.Since(started)
+}
+
+func (s *scheduler) campaign() Campaign {
+	return Campaign{
+		Base: s.env.Base, Seeds: s.env.Seeds, Parallel: s.env.Parallel,
 		Each: s.watch.sawPlanned, NewFailure: s.watch.newFailure, Tally: &s.roster.tally, OwnStarts: s.ownStarts,
 		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.round.Until,
 		Settled: s.watch.isSettled, Busy: s.env.Busy, Planner: s.round.Planner, Exhaustive: s.env.Exhaustive,
-	}.Explore(s.env.ctx, tests)
-	s.took += time.Since(started)
-	s.roster.reports = append(s.roster.reports, reports...)
-	s.remember(reports)
+	}
 }
 
 // recall reads what earlier calls have searched. A seed demands the same runs each time, whatever was searched before.
@@ -157,6 +164,7 @@ func (s *scheduler) remember(reports []Report) {
 type candidate struct {
 	test     run.Test
 	baseline *run.Baseline // nil until the first run
+	part     bool          // it is a subtest of a suite
 	before   Progress      // of earlier calls
 	limit    time.Duration // of the latest run
 	maxLimit time.Duration // 0: only the time of the search bounds it
@@ -190,7 +198,7 @@ func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
 func (s *scheduler) candidates(all []run.Test) []*candidate {
 	candidates := make([]*candidate, len(all))
 	for i, test := range all {
-		candidates[i] = &candidate{test: test, maxLimit: s.splitter.maxLimit(test)}
+		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
 		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
 			candidates[i].baseline, candidates[i].before = &r.Examined, r.Progress
 		}
@@ -211,8 +219,7 @@ func (s *scheduler) examine(tests []*candidate, first bool) {
 	for _, p := range s.build.Packages {
 		before[p.Path] = p.Files()
 	}
-	// In a random order, so that another call reaches other tests if there is no time for all.
-	order := rand.New(rand.NewPCG(s.env.Base, 0)).Perm(len(tests))
+	order := shuffle(tests, s.env.Base)
 	if s.env.traits.Ordered {
 		slices.Sort(order)
 	}
@@ -233,6 +240,15 @@ func (s *scheduler) examine(tests []*candidate, first bool) {
 	for _, p := range s.build.Packages {
 		s.examineAlone(p, p.Written(before[p.Path]), tests)
 	}
+}
+
+// shuffle returns a random order, so that another call reaches other tests if there is no time for all. The tests of a
+// package stay together, for its run servers.
+func shuffle(tests []*candidate, seed uint64) []int {
+	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
+	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })
+	return order
 }
 
 // examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,

@@ -65,7 +65,9 @@ func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
 		Warn: func(err error) { problems.WriteString(err.Error()) },
 	})
 	s.roster.tests["example.com/a.TestX"] = test
-	s.scheduler.search([]Searched{{Test: test}}, time.Minute)
+	campaign := s.scheduler.campaign()
+	campaign.For = time.Minute
+	s.roster.reports = campaign.Explore(t.Context(), []Searched{{Test: test}})
 	result, err := s.finish(s.conclude())
 	require.NoError(t, err)
 	require.True(t, result.Failed())

@@ -10,63 +10,104 @@ type Progress struct {
 	Spent time.Duration `json:"spent_ns"`
 	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled,omitempty"`
+	// Interacts reports that a run was not run.Result.Alone, which may depend on its random numbers.
+	Interacts bool `json:"interacts,omitempty"`
 }
 
 const (
 	// enoughRuns is the number of runs from which on a test counts as searched. Of 68 well-known bugs that block, 65
 	// are found within 10.
 	enoughRuns = 20
-	// aloneRuns is the number of runs of a test that has one schedule: only the random numbers of the program differ.
-	aloneRuns = 1
-	// sensitiveRuns replaces aloneRuns if the time of day or a short read may change the result. Each of their most
-	// common kinds occurs in one run of four.
-	sensitiveRuns = 30
+	// aloneRuns is the number of runs of a test that has one schedule. They vary its random numbers, the time of day,
+	// and the order of its maps: the two entries of a map change places in one run of eight.
+	aloneRuns = 30
 	// minNewness leaves some time for tests whose schedules seem to be known.
 	minNewness = 0.02
 )
 
 // newness estimates how likely the next run has an order that no earlier run has had. Good and Turing
 // estimate it by the part of the runs whose order occurred once.
-func (p Progress) newness() float64 {
+func (p *Progress) newness() float64 {
 	return max(float64(p.Once+1)/float64(p.Runs+1), minNewness)
 }
 
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone     bool // it has one schedule
-	sensitive bool // see Searched
-	capped    bool // all its orders were run, so it gets no more runs than most
-	most      int
-	quiet     bool          // its runs no longer have anything new, or it is settled
-	took      time.Duration // A run without delays takes this long.
-	begun     int           // runs that this search has begun
-	active    int           // runs that have not ended
+	alone  bool // its baseline has one schedule
+	part   bool // it is a subtest of a suite
+	rivals int  // the number of other subtests with which it has one share
+	capped bool // all its orders were run, so it gets no more runs than most
+	most   int
+	over   bool          // it has had its seeds, its runs have nothing new, or it is settled
+	took   time.Duration // A run without delays takes this long.
+	begun  int           // runs that this search has begun
+	active int           // runs that have not ended
 }
 
+func (c *contender) sequential() bool { return c.alone && !c.Interacts }
+
 // finished reports whether more runs of the test would show nothing.
-func (c contender) finished() bool {
-	needed := aloneRuns
-	if c.sensitive {
-		needed = sensitiveRuns
-	}
-	return c.quiet || c.capped && c.begun >= c.most || c.alone && max(c.Runs, c.begun) >= needed
+func (c *contender) finished() bool {
+	return c.over || c.capped && c.begun >= c.most || c.sequential() && max(c.Runs, c.begun) >= aloneRuns
 }
 
 // wait returns how long a test can wait for its next run: the time that it has had, longer if few runs had a new order.
 // One with a single schedule waits until others of its speed were searched, and then as one whose runs repeat.
-func (c contender) wait() float64 {
-	spent := c.Spent + time.Duration(c.active)*c.took
-	if c.alone {
-		return c.took.Seconds()*enoughRuns + spent.Seconds()/minNewness
+func (c *contender) wait() float64 {
+	spent := (c.Spent + time.Duration(c.active)*c.took) * time.Duration(1+c.rivals)
+	switch {
+	case c.sequential():
+		return float64(c.took)*enoughRuns + float64(spent)/minNewness
+	case c.Runs < enoughRuns:
+		return float64(spent)
 	}
-	return spent.Seconds() / c.newness()
+	return float64(spent) / c.newness()
+}
+
+const (
+	alonePerShare = 10 // tests with one schedule need as much time as one other test
+	// subtestShares is how many times the time of one suite its subtests get. Beside many tests, all subtests get half.
+	subtestShares = 3
+)
+
+// divide sets the rivals of subtests, and returns each test's share of some time.
+func divide(tests []contender, total time.Duration) time.Duration {
+	var alone, parts, others int
+	for i := range tests {
+		switch {
+		case tests[i].finished():
+		case tests[i].sequential():
+			alone++
+		case tests[i].part:
+			parts++
+		default:
+			others++
+		}
+	}
+	partShares := min(parts, max(others, subtestShares))
+	for i := range tests {
+		if tests[i].part && parts > 0 {
+			tests[i].rivals = parts/partShares - 1
+		}
+	}
+	return total / time.Duration(max(others+partShares+alone/alonePerShare, 1))
+}
+
+// lacksRuns reports whether a test is under-explored, and would no longer be after some time. One with a single
+// schedule lacks only its first run.
+func (c *contender) lacksRuns(within time.Duration) bool {
+	runs := c.Runs + c.active
+	each := (c.Spent + c.took) / time.Duration(c.Runs+1)
+	return each*enoughRuns <= within && (runs == 0 || runs < enoughRuns && !c.sequential())
 }
 
 // budget is the time of a search, for all its parallel runs together.
 type budget struct {
 	share time.Duration // Each test gets this much time.
 	left  time.Duration
+	// enoughWithin, if it is set, leaves out the tests for which lacksRuns is false.
+	enoughWithin time.Duration
 }
 
 // next returns which of the open tests gets the next run, or -1 if none needs one. Tests that have had no time come
@@ -76,13 +117,13 @@ func next(open []int, tests []contender, b budget) int {
 	best, slow, reserved := -1, -1, time.Duration(0)
 	for _, i := range open {
 		switch {
-		case tests[i].finished():
+		case tests[i].finished(), b.enoughWithin > 0 && !tests[i].lacksRuns(b.enoughWithin):
 		case tests[i].Runs+tests[i].begun == 0 && tests[i].took > b.share:
 			reserved += b.share
 			if slow < 0 || tests[i].took < tests[slow].took {
 				slow = i
 			}
-		case best < 0 || earlier(tests[i], tests[best]):
+		case best < 0 || earlier(&tests[i], &tests[best]):
 			best = i
 		}
 	}
@@ -92,9 +133,39 @@ func next(open []int, tests []contender, b budget) int {
 	return best
 }
 
-func earlier(a, b contender) bool {
-	if a.wait() != b.wait() {
-		return a.wait() < b.wait()
+func earlier(a, b *contender) bool {
+	first, second := a.wait(), b.wait()
+	return first < second || first == second && a.took < b.took
+}
+
+// turns lets the packages of a search take turns, because there is room for the run servers of only a few at a time.
+type turns struct {
+	all       []int
+	packageOf []string // by test
+	packages  map[string][]int
+
+	current []int         // the tests whose turn it is
+	ends    time.Duration // when this much of the budget is left
+}
+
+func (t *turns) add(test int, path string) {
+	if t.packages == nil {
+		t.packages = map[string][]int{}
 	}
-	return a.took < b.took
+	t.all, t.packageOf, t.packages[path] = append(t.all, test), append(t.packageOf, path), append(t.packages[path], test)
+}
+
+// maxTurn is the longest turn. It is long enough to pay for starting some servers.
+const maxTurn = time.Second
+
+// next is like the function next, but stays with a package for half of a test's share. Slow tests gain nothing by that.
+func (t *turns) next(tests []contender, b budget) int {
+	if chosen := next(t.current, tests, b); chosen >= 0 && tests[chosen].took < b.left-t.ends {
+		return chosen
+	}
+	chosen := next(t.all, tests, b)
+	if chosen >= 0 {
+		t.current, t.ends = t.packages[t.packageOf[chosen]], b.left-min(b.share/2, maxTurn)
+	}
+	return chosen
 }

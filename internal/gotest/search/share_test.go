@@ -9,7 +9,9 @@ import (
 
 func TestRunsGoWhereRacesCanBe(t *testing.T) {
 	const ms = time.Millisecond
-	searched := func(runs, once int, spent time.Duration) Progress { return Progress{runs, once, spent, 0} }
+	searched := func(runs, once int, spent time.Duration) Progress {
+		return Progress{Runs: runs, Once: once, Spent: spent}
+	}
 	for _, c := range []struct {
 		what  string
 		tests []contender
@@ -40,20 +42,22 @@ func TestRunsGoWhereRacesCanBe(t *testing.T) {
 			{took: 3 * ms, alone: true, begun: aloneRuns}, {took: 3 * ms, Progress: searched(9000, 9000, 27000*ms)},
 		}, 1},
 		{"also if earlier calls have run it", []contender{{alone: true, Progress: searched(aloneRuns, 0, ms)}}, -1},
-		{"one that reads the clock needs more", []contender{
-			{alone: true, sensitive: true, Progress: searched(sensitiveRuns, 0, ms)},
-			{alone: true, sensitive: true, Progress: searched(aloneRuns, 0, ms)},
+		{"unless one of its runs has had goroutines", []contender{
+			{alone: true, Progress: Progress{Runs: aloneRuns, Interacts: true}},
+		}, 0},
+		{"its second run comes after the first runs of others", []contender{
+			{took: ms, alone: true, Progress: searched(1, 1, ms)}, {took: 3 * ms, alone: true},
 		}, 1},
-		{"but after the first runs of others", []contender{
-			{took: ms, alone: true, sensitive: true, Progress: searched(1, 1, ms)}, {took: 3 * ms, alone: true},
-		}, 1},
+		{"equal orders do not keep a test under-explored", []contender{
+			{Progress: searched(10, 0, 30*ms)}, {Progress: searched(30, 30, 90*ms)},
+		}, 0},
 		{"none is left", nil, -1},
 	} {
 		var open []int
 		for i := range c.tests {
 			open = append(open, i)
 		}
-		require.Equal(t, c.want, next(open, c.tests, budget{time.Minute, time.Minute}), c.what)
+		require.Equal(t, c.want, next(open, c.tests, budget{share: time.Minute, left: time.Minute}), c.what)
 	}
 	require.Equal(t, 2, next([]int{2}, make([]contender, 3), budget{}), "the others have ended")
 }
@@ -63,10 +67,55 @@ func TestASlowTestTakesNoTimeFromFastOnes(t *testing.T) {
 	tests := []contender{fast, {took: 9 * time.Second}, fast, {took: 8 * time.Second}}
 	open := []int{0, 1, 2, 3}
 	share := 5 * time.Second
-	require.Equal(t, 0, next(open, tests, budget{share, 11 * time.Second}))
-	require.Equal(t, 3, next(open, tests, budget{share, 10 * time.Second}), "the end belongs to the slow ones")
-	require.Equal(t, 3, next([]int{1, 3}, tests, budget{share, 20 * time.Second}), "the others have ended")
+	require.Equal(t, 0, next(open, tests, budget{share: share, left: 11 * time.Second}))
+	require.Equal(t, 3, next(open, tests, budget{share: share, left: 10 * time.Second}), "the end belongs to the slow ones")
+	require.Equal(t, 3, next([]int{1, 3}, tests, budget{share: share, left: 20 * time.Second}), "the others have ended")
 	tests[3].begun, tests[3].active = 1, 1
-	require.Equal(t, 0, next(open, tests, budget{share, 6 * time.Second}))
-	require.Equal(t, 1, next(open, tests, budget{share, 5 * time.Second}))
+	require.Equal(t, 0, next(open, tests, budget{share: share, left: 6 * time.Second}))
+	require.Equal(t, 1, next(open, tests, budget{share: share, left: 5 * time.Second}))
+}
+
+func TestPackagesTakeFewTurnsAndGetEqualTime(t *testing.T) {
+	var turns turns
+	tests := make([]contender, 40)
+	for i := range tests {
+		turns.add(i, string(rune('a'+i%4)))
+		tests[i].took = time.Millisecond
+	}
+	changes, latest := 0, 0
+	for b := (budget{share: 200 * time.Millisecond, left: 8 * time.Second}); b.left > 0; b.left -= time.Millisecond {
+		chosen := turns.next(tests, b)
+		if chosen%4 != latest {
+			changes, latest = changes+1, chosen%4
+		}
+		p := &tests[chosen].Progress
+		p.Runs, p.Once, p.Spent = p.Runs+1, p.Once+1, p.Spent+time.Millisecond
+	}
+	require.Less(t, changes, 100)
+	for _, test := range tests {
+		require.InDelta(t, 200, test.Runs, 10)
+	}
+}
+
+func TestFirstPassOnlyEndsUnderExploration(t *testing.T) {
+	const ms = time.Millisecond
+	tests := []contender{
+		{took: ms, Progress: Progress{Runs: enoughRuns, Once: enoughRuns}},
+		{took: ms, alone: true, Progress: Progress{Runs: 1}},
+		{took: 60 * ms},
+		{took: 40 * ms, Progress: Progress{Runs: enoughRuns - 1, Spent: 760 * ms}},
+	}
+	open, b := []int{0, 1, 2, 3}, budget{share: time.Second, left: time.Minute, enoughWithin: time.Second}
+	require.Equal(t, 3, next(open, tests, b))
+	tests[3].active = 1
+	require.Equal(t, -1, next(open, tests, b))
+}
+
+func TestThousandsOfSubtestsGetHalfOfTheTime(t *testing.T) {
+	tests := make([]contender, 2010)
+	for i := range tests {
+		tests[i].part, tests[i].Spent = i >= 10, time.Second
+	}
+	require.Equal(t, time.Second, divide(tests, 20*time.Second))
+	require.InDelta(t, 200, tests[10].wait()/tests[0].wait(), 0.01)
 }

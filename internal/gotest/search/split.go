@@ -62,7 +62,7 @@ func (d *divided) isSuite() bool {
 	if !d.healthy() {
 		return len(d.list.Subtests) > 1
 	}
-	return len(d.list.Subtests) >= minSubtests && !subtests.Sequential(*d.baseline, d.list.Subtests...)
+	return len(d.list.Subtests) >= minSubtests && d.baseline.Concurrent
 }
 
 // split returns the subtests of those tests that have turned out to be suites. Listing them takes about limit at most.
@@ -77,8 +77,7 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 			continue
 		}
 		d := &divided{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
-		isTable := subtests.Sequential(*b, subtests.Subtest{Tests: b.Completed})
-		if !d.healthy() || b.Completed >= minSubtests && !isTable {
+		if !d.healthy() || b.Completed >= minSubtests && b.Concurrent {
 			s.suites[name], fresh = d, append(fresh, d)
 		}
 	}
@@ -137,7 +136,6 @@ func (s *splitter) needsSuite(c *candidate) bool {
 	if p == nil {
 		return false
 	}
-	b.Alone = b.Obstacle == run.NoObstacle && b.Found == nil && subtests.Sequential(*b, *p.Subtest)
 	if p.suite.baseline.Obstacle == run.NoObstacle { // The suite has said it.
 		b.Skipped, b.Notes = nil, nil
 	}

@@ -13,11 +13,10 @@ import (
 
 // A Subtest is a direct subtest of a suite, as it has run there without delays.
 type Subtest struct {
-	Name     string `json:"name"`               // without that of the suite
-	Tests    int    `json:"tests"`              // itself, and the subtests below it
-	Parallel bool   `json:"parallel,omitempty"` // some of those below it run in parallel
-	Broken   bool   `json:"broken,omitempty"`   // it has failed, or has not ended
-	Skipped  bool   `json:"skipped,omitempty"`
+	Name    string `json:"name"`             // without that of the suite
+	Tests   int    `json:"tests"`            // itself, and the subtests below it
+	Broken  bool   `json:"broken,omitempty"` // it has failed, or has not ended
+	Skipped bool   `json:"skipped,omitempty"`
 }
 
 // A List has the subtests of a suite, in the order in which they start.
@@ -72,7 +71,7 @@ func (l *List) add(found []Subtest) (added int, full bool) {
 }
 
 // framing matches a line that package testing writes for cmd/test2json. Its first byte sets it apart from logs.
-var framing = regexp.MustCompile(`\x16 *(?:===|---) (RUN|PAUSE|PASS|SKIP):? +(\S+)`)
+var framing = regexp.MustCompile(`\x16 *(?:===|---) (RUN|PASS|SKIP):? +(\S+)`)
 
 // parse returns the subtests in the output of a suite.
 func parse(suite, output string) (all []Subtest) {
@@ -82,7 +81,7 @@ func parse(suite, output string) (all []Subtest) {
 		if !ok {
 			continue
 		}
-		name, _, nested := strings.Cut(below, "/")
+		name, _, _ := strings.Cut(below, "/")
 		if _, known := index[name]; !known {
 			index[name], all = len(all), append(all, Subtest{Name: name})
 		}
@@ -91,8 +90,6 @@ func parse(suite, output string) (all []Subtest) {
 		case "RUN":
 			s.Tests++
 			open[name]++
-		case "PAUSE":
-			s.Parallel = s.Parallel || nested
 		default:
 			s.Skipped = line[1] == "SKIP" && s.Tests == 1
 			open[name]--
@@ -110,16 +107,4 @@ func Only(suite run.Test, some ...Subtest) run.Test {
 	}
 	suite.Name += "/" + gotest.Exactly(names...)
 	return suite
-}
-
-// Sequential reports whether some subtests have only one schedule, given the baseline of a run of them all.
-func Sequential(b run.Baseline, some ...Subtest) bool {
-	goroutines := 2 // that of the suite, and the one that starts it
-	for _, s := range some {
-		if s.Parallel {
-			return false
-		}
-		goroutines += s.Tests
-	}
-	return b.Goroutines != 0 && b.Goroutines <= goroutines
 }

@@ -26,7 +26,7 @@ no newline>--- PASS: T/a (0.00s)
 panic: c`, ">", "\x16")
 	require.Equal(t, []Subtest{
 		{Name: "a", Tests: 1}, {Name: "b", Tests: 1, Skipped: true},
-		{Name: "c", Tests: 2, Parallel: true, Broken: true},
+		{Name: "c", Tests: 2, Broken: true},
 	}, parse("T", output))
 }
 

@@ -10,36 +10,85 @@ import (
 const (
 	maxTestCPU = time.Second // A test that takes longer gains little, and might be given up on a busy machine.
 
-	firstAudit   = 8    // the first served run of a test that is repeated although it shows nothing new
-	maxAuditGap  = 1024 // served runs between two of those
-	maxConfirmed = 256  // keys of failures that are remembered for a test; others are repeated each time
+	// maxRunTime is the real time after which a served run is given up. It has no monitor thread, which a run needs
+	// that spins or blocks in a system call.
+	maxRunTime = 5 * time.Second
+	// maxFirstRunTime replaces it for a test of which nothing is known. It is shorter than the time for which a monitor
+	// thread lets a system call block.
+	maxFirstRunTime = 250 * time.Millisecond
+
+	// The first served run of a binary, and of a test, that is repeated although it shows nothing new.
+	firstAudit, firstTestAudit = 8, 64
+	auditGrowth                = 8
+	maxAuditGap                = 1024 // served runs between two audits
+	maxConfirmed               = 256  // keys of failures that are remembered for a test; others are repeated each time
 )
 
-// history is what the runs of a test have shown.
-type history struct {
-	processes, served int           // runs
-	startCPU          time.Duration // of all those processes
-	long              bool          // the latest one has exceeded maxTestCPU
-	memory            uint64        // the most that a start has used
-	usesClock         bool          // a start has
-	obstacle          string        // why it is not served; empty if nothing is known
+// tally is what the runs of a binary, or of one of its tests, have shown.
+type tally struct {
+	processes, served int    // runs
+	audited           int    // the value of served at the latest audit
+	obstacle          string // why it is not served; empty if nothing is known
+}
 
-	audited   int // the value of served at the latest audit
+// audit reports whether the latest served run is to be audited, and notes that.
+func (t *tally) audit(first int) bool {
+	due := t.served >= max(first, min(auditGrowth*t.audited, t.audited+maxAuditGap))
+	if due {
+		t.audited = t.served
+	}
+	return due
+}
+
+// binaryHistory is about the starts of a binary.
+type binaryHistory struct {
+	tally
+	startCPU  time.Duration // of all its processes
+	memory    uint64        // the most that a start has used
+	usesClock bool          // a start has
+	tests     map[string]*history
+}
+
+// history is about a test.
+type history struct {
+	tally
+	binary    *binaryHistory
+	long      bool // its latest process has exceeded maxTestCPU, or its first run maxFirstRunTime
 	confirmed map[string]bool
 }
 
-// servable reports whether the next run may be served. The first one never is: a new process finds obstacles safely.
-func (h *history) servable() bool { return h.processes > 0 && h.obstacle == "" && !h.long }
+// servable reports whether the next run may be served. The first run of a binary never is: a new process finds the
+// obstacles of its start safely.
+func (h *history) servable() bool {
+	return h.binary.processes > 0 && h.binary.obstacle == "" && h.obstacle == "" && !h.long
+}
+
+// limit returns the real time after which a served run is given up.
+func (h *history) limit() time.Duration {
+	if h.processes+h.served == 0 {
+		return maxFirstRunTime
+	}
+	return maxRunTime
+}
+
+// binary needs the lock.
+func (p *Pool) binary(path string) *binaryHistory {
+	if p.binaries == nil {
+		p.binaries = map[string]*binaryHistory{}
+	}
+	if p.binaries[path] == nil {
+		p.binaries[path] = &binaryHistory{tests: map[string]*history{}}
+	}
+	return p.binaries[path]
+}
 
 // history needs the lock.
 func (p *Pool) history(test Test) *history {
-	if p.tests == nil {
-		p.tests = map[Test]*history{}
+	b := p.binary(test.Binary)
+	if b.tests[test.Pattern] == nil {
+		b.tests[test.Pattern] = &history{binary: b, confirmed: map[string]bool{}}
 	}
-	if p.tests[test] == nil {
-		p.tests[test] = &history{confirmed: map[string]bool{}}
-	}
-	return p.tests[test]
+	return b.tests[test.Pattern]
 }
 
 // Observe learns from a run in a new process, which has taken some CPU time in all.
@@ -55,10 +104,13 @@ func (p *Pool) Observe(test Test, results shm.Results, cpu time.Duration) {
 	defer p.mu.Unlock()
 	h := p.history(test)
 	h.processes++
-	h.startCPU += time.Duration(start.CPU)
 	h.long = cpu-time.Duration(start.CPU) > maxTestCPU
-	h.memory, h.usesClock = max(h.memory, start.Memory), h.usesClock || start.Clock != 0
 	h.obstacle = cmp.Or(h.obstacle, obstacleTexts[start.Obstacle])
+	b := h.binary
+	b.processes++
+	b.startCPU += time.Duration(start.CPU)
+	b.memory, b.usesClock = max(b.memory, start.Memory), b.usesClock || start.Clock != 0
+	b.obstacle = cmp.Or(b.obstacle, obstacleTexts[start.Own])
 }
 
 // NeedsRepeat reports whether a served run must be compared with a new process: if its failure has a key that is not
@@ -67,11 +119,8 @@ func (p *Pool) NeedsRepeat(test Test, key string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h := p.history(test)
-	if h.served >= max(firstAudit, min(firstAudit*h.audited, h.audited+maxAuditGap)) {
-		h.audited = h.served
-		return true
-	}
-	return key != "" && !h.confirmed[key]
+	ofBinary, ofTest := h.binary.audit(firstAudit), h.audit(firstTestAudit)
+	return ofBinary || ofTest || key != "" && !h.confirmed[key]
 }
 
 // Confirm notes that a new process has repeated a served run with the key of a failure.
@@ -87,22 +136,18 @@ func (p *Pool) Confirm(test Test, key string) {
 type Cost struct {
 	Processes, Served int           // runs
 	CPU               time.Duration // of the starts of those processes
-	Obstacle          string        // why the excluded test with the most processes is not served, if there is one
+	Obstacle          string        // of the start, or else of the excluded test with the most processes
 }
 
 // Cost sums up the tests of a binary.
-func (p *Pool) Cost(binary string) (c Cost) {
+func (p *Pool) Cost(binary string) Cost {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	most := 0
-	for test, h := range p.tests {
-		if test.Binary != binary {
-			continue
-		}
-		c.Processes, c.Served, c.CPU = c.Processes+h.processes, c.Served+h.served, c.CPU+h.startCPU
-		if h.obstacle != "" && cmp.Or(cmp.Compare(h.processes, most), cmp.Compare(h.obstacle, c.Obstacle)) > 0 {
-			most, c.Obstacle = h.processes, h.obstacle
+	b, worst := p.binary(binary), tally{}
+	for _, h := range b.tests {
+		if h.obstacle != "" && cmp.Or(h.processes-worst.processes, cmp.Compare(h.obstacle, worst.obstacle)) > 0 {
+			worst = h.tally
 		}
 	}
-	return c
+	return Cost{b.processes, b.served, b.startCPU, cmp.Or(b.obstacle, worst.obstacle)}
 }

@@ -15,22 +15,22 @@ const (
 	maxIdleBytes = 640 << 20 // of all idle servers, unless there is only one
 	serverBytes  = 20 << 20  // that a server needs beside the heap of its start
 	maxDemands   = 4096      // starts whose requests are remembered
-	maxUnused    = 2000      // requests, after which a server ends if another one serves its test
+	maxUnused    = 2000      // requests, after which a server ends if another one serves its binary
 )
 
 // Pool has the run servers of one build. The zero value is ready, and safe for concurrent use. Close it.
 type Pool struct {
-	mu      sync.Mutex
-	tests   map[Test]*history
-	demands map[startKey]demand
-	idle    []*pooled // the least recently used first
-	now     int       // the number of requests
-	closed  bool
+	mu       sync.Mutex
+	binaries map[string]*binaryHistory
+	demands  map[startKey]demand
+	idle     []*pooled // the least recently used first
+	now      int       // the number of requests
+	closed   bool
 }
 
 // startKey is equal for requests that one server can serve.
 type startKey struct {
-	test       Test
+	binary     string
 	start      string
 	clockShift time.Duration
 	blocks     int
@@ -48,72 +48,84 @@ type pooled struct {
 
 // Serve makes a run in a server. If that is not ok, the run needs a new process.
 func (p *Pool) Serve(ctx context.Context, r Request) (response Response, ok bool) {
-	s := p.take(r)
+	s, limit := p.take(r)
 	if s == nil {
 		return response, false
 	}
-	var err error
 	if s.used == 0 {
-		err = s.start(ctx, r)
-	}
-	if err == nil {
-		response, err = s.run(ctx, r)
-	}
-	if err != nil && !errors.Is(err, obstacleError(shm.ObstacleRank)) {
-		s.close()
-		if ctx.Err() == nil {
-			p.Exclude(r.Test, err.Error())
+		if err := s.start(ctx, r); err != nil {
+			p.discard(ctx, s, r.Test, func(h *history) { h.binary.obstacle = cmp.Or(h.binary.obstacle, err.Error()) })
+			return response, false
 		}
-		return response, false
 	}
-	for _, evicted := range p.put(s, err == nil) {
-		evicted.close()
+	response, err := s.run(ctx, r, min(r.Timeout, limit))
+	switch {
+	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime: // A new process will show the cause.
+		p.discard(ctx, s, r.Test, func(h *history) { h.long = true })
+	case err != nil && !errors.Is(err, obstacleError(shm.ObstacleRank)):
+		p.discard(ctx, s, r.Test, func(h *history) { h.obstacle = cmp.Or(h.obstacle, err.Error()) })
+	default:
+		for _, evicted := range p.put(s, r.Test, err == nil) {
+			evicted.close()
+		}
 	}
 	return response, err == nil
 }
 
-// take returns an idle server, one that is to be started, or nil.
-func (p *Pool) take(r Request) *pooled {
+// discard closes a server that has failed, and has the cause noted, unless the search was interrupted.
+func (p *Pool) discard(ctx context.Context, s *pooled, test Test, note func(*history)) {
+	s.close()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if ctx.Err() == nil {
+		note(p.history(test))
+	}
+}
+
+// take returns an idle server, one that is to be started, or nil, and the time limit of its run.
+func (p *Pool) take(r Request) (*pooled, time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h := p.history(r.Test)
 	if p.closed || !h.servable() {
-		return nil
+		return nil, 0
 	}
 	p.now++
-	key := startKey{test: r.Test, start: r.Start, blocks: r.Blocks}
-	if h.usesClock {
+	key := startKey{binary: r.Test.Binary, start: r.Start, blocks: r.Blocks}
+	if h.binary.usesClock {
 		key.clockShift = r.ClockShift
 	}
 	for at, s := range slices.Backward(p.idle) {
 		if s.key == key {
 			p.idle = slices.Delete(p.idle, at, at+1)
-			return s
+			return s, h.limit()
 		}
 	}
 	if p.demands == nil || len(p.demands) >= maxDemands {
 		p.demands = map[startKey]demand{}
 	}
-	earlier, s := p.demands[key], &pooled{key: key, bytes: serverBytes + h.memory}
+	earlier, s := p.demands[key], &pooled{key: key, bytes: serverBytes + h.binary.memory}
 	p.demands[key] = demand{p.now, earlier[0], earlier[1]}
 	// Most starts are asked for only once. And if more tests take turns than there is room for, a new server would be
 	// evicted before its second run.
 	full := len(p.idle) > 0 && p.idleBytes()+s.bytes > maxIdleBytes
 	if earlier[0] == 0 || full && earlier[len(earlier)-1] <= p.idle[0].used {
-		return nil
+		return nil, 0
 	}
-	return s
+	return s, h.limit()
 }
 
 // put makes a server idle, and returns those that the caller must close.
-func (p *Pool) put(s *pooled, served bool) (evicted []*pooled) {
+func (p *Pool) put(s *pooled, test Test, served bool) (evicted []*pooled) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if served {
-		p.history(s.key.test).served++
+		h := p.history(test)
+		h.served++
+		h.binary.served++
 	}
 	p.idle = slices.DeleteFunc(p.idle, func(other *pooled) bool {
-		isStale := other.key.test == s.key.test && p.now-other.used > maxUnused
+		isStale := other.key.binary == s.key.binary && p.now-other.used > maxUnused
 		if isStale {
 			evicted = append(evicted, other)
 		}

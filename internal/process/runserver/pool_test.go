@@ -14,14 +14,14 @@ func TestStartsThatTakeTurnsDoNotEvictEachOther(t *testing.T) {
 	p.Observe(Test{}, shm.Results{Started: 1}, 0)
 	started := 0
 	ask := func(start int) bool {
-		s := p.take(Request{Start: fmt.Sprint(start)})
+		s, _ := p.take(Request{Start: fmt.Sprint(start)})
 		if s == nil {
 			return false
 		}
 		if s.used == 0 {
 			started++
 		}
-		p.put(s, true)
+		p.put(s, Test{}, true)
 		require.LessOrEqual(t, p.idleBytes(), uint64(maxIdleBytes))
 		return true
 	}
@@ -44,14 +44,43 @@ func TestAuditsBecomeRareButNeverEnd(t *testing.T) {
 			audits = append(audits, h.served)
 		}
 	}
-	require.Equal(t, []int{8, 64, 512, 1536, 2560}, audits)
+	require.Equal(t, []int{64, 512, 1536, 2560}, audits)
 }
 
 func TestServersOfAbandonedStartsEnd(t *testing.T) {
 	var p Pool
-	abandoned, ofOtherTest := &pooled{key: startKey{start: "rare"}}, &pooled{key: startKey{test: Test{Pattern: "B"}}}
-	require.Empty(t, p.put(abandoned, true))
-	require.Empty(t, p.put(ofOtherTest, true))
+	abandoned, ofOtherBinary := &pooled{key: startKey{start: "rare"}}, &pooled{key: startKey{binary: "b"}}
+	require.Empty(t, p.put(abandoned, Test{}, true))
+	require.Empty(t, p.put(ofOtherBinary, Test{}, true))
 	p.now += maxUnused + 1
-	require.Equal(t, []*pooled{abandoned}, p.put(&pooled{}, true))
+	require.Equal(t, []*pooled{abandoned}, p.put(&pooled{}, Test{}, true))
+}
+
+func TestManyTestsShareOneServerAndItsAudits(t *testing.T) {
+	var p Pool
+	p.Observe(Test{}, shm.Results{Started: 1}, 0)
+	p.take(Request{})
+	var audits []int
+	for i := 1; i <= 4000; i++ {
+		test := Test{Pattern: fmt.Sprint(i)}
+		s, limit := p.take(Request{Test: test})
+		require.Equal(t, maxFirstRunTime, limit)
+		p.put(s, test, true)
+		if p.NeedsRepeat(test, "") {
+			audits = append(audits, i)
+		}
+	}
+	require.Len(t, p.idle, 1)
+	require.Equal(t, []int{8, 64, 512, 1536, 2560, 3584}, audits)
+}
+
+func TestOnlyAnObstacleOfTheStartConcernsOtherTests(t *testing.T) {
+	var p Pool
+	a, b := Test{Pattern: "A"}, Test{Pattern: "B"}
+	require.False(t, p.history(b).servable(), "no start is known")
+	p.Observe(a, shm.Results{Started: 1, Start: shm.Start{Obstacle: shm.ObstacleC}}, 0)
+	require.False(t, p.history(a).servable())
+	require.True(t, p.history(b).servable())
+	p.Observe(a, shm.Results{Started: 1, Start: shm.Start{Obstacle: shm.ObstacleC, Own: shm.ObstacleC}}, 0)
+	require.False(t, p.history(b).servable())
 }

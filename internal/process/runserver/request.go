@@ -1,6 +1,7 @@
 package runserver
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"time"
@@ -15,6 +16,11 @@ type Options struct {
 	// Variable replaces an environment variable of the same name and length when the first test begins. It has at most
 	// shm.MaxLateVariable bytes.
 	Variable string
+	// Test, if it is set, is the top-level test that the pattern of the run selects. The start then sees no pattern, so
+	// it is the same for all tests of the binary.
+	Test string
+	// Twin gives the run another process for its start than equal runs have, to find out whether the start repeats.
+	Twin bool
 
 	Pool       *Pool  // may be nil
 	NewProcess bool   // Pool only learns from the run
@@ -54,6 +60,8 @@ type Response struct {
 	Refused []string // by the firewall
 }
 
+var errTooLong = errors.New("a run has taken too long")
+
 // obstacleError ends a server, or a run in it.
 type obstacleError shm.Obstacle
 
@@ -61,7 +69,6 @@ func (e obstacleError) Error() string { return obstacleTexts[shm.Obstacle(e)] }
 
 var obstacleTexts = map[shm.Obstacle]string{
 	shm.ObstacleSystem:  "sharing it needs amd64 and /proc/self/pagemap",
-	shm.ObstacleRace:    "the race detector is on",
 	shm.ObstacleEffect:  "it changes files or other state of the operating system",
 	shm.ObstacleFile:    "it leaves a file open",
 	shm.ObstacleSplit:   "it writes more than one segment to a TCP connection",

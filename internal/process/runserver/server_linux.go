@@ -20,10 +20,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/memfile"
 )
 
-// maxRunTime is the real time after which a served run is given up. It has no monitor thread, which a run needs that
-// spins or blocks in a system call.
-const maxRunTime = 5 * time.Second
-
 // server is the process of a run server. It makes one run at a time. Close it, also if start has failed.
 type server struct {
 	command          *exec.Cmd
@@ -105,7 +101,7 @@ func (s *server) await(ctx context.Context, limit time.Duration) (output []byte,
 	case shared.Start.Obstacle != shm.NoObstacle:
 		return nil, obstacleError(shared.Start.Obstacle)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, fmt.Errorf("a run has taken longer than %v", limit)
+		return nil, fmt.Errorf("%w, more than %v", errTooLong, limit)
 	case err != nil:
 		return nil, fmt.Errorf("the run server has ended: %w", err)
 	}
@@ -113,7 +109,7 @@ func (s *server) await(ctx context.Context, limit time.Duration) (output []byte,
 }
 
 // run makes one run.
-func (s *server) run(ctx context.Context, r Request) (Response, error) {
+func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Response, error) {
 	if s.results.Start.Clock != 0 && r.ClockShift != s.clockShift {
 		return Response{}, errors.New("it reads the clock only in some runs")
 	}
@@ -123,8 +119,8 @@ func (s *server) run(ctx context.Context, r Request) (Response, error) {
 	if _, err := s.requests.Write([]byte{0}); err != nil {
 		return Response{}, fmt.Errorf("the run server has ended: %w", err)
 	}
-	output, err := s.await(ctx, min(r.Timeout, maxRunTime))
-	err = errors.Join(err, os.RemoveAll(s.folder))
+	output, err := s.await(ctx, limit)
+	err = errors.Join(err, s.clearFolder())
 	if err != nil {
 		return Response{}, err
 	}
@@ -140,10 +136,19 @@ func (s *server) reset() error {
 	clear(shared.FirstVisits[:min(shared.Visits, shm.MaxVisits)])
 	copy(shared.Covered[:], s.covered)
 	shared.Results, *countsOf(shared), shared.Server.VariableLen = s.results, s.counts, 0
-	if err := os.Mkdir(s.folder, 0o700); !errors.Is(err, os.ErrExist) { // The first run has the start's folder.
-		return err
+	now := time.Now()
+	return os.Chtimes(s.folder, now, now)
+}
+
+// clearFolder replaces the temporary folder if a run has left something in it, or has changed its mode. On a disk, that
+// takes longer than most runs.
+func (s *server) clearFolder() error {
+	if info, err := os.Lstat(s.folder); err == nil && info.Mode() == os.ModeDir|0o700 {
+		if entries, err := os.ReadDir(s.folder); err == nil && len(entries) == 0 {
+			return nil
+		}
 	}
-	return nil
+	return errors.Join(os.RemoveAll(s.folder), os.Mkdir(s.folder, 0o700))
 }
 
 func (s *server) close() {

@@ -5,6 +5,7 @@ package runserver
 import (
 	"context"
 	"errors"
+	"time"
 )
 
 // server cannot be started on this system.
@@ -12,7 +13,7 @@ type server struct{}
 
 func (*server) start(context.Context, Request) error { return errors.ErrUnsupported }
 
-func (*server) run(context.Context, Request) (Response, error) {
+func (*server) run(context.Context, Request, time.Duration) (Response, error) {
 	return Response{}, errors.ErrUnsupported
 }
 

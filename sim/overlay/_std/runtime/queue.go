@@ -129,6 +129,7 @@ func seededDequeue() *g {
 	if id != run.Latest {
 		run.Order, run.Latest = seededHash(run.Order, id, points), id
 		run.Changes++
+		seededNoteGoroutine(gp)
 	}
 	return gp
 }

@@ -146,10 +146,23 @@ func seededCrashes(value any) {
 
 // seededUses adds to Records.Uses.
 //
+//go:linkname seededUses
 //go:nosplit
 func seededUses(uses shm.Uses) {
 	if seeded.on {
 		seeded.run.Records.Uses |= uses
+	}
+}
+
+// seededNoteGoroutine is called when a goroutine runs during a test. Before the first collection, the goroutines for
+// finalizers have nothing to do.
+func seededNoteGoroutine(gp *g) {
+	if seeded.run.Records.Uses.Has(shm.UsesGoroutines) || gp.seeded.runner {
+		return
+	}
+	isIdle := seededJoins(gp) && seededNode == nil && memstats.numgc == 0
+	if !isIdle && funcname(findfunc(gp.gopc)) != "testing.(*T).Run" {
+		seededUses(shm.UsesGoroutines)
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 	seededMaxPages   = 1 << 20  // that can be written
 	seededMaxDirty   = 4096     // pages
 	seededMaxLeaked  = 16 << 20 // bytes that runs have mapped beside the heap, which stay until the rewinder ends
-	seededMaxGrowth  = 16 << 20 // bytes that a run has added to the heap; the next one maps them anew
+	seededMaxGrowth  = 32 << 20 // bytes that a run can allocate without mapping memory
 	seededRetired    = 7        // the exit code of a rewinder that the server is to replace
 )
 
@@ -32,9 +32,13 @@ type seededRewinder struct {
 	usage    [18]uint64
 
 	// These are the values of the server.
-	regions, brk   uintptr
-	arenas         int
-	heap, metadata uint64
+	regions, brk uintptr
+	arenas       int
+	metadata     uint64
+
+	// Runs allocate from fresh to freshEnd, in arena. That memory is zero in the server, and stays mapped between runs.
+	arena           *heapArena
+	fresh, freshEnd uintptr
 
 	leaked         uint64
 	nAreas, nDirty uintptr
@@ -74,16 +78,36 @@ func seededNewRewinder() *seededRewinder {
 		memory, err = mmap(add(memory, seededRewindPage), size, _PROT_READ|_PROT_WRITE, private|_MAP_FIXED, -1, 0)
 	}
 	r := (*seededRewinder)(memory)
-	if err != 0 || !r.listAreas() {
+	if err != 0 || !raceenabled && !(r.mapFresh() && r.listAreas()) {
 		seededStopServer(shm.ObstacleSystem)
 	}
 	r.pristine, r.runStack = seededOpenOwn("/proc/self/mem\x00"), (getg().sched.sp-256)&^15
 	r.regions, r.arenas, r.brk = seeded.regions, len(mheap_.heapArenas), seededServerCall(seededCallBrk, 0, 0, 0, 0)
-	r.heap, r.metadata = seeded.mapped, seededMetadata()
+	r.metadata = seededMetadata()
 	return r
 }
 
-// listAreas finds the private memory that can be written, and reports whether it is within the limits.
+// mapFresh maps the memory from which runs allocate.
+func (r *seededRewinder) mapFresh() (ok bool) {
+	next := mheap_.curArena.base
+	index := arenaIndex(next - 1)
+	r.arena = mheap_.arenas[index.l1()][index.l2()]
+	r.fresh, r.freshEnd = arenaBase(index)+r.arena.zeroedBase, next+seededMaxGrowth
+	if r.freshEnd >= arenaBase(index)+heapArenaBytes {
+		return false
+	}
+	const flags = _MAP_ANON | _MAP_PRIVATE | _MAP_FIXED
+	_, err := mmap(unsafe.Pointer(next), seededMaxGrowth, _PROT_READ|_PROT_WRITE, flags, -1, 0)
+	return err == 0
+}
+
+// seededIsMapped reports whether the server has mapped some memory of the heap for this run.
+func seededIsMapped(v unsafe.Pointer, n uintptr) bool {
+	r := seededServer.rewinder
+	return seededServer.serving && uintptr(v) >= r.fresh && uintptr(v)+n <= r.freshEnd
+}
+
+// listAreas finds the other private memory that can be written, and reports whether it is within the limits.
 func (r *seededRewinder) listAreas() bool {
 	file, n := seededOpenOwn("/proc/self/maps\x00"), int32(0)
 	for got := int32(1); got != 0; n += got {
@@ -101,6 +125,9 @@ func (r *seededRewinder) listAreas() bool {
 				ends[i] = ends[i]<<4 | uintptr(r.maps[at]&15+r.maps[at]>>6*9)
 			}
 			at++
+		}
+		if ends[0] < r.freshEnd && ends[1] > r.fresh {
+			ends[1] = max(ends[0], r.fresh)
 		}
 		if r.maps[at+1] == 'w' && r.maps[at+3] == 'p' && ends[0] != uintptr(unsafe.Pointer(r)) {
 			if int(r.nAreas) == len(r.areas) {
@@ -134,7 +161,7 @@ func seededRewind() {
 		}
 		seededServerCall(seededCallKill, -pid, _SIGKILL, 0, 0) // what the run has left of its group
 		atomic.Store64(&shared.Pid, 0)
-		restorable := r.keepsMappings()
+		restorable := !raceenabled && r.keepsMappings() // The race detector maps memory without the runtime.
 		seededWriteMarker()
 		if !restorable || !r.restore() {
 			exit(seededRetired)
@@ -152,7 +179,7 @@ func (r *seededRewinder) keepsMappings() bool {
 	return (obstacle == shm.NoObstacle || obstacle == shm.ObstacleRank) && !seededServer.remapped &&
 		seeded.run.Server.Status&0x7f == 0 && // A signal may have come between a change and its record.
 		seeded.collecting == nil && seeded.regions == r.regions && len(mheap_.heapArenas) == r.arenas &&
-		r.leaked <= seededMaxLeaked && seeded.mapped-r.heap <= seededMaxGrowth &&
+		r.leaked <= seededMaxLeaked && mheap_.curArena.base <= r.freshEnd &&
 		seededServerCall(seededCallBrk, 0, 0, 0, 0) == r.brk
 }
 
@@ -164,6 +191,7 @@ func (r *seededRewinder) restore() (ok bool) {
 	if r.usage[minorFaults]+r.usage[majorFaults] > 0 && !r.findDirty() { // The first write to a page is a fault.
 		return false
 	}
+	memclrNoHeapPointers(unsafe.Pointer(r.fresh), r.arena.zeroedBase-r.fresh%heapArenaBytes)
 	for i := range r.nDirty {
 		i %= seededMaxDirty // A bounds check would need too much stack.
 		memmove(unsafe.Pointer(r.dirty[i]), unsafe.Pointer(&r.copies[i]), seededRewindPage)

@@ -28,6 +28,7 @@ var seeded struct {
 	watchedAt  int64           // when that was, in ns of real time
 	watchedCPU int64           // the processor time that the process had used a second later, in ns
 	watchdogOn bool
+	startEnded bool
 	expired    uint64 // delays that others, which can always run, have kept from ending earlier
 	preempted  uint32 // the goroutine that is about to give way at a point; 0: none
 }
@@ -181,9 +182,10 @@ func seededBegin() uint64 {
 	me := getg()
 	me.seeded.name(seededID(0, 0)) // it starts the test's goroutine
 	me.seeded.runner = true
-	seededMoveHeap()
-	if run.Started == 1 {
+	if !seeded.startEnded {
 		seededEndStart()
+	} else if run.Started > 1 {
+		seededMoveHeap()
 	}
 	return sched.goidgen.Load()
 }

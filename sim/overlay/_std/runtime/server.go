@@ -34,6 +34,7 @@ var seededServer struct {
 	test      guintptr          // the goroutine that each run continues
 	signals   sigset
 	rewinder  *seededRewinder
+	codes     uintptr // the address of a seededCodeCache that outlives each run
 
 	stopMonitor, monitorStopped atomic.Bool
 
@@ -89,6 +90,12 @@ func seededServeRuns(gp *g) {
 	lock(&mheap_.lock)
 	mheap_.grow(1) // as the first allocation of each run would
 	unlock(&mheap_.lock)
+	const shared = 1
+	codes, err := mmap(nil, unsafe.Sizeof(seededCodes), _PROT_READ|_PROT_WRITE, _MAP_ANON|shared, -1, 0)
+	if err != 0 {
+		seededStopServer(shm.ObstacleSystem)
+	}
+	s.codes = uintptr(codes)
 	s.test.set(gp)
 	s.remapped = false
 	sigprocmask(_SIG_SETMASK, &sigset_all, &s.signals)

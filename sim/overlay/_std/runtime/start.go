@@ -10,8 +10,23 @@ import (
 	"unsafe"
 )
 
-// seededEndStart is called when the first test begins. In a run server it returns once for each run.
+// seededSelection ends the start if the host selects the test after it, and then returns shm.Server.Selection.
+//
+//go:linkname seededSelection
+func seededSelection() string {
+	if !seeded.on || seeded.run.Server.SelectionLen == 0 {
+		return ""
+	}
+	if !seeded.startEnded {
+		seededEndStart()
+	}
+	return unsafe.String(&seeded.run.Server.Selection[0], seeded.run.Server.SelectionLen)
+}
+
+// seededEndStart is called before the first test begins. In a run server it returns once for each run.
 func seededEndStart() {
+	seeded.startEnded = true
+	seededMoveHeap()
 	run := seeded.run
 	if seededNode != nil {
 		return
@@ -24,8 +39,6 @@ func seededEndStart() {
 		run.ReadsClock = 0
 	}
 	switch {
-	case raceenabled:
-		run.Start.Obstacle = shm.ObstacleRace
 	case goarch.IsAmd64 == 0 || physPageSize != seededRewindPage || asanenabled || msanenabled:
 		run.Start.Obstacle = shm.ObstacleSystem
 	case run.LongWrites != 0:
@@ -33,6 +46,7 @@ func seededEndStart() {
 	case run.Blocked != 0:
 		seededObstruct(shm.ObstacleThread)
 	}
+	run.Start.Own = run.Start.Obstacle
 	if goarch.IsAmd64 == 1 && run.Server.Enabled != 0 {
 		mcall(seededServeRuns)
 	}
@@ -104,7 +118,7 @@ func seededNoteCall(trap, a1, a2, a3, a4 uintptr) {
 	case 56, 57, 58, 59, 322, 435: // clone, fork, vfork, execve, execveat, clone3
 		seededObstruct(shm.ObstacleProcess)
 	}
-	if !harmless && seeded.run.Started == 0 {
+	if !harmless && !seeded.startEnded {
 		seededObstruct(shm.ObstacleEffect)
 	}
 }

@@ -37,11 +37,17 @@ type seededCode struct {
 	pool       bool      // a sync.Pool, which goroutines share without affecting each other
 }
 
-// seededCodes is a cache, by the hash of the address.
-var seededCodes [1 << 12]seededCode
+// seededCodeCache has code by the hash of its address.
+type seededCodeCache [1 << 12]seededCode
+
+var seededCodes seededCodeCache
 
 func seededCodeAt(pc uintptr) *seededCode {
-	code := &seededCodes[(pc^pc>>12)%uintptr(len(seededCodes))]
+	codes := &seededCodes
+	if seededServer.serving {
+		codes = (*seededCodeCache)(unsafe.Pointer(seededServer.codes))
+	}
+	code := &codes[(pc^pc>>12)%uintptr(len(codes))]
 	if code.pc == pc {
 		return code
 	}

@@ -18,6 +18,9 @@ func seededOn() bool
 //go:linkname seededBegin runtime.seededBegin
 func seededBegin() uint64
 
+//go:linkname seededSelection runtime.seededSelection
+func seededSelection() string
+
 //go:linkname seededEnd runtime.seededEnd
 func seededEnd()
 
@@ -42,10 +45,44 @@ func seededParallel(t *T) bool {
 	if t.level == 1 || seededPid() != 0 && seededLocal() == nil || seededFirstModel() {
 		return false
 	}
+	seededCountParallel()
 	t.tstate.mu.Lock()
 	t.tstate.maxParallel = max(t.tstate.maxParallel, seededMaxParallel)
 	t.tstate.mu.Unlock()
 	return true
+}
+
+// seededSelect keeps only the test that the host selects after the start. From then on, the flag -test.run and the
+// arguments have its pattern.
+func seededSelect(m *M) {
+	name, pattern, ok := strings.Cut(seededSelection(), " ")
+	if !ok {
+		return
+	}
+	*match = pattern
+	if len(os.Args) > 2 && os.Args[1] == "-test.run" {
+		os.Args[2] = pattern
+	}
+	var selected []InternalTest
+	for _, test := range m.tests {
+		if test.Name == name {
+			selected = append(selected, test)
+		}
+	}
+	m.tests, m.examples, m.fuzzTargets, m.deps = selected, nil, nil, seededDeps{m.deps, name, "^" + name + "$"}
+}
+
+// seededDeps matches the selected test without compiling its pattern, which takes a tenth of a short run.
+type seededDeps struct {
+	testDeps
+	name, pattern string
+}
+
+func (d seededDeps) MatchString(pattern, name string) (bool, error) {
+	if pattern == d.pattern {
+		return name == d.name, nil
+	}
+	return d.testDeps.MatchString(pattern, name)
 }
 
 // seededLast is the largest number that a goroutine had when the latest top-level test began.

@@ -15,6 +15,9 @@ func seededRecord(kind uint64, name, text string)
 //go:linkname seededCompletes runtime.seededCompletes
 func seededCompletes()
 
+//go:linkname seededUses runtime.seededUses
+func seededUses(uses shm.Uses)
+
 //go:linkname seededCalledBy runtime.seededCalledBy
 func seededCalledBy(prefix string) bool
 
@@ -52,6 +55,18 @@ func seededStarts(t *T) {
 		seededReported.subtest = true
 		seededRecord(shm.EntrySubtest, t.name, "")
 	}
+}
+
+var seededHasParallel bool
+
+// seededCountParallel is called for each parallel subtest. A single one runs after its parent, beside nothing.
+//
+//go:norace
+func seededCountParallel() {
+	if seededHasParallel {
+		seededUses(shm.UsesParallel)
+	}
+	seededHasParallel = true
 }
 
 // seededFails records the first failure. A T without a parent is no test: tests of assertions make such ones fail.

@@ -81,6 +81,10 @@ var steps = []func(){
 		fmt.Println(file.Fd(), info.Size())
 	},
 	func() {
+		info, _ := os.Stat(os.TempDir())
+		fmt.Println(info.Mode(), os.Chmod(os.TempDir(), 0o755))
+	},
+	func() {
 		r, w, _ := os.Pipe()
 		go w.WriteString("piped")
 		fmt.Println(r.Read(make([]byte, 9)))
@@ -107,9 +111,19 @@ var endings = []func(t *testing.T){
 	func(*testing.T) { os.Stdout.Write(static[:]); os.Stdout.Close() },
 }
 
-func TestGenerated(t *testing.T) {
-	fmt.Println(startValue, mapped[0])
-	generator := rand.New(rand.NewPCG(*program, 0))
+func TestGenerated0(t *testing.T) { generated(t, 0) }
+func TestGenerated1(t *testing.T) { generated(t, 1) }
+func TestGenerated2(t *testing.T) { generated(t, 2) }
+
+func TestGenerated3(t *testing.T) {
+	for i := range uint64(20) {
+		t.Run(fmt.Sprint(i), func(t *testing.T) { generated(t, 3+i) })
+	}
+}
+
+func generated(t *testing.T, variant uint64) {
+	fmt.Println(startValue, mapped[0], t.Name(), os.Args[2], flag.Lookup("test.run").Value)
+	generator := rand.New(rand.NewPCG(*program, variant))
 	var group sync.WaitGroup
 	for range 2 + generator.IntN(3) {
 		own := generator.Perm(len(steps))[:1+generator.IntN(5)]

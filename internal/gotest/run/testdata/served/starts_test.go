@@ -28,6 +28,12 @@ func TestMain(m *testing.M) {
 	case "clock":
 		startTime = time.Now()
 		startValue += startTime.String()
+	case "settle":
+		runtime.Gosched()
+	case "pid":
+		for range os.Getpid() % 997 {
+			go func() {}()
+		}
 	case "read":
 		os.ReadFile("go.mod")
 	case "write":
