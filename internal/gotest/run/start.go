@@ -106,6 +106,9 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	}
 	p.ClockShift, p.Splits = t.chooseConditions(chooser)
 	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin}
+	if t.Inexact { // No new process could confirm a served run.
+		p.Sharing.Obstacle = "a test does not repeat exactly"
+	}
 	if t.model.lacks&settings.LateSelection == 0 {
 		p.Sharing.Test, _, _ = strings.Cut(t.Name, "/")
 	}
