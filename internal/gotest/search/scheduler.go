@@ -62,10 +62,13 @@ func (s *scheduler) searchTests(all []run.Test) {
 		waiting = slices.DeleteFunc(waiting, func(c *candidate) bool { return !c.waits() })
 		campaign.add(s.admit(slices.DeleteFunc(slices.Clone(tried), (*candidate).waits)))
 		searched, untried := len(campaign.tests), len(slices.DeleteFunc(slices.Clone(waiting), (*candidate).slow))
+		if !slices.ContainsFunc(waiting, func(c *candidate) bool { return !c.part && !c.slow() }) {
+			untried = min(untried, searched) // Thousands of subtests must leave time for runs.
+		}
 		if untried > 0 {
 			s.search(campaign, s.left()/time.Duration(searched+untried)*time.Duration(searched), false)
 		} else {
-			s.search(campaign, s.left()/2, true)
+			s.search(campaign, s.left()*3/4, true)
 		}
 		parts := s.candidates(s.splitter.split(tried, s.memory, s.left()/3))
 		if len(waiting) == len(tried) && len(parts) == 0 {
