@@ -231,9 +231,9 @@ func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (s
 func (n native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
 	limited, cancel := context.WithTimeout(ctx, t.Timeout)
 	defer cancel()
-	args := append([]string{"-test.run", t.Pattern(), "-test.timeout", "0"}, t.Arguments()...)
+	args := append([]string{"-test.run=" + t.Pattern(), "-test.timeout=0"}, t.Arguments()...)
 	if n.reportsLeaks { // The last value of a flag counts.
-		args = append(args, "-test.run", t.Pattern()+"|^"+leakTest+"$", "-test.parallel", "16")
+		args = append(args, "-test.run="+t.Pattern()+"|^"+leakTest+"$", "-test.parallel=16")
 	}
 	if n.until != nil { // Otherwise a message is printed only when its test ends.
 		args = append(args, "-test.v")

@@ -145,8 +145,8 @@ func (x Explainer) runPlain(
 		return p, err
 	}
 	for began := time.Now(); p.Runs < plainRuns && time.Since(began) < plainFor && ctx.Err() == nil; {
-		command := exec.CommandContext(ctx, built.binary, "-test.run", "^"+source.Name+"$",
-			"-test.timeout", plainTimeout.String())
+		command := exec.CommandContext(ctx, built.binary, "-test.run=^"+source.Name+"$",
+			"-test.timeout="+plainTimeout.String())
 		command.Dir = t.Package.Folder
 		command.Env = append(command.Environ(), attempt{pauses: pauses}.environment()...) // with PWD
 		command.WaitDelay = time.Second

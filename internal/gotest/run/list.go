@@ -23,7 +23,7 @@ const listTimeout = time.Minute
 // List implements Harness. The binary lists its tests in a simulated run, because its init functions and its TestMain
 // must not reach real servers.
 func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error) {
-	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list", "."), listTimeout, nil
+	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list=."), listTimeout, nil
 	if t.With != nil { // its TestMain may migrate a database
 		t.Timeout = maxReplay
 	}

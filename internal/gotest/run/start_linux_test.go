@@ -33,6 +33,7 @@ func TestRunServer(t *testing.T) {
 		"generated programs": checkGenerated, "obstacles": checkObstacles, "failures": checkRepeats,
 		"starts": checkStartsVary, "limits": checkLimits, "firewall": checkFirewall, "cancel": checkCancel,
 		"given rank": checkGivenRank, "one schedule": checkAlone, "first runs": checkFirstRuns,
+		"arguments": checkArguments,
 	} {
 		t.Run(name, func(t *testing.T) { check(t, p) })
 	}
@@ -102,6 +103,10 @@ func checkGenerated(t *testing.T, p gotest.Package) {
 		}
 		require.Greater(t, served, runs/2, "program %d: %+v", program, test.RunServers.Cost(p.Binary))
 	}
+}
+
+func checkArguments(t *testing.T, p gotest.Package) {
+	require.Nil(t, runSeed(t, searched(t, p, "TestArguments"), 1).Failure)
 }
 
 func checkAlone(t *testing.T, p gotest.Package) {

@@ -60,8 +60,8 @@ func seededSelect(m *M) {
 		return
 	}
 	*match = pattern
-	if len(os.Args) > 2 && os.Args[1] == "-test.run" {
-		os.Args[2] = pattern
+	if len(os.Args) > 1 && os.Args[1] == "-test.run="+shm.AllTests {
+		os.Args[1] = "-test.run=" + pattern
 	}
 	var selected []InternalTest
 	for _, test := range m.tests {

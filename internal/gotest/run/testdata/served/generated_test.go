@@ -122,7 +122,7 @@ func TestGenerated3(t *testing.T) {
 }
 
 func generated(t *testing.T, variant uint64) {
-	fmt.Println(startValue, mapped[0], t.Name(), os.Args[2], flag.Lookup("test.run").Value)
+	fmt.Println(startValue, mapped[0], t.Name(), os.Args[1], flag.Lookup("test.run").Value)
 	generator := rand.New(rand.NewPCG(*program, variant))
 	var group sync.WaitGroup
 	for range 2 + generator.IntN(3) {

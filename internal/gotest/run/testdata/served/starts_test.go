@@ -56,6 +56,14 @@ func TestStart(t *testing.T) {
 	}
 }
 
+func TestArguments(t *testing.T) {
+	for _, argument := range os.Args[1:] {
+		if argument[0] != '-' {
+			t.Errorf("go test passes no argument such as %q", argument)
+		}
+	}
+}
+
 func TestPid(t *testing.T) {
 	if os.Getpid() != startPid {
 		t.Fatal("another process")
