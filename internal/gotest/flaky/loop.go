@@ -25,6 +25,7 @@ const (
 	// A process gets firstLimit, in addition to what its rounds have taken before. Once that was too short, it gets
 	// lastLimit, which outlasts the usual timeouts of tests.
 	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
+	maxTimeouts           = 3 // end the loop
 )
 
 // A looper runs the plain loop for one target. Its zero value has no variants, and does nothing.
@@ -64,19 +65,20 @@ func (l *looper) hasWanted() bool {
 // next returns the variant whose turn it is, or nil. The first stage runs no other tests. Without clues it goes on
 // after a failure, because the user may have seen another one.
 func (l *looper) next(isFirst bool) *variant {
-	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) > 1 || isFirst && len(l.timeouts) > 0 {
+	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) == maxTimeouts {
 		return nil
 	}
 	return next(l.variants, func(v *variant) bool {
-		return v.runs < l.config.Seeds && (!isFirst || v.company != inPackage)
+		return v.runs < l.config.Seeds && (!isFirst || v.isUntried() || v.company != inPackage && l.timeouts == nil)
 	})
 }
 
-// run gives turns to the variants for some time, and returns how much they have used.
+// run gives turns to the variants for some time, and returns how much they have used. The first stage runs each
+// binary, however slow the test is: one run shows most data races.
 func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (spent time.Duration) {
-	for spent < limit && ctx.Err() == nil {
+	for ctx.Err() == nil {
 		v := l.next(isFirst)
-		if v == nil {
+		if v == nil || spent >= limit && (!isFirst || !v.isUntried()) {
 			break
 		}
 		if v.spent == 0 {
@@ -182,13 +184,14 @@ const maxKnown = 10
 // judge shows a new failure, and decides whether it counts.
 func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.Duration) {
 	f := s.finding()
+	shown := strings.ReplaceAll(gotest.Clip(strings.TrimSpace(f.Message), maxLoopOutput), "\n", "\n  ")
 	isLogged := l.target.matches(f)
 	if s.TimedOut() && (!isLogged || v.passed == 0) {
 		l.timeouts = append(l.timeouts, s)
+		fmt.Fprintf(l.config.Out, "%v has not ended in run %d, which may only be slow:\n  %s\n", v, v.runs+1, shown)
 		return
 	}
-	fmt.Fprintf(l.config.Out, "%v has failed in run %d: %s\n  %s\n", v, v.runs, f.Key,
-		strings.ReplaceAll(gotest.Clip(strings.TrimSpace(f.Message), maxLoopOutput), "\n", "\n  "))
+	fmt.Fprintf(l.config.Out, "%v has failed in run %d: %s\n  %s\n", v, v.runs, f.Key, shown)
 	own := targetOf(f)
 	repeat := func(m loop.Mode, more func(loop.Ended) bool) {
 		if err := s.test.Repeat(ctx, m, limit, more); err != nil && ctx.Err() == nil {

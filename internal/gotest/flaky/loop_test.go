@@ -40,7 +40,7 @@ func TestLoopThatChecksNothingIsNotTried(t *testing.T) {
 
 func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
 	v := &variant{binary: &plainBinary{}, passed: 5}
-	l, s := looper{variants: []*variant{v}}, sighting{}
+	l, s := looper{config: silent, variants: []*variant{v}}, sighting{}
 	s.Failure = &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end at a.go:5"}
 	l.judge(t.Context(), v, s, time.Minute)
 	require.Empty(t, l.sightings)
@@ -61,4 +61,13 @@ func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
 	}
 	ts.followLoop()
 	require.True(t, ts.isDone())
+}
+
+func TestRaceDetectorComesBeforeLoad(t *testing.T) {
+	plain := &plainBinary{first: &loop.Ended{}}
+	all := []*variant{{binary: plain}, {binary: plain, company: underLoad}, {binary: &plainBinary{race: true}}}
+	for _, want := range []int{0, 2, 1} {
+		require.Same(t, all[want], next(all, func(*variant) bool { return true }))
+		all[want].spent += turnFor
+	}
 }

@@ -295,6 +295,11 @@ func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stag
 		}
 		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
 		r, err := do(ts.ignoring(own))
+		for i, f := range r.Findings {
+			if f.File == "" && own.Features != 0 { // A search by its seed would not have these features.
+				r.Findings[i].Replay = ""
+			}
+		}
 		add(&ts.result, r)
 		ts.followLoop()
 		if err == nil {

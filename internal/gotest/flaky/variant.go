@@ -47,6 +47,9 @@ func (v *variant) String() string {
 	return "a loop of go test" + string(v.company)
 }
 
+// isUntried reports whether the binary of a variant that runs alone has not had a turn.
+func (v *variant) isUntried() bool { return v.company == alone && v.spent == 0 }
+
 // next returns the variant that is furthest behind its share of the time, or nil if none is open. Those of a whole
 // package get half as much as the others, because few of their runs are runs of the test.
 func next(variants []*variant, isOpen func(*variant) bool) *variant {
@@ -57,10 +60,14 @@ func next(variants []*variant, isOpen func(*variant) bool) *variant {
 		return nil
 	}
 	weighted := func(v *variant) time.Duration {
-		if v.company == inPackage {
+		switch v.company {
+		case inPackage:
 			return 2 * (v.spent + turnFor)
+		case underLoad:
+			return v.spent + turnFor/2
+		default:
+			return v.spent.Round(turnFor) // A binary has a whole turn before the next one is built.
 		}
-		return v.spent.Round(turnFor) // A binary has a whole turn before the next one is built.
 	}
 	return slices.MinFunc(open, func(a, b *variant) int { return cmp.Compare(weighted(a), weighted(b)) })
 }
