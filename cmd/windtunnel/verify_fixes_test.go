@@ -58,6 +58,23 @@ func TestClose(t *testing.T) {
 }
 `
 
+// sleepingTest loses an update, which has nothing to do with its sleep.
+const sleepingTest = `package shop
+
+import ("sync/atomic"; "testing"; "time")
+
+func TestCount(t *testing.T) {
+	var n atomic.Int64
+	for range 2 {
+		go func() { n.Store(n.Load() + 1) }()
+	}
+	time.Sleep(200 * time.Millisecond)
+	if n.Load() != 2 {
+		t.Fatal("lost")
+	}
+}
+`
+
 func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 	need.Compiler(t)
 	fix := func(code string) []string { return []string{"// FIX", code} }
@@ -81,6 +98,9 @@ func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 			{"retries", poll("5"), exitcode.Failed, broken + `80ms at a_test.go:1\d\n`},
 			{"generous polling", poll("100"), exitcode.OK, fixed + `only a delay of 1.28s at a_test`},
 			wait,
+		}},
+		"sleeps anyway": {sleepingTest, []edit{
+			{"atomic", []string{"Store(n.Load() + 1)", "Add(1)"}, exitcode.OK, fixed + `only a delay of 320ms`},
 		}},
 		"needs two": {closingTest, []edit{
 			{"sleep", fix("time.Sleep(15 * time.Millisecond)"), exitcode.Failed, broken + `.* other line`},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/message"
 	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
@@ -30,6 +31,9 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	c := provoke.Challenge{Planner: p, Package: test.Package, Usual: usual.Result, Seed: s.Seed}
 	if verdict.SymptomOf(cause) != verdict.Leak { // A goroutine that sleeps long after its test looks like a leak.
 		c.Longest = verdict.Duration(usual.Result)
+	}
+	if !explain.NeedsLongDelays(cause, s.File.Choices) {
+		c.Before, _ = time.ParseDuration(s.File.Failure.At) // The file is valid.
 	}
 	makeRun := func(plan guide.Plan) (run.Planned, run.Result) {
 		ran := run.Planned{Test: test, Plan: plan}

@@ -24,6 +24,8 @@ type Challenge struct {
 	Usual   overlay.Result // a described run without delays
 	Longest time.Duration  // No delay needs to be longer, unless that is below 1.28 s.
 	Seed    uint64
+	// Before is how long the test took when it failed without a long delay, or 0 if it has needed one.
+	Before time.Duration
 	// Try makes a run. It is not ok if there was none, which ends the challenge.
 	Try func(guide.Plan) (_ Trial, ok bool)
 }
@@ -133,8 +135,10 @@ func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (n
 	if !o.Broken && tried.long == 1 {
 		// The control run: a test that waits ends later if the goroutine is delayed, and a test that sleeps does not.
 		control := try(overlay.Yield)
-		o.Broken = !o.Incomplete && at == needed-1 && !control.Fails &&
-			passing.Took-control.Took < lengthOf(kinds[at])/2
+		margin := lengthOf(kinds[max(at, 0)]) / 2
+		sleeps := !o.Incomplete && at == needed-1 && !control.Fails && passing.Took-control.Took < margin
+		// A sleep that the failing run had, too, has not hidden that failure. It is a limit of the test.
+		o.Broken = sleeps && (a.Before == 0 || (control.Took-a.Before).Abs() >= margin)
 	}
 	return needed
 }
