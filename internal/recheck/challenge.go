@@ -93,6 +93,11 @@ func describeLimit(o provoke.Outlasted) string {
 	if o.Needed > 0 {
 		return "only a delay of " + o.Delay() + " brings the failure back, which is more than a busy machine has"
 	}
-	return fmt.Sprintf("%s with delays of up to %v do not bring the failure back",
+	text := fmt.Sprintf("%s with delays of up to %v do not bring the failure back",
 		textfmt.Plural(o.Runs, "more run"), o.Longest)
+	if o.Slower > 0 {
+		text += fmt.Sprintf("; the test waits %v longer than its failing run: if your fix has added a sleep, "+
+			"a race that needs several delays may still hide behind it", o.Slower)
+	}
+	return text
 }

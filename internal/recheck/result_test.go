@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -101,4 +102,10 @@ func TestSpareRunsLookForARarerBugElsewhere(t *testing.T) {
 	require.Zero(t, o.spareRuns())
 	o.aimed = Aimed{Before: settings.Rate{Failed: 10, Runs: 20}, Runs: 117}
 	require.Equal(t, 2700, o.spareRuns())
+}
+
+func TestVerdictNamesAWaitThatTheFixMayHaveAdded(t *testing.T) {
+	o := observed{Standard: usual, before: settings.Rate{Failed: 10, Runs: 100}, search: Answer{Clean: 585}}
+	o.long.Runs, o.long.Slower = 300, 10*time.Millisecond
+	require.Contains(t, o.result().String(), "waits 10ms longer")
 }

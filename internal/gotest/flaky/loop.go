@@ -205,9 +205,7 @@ func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.D
 	s.Sighting = loop.Examine(s.Ended, s.Mode, passed, repeat, func(e loop.Ended) bool {
 		return own.matches(sighting{loop.Sighting{Ended: e}, s.test}.finding())
 	})
-	// A data race within the first round needs no other explanation.
-	isRace := verdict.SymptomOf(s.Failure) == verdict.DataRace && s.Passed == 0
-	if s.Artifact == loop.NoArtifact || isLogged || isRace {
+	if isLogged || l.counts(s) {
 		l.sightings, l.known = append(l.sightings, s), append(l.known, own)
 		if len(l.sightings) >= maxKnown {
 			v.ended = "the test fails in too many ways"
@@ -225,4 +223,18 @@ func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.D
 	default:
 		v.ended = "no run passes"
 	}
+}
+
+// fewRuns is the number of failing runs up to which a test may only have been unlucky.
+const fewRuns = 10
+
+// counts reports whether an examined failure is one of the test. A data race within the first round always is.
+func (l *looper) counts(s sighting) bool {
+	return s.Artifact == loop.NoArtifact || verdict.SymptomOf(s.Failure) == verdict.DataRace && s.Passed == 0 ||
+		s.Artifact == loop.NoPass && s.Rate.Runs <= fewRuns && l.hasPassed()
+}
+
+// hasPassed reports whether the test has passed in some variant, so that its isolation does not fail it.
+func (l *looper) hasPassed() bool {
+	return slices.ContainsFunc(l.variants, func(v *variant) bool { return v.passed > 0 })
 }

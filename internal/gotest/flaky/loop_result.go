@@ -62,7 +62,7 @@ func (l *looper) account() (tried, untried []string, runs int) {
 
 // doubt returns an error if a process has not ended although others have passed. That is neither a failure nor a pass.
 func (l *looper) doubt() error {
-	if len(l.timeouts) == 0 || !slices.ContainsFunc(l.variants, func(v *variant) bool { return v.passed > 0 }) {
+	if len(l.timeouts) == 0 || !l.hasPassed() {
 		return nil
 	}
 	return fmt.Errorf("cannot tell whether %s hangs or only takes long in some runs of plain go test: %s",

@@ -71,3 +71,13 @@ func TestRaceDetectorComesBeforeLoad(t *testing.T) {
 		all[want].spent += turnFor
 	}
 }
+
+func TestFewFailingRunsCountIfAnotherVariantHasPassed(t *testing.T) {
+	l, s := looper{variants: []*variant{{}}}, sighting{}
+	s.Failure, s.Artifact, s.Rate.Runs = &explore.Failure{}, loop.NoPass, 2
+	require.False(t, l.counts(s))
+	l.variants[0].passed = 1
+	require.True(t, l.counts(s))
+	s.Rate.Runs = 21
+	require.False(t, l.counts(s))
+}

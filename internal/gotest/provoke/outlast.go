@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -45,6 +46,8 @@ type Outlasted struct {
 	Place  string        `json:"place,omitempty"`
 	// Others is the number of further delays of that length that the run may have had.
 	Others int `json:"other_delays,omitempty"`
+	// Slower is how much longer the test waits than when it failed, in whole milliseconds of virtual time.
+	Slower time.Duration `json:"slower_ns,omitempty"`
 	// Broken reports that the fix is none: a busy machine has such a delay, or the test sleeps instead of waiting.
 	Broken     bool       `json:"broken,omitempty"`
 	Incomplete bool       `json:"incomplete,omitempty"` // Try has ended the challenge.
@@ -81,6 +84,9 @@ func ladder(longest time.Duration) (kinds []overlay.Kind) {
 func (a Challenge) Run() (o Outlasted) {
 	kinds, lines := ladder(a.Longest), a.lines()
 	o.Longest = lengthOf(kinds[len(kinds)-1])
+	if a.Before > 0 {
+		o.Slower = max(0, verdict.Duration(a.Usual)-a.Before).Truncate(time.Millisecond)
+	}
 	for i := 0; i < attempts && !o.Broken && !o.Incomplete; i++ {
 		plan, place, ok := a.plan(i, lines)
 		if !ok {
