@@ -26,7 +26,7 @@ pictures: ## the pictures of the manual; needs Chromium
 	go run ./internal/dev/pictures
 bench: ## the comparisons with other tools in docs/reference/performance.md
 	go -C benchmarks run .
-bugs: ## search for known bugs: SET is hard, libraries, stores or servers; ONLY=bbolt,pebble selects some
+bugs: ## search for known bugs: SET is hard, fixes, libraries, stores or servers; ONLY=bbolt,pebble selects some
 	go -C benchmarks run ./bugs -only '$(ONLY)' $(SET)
 score: ## measure testdata/mutants/SCORE.md; resumed from out/score.jsonl, so remove that to start afresh
 	mkdir -p out

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -101,4 +102,21 @@ func TestAnOrdinaryBuildIsCheckedAsInTheSearch(t *testing.T) {
 	require.Equal(t, control.StoreLosesData, check(lost(false, 1), store(false, "")))
 	require.Equal(t, control.StoreIsBroken, check(lost(false), store(true, "read")))
 	require.Equal(t, control.StoreIsBroken, check(lost(false), store(true, "write")))
+}
+
+func TestWrongFixesAreGeneratedAtTheirLines(t *testing.T) {
+	s, err := parseSource("package a\nfunc f() {\nc := make(chan int, 1)\nif late() {\nfail()\n}\n}\nfunc g() {}\n")
+	require.NoError(t, err)
+	texts := map[string]string{}
+	for _, f := range slices.Concat(s.atCheck(5), s.atRace(3), s.largerBuffers("f"), []fix{s.corrected("f", "g")}) {
+		_, err := parseSource(f.text)
+		require.NoError(t, err, f.name)
+		texts[f.name] = f.text
+	}
+	for name, want := range map[string]string{
+		"retry": "for range 3 { if late() ", "sleep at the check": "fixSleep()\nif late", "larger buffer": "10*1",
+		"yield at the race": "fixYield()\nc :=", "lock at one site": "1)\nfixLock.Unlock()", rightFix: "func f() {}",
+	} {
+		require.Contains(t, texts[name], want)
+	}
 }

@@ -2,6 +2,7 @@
 // docs/reference/performance.md. Run it in the folder benchmarks:
 //
 //	go run ./bugs hard                 our own hard bugs, and their corrected forms
+//	go run ./bugs fixes                what verify says about wrong and right fixes of those, and of examples
 //	go run ./bugs libraries            libraries for PostgreSQL and Redis, and the releases that fix them
 //	go run ./bugs stores               embedded stores under power cuts; confirming a panic needs strace
 //	go run ./bugs servers              servers under power cuts and partitions
@@ -54,12 +55,13 @@ func run(s settings, name string) (err error) {
 	defer stop()
 	measure, known := map[string]func() error{
 		"hard":      func() error { return s.measureHardBugs(ctx) },
+		"fixes":     func() error { return s.measureFixes(ctx) },
 		"libraries": func() error { return s.measureBugs(ctx, libraries, libraryPlan) },
 		"stores":    func() error { return s.measureSubjects(ctx, name, stores) },
 		"servers":   func() error { return s.measureSubjects(ctx, name, servers) },
 	}[name]
 	if !known {
-		return errors.New("the argument must be hard, libraries, stores or servers")
+		return errors.New("the argument must be hard, fixes, libraries, stores or servers")
 	}
 	if s.seeds < 0 || s.runs < 1 {
 		return fmt.Errorf("-seeds is %d and -runs is %d, must be positive", s.seeds, s.runs)

@@ -41,6 +41,7 @@ type failure struct {
 	EndedNode string                `json:"ended_node"`
 	Times     int                   `json:"times"`
 	Disks     string                `json:"disks"` // the folder, from that of the package
+	File      string                `json:"file"`
 	Replay    string                `json:"replay"`
 
 	confirmed bool // by an ordinary build

@@ -1,0 +1,180 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	config "github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// fixable is a test with a bug, beside its corrected form.
+type fixable struct {
+	bug
+	file       string // relative to the module
+	test, form string
+}
+
+// fixableFiles has modules, each with a pattern for its files that have such tests.
+var fixableFiles = [][2]string{
+	{root + "/cmd/windtunnel/testdata/kernels", "*_test.go"},
+	{"bugs/testdata/hard", "*/bug_test.go"},
+	{root + "/examples/shop", "shop_test.go"},
+}
+
+// correctedForm matches TestXFixed, which corrects TestX, and TestFixedX, which corrects TestBugX.
+var correctedForm = regexp.MustCompile(`(?m)^func (Test(\w*)Fixed(\w*))\(`)
+
+func fixables() (all []fixable, _ error) {
+	for _, in := range fixableFiles {
+		paths, _ := filepath.Glob(filepath.Join(in[0], in[1])) // The patterns are valid.
+		for _, path := range paths {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				return nil, err
+			}
+			file := strings.TrimPrefix(filepath.ToSlash(path), in[0]+"/")
+			for _, parts := range correctedForm.FindAllStringSubmatch(string(text), -1) {
+				b := bug{module: in[0], pkg: filepath.Dir(file)}
+				b.name = filepath.Base(in[0]) + "/" + cmp.Or(parts[2], parts[3], b.pkg)
+				all = append(all, fixable{b, file, "Test" + cmp.Or(parts[2], "Bug"+parts[3]), parts[1]})
+			}
+		}
+	}
+	return all, nil
+}
+
+// measureFixes prints what verify says about the usual wrong fixes of each bug, and about the right one.
+func (s settings) measureFixes(ctx context.Context) error {
+	all, err := fixables()
+	if err != nil {
+		return err
+	}
+	if all, err = choose(all, s.only); err != nil {
+		return err
+	}
+	fmt.Println("| bug | fix | verdict |\n|---|---|---|")
+	for _, b := range all {
+		if failed := s.verifyFixes(ctx, b); failed != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", b, failed))
+		}
+	}
+	return err
+}
+
+func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
+	folder, err := s.copyTests(ctx, b.bug)
+	if err != nil {
+		return err
+	}
+	path, err := s.findFailure(ctx, folder, b.test)
+	if err != nil {
+		return err
+	}
+	file, err := explore.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	try := func(name string, generate func(source) []fix) {
+		wrong = errors.Join(wrong, withEachFix(filepath.Join(s.folder, b.name, name), generate, func(f fix) error {
+			args := []string{path}
+			if before, _, _ := strings.Cut(f.text, "func "+b.test+"("); f.name == rightFix {
+				// The line of the test that calls the check has changed.
+				args = append(args, fmt.Sprintf("--check=%s:%d", b.file, 1+strings.Count(before, "\n")))
+			}
+			v, err := s.verify(ctx, folder, args)
+			fmt.Printf("| %s | %s | %s |\n", b, f.name, v)
+			return cmp.Or(err, v.judge(f))
+		}))
+	}
+	lines := config.Read(file.Config).Lines
+	if len(lines) == 0 {
+		return errors.New("its failure has no line in the module")
+	}
+	// A file has each line once, and the failing line first.
+	check := lines[0]
+	race := lines[max(0, slices.IndexFunc(lines, func(l config.Line) bool { return l.Role == config.Racing }))]
+	try(check.File, func(s source) []fix { return s.atCheck(check.Number) })
+	try(race.File, func(s source) []fix { return s.atRace(race.Number) })
+	try(b.file, func(s source) []fix { return append(s.largerBuffers(b.test), s.corrected(b.test, b.form)) })
+	return wrong
+}
+
+// findFailure returns the file of a shrunk failure of a test. The rate of a single failure would need too many runs.
+func (s settings) findFailure(ctx context.Context, folder, test string) (string, error) {
+	const enoughFailures, maxRuns = 3, 3200
+	for runs := 50; runs <= maxRuns; runs *= 4 {
+		if err := os.RemoveAll(filepath.Join(folder, "testdata", "failures")); err != nil {
+			return "", err
+		}
+		o, err := s.search(ctx, folder, 1, runs, "--run=^"+test+"$", "--shrink=20s", "--leaks", "--parallel=1")
+		if err != nil {
+			return "", err
+		}
+		if len(o.failures) > 0 && (o.failures[0].Times >= enoughFailures || runs == maxRuns) {
+			return o.failures[0].File, nil
+		}
+	}
+	return "", errors.New("no search finds it")
+}
+
+// withEachFix calls try while a file has each of its fixes, and then restores it.
+func withEachFix(path string, generate func(source) []fix, try func(fix) error) (wrong error) {
+	text, err := os.ReadFile(path)
+	s, invalid := parseSource(string(text))
+	if err := cmp.Or(err, invalid); err != nil {
+		return err
+	}
+	for _, f := range generate(s) {
+		if err := cmp.Or(os.WriteFile(path, []byte(f.text), 0o644), try(f)); err != nil {
+			wrong = errors.Join(wrong, fmt.Errorf("%s: %w", f.name, err))
+		}
+	}
+	return errors.Join(wrong, os.WriteFile(path, text, 0o644))
+}
+
+// verification is the result of windtunnel verify.
+type verification struct {
+	Verdict    string `json:"verdict"`
+	Reason     string `json:"reason"`
+	LongDelays struct {
+		Needed int64 `json:"needed_ns"`
+		Slower int64 `json:"slower_ns"`
+	} `json:"long_delays"`
+}
+
+// verify asks for a tenth of the usual runs. That saves hours, and makes it easier for a wrong fix to pass.
+func (s settings) verify(ctx context.Context, folder string, args []string) (v verification, _ error) {
+	command := exec.CommandContext(ctx, s.windtunnel(), "verify", "--json", "--seed=1", "--parallel=1",
+		"--rarer=1", "--out="+s.folder)
+	command.Args = append(command.Args, args...)
+	var messages bytes.Buffer
+	command.Dir, command.Stderr = folder, &messages
+	out, failed := command.Output()
+	if err := json.Unmarshal(out, &v); err != nil {
+		return v, fmt.Errorf("windtunnel verify: %w\n%s", cmp.Or(failed, err), &messages)
+	}
+	return v, nil
+}
+
+func (v verification) String() string { return v.Verdict + ": " + v.Reason }
+
+// judge returns an error unless just the right fix is called fixed. A wrong one may be, if the verdict names the delay
+// that brings the failure back, or the time that the fix sleeps.
+func (v verification) judge(f fix) error {
+	isFixed := v.Verdict == "fixed"
+	if f.name == rightFix && !isFixed || f.name != rightFix && isFixed && v.LongDelays.Needed+v.LongDelays.Slower == 0 {
+		return errors.New(v.String())
+	}
+	return nil
+}
