@@ -62,7 +62,7 @@ func (l *looper) hasWanted() bool {
 	return slices.ContainsFunc(l.sightings, func(s sighting) bool { return l.target.isWanted(s.finding()) })
 }
 
-// next returns the variant whose turn it is, or nil. The first stage runs no other tests. Without clues it goes on
+// next returns the variant whose turn it is, or nil. The first stage runs no other tests. Without clues it continues
 // after a failure, because the user may have seen another one.
 func (l *looper) next(isFirst bool) *variant {
 	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) == maxTimeouts {
