@@ -171,7 +171,7 @@ func checkObstacles(t *testing.T, p gotest.Package) {
 
 func checkRepeats(t *testing.T, p gotest.Package) {
 	onlyServed, always := searched(t, p, "TestPid"), searched(t, p, "TestStart")
-	always.Name = "TestFails" // Its own baseline would try other seeds.
+	always.Name = "TestFails"                           // Its own baseline would try other seeds.
 	for _, served := range []bool{false, false, true} { // no server yet, repeated, confirmed
 		require.Nil(t, runSeed(t, onlyServed, 1).Failure)
 		r := runSeed(t, always, 1)

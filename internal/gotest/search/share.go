@@ -152,7 +152,8 @@ func (t *turns) add(test int, path string) {
 	if t.packages == nil {
 		t.packages = map[string][]int{}
 	}
-	t.all, t.packageOf, t.packages[path] = append(t.all, test), append(t.packageOf, path), append(t.packages[path], test)
+	t.all, t.packageOf = append(t.all, test), append(t.packageOf, path)
+	t.packages[path] = append(t.packages[path], test)
 }
 
 // maxTurn is the longest turn. It is long enough to pay for starting some servers.

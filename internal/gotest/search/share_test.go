@@ -68,7 +68,8 @@ func TestASlowTestTakesNoTimeFromFastOnes(t *testing.T) {
 	open := []int{0, 1, 2, 3}
 	share := 5 * time.Second
 	require.Equal(t, 0, next(open, tests, budget{share: share, left: 11 * time.Second}))
-	require.Equal(t, 3, next(open, tests, budget{share: share, left: 10 * time.Second}), "the end belongs to the slow ones")
+	require.Equal(t, 3, next(open, tests, budget{share: share, left: 10 * time.Second}),
+		"the end belongs to the slow ones")
 	require.Equal(t, 3, next([]int{1, 3}, tests, budget{share: share, left: 20 * time.Second}), "the others have ended")
 	tests[3].begun, tests[3].active = 1, 1
 	require.Equal(t, 0, next(open, tests, budget{share: share, left: 6 * time.Second}))

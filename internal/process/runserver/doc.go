@@ -1,4 +1,4 @@
-// Package runserver lets the runs of a binary share its start, which is the initialization of its packages and TestMain.
+// Package runserver lets the runs of a binary share its start: the initialization of its packages and TestMain.
 //
 // A run server is a test binary that has stopped where its first test begins, and continues from there for each
 // request. Its side is in sim/overlay/_std/runtime/server.go. A [Pool] decides when a server pays off and when it
