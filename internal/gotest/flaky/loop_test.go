@@ -17,9 +17,9 @@ func TestProcessesFitTheTest(t *testing.T) {
 	for want, v := range map[int]variant{
 		1:  {binary: &plainBinary{first: sleeps, oneProcess: true}},
 		2:  {binary: &plainBinary{first: computes}},
-		16: {binary: &plainBinary{first: computes}, company: underLoad},
+		14: {binary: &plainBinary{first: computes}, company: underLoad},
 		48: {binary: &plainBinary{first: sleeps}},
-		64: {binary: &plainBinary{first: sleeps}, company: underLoad},
+		60: {binary: &plainBinary{first: sleeps}, company: underLoad},
 	} {
 		v.binary.took, v.binary.cpu = v.binary.first.Took, v.binary.first.CPU
 		require.Equal(t, want, v.mode(4).Processes)

@@ -75,8 +75,8 @@ func next(variants []*variant, isOpen func(*variant) bool) *variant {
 const (
 	// maxSleepers is the number of processes for each core if a test mostly sleeps.
 	maxSleepers = 12
-	// overload is how many times as many processes as the cores can serve run under load, so that they are preempted.
-	overload = 4
+	// overload is the number of further processes for each core under load. Many more would fail correct tests.
+	overload = 3
 )
 
 // mode returns how the variant uses some cores. It runs one process at a time until one has passed.
@@ -93,7 +93,7 @@ func (v *variant) mode(cores int) loop.Mode {
 	// Half of the cores are left for the other threads of each process, without which goroutines do not race.
 	m.Processes = max(1, cores*min(int(b.took/max(b.cpu, 1)), 2*maxSleepers)/2)
 	if v.company == underLoad {
-		m.Processes = overload * max(m.Processes, cores)
+		m.Processes += overload * cores
 	}
 	m.Processes = min(m.Processes, loop.MaxProcesses)
 	return m
