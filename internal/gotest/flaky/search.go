@@ -133,7 +133,8 @@ func searchWith(
 		outcome, text := ts.conclude()
 		if outcome.Outcome == search.NotSearched {
 			failed = errors.Join(failed, fmt.Errorf("%s was not searched: %w", t.Test, cmp.Or(ts.err, ctx.Err())))
-		} else if outcome.Outcome == search.NoFailure {
+		}
+		if outcome.Outcome == search.NoFailure {
 			failed = errors.Join(failed, ts.loop.doubt())
 		}
 		add(&total, ts.result)
