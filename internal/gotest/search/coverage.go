@@ -23,11 +23,11 @@ func (r Result) Coverage() Coverage {
 			c.Skipped++
 		case s.Reason != "":
 			c.Not++
-		case s.Orders.NeverMet, s.Orders.Unjudged != "":
+		case s.Orders.NeverMet, s.Orders.Unjudged != "", s.lacksAloneRuns:
 			c.Hardly++
 		case s.Orders.Suffice():
 			c.Searched++
-		case runs >= enoughRuns, s.Alone: // a single schedule is known when the test has been examined
+		case runs >= enoughRuns, s.Alone:
 			c.Searched++
 		case s.searchedInParts():
 			c.Searched++

@@ -11,7 +11,7 @@ func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
 		{Test: "TestOften", Runs: enoughRuns},
 		{Test: "TestOftenWithEarlierCalls", Runs: 1, Earlier: enoughRuns - 1},
 		{Test: "TestOneSchedule", Runs: aloneRuns, Alone: true},
-		{Test: "TestOneScheduleWithoutTime", Alone: true},
+		{Test: "TestOneScheduleAndOneSeed", Runs: 1, Alone: true},
 		{Test: "TestSeldom", Runs: enoughRuns - 1},
 		{Test: "TestLate"},
 		{Test: "TestDiffers", Runs: 99, Reason: "two runs with one seed were different"},

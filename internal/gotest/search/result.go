@@ -108,6 +108,8 @@ type Searchable struct {
 	// InSuite reports that a subtest needs the others. Its runs are the runs of its suite.
 	InSuite bool `json:"in_suite,omitempty"`
 	Missing bool `json:"-"` // the test has not started, or has no such subtest
+
+	lacksAloneRuns bool // it has one schedule, and the time has ended before enoughAloneRuns
 }
 
 // Name returns the package with the test.

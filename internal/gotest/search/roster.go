@@ -335,6 +335,8 @@ func (r *roster) account(report *Report) {
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
+	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
+		report.Runs+report.earlier < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
 	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
 	if r.env.traits.Unjudged != nil && len(report.Found) == 0 {
 		searched.Orders.Unjudged = r.env.traits.Unjudged(searched.Test)

@@ -63,6 +63,12 @@ func TestEveryTestHasAStatus(t *testing.T) {
 	require.Equal(t, Coverage{Hardly: 2, Not: 3, Skipped: 2}, result.Coverage())
 }
 
+func TestOneScheduleNeedsAFewRuns(t *testing.T) {
+	result, err := concluded(t, run.Baseline{Alone: true})
+	require.NoError(t, err)
+	require.Equal(t, Coverage{Hardly: 1}, result.Coverage())
+}
+
 func TestWhatCheckedNothingIsNoPass(t *testing.T) {
 	_, err := concluded(t, run.Baseline{Obstacle: run.Skips}, run.Baseline{OnlySkips: true})
 	require.EqualError(t, err, "none of these tests can be searched")

@@ -21,6 +21,8 @@ const (
 	// aloneRuns is the number of runs of a test that has one schedule. They vary its random numbers, the time of day,
 	// and the order of its maps: the two entries of a map change places in one run of eight.
 	aloneRuns = 30
+	// enoughAloneRuns is enoughRuns for such a test.
+	enoughAloneRuns = 3
 	// minNewness leaves some time for tests whose schedules seem to be known.
 	minNewness = 0.02
 )
@@ -94,12 +96,14 @@ func divide(tests []contender, total time.Duration) time.Duration {
 	return total / time.Duration(max(others+partShares+alone/alonePerShare, 1))
 }
 
-// lacksRuns reports whether a test is under-explored, and would no longer be after some time. One with a single
-// schedule lacks only its first run.
+// lacksRuns reports whether a test is under-explored, and would no longer be after some time.
 func (c *contender) lacksRuns(within time.Duration) bool {
-	runs := c.Runs + c.active
+	enough := enoughRuns
+	if c.sequential() {
+		enough = enoughAloneRuns
+	}
 	each := (c.Spent + c.took) / time.Duration(c.Runs+1)
-	return each*enoughRuns <= within && (runs == 0 || runs < enoughRuns && !c.sequential())
+	return c.Runs+c.active < enough && each*time.Duration(enough) <= within
 }
 
 // budget is the time of a search, for all its parallel runs together.

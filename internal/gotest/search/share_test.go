@@ -102,7 +102,7 @@ func TestFirstPassOnlyEndsUnderExploration(t *testing.T) {
 	const ms = time.Millisecond
 	tests := []contender{
 		{took: ms, Progress: Progress{Runs: enoughRuns, Once: enoughRuns}},
-		{took: ms, alone: true, Progress: Progress{Runs: 1}},
+		{took: ms, alone: true, Progress: Progress{Runs: enoughAloneRuns}},
 		{took: 60 * ms},
 		{took: 40 * ms, Progress: Progress{Runs: enoughRuns - 1, Spent: 760 * ms}},
 	}
