@@ -92,8 +92,15 @@ func (a Challenge) Run() (o Outlasted) {
 		if !ok {
 			break
 		}
-		if needed := a.descend(&o, attempt{plan, 1}, kinds); needed >= 0 {
+		if needed := a.descend(&o, attempt{Plan: plan, long: 1}, kinds); needed >= 0 {
 			o.Place, kinds = place, kinds[:needed] // Longer delays would only show the same limit.
+		}
+	}
+	for _, t := range a.Planner.targets {
+		for _, late := range a.lateAttempts(t) {
+			if o.Needed == 0 && !o.Incomplete && a.descend(&o, late, kinds) >= 0 {
+				o.Place = t.place
+			}
 		}
 	}
 	for i := 0; i < jointAttempts && o.Needed == 0 && !o.Incomplete && len(lines) > 0; i++ {
@@ -109,6 +116,19 @@ func (a Challenge) Run() (o Outlasted) {
 type attempt struct {
 	guide.Plan
 	long int // the number of those targets
+	skip int // the passes through the lines of the first target that come before its delay
+}
+
+// lateAttempts delay each of the last passes through a line of the failure. A target that draws its single delay seldom
+// gets that far, and a race with a shutdown needs just these.
+func (a Challenge) lateAttempts(t target) (late []attempt) {
+	const early, last = 4, 32
+	t.Every = 1
+	for skip := t.points; t.Ranks == 0 && skip >= max(early, t.points-last); skip-- {
+		plan := guide.Plan{Seed: a.Seed, Quiet: true, Conditions: a.Planner.choices, Targets: []shm.Target{t.Target}}
+		late = append(late, attempt{plan, 1, skip})
+	}
+	return late
 }
 
 // descend shortens the long delays of an attempt until the test passes. It returns the index of the shortest kind
@@ -154,6 +174,9 @@ func (a attempt) with(kind overlay.Kind) guide.Plan {
 	a.Targets = slices.Clone(a.Targets)
 	for i := range a.long {
 		a.Targets[i].Kind, a.Targets[i].Most = uint64(kind), 1
+	}
+	if a.skip > 0 { // A target without a kind takes these passes.
+		a.Targets = slices.Insert(a.Targets, 0, shm.Target{Spans: a.Targets[0].Spans, Every: 1, Most: uint64(a.skip)})
 	}
 	return a.Plan
 }
@@ -221,7 +244,7 @@ func (a Challenge) jointAttempt(number int, lines []line) (_ attempt, place stri
 		others = []shm.Target{lines[random.IntN(len(lines))].target(random)}
 	}
 	plan.Quiet, plan.Targets = true, slices.Insert(others[:min(len(others), shm.MaxTargets-1)], 0, l.target(random))
-	return attempt{plan, len(plan.Targets)}, a.placeOf(l)
+	return attempt{Plan: plan, long: len(plan.Targets)}, a.placeOf(l)
 }
 
 // target returns a target for a random pass through the line.

@@ -52,3 +52,17 @@ func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
 		require.Equal(t, c.needed > 0, o.Place == "a.go:7", name)
 	}
 }
+
+func TestTheLastPassOfManyIsDelayed(t *testing.T) {
+	o := Challenge{
+		Planner: Planner{targets: []target{{Target: shm.Target{Kind: shm.Yield}, points: 500, place: "a.go:7"}}},
+		Try: func(p guide.Plan) (Trial, bool) {
+			skipped, delay := p.Targets[0], p.Targets[len(p.Targets)-1]
+			fails := skipped.Kind == 0 && skipped.Most == 499 &&
+				lengthOf(overlay.Kind(delay.Kind)) > 15*time.Millisecond
+			return Trial{Fails: fails, Recurs: fails}, true
+		},
+	}.Run()
+	require.True(t, o.Broken)
+	require.Equal(t, "20ms at a.go:7", o.Delay())
+}
