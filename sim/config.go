@@ -46,6 +46,12 @@ type Config struct {
 	// CheckPublished fails the run if a value changes after core.Publish. It reads each such value twice, and watches
 	// the latest 64.
 	CheckPublished bool
+	// SpuriousWakeUps wakes the sleeping loops of an idle node for no reason, if their core.Rules allow that. A loop
+	// that then sends a message, notes a fact, notifies or starts a task, or sets an earlier timer has missed a
+	// wake-up, and fails the run.
+	SpuriousWakeUps bool
+	// IgnoreRules has core.NewRules return nil, as in production. It is for benchmarks and very large runs.
+	IgnoreRules bool
 
 	// UnwindCrashed runs the deferred calls of a crashed node's tasks right after the crash. By default such
 	// a task stops where it is, and its deferred calls run after the end of the run, because a power failure

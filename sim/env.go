@@ -31,6 +31,9 @@ type env struct {
 	random *rand.Rand
 	logger *slog.Logger
 
+	rules    []*nodeRules
+	spurious spuriousWakeUp
+
 	returned    bool // its boot task has returned
 	afterReturn func()
 }
@@ -94,6 +97,7 @@ func (e *env) panicOutsideTask(t *task) {
 func (e *env) Go(name string, f func()) {
 	e.checkAlive()
 	if !e.dead {
+		e.acts("starts a task")
 		e.start(name, e.world.injector.beforeStart(f))
 	}
 }
@@ -135,6 +139,7 @@ func (e *env) Rare(point string) bool {
 func (e *env) Note(event core.Event) {
 	e.checkAlive()
 	if !e.dead {
+		e.acts("notes a fact")
 		e.note(event)
 		e.checkAlive() // an observer may have crashed the node
 	}

@@ -65,6 +65,7 @@ type Exchange struct {
 func (w *World) ObserveMessages(f func(Exchange)) { w.taps = append(w.taps, f) }
 
 func (e *env) exchange(m core.Message, received bool) {
+	e.acts("sends a message")
 	for _, tap := range e.world.taps {
 		tap(Exchange{e.node.name, e.incarnation, e.Now(), received, m})
 	}

@@ -32,16 +32,25 @@ func (n *notifier) notify(w *World, cause uint64) {
 type signal struct {
 	env      *env
 	notifier notifier
+	loop     *loopState // nil unless core.Rules have this signal
 }
 
 func (s *signal) Notify() {
 	s.env.checkAlive()
+	s.env.acts("notifies a task")
+	s.env.spurious = spuriousWakeUp{} // A callback of the World may give a loop real work, too.
 	s.notifier.notify(s.env.world, s.env.world.event)
 }
 
 func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	t := s.env.callingTask()
+	if s.loop != nil {
+		s.loop.waits(t, d)
+	}
 	err := t.await(&s.notifier, ctx, d, waitSignal, "")
+	if s.loop != nil {
+		s.loop.wokeAt = s.env.Now()
+	}
 	if err == nil && t.workload {
 		s.env.world.noteProgress()
 	}

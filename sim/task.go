@@ -131,6 +131,11 @@ func (t *task) run() {
 		}
 	}()
 	t.call()
+	if t.env.rules != nil && !t.env.dead {
+		t.env.world.heartbeat.check()
+		t.finish()
+		t.checkRules()
+	}
 	returned = true
 }
 

@@ -58,6 +58,10 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 		t.abandon() // it crashed its own node in this step
 	}
 	t.ticket.cause, t.due = cause, due
+	if t.env.rules != nil {
+		t.verb = verb
+		t.checkRules()
+	}
 	w.codeStacks.record(&t.ticket)
 	if w.sites != nil {
 		w.sites.park(t)

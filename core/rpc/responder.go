@@ -20,6 +20,7 @@ type Responder struct {
 	class    core.Class
 	deadline core.Instant // on this node's clock
 	waited   bool
+	request  *wire.Message // only for an Observer
 }
 
 // Waited reports whether the caller waits for a response. It is false for a notification.
@@ -46,11 +47,15 @@ func (r Responder) Left() time.Duration {
 func (r Responder) Answer(body []byte) { r.reply(payload{bytes: body}) }
 
 // Reply replies with a message.
-func (r Responder) Reply(m wire.Message) { r.reply(payload{message: m}) }
+func (r Responder) Reply(m wire.Message) {
+	r.observe(m, nil)
+	r.reply(payload{message: m})
+}
 
 // Fail responds with an error. If err is or wraps a Code or a *RemoteError, that code is sent; otherwise Deadline,
 // Cancelled or Internal.
 func (r Responder) Fail(err error) {
+	r.observe(nil, err)
 	code, detail := refusalOf(err)
 	r.refuseFor(retryAfter(err), code, detail)
 }

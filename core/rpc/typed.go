@@ -21,15 +21,21 @@ type message[T any] interface {
 func Call[Resp any, P message[Resp]](ctx context.Context, n *Node, to core.Address, class core.Class,
 	method string, req wire.Message) (Resp, error) {
 	var resp Resp
+	var returned func(wire.Message, error)
+	if n.observer != nil {
+		returned = n.observer.Calling(to, req)
+	}
 	body, err := n.call(ctx, to, class, method, payload{message: req})
-	if err != nil {
-		return resp, err
+	if err == nil {
+		if err = n.coders.decode(body, P(&resp)); err != nil {
+			n.counters.malformed.Add(1)
+			err = &CallError{To: to, Method: method, Cause: err}
+		}
 	}
-	if err := n.coders.decode(body, P(&resp)); err != nil {
-		n.counters.malformed.Add(1)
-		return resp, &CallError{To: to, Method: method, Cause: err}
+	if returned != nil {
+		returned(P(&resp), err)
 	}
-	return resp, nil
+	return resp, err
 }
 
 // Notify is Node.Notify with a message.
@@ -66,6 +72,10 @@ func HandleInline[Req any, P message[Req]](n *Node, name string,
 			n.counters.malformed.Add(1)
 			r.refuse(Invalid, err.Error())
 			return
+		}
+		if n.observer != nil {
+			request := wire.Message(P(req))
+			r.request = &request
 		}
 		h(from, req, r)
 	})

@@ -1,0 +1,172 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
+)
+
+// These begin the keys of failures of core.Rules. The name of the rule follows.
+const (
+	keyInvariant  = "invariant: "
+	keyObligation = "obligation: "
+)
+
+// timerTolerance allows for loops that round their sleep up.
+const timerTolerance = 2 * time.Millisecond
+
+// nodeRules implements core.Rules.
+type nodeRules struct {
+	env  *env
+	ctx  context.Context
+	wake *signal // nil without a loop
+
+	afterStep, beforeSleep []func()
+	owed                   []obligation
+	mayWake                bool // spuriously
+	ended                  bool
+}
+
+type obligation struct {
+	core.Obligation
+	at    time.Duration
+	stack []uintptr
+}
+
+// NewRules implements core.NewRules.
+func (s *signal) NewRules(ctx context.Context, wake core.Signal) core.Rules {
+	e := s.env
+	if e.world.config.IgnoreRules {
+		return nil
+	}
+	r := &nodeRules{env: e, ctx: ctx}
+	if wake != nil {
+		r.wake = s
+		if s.loop == nil {
+			s.loop = &loopState{wokeAt: e.Now()}
+		}
+	}
+	e.rules = append(e.rules, r)
+	return r
+}
+
+func (r *nodeRules) AfterStep(check func())   { r.afterStep = append(r.afterStep, check) }
+func (r *nodeRules) BeforeSleep(check func()) { r.beforeSleep = append(r.ofLoop().beforeSleep, check) }
+func (r *nodeRules) AllowSpuriousWakeUps()    { r.ofLoop().mayWake = r.env.world.config.SpuriousWakeUps }
+
+// ofLoop fails the run if the rules have no loop, since a check would never be made then.
+func (r *nodeRules) ofLoop() *nodeRules {
+	if r.wake == nil {
+		r.env.world.Fail(KeyConfig, "sim: these rules have no loop: pass its Signal to core.NewRules"+
+			inBrackets(callerOutside()))
+	}
+	return r
+}
+
+func (r *nodeRules) Assert(holds bool, name string) {
+	if !holds && r.ctx.Err() == nil {
+		r.env.world.Fail(keyInvariant+name, fmt.Sprintf("sim: this does not hold in step %d, of %s: at %s",
+			r.env.world.step, r.env.lane().Name(), describeCalls(callers())))
+	}
+}
+
+func (r *nodeRules) Owe(o core.Obligation) {
+	if o.Name == "" || o.Done == nil {
+		r.env.world.Fail(KeyConfig, "sim: an obligation needs Name and Done"+inBrackets(callerOutside()))
+		return
+	}
+	if r.ended { // Its loop has returned, which may be the mistake.
+		r.ended, r.env.rules = false, append(r.env.rules, r)
+	}
+	r.owed = append(r.owed, obligation{o, r.env.world.now, callers()})
+}
+
+func (r *nodeRules) Runs(name string) bool {
+	return slices.ContainsFunc(r.env.tasks, func(t *task) bool { return t.name == name })
+}
+
+func (r *nodeRules) Awake() bool { return r.wake != nil && !r.sleeps() && !r.hasReturned() }
+
+func (r *nodeRules) WakesBy(at core.Instant) bool {
+	return r.Awake() || r.sleeps() && r.wake.loop.until <= max(at, r.env.Now()).Add(timerTolerance)
+}
+
+func (r *nodeRules) sleeps() bool {
+	return r.wake != nil && r.wake.notifier.waiter != nil && !r.wake.notifier.notified
+}
+
+func (r *nodeRules) hasReturned() bool {
+	return r.wake != nil && r.wake.loop.task != nil && r.wake.loop.task.ended
+}
+
+// checkRules is called at the end of each step of a node that has rules.
+func (t *task) checkRules() {
+	e, ended := t.env, false
+	if e.spurious.task != t {
+		e.spurious = spuriousWakeUp{} // This step may have given the loop real work.
+	}
+	for _, r := range e.rules {
+		r.ended = r.ctx.Err() != nil
+		if !r.ended && e.world.failure == nil {
+			r.check(t)
+			r.ended = r.hasReturned() && len(r.owed) == 0
+		}
+		ended = ended || r.ended
+	}
+	if ended {
+		e.rules = slices.DeleteFunc(e.rules, func(r *nodeRules) bool { return r.ended })
+	}
+	if e.world.config.SpuriousWakeUps {
+		t.mayWakeLoop()
+	}
+}
+
+func (r *nodeRules) check(t *task) {
+	if len(r.owed) > 0 && !r.Awake() {
+		r.owed = slices.DeleteFunc(r.owed, func(o obligation) bool { return o.Done() })
+		for i := range r.owed {
+			if o := &r.owed[i]; o.Served == nil || !o.Served() {
+				o.fail(t)
+			}
+		}
+	}
+	for _, check := range r.afterStep {
+		check()
+	}
+	if r.sleeps() && r.wake.loop.task == t {
+		for _, check := range r.beforeSleep {
+			check()
+		}
+	}
+}
+
+// fail reports that nothing serves the obligation after the present step of a task.
+func (o *obligation) fail(t *task) {
+	w, how := t.env.world, "ends"
+	if !t.ended {
+		how = "waits" + inBrackets(callerOutside())
+	}
+	w.Fail(keyObligation+o.Name, fmt.Sprintf("sim: no task or timer serves it%s after step %d, in which %s %s; "+
+		"it was incurred at +%v, at %s",
+		inBrackets(o.Subject), w.step, t.lane.Name(), how, o.at, describeCalls(o.stack)))
+}
+
+func callers() []uintptr {
+	stack := make([]uintptr, 12)
+	return stack[:runtime.Callers(3, stack)]
+}
+
+// describeCalls returns the innermost lines of the code under test in a stack.
+func describeCalls(stack []uintptr) string {
+	var lines []string
+	for _, line := range frames.UnderTest(stack, 4) {
+		lines = append(lines, line.String()+" in "+line.Name())
+	}
+	return strings.Join(lines, ", from ")
+}

@@ -1,0 +1,75 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// keyLostWakeUp is the key of a failure in which a loop has found work after a spurious wake-up.
+const keyLostWakeUp = "lost wake-up"
+
+// spuriousOneIn is the inverse probability that a loop is woken when its node becomes idle.
+const spuriousOneIn = 8
+
+// loopState is what is known of the loop of core.Rules.
+type loopState struct {
+	task   *task // nil until it first waits
+	wokeAt core.Instant
+	until  core.Instant // wokeAt, plus the duration of its latest wait
+}
+
+// spuriousWakeUp is a loop that runs for no reason, while no other task of its node has made a step.
+type spuriousWakeUp struct {
+	task  *task
+	until core.Instant // when its timer would have woken it, at the earliest
+	after string       // the lane of the node's previous step
+}
+
+// mayWakeLoop wakes a loop for no reason, if the node is idle after the present step.
+func (t *task) mayWakeLoop() {
+	e, w := t.env, t.env.world
+	if e.spurious.task != nil || len(e.node.delays) > 0 || e.node.paused ||
+		slices.ContainsFunc(e.tasks, (*task).isBusy) {
+		return
+	}
+	for _, r := range e.rules {
+		if !r.mayWake || !r.sleeps() || r.wake.loop.task == t {
+			continue
+		}
+		loop := r.wake.loop.task
+		if w.Chance(choice.Fault, "spurious wake-up of "+loop.lane.Name(), 1, spuriousOneIn) {
+			e.spurious = spuriousWakeUp{loop, r.wake.loop.until, t.lane.Name()}
+			r.wake.notifier.notify(w, w.event)
+			return
+		}
+	}
+}
+
+// isBusy reports whether a task may be between a change and the notification about it.
+func (t *task) isBusy() bool {
+	return t.woken || t.due <= t.env.world.now || t.verb == waitLock || t.verb == waitSend || t.verb == waitDisk
+}
+
+// acts fails the run if the running task has an effect only because it was woken for no reason.
+func (e *env) acts(effect string) {
+	if s, w := e.spurious, e.world; s.task != nil && s.task == w.current && e.Now() < s.until {
+		w.Fail(keyLostWakeUp, fmt.Sprintf("sim: %s slept although it had work: woken for no reason after a step of "+
+			"%s, it %s, at %s", s.task.lane.Name(), s.after, effect, describeCalls(callers())))
+	}
+}
+
+// waits records that the loop begins to wait for d.
+func (l *loopState) waits(t *task, d time.Duration) {
+	e := t.env
+	if e.spurious.task == t {
+		if e.Now().Add(d).Add(timerTolerance) < l.until {
+			e.acts("sets an earlier timer")
+		}
+		e.spurious = spuriousWakeUp{}
+	}
+	l.task, l.until = t, l.wokeAt.Add(d)
+}
