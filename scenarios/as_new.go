@@ -107,6 +107,8 @@ func mayDiffer() []string {
 		"rpc.counters", "worker.requests", "core.Mailbox.refused", "role.Commands.Refused", "gate.term.accepted",
 		"queue.Queue.turn", "rpc.calls.number", "core.Instant", "manager.Manager.gateAnsweredAt",
 		"manager.member.stamp", "worker.leases.answered", "gate.members.vacancy", "store.Outage",
+		// What only the rules of a role need.
+		"gate.rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
 		// Who leads, and the identities of processes.
 		"store.Leader", "store.Writer.Token", "job.Manager", "gate.manager.incarnation", "gate.members.earlierTerms",
 		"gate.members.lastIncarnation", "manager.Manager.boot", "manager.Manager.gateBoot",

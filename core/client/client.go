@@ -37,6 +37,7 @@ type Client struct {
 	gates             *role.Gates
 	retries           rpc.RetryPolicy
 	counters          counters
+	rules             *rules
 	subscriptionEnded core.Signal // wakes the leave task when a subscription's task has ended
 
 	mu                   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
@@ -75,6 +76,7 @@ func New(env core.Env, config Config) (*Client, error) {
 		},
 	}
 	c.ctx, c.stop = env.WithCancel(context.Background())
+	c.rules = newRules(c)
 	rpc.HandleInline(node, protocol.MethodPush, c.push)
 	return c, nil
 }
@@ -249,6 +251,7 @@ func (c *Client) open(s *Session, begin func(*Session)) *Session {
 		begin(session)
 	}
 	if isNew {
+		c.rules.opened(session)
 		c.env.Go("session/"+session.job, session.subscribeLoop)
 	}
 	return session

@@ -113,6 +113,7 @@ func (d *driver) step(l letter) (effects job.Effects) {
 			}
 		}
 	})
+	d.rules.stepped(l, &effects)
 	for _, s := range effects.Starts {
 		beginStart(d.handle, s, d.restoredAt)
 	}
@@ -167,6 +168,7 @@ func (d *driver) hold(p promise) {
 
 // keep does what a step has promised.
 func (d *driver) keep(p promise) {
+	d.rules.keeps(p)
 	if p.Ended {
 		d.locked(func() {
 			d.budgets.endJob(d.specBytes)

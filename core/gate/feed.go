@@ -18,8 +18,9 @@ type feed struct {
 type subscription struct {
 	client core.Address
 	signal core.Signal
-	sent   uint64 // the last number that was acknowledged
-	epoch  uint64 // raised when the client subscribes again: an older response does not move the position
+	rules  core.Rules // nil in production
+	sent   uint64     // the last number that was acknowledged
+	epoch  uint64     // raised when the client subscribes again: an older response does not move the position
 }
 
 // allow lets the pushes up to a number be sent.

@@ -25,6 +25,7 @@ type handle struct {
 	clock stats.Clock     // wall time at acceptance, advanced by the monotonic clock
 	life  context.Context // ends when the job is forgotten, and with it all the job's tasks
 	end   context.CancelFunc
+	rules *driverRules
 
 	signal  core.Signal // of the driver
 	events  *core.Mailbox[letter]

@@ -34,6 +34,7 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 	after = min(after, h.job.Accounting().Pushes.Last())
 	for _, s := range h.feed.subscriptions {
 		if s.client == client {
+			h.rules.subscribed(s, after)
 			s.sent = after
 			s.epoch++
 			s.signal.Notify()
@@ -45,6 +46,7 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 	}
 	s := subscriber{h, &subscription{client: client, signal: h.env.NewSignal(), sent: after}}
 	h.feed.subscriptions = append(h.feed.subscriptions, s.subscription)
+	h.rules.subscribed(s.subscription, after)
 	h.env.Go("job/"+h.ID+"/to/"+string(client), s.run)
 	return nil
 }

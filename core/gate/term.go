@@ -24,6 +24,7 @@ type term struct {
 	services
 	life   context.Context // ends at the shutdown request, and with ctx
 	cancel context.CancelFunc
+	rules  *rules
 	upkeep core.Signal           // wakes the task of that name
 	begun  atomic.Bool           // its jobs are restored, and it serves
 	failed atomic.Pointer[error] // why it ended by itself
@@ -69,6 +70,7 @@ func newTerm(env core.Env, config Config, node *rpc.Node, counters *counters) *t
 		end()
 		release()
 	}
+	t.rules = newRules(t)
 	return t
 }
 
@@ -125,6 +127,7 @@ func (t *term) add(d *driver, j *job.Job) {
 	d.job = j
 	d.view.Store(j.View())
 	d.life, d.end = t.env.WithCancel(t.ctx)
+	d.rules = t.rules.ofDriver(d)
 	t.jobs[d.ID], t.order = d, append(t.order, d)
 }
 

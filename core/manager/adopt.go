@@ -133,6 +133,7 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 		shard.Cores = given.Cores
 	}
 	a := &attempt{share: s, shard: shard, origin: adopted, stream: m.streamOf(s, shard.Shard, given.Attempt.Attempt)}
+	a.rules = m.rules.ofAttempt(a)
 	switch {
 	case given.Closed:
 		a.state, a.end, a.reason = stateClosing, protocol.EndLost, "an earlier manager gave it up"

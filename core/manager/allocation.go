@@ -114,6 +114,7 @@ func planShards(w protocol.WorkflowSpec, shards []protocol.Shard) error {
 // allocateCores allocates a shard's cores on its worker for one attempt. A shard without any shares those in use.
 func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, from origin) *attempt {
 	a := &attempt{share: s, shard: shard, origin: from, stream: m.streamOf(s, shard.Shard, number)}
+	a.rules = m.rules.ofAttempt(a)
 	if from == allocatedHere {
 		m.env.Note(fact.Assigned{Stream: a.stream, Worker: shard.Worker})
 	}

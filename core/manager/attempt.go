@@ -116,6 +116,7 @@ type attempt struct {
 	shard      protocol.Shard
 	origin     origin
 	state      attemptState
+	rules      *attemptRules
 	over       atomic.Bool  // !state.mayRun(), for the task that calls its worker
 	beganAt    core.Instant // of a later attempt: start of the shard's plan, by the elapsed time from the gate
 	ahead      uint64       // of a later attempt: see load.Assignment
@@ -146,6 +147,7 @@ func (a *attempt) apply(e attemptEvent) bool {
 	if a.state != stateAwaitingSuccessor {
 		a.successor = nil
 	}
+	a.rules.changed(before)
 	return a.state != before
 }
 

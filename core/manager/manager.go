@@ -33,6 +33,7 @@ type Manager struct {
 	bootAt        core.Instant
 	counters      counters
 	workers       workers
+	rules         *rules
 
 	wake     core.Signal
 	commands *role.Commands
@@ -136,6 +137,12 @@ func New(env core.Env, config Config) (*Manager, error) {
 			Timeout: config.CallTimeout, First: min(firstRetry, config.RetryMost), Most: config.RetryMost,
 		},
 	}
+	m.rules = newRules(m)
+	m.handle(node)
+	return m, nil
+}
+
+func (m *Manager) handle(node *rpc.Node) {
 	rpc.HandleInline(node, protocol.MethodWorkerRegister, m.register)
 	rpc.HandleInline(node, protocol.MethodWorkerHeartbeat, m.heartbeat)
 	rpc.HandleInline(node, protocol.MethodReport, m.report)
@@ -147,7 +154,6 @@ func New(env core.Env, config Config) (*Manager, error) {
 	rpc.HandleInline(node, protocol.MethodAdopt, m.adopt)
 	rpc.HandleInline(node, protocol.MethodExtend, m.extend)
 	rpc.HandleInline(node, protocol.MethodJobEnd, m.jobEnd)
-	return m, nil
 }
 
 // Addr returns the address that workers dial.

@@ -34,6 +34,7 @@ func (m *Manager) updateResult(s *share) {
 	}
 	next.Count++
 	s.result.current, s.result.exists = next, true
+	m.rules.stated(s)
 	if !s.result.sending {
 		s.result.sending = true
 		m.env.Go("result/"+s.job.id+"/"+s.workflow.Name, func() { m.sendResult(s) })

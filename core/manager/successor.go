@@ -1,13 +1,11 @@
 package manager
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
 // successor is the state of a closed attempt that waits for a worker to run the remainder of the plan.
@@ -89,16 +87,8 @@ func (m *Manager) openSuccessor(a *attempt, x *member) {
 		Stream: a.stream, Token: a.share.job.token, Worker: x.name, Incarnation: x.incarnation,
 		Cores: shard.Cores, Term: a.share.job.term,
 	}
-	m.env.Go("next/"+a.stream.String(), func() {
-		var opened protocol.NextOpened
-		err := m.callUntilAnswered(a.share.job, protocol.MethodNextAttempt, func(ctx context.Context) (err error) {
-			opened, err = rpc.Call[protocol.NextOpened](ctx, m.node, m.gates.Current(), core.High,
-				protocol.MethodNextAttempt, &request)
-			return err
-		})
-		answered := m.env.Now()
-		m.commands.MustDo(func() { m.successorOpened(a, opened, answered, err) })
-	})
+	askGate(m, a.share.job, "next/"+a.stream.String(), protocol.MethodNextAttempt, &request,
+		func(r response[protocol.NextOpened]) { m.successorOpened(a, r.reply, r.at, r.err) })
 }
 
 // successorOpened replaces the closed attempt by the one that the gate opened, and has it run. It may be too late: the

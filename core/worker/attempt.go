@@ -89,6 +89,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	a.changes.offer(run.Plan.Changes)
 	assignment.Gate, assignment.Provided, assignment.Changes = a.mayRelease, a.provide, a.changes.follow
 	w.attempts = append(w.attempts, a)
+	w.rules.started(a)
 	w.env.Note(fact.LoadAccepted{
 		Stream: run.Stream, Worker: w.config.Name, Planned: run.Plan.Rest(run.Elapsed), Cores: run.Cores,
 		Of: w.config.Cores,
@@ -165,6 +166,7 @@ func (a *attempt) finish(err error) {
 	}
 	a.endedAt = core.Instant(now)
 	a.moveTo(stateDraining)
+	a.worker.rules.finished(a)
 	a.worker.env.Note(fact.LoadEnded{
 		Stream: a.run.Stream, State: a.end, Cumulative: a.outbox.Statement().Cumulative, Rest: a.remainder,
 	})

@@ -196,3 +196,6 @@ func (l *Log) gap(from, to uint64, maxBytes int) *protocol.Gap {
 	}
 	return &gap
 }
+
+// Job returns the job of the pushes.
+func (b *Batch) Job() string { return b.job }

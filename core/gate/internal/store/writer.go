@@ -31,6 +31,7 @@ type Writer struct {
 	env    core.Env
 	ledger ledger.Ledger
 	signal core.Signal
+	rules  *rules
 
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	waiting  []checkpoint
@@ -63,7 +64,9 @@ type checkpoint struct {
 func Claim(ctx context.Context, env core.Env, l ledger.Ledger) (*Writer, error) {
 	token, err := l.Claim(ctx)
 	_, shared := l.(ledger.Shared)
-	return &Writer{Token: token, Shared: shared, env: env, ledger: l, signal: env.NewSignal()}, err
+	w := &Writer{Token: token, Shared: shared, env: env, ledger: l, signal: env.NewSignal()}
+	w.rules = newRules(ctx, w)
+	return w, err
 }
 
 // Put has changes applied together, after all earlier ones, and then calls done, unless that is nil. Without changes it
@@ -77,6 +80,7 @@ func (w *Writer) Put(changes []ledger.Change, done func()) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	done = w.rules.owe(done)
 	w.waiting = append(w.waiting, checkpoint{core.Publish(w.env, changes), done})
 	w.signal.Notify()
 }

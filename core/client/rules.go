@@ -1,0 +1,62 @@
+package client
+
+import (
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// rules are the invariants and obligations of a client. They are nil in production.
+type rules struct {
+	core.Rules
+	c *Client
+}
+
+func newRules(c *Client) *rules {
+	r := &rules{core.NewRules(c.ctx, c.env, nil), c}
+	if r.Rules == nil {
+		return nil
+	}
+	c.node.Observe(&duty.Calls{Clock: c.env, OnRespond: r.responding})
+	return r
+}
+
+func (r *rules) responding(request, reply wire.Message, _ error) {
+	if taken, is := reply.(*protocol.PushTaken); is {
+		s := r.c.session(request.(*protocol.PushBatch).Job)
+		r.Assert(s != nil && taken.Through <= s.last, "a client acknowledges only the pushes that it has taken")
+	}
+}
+
+// opened is called when a new session may receive pushes.
+func (r *rules) opened(s *Session) {
+	if r == nil {
+		return
+	}
+	task := "session/" + s.job
+	r.Owe(core.Obligation{
+		Name: "a session follows its job", Subject: s.job,
+		Done:   func() bool { return s.closed || s.err != nil },
+		Served: func() bool { return r.c.session(s.job) == s && r.Runs(task) },
+	})
+	r.Owe(core.Obligation{
+		Name: "the end of a session wakes whoever waits for it", Subject: s.job,
+		Done:   func() bool { return s.ended.IsOpen() || s.closed && s.err == nil },
+		Served: func() bool { return s.totals.Final == nil && s.err == nil },
+	})
+}
+
+// subscribed is called for a new subscription.
+func (r *rules) subscribed(sub *Subscription) {
+	if r == nil {
+		return
+	}
+	own, q := core.NewRules(r.c.ctx, r.c.env, sub.signal), &sub.queue
+	lives := func() bool { return own.WakesBy(core.Instant(core.Forever)) }
+	own.Owe(core.Obligation{
+		Name: "a subscription passes every push to its callbacks, and ends when it is closed", Subject: sub.name,
+		Done:   func() bool { return q.closed && len(q.pushes) == 0 && !lives() },
+		Served: func() bool { return len(q.pushes) == 0 && !q.closed && lives() },
+	})
+}

@@ -1,0 +1,222 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/gate/internal/job"
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// driverRules are the invariants and obligations of one job. They are nil in production.
+type driverRules struct {
+	core.Rules
+	d *driver
+
+	adopters  map[string]uint64   // by datacenter: the incarnation of the manager that knows the job
+	notices   map[notice]bool     // false while one is owed, true once its manager has confirmed it
+	tasks     map[string][]string // by datacenter: the names of the tasks that may call its manager
+	askers    []asker             // who waits for a response
+	followers map[core.Address]*follower
+}
+
+// notice is a decision for the manager of one incarnation.
+type notice struct {
+	job.Decision
+	manager uint64
+}
+
+// follower is what a client has said since it last subscribed.
+type follower struct {
+	since  core.Instant
+	has    uint64 // the last push
+	failed bool   // the latest call to it
+}
+
+// ofDriver returns the rules of a job that was just accepted or restored.
+func (r *rules) ofDriver(d *driver) *driverRules {
+	if r == nil {
+		return nil
+	}
+	own := &driverRules{
+		Rules: core.NewRules(d.life, d.env, d.signal), d: d, adopters: map[string]uint64{}, notices: map[notice]bool{},
+		tasks: map[string][]string{}, followers: map[core.Address]*follower{},
+	}
+	for _, x := range d.members.managers {
+		own.adopters[x.datacenter] = x.incarnation
+	}
+	own.AllowSpuriousWakeUps()
+	own.AfterStep(own.checkShared)
+	own.BeforeSleep(own.checkOwned)
+	return own
+}
+
+// checkShared checks what other tasks change, too.
+func (r *driverRules) checkShared() {
+	d := r.d
+	if r.Awake() {
+		return
+	}
+	r.Assert(len(d.replaced) == 0, "a job is woken for a new manager")
+	r.Assert(d.levelNow() == d.job.Moment().Level, "a job is woken for a new level")
+	r.Assert(d.writing == nil || !d.writing.written.Load(), "a job is woken when its checkpoint is written")
+	for _, datacenter := range d.unadopted {
+		r.Assert(r.calls(datacenter), "an adoption that a manager expects is under way")
+	}
+	if d.view.Load().Stage >= job.Ended {
+		return
+	}
+	for _, x := range d.members.managers {
+		if r.adopters[x.datacenter] != x.incarnation && slices.Contains(d.Datacenters, x.datacenter) {
+			r.Assert(slices.Contains(d.unadopted, x.datacenter), "a new manager expects a job until it has adopted it")
+		}
+	}
+}
+
+// checkOwned is called before the driver sleeps.
+func (r *driverRules) checkOwned() {
+	d, now := r.d, r.d.env.Now()
+	if due := d.job.CheckTick(r); due != accounting.Never {
+		r.Assert(r.WakesBy(now.Add(due.Sub(d.now()))), "a timer wakes a job for its next decision")
+	}
+	if d.writer != nil && d.writing == nil {
+		isStored := len(d.held) == 0 && d.lastPush <= d.feed.through
+		r.Assert(isStored || r.WakesBy(now.Add(checkpointInterval)), "a timer stores what a job has promised")
+		r.Assert(!d.urgent, "a decision is stored at once")
+	}
+	stage := d.view.Load().Stage
+	starts, hasTarget := d.queue.Of(&d.Job)
+	r.Assert(len(starts) > 0 || !d.job.NeedsStart(), "a workflow that may start is in the queue")
+	for _, s := range starts {
+		r.Assert(stage == job.Active, "only active jobs are in the queue")
+		r.Assert(r.Runs("job/"+d.ID+"/start/"+s.Workflow), "each start in the queue has its task")
+	}
+	isOver := stage >= job.Ended && !r.holds(func(p promise) bool { return p.Ended })
+	r.Assert(isOver == (d.specBytes == 0), "a job has its memory until its end is stored")
+	r.Assert(!isOver || !hasTarget, "a job frees its targets when its end is stored")
+}
+
+// holds reports whether a promise waits for the ledger.
+func (r *driverRules) holds(is func(promise) bool) bool {
+	return slices.ContainsFunc(r.d.held, is) || r.d.writing != nil && slices.ContainsFunc(r.d.writing.promises, is)
+}
+
+// calls reports whether a call to the manager of a datacenter is under way, or waits for the ledger.
+func (r *driverRules) calls(datacenter string) bool {
+	return slices.ContainsFunc(r.tasks[datacenter], r.Runs) || r.holds(func(p promise) bool {
+		return slices.ContainsFunc(p.Calls, func(c job.Call) bool { return c.Datacenter == datacenter })
+	})
+}
+
+// stepped incurs what the job owes after a step.
+func (r *driverRules) stepped(l letter, effects *job.Effects) {
+	if r == nil {
+		return
+	}
+	d := r.d
+	for _, c := range slices.Concat(effects.Calls, effects.Stops) {
+		if task := "job/" + d.ID + "/" + c.Name + "/" + c.Datacenter; !slices.Contains(r.tasks[c.Datacenter], task) {
+			r.tasks[c.Datacenter] = append(r.tasks[c.Datacenter], task)
+		}
+	}
+	for _, decision := range d.job.Decisions() {
+		n := notice{decision, d.members.leaders[decision.Datacenter].Incarnation}
+		if _, known := r.notices[n]; !known && n.manager != 0 {
+			r.oweNotice(n, l.event)
+		}
+	}
+	if _, marks := l.from.(relayer); l.from != nil && !marks && effects.Refusal == nil {
+		to := l.from
+		r.askers = append(r.askers, to)
+		r.Owe(core.Obligation{
+			Name: "a request about a job gets its response", Subject: d.ID,
+			Done:   func() bool { return !slices.Contains(r.askers, to) },
+			Served: func() bool { return r.holds(func(p promise) bool { return p.to == to }) },
+		})
+	}
+}
+
+// keeps is called when a promise is kept.
+func (r *driverRules) keeps(p promise) {
+	if r != nil {
+		r.askers = slices.DeleteFunc(r.askers, func(to asker) bool { return to == p.to })
+	}
+}
+
+func (r *driverRules) oweNotice(n notice, after job.Event) {
+	d, name := r.d, "the leading manager is sent each opened share with its newest plan"
+	if n.Workflow == "" {
+		name = "the leading manager is told that a job ends"
+	}
+	r.notices[n] = false
+	r.Owe(core.Obligation{
+		Name: name, Subject: fmt.Sprintf("%s in %s, after %T", d.ID, n.Datacenter, after),
+		Done: func() bool {
+			return r.notices[n] || d.members.leaders[n.Datacenter].Incarnation != n.manager ||
+				!slices.Contains(d.job.Decisions(), n.Decision)
+		},
+		Served: func() bool { return r.calls(n.Datacenter) },
+	})
+}
+
+// confirmed records what a manager has responded to.
+func (r *driverRules) confirmed(c duty.Call) {
+	for _, x := range r.d.members.managers {
+		knows := func(workflow string, changes int) {
+			decision := job.Decision{Datacenter: x.datacenter, Workflow: workflow, Changes: changes}
+			r.notices[notice{decision, x.incarnation}] = true
+		}
+		if x.address != c.To {
+			continue
+		}
+		switch in := c.Request.(type) {
+		case *protocol.JobEnd:
+			knows("", 0)
+		case *protocol.Open:
+			knows(in.Workflow, len(in.Changes))
+		case *protocol.Adopt:
+			if in.Manager != x.incarnation {
+				continue
+			}
+			for i := range in.Shares {
+				if s := &in.Shares[i]; len(s.Attempts) > 0 {
+					knows(s.Workflow.Name, len(s.Workflow.Plan.Changes))
+				}
+			}
+			if !in.More {
+				r.adopters[x.datacenter] = x.incarnation
+			}
+		}
+	}
+}
+
+// subscribed is called when a client that has the pushes up to a number subscribes, also if it does so again.
+func (r *driverRules) subscribed(s *subscription, has uint64) {
+	if r == nil {
+		return
+	}
+	d, f := r.d, &follower{since: r.d.env.Now(), has: has}
+	r.followers[s.client] = f
+	isSubscribed := func() bool { return slices.Contains(d.feed.subscriptions, s) }
+	if s.rules == nil {
+		s.rules = core.NewRules(d.life, d.env, s.signal)
+	}
+	s.rules.Owe(core.Obligation{
+		Name: "a subscribed client gets every stored push, until a call to it fails", Subject: d.ID,
+		Done:   func() bool { return r.followers[s.client] != f || f.failed && !isSubscribed() },
+		Served: func() bool { return f.has >= d.feed.through && isSubscribed() },
+	})
+}
+
+// pushed records how a client has responded to pushes.
+func (r *driverRules) pushed(c duty.Call, batch *pushlog.Batch) {
+	r.Assert(batch.Last <= r.d.feed.through, "only stored pushes are sent")
+	if f := r.followers[c.To]; f != nil && c.Sent >= f.since {
+		taken := c.Reply.(*protocol.PushTaken).Through
+		f.has, f.failed = max(f.has, taken), c.Err != nil || taken < batch.First
+	}
+}

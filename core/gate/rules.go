@@ -1,0 +1,80 @@
+package gate
+
+import (
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// rules are the invariants of a term. They are nil in production.
+type rules struct {
+	core.Rules
+	t *term
+}
+
+func newRules(t *term) *rules {
+	r := &rules{core.NewRules(t.ctx, t.env, t.upkeep), t}
+	if r.Rules == nil {
+		return nil
+	}
+	t.node.Observe(&duty.Calls{Clock: t.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding})
+	r.AllowSpuriousWakeUps()
+	r.AfterStep(r.check)
+	return r
+}
+
+func (r *rules) check() {
+	t, active, bytes := r.t, 0, 0
+	for _, d := range t.order {
+		active, bytes = active+min(d.specBytes, 1), bytes+d.specBytes
+	}
+	r.Assert(active == t.budgets.active && int64(bytes) == t.budgets.specs.used.Load(),
+		"the budgets count the jobs that have not ended")
+	if at, expires := t.members.nextExpiry(t.env.Now()); expires {
+		r.Assert(r.WakesBy(at), "a timer expires the level of a silent manager")
+	}
+}
+
+func (r *rules) calling(c duty.Call) {
+	switch c.Request.(type) {
+	case *protocol.Adopt, *protocol.Open, *protocol.JobEnd, *protocol.Extend:
+		r.Assert(r.t.holdsLease(), "a gate commands managers only while it has the lease")
+	}
+}
+
+// returned passes the result of a call to the rules of its job.
+func (r *rules) returned(c duty.Call) {
+	var id string
+	switch in := c.Request.(type) {
+	case *protocol.Adopt:
+		id = in.Job
+	case *protocol.Open:
+		id = in.Job
+	case *protocol.JobEnd:
+		id = in.Job
+	case *pushlog.Batch:
+		if d := r.t.jobs[in.Job()]; d != nil {
+			d.rules.pushed(c, in)
+		}
+	}
+	if d := r.t.jobs[id]; d != nil && c.Answered() {
+		d.rules.confirmed(c)
+	}
+}
+
+func (r *rules) responding(request, reply wire.Message, _ error) {
+	hello, is := reply.(*protocol.GateHello)
+	if !is || hello.Standby {
+		return
+	}
+	switch in := request.(type) {
+	case *protocol.ManagerHello:
+		x := r.t.members.find(in.Datacenter)
+		r.Assert(x == nil || x.Term != hello.Term || x.stored, "a manager learns that it leads after that is stored")
+	case *protocol.ManagerHeartbeat:
+		x := r.t.members.find(in.Datacenter)
+		r.Assert(x != nil && x.Boot == in.Boot, "only the heartbeats of a leading manager are acknowledged")
+	}
+}

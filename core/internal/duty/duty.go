@@ -1,0 +1,89 @@
+// Package duty has the obligation that all roles share: a call is repeated until it gets a response.
+//
+// A role declares an Owed call where its state begins to require one. Calls observes the role's rpc.Node, and takes the
+// response from the call itself, because the role's own record of it may be the mistake. Only simulated nodes use this
+// package, so it is not safe for concurrent use.
+package duty
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Call is a call that a node makes.
+type Call struct {
+	To             core.Address
+	Sent           core.Instant
+	Request, Reply wire.Message
+	Err            error
+}
+
+// Answered reports whether the peer has replied, or has refused for good.
+func (c Call) Answered() bool { return c.Err == nil || rpc.IsPermanent(c.Err) }
+
+// Calls is the rpc.Observer of a role. Its functions may be nil.
+type Calls struct {
+	Clock     core.Clock
+	OnCall    func(Call)
+	OnReturn  func(Call)
+	OnRespond func(request, reply wire.Message, err error)
+
+	unanswered []*Owed
+}
+
+// Owed is a call that a task has to repeat until it gets a response.
+type Owed struct {
+	Name, Task string
+	Is         func(Call) bool
+	Needless   func() bool // reports that nobody needs the response any more
+	Awaited    func() bool // reports that the role has not handled the response yet; may be nil
+	Early      func() bool // reports that the call has to wait for another obligation; may be nil
+
+	answered bool
+}
+
+// Owe incurs the obligation to make a call.
+func (c *Calls) Owe(rules core.Rules, o Owed) {
+	c.unanswered = append(c.unanswered, &o)
+	rules.Owe(core.Obligation{
+		Name: o.Name, Subject: o.Task,
+		Done:   func() bool { return o.Needless() || o.answered && (o.Awaited == nil || !o.Awaited()) },
+		Served: func() bool { return o.Early != nil && o.Early() || rules.Runs(o.Task) },
+	})
+}
+
+// Where returns an Owed.Is for the requests of one type.
+func Where[T wire.Message](matches func(T) bool) func(Call) bool {
+	return func(c Call) bool {
+		request, is := c.Request.(T)
+		return is && matches(request)
+	}
+}
+
+// Calling implements rpc.Observer.
+func (c *Calls) Calling(to core.Address, request wire.Message) func(wire.Message, error) {
+	call := Call{To: to, Sent: c.Clock.Now(), Request: request}
+	if c.OnCall != nil {
+		c.OnCall(call)
+	}
+	return func(reply wire.Message, err error) {
+		call.Reply, call.Err = reply, err
+		c.unanswered = slices.DeleteFunc(c.unanswered, func(o *Owed) bool {
+			o.answered = o.Is(call) && call.Answered()
+			return o.answered || o.Needless()
+		})
+		if c.OnReturn != nil {
+			c.OnReturn(call)
+		}
+	}
+}
+
+// Responding implements rpc.Observer.
+func (c *Calls) Responding(request, reply wire.Message, err error) {
+	if c.OnRespond != nil {
+		c.OnRespond(request, reply, err)
+	}
+}

@@ -1,0 +1,227 @@
+package manager
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// rules are the invariants and obligations of a manager. They are nil in production.
+type rules struct {
+	core.Rules
+	m     *Manager
+	calls duty.Calls
+
+	gateAnswered core.Instant // when the latest call was sent that the gate has acknowledged to a leader
+}
+
+func newRules(m *Manager) *rules {
+	r := &rules{Rules: core.NewRules(m.ctx, m.env, m.wake), m: m}
+	if r.Rules == nil {
+		return nil
+	}
+	r.calls = duty.Calls{Clock: m.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding}
+	m.node.Observe(&r.calls)
+	r.BeforeSleep(r.checkStanding)
+	r.BeforeSleep(r.checkMembers)
+	r.BeforeSleep(r.checkRelay)
+	r.BeforeSleep(r.checkJobs)
+	return r
+}
+
+func (r *rules) checkStanding() {
+	m := r.m
+	r.Assert(m.standing.phase != standby || len(m.jobs)+len(m.members)+len(m.expected)+len(m.relay.reports) == 0,
+		"a standby has no jobs, workers or reports")
+	r.Assert(core.Instant(m.gateAnsweredAt.Load()) <= r.gateAnswered,
+		"the gate's silence counts from the sending of an acknowledged call")
+	r.Assert(m.awaitsJobs.Load() == (len(m.expected) > 0), "the gate task knows whether adoptions are expected")
+	r.Assert(m.withoutGate.Load() == m.standing.gateLost, "calls to workers know whether the gate is lost")
+	r.Assert(m.draining.Load() == m.leaving.Begun(), "heartbeats announce a shutdown")
+	r.Assert(m.level.Load() == uint32(m.levelNow()), "heartbeats have the present level")
+}
+
+func (r *rules) checkMembers() {
+	m := r.m
+	var held, allocated uint32
+	for _, x := range m.members {
+		held += x.held + x.sharing
+		r.Assert(!x.removed.Load(), "calls to a member go on")
+		r.Assert(r.WakesBy(x.receivedAt.Add(m.config.giveUp())), "a timer gives up a silent worker")
+		for _, s := range x.unverified {
+			j := m.job(s.Job)
+			r.Assert(!m.synced() && (j == nil || !j.ended()), "reported load is checked as soon as possible")
+		}
+	}
+	for _, j := range m.jobs {
+		for a := range j.all() {
+			if a.holdsCores && m.workerOf(a) != nil {
+				allocated += max(a.shard.Cores, 1)
+			}
+		}
+	}
+	r.Assert(held == allocated, "the cores in use belong to attempts")
+	cores, free := m.members.capacity()
+	r.Assert(m.cores.Load() == cores && m.free.Load() == free, "heartbeats have the present cores")
+}
+
+func (r *rules) checkRelay() {
+	b, entries := &r.m.relay, 0
+	for i := range b.reports {
+		entries += len(b.reports[i].Entries)
+	}
+	r.Assert(entries == b.entries, "the relay buffer counts its entries")
+	r.Assert(len(b.reports) == 0 || b.sending || r.WakesBy(b.dueAt), "a timer relays waiting reports")
+}
+
+func (r *rules) checkJobs() {
+	m := r.m
+	for _, j := range m.jobs {
+		r.Assert(j.partial || !slices.Contains(m.expected, j.id), "a job that has arrived is not expected")
+		r.Assert(j.ended() || j.term == m.term && j.gateBoot == m.gateBoot, "an active job is of this term and gate")
+		r.Assert(j.ended() || r.WakesBy(j.abandonedAt(m)), "a timer ends a job that its gate has abandoned")
+		for _, s := range j.shares {
+			isStated := func(e protocol.AttemptEnd, a *attempt) bool {
+				return e.Attempt == a.stream.Attempt && e.State == a.end
+			}
+			r.Assert(!s.opened || !s.allEnded() || slices.EqualFunc(s.result.current.Attempts, s.attempts, isStated),
+				"the result of a share says how its attempts have ended")
+			for _, a := range s.attempts {
+				a.rules.check()
+			}
+		}
+	}
+}
+
+// jobEnded is called when a job ends here.
+func (r *rules) jobEnded(j *job) {
+	if r != nil {
+		for _, x := range r.m.running(j) {
+			r.oweStop("stop/", j.id, x)
+		}
+	}
+}
+
+func (r *rules) oweStop(task, job string, x *member) {
+	to, ofJob := x.address, duty.Where(func(in *protocol.Stop) bool { return in.Job == job })
+	r.calls.Owe(r, duty.Owed{
+		Name: "a worker is told to stop the load of an ended job", Task: task + job + "/" + x.name,
+		Is: func(c duty.Call) bool { return c.To == to && ofJob(c) }, Needless: x.removed.Load,
+	})
+}
+
+// stopping is called when the manager decides to stop load for any reason.
+func (r *rules) stopping(task, job string, x *member) {
+	if r != nil {
+		r.Assert(task != "stray/" || r.m.synced(), "load is stray only when all jobs are known")
+		r.oweStop(task, job, x)
+	}
+}
+
+// stated is called when a share has a new result.
+func (r *rules) stated(s *share) {
+	if r == nil {
+		return
+	}
+	count := s.result.current.Count
+	r.calls.Owe(r, duty.Owed{
+		Name: "the gate gets the newest result of a share", Task: "result/" + s.job.id + "/" + s.workflow.Name,
+		Is: duty.Where(func(in *protocol.Result) bool {
+			return in.Job == s.job.id && in.Workflow == s.workflow.Name && in.Count >= count
+		}),
+		Needless: s.job.forgotten, Awaited: func() bool { return s.result.sending },
+	})
+}
+
+// rounding is by how much two deadlines may differ and still count as the same.
+const rounding = 2 * time.Millisecond
+
+func (r *rules) calling(c duty.Call) {
+	if in, is := c.Request.(*protocol.Run); is {
+		a := r.m.find(in.Stream)
+		r.Assert(a != nil && a.state.runs(), "a worker is asked to run only what may run")
+		r.Assert(a == nil || in.Deadline <= 0 || !a.share.job.ended(), "an ended job gets no time to run")
+	}
+}
+
+func (r *rules) returned(c duty.Call) {
+	if hello, is := c.Reply.(*protocol.GateHello); is && c.Err == nil && !hello.Standby {
+		r.gateAnswered = c.Sent
+	}
+	switch in := c.Request.(type) {
+	case *protocol.Run:
+		if a := r.m.find(in.Stream); a != nil && c.Answered() {
+			a.rules.runAnswered(c, in)
+		}
+	case *protocol.Extend:
+		if j := r.m.job(in.Job); j != nil && c.Answered() {
+			for a := range j.attempts() {
+				a.rules.extended(c, in)
+			}
+		}
+	}
+}
+
+// responding checks that a response is true, because its receiver does not ask again.
+func (r *rules) responding(request, _ wire.Message, err error) {
+	m := r.m
+	if err != nil {
+		switch request.(type) {
+		case *protocol.Open, *protocol.Extend, *protocol.Ended:
+			r.Assert(!errors.Is(err, rpc.NotFound) || m.synced(), "a manager denies a job only when it knows all")
+		}
+		return
+	}
+	switch in := request.(type) {
+	case *protocol.JobEnd:
+		j := m.job(in.Job)
+		r.Assert(m.standing.registered() && j != nil && j.ended(), "a confirmed end of a job is kept")
+	case *protocol.Adopt:
+		j := m.job(in.Job)
+		lacks := func(s protocol.AdoptedShare) bool { return j == nil || j.share(s.Workflow.Name) == nil }
+		r.Assert(m.standing.registered() && !slices.ContainsFunc(in.Shares, lacks), "a confirmed adoption is kept")
+		r.Assert(in.Manager == 0 || in.Manager == m.incarnation, "a manager confirms only its own adoptions")
+	case *protocol.Open:
+		r.oweOpen(m.job(in.Job), in)
+	case *protocol.Extend:
+		j := m.job(in.Job)
+		r.Assert(j != nil && j.endsAt() >= m.env.Now().Add(in.Left), "a confirmed deadline is kept")
+	case *protocol.Ended:
+		a := m.find(in.Stream)
+		r.Assert(a != nil && !a.state.mayRun(), "a confirmed end of an attempt is kept")
+	case *protocol.WorkerHello:
+		x := m.members.find(in.Worker)
+		r.Assert(x != nil && !slices.ContainsFunc(in.Streams, func(s stats.Stream) bool { return r.ignores(x, s) }),
+			"the load of a worker that registers is known, awaits its job or is stopped")
+	}
+}
+
+// oweOpen requires that a confirmed opening is applied, if need be after the adoption of its share.
+func (r *rules) oweOpen(j *job, in *protocol.Open) {
+	r.Owe(core.Obligation{
+		Name: "a confirmed opening is applied to its share", Subject: in.Job,
+		Done: func() bool {
+			if j == nil {
+				return false
+			}
+			s := j.share(in.Workflow)
+			return j.forgotten() || s == nil && !j.partial ||
+				s != nil && s.opened && len(s.planChanges()) >= len(in.Changes)
+		},
+		Served: func() bool { return j != nil && j.share(in.Workflow) == nil },
+	})
+}
+
+// ignores reports whether nothing is done about a stream that a worker runs.
+func (r *rules) ignores(x *member, s stats.Stream) bool {
+	j, of := r.m.job(s.Job), s.Job+"/"+x.name
+	return s.Job != "" && (j == nil || j.ended()) && !slices.Contains(x.unverified, s) &&
+		!r.Runs("stop/"+of) && !r.Runs("stray/"+of)
+}
