@@ -57,6 +57,8 @@ type aimedKind string
 const (
 	crashGate     aimedKind = "the gate crashes"
 	stopGate      aimedKind = "the gate leaves"
+	gateAway      aimedKind = "no gate can be reached"
+	diskFull      aimedKind = "the ledger fails"
 	crashManager  aimedKind = "the manager crashes"
 	stopManager   aimedKind = "the manager leaves"
 	cutLink       aimedKind = "a connection breaks"
@@ -72,10 +74,10 @@ const (
 	userSubmits   aimedKind = "a client submits a job"
 )
 
-// aimedFault is a fault, for how long it lasts, and how long the cluster may take to recover from it afterwards.
+// aimedFault is a fault, and for how long it lasts.
 type aimedFault struct {
-	kind            aimedKind
-	lasts, recovery time.Duration
+	kind  aimedKind
+	lasts time.Duration
 }
 
 // aimer injects faults one after another, each at its moment.
@@ -87,7 +89,10 @@ type aimer struct {
 	next   moment
 	skip   int // facts of that kind
 	isDue  bool
-	open   int // faults from which the cluster may not have recovered
+
+	open      int  // faults that have not ended
+	unsettled int  // these, and faults after which the cluster has not had its time to settle
+	mayLose   bool // a worker may be lost since the cluster last settled
 }
 
 // momentWait is how long a fault waits for its moment. Then it follows any fact.
@@ -96,8 +101,12 @@ const momentWait = 5 * time.Second
 // aimFaults has one of the given numbers of faults injected. draw draws what each of them does.
 func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
 	a := &aimer{Stage: s, draw: draw, total: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
-	s.World.Observe(a.observe)
-	s.World.After(s.generated.idle+400*time.Millisecond, "aim", func() { a.prepare(firstMoments()) }) // after all boots
+	begin := a.aimAtMessages
+	if !s.generated.aimsAtMessages {
+		s.World.Observe(a.observe)
+		begin = func() { a.prepare(firstMoments()) }
+	}
+	s.World.After(s.generated.idle+400*time.Millisecond, "aim", begin) // after all boots
 }
 
 func (a *aimer) label() string { return "fault " + number(a.number) }
@@ -178,6 +187,12 @@ func (a *aimer) inject(f aimedFault, near place) {
 	switch f.kind {
 	case crashGate, stopGate:
 		a.restart(gate, f.kind == stopGate, f.lasts, a.begin(f, ""))
+	case gateAway:
+		for _, name := range a.audit.Shape.GateNames() {
+			a.restart(name, false, f.lasts, a.begin(f, ""))
+		}
+	case diskFull:
+		a.fillDisk(f.lasts, a.begin(f, ""))
 	case crashManager, stopManager:
 		a.restart(manager, f.kind == stopManager, f.lasts, a.begin(f, ""))
 	case crashWorker, stopWorker:
@@ -217,7 +232,8 @@ func (a *aimer) inject(f aimedFault, near place) {
 
 // begin tells the audit of a fault, by which a worker may fail. The caller calls healed when the fault is over.
 func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
-	a.open++
+	a.open, a.unsettled = a.open+1, a.unsettled+1
+	a.mayLose = a.mayLose || worker != "" || f.kind == gateAway
 	a.audit.Disturbed = a.World.Now() + time.Hour
 	recovered := a.audit.Model.Disturb(worker, f.kind == isolateWorker)
 	return func() {
@@ -225,7 +241,15 @@ func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
 		if a.open == 0 {
 			a.audit.Disturbed = a.World.Now()
 		}
-		a.World.After(f.recovery, "recovered", recovered)
+		settle := a.audit.SettleTime()
+		if a.mayLose {
+			settle += a.audit.LossTime()
+		}
+		a.World.After(settle, "recovered", func() {
+			a.unsettled--
+			a.mayLose = a.mayLose && a.unsettled > 0
+			recovered()
+		})
 	}
 }
 
@@ -269,6 +293,14 @@ func (a *aimer) delay(lasts time.Duration, healed func()) {
 	})
 	a.World.After(lasts+by, "release", func() {
 		rule.Remove()
+		healed()
+	})
+}
+
+// fillDisk has the ledger fail for a time, or hang if it is shared.
+func (a *aimer) fillDisk(lasts time.Duration, healed func()) {
+	a.Host.Workload(topo.Client(0), a.label(), func(env core.Env) {
+		a.failLedger(env, lasts)
 		healed()
 	})
 }

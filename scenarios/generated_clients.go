@@ -35,6 +35,8 @@ type generatedRun struct {
 	overloads int
 	// moments are further ones at which aimed faults may come.
 	moments []moment
+	// aimsAtMessages has them come at kinds of messages instead.
+	aimsAtMessages bool
 	// pause is added to those between the actions of a client.
 	pause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.

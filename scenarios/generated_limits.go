@@ -73,7 +73,7 @@ func generatedSmallBuffers() *Scenario {
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind:  check.Draw(s.Run, label, rejectAll, rejectAll, crashGate, crashManager, holdLink),
-					lasts: check.Draw(s.Run, label+" lasts", 5*second, 3*second, 8*second), recovery: 4 * second,
+					lasts: check.Draw(s.Run, label+" lasts", 5*second, 3*second, 8*second),
 				}
 			}, 1, 2)
 		},
@@ -111,7 +111,7 @@ func generatedFailovers() *Scenario {
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind:  check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager),
-					lasts: check.Draw(s.Run, label+" lasts", 0, second), recovery: 7 * second,
+					lasts: check.Draw(s.Run, label+" lasts", 0, second),
 				}
 			}, 1, 2)
 			s.submitDuringFailovers()

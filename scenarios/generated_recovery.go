@@ -27,20 +27,18 @@ func generatedInterruptions() *Scenario {
 		},
 		Vary: func(s *Stage) {
 			const second = time.Second
-			gates, recovery := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem), 3*second
-			if gates == threeOfThem {
-				recovery += 3 * second // for the lease to end
-			}
+			gates := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem)
 			g := s.generateRecovering(gates, 500*time.Millisecond, 20*second)
 			g.durations, g.pause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
 			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // longer than its timeouts
 			s.mayChangeTeam(g.idle + 600*time.Millisecond)
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 1)
+			g.aimsAtMessages = check.Draw(s.Run, "faults are aimed at messages", false, false, true)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind: check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager, crashManager,
 						stopManager, cutLink, holdLink, delayClass, rejectAll, userActs),
-					lasts: check.Draw(s.Run, label+" lasts", 0, 0, second, 4*second), recovery: recovery,
+					lasts: check.Draw(s.Run, label+" lasts", 0, 0, second, 4*second),
 				}
 			}, 1, 2, 2, 3)
 		},
@@ -67,11 +65,11 @@ func generatedRecovery() *Scenario {
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
 			kinds := []aimedKind{crashWorker, stopWorker, isolateWorker}
 			s.aimFaults(func(label string) aimedFault {
-				f := aimedFault{kind: check.Draw(s.Run, label, kinds...), recovery: silence*11/10 + 2*second}
+				f := aimedFault{kind: check.Draw(s.Run, label, kinds...)}
 				kinds = []aimedKind{userActs, userActs, crashWorker, stopWorker, crashManager, crashManager, crashGate}
 				switch f.kind {
 				case isolateWorker:
-					f.lasts, f.recovery = check.Draw(s.Run, label+" lasts", 4*second, silence), 2*second
+					f.lasts = check.Draw(s.Run, label+" lasts", 4*second, silence)
 				case stopWorker, crashWorker:
 					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood, forGood)
 				default:
@@ -100,7 +98,7 @@ func generatedSuccessors() *Scenario {
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
 			kinds := []aimedKind{crashWorker, crashWorker, stopWorker}
 			s.aimFaults(func(label string) aimedFault {
-				f := aimedFault{kind: check.Draw(s.Run, label, kinds...), recovery: silence*11/10 + 2*second}
+				f := aimedFault{kind: check.Draw(s.Run, label, kinds...)}
 				if f.kind == crashWorker || f.kind == stopWorker {
 					f.lasts = check.Draw(s.Run, label+" lasts", forGood, 0, second)
 				}
@@ -131,7 +129,7 @@ func generatedQueue() *Scenario {
 			g.narrow, g.counts, g.idle, g.pause = (*generate.Jobs).Compete, []int{4}, 3*second, second
 			g.durations, g.margins = []time.Duration{second, 2 * second}, []time.Duration{4 * second}
 			s.aimFaults(func(label string) aimedFault {
-				return aimedFault{kind: check.Draw(s.Run, label, crashGate, crashManager), recovery: 3 * second}
+				return aimedFault{kind: check.Draw(s.Run, label, crashGate, crashManager)}
 			}, 0, 1)
 		},
 		Body: playGenerated,
@@ -141,11 +139,21 @@ func generatedQueue() *Scenario {
 // generateRecovering is generate for a cluster that retries quickly, and whose jobs have time for that. Its workers
 // send a heartbeat at an interval, and stop after a silence.
 func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duration) *generatedRun {
-	const timeout, retry = 500 * time.Millisecond, 300 * time.Millisecond
-	g, shape := s.generate(gates), &s.Shape
+	g := s.generate(gates)
 	g.narrow, g.margins = (*generate.Jobs).MostlyComplete, []time.Duration{40 * time.Second}
 	s.audit.Model.ExpectRecovery()
 	s.keepFor(time.Minute)
+	s.retryQuickly(heartbeat, silence)
+	return g
+}
+
+// quickTimeout is the timeout of a call in a cluster that retries quickly.
+const quickTimeout = 500 * time.Millisecond
+
+// retryQuickly shortens all retries, so that the cluster settles in 3.2 s.
+func (s *Stage) retryQuickly(heartbeat, silence time.Duration) {
+	const timeout, retry = quickTimeout, 300 * time.Millisecond
+	g, shape := s.generated, &s.Shape
 	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) {
 		c.DispatchTimeout, c.DispatchTries, c.PushTimeout = timeout, 100, timeout
 		c.RetryFirst, c.RetryLongest, c.QueueWait = retry, retry, time.Minute
@@ -160,8 +168,9 @@ func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duratio
 	})
 	generated := shape.Client
 	shape.Client = func(c *client.Config) {
-		generated(c)
+		if generated != nil {
+			generated(c)
+		}
 		c.CallTimeout, c.RetryMost, c.Silence, c.SubmitTries = time.Second, retry, time.Second, 15
 	}
-	return g
 }

@@ -158,7 +158,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
-			b.World.After(siteDelay, "site", b.aimer.begin(aimedFault{recovery: b.recovery() - time.Second}, ""))
+			b.World.After(siteDelay, "site", b.aimer.begin(aimedFault{}, ""))
 		},
 	}
 	var waiting []func(core.Event) bool
@@ -187,15 +187,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 func (b *burst) slowDisk() {
 	b.audit.Disk.Faults.Latency = siteDelay
 	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
-	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(aimedFault{recovery: b.recovery()}, ""))
-}
-
-// recovery returns how long the cluster may take to recover from an interruption.
-func (b *burst) recovery() time.Duration {
-	if b.Shape.Gates > 0 {
-		return 6 * time.Second // for the lease to end
-	}
-	return 3 * time.Second
+	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(aimedFault{}, ""))
 }
 
 // cause causes a change near a node.
@@ -208,13 +200,11 @@ func (b *burst) cause(kind aimedKind, node string) {
 		b.World.After(20*time.Millisecond, "no job yet", func() { b.cause(kind, node) })
 		return
 	}
-	f := aimedFault{kind: kind, recovery: b.recovery()}
+	f := aimedFault{kind: kind}
 	switch kind {
 	case isolateWorker:
 		f.lasts = b.silence + check.Draw(b.Run, b.label()+" outlasts the silence by",
 			800*time.Millisecond, 200*time.Millisecond)
-	case crashWorker, stopWorker:
-		f.recovery += b.silence
 	case rejectAll:
 		f.lasts = time.Second
 	default:

@@ -20,7 +20,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/internal/incidents"
 	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
-	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -280,7 +279,7 @@ func (r *incidentRun) checkEndsSoon() {
 
 // checkAftermath starts the nodes that are down, and requires that a new job gets all cores and completes.
 func (r *incidentRun) checkAftermath(env core.Env) {
-	r.sleep(env, invariant.NoticeDelay)
+	r.sleep(env, r.audit.SettleTime())
 	for _, node := range r.World.Nodes() {
 		if !node.Up() || !node.HasTasks() {
 			r.restart(node.Name(), false, 0, r.beginFault(node.Name(), crashWorker))

@@ -7,7 +7,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim"
 )
 
@@ -66,7 +65,7 @@ func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.Jo
 // mustRecover runs a job of one core when the last fault has been over for long enough that every node is back. The
 // job must complete.
 func (s *Stage) mustRecover(env core.Env, c *client.Client) {
-	for s.World.Now() < s.World.FaultsEnd()+invariant.NoticeDelay {
+	for s.World.Now() < s.World.FaultsEnd()+s.audit.SettleTime() {
 		s.sleep(env, time.Second)
 	}
 	spec := s.job("recovered", 20, time.Second)

@@ -74,13 +74,13 @@ func (s *Stage) drawSavings(sc *Scenario) {
 		s.audit.Gate.Windows.Size, s.audit.Gate.PushInterval = time.Second, time.Second
 	}
 	if s.omits(fastHeartbeats) {
+		const slowHeartbeat = 2 * time.Second
 		s.Shape.Manager = func(_ *Stage, _ int, c *manager.Config) {
-			c.Heartbeat, c.Suspected = invariant.SlowHeartbeat, 5*time.Second
+			c.Heartbeat, c.Suspected = slowHeartbeat, 5*time.Second
 		}
 		s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) {
-			c.Heartbeat = invariant.SlowHeartbeat
+			c.Heartbeat = slowHeartbeat
 		})
-		s.audit.ExpectSlowHeartbeats()
 	}
 }
 
@@ -127,7 +127,7 @@ const removalWait = invariant.Retention + 6*time.Second
 func (s *Stage) waitForRemoval(env core.Env) { s.waitForRest(env, removalWait) }
 
 // waitForStrays is waitForRemoval after a job's end may have been lost. Load that still runs after this is stray.
-func (s *Stage) waitForStrays(env core.Env) { s.waitForRest(env, invariant.NoticeDelay+removalWait) }
+func (s *Stage) waitForStrays(env core.Env) { s.waitForRest(env, s.audit.SettleTime()+removalWait) }
 
 // waitForRest waits for d, or in most runs until the cluster is at rest. A node that keeps a job, or works on it, keeps
 // the run going until an invariant fails.

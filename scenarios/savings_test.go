@@ -37,7 +37,7 @@ func TestARunEndsAtRest(t *testing.T) {
 	full, short := runOneJob(Scenario{}, nothing), runOneJob(Scenario{saves: idleTail}, nothing)
 	require.Nil(t, short.Failure)
 	assert.Greater(t, short.Virtual, time.Second+invariant.Retention, "the job is removed first")
-	assert.Less(t, short.Virtual, full.Virtual-invariant.NoticeDelay)
+	assert.Less(t, short.Virtual, full.Virtual-25*time.Second)
 
 	for name, disturb := range map[string]func(*Stage){
 		"a packet is held": func(s *Stage) { s.World.Hold(sim.Link{From: topo.Worker(0, 0), To: topo.Manager(0)}) },

@@ -71,10 +71,13 @@ type Engine struct {
 // workload, the faults and every invariant.
 func (sc *Scenario) Play(r *check.Run) {
 	config := sim.Config{Network: sim.NetworkConfig{Describe: rpc.Describe}, Rare: sc.ID}
-	if sc.Usual {
+	// The model requires less of a run with rare branches, so generated scenarios take them less often.
+	isGenerated := sc.Family == generatedFamily
+	if sc.Usual && !(isGenerated && check.Draw(r, "rare branches may be taken", false, false, false, true)) {
 		config.Rare = ""
 	}
 	config.CheckPublished = sc.watchesValues && check.Draw(r, "published values are checked", false, false, false, true)
+	config.SpuriousWakeUps = isGenerated && check.Draw(r, "loops are woken for no reason", false, false, true)
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
 	s.drawSavings(sc)

@@ -1,6 +1,9 @@
 package invariant
 
 import (
+	"encoding/binary"
+	"fmt"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/sim"
 )
@@ -20,6 +23,29 @@ func (f *frame) Fields(c *wire.Coder) {
 	c.Fixed64(2, &f.id)
 	c.Bytes(4, &f.method)
 	c.Bytes(7, &f.body)
+}
+
+// MessageKinds tells kinds of messages apart. It has the methods of the calls that are under way.
+type MessageKinds map[uint64]string
+
+// Of returns the kind of a message: its method, whether it is a response, and which of its fields are set.
+func (k MessageKinds) Of(message []byte) string {
+	var f frame
+	_ = wire.Unmarshal(message, &f) // a role has encoded it
+	name := string(f.method)
+	if name != "" {
+		k[f.id] = name
+	} else {
+		name = fmt.Sprintf("frame %d of %s", f.kind, k[f.id])
+	}
+	var fields uint64
+	for rest := f.body; len(rest) > 0; {
+		tag, tagSize := binary.Uvarint(rest)
+		value, size := binary.Uvarint(rest[tagSize:])
+		size = [8]int{0: size, 1: 8, 2: size + int(value), 5: 4}[tag&7] // by the wire type of Protocol Buffers
+		fields, rest = fields|1<<(tag>>3), rest[tagSize+size:]
+	}
+	return fmt.Sprintf("%s with fields %x", name, fields)
 }
 
 // frameChecker is an invariant that also checks messages.

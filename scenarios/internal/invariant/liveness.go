@@ -66,11 +66,6 @@ type following struct {
 	gone    bool // closed, or notified that the job is unknown
 }
 
-// NoticeDelay is the maximum time after a job's end, and after the last fault, until a running client learns of
-// the end. The client notices a broken connection by its call's timeout or by silence, 5 s each, and retries
-// after at most 2 s. If a fault left a connection half-open, that may happen twice.
-const NoticeDelay = 30 * time.Second
-
 func newLiveness(a *Audit) check.Invariant {
 	defaults := worker.DefaultConfig()
 	c := &liveness{timing: a.timing(), silence: defaults.Dead + defaults.Grace}
@@ -193,7 +188,7 @@ func (c *liveness) lost(f *following, at time.Duration) error {
 	case !f.job.terminal && f.resumes:
 	case !f.job.terminal:
 		return fmt.Errorf("%s is told that nobody knows job %s, which runs", f.key.node, f.key.job)
-	case f.job.since > c.faultsEnd()+NoticeDelay && c.delayed(f.key.node) == 0:
+	case f.job.since > c.faultsEnd()+c.settle() && c.delayed(f.key.node) == 0:
 		return fmt.Errorf("%s is told at +%v that nobody knows job %s, whose end at +%v it never learnt",
 			f.key.node, at, f.key.job, f.job.since)
 	}
@@ -269,10 +264,10 @@ func (c *liveness) Scan() error {
 		if f.learned || f.gone || !f.job.terminal || !c.isRunning(f.key.life) || c.left(f.job.gate) {
 			continue
 		}
-		if elapsed := now - max(f.job.since, faultsEnded); elapsed > NoticeDelay+c.delayed(f.key.node) {
+		if elapsed := now - max(f.job.since, faultsEnded); elapsed > c.settle()+c.delayed(f.key.node) {
 			return fmt.Errorf(
 				"%s has not learnt the end of job %s %v after it and the last fault, must within %v",
-				f.key.node, f.key.job, elapsed, NoticeDelay)
+				f.key.node, f.key.job, elapsed, c.settle())
 		}
 	}
 	return c.departed(now)

@@ -95,7 +95,7 @@ func (c *attemptLiveness) scan(now, faultsEnded time.Duration) error {
 		elapsed := now - max(a.notRunningSince, faultsEnded) - delayed
 		bound := drifted(c.audit.givenUpAfter() + c.audit.earlierLeaders() + 10*time.Second)
 		if elapsed > bound && c.slowed() {
-			bound += NoticeDelay
+			bound += c.settle()
 		}
 		if elapsed > bound {
 			return fmt.Errorf("%v is neither run nor closed for %v after the last fault, must be within %v",

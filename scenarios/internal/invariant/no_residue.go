@@ -189,7 +189,7 @@ func (c *noResidue) Scan() error {
 // are considered dead. now is without the delays of the manager since then.
 func (c *noResidue) awaitsWorkers(since, now time.Duration) bool {
 	left := max(since, c.faultsEnd()) + drifted(c.givenUp()+c.retention+removalTime) - now
-	return left > 0 || left > -NoticeDelay && c.slowed()
+	return left > 0 || left > -c.settle() && c.slowed()
 }
 
 // checkRemoved returns an error if a node still keeps something that it should have removed by now.

@@ -9,7 +9,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -27,8 +26,6 @@ type oneOutcome struct {
 	jobs         orderedMap[string, outcome]
 	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
 	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
-	lost         uint64                         // messages that were sent on broken connections
-	lostAt       time.Duration                  // of the first release of load after the last of them
 }
 
 // outcome is what was decided about one job.
@@ -204,17 +201,13 @@ func (c *oneOutcome) release(f *released, o check.Observation) error {
 	if !c.measured() {
 		return nil
 	}
-	if lost := c.audit.World.NetworkStats().Dropped[sim.DropBroken]; lost > c.lost {
-		c.lost, c.lostAt = lost, o.At
-	}
 	j := c.jobs.find(f.stream.Job)
 	if j == nil || !j.cancelled {
 		return nil
 	}
 	since := j.at
 	if lastFault := c.faultsEnd(); lastFault > 0 {
-		lastLoss := min(c.lostAt, lastFault+keepAlive) // no fault explains a later one
-		since = max(since, lastFault+c.audit.maxNoticeDelay, lastLoss+noticeDelayAfterLoss)
+		since = max(since, lastFault+c.settle())
 	}
 	bound := drifted(twoHeartbeats)
 	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {

@@ -26,12 +26,8 @@ const (
 	withoutResult stateKind = "it waits for the result of job %s"
 )
 
-const (
-	// localSlack is the time that a node has for noticing its own timeout.
-	localSlack = time.Second
-	// reconnectTime is how long nodes take to find each other: a call times out, and is retried, twice.
-	reconnectTime = 15 * time.Second
-)
+// localSlack is the time that a node has for noticing its own timeout.
+const localSlack = time.Second
 
 func (c *statesEnd) observeGate(by life, event core.Event) {
 	gate := &c.audit.Gate
@@ -45,7 +41,7 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 			})
 		}
 	case fact.Stored:
-		c.begin(transient{of: by, kind: unsaved, subject: f.Job, within: reconnectTime, justified: c.lacksGate})
+		c.begin(transient{of: by, kind: unsaved, subject: f.Job, within: c.settle(), justified: c.lacksGate})
 	case fact.Saved:
 		c.end(by, f.Job, unsaved)
 		c.expectRestore(by, f.Job)
@@ -66,7 +62,7 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 			return topo.IsGate(s.of.node) && s.kind != unrestored
 		})
 		c.begin(transient{
-			of: by, kind: leaderless, outlives: true, within: gate.Lease + reconnectTime,
+			of: by, kind: leaderless, outlives: true, within: c.settle(),
 			justified: func() bool { return c.isRunning(by) || c.lacksGate() },
 		})
 	}
@@ -75,7 +71,7 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 // expectRestore requires that another process of a gate continues a stored job when this one has gone.
 func (c *statesEnd) expectRestore(by life, job string) {
 	c.begin(transient{
-		of: by, kind: unrestored, subject: job, outlives: true, within: c.audit.Gate.Lease + reconnectTime,
+		of: by, kind: unrestored, subject: job, outlives: true, within: c.settle(),
 		justified: func() bool { return c.isRunning(by) || c.lacksGate() || !c.audit.isStored(job) },
 	})
 }
@@ -88,7 +84,7 @@ func (c *statesEnd) observeManager(by life, event core.Event) {
 		c.end(by, f.Gauge, bufferFilled)
 		if f.Gauge == "relay" && f.To > backpressure.None {
 			c.begin(transient{
-				of: by, kind: bufferFilled, subject: f.Gauge, within: reconnectTime, justified: c.lacksGate,
+				of: by, kind: bufferFilled, subject: f.Gauge, within: c.settle(), justified: c.lacksGate,
 			})
 		}
 	case fact.WorkerHealth:
@@ -111,7 +107,7 @@ func (c *statesEnd) observeManager(by life, event core.Event) {
 func (c *statesEnd) expectLead(by life, datacenter string) {
 	others := slices.DeleteFunc(c.audit.Shape.ManagersOf(datacenter), func(name string) bool { return name == by.node })
 	c.begin(transient{
-		of: by, kind: standingBy, subject: datacenter, within: 6*c.audit.managerHeartbeat() + reconnectTime,
+		of: by, kind: standingBy, subject: datacenter, within: 6*c.audit.managerHeartbeat() + c.settle(),
 		justified: func() bool { return c.lacksGate() || c.anyServes(others...) },
 	})
 }
@@ -123,7 +119,7 @@ func (c *statesEnd) observeWorker(by life, event core.Event) {
 		if f.Answered {
 			c.end(by, "", withoutReply)
 		} else if !slices.ContainsFunc(c.open, waits) {
-			c.begin(transient{of: by, kind: withoutReply, within: NoticeDelay, justified: c.lacksManager})
+			c.begin(transient{of: by, kind: withoutReply, within: c.settle(), justified: c.lacksManager})
 		}
 	case fact.StopReached:
 		if c.audit.Model.RunsReliably(f.Stream) {
@@ -140,7 +136,7 @@ func (c *statesEnd) observeClient(by life, event core.Event) {
 	switch f := event.(type) {
 	case fact.Followed:
 		c.begin(transient{
-			of: by, kind: withoutResult, subject: f.Job, within: c.audit.Gate.Lease + NoticeDelay,
+			of: by, kind: withoutResult, subject: f.Job, within: c.settle(),
 			justified: func() bool { return !c.audit.Ended(f.Job) || c.lacksGate() },
 		})
 	case fact.Learned:

@@ -17,6 +17,7 @@ type timing struct {
 	now       func() time.Duration
 	isRunning func(life) bool
 	faultsEnd func() time.Duration // when the last fault of the run ends
+	settle    func() time.Duration // see Audit.SettleTime
 	writable  func() time.Duration // since when the ledger can be written again, after outages by the script
 	slowed    func() bool          // whether links were slow: their last packets arrive long after the last fault
 }
@@ -40,7 +41,7 @@ func (a *Audit) timing() timing {
 			}
 			return total
 		},
-		now: a.World.Now,
+		now: a.World.Now, settle: a.SettleTime,
 		isRunning: func(l life) bool {
 			node := a.World.Node(l.node)
 			return node != nil && node.Up() && node.Incarnation() == l.incarnation && node.HasTasks()
@@ -86,18 +87,6 @@ func (p timing) start(node string, at time.Duration) stopwatch {
 func (p timing) taken(w stopwatch, node string, at time.Duration) time.Duration {
 	return at - w.at - (p.delayed(node) - w.delayed)
 }
-
-// noticeDelayAfterCrash is how long a notice takes from the gate through a manager to a worker after the last fault, if
-// all faults were crashes: a failed call is retried after at most 2 s, and a worker registers again with its next
-// heartbeat.
-const noticeDelayAfterCrash = 6 * time.Second
-
-// noticeDelayAfterLoss is the same after a message was lost on a connection that the crash of a machine has left
-// half-open: a registration times out after 2 s, and is retried after at most 2 s more.
-const noticeDelayAfterLoss = 4 * time.Second
-
-// keepAlive is how long a connection stays half-open: the default of sim.NetworkConfig.
-const keepAlive = 5 * time.Second
 
 // drifted returns how long d may take on the slowest steady clock.
 func drifted(d time.Duration) time.Duration { return d + d/20 }

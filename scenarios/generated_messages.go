@@ -1,0 +1,200 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// settled is the key of a failure in which the cluster is not where it would be without faults.
+const settled = "settled"
+
+const (
+	shortJob, longJob = time.Second, 5 * time.Minute
+	// promptly is how long a settled cluster may take for a short job, or to end a cancelled one.
+	promptly = shortJob + 1500*time.Millisecond
+	// quickGateTimeout is a last resort, so it is longer than the cluster takes to settle.
+	quickGateTimeout = 7 * time.Second
+)
+
+func generatedMessages() *Scenario {
+	return &Scenario{
+		ID: "generated-messages", Family: generatedFamily, InWorld: true, Usual: true,
+		Line: "any kind of message is lost or late while a node fails or a client acts, up to five times: " +
+			"the cluster settles where it would be without faults",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.Liveness, invariant.Conservation},
+		Sometimes:  []string{"a successor was opened", "a manager adopted attempts", "a job was CANCELLED"},
+		Vary:       drawDeployment,
+		Body: func(s *Stage) {
+			r := &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}
+			s.World.Observe(r.observeLoad)
+			s.Client(0, r.play)
+			for _, node := range s.World.Nodes() {
+				node.SetStalls(sim.StallWeights{9400, 400, 200}) // none is long enough to excuse anything
+			}
+		},
+	}
+}
+
+// drawDeployment draws a small cluster of a shape that is deployed, with quick retries and slow last resorts.
+func drawDeployment(s *Stage) {
+	shape := &s.Shape
+	s.generated = &generatedRun{}
+	shape.Datacenters = check.Draw(s.Run, "datacenters", 1, 1, 1, 1, 2)
+	shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 0, 1)
+	shape.Gates = check.Draw(s.Run, "gates", 0, 0, 0, 0, 0, 3)
+	if shape.Gates == 0 {
+		shape.Disk = &memory.Faults{Latency: 10 * time.Millisecond}
+	}
+	s.retryQuickly(500*time.Millisecond, 5*time.Second)
+	s.keepFor(longJob)
+	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) { c.Lease, c.CancelWait = 2*time.Second, time.Minute })
+	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.GateTimeout = quickGateTimeout })
+	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * time.Second })
+	quick := shape.Client
+	shape.Client = func(c *client.Config) {
+		quick(c)
+		c.SubmitTries, c.GateTimeout = 1000, 0
+	}
+}
+
+// settlingRun is a run of generated-messages.
+type settlingRun struct {
+	*aimer
+	client  *client.Client
+	jobs    []*settlingJob
+	running map[stats.Stream]sim.Observation // where each attempt began
+	acting  int                              // the client's calls that are under way
+}
+
+type settlingJob struct {
+	*client.Session
+	continues bool // it is long, and was not cancelled
+}
+
+func (r *settlingRun) observeLoad(o sim.Observation) {
+	switch f := o.Event.(type) {
+	case fact.LoadAccepted:
+		r.running[f.Stream] = o
+	case fact.LoadEnded:
+		delete(r.running, f.Stream)
+	}
+}
+
+func (r *settlingRun) play(env core.Env, c *client.Client) {
+	r.client, r.total = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
+	kinds := check.Swarm(r.Run, "faults", crashGate, crashManager, crashManager, stopManager, crashWorker, stopWorker,
+		isolateWorker, gateAway, diskFull, rejectAll, userCancels, userCancels, userChanges, userSubmits)
+	r.draw = func(label string) aimedFault { return r.drawFault(label, append(slices.Clip(kinds), "")) }
+	r.aimAtMessages()
+	r.start(env, "j", check.Draw(r.Run, "the job lasts", longJob, shortJob), 1)
+	r.awaitSettled(env)
+	if r.jobs[0].continues {
+		r.act(userCancels)
+		r.awaitSettled(env)
+	}
+	r.total = 0
+	r.start(env, "probe", shortJob, uint32(r.Shape.Workers))
+	probe := r.jobs[len(r.jobs)-1]
+	r.audit.ExpectCompleted(probe.Job())
+	r.await(env, probe.Session, promptly)
+}
+
+func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
+	f := aimedFault{kind: check.Draw(r.Run, label, kinds...)}
+	switch f.kind {
+	case userCancels, userChanges, userSubmits:
+		r.act(f.kind)
+		f.kind = ""
+	case gateAway, isolateWorker:
+		f.lasts = quickGateTimeout + check.Draw(r.Run, label+" outlasts the timeout by", time.Second,
+			300*time.Millisecond)
+	case diskFull, rejectAll:
+		f.lasts = 2 * time.Second
+	case "":
+	default:
+		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second)
+	}
+	return f
+}
+
+func (r *settlingRun) start(env core.Env, name string, duration time.Duration, cores uint32) {
+	spec := r.job(name, 4, duration)
+	spec.Workflows[0].Cores, spec.Deadline, spec.ResultWait = cores, duration+2*time.Minute, 2*time.Minute
+	session := r.mustSubmit(env, r.client, spec)
+	r.jobs = append(r.jobs, &settlingJob{session, duration == longJob})
+}
+
+// act has the client do something beside its first job.
+func (r *settlingRun) act(kind aimedKind) {
+	r.acting++
+	r.Host.Workload(topo.Client(0), string(kind), func(env core.Env) {
+		for len(r.jobs) == 0 {
+			r.sleep(env, 20*time.Millisecond)
+		}
+		switch first := r.jobs[0]; {
+		case kind == userCancels:
+			first.continues = false
+			_, _ = r.audit.Cancel(env, r.client, first.Job(), "enough")
+		case kind == userChanges:
+			change := protocol.Change{Job: first.Job(), Rate: load.PerSecond(uint64(5 + r.number))}
+			_, _ = r.audit.Model.Change(env.Context(), r.client, change)
+		case len(r.jobs) == 1 && r.acting == 1:
+			r.start(env, "beside", shortJob, 1)
+		}
+		r.acting--
+	})
+}
+
+// awaitSettled waits until the cluster must have settled, and has had the time for a short job. Then each job has its
+// result and sends no load, or is meant to continue and runs in every datacenter.
+func (r *settlingRun) awaitSettled(env core.Env) {
+	const poll = 250 * time.Millisecond
+	for calm := time.Duration(0); calm < promptly; {
+		r.sleep(env, poll)
+		calm += poll
+		if r.unsettled > 0 {
+			calm = 0
+		}
+	}
+	if r.acting > 0 {
+		r.Run.Unreachable(settled, "a call of the client has no response")
+	}
+	for _, j := range r.jobs {
+		attempts, ended := r.attemptsOf(j.Job()), j.Books().Final != nil
+		switch {
+		case j.continues && (ended || attempts != r.Shape.Datacenters):
+			r.Run.Unreachable(settled, "job %s has %d attempts in %d datacenters, and is %v", j.Job(), attempts,
+				r.Shape.Datacenters, j.Books().Status.State)
+		case !j.continues && attempts > 0:
+			r.Run.Unreachable(settled, "job %s still sends load", j.Job())
+		case !j.continues && !ended:
+			r.Run.Unreachable(settled, "job %s has no result", j.Job())
+		}
+	}
+}
+
+// attemptsOf returns how many engines run load of a job.
+func (r *settlingRun) attemptsOf(job string) (n int) {
+	for stream, began := range r.running { //simvet:allow a count does not depend on the order
+		if node := r.World.Node(began.Node); stream.Job == job && node.Up() && node.Incarnation() == began.Incarnation {
+			n++
+		}
+	}
+	return n
+}
