@@ -13,13 +13,24 @@ func (c *Collector) HasPending(now Time) bool {
 	return len(c.pending) > 0
 }
 
-// NextClosing returns when the next window closes if no hint closes it earlier. ok is false if no window is open.
+// NextClosing returns when the next window may close without a further hint. ok is false if no window is open.
 // It ignores windows that are already pending.
 func (c *Collector) NextClosing() (at Time, ok bool) {
 	if c.open == len(c.held) {
 		return 0, false
 	}
-	return c.config.Closing(c.held[c.open].k), true
+	k := c.held[c.open].k
+	at = c.config.Closing(k)
+	hasReported := func(d datacenterState) bool { return d.hinted && d.through >= k }
+	if !slices.ContainsFunc(c.datacenters, hasReported) {
+		return at, true
+	}
+	for _, d := range c.datacenters { // The window waits for the others only while they are live.
+		if silent := d.lastMessage.Add(c.config.LiveWithin + 1); !hasReported(d) && silent > c.now {
+			at = min(at, silent)
+		}
+	}
+	return at, true
 }
 
 // TakeClosed returns the closed windows that changed since they were last taken, ascending; each gets its next

@@ -164,6 +164,21 @@ func TestAWindowClosesAfterBothTolerancesAndIsTakenOnce(t *testing.T) {
 	require.False(t, ok)
 }
 
+func TestAWindowClosesWhenItsLastDatacenterFallsSilent(t *testing.T) {
+	c := newTestCollector(t, testStart)
+	s := opened(t, c, 0)
+	c.Heard("other", testStart)
+	silent := testStart.Add(c.config.LiveWithin + 1)
+	k := int64(c.config.LiveWithin/c.config.Size) - 1
+	entry := s.report(k, 1)
+	c.Apply(entry, testSource, silent-1)
+	c.Complete(entry.Stream.Datacenter, entry.K, silent-1)
+	require.False(t, c.HasPending(silent-1))
+	closing, _ := c.NextClosing()
+	require.Equal(t, silent, closing)
+	require.True(t, c.HasPending(closing))
+}
+
 func TestALateEntryMakesTheNextRevision(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s, other := opened(t, c, 0), opened(t, c, 1)
