@@ -43,9 +43,12 @@ func (m *member) Txn(ctx context.Context, _ *etcdserverpb.TxnRequest) (*etcdserv
 	return &etcdserverpb.TxnResponse{Header: &etcdserverpb.ResponseHeader{}, Succeeded: true}, m.check(ctx)
 }
 
-// A majority of the members works, so the ledger does.
-func TestAMemberThatIsCutOffDelaysNothing(t *testing.T) {
-	members, endpoints := []*member{{}, {}, {cutOff: true}}, []string(nil)
+// A majority of the members works, so the ledger does. At the first address, only the kernel accepts connections.
+func TestAMemberThatHangsOrIsCutOffDelaysNothing(t *testing.T) {
+	hung, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = hung.Close() })
+	members, endpoints := []*member{{}, {}, {cutOff: true}, {}}, []string{hung.Addr().String()}
 	for _, m := range members {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		require.NoError(t, err)
