@@ -38,9 +38,10 @@ func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool
 }
 
 // checkAccess requires that exactly those clients see, cancel and change a job who may.
-func (m *Model) checkAccess(j *job) (err error) {
+func (j *job) checkAccess() (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
-		if may := m.mayUse(c, j, needed); !c.moved && !j.submitted.moved && (succeeded && !may || refused && may) {
+		if may := j.model.mayUse(c, j, needed); !c.moved && !j.submitted.moved &&
+			(succeeded && !may || refused && may) {
 			err = earliest(err, c.endedIn.blame(fmt.Errorf(
 				"it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
 				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began,
@@ -58,7 +59,7 @@ func (m *Model) checkAccess(j *job) (err error) {
 		check("change", &c.call, gate.ShareCancel, c.err == nil, refused)
 	}
 	for _, f := range j.followers {
-		f.moved = m.rightsOf(f.by.name).Group != f.rights.Group
+		f.moved = j.model.rightsOf(f.by.name).Group != f.rights.Group
 		check("session", &f.call, gate.ShareLook, len(f.statuses) > 0, false)
 	}
 	return err
@@ -90,10 +91,10 @@ func (m *Model) checkSubmission(s *submission) error {
 	case want == nil && (errors.Is(s.err, rpc.Invalid) || errors.Is(s.err, rpc.NotPermitted)),
 		errors.Is(s.err, rpc.Conflict) && !slices.ContainsFunc(earlier, s.differs):
 		return fmt.Errorf("nothing speaks against it, and it is refused: %w", s.err)
-	case want != nil && (s.err == nil || m.isCalm() && len(earlier) == 0 && !errors.Is(s.err, want)):
+	case want != nil && (s.err == nil || m.faults.isCalm() && len(earlier) == 0 && !errors.Is(s.err, want)):
 		return fmt.Errorf("its error is %s, must be %w", fmt.Sprint(s.err), want)
 	case s.err == nil && s.response.Known:
-		if len(earlier) == 0 && m.isCalm() {
+		if len(earlier) == 0 && m.faults.isCalm() {
 			return errors.New("its key is new, and is said to be known")
 		}
 		if s.differs(m.byID[s.response.Job].submitted) {
@@ -101,9 +102,9 @@ func (m *Model) checkSubmission(s *submission) error {
 		}
 	case s.err == nil:
 		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
-	case m.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
+	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
 		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):
-		lastTry := call{began: m.before(s.ended, reaction), ended: s.ended}
+		lastTry := call{began: m.faults.before(s.ended, reaction), ended: s.ended}
 		if !m.mayExceed(&lastTry, &s.rights, nil, highestRate(&s.spec, nil), 1) {
 			return fmt.Errorf("it is within its budget, and is refused: %w", s.err)
 		}
@@ -165,7 +166,7 @@ const rounding = 1e-6
 // beside the other jobs of the team that certainly had not ended.
 func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64, jobs uint32) error {
 	for _, j := range m.known() {
-		ends, _ := m.lifetime(j)
+		ends, _ := j.lifetime()
 		if j != granted && !j.submitted.moved && j.submitted.rights.Group == r.Group &&
 			j.submitted.ended < c.began && c.ended < ends {
 			rate += highestRate(&j.spec, j.confirmed(c.began))
@@ -182,7 +183,7 @@ func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64,
 // mayExceed is like checkBudget for what was refused: it reports whether that may have exceeded the budget.
 func (m *Model) mayExceed(c *call, r *gate.Rights, refused *job, rate float64, jobs uint32) bool {
 	for _, j := range m.known() {
-		_, ended := m.lifetime(j)
+		_, ended := j.lifetime()
 		if j != refused && (j.submitted.moved || j.submitted.rights.Group == r.Group) &&
 			j.submitted.began <= c.ended && c.began <= ended {
 			rate += highestRate(&j.spec, j.confirmed(never))
@@ -193,14 +194,14 @@ func (m *Model) mayExceed(c *call, r *gate.Rights, refused *job, rate float64, j
 }
 
 // lifetime returns the earliest and the latest time at which a job may have ended.
-func (m *Model) lifetime(j *job) (soonest, latest time.Duration) {
-	if !m.hasSteadyClock() {
+func (j *job) lifetime() (soonest, latest time.Duration) {
+	if !j.faults.hasSteadyClock() {
 		return 0, never
 	}
 	soonest, latest = j.submitted.began, j.end().at
 	for s := range j.statuses {
 		soonest = max(soonest, j.submitted.began+shortest(s.value.Elapsed))
-		if m.isCalm() && s.value.State.Terminal() {
+		if j.faults.isCalm() && s.value.State.Terminal() {
 			soonest = j.submitted.began + s.value.Elapsed
 			return soonest, min(latest, j.submitted.ended+s.value.Elapsed)
 		}

@@ -14,7 +14,7 @@ import (
 // The model does not trust them. This file compares their results with plain arithmetic in every run.
 
 // checkArithmetic checks the schedules of a job, with its changes, and the sums of what its target has received.
-func (m *Model) checkArithmetic(j *job) error {
+func (j *job) checkArithmetic() error {
 	for i := range j.spec.Workflows {
 		w := &j.spec.Workflows[i]
 		plan := w.Plan

@@ -40,12 +40,12 @@ var errOpen = errors.New("no response yet")
 func do[T any](m *Model, c *client.Client, of *call, response *T, record func(), f func() (T, error)) (T, error) {
 	m.locked(func() {
 		by := cmp.Or(m.clients[c], &user{})
-		*of = call{by: by, rights: m.rightsOf(by.name), began: m.now(), ended: never, err: errOpen}
+		*of = call{by: by, rights: m.rightsOf(by.name), began: m.faults.now(), ended: never, err: errOpen}
 		record()
 	})
 	out, err := f()
 	m.locked(func() {
-		*response, of.err, of.ended, of.endedIn = out, err, m.now(), m.here(of.by.name)
+		*response, of.err, of.ended, of.endedIn = out, err, m.faults.now(), m.here(of.by.name)
 		of.moved = m.rightsOf(of.by.name).Group != of.rights.Group
 	})
 	return out, err
@@ -174,7 +174,7 @@ func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbac
 	f := &follower{session: session}
 	m.locked(func() {
 		by, j := cmp.Or(m.clients[c], &user{}), m.job(session.Job())
-		f.call = call{by: by, rights: m.rightsOf(by.name), began: m.now()}
+		f.call = call{by: by, rights: m.rightsOf(by.name), began: m.faults.now()}
 		j.followers = append(j.followers, f)
 	})
 	return client.Callbacks{
@@ -184,7 +184,9 @@ func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbac
 }
 
 func into[T any](m *Model, f *follower, list *[]told[T]) func(T) {
-	return func(value T) { m.locked(func() { *list = append(*list, told[T]{value, m.now(), m.here(f.by.name)}) }) }
+	return func(value T) {
+		m.locked(func() { *list = append(*list, told[T]{value, m.faults.now(), m.here(f.by.name)}) })
+	}
 }
 
 // statuses yields all statuses of a job that clients were told.

@@ -24,16 +24,16 @@ func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
 }
 
 // mayBeLate reports whether nodes were delayed so much that a worker may have learned of a change after its time.
-func (m *Model) mayBeLate(j *job) bool {
+func (j *job) mayBeLate() bool {
 	return slices.ContainsFunc(j.changes, func(c *change) bool {
-		return m.took(c.began, c.began+m.gate.Heartbeat) < reaction
+		return j.faults.took(c.began, c.began+j.gate.Heartbeat) < reaction
 	})
 }
 
 // checkChanges requires that a job has every change that was confirmed, once, and none that nobody requested.
-func (m *Model) checkChanges(j *job) error {
+func (j *job) checkChanges() error {
 	for _, c := range j.changes {
-		if err := m.checkChange(j, c); err != nil {
+		if err := j.checkChange(c); err != nil {
 			return in(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), c.endedIn.blame(err))
 		}
 	}
@@ -50,7 +50,7 @@ func (m *Model) checkChanges(j *job) error {
 		requested := slices.ContainsFunc(j.changes, func(c *change) bool {
 			refused := errors.Is(c.err, rpc.Invalid) || errors.Is(c.err, rpc.NotPermitted) ||
 				errors.Is(c.err, rpc.Conflict)
-			return c.asks(made) && !(refused && m.isCalm())
+			return c.asks(made) && !(refused && j.faults.isCalm())
 		})
 		twice := slices.ContainsFunc(end.Changes[:i], func(other protocol.WorkflowChange) bool {
 			return other.Key == made.Key && other.Workflow == made.Workflow
@@ -80,25 +80,26 @@ func (j *job) targets(request *protocol.Change) (all []*protocol.WorkflowSpec) {
 	return all
 }
 
-func (m *Model) checkChange(j *job, c *change) error {
+func (j *job) checkChange(c *change) error {
 	if c.err != nil {
-		return m.checkRefusedChange(j, c)
+		return j.checkRefusedChange(c)
 	}
 	targets, before := j.targets(&c.request), j.confirmed(c.began)
 	for _, made := range c.response.Workflows {
 		if !c.asks(made) || !slices.Contains(targets, j.workflow(made.Workflow)) {
 			return fmt.Errorf("it is confirmed as %+v", made)
 		}
-		if origin, _ := span(j.of(made.Workflow, "")); m.isCalm() && origin != never {
-			at := origin + made.Change.At - m.gate.Heartbeat // it takes effect a heartbeat later
-			if at < c.began || at > c.ended && m.took(m.before(origin, reaction), origin) < at-c.ended-reaction {
+		if origin, _ := span(j.of(made.Workflow, "")); j.faults.isCalm() && origin != never {
+			at := origin + made.Change.At - j.gate.Heartbeat // it takes effect a heartbeat later
+			if at < c.began || at > c.ended &&
+				j.faults.took(j.faults.before(origin, reaction), origin) < at-c.ended-reaction {
 				return fmt.Errorf("it takes effect after %v of a plan that began at +%v", made.Change.At, origin)
 			}
 		}
 	}
 	for _, w := range targets {
 		made := changesOf(c.response.Workflows, w.Name)
-		if m.isSteady(j, w, c) && (len(made) > 0) != applies(c, w, before) {
+		if j.isSteady(w, c) && (len(made) > 0) != applies(c, w, before) {
 			return fmt.Errorf("workflow %s has the changes %v, and gets %v", w.Name,
 				changesOf(before, w.Name), made)
 		}
@@ -107,7 +108,7 @@ func (m *Model) checkChange(j *job, c *change) error {
 	if rate <= highestRate(&j.spec, j.others(c))+rounding || j.submitted.moved {
 		return nil
 	}
-	return m.checkBudget(&c.call, &j.submitted.rights, j, rate, 0)
+	return j.model.checkBudget(&c.call, &j.submitted.rights, j, rate, 0)
 }
 
 // others returns the changes that other requests than one may have made.
@@ -141,16 +142,16 @@ func applies(c *change, w *protocol.WorkflowSpec, before []protocol.WorkflowChan
 
 // isSteady reports whether a workflow certainly ran on all of its workers during a request and until that took effect,
 // and no other request was under way.
-func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
+func (j *job) isSteady(w *protocol.WorkflowSpec, c *change) bool {
 	attempts := j.of(w.Name, "")
-	return m.isUndisturbed(&c.call) && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
+	return j.faults.isUndisturbed(&c.call) && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
 		!slices.ContainsFunc(j.changes, func(other *change) bool {
-			unknown := other.err != nil && !m.isUndisturbed(&other.call)
+			unknown := other.err != nil && !j.faults.isUndisturbed(&other.call)
 			return other != c && other.began <= c.ended && (other.ended >= c.began || unknown)
 		}) &&
 		!slices.ContainsFunc(attempts, func(a *attempt) bool {
-			from := m.before(a.began, reaction)
-			elapsed := c.ended - from + m.gate.Heartbeat
+			from := j.faults.before(a.began, reaction)
+			elapsed := c.ended - from + j.gate.Heartbeat
 			plan := a.Plan
 			plan.Changes = changesOf(j.confirmed(c.began), w.Name)
 			return a.began >= c.began || a.ended < from+elapsed || elapsed >= plan.Duration || !plan.HasRest(elapsed) ||
@@ -159,21 +160,22 @@ func (m *Model) isSteady(j *job, w *protocol.WorkflowSpec, c *change) bool {
 }
 
 // checkRefusedChange requires a reason for a refusal.
-func (m *Model) checkRefusedChange(j *job, c *change) error {
+func (j *job) checkRefusedChange(c *change) error {
 	targets, before := j.targets(&c.request), j.confirmed(c.began)
-	if !m.isUndisturbed(&c.call) || c.moved || j.submitted.moved || !m.mayUse(&c.call, j, gate.ShareCancel) {
+	if !j.faults.isUndisturbed(&c.call) || c.moved || j.submitted.moved ||
+		!j.model.mayUse(&c.call, j, gate.ShareCancel) {
 		return nil
 	}
 	if errors.Is(c.err, rpc.NotPermitted) {
 		rate := highestRate(&j.spec, slices.Concat(j.others(c), j.requested(c)))
-		if !m.mayExceed(&c.call, &j.submitted.rights, j, rate, 0) {
+		if !j.model.mayExceed(&c.call, &j.submitted.rights, j, rate, 0) {
 			return fmt.Errorf("it is within its budget, and is refused: %w", c.err)
 		}
 		return nil
 	}
 	for _, w := range targets {
 		limited := w.Plan.Closed || w.Target.Iteration != nil && w.Target.Iteration.Rows.Once
-		if !m.isSteady(j, w, c) || !applies(c, w, before) || limited && c.request.Action != load.Pause ||
+		if !j.isSteady(w, c) || !applies(c, w, before) || limited && c.request.Action != load.Pause ||
 			c.request.Action == load.SetRate && c.request.Workflow == "" && len(targets) > 1 {
 			return nil
 		}

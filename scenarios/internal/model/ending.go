@@ -24,24 +24,24 @@ func (j *job) cancelledBefore(at time.Duration) *cancellation {
 }
 
 // checkEnding checks how a job has ended.
-func (m *Model) checkEnding(j *job) error {
+func (j *job) checkEnding() error {
 	end := j.end()
 	if end.value == nil {
 		return nil
 	}
-	err := cmp.Or(m.checkNotEarly(j, end.value), m.checkDelivered(j, end.value))
-	if err == nil && (m.isCalm() || m.losesNothing() && m.hasTime(j)) {
-		err = m.checkCalmEnding(j, end.value)
+	err := cmp.Or(j.checkNotEarly(end.value), j.checkDelivered(end.value))
+	if err == nil && (j.faults.isCalm() || j.faults.losesNothing() && j.hasTime()) {
+		err = j.checkCalmEnding(end.value)
 	}
 	return in(fmt.Sprintf("it is %v after %v, of which it waited %v (%q)", end.value.State, end.value.Elapsed,
 		end.value.Waited, end.value.Message), err)
 }
 
-func (m *Model) resultWait(j *job) time.Duration { return cmp.Or(j.spec.ResultWait, m.gate.ResultWait) }
-func (m *Model) stuck(j *job) time.Duration      { return cmp.Or(j.spec.Stuck, m.gate.Stuck) }
+func (j *job) resultWait() time.Duration { return cmp.Or(j.spec.ResultWait, j.gate.ResultWait) }
+func (j *job) stuck() time.Duration      { return cmp.Or(j.spec.Stuck, j.gate.Stuck) }
 
 // checkNotEarly requires that a job does not give up a datacenter before one of its limits is reached.
-func (m *Model) checkNotEarly(j *job, end *protocol.JobStatus) error {
+func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 	if end.State != protocol.JobTimeout && end.State != protocol.JobPartial {
 		return nil
 	}
@@ -50,8 +50,8 @@ func (m *Model) checkNotEarly(j *job, end *protocol.JobStatus) error {
 		for i, w := range r.value.Workflows {
 			spec := &j.spec.Workflows[i]
 			sent := func(datacenter string) bool { return len(j.of(w.Workflow, datacenter)) > 0 }
-			limit := min(end.Deadline-end.Deadline/10, spec.Plan.Duration+m.resultWait(j),
-				m.stuck(j)+spec.Target.Timeout)
+			limit := min(end.Deadline-end.Deadline/10, spec.Plan.Duration+j.resultWait(),
+				j.stuck()+spec.Target.Timeout)
 			if slices.ContainsFunc(w.Missing, sent) && ran < limit {
 				return fmt.Errorf("workflow %s was given up in %v, which has %v", w.Workflow, w.Missing, limit)
 			}
@@ -60,9 +60,9 @@ func (m *Model) checkNotEarly(j *job, end *protocol.JobStatus) error {
 	if end.State != protocol.JobTimeout || ran != 0 {
 		return nil
 	}
-	wait := m.maxWait(j, false)
-	if !m.losesNothing() || m.lacksRoom(j) || m.faults.disturbed(0, never) >= m.maxWait(j, true) {
-		wait = min(wait, m.maxWait(j, true))
+	wait := j.maxWait(false)
+	if !j.faults.losesNothing() || j.lacksRoom() || j.faults.disturbed(0, never) >= j.maxWait(true) {
+		wait = min(wait, j.maxWait(true))
 	}
 	return between("its wait", end.Waited, wait, never)
 }
@@ -75,8 +75,8 @@ const (
 
 // checkDelivered requires that a job whose load has all been sent completes with all of it, however long and often its
 // gate was away: that time does not count.
-func (m *Model) checkDelivered(j *job, end *protocol.JobStatus) error {
-	if m.faults.kind != gateAway || len(j.cancels) > 0 || len(j.spec.Datacenters) == 0 {
+func (j *job) checkDelivered(end *protocol.JobStatus) error {
+	if j.faults.kind != gateAway || len(j.cancels) > 0 || len(j.spec.Datacenters) == 0 {
 		return nil
 	}
 	for _, w := range j.spec.Workflows {
@@ -93,31 +93,31 @@ func (m *Model) checkDelivered(j *job, end *protocol.JobStatus) error {
 		}
 	}
 	origin, ended := span(j.attempts)
-	left, needed := min(m.deadline(j)-(ended-origin), m.resultWait(j), m.stuck(j)), afterOutage
-	if m.faults.gateRestarted {
+	left, needed := min(j.deadline()-(ended-origin), j.resultWait(), j.stuck()), afterOutage
+	if j.faults.gateRestarted {
 		needed = afterRestart
 	}
-	if left < needed+m.openingDelay(j, origin) || end.State == protocol.JobCompleted {
+	if left < needed+j.openingDelay(origin) || end.State == protocol.JobCompleted {
 		return nil
 	}
 	return errors.New("the target has received all of it, and only its gate was away")
 }
 
 // openingDelay returns how much of a job's deadline may have passed before its load began.
-func (m *Model) openingDelay(j *job, origin time.Duration) time.Duration {
+func (j *job) openingDelay(origin time.Duration) time.Duration {
 	return max(origin-j.submitted.began-j.end().value.Waited, 0)
 }
 
 // checkCalmEnding requires that each workflow ends as its engines have, unless the job was cancelled or its time is up.
-func (m *Model) checkCalmEnding(j *job, end *protocol.JobStatus) error {
+func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 	if end.State == protocol.JobCancelled {
-		return m.checkCancelled(j, end)
+		return j.checkCancelled(end)
 	}
-	if m.isCalm() && m.isTimeUp(j, end) {
+	if j.faults.isCalm() && j.isTimeUp(end) {
 		return nil
 	}
 	for i, w := range end.Workflows {
-		want := m.outcome(j, &j.spec.Workflows[i], end)
+		want := j.outcome(&j.spec.Workflows[i], end)
 		if want != protocol.WorkflowUnknown && w.State != want {
 			return fmt.Errorf("workflow %s is %v, must be %v", w.Name, w.State, want)
 		}
@@ -126,8 +126,9 @@ func (m *Model) checkCalmEnding(j *job, end *protocol.JobStatus) error {
 		return fmt.Errorf("nothing went wrong, and it has lost %q", end.Degraded)
 	}
 	for _, r := range j.results() {
-		exact := end.State == protocol.JobCompleted && (m.isCalm() || len(j.changes) == 0) // a change may come late
-		if exact && !r.value.Books.Balanced() || r.value.Conflicts > 0 || m.isCalm() && r.value.Duplicates > 0 {
+		exact := end.State == protocol.JobCompleted &&
+			(j.faults.isCalm() || len(j.changes) == 0) // a change may come late
+		if exact && !r.value.Books.Balanced() || r.value.Conflicts > 0 || j.faults.isCalm() && r.value.Duplicates > 0 {
 			return fmt.Errorf("nothing went wrong, and it has %d duplicates, %d conflicts and the sum %+v",
 				r.value.Duplicates, r.value.Conflicts, r.value.Books.Sum)
 		}
@@ -136,24 +137,24 @@ func (m *Model) checkCalmEnding(j *job, end *protocol.JobStatus) error {
 }
 
 // outcome returns the state in which a workflow must end in a calm run, if it has enough time; none if that is open.
-func (m *Model) outcome(j *job, w *protocol.WorkflowSpec, end *protocol.JobStatus) protocol.WorkflowState {
+func (j *job) outcome(w *protocol.WorkflowSpec, end *protocol.JobStatus) protocol.WorkflowState {
 	for _, other := range end.Workflows {
 		if slices.Contains(w.After, other.Name) && other.State != protocol.WorkflowCompleted {
 			return protocol.WorkflowSkipped
 		}
 	}
 	_, missing := fill(w.Target, func(workflow, name string) (load.Value, bool) {
-		v, ok := m.provided(j, workflow, name, nil)
+		v, ok := j.provided(workflow, name, nil)
 		return v, j.workflow(workflow) != nil && (ok || isCounted(name))
 	})
 	if missing != "" {
 		return protocol.WorkflowFailed
 	}
-	datacenters, sure := m.datacentersOf(j)
+	datacenters, sure := j.datacentersOf()
 	failed := 0
 	for _, datacenter := range datacenters {
 		attempts := j.of(w.Name, datacenter)
-		if !sure || m.resultWait(j) < w.Target.Timeout+2*reaction ||
+		if !sure || j.resultWait() < w.Target.Timeout+2*reaction ||
 			slices.ContainsFunc(attempts, func(a *attempt) bool { return !a.reliable }) {
 			return protocol.WorkflowUnknown
 		}
@@ -171,13 +172,13 @@ func (m *Model) outcome(j *job, w *protocol.WorkflowSpec, end *protocol.JobStatu
 }
 
 // isTimeUp reports whether a job has waited or run for as long as it may. It gets all extensions while it sends.
-func (m *Model) isTimeUp(j *job, end *protocol.JobStatus) bool {
-	all := m.deadlines(j)
+func (j *job) isTimeUp(end *protocol.JobStatus) bool {
+	all := j.deadlines()
 	deadline := all[len(all)-1]
 	if len(j.changes) > 0 || slices.ContainsFunc(j.attempts, func(a *attempt) bool { return !a.isBusy() }) {
 		deadline = end.Deadline
 	}
-	return end.Waited >= m.maxWait(j, m.lacksRoom(j)) || end.Elapsed-end.Waited >= deadline-deadline/10
+	return end.Waited >= j.maxWait(j.lacksRoom()) || end.Elapsed-end.Waited >= deadline-deadline/10
 }
 
 // isBusy reports whether an attempt has shown progress all the time.
@@ -193,10 +194,10 @@ func (a *attempt) isBusy() bool {
 }
 
 // lacksRoom reports whether a job needs a datacenter, or more cores, than the cluster has.
-func (m *Model) lacksRoom(j *job) bool {
-	return coresAtOnce(&j.spec) > m.cores() ||
+func (j *job) lacksRoom() bool {
+	return coresAtOnce(&j.spec) > j.model.cores() ||
 		slices.ContainsFunc(j.spec.Datacenters, func(name string) bool {
-			return !slices.Contains(m.datacenters(), name)
+			return !slices.Contains(j.model.datacenters(), name)
 		})
 }
 
@@ -204,9 +205,9 @@ func (m *Model) lacksRoom(j *job) bool {
 func (m *Model) cores() uint32 { return m.shape.Cores * uint32(m.shape.Workers) }
 
 // checkCancelled requires that a cancelled job has the reason of a cancel, or has been without a client for its limit.
-func (m *Model) checkCancelled(j *job, end *protocol.JobStatus) error {
+func (j *job) checkCancelled(end *protocol.JobStatus) error {
 	for _, c := range j.cancels {
-		if (c.response.Accepted || c.err != nil && !m.isCalm()) && strings.Contains(end.Message, c.reason) {
+		if (c.response.Accepted || c.err != nil && !j.faults.isCalm()) && strings.Contains(end.Message, c.reason) {
 			return nil
 		}
 	}

@@ -16,10 +16,10 @@ type event struct {
 
 // here returns the present step as an event of a node.
 func (m *Model) here(node string) event {
-	if m.world == nil {
+	if m.faults.world == nil {
 		return event{}
 	}
-	return event{trace.Stamp{Step: m.world.Step(), At: m.world.Now()}, node}
+	return event{trace.Stamp{Step: m.faults.world.Step(), At: m.faults.world.Now()}, node}
 }
 
 // blame says that an error, if any, shows in this event, unless it names an event already.

@@ -12,8 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// faults is what went wrong in a run, as far as the model knows.
+// faults is what went wrong in a run, as far as the model knows. It says how much time counts.
 type faults struct {
+	world *sim.World // nil over TCP
+
 	declared   bool // the script does nothing to the cluster that the model is not told
 	aimed      bool // and tells it of these as episodes
 	episodes   []*episode
@@ -53,9 +55,9 @@ type delay struct{ at, sum time.Duration }
 
 // Watch tells the model its World. declared means that the script injects no faults by itself.
 func (m *Model) Watch(world *sim.World, declared bool) {
-	m.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
+	m.faults.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
 	m.terms = map[string]uint64{}
-	world.Every(256, m.sample)
+	world.Every(256, m.faults.sample)
 }
 
 // Declare promises that the script tells the model of every fault that it injects, other than crashes.
@@ -74,9 +76,9 @@ func (m *Model) LedgerFailed() (failed bool) {
 func (m *Model) Booted(node string, env core.Env) {
 	m.locked(func() {
 		if node == topo.Gate && m.faults.epoch == 0 {
-			m.faults.epoch = stats.At(env.Wall()).Add(-m.now())
+			m.faults.epoch = stats.At(env.Wall()).Add(-m.faults.now())
 		}
-		m.faults.boots = append(m.faults.boots, boot{node, m.now()})
+		m.faults.boots = append(m.faults.boots, boot{node, m.faults.now()})
 	})
 }
 
@@ -88,21 +90,28 @@ func (m *Model) RecordManager(c *manager.Config) {
 	})
 }
 
+func (f *faults) now() time.Duration {
+	if f.world == nil {
+		return 0
+	}
+	return f.world.Now()
+}
+
 // sample looks at the nodes. It also does after the last step: when the model compares, all are down.
-func (m *Model) sample() {
-	if !m.faults.declared {
+func (f *faults) sample() {
+	if !f.declared {
 		return
 	}
-	d := delay{at: m.now()}
-	for _, node := range m.world.Nodes() {
+	d := delay{at: f.now()}
+	for _, node := range f.world.Nodes() {
 		d.sum += node.Delayed()
-		m.faults.down[node.Name()] = !node.Up() || m.faults.aimed && !node.HasTasks()
+		f.down[node.Name()] = !node.Up() || f.aimed && !node.HasTasks()
 	}
-	if n := len(m.faults.delays); n > 0 && m.IsRecovering() {
-		m.faults.inEpisodes = d.sum - m.faults.delays[n-1].sum
+	if n := len(f.delays); n > 0 && f.isRecovering() {
+		f.inEpisodes = d.sum - f.delays[n-1].sum
 	}
-	d.sum -= m.faults.inEpisodes
-	m.faults.delays = append(m.faults.delays, d)
+	d.sum -= f.inEpisodes
+	f.delays = append(f.delays, d)
 }
 
 // maxStall is how late a task may be. That is counted when it begins.
@@ -110,28 +119,28 @@ const maxStall = 100 * time.Millisecond
 
 // took returns the time from one moment to another without the delays of all nodes, and without episodes. It errs on
 // the short side.
-func (m *Model) took(from, to time.Duration) time.Duration {
-	all, before := m.faults.delays, time.Duration(0)
+func (f *faults) took(from, to time.Duration) time.Duration {
+	all, before := f.delays, time.Duration(0)
 	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from-maxStall })
 	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > to })
 	if first > 0 {
 		before = all[first-1].sum
 	}
 	// A stall that an episode has counted may reach beyond it.
-	return to - from - max(all[last].sum-before, 0) - m.faults.disturbed(from-maxStall, to+maxStall)
+	return to - from - max(all[last].sum-before, 0) - f.disturbed(from-maxStall, to+maxStall)
 }
 
 // settleFaults decides which kind of run it was.
 func (m *Model) settleFaults() {
 	f := &m.faults
-	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, m.world == nil
-	if m.world == nil {
+	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, m.faults.world == nil
+	if m.faults.world == nil {
 		return
 	}
 	other := !f.declared || f.pressure ||
 		slices.ContainsFunc(m.jobs, func(j *job) bool { return j.submitted == nil || !j.isObserved() }) ||
-		slices.ContainsFunc(m.world.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
-	for _, c := range m.world.FaultCounts() {
+		slices.ContainsFunc(m.faults.world.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
+	for _, c := range m.faults.world.FaultCounts() {
 		wall := c.Kind == sim.FaultWallSkew || c.Kind == sim.FaultWallDrift || c.Kind == sim.FaultWallJump
 		f.wallMoved = f.wallMoved || wall && c.Injected > 0
 		other = other || c.Injected > 0 && c.Kind != sim.FaultCrash && c.Kind != sim.FaultCrashForGood
@@ -177,17 +186,17 @@ const (
 	WorkersFailed  = "workers failed, and the cluster had to recover"
 )
 
-func (m *Model) isCalm() bool { return m.faults.kind == calm }
+func (f *faults) isCalm() bool { return f.kind == calm }
 
 // hasSteadyClock reports whether the clock of every job has followed the time, but for its drift. After a restart, it
 // continues by the gate's wall clock.
-func (m *Model) hasSteadyClock() bool {
-	return m.world != nil && !(m.faults.gateRestarted && m.faults.wallMoved)
+func (f *faults) hasSteadyClock() bool {
+	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
 // bootedIn reports whether a node has begun a process after one time and until another.
-func (m *Model) bootedIn(node string, after, until time.Duration) bool {
-	return slices.ContainsFunc(m.faults.boots, func(b boot) bool {
+func (f *faults) bootedIn(node string, after, until time.Duration) bool {
+	return slices.ContainsFunc(f.boots, func(b boot) bool {
 		return b.node == node && b.at > after && b.at <= until
 	})
 }

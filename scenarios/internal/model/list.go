@@ -55,19 +55,19 @@ func (m *Model) checkList(l *listing) error {
 			return fmt.Errorf("job %s comes before job %s, which is newer", newer.id, j.id)
 		}
 		newer = j
-		if err := m.checkListed(j, l, &listed); err != nil {
+		if err := j.checkListed(l, &listed); err != nil {
 			return in("job "+j.id, err)
 		}
 	}
 	return nil
 }
 
-func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) error {
-	if !j.submitted.moved && !m.mayUse(&l.call, j, gate.ShareLook) {
+func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
+	if !j.submitted.moved && !j.model.mayUse(&l.call, j, gate.ShareLook) {
 		return fmt.Errorf("it belongs to %s", j.submitted.by.name)
 	}
 	received, owner := sum(j.attempts).InRequests().Counts, ""
-	if m.shape.Certificates {
+	if j.model.shape.Certificates {
 		owner = j.submitted.by.name
 	}
 	err := cmp.Or(equal("its name", listed.Name, j.spec.Name), equal("its owner", listed.Owner, owner))
@@ -78,13 +78,13 @@ func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) erro
 	if _, requests := j.planned(nil); len(j.changes) == 0 {
 		err = cmp.Or(err, equal("what it plans", listed.Planned, requests))
 	}
-	if m.hasSteadyClock() {
+	if j.faults.hasSteadyClock() {
 		err = cmp.Or(err, between("its age", listed.Age, shortest(l.began-j.submitted.ended),
 			longest(l.ended-j.submitted.began)))
 	}
 	if listed.State > protocol.JobQueued {
 		err = cmp.Or(err, equal("the time until it starts", listed.StartsIn, 0))
-	} else if other := m.onlyBefore(j, l); other != nil && listed.Place == 1 {
+	} else if other := j.onlyBefore(l); other != nil && listed.Place == 1 {
 		origin, _ := span(other.attempts)
 		left := max(origin+other.spec.Workflows[0].Plan.Duration-l.began, time.Second)
 		err = cmp.Or(err, between("the time until it starts", listed.StartsIn, left-reaction, left+reaction))
@@ -106,20 +106,20 @@ func (m *Model) checkListed(j *job, l *listing, listed *protocol.ListedJob) erro
 
 // onlyBefore returns the job for which a listed one waits, if that is certain: it is the only other one, and has one
 // workflow that runs.
-func (m *Model) onlyBefore(j *job, l *listing) *job {
-	if !m.isCalm() {
+func (j *job) onlyBefore(l *listing) *job {
+	if !j.faults.isCalm() {
 		return nil
 	}
-	others := slices.DeleteFunc(m.known(), func(other *job) bool {
-		_, ended := m.lifetime(other)
-		return other == j || other.submitted.began > l.ended || ended < m.before(l.began, reaction)
+	others := slices.DeleteFunc(j.model.known(), func(other *job) bool {
+		_, ended := other.lifetime()
+		return other == j || other.submitted.began > l.ended || ended < j.faults.before(l.began, reaction)
 	})
-	if len(others) != 1 || m.lacksRoom(j) || len(j.spec.Datacenters) == 0 ||
-		len(others[0].spec.Workflows) != 1 || m.took(l.began-reaction, l.ended) < reaction-engineStep {
+	if len(others) != 1 || j.lacksRoom() || len(j.spec.Datacenters) == 0 ||
+		len(others[0].spec.Workflows) != 1 || j.faults.took(l.began-reaction, l.ended) < reaction-engineStep {
 		return nil
 	}
 	origin, _ := span(others[0].attempts)
-	ended, _ := m.lifetime(others[0])
+	ended, _ := others[0].lifetime()
 	if origin > l.began || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
 		return nil
 	}
@@ -128,16 +128,16 @@ func (m *Model) onlyBefore(j *job, l *listing) *job {
 
 // checkListedAll requires that a list has, or counts as older, every job that its client may see, and no other.
 func (m *Model) checkListedAll(l *listing) error {
-	if !m.isCalm() {
+	if !m.faults.isCalm() {
 		return nil
 	}
 	certain, possible := 0, 0
 	for _, j := range m.known() {
-		from, until := m.lifetime(j)
+		from, until := j.lifetime()
 		if j.submitted.began > l.ended || !j.submitted.moved && !m.mayUse(&l.call, j, gate.ShareLook) {
 			continue
 		}
-		if until == never || m.took(until, max(until, l.began)) < m.keptAtMost() {
+		if until == never || m.faults.took(until, max(until, l.began)) < m.keptAtMost() {
 			possible++
 		}
 		if j.submitted.moved || j.submitted.ended >= l.began || l.ended >= from+m.gate.Retention {

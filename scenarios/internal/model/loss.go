@@ -15,14 +15,14 @@ import (
 )
 
 // checkLosses checks what results say about attempts whose workers were lost.
-func (m *Model) checkLosses(j *job) error {
+func (j *job) checkLosses() error {
 	for _, r := range j.results() {
 		for i := range r.value.Lost {
 			l := &r.value.Lost[i]
 			if l.Stream.Datacenter == topo.Rogue {
 				continue
 			}
-			err := cmp.Or(m.checkLoss(j, l), m.checkBound(j, l), m.checkSuccessor(j, r.value, l),
+			err := cmp.Or(j.checkLoss(l), j.checkBound(l), j.checkSuccessor(r.value, l),
 				between("its part of the job's unknown requests", l.AtMost, 0, r.value.Books.Sum.Unknown))
 			if err != nil {
 				return in(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), r.in.blame(err))
@@ -32,25 +32,25 @@ func (m *Model) checkLosses(j *job) error {
 	return nil
 }
 
-func (m *Model) checkLoss(j *job, l *protocol.LostStream) error {
-	if l.At == 0 || l.Why == "" && m.running[l.Stream] != nil {
+func (j *job) checkLoss(l *protocol.LostStream) error {
+	if l.At == 0 || l.Why == "" && j.model.running[l.Stream] != nil {
 		return errors.New("it does not say when and why")
 	}
 	next, end := l.Stream, j.end().value
 	next.Attempt++
-	if a := m.running[next]; a != nil && a.worker != l.Next {
+	if a := j.model.running[next]; a != nil && a.worker != l.Next {
 		return equal("its successor", l.Next, a.worker)
 	}
-	if end != nil && m.onlyWorkersFail() && m.closedAt(l) < j.submitted.began+end.Elapsed {
+	if end != nil && j.faults.onlyWorkersFail() && j.faults.closedAt(l) < j.submitted.began+end.Elapsed {
 		if all := strings.Join(end.Degraded, "\n"); !strings.Contains(all, l.Worker) || !strings.Contains(all, l.Next) {
 			return fmt.Errorf("no status names its worker and its successor: %q", end.Degraded)
 		}
 	}
-	a := m.running[l.Stream]
+	a := j.model.running[l.Stream]
 	if a == nil {
 		return equal("what it has sent", l.Applied.Sent()+l.Refused.Sent(), 0)
 	}
-	if m.losesNothing() || m.onlyWorkersFail() && !m.hasFailed(a.node, a.began) {
+	if j.faults.losesNothing() || j.faults.onlyWorkersFail() && !j.faults.hasFailed(a.node, a.began) {
 		return errors.New("nothing happened to its worker")
 	}
 	counted, _ := l.Applied.Add(l.Refused)
@@ -63,8 +63,8 @@ func (m *Model) checkLoss(j *job, l *protocol.LostStream) error {
 }
 
 // onlyWorkersFail reports whether the model knows all faults, and these may lose nothing but workers.
-func (m *Model) onlyWorkersFail() bool {
-	return m.faults.kind == workersCrashed || m.faults.kind == workersFailed
+func (f *faults) onlyWorkersFail() bool {
+	return f.kind == workersCrashed || f.kind == workersFailed
 }
 
 // lostAs returns what a result says about an attempt that it reports as lost, or nil.
@@ -100,18 +100,18 @@ func checkLostAll(r *protocol.JobResult, w *protocol.WorkflowResult) error {
 const firstBoot = 400 * time.Millisecond
 
 // hasCrashed reports whether the process of a node that ran at some time has ended.
-func (m *Model) hasCrashed(node string, at time.Duration) bool {
-	return m.faults.down[node] || m.bootedIn(node, at, never)
+func (f *faults) hasCrashed(node string, at time.Duration) bool {
+	return f.down[node] || f.bootedIn(node, at, never)
 }
 
 // closedAt returns when an attempt was closed, by its job's clock.
-func (m *Model) closedAt(l *protocol.LostStream) time.Duration {
-	return stats.Time(l.At).Sub(m.faults.epoch)
+func (f *faults) closedAt(l *protocol.LostStream) time.Duration {
+	return stats.Time(l.At).Sub(f.epoch)
 }
 
 // checkBound requires that the number of unknown requests is no higher than the fault makes it: what the plan has from
 // the start of the attempt until its worker has certainly stopped, with a tenth for drift, less what was counted.
-func (m *Model) checkBound(j *job, l *protocol.LostStream) error {
+func (j *job) checkBound(l *protocol.LostStream) error {
 	var shard []*attempt
 	var earlier uint64 // arrivals before it began
 	for _, a := range j.of(l.Stream.Workflow, l.Stream.Datacenter) {
@@ -122,64 +122,64 @@ func (m *Model) checkBound(j *job, l *protocol.LostStream) error {
 			earlier = max(earlier, a.Plan.Before(shortest(a.From))+uint64(len(a.arrivals))*8/9)
 		}
 	}
-	if len(shard) == 0 || shard[0].Plan.Closed || len(j.changes) > 0 || m.faults.wallMoved {
+	if len(shard) == 0 || shard[0].Plan.Closed || len(j.changes) > 0 || j.faults.wallMoved {
 		return nil
 	}
 	plan, origin := shard[0].Plan, j.submitted.began
-	mayRun := m.faults.silence + m.faults.silence/10
-	if m.shape.Standbys > 0 {
+	mayRun := j.faults.silence + j.faults.silence/10
+	if j.model.shape.Standbys > 0 {
 		mayRun = plan.Duration // under a manager that does not know that it was replaced
 	}
-	if a := m.running[l.Stream]; m.faults.kind == workersCrashed {
+	if a := j.model.running[l.Stream]; j.faults.kind == workersCrashed {
 		origin, _ = span(shard)
-		origin = m.before(origin, reaction)
+		origin = j.faults.before(origin, reaction)
 		if a != nil {
-			earlier = plan.Before(m.before(a.began, reaction) - shard[0].origin())
+			earlier = plan.Before(j.faults.before(a.began, reaction) - shard[0].origin())
 		}
-		if a != nil && !m.bootedIn(a.node, a.began, m.closedAt(l)) {
+		if a != nil && !j.faults.bootedIn(a.node, a.began, j.faults.closedAt(l)) {
 			mayRun = 0 // it was given up because it had been silent for that long
 		}
 	}
-	elapsed := longest(m.closedAt(l)-origin) + mayRun
+	elapsed := longest(j.faults.closedAt(l)-origin) + mayRun
 	due := plan.Before(elapsed + elapsed/10 + 1)
 	return between("the number of unknown requests", l.AtMost, 0, due-min(due, earlier+l.Applied.Planned()))
 }
 
 // before returns the latest time from which d, and the delays of nodes, have passed until a given one.
-func (m *Model) before(at, d time.Duration) time.Duration {
+func (f *faults) before(at, d time.Duration) time.Duration {
 	from := at - d
-	for from > 0 && m.took(from, at) < d {
+	for from > 0 && f.took(from, at) < d {
 		from -= engineStep
 	}
 	return from
 }
 
 // checkSuccessor requires that a worker that never fails runs the rest of a plan, if the job allows that, and soon.
-func (m *Model) checkSuccessor(j *job, r *protocol.JobResult, l *protocol.LostStream) error {
-	a := m.running[l.Stream]
-	mustContinue := r.State == protocol.JobCompleted || m.hasTime(j) && len(j.cancels) == 0
-	if !m.onlyWorkersFail() || a == nil || j.spec.LostWorkers != protocol.LostRedispatch || !mustContinue ||
+func (j *job) checkSuccessor(r *protocol.JobResult, l *protocol.LostStream) error {
+	a := j.model.running[l.Stream]
+	mustContinue := r.State == protocol.JobCompleted || j.hasTime() && len(j.cancels) == 0
+	if !j.faults.onlyWorkersFail() || a == nil || j.spec.LostWorkers != protocol.LostRedispatch || !mustContinue ||
 		len(j.changes) > 0 || a.Plan.Closed || errors.Is(a.err, load.ErrBroken) {
 		return nil
 	}
-	dc := slices.Index(m.datacenters(), l.Stream.Datacenter)
+	dc := slices.Index(j.model.datacenters(), l.Stream.Datacenter)
 	spare := false
-	for i := range m.shape.Workers {
-		spare = spare || !m.hasFailed(topo.Worker(dc, i), firstBoot)
+	for i := range j.model.shape.Workers {
+		spare = spare || !j.faults.hasFailed(topo.Worker(dc, i), firstBoot)
 	}
 	next := l.Stream
 	next.Attempt++
-	mayStart := m.closedAt(l)
-	if !m.recovers() { // otherwise the episode has that time
-		mayStart += m.faults.silence + m.faults.silence/10
+	mayStart := j.faults.closedAt(l)
+	if !j.faults.recovers() { // otherwise the episode has that time
+		mayStart += j.faults.silence + j.faults.silence/10
 	}
-	if b := m.running[next]; b != nil && spare && m.took(mayStart, b.began) > reaction {
+	if b := j.model.running[next]; b != nil && spare && j.faults.took(mayStart, b.began) > reaction {
 		return b.beganIn.blame(
-			fmt.Errorf("it was closed at +%v, and its successor began at +%v", m.closedAt(l), b.began))
+			fmt.Errorf("it was closed at +%v, and its successor began at +%v", j.faults.closedAt(l), b.began))
 	}
 	if n := a.Plan.Arrivals(); spare && l.Next == "" && n > 0 &&
-		m.took(mayStart, a.origin()+a.Plan.At(n-1)) > reaction {
-		return fmt.Errorf("it was closed at +%v, and nobody ran the rest of its plan", m.closedAt(l))
+		j.faults.took(mayStart, a.origin()+a.Plan.At(n-1)) > reaction {
+		return fmt.Errorf("it was closed at +%v, and nobody ran the rest of its plan", j.faults.closedAt(l))
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func (m *Model) monitorJobs(g *gate.Gate, node string) error {
 		var err error
 		m.locked(func() {
 			j := m.job(id)
-			j.reports = append(j.reports, told[*protocol.JobStatus]{&report.Status, m.now(), m.here(node)})
+			j.reports = append(j.reports, told[*protocol.JobStatus]{&report.Status, m.faults.now(), m.here(node)})
 			err = cmp.Or(atMost("it", report.Status.Totals, totals), atMost("it", totals, sum(j.attempts).Counts))
 		})
 		if slices.ContainsFunc(ended, func(e gate.EndedJob) bool { return e.ID == id }) {
@@ -89,7 +89,7 @@ func (m *Model) monitorRequests(counters []role.Counter, node string) error {
 					continue
 				}
 				possible, _ = possible.Add(a.tally.Counts)
-				if a.ended < m.now()-2*reaction {
+				if a.ended < m.faults.now()-2*reaction {
 					certain, _ = certain.Add(a.tally.Counts)
 				}
 			}

@@ -7,22 +7,23 @@ import (
 
 // checkOrder requires that a job does not begin before an earlier one of its team with at least its priority, with
 // which it has a datacenter or a target in common. That one may be overtaken while it waits for a target.
-func (m *Model) checkOrder(j *job) error {
-	if !m.isCalm() || len(j.attempts) == 0 || j.submitted.moved {
+func (j *job) checkOrder() error {
+	if !j.faults.isCalm() || len(j.attempts) == 0 || j.submitted.moved {
 		return nil
 	}
-	for _, first := range m.known() {
+	for _, first := range j.model.known() {
 		began, _ := span(first.attempts)
-		ended, _ := m.lifetime(first)
+		ended, _ := first.lifetime()
 		if c := first.cancelledBefore(ended); c != nil {
 			ended = c.began
 		}
 		waits := first.submitted.ended < j.submitted.began && first.submitted.began > registered &&
-			m.took(first.submitted.ended, j.attempts[0].began) > engineStep && // its task has had the time to queue it
-			min(began, ended) > j.attempts[0].began && m.took(j.attempts[0].began, min(began, ended)) > reaction
+			j.faults.took(first.submitted.ended, j.attempts[0].began) > engineStep &&
+			// its task has had the time to queue it
+			min(began, ended) > j.attempts[0].began && j.faults.took(j.attempts[0].began, min(began, ended)) > reaction
 		precedes := first.spec.Priority >= j.spec.Priority && !first.submitted.moved &&
 			first.submitted.rights.Group == j.submitted.rights.Group
-		if waits && precedes && competes(first, j) && !m.lacksRoom(first) && !m.mayWaitForTarget(first, j) {
+		if waits && precedes && competes(first, j) && !first.lacksRoom() && !first.mayWaitForTarget(j) {
 			return j.attempts[0].beganIn.blame(
 				fmt.Errorf("it began at +%v, before job %s", j.attempts[0].began, first.id))
 		}
@@ -38,10 +39,10 @@ func competes(a, b *job) bool {
 }
 
 // mayWaitForTarget reports whether a third job may have had a target of a job, until a later one began.
-func (m *Model) mayWaitForTarget(j, later *job) bool {
-	return slices.ContainsFunc(m.known(), func(other *job) bool {
-		_, ended := m.lifetime(other)
+func (j *job) mayWaitForTarget(later *job) bool {
+	return slices.ContainsFunc(j.model.known(), func(other *job) bool {
+		_, ended := other.lifetime()
 		return other != j && other != later && excludes(j, other) &&
-			other.submitted.began < later.attempts[0].began && ended > m.before(later.submitted.began, reaction)
+			other.submitted.began < later.attempts[0].began && ended > j.faults.before(later.submitted.began, reaction)
 	})
 }

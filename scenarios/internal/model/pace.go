@@ -15,21 +15,21 @@ import (
 )
 
 // checkPace requires that in a calm run nothing takes longer than it must.
-func (m *Model) checkPace(j *job) error {
+func (j *job) checkPace() error {
 	end := j.end().value
-	if !m.isCalm() || end == nil {
+	if !j.faults.isCalm() || end == nil {
 		return nil
 	}
-	return earliest(m.checkStarts(j), m.checkStops(j, end), m.checkWaited(j, end), m.checkEnds(j, end),
-		m.checkRetention(j))
+	return earliest(j.checkStarts(), j.checkStops(end), j.checkWaited(end), j.checkEnds(end),
+		j.checkRetention())
 }
 
 // queuePoll is how long a start may take to notice that its turn has come.
 const queuePoll = time.Second
 
 // checkStarts requires that a workflow starts once it can: when those before it have ended, and all jobs fit together.
-func (m *Model) checkStarts(j *job) error {
-	ended, _ := m.lifetime(j)
+func (j *job) checkStarts() error {
+	ended, _ := j.lifetime()
 	if c := j.cancelledBefore(ended); c != nil {
 		ended = c.began
 	}
@@ -40,12 +40,12 @@ func (m *Model) checkStarts(j *job) error {
 			ready = max(ready, last)
 		}
 		began, _ := span(j.of(w.Name, ""))
-		if began == never && (len(w.After) > 0 || m.lacksRoom(j) || j.hasLost(w.Name)) ||
+		if began == never && (len(w.After) > 0 || j.lacksRoom() || j.hasLost(w.Name)) ||
 			j.end().value.Workflows[i].State == protocol.WorkflowSkipped {
 			continue
 		}
 		began = min(began, ended)
-		if from := m.before(began, queuePoll+2*reaction); from > ready && m.fitsBeside(j, from, began) {
+		if from := j.faults.before(began, queuePoll+2*reaction); from > ready && j.fitsBeside(from, began) {
 			err := fmt.Errorf("workflow %s could start at +%v, and had not at +%v", w.Name, from, began)
 			if attempts := j.of(w.Name, ""); len(attempts) > 0 {
 				return attempts[0].beganIn.blame(err)
@@ -64,10 +64,10 @@ func (j *job) hasLost(workflow string) bool {
 }
 
 // fitsBeside reports whether a job and all others of some time have enough cores, and need no target for themselves.
-func (m *Model) fitsBeside(j *job, from, until time.Duration) bool {
+func (j *job) fitsBeside(from, until time.Duration) bool {
 	cores, others := uint32(0), 0
-	for _, other := range m.known() {
-		_, ended := m.lifetime(other)
+	for _, other := range j.model.known() {
+		_, ended := other.lifetime()
 		if _, last := span(other.attempts); other.submitted.began > until || max(ended, last) < from {
 			continue
 		}
@@ -79,7 +79,7 @@ func (m *Model) fitsBeside(j *job, from, until time.Duration) bool {
 			cores += w.Cores
 		}
 	}
-	return cores <= m.cores() || others == 1
+	return cores <= j.model.cores() || others == 1
 }
 
 func hangs(a *attempt) bool { return !a.reliable }
@@ -106,14 +106,14 @@ func (j *job) hosts() (all []string) {
 
 // checkExclusive requires that no job begins to send to a target between the first and the last request of one that
 // excludes it. Load may still be stopping when its job has ended.
-func (m *Model) checkExclusive(j *job) error {
-	ended, _ := m.lifetime(j)
+func (j *job) checkExclusive() error {
+	ended, _ := j.lifetime()
 	if len(j.attempts) == 0 || j.attempts[0].began >= ended {
 		return nil
 	}
 	first := j.attempts[0].began
-	for _, other := range m.known() {
-		otherEnded, _ := m.lifetime(other)
+	for _, other := range j.model.known() {
+		otherEnded, _ := other.lifetime()
 		for _, a := range other.attempts {
 			if other != j && other.attempts[0].began <= first && first < min(a.last, otherEnded) && excludes(j, other) {
 				return j.attempts[0].beganIn.blame(
@@ -126,8 +126,8 @@ func (m *Model) checkExclusive(j *job) error {
 
 // checkStops requires that load stops after a cancel, at the deadline, at the end of its job, and after a loss that
 // fails the job.
-func (m *Model) checkStops(j *job, end *protocol.JobStatus) (first error) {
-	_, stop := m.lifetime(j)
+func (j *job) checkStops(end *protocol.JobStatus) (first error) {
+	_, stop := j.lifetime()
 	stop = min(stop, j.submitted.ended+end.Waited+end.Deadline)
 	for _, c := range j.cancels {
 		if c.err == nil && c.response.Accepted {
@@ -136,10 +136,10 @@ func (m *Model) checkStops(j *job, end *protocol.JobStatus) (first error) {
 	}
 	if last := j.lastResult(); last != nil && j.spec.LostWorkers == protocol.LostFail {
 		for i := range last.Lost {
-			stop = min(stop, m.closedAt(&last.Lost[i]))
+			stop = min(stop, j.faults.closedAt(&last.Lost[i]))
 		}
 	}
-	isLate := func(at time.Duration) bool { return at > stop && m.took(stop, at) > reaction }
+	isLate := func(at time.Duration) bool { return at > stop && j.faults.took(stop, at) > reaction }
 	for _, a := range j.attempts {
 		if !isLate(a.last) {
 			continue
@@ -155,46 +155,47 @@ func (m *Model) checkStops(j *job, end *protocol.JobStatus) (first error) {
 }
 
 // checkWaited requires that the time which counts for a job's deadline is that in which some of its load ran.
-func (m *Model) checkWaited(j *job, end *protocol.JobStatus) error {
-	soonest, latest := m.lifetime(j)
+func (j *job) checkWaited(end *protocol.JobStatus) error {
+	soonest, latest := j.lifetime()
 	var ran, until time.Duration
 	for _, a := range j.attempts { // in the order in which they began
 		ran += max(min(a.ended, soonest)-max(a.began, until), 0)
 		until = max(until, min(a.ended, soonest))
 	}
-	delays := latest - j.submitted.began - m.took(j.submitted.began, latest)
+	delays := latest - j.submitted.began - j.faults.took(j.submitted.began, latest)
 	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows)) + latest - soonest
 	return between("the time of its load", end.Elapsed-end.Waited, ran-reaction, ran+slack)
 }
 
 // checkEnds requires that a job ends when its load has, or when the first of its limits is reached, and that clients
 // learn of it.
-func (m *Model) checkEnds(j *job, end *protocol.JobStatus) error {
-	soonest, latest := m.lifetime(j)
+func (j *job) checkEnds(end *protocol.JobStatus) error {
+	soonest, latest := j.lifetime()
 	due := min(j.submitted.ended+end.Waited+end.Deadline,
-		j.submitted.ended+end.Elapsed-end.Waited+m.maxWait(j, m.lacksRoom(j))+queuePoll)
+		j.submitted.ended+end.Elapsed-end.Waited+j.maxWait(j.lacksRoom())+queuePoll)
 	_, stopped := span(j.attempts)
 	if end.State == protocol.JobCompleted {
 		due = min(due, stopped)
 	}
 	for _, c := range j.cancels {
 		if c.err == nil && c.response.Accepted { // it waits for the measurements
-			due = min(max(c.ended, stopped), c.ended+m.gate.CancelWait)
+			due = min(max(c.ended, stopped), c.ended+j.gate.CancelWait)
 		}
 	}
 	if limit := j.submitted.by.unattended; limit > 0 && len(j.followers) == 0 {
 		due = min(due, j.submitted.ended+limit+time.Second+worker.DefaultConfig().Drain)
 	}
 	if end.State == protocol.JobCancelled {
-		due = max(due, min(stopped, due+m.gate.CancelWait))
+		due = max(due, min(stopped, due+j.gate.CancelWait))
 	} else if len(j.spec.Workflows) == 1 && len(j.changes) == 0 {
-		due = min(due, m.givenUpAt(j, &j.spec.Workflows[0]))
+		due = min(due, j.givenUpAt(&j.spec.Workflows[0]))
 	}
-	if soonest > due && m.took(due, soonest) > 2*reaction {
+	if soonest > due && j.faults.took(due, soonest) > 2*reaction {
 		return fmt.Errorf("it ended %v at +%v, must at +%v", end.State, soonest, due)
 	}
 	for _, f := range j.followers {
-		if f.by == j.submitted.by && len(f.results) > 0 && m.took(max(latest, f.began), f.results[0].at) > reaction {
+		if f.by == j.submitted.by && len(f.results) > 0 &&
+			j.faults.took(max(latest, f.began), f.results[0].at) > reaction {
 			return fmt.Errorf("it ended at +%v, and %s learned that at +%v", latest, f.by.name, f.results[0].at)
 		}
 	}
@@ -202,17 +203,17 @@ func (m *Model) checkEnds(j *job, end *protocol.JobStatus) error {
 }
 
 // givenUpAt returns when a workflow is decided although some engines hang: after the result wait, or when it is stuck.
-func (m *Model) givenUpAt(j *job, w *protocol.WorkflowSpec) time.Duration {
+func (j *job) givenUpAt(w *protocol.WorkflowSpec) time.Duration {
 	origin, _ := span(j.attempts)
 	if origin == never {
 		return never
 	}
 	planEnds := origin + w.Plan.Duration + w.Target.Timeout
-	at := planEnds + m.stuck(j) + w.Target.Timeout + reaction
+	at := planEnds + j.stuck() + w.Target.Timeout + reaction
 	if slices.ContainsFunc(j.attempts, func(a *attempt) bool {
 		return !slices.ContainsFunc(j.of(w.Name, a.Stream.Datacenter), hangs)
 	}) {
-		at = min(at, planEnds+m.resultWait(j))
+		at = min(at, planEnds+j.resultWait())
 	}
 	return at
 }
@@ -221,13 +222,13 @@ func (m *Model) givenUpAt(j *job, w *protocol.WorkflowSpec) time.Duration {
 func (m *Model) keptAtMost() time.Duration { return m.gate.Retention + m.gate.PushTimeout/2 + reaction }
 
 // checkRetention requires that the gate knows a job for its retention, and not for longer.
-func (m *Model) checkRetention(j *job) error {
-	soonest, latest := m.lifetime(j)
+func (j *job) checkRetention() error {
+	soonest, latest := j.lifetime()
 	for _, q := range j.queries {
-		if errors.Is(q.err, rpc.NotFound) && q.ended < soonest+m.gate.Retention {
+		if errors.Is(q.err, rpc.NotFound) && q.ended < soonest+j.gate.Retention {
 			return q.endedIn.blame(fmt.Errorf("it ended at +%v, and is forgotten at +%v", soonest, q.ended))
 		}
-		if q.err == nil && q.began > latest && m.took(latest, q.began) > m.keptAtMost() {
+		if q.err == nil && q.began > latest && j.faults.took(latest, q.began) > j.model.keptAtMost() {
 			return q.endedIn.blame(fmt.Errorf("it ended at +%v, and is still kept at +%v", latest, q.began))
 		}
 	}
@@ -235,8 +236,8 @@ func (m *Model) checkRetention(j *job) error {
 }
 
 // checkElapsed requires that the result of a workflow has the time from the acceptance of its job until it was made.
-func (m *Model) checkElapsed(j *job, r told[protocol.WorkflowResult]) error {
-	if !m.losesNothing() {
+func (j *job) checkElapsed(r told[protocol.WorkflowResult]) error {
+	if !j.faults.losesNothing() {
 		return nil
 	}
 	ended := j.submitted.ended

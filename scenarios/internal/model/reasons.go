@@ -87,7 +87,7 @@ func (j *job) checkSecrets(r *protocol.JobResult) error {
 }
 
 // checkExamples requires that the failures of a result happened, and that one which counts all requests has some.
-func (m *Model) checkExamples(j *job, r *protocol.WorkflowResult, countsAll bool) error {
+func (j *job) checkExamples(r *protocol.WorkflowResult, countsAll bool) error {
 	var all []example
 	for _, a := range j.of(r.Workflow, "") {
 		all = append(all, a.examples...)
@@ -102,8 +102,8 @@ func (m *Model) checkExamples(j *job, r *protocol.WorkflowResult, countsAll bool
 			return fmt.Errorf("it has a failure of %s, which did not happen", f.URL)
 		}
 		err := equal("the duration", f.Took, all[at].took)
-		if m.losesNothing() {
-			err = cmp.Or(err, equal("the time", f.At.Sub(m.faults.epoch), all[at].ended))
+		if j.faults.losesNothing() {
+			err = cmp.Or(err, equal("the time", f.At.Sub(j.faults.epoch), all[at].ended))
 		}
 		if err != nil {
 			return in("the failure of "+f.URL, err)

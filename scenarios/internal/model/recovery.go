@@ -29,18 +29,20 @@ func (m *Model) Disturb(worker string, survives bool) (recovered func()) {
 	if !m.faults.aimed {
 		return func() {}
 	}
-	e := &episode{from: m.now(), until: never, worker: worker, survives: survives}
-	m.sample()
+	e := &episode{from: m.faults.now(), until: never, worker: worker, survives: survives}
+	m.faults.sample()
 	m.locked(func() { m.faults.episodes = append(m.faults.episodes, e) })
 	return func() {
-		m.sample()
-		m.locked(func() { e.until = m.now() })
+		m.faults.sample()
+		m.locked(func() { e.until = m.faults.now() })
 	}
 }
 
 // IsRecovering reports whether the cluster may not have recovered from some fault yet.
-func (m *Model) IsRecovering() bool {
-	return slices.ContainsFunc(m.faults.episodes, func(e *episode) bool { return e.until == never })
+func (m *Model) IsRecovering() bool { return m.faults.isRecovering() }
+
+func (f *faults) isRecovering() bool {
+	return slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.until == never })
 }
 
 // disturbed returns for how long episodes lasted between two times.
@@ -53,79 +55,79 @@ func (f *faults) disturbed(from, to time.Duration) (sum time.Duration) {
 }
 
 // losesNothing reports whether the run had no faults, or only interruptions.
-func (m *Model) losesNothing() bool { return m.isCalm() || m.faults.kind == interrupted }
+func (f *faults) losesNothing() bool { return f.isCalm() || f.kind == interrupted }
 
 // recovers reports whether the run had only faults of which the model knows when they were overcome.
-func (m *Model) recovers() bool {
-	return m.faults.kind == interrupted || m.faults.kind == workersFailed
+func (f *faults) recovers() bool {
+	return f.kind == interrupted || f.kind == workersFailed
 }
 
 // hasFailed reports whether anything has happened to a worker since a time.
-func (m *Model) hasFailed(node string, since time.Duration) bool {
-	return m.hasCrashed(node, since) ||
-		slices.ContainsFunc(m.faults.episodes, func(e *episode) bool { return e.worker == node })
+func (f *faults) hasFailed(node string, since time.Duration) bool {
+	return f.hasCrashed(node, since) ||
+		slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.worker == node })
 }
 
 // hasTime reports whether the limits of a job are so wide that the faults of the run are no reason to reach one.
-func (m *Model) hasTime(j *job) bool {
+func (j *job) hasTime() bool {
 	end := j.end().value
-	if !m.recovers() || end == nil || m.lacksRoom(j) || !m.waitsForResults(j) {
+	if !j.faults.recovers() || end == nil || j.lacksRoom() || !j.waitsForResults() {
 		return false
 	}
-	margin := m.deadline(j)
+	margin := j.deadline()
 	for _, w := range j.spec.Workflows {
 		margin -= w.Plan.Duration + w.Target.Timeout
 	}
-	return margin > m.timeLost() && end.Waited < min(m.maxWait(j, true), m.maxWait(j, false))
+	return margin > j.faults.timeLost() && end.Waited < min(j.maxWait(true), j.maxWait(false))
 }
 
 // timeLost returns by how much faults and the cluster may have delayed anything.
-func (m *Model) timeLost() time.Duration { return m.now() - m.took(0, m.now()) + 4*reaction }
+func (f *faults) timeLost() time.Duration { return f.now() - f.took(0, f.now()) + 4*reaction }
 
 // waitsForResults reports whether a job has no reason to give up a datacenter before its deadline.
-func (m *Model) waitsForResults(j *job) bool {
-	return min(m.resultWait(j), m.stuck(j)) > m.timeLost() && !slices.ContainsFunc(j.attempts, hangs)
+func (j *job) waitsForResults() bool {
+	return min(j.resultWait(), j.stuck()) > j.faults.timeLost() && !slices.ContainsFunc(j.attempts, hangs)
 }
 
 // mayBeOverdue reports whether a job may have passed, at some time, the deadline that its workers had to know then.
-func (m *Model) mayBeOverdue(j *job, at time.Duration) bool {
-	deadline := m.deadline(j)
+func (j *job) mayBeOverdue(at time.Duration) bool {
+	deadline := j.deadline()
 	for s := range j.statuses {
-		if s.at < at && m.took(s.at, at) > reaction {
+		if s.at < at && j.faults.took(s.at, at) > reaction {
 			deadline = max(deadline, s.value.Deadline)
 		}
 	}
-	return at-m.before(j.attempts[0].began, reaction)+m.gate.Heartbeat >= deadline
+	return at-j.faults.before(j.attempts[0].began, reaction)+j.gate.Heartbeat >= deadline
 }
 
 // isUndisturbed reports whether no fault can have affected a call.
-func (m *Model) isUndisturbed(c *call) bool {
-	return m.isCalm() || m.losesNothing() && m.faults.disturbed(c.began-reaction, c.ended) == 0
+func (f *faults) isUndisturbed(c *call) bool {
+	return f.isCalm() || f.losesNothing() && f.disturbed(c.began-reaction, c.ended) == 0
 }
 
 // checkRecovery requires that faults cost a job no more than their time, and what failed workers had not delivered.
-func (m *Model) checkRecovery(j *job) error {
-	if !m.recovers() || j.end().value == nil {
+func (j *job) checkRecovery() error {
+	if !j.faults.recovers() || j.end().value == nil {
 		return nil
 	}
-	err := cmp.Or(m.checkStops(j, j.end().value), m.checkFollowed(j))
-	if m.losesNothing() {
-		err = cmp.Or(err, m.checkWaited(j, j.end().value))
+	err := cmp.Or(j.checkStops(j.end().value), j.checkFollowed())
+	if j.faults.losesNothing() {
+		err = cmp.Or(err, j.checkWaited(j.end().value))
 	}
-	if !slices.ContainsFunc(m.faults.boots, func(b boot) bool { return m.faults.down[b.node] }) {
-		err = cmp.Or(err, m.checkStarts(j))
+	if !slices.ContainsFunc(j.faults.boots, func(b boot) bool { return j.faults.down[b.node] }) {
+		err = cmp.Or(err, j.checkStarts())
 	}
 	last := j.lastResult()
 	if last != nil {
-		err = cmp.Or(err, m.checkRanOut(j, last))
+		err = cmp.Or(err, j.checkRanOut(last))
 	}
-	if err != nil || !m.hasTime(j) {
+	if err != nil || !j.hasTime() {
 		return err
 	}
 	if last == nil {
 		return errors.New("no client has its result")
 	}
-	return cmp.Or(m.checkEndsSoon(j, last), m.checkAnswered(last), m.checkLeft(j))
+	return cmp.Or(j.checkEndsSoon(last), j.model.checkAnswered(last), j.checkLeft())
 }
 
 // lastResult returns the newest revision of a job's result that a client was told, or nil.
@@ -139,11 +141,11 @@ func (j *job) lastResult() (last *protocol.JobResult) {
 }
 
 // checkFollowed requires that a confirmed change reaches every engine that still asks for changes.
-func (m *Model) checkFollowed(j *job) error {
+func (j *job) checkFollowed() error {
 	for _, c := range j.changes {
 		for _, made := range c.response.Workflows {
 			for _, a := range j.of(made.Workflow, "") {
-				if a.asked > c.ended && m.took(c.ended, a.asked) > reaction &&
+				if a.asked > c.ended && j.faults.took(c.ended, a.asked) > reaction &&
 					!slices.Contains(a.followed, made.Change) {
 					return fmt.Errorf("%+v was confirmed at +%v, and %v lacks it at +%v", made, c.ended, a.Stream,
 						a.asked)
@@ -156,7 +158,7 @@ func (m *Model) checkFollowed(j *job) error {
 
 // checkEndsSoon requires that a job ends once its load has. The rest of a lost plan may wait for a worker, unless the
 // job is cancelled.
-func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
+func (j *job) checkEndsSoon(last *protocol.JobResult) error {
 	var stopped, waited time.Duration
 	for _, a := range j.attempts {
 		if a.ended != never {
@@ -165,9 +167,9 @@ func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
 	}
 	for i := range last.Lost {
 		l := &last.Lost[i]
-		stopped = max(stopped, m.closedAt(l))
+		stopped = max(stopped, j.faults.closedAt(l))
 		if l.Next == "" && j.spec.LostWorkers == protocol.LostRedispatch {
-			waited = max(waited, m.closedAt(l)+j.workflow(l.Stream.Workflow).Plan.Duration)
+			waited = max(waited, j.faults.closedAt(l)+j.workflow(l.Stream.Workflow).Plan.Duration)
 		}
 	}
 	due := max(stopped, waited)
@@ -179,7 +181,7 @@ func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
 			}
 		}
 	}
-	if ended, _ := m.lifetime(j); ended > due && m.took(due, ended) > 2*reaction {
+	if ended, _ := j.lifetime(); ended > due && j.faults.took(due, ended) > 2*reaction {
 		return fmt.Errorf("it ended %v at +%v, must at +%v", last.State, ended, due)
 	}
 	return nil
@@ -187,15 +189,15 @@ func (m *Model) checkEndsSoon(j *job, last *protocol.JobResult) error {
 
 // checkRanOut requires that an engine runs to the end of its plan, unless it breaks, its job is ended early or
 // reaches its deadline, or the result names it as lost.
-func (m *Model) checkRanOut(j *job, last *protocol.JobResult) error {
-	if j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 || !m.waitsForResults(j) {
+func (j *job) checkRanOut(last *protocol.JobResult) error {
+	if j.spec.LostWorkers == protocol.LostFail && len(last.Lost) > 0 || !j.waitsForResults() {
 		return nil
 	}
 	for _, a := range j.attempts {
 		ranOut := a.ended != never && (a.err == nil || errors.Is(a.err, load.ErrBroken))
 		hasRest := !a.Plan.Closed && (len(j.changes) == 0 || a.hasRest())
 		if !ranOut && hasRest && j.cancelledBefore(a.ended) == nil && lostAs(last, a.Stream) == nil &&
-			!m.mayBeOverdue(j, a.ended) {
+			!j.mayBeOverdue(a.ended) {
 			return a.endedIn.blame(
 				fmt.Errorf("%v was stopped (%s), and is not reported as lost", a.Stream, fmt.Sprint(a.err)))
 		}
@@ -211,11 +213,11 @@ func (a *attempt) hasRest() bool {
 }
 
 // checkLeft requires that a worker which leaves runs its load for half of the time that it has for that.
-func (m *Model) checkLeft(j *job) error {
-	if len(m.faults.episodes) != 1 || len(j.cancels) > 0 || j.spec.LostWorkers == protocol.LostFail {
+func (j *job) checkLeft() error {
+	if len(j.faults.episodes) != 1 || len(j.cancels) > 0 || j.spec.LostWorkers == protocol.LostFail {
 		return nil
 	}
-	e := m.faults.episodes[0]
+	e := j.faults.episodes[0]
 	for _, a := range j.attempts {
 		if a.node == e.worker && !e.survives && errors.Is(a.err, context.Canceled) && a.began < e.from &&
 			a.ended < e.from+a.stopWithin/2 {
@@ -231,7 +233,7 @@ const sessionLag = 5 * time.Second
 
 // checkAnswered requires that nothing stays unknown of a worker that was only cut off.
 func (m *Model) checkAnswered(last *protocol.JobResult) error {
-	if len(m.faults.episodes) == 0 || m.faults.disturbed(m.now()-sessionLag, m.now()) > 0 {
+	if len(m.faults.episodes) == 0 || m.faults.disturbed(m.faults.now()-sessionLag, m.faults.now()) > 0 {
 		return nil
 	}
 	for _, l := range last.Lost {

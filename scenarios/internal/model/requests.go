@@ -14,24 +14,24 @@ import (
 )
 
 // checkRequests compares what the target received of a job with what was submitted.
-func (m *Model) checkRequests(j *job) (first error) {
+func (j *job) checkRequests() (first error) {
 	for _, a := range j.attempts {
 		w := j.workflow(a.Stream.Workflow)
-		err := cmp.Or(a.limits, equal("its engine", a.engine, w.Engine), m.checkContent(j, w, a), m.checkPlan(j, w, a))
+		err := cmp.Or(a.limits, equal("its engine", a.engine, w.Engine), j.checkContent(w, a), j.checkPlan(w, a))
 		if err != nil {
 			first = earliest(first, in(a.Stream.String(), a.beganIn.blame(err)))
 		}
 	}
 	for i := range j.spec.Workflows {
 		w := &j.spec.Workflows[i]
-		first = earliest(first, in("workflow "+w.Name, earliest(j.checkNumbers(w), m.checkTimes(j, w))))
+		first = earliest(first, in("workflow "+w.Name, earliest(j.checkNumbers(w), j.checkTimes(w))))
 	}
 	return first
 }
 
 // checkContent compares the requests of an attempt with those of its workflow, with the values that earlier workflows
 // have provided. All attempts of a workflow send the same.
-func (m *Model) checkContent(j *job, w *protocol.WorkflowSpec, a *attempt) error {
+func (j *job) checkContent(w *protocol.WorkflowSpec, a *attempt) error {
 	got, known := wire.Marshal(&a.Target), !j.submitted.moved // a team may add restrictions
 	if first := j.of(w.Name, "")[0]; first != a {
 		if !bytes.Equal(got, wire.Marshal(&first.Target)) {
@@ -49,7 +49,7 @@ func (m *Model) checkContent(j *job, w *protocol.WorkflowSpec, a *attempt) error
 			known = known && told
 			return value, true
 		}
-		return m.provided(j, workflow, name, got)
+		return j.provided(workflow, name, got)
 	})
 	switch {
 	case missing != "":
@@ -76,12 +76,12 @@ func (j *job) counted(workflow, name string) (v load.Value, told bool) {
 
 // provided returns the value that a workflow provides under a name: that of the first datacenter, and there of the
 // first shard, that has one. After a fault, which may have lost that one, it is any of them that is in sent.
-func (m *Model) provided(j *job, workflow, name string, sent []byte) (v load.Value, ok bool) {
+func (j *job) provided(workflow, name string, sent []byte) (v load.Value, ok bool) {
 	attempts := j.of(workflow, "")
 	slices.SortFunc(attempts, func(a, b *attempt) int { return a.Stream.Compare(b.Stream) })
 	for _, a := range attempts {
 		for _, p := range a.provided {
-			if p.Name == name && (!ok || !m.isCalm() && bytes.Contains(sent, []byte(p.Value))) {
+			if p.Name == name && (!ok || !j.faults.isCalm() && bytes.Contains(sent, []byte(p.Value))) {
 				v, ok = p, true
 			}
 		}
@@ -99,14 +99,14 @@ func describe(t *load.Target) string {
 
 // checkPlan requires that an attempt has its workflow's plan, split equally over the datacenters and there by cores,
 // and follows the changes that clients were told of, in their order.
-func (m *Model) checkPlan(j *job, w *protocol.WorkflowSpec, a *attempt) error {
+func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 	whole, own := a.Plan, len(w.Plan.Shares)
 	share, shard := whole.Shares[own], whole.Shares[own+1]
 	whole.Shares, whole.Changes = whole.Shares[:own], nil
 	if !bytes.Equal(wire.Marshal(&whole), wire.Marshal(&w.Plan)) {
 		return fmt.Errorf("its plan is %+v, must be %+v", whole, w.Plan)
 	}
-	datacenters, sure := m.datacentersOf(j)
+	datacenters, sure := j.datacentersOf()
 	at := slices.Index(datacenters, a.Stream.Datacenter)
 	if at < 0 {
 		return fmt.Errorf("it runs outside of %v", datacenters)
@@ -123,17 +123,17 @@ func (m *Model) checkPlan(j *job, w *protocol.WorkflowSpec, a *attempt) error {
 		return fmt.Errorf("it leaves out the first %v of its plan", a.From)
 	}
 	return cmp.Or(equal("the sum of the cores of its datacenter's shards", shard.Of, w.Cores),
-		between("the cores of its shard", shard.Width, 1, m.shape.Cores))
+		between("the cores of its shard", shard.Width, 1, j.model.shape.Cores))
 }
 
 // datacentersOf returns where a job runs. sure is false if some of them may not have been registered at its gate.
-func (m *Model) datacentersOf(j *job) (names []string, sure bool) {
+func (j *job) datacentersOf() (names []string, sure bool) {
 	if len(j.spec.Datacenters) > 0 {
 		return j.spec.Datacenters, true
 	}
 	allowed := j.submitted.rights.Datacenters
-	areKnown := j.afterRestore || m.isCalm() && j.submitted.began > registered
-	return slices.DeleteFunc(m.datacenters(), func(name string) bool {
+	areKnown := j.afterRestore || j.faults.isCalm() && j.submitted.began > registered
+	return slices.DeleteFunc(j.model.datacenters(), func(name string) bool {
 		return allowed != nil && !j.submitted.moved && !slices.Contains(allowed, name)
 	}), areKnown && !j.submitted.moved
 }
@@ -172,26 +172,26 @@ const changeNotice = 2 * time.Second
 
 // checkTimes requires that all attempts of a workflow keep one schedule, successors too, and that each arrival is sent
 // when the plan with its changes has it: never in a pause, for example. A workflow that ran to its end has sent all.
-func (m *Model) checkTimes(j *job, w *protocol.WorkflowSpec) (first error) {
+func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 	attempts, end := j.of(w.Name, ""), j.end().value
-	if !m.losesNothing() && !m.onlyWorkersFail() || len(attempts) == 0 || end == nil {
+	if !j.faults.losesNothing() && !j.faults.onlyWorkersFail() || len(attempts) == 0 || end == nil {
 		return nil
 	}
 	plan := w.Plan
 	plan.Changes = changesOf(end.Changes, w.Name)
 	origin, _ := span(attempts)
-	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), m.isCalm() && !plan.Closed
+	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), j.faults.isCalm() && !plan.Closed
 	for _, a := range attempts {
-		if m.took(origin, a.origin()) > reaction {
+		if j.faults.took(origin, a.origin()) > reaction {
 			err := fmt.Errorf("%v is %v behind the others", a.Stream, a.origin()-origin)
 			first = earliest(first, a.beganIn.blame(err))
 		}
 		complete = complete && a.err == nil && a.ended != never
-		if a.Ahead > 0 || m.mayBeLate(j) {
+		if a.Ahead > 0 || j.mayBeLate() {
 			continue // its numbers are shifted, or its worker was delayed
 		}
 		for _, x := range a.arrivals {
-			if err := m.checkTime(a, x, &plan, total); err != nil {
+			if err := j.model.checkTime(a, x, &plan, total); err != nil {
 				first = earliest(first, a.sentIn(x).blame(err))
 				break
 			}
@@ -228,7 +228,7 @@ func (m *Model) checkTime(a *attempt, x arrival, plan *load.Plan, total uint64) 
 		return fmt.Errorf("%v sends arrival %d, and the plan has %d", a.Stream, n, total)
 	}
 	due := a.origin() + plan.At(n)
-	if x.at < due || m.took(due, x.at) > engineStep && !isAfterChange(plan, plan.At(n)) {
+	if x.at < due || m.faults.took(due, x.at) > engineStep && !isAfterChange(plan, plan.At(n)) {
 		return fmt.Errorf("%v sends arrival %d at +%v, must at +%v", a.Stream, n, x.at, due)
 	}
 	return nil

@@ -13,34 +13,34 @@ import (
 )
 
 // checkResults checks every result of a job, and of its workflows, that a client was told.
-func (m *Model) checkResults(j *job) (first error) {
+func (j *job) checkResults() (first error) {
 	for _, r := range j.results() {
-		if err := m.checkResult(j, r.value); err != nil {
+		if err := j.checkResult(r.value); err != nil {
 			first = earliest(first, in(fmt.Sprintf("result %d", r.value.Revision), r.in.blame(err)))
 		}
 	}
 	for _, f := range j.followers {
 		for i := range f.workflows {
 			r := &f.workflows[i].value
-			if err := cmp.Or(m.checkWorkflow(j, r), m.checkElapsed(j, f.workflows[i])); err != nil {
+			if err := cmp.Or(j.checkWorkflow(r), j.checkElapsed(f.workflows[i])); err != nil {
 				where := fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow)
 				first = earliest(first, in(where, f.workflows[i].in.blame(err)))
 			}
 		}
-		first = earliest(first, in("the session of "+f.by.name, earliest(checkSession(f), m.checkWindows(j, f))))
+		first = earliest(first, in("the session of "+f.by.name, earliest(checkSession(f), j.checkWindows(f))))
 	}
 	return first
 }
 
-func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
+func (j *job) checkResult(r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
-		explained(r.Causes, r.Books.Sum.Applied), m.checkBooks(j, r), m.checkState(j, r), j.checkMessage(r),
+		explained(r.Causes, r.Books.Sum.Applied), j.checkBooks(r), j.checkState(r), j.checkMessage(r),
 		j.checkSecrets(r))
 	if end := j.end().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
 			equal("its duration", r.Elapsed, end.Elapsed),
-			equal("its extension", r.Extended, end.Deadline-m.deadline(j)))
+			equal("its extension", r.Extended, end.Deadline-j.deadline()))
 	}
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 	var totals, requests stats.Counts
 	for i := range r.Workflows {
 		w := &r.Workflows[i]
-		err := cmp.Or(equal("its name", w.Workflow, j.spec.Workflows[i].Name), m.checkWorkflow(j, w),
+		err := cmp.Or(equal("its name", w.Workflow, j.spec.Workflows[i].Name), j.checkWorkflow(w),
 			j.checkWhole(r, w), checkLostAll(r, w))
 		if err != nil {
 			return in("workflow "+w.Workflow, err)
@@ -62,7 +62,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 		return err
 	}
 	received := sum(j.attempts)
-	if j.undisturbed || m.losesNothing() && r.Books.Sum.Open == 0 {
+	if j.undisturbed || j.faults.losesNothing() && r.Books.Sum.Open == 0 {
 		err = equal("what it counts", seen(totals), seen(received.Counts))
 	}
 	if seen(totals) != seen(received.Counts) {
@@ -75,7 +75,7 @@ func (m *Model) checkResult(j *job, r *protocol.JobResult) error {
 }
 
 // checkBooks checks the accounting of a result: each arrival of the plan, with its changes, is in it once.
-func (m *Model) checkBooks(j *job, r *protocol.JobResult) error {
+func (j *job) checkBooks(r *protocol.JobResult) error {
 	total, planned := &r.Books.Sum, uint64(0)
 	for _, l := range r.Books.Lines {
 		planned += l.Planned
@@ -90,7 +90,7 @@ func (m *Model) checkBooks(j *job, r *protocol.JobResult) error {
 			return fmt.Errorf("shard %d of %s in %s has %d arrivals in excess, and %d that were not run",
 				l.Shard, l.Workflow, l.Datacenter, l.Excess, l.NotRun)
 		}
-		if m.isCalm() && !ran && l.Missing > 0 && l.Open == 0 {
+		if j.faults.isCalm() && !ran && l.Missing > 0 && l.Open == 0 {
 			return fmt.Errorf("%d arrivals of %s are missing in %s, where it never ran", l.Missing, l.Workflow,
 				l.Datacenter)
 		}
@@ -109,7 +109,7 @@ func (m *Model) checkBooks(j *job, r *protocol.JobResult) error {
 	switch {
 	case want == 0:
 		return nil // it depends on the target
-	case len(changes) == 0 || m.isCalm() && total.Open == 0:
+	case len(changes) == 0 || j.faults.isCalm() && total.Open == 0:
 		return equal("what it plans", r.Planned, want)
 	case r.State == protocol.JobCompleted && j.changesArrive:
 		err = equal("what is missing or was not run", total.Missing+total.NotRun, 0)
@@ -132,7 +132,7 @@ func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uin
 }
 
 // checkState requires that the state of a job is what the ends of its workflows make it.
-func (m *Model) checkState(j *job, r *protocol.JobResult) error {
+func (j *job) checkState(r *protocol.JobResult) error {
 	ends := map[protocol.EndState]int{}
 	for i := range r.Workflows {
 		ends[r.Workflows[i].State]++
@@ -146,7 +146,7 @@ func (m *Model) checkState(j *job, r *protocol.JobResult) error {
 		return equal("its state", r.State, protocol.JobCompleted)
 	case ends[protocol.EndCompleted]+ends[protocol.EndStopped] > 0:
 		want[0] = protocol.JobPartial
-	case ends[protocol.EndFailed] == 0 && m.isCalm():
+	case ends[protocol.EndFailed] == 0 && j.faults.isCalm():
 		want[0] = protocol.JobTimeout
 	case ends[protocol.EndFailed] == 0:
 		want = append(want, protocol.JobTimeout)
@@ -161,7 +161,7 @@ func (m *Model) checkState(j *job, r *protocol.JobResult) error {
 }
 
 // checkWorkflow checks the result of a workflow by itself.
-func (m *Model) checkWorkflow(j *job, r *protocol.WorkflowResult) error {
+func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 	var names, missing []string
 	var totals stats.Counts
 	for _, d := range r.Datacenters {
@@ -190,12 +190,12 @@ func (m *Model) checkWorkflow(j *job, r *protocol.WorkflowResult) error {
 	}
 	err := cmp.Or(equal("its job", r.Job, j.id), sameList("the list of missing datacenters", r.Missing, missing),
 		equal("the sum of its datacenters", totals, r.Totals), explained(r.Causes, r.Totals))
-	if want, sure := m.datacentersOf(j); sure {
+	if want, sure := j.datacentersOf(); sure {
 		err = cmp.Or(err, sameList("the list of datacenters", names, want))
 	}
 	received := sum(j.of(r.Workflow, ""))
 	countsAll := j.isObserved() && seen(r.Totals) == seen(received.Counts)
-	if err = cmp.Or(err, m.checkExamples(j, r, countsAll)); err != nil || !countsAll {
+	if err = cmp.Or(err, j.checkExamples(r, countsAll)); err != nil || !countsAll {
 		return err
 	}
 	requests, want := r.InRequests(), received.InRequests()
@@ -247,18 +247,18 @@ func checkSession(f *follower) error {
 }
 
 // checkWindows requires that a request is counted in the window of the time in which it ended.
-func (m *Model) checkWindows(j *job, f *follower) error {
-	if !m.isCalm() {
+func (j *job) checkWindows(f *follower) error {
+	if !j.faults.isCalm() {
 		return nil
 	}
-	config := cmp.Or(j.spec.Windows, m.gate.Windows)
+	config := cmp.Or(j.spec.Windows, j.gate.Windows)
 	for _, push := range f.windows {
 		for _, w := range push.value {
-			from := config.Start(w.K).Sub(m.faults.epoch)
+			from := config.Start(w.K).Sub(j.faults.epoch)
 			for _, p := range w.Parts {
 				origin, ended := span(j.of(p.Workflow, p.Datacenter))
 				if p.Tally.Counts.Sent() > 0 &&
-					(from+config.Size < origin || m.took(min(ended, from), from) > reaction) {
+					(from+config.Size < origin || j.faults.took(min(ended, from), from) > reaction) {
 					return push.in.blame(fmt.Errorf(
 						"the window at +%v has requests of %s in %s, which ran from +%v to +%v",
 						from, p.Workflow, p.Datacenter, origin, ended))
@@ -272,7 +272,7 @@ func (m *Model) checkWindows(j *job, f *follower) error {
 // CheckSoFar compares what a session makes of a job that has not ended with what it has received.
 func (m *Model) CheckSoFar(session *client.Session) {
 	books, r := session.Books(), session.ResultSoFar()
-	if books.Final != nil || m.world == nil {
+	if books.Final != nil || m.faults.world == nil {
 		return
 	}
 	status, windowed := &books.Status, books.Windowed()

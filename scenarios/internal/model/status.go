@@ -14,10 +14,10 @@ import (
 )
 
 // checkStatuses checks every status of a job that a client was told.
-func (m *Model) checkStatuses(j *job) (first error) {
+func (j *job) checkStatuses() (first error) {
 	received := sum(j.attempts)
 	for _, s := range slices.AppendSeq(slices.Clone(j.reports), j.statuses) {
-		err := cmp.Or(m.checkStatus(j, s.value), m.checkClock(j, s.value, s.at), j.checkCounts(s.value, received))
+		err := cmp.Or(j.checkStatus(s.value), j.checkClock(s.value, s.at), j.checkCounts(s.value, received))
 		if err != nil {
 			first = earliest(first, in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.in.blame(err)))
 		}
@@ -25,14 +25,14 @@ func (m *Model) checkStatuses(j *job) (first error) {
 	for _, f := range j.followers {
 		for i := 1; i < len(f.statuses); i++ {
 			earlier, s := &f.statuses[i-1].value, &f.statuses[i]
-			if err := cmp.Or(checkProgress(earlier, &s.value), m.checkFresh(j, f, earlier, s.at)); err != nil {
+			if err := cmp.Or(checkProgress(earlier, &s.value), j.checkFresh(f, earlier, s.at)); err != nil {
 				first = earliest(first, in(fmt.Sprintf("its status at +%v", s.at), s.in.blame(err)))
 			}
 		}
 	}
 	for _, q := range j.queries {
 		if q.err == nil {
-			if err := q.endedIn.blame(m.checkQuery(j, q)); err != nil {
+			if err := q.endedIn.blame(j.checkQuery(q)); err != nil {
 				first = earliest(first, in(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err))
 			}
 		}
@@ -41,7 +41,7 @@ func (m *Model) checkStatuses(j *job) (first error) {
 }
 
 // checkStatus compares a status with the specification.
-func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
+func (j *job) checkStatus(s *protocol.JobStatus) error {
 	arrivals, requests := j.planned(s.Changes)
 	err := cmp.Or(equal("its job", s.Job, j.id), equal("what it plans", s.Planned, arrivals),
 		equal("what it plans in requests", s.PlannedRequests, requests))
@@ -65,22 +65,22 @@ func (m *Model) checkStatus(j *job, s *protocol.JobStatus) error {
 	if s.Place > 0 && !waiting {
 		return fmt.Errorf("it is at place %d of the queue, and no workflow waits", s.Place)
 	}
-	if !slices.Contains(m.deadlines(j), s.Deadline) {
-		return fmt.Errorf("its deadline is %v, must be one of %v", s.Deadline, m.deadlines(j))
+	if !slices.Contains(j.deadlines(), s.Deadline) {
+		return fmt.Errorf("its deadline is %v, must be one of %v", s.Deadline, j.deadlines())
 	}
-	if s.MaxWait != m.maxWait(j, true) {
-		err = equal("its longest wait", s.MaxWait, m.maxWait(j, false))
+	if s.MaxWait != j.maxWait(true) {
+		err = equal("its longest wait", s.MaxWait, j.maxWait(false))
 	}
 	return cmp.Or(err, equal("the version of its values", s.Context, completed),
 		equal("whether it counts requests apart", s.Requests != nil, iterations))
 }
 
 // deadline returns the deadline of a job before any extension.
-func (m *Model) deadline(j *job) time.Duration {
+func (j *job) deadline() time.Duration {
 	if j.spec.Deadline != 0 {
 		return j.spec.Deadline
 	}
-	d := loadDuration(&j.spec) + m.gate.DeadlineSlack
+	d := loadDuration(&j.spec) + j.gate.DeadlineSlack
 	for _, w := range j.spec.Workflows {
 		if w.Target.Iteration != nil {
 			for _, step := range w.Target.Iteration.Steps {
@@ -92,25 +92,25 @@ func (m *Model) deadline(j *job) time.Duration {
 }
 
 // deadlines returns the deadline of a job after each number of extensions.
-func (m *Model) deadlines(j *job) []time.Duration { return ExtendedDeadlines(&j.spec, m.deadline(j)) }
+func (j *job) deadlines() []time.Duration { return ExtendedDeadlines(&j.spec, j.deadline()) }
 
 // maxWait returns how long a job may wait in the queue. missing means: for what its datacenters do not have.
-func (m *Model) maxWait(j *job, missing bool) time.Duration {
+func (j *job) maxWait(missing bool) time.Duration {
 	if missing {
-		return cmp.Or(j.spec.QueueWait, min(m.deadline(j), 5*time.Minute))
+		return cmp.Or(j.spec.QueueWait, min(j.deadline(), 5*time.Minute))
 	}
-	return cmp.Or(j.spec.QueueWait, m.gate.QueueWait)
+	return cmp.Or(j.spec.QueueWait, j.gate.QueueWait)
 }
 
 // checkClock checks the times in a status that was told at some time. A deadline is extended only when it is near.
-func (m *Model) checkClock(j *job, s *protocol.JobStatus, at time.Duration) error {
-	if !m.hasSteadyClock() {
+func (j *job) checkClock(s *protocol.JobStatus, at time.Duration) error {
+	if !j.faults.hasSteadyClock() {
 		return nil
 	}
 	err := cmp.Or(between("its age", s.Elapsed, 0, longest(at-j.submitted.began)),
 		between("its wait", s.Waited, 0, s.Elapsed))
-	if n := slices.Index(m.deadlines(j), s.Deadline); n > 0 {
-		near := m.deadlines(j)[n-1] - 2*m.gate.Heartbeat
+	if n := slices.Index(j.deadlines(), s.Deadline); n > 0 {
+		near := j.deadlines()[n-1] - 2*j.gate.Heartbeat
 		err = cmp.Or(err, between("the time of its load, with this deadline,", s.Elapsed-s.Waited, near, never))
 	}
 	return err
@@ -159,7 +159,7 @@ func checkProgress(earlier, s *protocol.JobStatus) error {
 func listed(degraded []string) []string { return degraded[:min(len(degraded), 90)] }
 
 // checkQuery requires that a status which was asked for is no older than the question.
-func (m *Model) checkQuery(j *job, q *query) error {
+func (j *job) checkQuery(q *query) error {
 	s := &q.status
 	if !j.submitted.response.Known && s.Criteria != j.spec.Criteria {
 		return equal("its criteria", s.Criteria, j.spec.Criteria)
@@ -171,38 +171,38 @@ func (m *Model) checkQuery(j *job, q *query) error {
 			}
 		}
 	}
-	if !m.hasSteadyClock() || s.State.Terminal() {
+	if !j.faults.hasSteadyClock() || s.State.Terminal() {
 		return nil
 	}
 	err := between("its age", s.Elapsed, shortest(q.began-j.submitted.ended), never)
-	if !m.losesNothing() || err != nil {
+	if !j.faults.losesNothing() || err != nil {
 		return err
 	}
-	if m.isCalm() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
+	if j.faults.isCalm() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
 		err = between("its place", int(s.Place), 1, math.MaxInt)
 	}
-	if m.isUndisturbed(&q.call) {
+	if j.faults.isUndisturbed(&q.call) {
 		err = cmp.Or(err, equal("its level", s.Level, backpressure.None))
 	}
-	return cmp.Or(err, m.checkCounted(j, s, q.began))
+	return cmp.Or(err, j.checkCounted(s, q.began))
 }
 
 // checkFresh requires that the status which a session has had until some time was not stale by then.
-func (m *Model) checkFresh(j *job, f *follower, s *protocol.JobStatus, until time.Duration) error {
-	if !m.losesNothing() || f.by != j.submitted.by || s.State.Terminal() {
+func (j *job) checkFresh(f *follower, s *protocol.JobStatus, until time.Duration) error {
+	if !j.faults.losesNothing() || f.by != j.submitted.by || s.State.Terminal() {
 		return nil
 	}
-	config := cmp.Or(j.spec.Windows, m.gate.Windows)
-	return m.checkCounted(j, s, m.before(until, config.DriftTolerance+config.ClosingTolerance+m.gate.PushInterval))
+	config := cmp.Or(j.spec.Windows, j.gate.Windows)
+	return j.checkCounted(s, j.faults.before(until, config.DriftTolerance+config.ClosingTolerance+j.gate.PushInterval))
 }
 
 // checkCounted requires that a status has the arrivals that the gate had to have counted at some time.
-func (m *Model) checkCounted(j *job, s *protocol.JobStatus, at time.Duration) error {
+func (j *job) checkCounted(s *protocol.JobStatus, at time.Duration) error {
 	ended := 0
 	for _, a := range j.attempts {
-		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, m.gate.Windows).Size + reaction
+		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, j.gate.Windows).Size + reaction
 		ended += sort.Search(len(a.arrivals), func(i int) bool {
-			return a.arrivals[i].at >= at || m.took(a.arrivals[i].at, at) <= lag
+			return a.arrivals[i].at >= at || j.faults.took(a.arrivals[i].at, at) <= lag
 		})
 	}
 	return between("the number of arrivals that it counts", s.Totals.Planned(), uint64(ended), math.MaxUint64)

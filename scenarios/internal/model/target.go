@@ -76,11 +76,11 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
 		ended: never, stopWithin: e.Config.StopWithin, beganIn: m.here(e.Node), lastIn: m.here(e.Node),
 	}
-	if m.world != nil { // over TCP the model has no clock: all its times are 0
-		a.began = m.now() - env.Now().Sub(given.Start)
+	if m.faults.world != nil { // over TCP the model has no clock: all its times are 0
+		a.began = m.faults.now() - env.Now().Sub(given.Start)
 	}
 	a.last, a.limits = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
-	if given.Drain != 0 || !m.tookRareBranch("worker/no-drain") {
+	if given.Drain != 0 || !m.faults.tookRareBranch("worker/no-drain") {
 		a.limits = cmp.Or(a.limits, equal("the time to drain", given.Drain, e.Config.Drain))
 	}
 	m.locked(func() {
@@ -94,7 +94,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	}
 	given.Changes = func(next uint64) []load.Change {
 		changes := a.Changes(next)
-		m.locked(func() { a.followed, a.asked = changes, m.now() })
+		m.locked(func() { a.followed, a.asked = changes, m.faults.now() })
 		return changes
 	}
 	requests, counts := to.(load.RequestRecorder)
@@ -102,7 +102,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 		return fmt.Errorf("a recorder of type %T does not count requests", to)
 	}
 	err := e.Engine.Run(ctx, env, given, &recorder{requests, m, a})
-	m.locked(func() { a.ended, a.endedIn, a.err = m.now(), m.here(a.node), err })
+	m.locked(func() { a.ended, a.endedIn, a.err = m.faults.now(), m.here(a.node), err })
 	if secrets := secretsOf(&a.Target); secrets != "" && errors.Is(err, load.ErrBroken) {
 		return fmt.Errorf("%w: %s", err, secrets)
 	}
@@ -110,15 +110,15 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 }
 
 // tookRareBranch reports whether nodes take a rare branch in this run, or may: over TCP that is not known.
-func (m *Model) tookRareBranch(point string) bool {
-	return m.world == nil || slices.Contains(m.world.RareBranches(), sim.RareBranch{Point: point, Taken: true})
+func (f *faults) tookRareBranch(point string) bool {
+	return f.world == nil || slices.Contains(f.world.RareBranches(), sim.RareBranch{Point: point, Taken: true})
 }
 
 // Taken records the number of an arrival that is due.
 func (m *Model) Taken(s stats.Stream, number uint64) {
 	m.locked(func() {
 		if a := m.running[s]; a != nil {
-			a.arrivals = append(a.arrivals, arrival{number, m.now(), m.here(a.node).Step})
+			a.arrivals = append(a.arrivals, arrival{number, m.faults.now(), m.here(a.node).Step})
 		}
 	})
 }
@@ -154,7 +154,7 @@ type recorder struct {
 
 // Released implements load.Recorder.
 func (r *recorder) Released(n int) {
-	r.model.locked(func() { r.attempt.last, r.attempt.lastIn = r.model.now(), r.model.here(r.attempt.node) })
+	r.model.locked(func() { r.attempt.last, r.attempt.lastIn = r.model.faults.now(), r.model.here(r.attempt.node) })
 	r.RequestRecorder.Released(n)
 }
 
