@@ -17,6 +17,7 @@
 // FromIncident makes a further scenario of the result of a real job.
 //
 // Invariants compare what the roles note (package core/fact) with the truth; none queries a node about itself.
+// The roles check their own state by core.Rules.
 // Durations, and the order within one step, are checked in a World only.
 //
 // Most runs of the catalog's scenarios save CPU time: they have coarser windows and heartbeats and fewer requests, and

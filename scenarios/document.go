@@ -39,9 +39,21 @@ page. [Contributing](CONTRIBUTING.md#adding-a-scenario) has an example.
 
 ## What is checked
 
-Every scenario runs in simulation under many schedules, and every run checks all invariants and the reference model.
-Each family names the three that it tests most, and each scenario the faults that are injected besides those of its
-script. Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
+Every scenario runs in simulation under many schedules, and every run has three kinds of checks.
+
+1. **Each role has [rules](docs/simulation/rules.md)**, in the files "*rules.go" of core. Whatever it owes has a task or
+   a timer until its peer has responded. These find a mistake in the step that makes it, even if a retry would hide it.
+2. **Invariants** compare the facts that different nodes note. For example, each request is counted once.
+3. **The reference model** compares what clients are told with what they have submitted and the target has received.
+
+The cluster must **settle** within four retries after its last fault: it is then where it would be without faults. A
+retry is the timeout of a call and the longest wait before the next one. That gives 28 s by default, and 3.2 s in the
+generated scenarios about recovery, whose last resorts take longer. Several gates add one and a half leases, and a lost
+worker adds the time until it has certainly stopped.
+
+Each family names the three invariants that it tests most, and each scenario the faults that are injected besides
+the faults of its script.
+Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
 reaches one of its coverage states, or if one of its kinds of faults never takes effect. Its source has the states and
 the cluster.
 `

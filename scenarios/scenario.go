@@ -23,7 +23,7 @@ type Scenario struct {
 	Shape   Shape
 	Faults  []sim.FaultKind // that are injected; a scenario without any also runs over TCP
 	InWorld bool            // it needs something that only a World has, such as an engine that never returns
-	Usual   bool            // no rare branches are taken: the constants that it sets apply
+	Usual   bool            // it takes no rare branches, or seldom if it is generated
 	// FaultsFrom and FaultsUntil limit when faults are injected; if both are zero, from 1 s to 20 s.
 	FaultsFrom, FaultsUntil time.Duration
 	Aim                     func(f *sim.Faults) // narrows the targets of faults
