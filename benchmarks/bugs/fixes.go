@@ -38,6 +38,11 @@ var fixableFiles = [][2]string{
 // first two, and the others need programs that go generate builds.
 var withoutFailure = []string{"hard/keyed-lock", "hard/presumed-abort", "programs/Rust", "programs/Java"}
 
+// inServer reports whether the bug is in SQL, in a setting of a server or in another language.
+func (b fixable) inServer() bool {
+	return strings.HasPrefix(b.name, "mysql/") || strings.HasPrefix(b.name, "programs/")
+}
+
 // correctedForm matches TestXFixed, which corrects TestX, and TestFixedX, which corrects TestBugX.
 var correctedForm = regexp.MustCompile(`(?m)^func (Test(\w*)Fixed(\w*))\(`)
 
@@ -115,7 +120,9 @@ func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 	check := lines[0]
 	race := lines[max(0, slices.IndexFunc(lines, func(l config.Line) bool { return l.Role == config.Racing }))]
 	try(check.File, func(s source) []fix { return s.atCheck(check.Number) })
-	try(race.File, func(s source) []fix { return s.atRace(race.Number) })
+	if !b.inServer() {
+		try(race.File, func(s source) []fix { return s.atRace(race.Number) })
+	}
 	try(b.file, func(s source) []fix { return append(s.largerBuffers(b.test), s.corrected(b.test, b.form)) })
 	return wrong
 }

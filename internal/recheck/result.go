@@ -82,6 +82,9 @@ func (o observed) result() Result {
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
 		r.Reason = "the failure returns when a goroutine is delayed for " + o.long.Delay()
 		r.Advice = "wait for that goroutine, instead of sleeping or giving up so soon"
+		if o.long.BeforeLock {
+			r.Advice = "the race begins before that lock is taken: hold it for the whole operation"
+		}
 	case all.Found != nil:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
 		r.Reason = fmt.Sprintf("%d of %s had it", all.Times, textfmt.Plural(r.Runs, "new run"))

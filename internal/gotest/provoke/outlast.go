@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -50,12 +51,14 @@ type Outlasted struct {
 	Slower time.Duration `json:"slower_ns,omitempty"`
 	// Broken reports that the fix is none: a busy machine has such a delay, or the test sleeps instead of waiting.
 	Broken     bool       `json:"broken,omitempty"`
+	BeforeLock bool       `json:"-"`                    // Place takes a lock that covers too little.
 	Incomplete bool       `json:"incomplete,omitempty"` // Try has ended the challenge.
 	Plan       guide.Plan `json:"-"`                    // the run with that delay
 }
 
 const (
 	attempts      = 100 // with one long delay
+	lockAttempts  = 200 // before each lock
 	jointAttempts = 200 // with several
 	// longestKind lasts 82 s. The kinds above overlay.Deadline continue the doubling of stalls, but only in a
 	// shm.Target: a failure file cannot have them.
@@ -103,6 +106,7 @@ func (a Challenge) Run() (o Outlasted) {
 			}
 		}
 	}
+	a.delayBeforeLocks(&o, lines)
 	for i := 0; i < jointAttempts && o.Needed == 0 && !o.Incomplete && len(lines) > 0; i++ {
 		joint, place := a.jointAttempt(i, lines)
 		if a.descend(&o, joint, kinds) >= 0 {
@@ -110,6 +114,33 @@ func (a Challenge) Run() (o Outlasted) {
 		}
 	}
 	return o
+}
+
+// delayBeforeLocks repeats the delays of the failure, but one of them before the lock that precedes its line. A lock
+// around only that line makes a delay there harmless, and leaves the race with what was read before.
+func (a Challenge) delayBeforeLocks(o *Outlasted, lines []line) {
+	const maxDistance = 3 // in lines
+	for i, t := range a.Planner.targets {
+		span := t.Spans[0]
+		at := slices.IndexFunc(lines, func(l line) bool {
+			distance := int(span.First) - l.Line
+			return l.locks && shm.HashFile(l.File) == span.File && distance > 0 && distance <= maxDistance
+		})
+		for n := 0; at >= 0 && t.Ranks == 0 && n < lockAttempts && !o.Broken && !o.Incomplete; n++ {
+			plan := a.Planner.Plan(explore.SeedAt(a.Seed, attempts+n+1))
+			moved := &plan.Targets[i]
+			moved.Spans[0].First, moved.Spans[0].Last = uint64(lines[at].Line), uint64(lines[at].Line)
+			trial, ok := a.Try(plan)
+			o.Incomplete = !ok
+			if ok {
+				o.Runs++
+			}
+			if trial.Recurs {
+				o.Broken, o.BeforeLock, o.Plan, o.Place = true, true, plan, a.placeOf(lines[at])
+				o.Needed, o.Others = lengthOf(overlay.Kind(moved.Kind)), len(plan.Targets)-1
+			}
+		}
+	}
 }
 
 // An attempt is a run whose first targets each have one long delay.
@@ -185,6 +216,7 @@ func (a attempt) with(kind overlay.Kind) guide.Plan {
 type line struct {
 	overlay.Frame
 	points int
+	locks  bool // a mutex
 }
 
 // lines returns the lines of the module at which the usual run can be delayed, the latest first.
@@ -199,7 +231,9 @@ func (a Challenge) lines() (lines []line) {
 		if _, ok := index[frame]; !ok {
 			index[frame], lines = len(lines), append(lines, line{Frame: frame})
 		}
-		lines[index[frame]].points++
+		l := &lines[index[frame]]
+		l.points++
+		l.locks = l.locks || own > 0 && strings.HasSuffix(point.Stack[own-1].Function, "Lock")
 	}
 	return lines
 }

@@ -66,3 +66,16 @@ func TestTheLastPassOfManyIsDelayed(t *testing.T) {
 	require.True(t, o.Broken)
 	require.Equal(t, "20ms at a.go:7", o.Delay())
 }
+
+func TestADelayMovesBeforeALock(t *testing.T) {
+	racing := shm.Target{Kind: shm.Yield, Spans: [2]shm.Span{{File: shm.HashFile("a.go"), First: 7, Last: 7}}}
+	c := Challenge{
+		Planner: Planner{targets: []target{{Target: racing}}},
+		Try:     func(p guide.Plan) (Trial, bool) { return Trial{Recurs: p.Targets[0].Spans[0].First == 5}, true },
+	}
+	for _, locks := range []bool{false, true} {
+		var o Outlasted
+		c.delayBeforeLocks(&o, []line{{Frame: overlay.Frame{File: "a.go", Line: 5}, locks: locks}})
+		require.Equal(t, locks, o.Broken)
+	}
+}
