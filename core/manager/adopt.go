@@ -81,7 +81,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	if in.Ended {
 		m.end(j) // before its attempts are resumed
 	}
-	j.extend(m.env.Now().Add(in.Deadline))
+	m.extendJob(j, in.Deadline)
 	j.partial = in.More
 	attempts := 0
 	for _, given := range in.Shares {

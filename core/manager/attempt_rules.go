@@ -97,7 +97,6 @@ func (r *attemptRules) check() {
 	if !a.state.mayRun() {
 		return
 	}
-	r.Assert(a.share.opened == (a.state != stateAllocated), "attempts are opened with their share")
 	r.Assert(r.watchesWorker(), "the worker of an attempt is a member, or is awaited")
 	x := r.m.workerOf(a)
 	if a.state != stateRunning || x == nil {

@@ -3,6 +3,7 @@ package manager
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -17,13 +18,19 @@ func (m *Manager) extend(_ core.Address, in *protocol.Extend, r rpc.Responder) {
 			r.Fail(err)
 			return
 		}
-		if j.extend(m.env.Now().Add(in.Left)) && !j.ended() {
-			for _, x := range m.running(j) {
-				m.sendExtension(j, x)
-			}
-		}
+		m.extendJob(j, in.Left)
 		r.Reply(&protocol.Taken{})
 	})
+}
+
+// extendJob moves the deadline of a job, if it is later, and sends it to the job's workers. Whichever message brings a
+// deadline first has to do that, because the next one changes nothing.
+func (m *Manager) extendJob(j *job, left time.Duration) {
+	if j.extend(m.env.Now().Add(left)) && !j.ended() {
+		for _, x := range m.running(j) {
+			m.sendExtension(j, x)
+		}
+	}
 }
 
 // running returns the workers that run attempts of a job.

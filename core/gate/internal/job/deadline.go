@@ -156,8 +156,8 @@ func (j *Job) nextDecision() stats.Time {
 	if at, may := j.extendAt(); may && at > j.now.Time {
 		next = min(next, at)
 	}
-	if j.attendance.limit > 0 {
-		next = min(next, j.now.Time.Add(attendanceInterval))
+	if left := j.attendance.limit - j.attendance.absent; left > 0 && j.stage == Active {
+		next = min(next, j.now.Time.Add(min(left, attendanceInterval)))
 	}
 	for _, w := range j.all() {
 		if w.phase != phaseDecided {

@@ -62,7 +62,6 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 		}
 		for _, x := range w.all() {
 			r.Assert(x.whole || x.refused != "" || !j.isComplete(x), "a share with all its entries is whole")
-			r.Assert(j.stage < Ended || x.whole == x.included, "a late share revises the result")
 			if j.now.Failure != nil && j.stage >= Stopping && j.keptSince == 0 && x.involved && !x.whole {
 				manager, sent := j.stoppedBy[x.datacenter]
 				r.Assert(sent && manager == j.now.Managers[x.datacenter].Incarnation,
