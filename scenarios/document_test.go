@@ -31,7 +31,8 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 		require.NoError(t, os.WriteFile(document, []byte(want), 0o644))
 		return
 	}
-	assert.LessOrEqual(t, len(strings.Fields(want)), 33*len(scenarios.All()), "words; a scenario may take 33")
+	const checks = 150 // words that explain the checks
+	assert.LessOrEqual(t, len(strings.Fields(want)), checks+33*len(scenarios.All()), "words; a scenario may take 33")
 	have, err := os.ReadFile(document)
 	require.NoError(t, err)
 	was, is := strings.Split(string(have), "\n"), strings.Split(want, "\n")

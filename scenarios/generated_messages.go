@@ -34,7 +34,7 @@ const (
 func generatedMessages() *Scenario {
 	return &Scenario{
 		ID: "generated-messages", Family: generatedFamily, InWorld: true, Usual: true,
-		Line: "any kind of message is lost or late while a node fails or a client acts, up to five times: " +
+		Line: "any kind of message is lost or late while a node fails or a client acts, several times: " +
 			"the cluster settles where it would be without faults",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
 		Invariants: []string{invariant.Liveness, invariant.Conservation},
@@ -116,16 +116,19 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 }
 
 func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
+	if g := r.World.Node(topo.Gate); !g.Up() && check.Draw(r.Run, label+" brings the gate back", false, true) {
+		g.Restart()
+		return aimedFault{}
+	}
 	f := aimedFault{kind: check.Draw(r.Run, label, kinds...)}
 	switch f.kind {
 	case userCancels, userChanges, userSubmits:
 		r.act(f.kind)
 		f.kind = ""
 	case gateAway, isolateWorker:
-		f.lasts = quickGateTimeout + check.Draw(r.Run, label+" outlasts the timeout by", time.Second,
-			300*time.Millisecond)
+		f.lasts = quickGateTimeout + check.Draw(r.Run, label+" outlasts the timeout by", 3*time.Second, time.Second/3)
 	case diskFull, rejectAll:
-		f.lasts = 2 * time.Second
+		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, 5*time.Second)
 	case "":
 	default:
 		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second)

@@ -60,6 +60,9 @@ func TestMoreSeeds(t *testing.T) {
 		} else if !slices.Contains(moreSeeds, s.ID) {
 			continue
 		}
+		if s.ID == "generated-messages" { // Its runs are short, and have the most combinations of faults.
+			o.Seeds *= 4
+		}
 		t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 	}
 }
