@@ -48,7 +48,7 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 	due = accounting.Never
 	r.Assert(j.state.Terminal() == (j.stage >= Ended), "the stage of a job follows from its state")
 	r.Assert(j.countdown.runs == j.isRunning(), "the deadline of a job counts while its load runs")
-	r.Assert(j.stage < Kept || j.isStored(), "the retention of a job begins when it is stored")
+	r.Assert(j.stage != Kept || j.isStored(), "the retention of a job begins when it is stored")
 	if j.stage == Expired {
 		return due
 	}
