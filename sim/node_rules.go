@@ -56,17 +56,24 @@ func (s *signal) NewRules(ctx context.Context, wake core.Signal) core.Rules {
 	return r
 }
 
-func (r *nodeRules) AfterStep(check func())   { r.afterStep = append(r.afterStep, check) }
-func (r *nodeRules) BeforeSleep(check func()) { r.beforeSleep = append(r.ofLoop().beforeSleep, check) }
-func (r *nodeRules) AllowSpuriousWakeUps()    { r.ofLoop().mayWake = r.env.world.config.SpuriousWakeUps }
+func (r *nodeRules) AfterStep(check func()) { r.afterStep = append(r.afterStep, check) }
 
-// ofLoop fails the run if the rules have no loop, since a check would never be made then.
-func (r *nodeRules) ofLoop() *nodeRules {
+func (r *nodeRules) BeforeSleep(check func()) {
+	r.requireLoop()
+	r.beforeSleep = append(r.beforeSleep, check)
+}
+
+func (r *nodeRules) AllowSpuriousWakeUps() {
+	r.requireLoop()
+	r.mayWake = true
+}
+
+// requireLoop fails the run if the rules have no loop, since a check would never be made then.
+func (r *nodeRules) requireLoop() {
 	if r.wake == nil {
 		r.env.world.Fail(KeyConfig, "sim: these rules have no loop: pass its Signal to core.NewRules"+
 			inBrackets(callerOutside()))
 	}
-	return r
 }
 
 func (r *nodeRules) Assert(holds bool, name string) {
