@@ -100,10 +100,11 @@ func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 	if err != nil {
 		return err
 	}
+	lines := config.Read(file.Config).Lines
 	try := func(name string, generate func(source) []fix) {
 		wrong = errors.Join(wrong, withEachFix(filepath.Join(s.folder, b.name, name), generate, func(f fix) error {
 			args := []string{path}
-			if before, _, _ := strings.Cut(f.text, "func "+b.test+"("); f.name == rightFix {
+			if before, _, _ := strings.Cut(f.text, "func "+b.test+"("); f.name == rightFix && len(lines) > 0 {
 				// The line of the test that calls the check has changed.
 				args = append(args, fmt.Sprintf("--check=%s:%d", b.file, 1+strings.Count(before, "\n")))
 			}
@@ -112,9 +113,10 @@ func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 			return cmp.Or(err, v.judge(f))
 		}))
 	}
-	lines := config.Read(file.Config).Lines
+	// A ready-made check fails at no line of the module, so no wrong fix has a place.
 	if len(lines) == 0 {
-		return errors.New("its failure has no line in the module")
+		try(b.file, func(s source) []fix { return []fix{s.corrected(b.test, b.form)} })
+		return wrong
 	}
 	// A file has each line once, and the failing line first.
 	check := lines[0]
