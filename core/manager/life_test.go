@@ -318,6 +318,21 @@ func TestAnAdoptionInPartsIsCompleteWithTheLast(t *testing.T) {
 	})
 }
 
+func TestTheDeadlineOfALaterPartReachesEarlierWorkers(t *testing.T) {
+	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		first, last := s.adoption(), s.adoption()
+		first.More, last.Deadline = true, time.Hour
+		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 5, Streams: []stats.Stream{streamOf("j")}})
+		s.env.Go("heartbeats", s.beat)
+		s.adoptNow(first)
+		s.sleep(time.Second)
+		s.adoptNow(last)
+		s.sleep(time.Second)
+		require.NotEmpty(r, s.extends)
+		require.Greater(r, s.extends[0].Left, 59*time.Minute)
+	})
+}
+
 func TestARestartedManagerTakesOverWhatRuns(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j", "k"}}, func(r *check.Run, s *stage) {
 		first := check.Draw(r, "the worker is first", true, false)
