@@ -18,7 +18,7 @@ func callbacks() []*Scenario { return []*Scenario{stuckCallbacks()} }
 // drawn; most never do.
 func stuckCallbacks() *Scenario {
 	return &Scenario{
-		ID: "stuck-callbacks", Family: "callbacks",
+		ID: "stuck-callbacks", ignoresRules: true, Family: "callbacks",
 		Line: "callbacks that block forever, sleep or panic affect only their own subscription",
 		Shape: Shape{
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 4,

@@ -34,6 +34,7 @@ type Scenario struct {
 
 	noSwarm       bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
 	watchesValues bool    // a quarter of the runs check that published values do not change, which is slow
+	ignoresRules  bool    // a rule of a role would fail before the invariant that the demo shows
 	needs         savings // what its bugs depend on, so that no run may leave it out
 	saves         savings // what most runs leave out; nothing outside the catalog
 }
@@ -78,6 +79,7 @@ func (sc *Scenario) Play(r *check.Run) {
 	}
 	config.CheckPublished = sc.watchesValues && check.Draw(r, "published values are checked", false, false, false, true)
 	config.SpuriousWakeUps = isGenerated && check.Draw(r, "loops are woken for no reason", false, false, true)
+	config.IgnoreRules = sc.ignoresRules
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
 	s.drawSavings(sc)
