@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -76,8 +77,9 @@ const (
 
 // aimedFault is a fault, and for how long it lasts.
 type aimedFault struct {
-	kind  aimedKind
-	lasts time.Duration
+	kind     aimedKind
+	lasts    time.Duration
+	recovery time.Duration // replaces the time to settle, for an incident
 }
 
 // aimer injects faults one after another, each at its moment.
@@ -245,7 +247,7 @@ func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
 		if a.mayLose {
 			settle += a.audit.LossTime()
 		}
-		a.World.After(settle, "recovered", func() {
+		a.World.After(cmp.Or(f.recovery, settle), "recovered", func() {
 			a.unsettled--
 			a.mayLose = a.mayLose && a.unsettled > 0
 			recovered()

@@ -41,6 +41,8 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("%s: damaged: no gate accepts its job: %w", name, err)
 	}
 	return &Scenario{
+		ignoresRules: true, // it looks for what the user has seen, as its stored failures do
+
 		ID: in.ID(), Family: "incidents", Line: "what has happened to a real job", InWorld: true, Usual: true,
 		Shape: Shape{Datacenters: script.Datacenters, Workers: script.Workers, Cores: script.Cores, Clients: 1},
 		Vary:  func(s *Stage) { s.incident = newIncidentRun(s, script) },

@@ -65,10 +65,13 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	r.World.After(f.From+near, "aim", func() { r.release(a) })
 }
 
-// beginFault is aimer.begin for a fault of the script.
+// beginFault is aimer.begin, with the time that the script's cluster takes to recover.
 func (r *incidentRun) beginFault(worker string, kind aimedKind) (healed func()) {
-	r.mayLose = r.mayLose || len(r.victims) > 0 // a new manager waits for a lost worker anew
-	return r.begin(aimedFault{kind: kind}, worker)
+	recovery := incidentReconnect
+	if len(r.victims) > 0 || worker != "" { // a new manager waits for a lost worker anew
+		recovery += (r.script.Dead + r.script.Grace) * 11 / 10
+	}
+	return r.begin(aimedFault{kind: kind, recovery: recovery}, worker)
 }
 
 func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {

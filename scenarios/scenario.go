@@ -34,7 +34,7 @@ type Scenario struct {
 
 	noSwarm       bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
 	watchesValues bool    // a quarter of the runs check that published values do not change, which is slow
-	ignoresRules  bool    // a rule of a role would fail before the invariant that the demo shows
+	ignoresRules  bool    // a rule of a role would fail before the symptom that it has to show
 	needs         savings // what its bugs depend on, so that no run may leave it out
 	saves         savings // what most runs leave out; nothing outside the catalog
 }
