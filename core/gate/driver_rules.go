@@ -150,7 +150,7 @@ func (r *driverRules) keeps(p promise) {
 func (r *driverRules) oweNotice(n notice, after job.Event) {
 	d, name := r.d, "the leading manager is sent each opened share with its newest plan"
 	if n.Workflow == "" {
-		name = "the leading manager is told that a job ends"
+		name = "the leading manager is sent the end of a job"
 	}
 	r.notices[n] = false
 	r.Owe(core.Obligation{

@@ -112,7 +112,7 @@ func (r *rules) jobEnded(j *job) {
 func (r *rules) oweStop(task, job string, x *member) {
 	to, ofJob := x.address, duty.Where(func(in *protocol.Stop) bool { return in.Job == job })
 	r.calls.Owe(r, duty.Owed{
-		Name: "a worker is told to stop the load of an ended job", Task: task + job + "/" + x.name,
+		Name: "a worker is sent a stop for an ended job", Task: task + job + "/" + x.name,
 		Is: func(c duty.Call) bool { return c.To == to && ofJob(c) }, Needless: x.removed.Load,
 	})
 }

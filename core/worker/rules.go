@@ -103,7 +103,7 @@ func (r *rules) finished(a *attempt) {
 		return
 	}
 	r.calls.Owe(r, duty.Owed{
-		Name: "the manager is told how an attempt has ended", Task: "attempt/" + a.run.Stream.String() + "/ended",
+		Name: "the manager is sent the end of an attempt", Task: "attempt/" + a.run.Stream.String() + "/ended",
 		Is:       duty.Where(func(in *protocol.Ended) bool { return in.Stream == a.run.Stream }),
 		Needless: func() bool { return r.isOld(a) || a.stream.isClosed() },
 		Awaited:  func() bool { return a.state != stateReported },
