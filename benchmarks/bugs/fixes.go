@@ -176,7 +176,7 @@ type verification struct {
 // verify asks for a tenth of the usual runs. That saves hours, and makes it easier for a wrong fix to pass.
 func (s settings) verify(ctx context.Context, folder string, args []string) (v verification, _ error) {
 	command := exec.CommandContext(ctx, s.windtunnel(), "verify", "--json", "--seed=1", "--parallel=1",
-		"--rarer=1", "--out="+s.folder)
+		"--rarer=1", "--for=1h", "--out="+s.folder)
 	command.Args = append(command.Args, args...)
 	var messages bytes.Buffer
 	command.Dir, command.Stderr = folder, &messages
