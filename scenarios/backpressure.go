@@ -16,7 +16,7 @@ import (
 
 // backpressureLevels returns the scenarios in which levels rise and fall while something waits.
 func backpressureLevels() []*Scenario {
-	return []*Scenario{staleLevel(), withheldProgress(), slowGate(), slowMerger()}
+	return []*Scenario{staleLevel(), withheldProgress(), slowMerger()}
 }
 
 // staleLevel finds the known bugs F4-* (see testdata/mutants). The pressure on each manager is drawn as a sequence of
@@ -108,31 +108,6 @@ func (s *Stage) pressure(label string, phases int) func() float64 {
 		}
 		plan[0].readings--
 		return plan[0].fill
-	}
-}
-
-// slowGate delays the whole control plane: nothing may be lost, and nothing may be held forever.
-func slowGate() *Scenario {
-	return &Scenario{
-		ID: "stalled-control-plane", Family: "process pause",
-		Line: "the gate, the managers and their links stall or slow down while workers send load: " +
-			"nothing is lost or counted twice, and all jobs end",
-		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 4},
-		Faults: []sim.FaultKind{
-			sim.FaultPause, sim.FaultSlowCPU, sim.FaultSlowLink, sim.FaultNarrowLink, sim.FaultHold,
-		},
-		Aim:        controlPlane(2),
-		Invariants: []string{invariant.Conservation, invariant.Once, invariant.Liveness},
-		Sometimes:  []string{"an entry came twice", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.runTogether(env, c, []protocol.JobSpec{
-					s.job("j-1", 30, 3*time.Second), s.job("j-2", 30, 6*time.Second),
-				})
-				s.runTogether(env, c, []protocol.JobSpec{s.job("j-3", 30, 2*time.Second)})
-				s.waitForRemoval(env)
-			})
-		},
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -20,7 +19,7 @@ const cancelFamily = "cancellation against completion, retry, dispatch"
 func cancellation() []*Scenario {
 	return []*Scenario{
 		cancelRunning(), cancelAtAnyMoment(), cancelQueued(), cancelDispatching(), cancelAgainstSuccessor(),
-		cancelStorm(), cancelCutOff(), cancelThenAgain(), cancelDependents(),
+		cancelDependents(),
 	}
 }
 
@@ -187,104 +186,6 @@ func cancelAgainstSuccessor() *Scenario {
 	}
 }
 
-func cancelStorm() *Scenario {
-	return &Scenario{
-		ID: "cancel-storm", Family: cancelFamily,
-		Line: "several clients repeatedly cancel one job over connections that break: " +
-			"the job ends once, and no client sees a different outcome",
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 3, Cores: 2, Client: shortRetries},
-		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultHalfOpen, sim.FaultHold},
-		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
-		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Gate, topo.Client(0), topo.Client(1), topo.Client(2)) },
-		Invariants: []string{invariant.OneOutcome, invariant.TerminalState, invariant.OneKeyOneJob},
-		Sometimes:  []string{"a cancel was accepted", "a cancel came twice", "a job was CANCELLED"},
-		Body: func(s *Stage) {
-			for i := range s.Shape.Clients {
-				s.Client(i, func(env core.Env, c *client.Client) {
-					spec := s.job("j", 20, 5*time.Second)
-					job, err := s.audit.Register(env, c, spec)
-					if err != nil {
-						env.Log().Info("not submitted", "error", err)
-						return
-					}
-					session := c.Follow(job)
-					for range 3 {
-						wait := check.Draw(s.Run, topo.Client(i)+" waits", 400*time.Millisecond, time.Second)
-						s.sleep(env, wait)
-						s.cancelAndWait(env, c, job.Job)
-					}
-					s.await(env, session, longEnough)
-					s.waitForRemoval(env)
-				})
-			}
-		},
-	}
-}
-
-func cancelCutOff() *Scenario {
-	return &Scenario{
-		ID: "cancel-cut-off", Family: cancelFamily,
-		Line: "a job is cancelled while one of its datacenters is cut off: " +
-			"it ends after a bounded wait, and what arrives later revises its result",
-		Shape: Shape{
-			Datacenters: 2, Workers: 1, Clients: 1, Cores: 2,
-			Gate: func(c *gate.Config) { c.CancelWait, c.Retention = 2*time.Second, 12*time.Second },
-		},
-		Faults:     []sim.FaultKind{sim.FaultPartition, sim.FaultPartitionPartial, sim.FaultPartitionOneWay},
-		FaultsFrom: time.Second, FaultsUntil: 22 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, topo.Manager(1))
-			f.Intensity = 2
-		},
-		Invariants: []string{
-			invariant.OneOutcome, invariant.Conservation, invariant.TerminalState, invariant.Liveness,
-		},
-		Sometimes: []string{"a cancel was accepted", "a job was CANCELLED", "a result was revised"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.cancelAfter(env, c, s.job("j", 20, 12*time.Second), 4*time.Second)
-				s.waitForRest(env, 20*time.Second+removalWait)
-			})
-		},
-	}
-}
-
-// cancelThenAgain starts the next run at once, while late messages of the first may still arrive.
-func cancelThenAgain() *Scenario {
-	return &Scenario{
-		ID: "cancel-then-again", Family: cancelFamily,
-		Line: "a job is cancelled and the next one is submitted at once: " +
-			"late messages of the first job count only for the first",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: shortCancelWait},
-		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultSlowCPU},
-		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
-		Invariants: []string{
-			invariant.OneOutcome, invariant.Once, invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity,
-		},
-		Sometimes: []string{
-			"a start waited for room", "a job was CANCELLED", "a job was COMPLETED",
-		},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				first := s.job("j-1", 60, 10*time.Second)
-				first.Workflows[0].Cores = 4
-				session, err := s.submit(env, c, first)
-				if err != nil {
-					env.Log().Info("not submitted", "error", err)
-					return
-				}
-				s.sleep(env, 2*time.Second)
-				s.cancelAndWait(env, c, session.Job())
-				second := s.job("j-2", 60, 2*time.Second)
-				second.Workflows[0].Cores = 4
-				s.runTogether(env, c, []protocol.JobSpec{second})
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
 func cancelDependents() *Scenario {
 	return &Scenario{
 		ID: "cancel-dependents", Family: cancelFamily,
@@ -305,9 +206,6 @@ func cancelDependents() *Scenario {
 		},
 	}
 }
-
-// shortCancelWait makes a gate end a cancelled job possibly before all of its measurements have arrived.
-func shortCancelWait(c *gate.Config) { c.CancelWait = 1200 * time.Millisecond }
 
 // shortRetries makes clients retry soon.
 func shortRetries(c *client.Config) {

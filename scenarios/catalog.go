@@ -27,7 +27,7 @@ func All() []*Scenario {
 		clientsWithCertificates(),
 		workerDeath(),
 		managerFailover(),
-		standbyManagers(),
+		[]*Scenario{managersCutOff()},
 		controlPlaneAway(),
 		gateLoss(),
 		gateRestarts(),
@@ -37,7 +37,7 @@ func All() []*Scenario {
 		severalGates(),
 		shutdown(),
 		concurrentOperations(),
-		partitions(),
+		[]*Scenario{ownAuthority()},
 		generated(),
 	)
 	for _, sc := range all {

@@ -8,8 +8,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
-	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -17,9 +15,7 @@ const deadlineFamily = "timeouts and deadlines with extensions"
 
 // deadlines returns the scenarios of jobs that reach a deadline or a timeout.
 func deadlines() []*Scenario {
-	return []*Scenario{
-		deadlineExtended(), deadlineExtendedLate(), deadlinePasses(), workflowStuck(), pausedIsNotStuck(),
-	}
+	return []*Scenario{deadlineExtended(), deadlinePasses(), workflowStuck(), pausedIsNotStuck()}
 }
 
 func deadlineExtended() *Scenario {
@@ -49,33 +45,6 @@ func deadlineExtended() *Scenario {
 				s.awaitLoad(env, c, session.Job()) // only its load may delay the second job, not a late registration
 				s.mustComplete(env, c, []protocol.JobSpec{second})
 				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-// deadlineExtendedLate delays or drops the notice of the new deadline for some nodes.
-func deadlineExtendedLate() *Scenario {
-	return &Scenario{
-		ID: "deadline-extended-late", Family: deadlineFamily,
-		Line: "some nodes learn too late that a deadline was extended: " +
-			"they stop at the old one, and the result accounts for what they did not send",
-		Shape: Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 2},
-		Faults: []sim.FaultKind{
-			sim.FaultSlowLink, sim.FaultHold, sim.FaultPartitionPartial, sim.FaultPause,
-		},
-		FaultsFrom: 2 * time.Second, FaultsUntil: 8 * time.Second,
-		Aim: func(f *sim.Faults) { targetNodes(f, topo.Manager(0), topo.Worker(1, 0)) },
-		Invariants: []string{
-			invariant.Liveness, invariant.Conservation, invariant.TerminalState, invariant.NoStrayLoad,
-		},
-		Sometimes: []string{"a deadline was put off", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				spec := s.job("j", 20, 6*time.Second)
-				spec.Deadline, spec.Extensions, spec.Extension = 5*time.Second, 2, 6*time.Second
-				s.runTogether(env, c, []protocol.JobSpec{spec})
 				s.waitForRemoval(env)
 			})
 		},

@@ -17,10 +17,7 @@ const dependencyFamily = "dependencies and context passing between workflows"
 
 // dependencies returns the scenarios of workflows that depend on others.
 func dependencies() []*Scenario {
-	return []*Scenario{
-		dependentWorkflows(), dependentSkipped(), dependentDisturbed(), dependentLacksDatacenter(),
-		dependentAfterLoss(),
-	}
+	return []*Scenario{dependentWorkflows(), dependentSkipped(), dependentLacksDatacenter()}
 }
 
 // chain returns a job of n workflows, each of which waits for the one before it and uses the values that it
@@ -101,27 +98,6 @@ func dependentSkipped() *Scenario {
 	}
 }
 
-func dependentDisturbed() *Scenario {
-	return &Scenario{
-		ID: "dependent-disturbed", Family: dependencyFamily,
-		Line: "chains of workflows run over unreliable links and on nodes that pause: " +
-			"each workflow still starts only after those that it depends on",
-		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
-		Faults: []sim.FaultKind{
-			sim.FaultSlowLink, sim.FaultHold, sim.FaultCut, sim.FaultReset, sim.FaultPause, sim.FaultSlowCPU,
-		},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
-		Invariants: []string{invariant.DependenciesFirst, invariant.Conservation, invariant.Once, invariant.Liveness},
-		Sometimes:  []string{"a dependent was opened", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.runTogether(env, c, []protocol.JobSpec{s.chain("j-1", 3), s.diamond("j-2")})
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
 // dependentLacksDatacenter isolates one datacenter when the first workflow ends.
 func dependentLacksDatacenter() *Scenario {
 	return &Scenario{
@@ -146,30 +122,6 @@ func dependentLacksDatacenter() *Scenario {
 					spec.ResultWait = 2 * time.Second
 					s.runTogether(env, c, []protocol.JobSpec{spec})
 				}
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-func dependentAfterLoss() *Scenario {
-	return &Scenario{
-		ID: "dependent-after-loss", Family: dependencyFamily,
-		Line: "workers crash during the first of two workflows: " +
-			"the second starts only after the remainder of the first has run",
-		Shape: Shape{
-			Datacenters: 1, Workers: 3, Clients: 1, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-		},
-		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood},
-		FaultsFrom: 700 * time.Millisecond, FaultsUntil: 4 * time.Second,
-		Invariants: []string{invariant.DependenciesFirst, invariant.Conservation, invariant.NoStrayLoad},
-		Sometimes:  []string{"a successor was opened", "a dependent was opened", "a stream was closed"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				spec := s.chain("j", 2)
-				spec.Workflows[0].Plan.Duration = 8 * time.Second
-				spec.Workflows[0].Cores = 3
-				s.runTogether(env, c, []protocol.JobSpec{spec})
 				s.waitForRemoval(env)
 			})
 		},

@@ -19,9 +19,7 @@ const deliveryFamily = "duplicate and late acknowledgements"
 // entryDelivery returns the scenarios of entries on their way from workers to the gate, and of marks on their way
 // back.
 func entryDelivery() []*Scenario {
-	return []*Scenario{
-		marksLost(), sendFailsAfterCut(), windowsOverSlowLinks(), lastWindowRaces(), nameTakenWhileCutOff(),
-	}
+	return []*Scenario{marksLost(), lastWindowRaces(), nameTakenWhileCutOff()}
 }
 
 // shortResend makes workers soon resend what is not marked durable.
@@ -70,53 +68,6 @@ func marksLost() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.runTogether(env, c, []protocol.JobSpec{
 					s.inSmallWindows("j-1", 2*time.Second), s.inSmallWindows("j-2", 3*time.Second),
-				})
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-func sendFailsAfterCut() *Scenario {
-	return &Scenario{
-		ID: "send-fails-after-the-cut", Family: deliveryFamily,
-		Line: "connections break while workers send entries, which may or may not have arrived: " +
-			"no entry is lost or resent under another number",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Worker: shortResend},
-		Faults:     []sim.FaultKind{sim.FaultReset, sim.FaultCut, sim.FaultHalfOpen},
-		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 4 * time.Second,
-		Aim: func(f *sim.Faults) {
-			onWorkerLinks(f)
-			f.Intensity = 12
-		},
-		Invariants: []string{invariant.Conservation, invariant.Once, invariant.Quantiles, invariant.Liveness},
-		Sometimes:  []string{"an entry came twice", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.runTogether(env, c, []protocol.JobSpec{
-					s.inSmallWindows("j-1", 2*time.Second), s.inSmallWindows("j-2", 3*time.Second),
-				})
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-func windowsOverSlowLinks() *Scenario {
-	return &Scenario{
-		ID: "windows-over-slow-links", Family: deliveryFamily,
-		Line: "entries arrive over slow links after their window was published: " +
-			"the window is revised, and the totals include every entry",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
-		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultNarrowLink, sim.FaultHold},
-		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 5 * time.Second,
-		Aim:        onWorkerLinks,
-		Invariants: []string{invariant.LateEntries, invariant.Once, invariant.Conservation, invariant.ClientOrder},
-		Sometimes:  []string{"an entry was late", "a window was taken again, revised", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.runTogether(env, c, []protocol.JobSpec{
-					s.inSmallWindows("j-1", 2*time.Second), s.inSmallWindows("j-2", 3500*time.Millisecond),
 				})
 				s.waitForRemoval(env)
 			})

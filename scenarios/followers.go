@@ -7,7 +7,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -20,7 +19,7 @@ import (
 
 // followers returns the scenarios in which a job is followed by other clients than its submitter, or by none.
 func followers() []*Scenario {
-	return []*Scenario{resumesAfterTheLast(), joinsInTheMiddle(), twoPlaces(), submitsAndLeaves()}
+	return []*Scenario{joinsInTheMiddle(), twoPlaces(), submitsAndLeaves()}
 }
 
 // waitForJobID waits for the id of a job that another client submits. It returns "" if there is none in time.
@@ -49,57 +48,6 @@ func (s *Stage) submitForFollowers(spec protocol.JobSpec) {
 		s.await(env, session, longEnough)
 		s.waitForRemoval(env)
 	})
-}
-
-// resumesAfterTheLast has a client that records the last push it received and crashes. Another process resumes
-// from there.
-func resumesAfterTheLast() *Scenario {
-	return &Scenario{
-		ID: "resumes-after-the-last", Family: followFamily,
-		Line: "a client crashes, and another process follows its job from the last push that the client received: " +
-			"it gets every later push or a notice of the gap",
-		Shape: Shape{
-			Datacenters: 2, Workers: 1, Clients: 2, Cores: 2,
-			Gate: func(c *gate.Config) {
-				c.PushInterval, c.PushTimeout, c.ReplayLog = 50*time.Millisecond, 500*time.Millisecond, 24
-			},
-			Client: func(c *client.Config) { c.Silence, c.CallTimeout = time.Second, time.Second },
-		},
-		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold, sim.FaultCut},
-		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
-		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(0), topo.Client(1)) },
-		Invariants: []string{
-			invariant.ClientOrder, invariant.PushLog, invariant.Conservation, invariant.TerminalState,
-			invariant.Liveness,
-		},
-		Sometimes: []string{
-			"a session began in the middle", "a gap was announced", "a job was COMPLETED",
-		},
-		Body: func(s *Stage) {
-			seen := uint64(0)
-			s.World.Observe(func(o check.Observation) {
-				if f, ok := o.Event.(fact.PushIn); ok && o.Node == topo.Client(0) && !f.Skipped {
-					seen = max(seen, f.Number)
-				}
-			})
-			spec := s.localJob("j", 30, 5*time.Second)
-			spec.Windows = smallWindows()
-			s.submitForFollowers(spec)
-			s.Client(1, func(env core.Env, c *client.Client) {
-				job := s.waitForJobID(env)
-				s.sleep(env, check.Draw(s.Run, "the first dies after", time.Second, 2*time.Second,
-					100*time.Millisecond))
-				s.World.Node(topo.Client(0)).Crash()
-				s.sleep(env, check.Draw(s.Run, "the next is there after", 0, time.Second, 3*time.Second))
-				session := s.attach(c, job, seen)
-				s.subscribe(session, "gaps", client.Callbacks{Gap: func(protocol.Gap) {
-					s.Run.Reached("a gap was announced")
-				}})
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
-			})
-		},
-	}
 }
 
 func joinsInTheMiddle() *Scenario {

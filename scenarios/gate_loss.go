@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -94,6 +95,9 @@ func gateBackInTheLastMoment() *Scenario {
 			"a worker that was cut off stopped by itself", "a successor was opened", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
+			if check.Draw(s.Run, "new load overtakes the replies to heartbeats", false, true, true) {
+				s.delayHeartbeatReplies()
+			}
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session, err := s.submit(env, c, s.job("j", 30, 15*time.Second))
 				if err != nil {
@@ -117,6 +121,17 @@ func gateBackInTheLastMoment() *Scenario {
 			})
 		},
 	}
+}
+
+// delayHeartbeatReplies delays the replies to the workers' heartbeats to just below their timeout.
+func (s *Stage) delayHeartbeatReplies() {
+	kinds := invariant.MessageKinds{}
+	s.World.AddRule("slow replies", func(p sim.Packet) sim.Verdict {
+		if strings.Contains(kinds.Of(p.Body), "of "+protocol.MethodWorkerHeartbeat) {
+			return sim.DeliverAfter(shortHeartbeat * 4 / 5)
+		}
+		return sim.NextRule()
+	})
 }
 
 // timesDiffer has workers with the default times, and a manager whose times change when it restarts.

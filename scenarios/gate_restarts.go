@@ -21,8 +21,7 @@ const restartFamily = "gate restarts"
 // gateRestarts returns the scenarios of a gate that keeps its jobs in a ledger.
 func gateRestarts() []*Scenario {
 	return []*Scenario{
-		gateRestartsInMidRun(), gateAndOthersRestart(), gateRestartsAtTheEnds(), gateRestartsWithAQueue(),
-		gateRestartsDuringCancel(), gateRestartsBetweenWorkflows(), gateWithABadDisk(), gateRestartsWhileCutOff(),
+		gateRestartsInMidRun(), gateRestartsWithAQueue(), gateRestartsDuringCancel(), gateWithABadDisk(),
 		cancelWithAFullDisk(), gateAwayAtTheDeadline(),
 	}
 }
@@ -82,63 +81,6 @@ func gateRestartsInMidRun() *Scenario {
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
 			return []protocol.JobSpec{s.narrowJob("j", 30, 10*time.Second)}
 		}),
-	}
-}
-
-func gateAndOthersRestart() *Scenario {
-	return &Scenario{
-		ID: "gate-and-others-restart", Family: restartFamily, InWorld: true,
-		Line: "gate, managers and workers crash in any order, also at the same time: " +
-			"what the gate had promised holds, and no load is sent twice",
-		Shape: Shape{
-			Datacenters: 2, Workers: 3, Clients: 1, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-			Disk: &memory.Faults{Latency: 20 * time.Millisecond},
-		},
-		Faults:     []sim.FaultKind{sim.FaultCrash},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, topo.Gate, topo.Manager(0), topo.Manager(1), topo.Worker(0, 0), topo.Worker(1, 0))
-			f.Intensity = 4
-		},
-		Invariants: []string{
-			invariant.Conservation, invariant.Once, invariant.NoStrayLoad, invariant.Capacity, invariant.Liveness,
-		},
-		Sometimes: []string{
-			"a job was COMPLETED", "a restarted gate continued a job", "a successor was opened",
-			"a manager adopted attempts",
-		},
-		Body: oneJob(30, 10*time.Second, nil),
-	}
-}
-
-func gateRestartsAtTheEnds() *Scenario {
-	return &Scenario{
-		ID: "gate-restarts-at-the-ends", Family: restartFamily, InWorld: true,
-		Line: "a gate crashes around the acceptance and around the end of short jobs: " +
-			"a submission that was acknowledged is kept, and every client learns the one result",
-		Shape: Shape{
-			Datacenters: 1, Workers: 2, Clients: 1, Cores: 4, Gate: longMemory,
-			Disk: &memory.Faults{Latency: 200 * time.Millisecond},
-		},
-		Faults:     []sim.FaultKind{sim.FaultCrash},
-		FaultsFrom: 400 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Aim: onlyGate(6),
-		Invariants: []string{
-			invariant.TerminalState, invariant.AggregateOnce, invariant.OneKeyOneJob, invariant.JobRegistry,
-			invariant.PushLog,
-		},
-		Sometimes: []string{
-			"a job was COMPLETED", "a restarted gate continued a job", "a restarted gate had a result",
-		},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range 3 {
-					spec := s.job("short "+number(n), 40, time.Second)
-					spec.Workflows[0].Cores = 2
-					s.runTogether(env, c, []protocol.JobSpec{spec})
-				}
-			})
-		},
 	}
 }
 
@@ -204,33 +146,6 @@ func cancelled(s *Stage) {
 	})
 }
 
-func gateRestartsBetweenWorkflows() *Scenario {
-	return &Scenario{
-		ID: "gate-restarts-between-workflows", Family: restartFamily, InWorld: true,
-		Line: "a gate crashes around the end of workflows on which others depend: " +
-			"each runs once, after those before it",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
-			Disk: &memory.Faults{Latency: 50 * time.Millisecond},
-		},
-		Faults:     []sim.FaultKind{sim.FaultCrash},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 8 * time.Second,
-		Aim:        onlyGate(5),
-		Invariants: []string{invariant.DependenciesFirst, invariant.AggregateOnce, invariant.Conservation},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
-		Body: oneJob(20, 2*time.Second, func(_ *Stage, spec *protocol.JobSpec) {
-			first := spec.Workflows[0]
-			for n := range 2 {
-				next := first
-				next.Name, next.After = "wf-"+number(n), []string{spec.Workflows[n].Name}
-				next.Target.URL = first.Target.URL + "${" + spec.Workflows[n].Name + ".ok}"
-				spec.Workflows = append(spec.Workflows, next)
-			}
-			spec.Deadline = time.Minute
-		}),
-	}
-}
-
 func gateWithABadDisk() *Scenario {
 	return &Scenario{
 		ID: "gate-with-a-bad-disk", Family: restartFamily, InWorld: true,
@@ -246,26 +161,6 @@ func gateWithABadDisk() *Scenario {
 		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.TerminalState},
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body:       oneJob(30, 6*time.Second, nil),
-	}
-}
-
-func gateRestartsWhileCutOff() *Scenario {
-	return &Scenario{
-		ID: "gate-restarts-while-cut-off", Family: restartFamily, InWorld: true,
-		Line: "a gate crashes, is shut down, hangs, and loses its connections, while its wall clock jumps: " +
-			"jobs continue where its ledger has them",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 2, Cores: 2, Gate: longMemory,
-			Disk: &memory.Faults{Latency: 50 * time.Millisecond},
-		},
-		Faults: []sim.FaultKind{
-			sim.FaultCrash, sim.FaultStop, sim.FaultPause, sim.FaultPartition, sim.FaultSlowLink, sim.FaultWallJump,
-		},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
-		Aim:        onlyGate(4),
-		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
-		Body:       oneJob(30, 10*time.Second, nil),
 	}
 }
 

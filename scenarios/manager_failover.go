@@ -19,8 +19,7 @@ const failoverFamily = "manager failover"
 // managerFailover returns the scenarios of managers that crash, are replaced, or return.
 func managerFailover() []*Scenario {
 	return []*Scenario{
-		managerRestarts(), managerRestartsWhileDispatching(), managerNeverReturns(), managerCutOff(),
-		managerAndWorkersDie(), oldManagerReturns(), managerRestartsUnderCancel(),
+		managerRestarts(), managerAndWorkersDie(), oldManagerReturns(), managerRestartsUnderCancel(),
 		managerReplacedAfterCancel(), managerLostAfterTheEnd(), managerRestartsWithAQueue(), successorAdopted(),
 		managerRestartsDuringItsWrite(),
 	}
@@ -92,88 +91,6 @@ func managerRestartsWithAQueue() *Scenario {
 				s.waitForRemoval(env)
 			})
 		},
-	}
-}
-
-func managerRestartsWhileDispatching() *Scenario {
-	return &Scenario{
-		ID: "manager-restarts-at-dispatch", Family: failoverFamily,
-		Line: "managers crash and restart while jobs are dispatched to them: " +
-			"cores that were allocated before stay allocated, and none is allocated twice",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
-		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultSlowLink, sim.FaultHold},
-		FaultsFrom: 450 * time.Millisecond, FaultsUntil: 5 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, topo.Manager(0), topo.Manager(1))
-			f.Intensity = 6
-		},
-		Invariants: []string{
-			invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.NoResidue, invariant.Liveness,
-		},
-		Sometimes: []string{"a manager adopted a job", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range 4 {
-					spec := s.chain("j-"+number(n), 2)
-					spec.Deadline = 30 * time.Second
-					brief := s.job("k-"+number(n), 20, 500*time.Millisecond)
-					s.runTogether(env, c, []protocol.JobSpec{spec, brief})
-				}
-				s.mustRecover(env, c)
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-func managerNeverReturns() *Scenario {
-	return &Scenario{
-		ID: "manager-never-returns", Family: failoverFamily,
-		Line: "a manager crashes for good: " +
-			"its workers stop by themselves, and the job ends with the results of the other datacenter",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-		},
-		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
-		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
-		Aim: func(f *sim.Faults) { targetCrashes(f, topo.Manager(0)) },
-		Invariants: []string{
-			invariant.Liveness, invariant.Conservation, invariant.NoStrayLoad, invariant.TerminalState,
-			invariant.NoResidue,
-		},
-		Sometimes: []string{
-			"a worker that was cut off stopped by itself", "a job was PARTIAL", "a job was COMPLETED",
-		},
-		Body: oneJob(30, 6*time.Second, func(_ *Stage, spec *protocol.JobSpec) {
-			spec.ResultWait = 5 * time.Second
-		}),
-	}
-}
-
-func managerCutOff() *Scenario {
-	return &Scenario{
-		ID: "manager-cut-off", Family: failoverFamily,
-		Line: "a manager is paused, or cut off from its workers or the gate, and returns: " +
-			"it continues with its state, and no load is sent twice",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-		},
-		Faults: []sim.FaultKind{
-			sim.FaultPartition, sim.FaultPartitionOneWay, sim.FaultPartitionPartial, sim.FaultPause,
-		},
-		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, topo.Manager(0))
-			f.Intensity = 3
-		},
-		Invariants: []string{
-			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
-		},
-		Sometimes: []string{
-			"a successor was opened", "an entry came twice", "a job was COMPLETED",
-			"a worker that was cut off stopped by itself",
-		},
-		Body: oneJob(30, 9*time.Second, nil),
 	}
 }
 

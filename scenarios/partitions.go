@@ -15,25 +15,6 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// partitions returns the scenarios of datacenters that cannot reach the gate.
-func partitions() []*Scenario { return []*Scenario{datacenterCutOff(), ownAuthority()} }
-
-func datacenterCutOff() *Scenario {
-	return &Scenario{
-		ID: "datacenter-cut-off", Family: "partitions",
-		Line: "a datacenter is cut off from the gate, in one or both directions, and returns: " +
-			"its workers run on, and all their load is accounted for",
-		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
-		Faults: []sim.FaultKind{
-			sim.FaultPartition, sim.FaultPartitionOneWay, sim.FaultPartitionPartial, sim.FaultHalfOpen,
-		},
-		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0), topo.Manager(1)) },
-		Invariants: []string{invariant.Conservation, invariant.Once, invariant.NoStrayLoad, invariant.Liveness},
-		Sometimes:  []string{"an entry came twice", "a job was COMPLETED"},
-		Body:       twoRounds,
-	}
-}
-
 // ownAuthority isolates a whole datacenter until after its load has ended.
 func ownAuthority() *Scenario {
 	const kept = 7 * time.Second

@@ -44,7 +44,7 @@ const generatedSeeds = 160
 // faults, and those that seldom reach what they are about.
 var moreSeeds = []string{
 	"one-job-fails", "two-takers", "rogue-entries", "stale-level", "second-reader", "skewed-clocks", "stuck-callbacks",
-	"results-twice", "late-datacenter",
+	"results-twice", "late-datacenter", "worker-leaves-with-entries",
 	"idle-worker-leaves", "gate-back-in-the-last-moment", "waits-a-moment", "successor-adopted",
 }
 

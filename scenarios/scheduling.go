@@ -7,7 +7,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -17,7 +16,7 @@ const priorityFamily = "priority and fairness"
 func scheduling() []*Scenario {
 	return []*Scenario{
 		priorities(), largeIsNotOvertaken(), targetLock(), lateWorker(), lateWorkerThenDependent(), absentDatacenter(),
-		queueDisturbed(), waitsWithASplit(), waitsAMoment(),
+		waitsWithASplit(), waitsAMoment(),
 	}
 }
 
@@ -223,42 +222,6 @@ func absentDatacenter() *Scenario {
 				s.runTogether(env, c, []protocol.JobSpec{absent, s.job("there", 20, time.Second)})
 				s.waitForRemoval(env)
 			})
-		},
-	}
-}
-
-func queueDisturbed() *Scenario {
-	return &Scenario{
-		ID: "queue-disturbed", Family: priorityFamily,
-		Line: "jobs of different sizes and priorities are queued while workers crash and nodes are slow: " +
-			"they start in order, and no core is allocated twice",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 2, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-		},
-		Faults: []sim.FaultKind{
-			sim.FaultCrash, sim.FaultPause, sim.FaultSlowLink, sim.FaultHold, sim.FaultPartitionPartial,
-		},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,
-		Invariants: []string{
-			invariant.InTurn, invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness,
-			invariant.NoResidue,
-		},
-		Sometimes: []string{"a start waited for its turn", "a start waited for room", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			for i := range s.Shape.Clients {
-				s.Client(i, func(env core.Env, c *client.Client) {
-					var specs []protocol.JobSpec
-					for n := range sized(s, 4, 3) {
-						spec := s.job("j-"+number(i)+"-"+number(n), 20, time.Second)
-						spec.Workflows[0].Cores = check.Draw(s.Run, spec.Name+" cores", uint32(1), 2, 4)
-						spec.Priority = check.Draw(s.Run, spec.Name+" priority", uint32(0), 3)
-						spec.Deadline = time.Minute
-						specs = append(specs, spec)
-					}
-					s.runTogether(env, c, specs)
-					s.waitForRemoval(env)
-				})
-			}
 		},
 	}
 }

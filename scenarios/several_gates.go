@@ -18,8 +18,8 @@ const severalGatesFamily = "several gates"
 // severalGates returns the scenarios of gates that share a ledger.
 func severalGates() []*Scenario {
 	return []*Scenario{
-		gatesCrash(), gatesPause(), gatesCutOff(), gatesCrashAtTheEnds(), gatesChangeDuringCancel(),
-		gatesAndLedgerFail(), gatesCrashInTakeover(), gatesOneSubmission(), gatesJobRegistry(),
+		gatesPause(), gatesCutOff(), gatesAndLedgerFail(), gatesCrashInTakeover(), gatesOneSubmission(),
+		gatesJobRegistry(),
 	}
 }
 
@@ -33,23 +33,6 @@ func shortLease(c *gate.Config) {
 func threeGates(datacenters int) Shape {
 	return Shape{
 		Gates: 3, Datacenters: datacenters, Workers: 2, Clients: 1, Cores: 2, Gate: shortLease, Worker: patientWorker,
-	}
-}
-
-func gatesCrash() *Scenario {
-	return &Scenario{
-		ID: "gates-crash", Family: severalGatesFamily, InWorld: true,
-		Line: "gates crash while a job runs, also the one that has just taken over: " +
-			"the job ends as if nothing had happened, and every request counts once",
-		Shape:      threeGates(2),
-		Faults:     []sim.FaultKind{sim.FaultCrash},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
-		Aim:        onlyGates(4),
-		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
-		Body: allComplete(func(s *Stage) []protocol.JobSpec {
-			return []protocol.JobSpec{s.job("j", 30, 12*time.Second)}
-		}),
 	}
 }
 
@@ -159,47 +142,6 @@ func gatesCutOff() *Scenario {
 				s.waitForRemoval(env)
 			})
 		},
-	}
-}
-
-func gatesCrashAtTheEnds() *Scenario {
-	return &Scenario{
-		ID: "gates-crash-at-the-ends", Family: severalGatesFamily, InWorld: true,
-		Line: "gates crash around the acceptance and around the end of short jobs: " +
-			"a submission that was acknowledged is kept, and the client learns the one result",
-		Shape:      threeGates(1),
-		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultStop},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 10 * time.Second,
-		Aim: onlyGates(6),
-		Invariants: []string{
-			invariant.SingleOwner, invariant.TerminalState, invariant.AggregateOnce, invariant.OneKeyOneJob,
-			invariant.JobRegistry,
-		},
-		Sometimes: []string{
-			"a job was COMPLETED", "a restarted gate continued a job", "a restarted gate had a result",
-		},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range 4 {
-					s.runTogether(env, c, []protocol.JobSpec{s.job("short "+number(n), 40, time.Second)})
-				}
-			})
-		},
-	}
-}
-
-func gatesChangeDuringCancel() *Scenario {
-	return &Scenario{
-		ID: "gates-change-during-cancel", Family: severalGatesFamily, InWorld: true,
-		Line: "another gate takes over around the cancellation of a job: " +
-			"if the client was told that it is accepted, the job ends CANCELLED",
-		Shape:      threeGates(1),
-		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPause},
-		FaultsFrom: 1500 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Aim:        onlyGates(6),
-		Invariants: []string{invariant.SingleOwner, invariant.TerminalState, invariant.JobRegistry},
-		Sometimes:  []string{"a job was CANCELLED", "a restarted gate continued a job"},
-		Body:       cancelled,
 	}
 }
 

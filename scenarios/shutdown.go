@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -21,7 +22,7 @@ const shutdownFamily = "graceful shutdown under load"
 
 // shutdown returns the scenarios of nodes whose shutdown is requested.
 func shutdown() []*Scenario {
-	return []*Scenario{workerLeaves(), idleWorkerLeaves(), managerLeaves(), gateLeaves(), rollingRestart()}
+	return []*Scenario{workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(), rollingRestart()}
 }
 
 // setShortShutdown sets short shutdown times for the gate, managers and workers.
@@ -107,31 +108,32 @@ func idleWorkerLeaves() *Scenario {
 	}
 }
 
-func managerLeaves() *Scenario {
+func workerLeavesWithEntries() *Scenario {
 	return &Scenario{
-		ID: "manager-leaves", Family: shutdownFamily,
-		Line: "managers shut down under load: " +
-			"they report what they wait for, and their successors continue the jobs",
-		Shape:      withShortShutdown(Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2}),
-		Faults:     []sim.FaultKind{sim.FaultStop},
-		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
-		Aim: func(f *sim.Faults) {
-			f.Nodes[sim.FaultStop] = []string{topo.Manager(0), topo.Manager(1)}
-			f.Intensity = 2
-		},
-		Invariants: []string{
-			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
-		},
-		Sometimes: []string{
-			"a node that leaves waited", "a node left in order", "a manager adopted a job",
-			"a job was COMPLETED",
-		},
+		ID: "worker-leaves-with-entries", Family: shutdownFamily, InWorld: true,
+		Line:       "a worker finishes its load and shuts down, but its last reports are lost: the job still ends",
+		Shape:      withShortShutdown(Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2}),
+		Invariants: []string{invariant.Conservation, invariant.Liveness, invariant.NoResidue},
+		Sometimes:  []string{"a node that leaves waited"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				s.runTogether(env, c, []protocol.JobSpec{
-					s.job("j-1", 20, 8*time.Second), s.job("j-2", 20, 2*time.Second),
+				session, err := s.submit(env, c, s.job("j", 20, time.Second))
+				if err != nil {
+					s.Run.Errorf("not submitted: %v", err)
+					return
+				}
+				s.awaitLoad(env, c, session.Job())
+				s.sleep(env, check.Draw(s.Run, "it leaves after", 3*time.Second, time.Second/5, time.Second/2))
+				leaving, kinds := topo.Worker(0, 0), invariant.MessageKinds{}
+				s.World.AddRule("lost reports", func(p sim.Packet) sim.Verdict {
+					if p.Link.From != leaving || !strings.HasPrefix(kinds.Of(p.Body), protocol.MethodReport) {
+						return sim.NextRule()
+					}
+					s.audit.Disturbed = s.World.Now()
+					return sim.DropPacket()
 				})
-				s.runTogether(env, c, []protocol.JobSpec{s.job("j-3", 20, time.Second)})
+				s.World.Node(leaving).Stop()
+				s.await(env, session, longEnough)
 				s.waitForRemoval(env)
 			})
 		},

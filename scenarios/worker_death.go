@@ -16,10 +16,8 @@ import (
 // workerDeath returns the scenarios of workers that are lost, and of their replacements.
 func workerDeath() []*Scenario {
 	return []*Scenario{
-		workerDies(), workerCutOff(),
-		deathBeforeAnswer(), deathInMidRun(), deathAfterLastEntry(), successorsDie(), suspectedAndBack(),
-		zombies(), neverReplaced(), lostPolicies(), remainderOfShares(), sameNameTwice(), stagesResumed(),
-		replacedWithEmptyState(), usersResumed(),
+		workerDies(), workerCutOff(), deathInMidRun(), successorsDie(), suspectedAndBack(), zombies(), lostPolicies(),
+		sameNameTwice(), replacedWithEmptyState(),
 	}
 }
 
@@ -45,27 +43,6 @@ func oneJob(rate uint64, duration time.Duration, change func(*Stage, *protocol.J
 	}
 }
 
-func deathBeforeAnswer() *Scenario {
-	return &Scenario{
-		ID: "death-before-the-answer", Family: "worker death",
-		Line: "workers crash before they respond to the command to run an attempt: " +
-			"whether or not it has run, none of its load is sent twice",
-		Shape:      shortTimeoutShape(3, 2),
-		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultCrashForGood, sim.FaultSlowLink, sim.FaultHold},
-		FaultsFrom: 450 * time.Millisecond, FaultsUntil: 1600 * time.Millisecond,
-		Aim: func(f *sim.Faults) {
-			f.Intensity = 3
-			f.Nodes[sim.FaultSlowLink] = []string{topo.Worker(0, 0), topo.Worker(0, 1)}
-			f.Nodes[sim.FaultHold] = f.Nodes[sim.FaultSlowLink]
-		},
-		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation, invariant.Capacity, invariant.Liveness},
-		Sometimes:  []string{"a successor was opened", "a job was COMPLETED", "a stream was closed"},
-		Body: oneJob(20, 5*time.Second, func(s *Stage, spec *protocol.JobSpec) {
-			spec.Workflows[0].Cores = 2
-		}),
-	}
-}
-
 func deathInMidRun() *Scenario {
 	return &Scenario{
 		ID: "death-in-mid-run", Family: "worker death",
@@ -80,28 +57,6 @@ func deathInMidRun() *Scenario {
 		},
 		Sometimes: []string{"a successor was opened", "a job was COMPLETED"},
 		Body:      oneJob(30, 10*time.Second, nil),
-	}
-}
-
-func deathAfterLastEntry() *Scenario {
-	return &Scenario{
-		ID: "death-after-the-last-entry", Family: "worker death",
-		Line: "workers crash when their load has ended, but their last entries are still in transit: " +
-			"no successor repeats the load",
-		Shape:      shortTimeoutShape(2, 2),
-		Faults:     []sim.FaultKind{sim.FaultCrashForGood, sim.FaultSlowLink, sim.FaultHold},
-		FaultsFrom: 1300 * time.Millisecond, FaultsUntil: 2300 * time.Millisecond,
-		Aim: func(f *sim.Faults) {
-			for _, kind := range []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold} {
-				f.Nodes[kind] = []string{topo.Manager(0)}
-			}
-			f.Intensity = 2
-		},
-		Invariants: []string{
-			invariant.Conservation, invariant.NoStrayLoad, invariant.AggregateOnce, invariant.Liveness,
-		},
-		Sometimes: []string{"a stream was closed", "a job was COMPLETED"},
-		Body:      oneJob(40, time.Second, nil),
 	}
 }
 
@@ -172,24 +127,6 @@ func zombies() *Scenario {
 	}
 }
 
-// neverReplaced has no free core for the load of a lost worker.
-func neverReplaced() *Scenario {
-	return &Scenario{
-		ID: "never-replaced", Family: "worker death",
-		Line: "a worker crashes for good, and no core is free for its load: " +
-			"the job still ends, and reports what was not sent",
-		Shape:      shortTimeoutShape(2, 1),
-		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
-		FaultsFrom: time.Second, FaultsUntil: 3 * time.Second,
-		Aim: func(f *sim.Faults) { f.Nodes[sim.FaultCrashForGood] = []string{topo.Worker(0, 0)} },
-		Invariants: []string{
-			invariant.Conservation, invariant.Liveness, invariant.TerminalState, invariant.NoResidue,
-		},
-		Sometimes: []string{"a stream was closed", "a job was COMPLETED"},
-		Body:      oneJob(20, 6*time.Second, nil),
-	}
-}
-
 func lostPolicies() *Scenario {
 	return &Scenario{
 		ID: "lost-worker-policies", Family: "worker death",
@@ -220,26 +157,6 @@ func lostPolicies() *Scenario {
 				s.waitForRemoval(env)
 			})
 		},
-	}
-}
-
-// remainderOfShares uses rates and cores that are not divisible by the number of workers.
-func remainderOfShares() *Scenario {
-	return &Scenario{
-		ID: "shares-with-a-rest", Family: "capacity and core allocation",
-		Line: "rates and cores are not divisible by the number of datacenters and workers, and a worker is lost: " +
-			"the shares still add up to the whole",
-		Shape: Shape{
-			Datacenters: 3, Workers: 3, Clients: 1, Cores: 2, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-		},
-		Faults:     []sim.FaultKind{sim.FaultCrashForGood},
-		FaultsFrom: time.Second, FaultsUntil: 3 * time.Second,
-		Aim:        func(f *sim.Faults) { f.Intensity = 1 },
-		Invariants: []string{invariant.Conservation, invariant.Quantiles, invariant.NoStrayLoad, invariant.Capacity},
-		Sometimes:  []string{"a successor was opened", "a job was COMPLETED"},
-		Body: oneJob(37, 7*time.Second, func(s *Stage, spec *protocol.JobSpec) {
-			spec.Workflows[0].Cores = check.Draw(s.Run, "cores", uint32(5), 4)
-		}),
 	}
 }
 

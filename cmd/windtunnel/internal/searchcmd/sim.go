@@ -278,11 +278,11 @@ func chosenScenarios(names []string) ([]*scenarios.Scenario, error) {
 	}
 	var chosen []*scenarios.Scenario
 	for _, name := range names {
-		i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == name })
-		if i < 0 {
+		s := scenarioNamed(all, name)
+		if s == nil {
 			return nil, fmt.Errorf("no scenario %q; %s", name, similarScenarios(all, name))
 		}
-		chosen = append(chosen, all[i])
+		chosen = append(chosen, s)
 	}
 	return chosen, nil
 }

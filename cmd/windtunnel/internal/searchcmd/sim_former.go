@@ -1,0 +1,44 @@
+package searchcmd
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/scenarios"
+)
+
+// formerScenarios has the names of released scripts, by the generated scenario that has their faults.
+var formerScenarios = map[string][]string{
+	"everything": {
+		"stalled-control-plane", "cancel-storm", "cancel-cut-off", "cancel-then-again", "dependent-disturbed",
+		"send-fails-after-the-cut", "windows-over-slow-links", "queue-disturbed", "datacenter-cut-off",
+		"deadline-extended-late", "resumes-after-the-last",
+	},
+	"generated-interruptions": {
+		"gate-and-others-restart", "gate-restarts-at-the-ends", "gate-restarts-between-workflows",
+		"gate-restarts-while-cut-off", "manager-restarts-at-dispatch", "manager-cut-off", "manager-leaves",
+	},
+	"generated-failovers": {
+		"gates-crash", "gates-crash-at-the-ends", "gates-change-during-cancel", "managers-one-dies",
+		"managers-take-turns", "managers-at-the-ends", "managers-dispatching", "managers-leave",
+		"managers-under-cancel", "managers-and-gate-restart",
+	},
+	"generated-recovery": {
+		"dependent-after-loss", "stages-resumed", "users-resumed", "managers-and-workers-die",
+		"death-before-the-answer", "death-after-the-last-entry", "shares-with-a-rest",
+	},
+	"generated-long-outages": {
+		"manager-never-returns", "never-replaced",
+	},
+}
+
+// scenarioNamed returns nil for an unknown name. A generated scenario runs under the name of a former script.
+func scenarioNamed(all []*scenarios.Scenario, name string) *scenarios.Scenario {
+	for _, s := range all {
+		if s.ID == name || slices.Contains(formerScenarios[s.ID], name) {
+			named := *s
+			named.ID = name
+			return &named
+		}
+	}
+	return nil
+}
