@@ -54,6 +54,9 @@ var generatedStatements = []string{
 var compoundStatements = []string{
 	"UPDATE a SET n = (SELECT max(n) + VALUE! FROM a) % 997 WHERE id = ID AND spare IS NULL",
 	"INSERT INTO child (n, spare) SELECT ID, NULL WHERE (SELECT count(*) FROM child) < 3",
+	"UPDATE a SET m = CASE id WHEN ID THEN 1 ELSE 0 END WHERE (m = 1 OR id = ID) AND spare IS NULL",
+	"SELECT n AS spare FROM a WHERE id = ID FOR UPDATE NOWAIT",
+	"SELECT id AS spare FROM b ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
 }
 
 // No read of the keys would escape the search, so each write returns what it has found. A semicolon separates requests.
@@ -230,7 +233,7 @@ func (g generatedServer) search(
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600))
 	}
-	flags := strings.Fields("races journey.yaml --json --seed=1 --seeds=1 --for=10h --shrink=0")
+	flags := strings.Fields("races journey.yaml --json --seed=1 --seeds=1 --for=10h --shrink=0 --skip=:")
 	command := exec.Command(s.windtunnel, slices.Concat(flags, []string{"--setup=" + g.setup + "<schema.sql"}, args)...)
 	messages, groups := &strings.Builder{}, map[string]generatedGroup{}
 	command.Dir, command.Stderr = s.folder, messages

@@ -3,6 +3,7 @@ package manual_test
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"database/sql"
 	"encoding/json"
 	"fmt"
@@ -35,13 +36,38 @@ var singleStatements = []generatedHandler{
 }
 
 // The brute force of TestGeneratedServicesOnRealServers shares the steps of the search. This test shares nothing with
-// it: the service and PostgreSQL are ordinary processes, and the requests are really concurrent.
+// it: the service and its database are ordinary processes, and the requests are really concurrent.
 func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) {
 	need.Postgres(t)
-	server := generatedServers["postgres"]
+	need.MySQL(t)
+	for kind, server := range realServers {
+		t.Run(kind, func(t *testing.T) { compareWithRealServer(t, generatedServers[kind], server) })
+	}
+}
+
+// realServer is a database outside of the simulation.
+type realServer struct {
+	start    func(*testing.T) (source string)
+	reset    string
+	first    []generatedHandler // All orders of these must be run.
+	journeys int                // generated ones, at night
+}
+
+var realServers = map[string]realServer{
+	"postgres": {startRealPostgres, "DROP SCHEMA public CASCADE; CREATE SCHEMA public;", singleStatements, 19},
+	"mysql": {
+		startRealMariaDB, "DROP DATABASE test; CREATE DATABASE test; USE test; DROP VIEW IF EXISTS mysql.hidden;",
+		[]generatedHandler{
+			{Isolation: sql.LevelRepeatableRead, Statements: []string{"SELECT n FROM total", "UPDATE b SET n = 5"}},
+			{Isolation: sql.LevelReadCommitted, Statements: []string{"SELECT peek()", "UPDATE a SET n = VALUE!"}},
+		}, 9,
+	},
+}
+
+func compareWithRealServer(t *testing.T, server generatedServer, native realServer) {
 	s := server.copyService(t)
-	journeys := [][]generatedHandler{singleStatements}
-	for seed := range need.AtFull(0, 18) {
+	journeys := [][]generatedHandler{native.first}
+	for seed := range need.AtFull(0, native.journeys) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		journeys = append(journeys, nil)
 		for range 9 {
@@ -56,14 +82,14 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 		for i := range 2*len(handlers) - 1 {
 			names = append(names, handlerName(i/2)+","+handlerName((i+1)/2))
 		}
-		groups := server.search(t, s, handlers, reduced, "--with=postgres", "--ignore=a,b,parent,child,logged",
+		groups := server.search(t, s, handlers, reduced, server.with[0], "--ignore=a,b,parent,child,logged",
 			"--run=^("+strings.Join(names, "|")+")$", "--", ".", server.driver, server.source, server.readState)
 		if service.url == "" {
-			service = startRealService(t, s.folder, server)
+			service = startRealService(t, s.folder, server, native.start(t))
 		}
-		service.execute("DROP SCHEMA public CASCADE; CREATE SCHEMA public;" + server.wholeSchema())
+		service.execute(native.reset + server.wholeSchema())
 		for i, name := range names {
-			if g := groups[name]; g.isComplete() {
+			if g := groups[name]; g.Count > 0 && g.Bound == "" {
 				seen := service.outcomes(handlers, i/2, (i+1)/2)
 				if handlers[i/2].Isolation == sql.LevelSerializable {
 					g.outcomes, seen = withoutAbortedResults(g.outcomes), withoutAbortedResults(seen)
@@ -77,7 +103,7 @@ func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) 
 		}
 	}
 	t.Logf("%d services have all orders, and %d outcomes on a real server", complete, outcomes)
-	require.GreaterOrEqual(t, complete, 2*len(singleStatements)-1)
+	require.GreaterOrEqual(t, complete, 2*len(native.first)-1)
 }
 
 // withoutAbortedResults leaves out how far a failed handler has come. Which statement gets a serialization failure
@@ -105,11 +131,11 @@ type realService struct {
 	url string
 }
 
-func startRealService(t *testing.T, folder string, server generatedServer) realService {
+func startRealService(t *testing.T, folder string, server generatedServer, source string) realService {
 	binary := filepath.Join(t.TempDir(), "service")
 	printed, err := exec.Command("go", "build", "-C", folder, "-o", binary, ".").CombinedOutput()
 	require.NoError(t, err, "%s", printed)
-	command := exec.Command(binary, server.driver, "user=postgres host="+startRealPostgres(t), server.readState)
+	command := exec.Command(binary, server.driver, source, server.readState)
 	command.Env, command.Stderr = []string{"REAL=1"}, os.Stderr
 	output, err := command.StdoutPipe()
 	require.NoError(t, err)
@@ -120,8 +146,29 @@ func startRealService(t *testing.T, folder string, server generatedServer) realS
 	return realService{t, "http://" + strings.TrimSpace(address) + "/"}
 }
 
-// startRealPostgres returns the folder of the server's socket.
-func startRealPostgres(t *testing.T) (folder string) {
+func startRealMariaDB(t *testing.T) (source string) {
+	folder, err := os.MkdirTemp("", "mariadb") // The path of t.TempDir is too long for a socket.
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(folder) })
+	flags := []string{"--no-defaults", "--datadir=" + folder, "--innodb-log-file-size=8M"}
+	install := append(slices.Clip(flags), "--auth-root-authentication-method=normal", "--skip-name-resolve")
+	printed, err := exec.Command("mariadb-install-db", install...).CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	program, _ := exec.LookPath("mariadbd") // Debian has it outside of a user's path.
+	command := exec.Command(cmp.Or(program, "/usr/sbin/mariadbd"),
+		append(flags, "--user=root", "--skip-networking", "--socket="+folder+"/socket")...)
+	output, err := command.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, command.Start())
+	t.Cleanup(func() { command.Process.Kill(); command.Wait() })
+	for lines := bufio.NewScanner(output); !strings.Contains(lines.Text(), "ready for connections"); {
+		printed = fmt.Appendln(printed, lines.Text())
+		require.True(t, lines.Scan(), "%s", printed)
+	}
+	return "root@unix(" + folder + "/socket)/test?multiStatements=true"
+}
+
+func startRealPostgres(t *testing.T) (source string) {
 	const nobody = 65534
 	folder, err := os.MkdirTemp("", "postgres") // Only its owner may enter the parent of t.TempDir.
 	require.NoError(t, err)
@@ -142,7 +189,7 @@ func startRealPostgres(t *testing.T) (folder string) {
 	control("initdb", "-o", "-U postgres --no-sync --locale=C")
 	control("start", "-t", "600", "-l", "log", "-o", "-c listen_addresses= -k "+folder)
 	t.Cleanup(func() { control("stop", "-t", "600", "-m", "immediate") })
-	return folder
+	return "user=postgres host=" + folder
 }
 
 func (s realService) post(path string, h generatedHandler) string {
@@ -170,8 +217,8 @@ func (s realService) outcomes(handlers []generatedHandler, pair ...int) []string
 	const tries = 40
 	save, restore := "", "DELETE FROM child;"
 	for _, table := range []string{"a", "b", "parent", "child"} {
-		save += fmt.Sprintf("DROP TABLE IF EXISTS saved_%s; CREATE TABLE saved_%[1]s AS TABLE %[1]s;", table)
-		restore += fmt.Sprintf("DELETE FROM %s; INSERT INTO %[1]s TABLE saved_%[1]s;", table)
+		save += fmt.Sprintf("DROP TABLE IF EXISTS saved_%s; CREATE TABLE saved_%[1]s AS SELECT * FROM %[1]s;", table)
+		restore += fmt.Sprintf("DELETE FROM %s; INSERT INTO %[1]s SELECT * FROM saved_%[1]s;", table)
 	}
 	s.execute(save)
 	seen := map[string]bool{}

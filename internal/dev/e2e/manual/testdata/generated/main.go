@@ -4,9 +4,11 @@
 package main
 
 import (
+	"context"
 	"crypto/rand"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	mathrand "math/rand/v2"
@@ -123,6 +125,20 @@ func reportOutcome() {
 	episode.begun, episode.results = 0, nil
 }
 
+// execute runs a statement in a transaction. On MySQL, two writes outside of one would keep a group from all orders.
+func execute(text string) error {
+	if os.Args[1] != "mysql" || isReal {
+		_, err := db.Exec(text)
+		return err
+	}
+	tx, err := db.BeginTx(context.Background(), &sql.TxOptions{Isolation: sql.LevelReadCommitted})
+	if err != nil {
+		return err
+	}
+	_, err = tx.Exec(text)
+	return errors.Join(err, tx.Commit())
+}
+
 func serve(w http.ResponseWriter, r *http.Request) {
 	var h handler
 	if err := json.NewDecoder(r.Body).Decode(&h); err != nil {
@@ -134,7 +150,7 @@ func serve(w http.ResponseWriter, r *http.Request) {
 	results, err := h.run(r)
 	if err != nil && results == nil && h.Refusal != 0 {
 		http.Error(w, `{"error": "busy"}`, h.Refusal)
-	} else if _, err := db.Exec(h.Last); err != nil {
+	} else if err := execute(h.Last); err != nil {
 		log.Fatal(err)
 	}
 	episode.Lock()
