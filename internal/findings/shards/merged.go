@@ -139,7 +139,8 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		}
 	}
 	slices.SortFunc(m.Findings, func(a, b Finding) int {
-		return cmp.Or(slices.Index(statuses, a.Status)-slices.Index(statuses, b.Status), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(slices.Index(statuses, a.Status)-slices.Index(statuses, b.Status), a.Rank-b.Rank,
+			cmp.Compare(a.ID, b.ID))
 	})
 	return m
 }

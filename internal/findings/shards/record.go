@@ -19,8 +19,9 @@ import (
 const format = 1
 
 // revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
-// the history of a folder, and revision 3 the rates of earlier nights. A record without a revision is of the first.
-const revision = 3
+// the history of a folder, revision 3 the rates of earlier nights, and revision 4 ranks. A record without a revision is
+// of the first.
+const revision = 4
 
 // The records within a folder. They are not at its top, where every .json file is a failure.
 const (
@@ -75,6 +76,7 @@ type Failure struct {
 	File     string   `json:"file,omitempty"`     // its name in the folder; empty if there is none
 	Replayer string   `json:"replayer,omitempty"` // the command that replays File, without that argument
 	Accepted string   `json:"accepted,omitempty"` // why it does not count
+	Rank     int      `json:"rank,omitempty"`     // lower for more serious failures
 }
 
 // Record is the latest call in the folder of a shard.

@@ -24,6 +24,7 @@ type Finding struct {
 	// requests of that group to a real server.
 	Title    string `json:"title,omitempty"`
 	Curl     string `json:"curl,omitempty"`
+	Rank     int    `json:"-"` // Reports list findings with lower ranks first.
 	Kind     Kind   `json:"kind"`
 	Function string `json:"function,omitempty"` // A crash or a race happened in this function.
 	Key      string `json:"key"`                // identifies the failure by a position and what happened there

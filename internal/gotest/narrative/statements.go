@@ -23,6 +23,8 @@ type Statements struct {
 	Shown   []Statement        `json:"shown"`             // ordered by time
 	Total   int                `json:"total"`
 	TestLog []string           `json:"test_log,omitempty"` // the last lines that the test itself logged
+	// OfRequests has all statements if the run has concurrent requests, ordered by time.
+	OfRequests []Statement `json:"-"`
 }
 
 // Statement is an SQL statement or a Redis command.
@@ -37,6 +39,10 @@ type Statement struct {
 	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
 	Isolation    string `json:"isolation,omitempty"`
 	gotest.Place        // the sender's innermost line in the module of the test or program
+
+	Request int  `json:"-"` // see overlay.Segment
+	Races   bool `json:"-"` // see dbwire.RacingPair
+	Failed  bool `json:"-"`
 
 	message string // of the failure, if the report shows the statement
 }
@@ -54,10 +60,14 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	for _, tx := range all {
 		result.Total += len(tx.Statements)
 	}
+	senders := sendersOf(t.Package, r.Guests)
+	if slices.ContainsFunc(all, func(tx *dbwire.Transaction) bool { return tx.Request > 0 }) {
+		result.OfRequests = withRacingPair(all, dbwire.RacingPair(all, selected, wordsOf(f.Key)), senders)
+	}
 	all = slices.DeleteFunc(all, func(tx *dbwire.Transaction) bool {
 		return !slices.Contains(selected.Transactions, tx)
 	})
-	clients, senders := clientNames(all), sendersOf(t.Package, r.Guests)
+	clients := clientNames(all)
 	for _, tx := range withFewerStatements(all) {
 		result.Shown = append(result.Shown, statementsOf(tx, clients[moment{tx.Conn, tx.Statements[0].At}], senders)...)
 	}
@@ -67,6 +77,18 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 		result.Shown[i].message = f.Message
 	}
 	return result
+}
+
+func withRacingPair(all []*dbwire.Transaction, pair []*dbwire.Statement, senders map[moment]gotest.Place) []Statement {
+	var marked []Statement
+	for _, tx := range all {
+		for i, s := range statementsOf(tx, tx.Client, senders) {
+			s.Request, s.Races, s.Failed = tx.Request, slices.Contains(pair, tx.Statements[i]), tx.Statements[i].Failed
+			marked = append(marked, s)
+		}
+	}
+	slices.SortStableFunc(marked, func(a, b Statement) int { return cmp.Compare(a.At, b.At) })
+	return marked
 }
 
 // withFewerStatements returns transactions that fit into a report, if leaving out statements achieves that. Each keeps

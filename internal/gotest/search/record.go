@@ -44,7 +44,7 @@ func (r *recorder) record(f explain.Finding) {
 	}
 	recorded := shards.Failure{
 		Cause: causeOf(f), Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
-		Message: f.Message, Accepted: f.Accepted,
+		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
 	for _, test := range f.Also {
 		recorded.Also = append(recorded.Also, f.Package+"."+test)
