@@ -8,7 +8,7 @@ import (
 // driverSource has the packages that the driver of `windtunnel races` imports. Only a package in this folder can embed
 // them all. A test of internal/races/workspace fails if one is missing.
 //
-//go:embed go.mod internal/abi/*/*.go internal/races/*/*.go internal/db/*/*.go
+//go:embed go.mod internal/abi/*/*.go internal/races/driver/*.go internal/races/journey/*.go internal/db/*/*.go
 //go:embed internal/base/eventtext/*.go internal/base/peers/*.go internal/base/textfmt/*.go internal/base/urlroute/*.go
 //go:embed core/*.go core/internal/bounds/*.go core/load/*.go core/load/*/*.go core/stats/*.go core/wire/*.go
 //go:embed sim/*.go sim/assert/*.go sim/check/*.go sim/check/model/*.go sim/choice/*.go sim/cluster/*.go

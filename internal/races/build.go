@@ -54,7 +54,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 			return fmt.Errorf("the journey %q does not work when it is sent step by step: %w", j.Name, err)
 		}
 		plan := j.Plan(effects, s.spec.Settings)
-		groups = append(groups, plan.Groups...)
+		groups, s.incidental = append(groups, s.withDerived(ctx, b, plan)...), append(s.incidental, plan.Incidental...)
 		unlikely += plan.Unlikely
 		steps, writers, similar = steps+len(j.Steps), writers+plan.Writers, similar+plan.Similar
 	}
@@ -214,17 +214,6 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	for _, step := range j.Steps {
 		s.observed[step.ID] = observation{baseline: baseline}
 	}
-	switch {
-	case err != nil:
-		return nil, err
-	case len(r.Records.All(records.Mark)) == journey.FirstStepMark+len(j.Steps): // Only the probe may have failed.
-	case r.TimedOut:
-		return nil, fmt.Errorf("it takes longer than %v", maxJourneyTime)
-	case r.Failure != nil:
-		return nil, errors.New(strings.TrimSpace(r.Failure.Message + "\n" + test.Remedy(r)))
-	default:
-		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
-	}
 	var marks []journey.Mark
 	for _, entry := range r.Records.All(records.Mark) {
 		mark := journey.Mark{At: entry.At}
@@ -234,6 +223,18 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 		marks = append(marks, mark)
 	}
 	statements, until := serviceStatements(r.Guests)
+	marks, statements, again := journey.CutRepetitions(marks, statements)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(marks) == journey.FirstStepMark+len(j.Steps): // Only the probe may have failed.
+	case r.TimedOut:
+		return nil, fmt.Errorf("it takes longer than %v", maxJourneyTime)
+	case r.Failure != nil:
+		return nil, errors.New(strings.TrimSpace(r.Failure.Message + "\n" + test.Remedy(r)))
+	default:
+		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
+	}
 	if until <= marks[len(marks)-2].At { // The driver sends a query for each mark.
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
@@ -247,6 +248,9 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	s.idle = slices.Concat(s.idle, journey.Idle(marks, statements), late)
 	s.skipsLocked = s.skipsLocked || slices.ContainsFunc(statements, skipsLocked)
 	effects := journey.Effects(marks, statements, late...)
+	for i, reads := range again {
+		effects[i].NoteRepetition(reads)
+	}
 	for i, step := range j.Steps {
 		s.observed[step.ID] = observation{baseline, effects[i].Statements}
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/sequencer"
@@ -25,11 +24,11 @@ type reusedCluster struct {
 	members batch
 	current int // the index of the latest member that has begun
 	until   time.Time
-	how     equivalence.Ordering
+	how     journey.Ordering
 	tap     nodes.Tap // decides what the driver runs
 }
 
-func (e *enumerator) newCluster(b batch, how equivalence.Ordering) *reusedCluster {
+func (e *enumerator) newCluster(b batch, how journey.Ordering) *reusedCluster {
 	limit := min(time.Until(e.Until), maxClusterTime)
 	return &reusedCluster{enumerator: e, members: b.sharers(), how: how, until: time.Now().Add(limit)}
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -67,9 +66,9 @@ func (e *enumerator) runBatches(
 
 // runOrders starts one cluster for the orders of the first groups of a batch.
 func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
-	c := e.newCluster(b, equivalence.ManyGroups)
+	c := e.newCluster(b, journey.ManyGroups)
 	if b[0].isolation == alone {
-		c.how = equivalence.ManyOrders
+		c.how = journey.ManyOrders
 	}
 	c.tap = e.newSequencer(c.begins, c.sequence()...)
 	r, err := c.run(ctx, run.Options{})

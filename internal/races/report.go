@@ -19,10 +19,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/orders"
+	"github.com/windtunnel/windtunnel/internal/races/racepage"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Describe implements search.Suite. It gives a finding its title, and writes its curl commands beside its file.
+// Describe implements search.Suite. It gives a finding its title, and writes its page and its curl commands.
 func (s *suite) Describe(f *explain.Finding) error {
 	g, _ := s.group(f.Test)
 	script, err := s.spec.Journeys.Script(g)
@@ -30,8 +31,10 @@ func (s *suite) Describe(f *explain.Finding) error {
 		return err
 	}
 	what := f.Kind.String()
-	if rank := s.verdictOf(f.Key).Rank; rank != journey.Unranked {
-		what = rank.String()
+	v := s.verdictOf(f.Key)
+	f.Rank = s.priorityOf(v)
+	if v.Rank != journey.Unranked {
+		what = v.Rank.String()
 	}
 	if f.Statements != nil && f.Statements.Anomaly != "" {
 		what += fmt.Sprintf(" (%s)", f.Statements.Anomaly)
@@ -45,16 +48,35 @@ func (s *suite) Describe(f *explain.Finding) error {
 		return nil
 	}
 	path := findings.Beside(f.File, ".sh")
-	if err := outfile.Write(path, []byte(script.Curl(g.Title(), s.verdictOf(f.Key).AllPlaces...))); err != nil {
+	if err := outfile.Write(path, []byte(script.Curl(g.Title(), v.AllPlaces...))); err != nil {
 		return err
 	}
 	f.Curl = search.ShortPath(path)
-	return nil
+	if v.Rank == journey.Unranked || f.Statements == nil { // The diagram of the cluster shows a crash better.
+		return nil
+	}
+	return outfile.Fill(findings.Beside(f.File, ".html"), racepage.New(*f, script, v).Write)
+}
+
+// priorityOf returns explain.Finding.Rank. Wrong data in sessions and logs follows the server errors.
+func (s *suite) priorityOf(v journey.Verdict) int {
+	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidental) {
+		return 2*int(journey.NoRecovery) + 1
+	}
+	return 2 * int(v.Rank)
 }
 
 // Merge implements search.Suite. It orders the findings by their ranks, and keeps one for each cause.
 func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
-	return mergeCauses(all, func(f explain.Finding) signature { return signatureOf(f, s.verdictOf(f.Key)) })
+	kept, merged = mergeCauses(all, func(f explain.Finding) signature {
+		c := signatureOf(f, s.verdictOf(f.Key))
+		if g, ok := s.group(f.Test); ok {
+			c.group = g.Family()
+		}
+		return c
+	})
+	slices.SortStableFunc(kept, func(a, b explain.Finding) int { return cmp.Compare(a.Rank, b.Rank) })
+	return kept, merged
 }
 
 // signature is what is compared to tell whether one finding explains another.
@@ -132,16 +154,20 @@ func isSubset(part, all []string) bool {
 }
 
 // mergeCauses sorts findings by their ranks, and separates those that another one explains. An accepted finding
-// explains no other, and one with an earlier file is kept.
+// explains only the findings of groups that are derived from its own, and one with an earlier file is kept.
 func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (kept, merged []explain.Finding) {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b explain.Finding) int {
 		x, y := sign(a), sign(b)
-		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(x.size(), y.size()))
+		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(x.size(), y.size()),
+			cmp.Compare(len(a.Test)-len(x.group), len(b.Test)-len(y.group))) // Derived groups have longer names.
 	})
 	for _, f := range all {
 		at := slices.IndexFunc(kept, func(other explain.Finding) bool {
-			return other.Accepted == "" && sign(other).explains(sign(f))
+			if other.Accepted != "" {
+				return f.Test != other.Test && strings.Replace(f.Key, f.Test, sign(f).group, 1) == other.Key
+			}
+			return sign(other).explains(sign(f))
 		})
 		if at < 0 || f.Known || f.Accepted != "" {
 			kept = append(kept, f)
@@ -191,7 +217,7 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 	if len(random) > 0 {
 		text += "not compared: the values that differ between serial runs, in " + strings.Join(random, ", ") + "\n"
 	}
-	return text + s.describeOrders(searched), others
+	return text + strings.Join(s.advice, "") + s.describeOrders(searched), others
 }
 
 // withDifferingOrders adds the orders in which only responses differ to the counts of the random runs.

@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -26,7 +26,7 @@ func (e *enumerator) needsScreening(g *groupSearch) bool {
 
 // screen gives the first groups of a batch their random runs.
 func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
-	c := e.newCluster(b, equivalence.RandomGroups)
+	c := e.newCluster(b, journey.RandomGroups)
 	c.tap = &screener{reusedCluster: c}
 	r, err := c.run(ctx, run.Options{Chooser: choice.NewSeeded(choice.HashString(e.Base, b[0].group.Name()))})
 	if err != nil {

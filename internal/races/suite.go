@@ -20,7 +20,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -44,6 +43,8 @@ type suite struct {
 	// oneAtATime says that the service seems to have a single worker.
 	oneAtATime  bool
 	skipsLocked bool           // the service has sent a statement with SKIP LOCKED
+	incidental  []string       // see journey.Plan
+	advice      []string       // lines about the groups that could not be derived
 	searches    []*groupSearch // the searches of the latest call of Enumerate
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
@@ -114,9 +115,9 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	}
 	if director := orders.Replay(o.Chooser); director != nil {
 		q := s.newSequencer(nil, sequencer.Group{Director: director, Requests: len(g.Steps)})
-		return s.start(ctx, t, p, o, equivalence.OneOrder, q)
+		return s.start(ctx, t, p, o, journey.OneOrder, q)
 	}
-	return s.start(ctx, t, p, o, equivalence.Unordered)
+	return s.start(ctx, t, p, o, journey.Unordered)
 }
 
 func (s *suite) newSequencer(begins func(int, time.Duration) bool, groups ...sequencer.Group) *sequencer.Sequencer {
@@ -127,10 +128,10 @@ func (s *suite) newSequencer(begins func(int, time.Duration) bool, groups ...seq
 
 // start runs the driver, and keeps its verdict.
 func (s *suite) start(
-	ctx context.Context, t run.Test, p overlay.Run, o run.Options, how equivalence.Ordering, taps ...nodes.Tap,
+	ctx context.Context, t run.Test, p overlay.Run, o run.Options, how journey.Ordering, taps ...nodes.Tap,
 ) (run.Result, error) {
 	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFile)
-	if how != equivalence.Unordered {
+	if how != journey.Unordered {
 		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
 	}
 	service := &nodes.Service{Files: s.files, Taps: append(s.newTaps(), taps...)}
@@ -153,7 +154,9 @@ func (s *suite) start(
 		s.unjudged[e.Name] = cmp.Or(s.unjudged[e.Name], e.Text)
 	}
 	if key, v, ok := journey.ReadVerdict(r.Records); ok {
-		s.verdicts[key] = v
+		if _, known := s.verdicts[key]; !known || p.Describe { // The report is about the described run.
+			s.verdicts[key] = v
+		}
 	}
 	return r, err
 }

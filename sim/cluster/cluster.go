@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"encoding/json"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -13,11 +11,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 )
 
 // Cluster is the network of a test: the test itself and the nodes that it starts.
 type Cluster struct {
 	t         testing.TB
+	host      *dbstate.Host
 	authority *authority // nil: UseTLS was not called
 
 	checkedHistory atomic.Bool // checkedHistory says that Linearizable has had a history with a response.
@@ -50,7 +50,7 @@ func New(t testing.TB) *Cluster {
 	if !hosted {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())
 	}
-	c := &Cluster{t: t, service: &service{}}
+	c := &Cluster{t: t, host: &dbstate.Host{T: t}, service: &service{}}
 	if takeTurn(t) > 1 {
 		c.do(control.Request{Action: control.Clear})
 	}
@@ -109,24 +109,9 @@ func (c *Cluster) Run(name, program string, args ...string) (output string, code
 func (c *Cluster) do(r control.Request) control.Reply {
 	c.t.Helper()
 	c.service.note(r)
-	reply, err := request(r)
-	if err == nil && reply.Error != "" {
-		err = fmt.Errorf("%s", reply.Error)
-	}
+	reply, err := c.host.Send(r)
 	if err != nil {
-		c.t.Fatalf("cluster: %s %s: %v", r.Action, r.Node, err)
+		c.t.Fatal(err)
 	}
 	return reply
-}
-
-func request(r control.Request) (reply control.Reply, err error) {
-	host, err := net.Dial("tcp", control.Address)
-	if err != nil {
-		return reply, err
-	}
-	defer host.Close()
-	if err := json.NewEncoder(host).Encode(r); err != nil {
-		return reply, err
-	}
-	return reply, json.NewDecoder(host).Decode(&reply)
 }

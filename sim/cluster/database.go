@@ -2,10 +2,7 @@ package cluster
 
 import (
 	"fmt"
-	"io"
-	"net"
 	"runtime"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
@@ -27,29 +24,6 @@ func (c *Cluster) applyOptions(
 		}
 	}
 	return guest, functions, primaries
-}
-
-// maxQueryTime is how long the statements on one connection may wait, in virtual time.
-const maxQueryTime = 5 * time.Minute
-
-// connect also waits for a server that is starting. It calls no t.Helper: that would be one more scheduling point, and
-// failure files name a delay by the number of its point.
-func connect[S dbwire.Session](
-	name, address, database string, logIn func(io.ReadWriteCloser, string) (S, error),
-) (session S, _ net.Conn, _ error) {
-	for deadline := time.Now().Add(recoveryTime); ; time.Sleep(100 * time.Millisecond) {
-		conn, err := net.DialTimeout("tcp", address, recoveryTime)
-		if err == nil {
-			_ = conn.SetDeadline(time.Now().Add(maxQueryTime)) // it is open
-			if session, err = logIn(conn, database); err == nil {
-				return session, conn, nil
-			}
-			conn.Close()
-		}
-		if time.Now().After(deadline) {
-			return session, nil, fmt.Errorf("connect to %s: %w", name, err)
-		}
-	}
 }
 
 func (n *Node) query(session dbwire.Session, sql string) []dbwire.Rows {

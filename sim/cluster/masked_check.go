@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
 )
 
 // maskedCheck is SerialEquivalence and RetrySafety as they were under the second model of the machine: it leaves out
@@ -51,7 +52,7 @@ func (s *maskedCheck) sendWithRetries() (snapshot, [][]int) {
 		_, err := request.Send()
 		s.c.Calm()
 		for retry := 0; err != nil && retry < maxRetries; retry++ {
-			time.Sleep(startTime)
+			time.Sleep(servicecheck.StartTime)
 			_, err = request.Send()
 		}
 		if err != nil {
@@ -78,7 +79,7 @@ func (s *maskedCheck) startService() {
 	if s.db == nil {
 		s.c.t.Fatal("cluster: the function that starts the service must return its database")
 	}
-	time.Sleep(startTime)
+	time.Sleep(servicecheck.StartTime)
 }
 
 func (s *maskedCheck) setReporting(action control.Action) {
@@ -89,7 +90,7 @@ func (s *maskedCheck) setReporting(action control.Action) {
 // judge fails the test under a name unless one of the orders explains what was seen. how says how that came about.
 func (s *maskedCheck) judge(name, how string, seen snapshot, orders [][]int) {
 	s.c.t.Helper()
-	time.Sleep(settleTime)
+	time.Sleep(servicecheck.SettleTime)
 	s.setReporting(control.Mute)
 	defer s.setReporting(control.Unmute)
 	seen.addTables(s.db)
@@ -116,7 +117,8 @@ func (s *maskedCheck) judge(name, how string, seen snapshot, orders [][]int) {
 		}
 		for _, d := range differences[:min(len(differences), maxShown)] {
 			if i < maxShown {
-				fmt.Fprintf(&message, "%s: %s %s, but %s %s\n", d.subject, d.own, how, d.other, describeOrder(order))
+				fmt.Fprintf(&message, "%s: %s %s, but %s %s\n", d.subject, d.own, how, d.other,
+					equivalence.DescribeOrder(order))
 			}
 		}
 	}
@@ -156,7 +158,7 @@ func (s *maskedCheck) runSerially(order []int, shifted bool) snapshot {
 		response, err := s.requests[i].Send()
 		result.addResponse(i, response, err)
 	}
-	time.Sleep(settleTime)
+	time.Sleep(servicecheck.SettleTime)
 	result.addTables(s.db)
 	return result
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 	"github.com/windtunnel/windtunnel/internal/db/mysql"
 )
 
@@ -68,7 +69,7 @@ func (m *MySQL) Query(sql string) [][]string {
 
 func (m *MySQL) connect() (*mysql.Session, net.Conn) {
 	m.c.t.Helper()
-	session, conn, err := connect(m.name, m.Address(), m.database, mysql.Connect)
+	session, conn, err := dbstate.Connect(m.name, m.Address(), m.database, mysql.Connect)
 	if err != nil {
 		m.c.t.Fatalf("cluster: %v", err)
 	}

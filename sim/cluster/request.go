@@ -73,8 +73,6 @@ type statusError struct {
 	code int
 }
 
-func (e statusError) StatusOfResponse() int { return e.code }
-
 // rejected matches the responses with which a service says that a request is wrong.
 var rejected = regexp.MustCompile(`^4\d\d( |$)`)
 
@@ -92,7 +90,7 @@ func isUnanswered(err error) bool {
 
 // responseOf classifies what Send has returned.
 func responseOf(text string, err error) equivalence.Response {
-	var status interface{ StatusOfResponse() int }
+	var status statusError
 	switch {
 	case err == nil && rejected.MatchString(text):
 		return equivalence.Response{Outcome: equivalence.Rejected, Text: text}
@@ -102,7 +100,7 @@ func responseOf(text string, err error) equivalence.Response {
 		return equivalence.Response{Outcome: equivalence.Errored, Text: "no response: " + err.Error()}
 	case !errors.As(err, &status):
 		return equivalence.Response{Outcome: equivalence.Unknown, Text: err.Error()}
-	case status.StatusOfResponse() < http.StatusInternalServerError:
+	case status.code < http.StatusInternalServerError:
 		return equivalence.Response{Outcome: equivalence.Declined, Text: err.Error()}
 	}
 	return equivalence.Response{Outcome: equivalence.Errored, Text: err.Error()}

@@ -143,10 +143,10 @@ func viewOf(n *Node) (sentinelView, error) {
 	for i := 1; i < len(reply); i += 2 {
 		fields[reply[i-1]] = reply[i]
 	}
-	return sentinelView{
-		sentinel: n.name, primary: fields["ip"], flags: fields["flags"],
-		replicas: int(number(fields["num-slaves"])), others: int(number(fields["num-other-sentinels"])),
-	}, err
+	view := sentinelView{sentinel: n.name, primary: fields["ip"], flags: fields["flags"]}
+	view.replicas, _ = strconv.Atoi(fields["num-slaves"]) // Without a reply, both are 0.
+	view.others, _ = strconv.Atoi(fields["num-other-sentinels"])
+	return view, err
 }
 
 // agreedPrimary returns the primary of those Sentinels that have responded, out of a total.

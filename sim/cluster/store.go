@@ -125,7 +125,7 @@ func (s *storeCheck) call(mayLosePower bool, words ...string) (end control.Reply
 	})
 	ended := make(chan control.Reply, 1)
 	go func() {
-		reply, _ := request(control.Request{Action: control.Wait, Node: s.n.name})
+		reply, _ := s.n.c.host.Send(control.Request{Action: control.Wait, Node: s.n.name})
 		ended <- reply
 	}()
 	select {

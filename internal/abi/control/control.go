@@ -121,7 +121,7 @@ type Disk struct {
 	After       bool          `json:"after,omitempty"` // the operation takes effect before the power fails
 }
 
-// Reply is the answer. It follows when the action has taken effect.
+// Reply follows when the action has taken effect.
 type Reply struct {
 	Error  string `json:"error,omitempty"`
 	Node   string `json:"node,omitempty"` // the name of the busiest one
@@ -131,7 +131,7 @@ type Reply struct {
 	Strict bool   `json:"strict,omitempty"` // the disk of the node that was added
 	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
 
-	Delayed time.Duration `json:"delayed,omitempty"` // see EndSlowReplies
+	Delayed time.Duration `json:"delayed,omitempty"` // see EndSlowReplies and EndOrder
 	Streams [][]byte      `json:"streams,omitempty"` // see Calls
 	Order   Order         `json:"order,omitzero"`    // see EndOrder
 

@@ -51,10 +51,11 @@ const (
 	IsCoupled  Use = "coupled" // An update may change columns that it does not name.
 )
 
-// Order is what the host has seen of an order that has ended.
+// Order is what the host has seen of an order that has ended. Reply.Delayed is the longest time for which a statement
+// has waited for other steps.
 type Order struct {
 	Slept    time.Duration // for how long replies were held because another request was sleeping
-	Conflict bool          // a statement has had a deadlock, or has violated a key
+	Conflict bool          // see EndSlowReplies
 	Settles  bool          // the data must be at rest before it is read
 	// Skipped has the tables in which SKIP LOCKED may have skipped a row since the requests began.
 	Skipped []string

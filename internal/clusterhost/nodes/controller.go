@@ -116,7 +116,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.GetShared:
 		return h.getShared(r)
 	case control.BeginSlowReplies:
-		h.c.delays.repliesLeft, h.c.delays.sum = maxSlowReplies, 0
+		h.c.delays.beginSlowReplies()
 	case control.EndSlowReplies:
 		return h.c.delays.endSlowReplies(), nil
 	case control.Calm:

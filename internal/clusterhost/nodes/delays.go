@@ -19,6 +19,8 @@ type delays struct {
 	outcome     *outcome
 	repliesLeft int           // number of replies that may still be delayed
 	sum         time.Duration // of the delays since slow replies have begun
+	concurrent  bool          // they have begun, and not ended
+	conflict    bool          // see control.EndSlowReplies
 }
 
 // draw returns 0 or one of some lengths. The first weight belongs to 0.
@@ -49,6 +51,10 @@ var slowReplyRarities = [...]uint32{3, 6, 24}
 
 const maxSlowReplies = 3
 
+func (dl *delays) beginSlowReplies() {
+	dl.repliesLeft, dl.sum, dl.concurrent, dl.conflict = maxSlowReplies, 0, true, false
+}
+
 // endSlowReplies returns for how long the run may have delayed a request, apart from short delays of goroutines.
 func (dl *delays) endSlowReplies() control.Reply {
 	delayed := dl.sum
@@ -57,8 +63,8 @@ func (dl *delays) endSlowReplies() control.Reply {
 			delayed += d.Kind.Stall()
 		}
 	}
-	dl.repliesLeft, dl.sum = 0, 0
-	return control.Reply{Delayed: delayed}
+	dl.repliesLeft, dl.sum, dl.concurrent = 0, 0, false
+	return control.Reply{Delayed: delayed, Order: control.Order{Conflict: dl.conflict}}
 }
 
 func (dl *delays) drawReplyDelay(r reply) time.Duration {
@@ -103,7 +109,8 @@ func (s *commitState) shape() uint8 {
 
 // mayDelayCommit reports whether the commit of the next request on a connection may be slow.
 func (dl *delays) mayDelayCommit(s *commitState) bool {
-	return s.SlowCommits && !s.inBlock && !dl.run.hasSecondModel() && !dl.roster.muted && !dl.roster.finished
+	return s.SlowCommits && !s.inBlock && !dl.run.hasSecondModel() && !dl.roster.finished &&
+		(!dl.roster.muted || dl.concurrent)
 }
 
 // drawCommitDelay lets the run decide how long a commit takes that begins at a moment. The first one of each statement
@@ -111,6 +118,9 @@ func (dl *delays) mayDelayCommit(s *commitState) bool {
 func (dl *delays) drawCommitDelay(server, client *node, s *commitState, at int64) time.Duration {
 	stream := dl.choices.stream(choice.Fault, fmt.Sprintf("commit/%s>%s %02x", client.Name, server.Name, s.shape()))
 	weights := []uint32{4 * uint32(min(1+stream.Draws(), 1<<20)), 1, 3}
+	if dl.roster.muted { // The cluster has many runs, and the last one deserves the chance of the first.
+		weights[0] = 4
+	}
 	if dl.run.hasLocal(dl.roster.test) { // Such tests were written for a server that is close and idle.
 		weights = []uint32{weights[0], 4}
 	}

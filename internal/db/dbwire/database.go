@@ -10,7 +10,9 @@
 package dbwire
 
 import (
+	"bytes"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
@@ -31,6 +33,8 @@ type Database struct {
 	NewTracker func() Tracker // nil if each reply belongs to the latest request
 	// DeferCommit divides a request with one statement outside of a transaction. It is nil if the protocol cannot.
 	DeferCommit func(request []byte) (_ Deferred, ok bool)
+	// ConflictCodes has the bytes that begin the SQLSTATE of the classes 23 and 40 in an error.
+	ConflictCodes []string
 
 	SQL                 bool // tables, logins and migrations; otherwise keys and a password
 	AnyPassword         bool // The simulated server checks no password.
@@ -40,6 +44,11 @@ type Database struct {
 	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
 	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
 	SnapshotAtFirstRead bool // at REPEATABLE READ; otherwise at the first statement
+}
+
+// HasConflict reports whether a reply has a deadlock, a serialization failure or a violated constraint.
+func (d *Database) HasConflict(reply []byte) bool {
+	return slices.ContainsFunc(d.ConflictCodes, func(code string) bool { return bytes.Contains(reply, []byte(code)) })
 }
 
 // Deferred is a request in two parts. The server has the result of the statement after the first.

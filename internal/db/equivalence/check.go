@@ -40,13 +40,20 @@ type Verdict struct {
 	// Throttled says that an Equivalent run has checked nothing, because the service has let in at most one request.
 	// That is no reason to end a search: the service may have a quota, and a race in which two requests pass it.
 	Throttled bool
+	// MayBeTimeout says that an Equivalent run has a server error that the delays of the search may have caused.
+	MayBeTimeout bool
+}
+
+// DiffersIn reports whether the run differs from each serial order in one of some tables.
+func (v Verdict) DiffersIn(isWanted func(table string) bool) bool {
+	return !slices.ContainsFunc(v.Mismatches, func(m Mismatch) bool {
+		return !slices.ContainsFunc(m.Differences, func(d Difference) bool { return isWanted(d.Table) })
+	})
 }
 
 // OnlyResponses reports whether some serial order has the tables of the run, and differs in its responses alone.
 func (v Verdict) OnlyResponses() bool {
-	return v.Finding == NoOrder && slices.ContainsFunc(v.Mismatches, func(m Mismatch) bool {
-		return !slices.ContainsFunc(m.Differences, func(d Difference) bool { return d.Request == 0 })
-	})
+	return v.Finding == NoOrder && !v.DiffersIn(func(table string) bool { return table != "" })
 }
 
 // Mismatch says how a run differs from one serial order.
@@ -54,6 +61,16 @@ type Mismatch struct {
 	Order       []int // Order has the indexes of requests.
 	Differences []Difference
 }
+
+// Culprit is the cause of a server error.
+type Culprit int
+
+// The culprits.
+const (
+	Service Culprit = iota
+	Outside         // a limiter, or a fault that the test has injected
+	Delay           // see Verdict.MayBeTimeout
+)
 
 // Check judges runs of one group of requests. It keeps its serial runs, so judging further runs needs few new ones.
 type Check struct {
@@ -63,9 +80,10 @@ type Check struct {
 	Serial func(order []int, kind Repetition) (Run, error)
 	// VerifyRequests asks whether each request works in some order. That may take a serial run for every order.
 	VerifyRequests bool
-	// IsExcused reports whether a fault or a delay explains the server error of a request, which has none in the given
-	// serial order. It may be nil. Its error ends the check.
-	IsExcused func(request int, order []int) (bool, error)
+	MeantToFail    []int // MeantToFail has the requests for which that is not asked.
+	// Blame finds the cause of the server error of a request, which has none in any serial order. Without it, that is
+	// the Service. Its error ends the check.
+	Blame func(run Run, request int) (Culprit, error)
 
 	orders map[string]*serialOrder
 	err    error
@@ -99,10 +117,13 @@ func (c *Check) Concurrent(run Run, ended []int) (Verdict, error) {
 			return !slices.ContainsFunc(orders, func(order []int) bool { return !holds(c.outcome(order, i)) })
 		}
 		switch {
-		case response.Outcome == Errored && always(func(o Outcome) bool { return o != Errored }) &&
-			!c.isExcused(i, ended):
-			v = Verdict{Finding: ServerError, Request: i}
-		case response.Outcome != Responded && c.VerifyRequests &&
+		case response.Outcome == Errored && always(func(o Outcome) bool { return o != Errored }):
+			culprit := c.blame(run, i)
+			v.MayBeTimeout = v.MayBeTimeout || culprit == Delay
+			if culprit == Service {
+				v = Verdict{Finding: ServerError, Request: i}
+			}
+		case response.Outcome != Responded && c.VerifyRequests && !slices.Contains(c.MeantToFail, i) &&
 			always(func(o Outcome) bool { return o != Responded }):
 			v = Verdict{Finding: NeverWorks, Request: i, Responses: c.serial(ended).run.Responses}
 		}
@@ -211,11 +232,11 @@ func (c *Check) requireEffect(run Run, order []int) Verdict {
 	return Verdict{Finding: NoEffect, Responses: c.serial(order).run.Responses}
 }
 
-func (c *Check) isExcused(request int, order []int) (excused bool) {
-	if c.IsExcused != nil && c.err == nil {
-		excused, c.err = c.IsExcused(request, order)
+func (c *Check) blame(run Run, request int) (culprit Culprit) {
+	if c.Blame != nil && c.err == nil {
+		culprit, c.err = c.Blame(run, request)
 	}
-	return excused
+	return culprit
 }
 
 func (c *Check) outcome(order []int, request int) Outcome {

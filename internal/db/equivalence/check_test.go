@@ -288,7 +288,9 @@ func TestAShiftThatBreaksARequestHidesNothing(t *testing.T) {
 	verdict, err := check.Retried(runOf(0, "ann|100", "ann|45", ok))
 	require.NoError(t, err)
 	require.Equal(t, Verdict{Finding: NoOrder, Mismatches: []Mismatch{{[]int{0}, []Difference{
-		{Table: "t", Key: "name = ann", Column: "value", Actual: "45", Expected: "75"},
+		{Table: "t", Key: "name = ann", Column: "value", Actual: "45", Expected: "75", Rows: Rows{
+			[]string{"name", "value"}, []string{"ann", "45"}, []string{"ann", "75"},
+		}},
 	}}}}, verdict)
 }
 
@@ -349,6 +351,17 @@ func TestRequestsMayTakeEffectInAnotherOrderThanTheyEnd(t *testing.T) {
 	verdict, err := check.Concurrent(runOf(0, "owner|nobody", "owner|ann", ok, ok), []int{0, 1})
 	require.NoError(t, err)
 	require.Equal(t, Equivalent, verdict.Finding)
+}
+
+func TestRefusedLoginsMustBothBeCounted(t *testing.T) {
+	refused := Response{Rejected, "401"}
+	check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
+		return runOf(0, "n|0", fmt.Sprint("n|", len(order)), refused, refused), nil
+	}}
+	v, err := check.Concurrent(runOf(0, "n|0", "n|1", refused, refused), []int{0, 1})
+	require.NoError(t, err)
+	require.Equal(t, NoOrder, v.Finding)
+	require.False(t, v.OnlyResponses())
 }
 
 func TestARefusedRequestWithoutEffectIsNoWrongData(t *testing.T) {

@@ -30,6 +30,24 @@ type Difference struct {
 	// Column is followed by the path within a JSON document, as in "payload.total". For a response, it is that path.
 	Column           string
 	Actual, Expected string
+	Rows             Rows // empty for a response
+}
+
+// Rows has the whole rows of a Difference. The cells of a row that one side lacks are nil.
+type Rows struct{ Columns, Actual, Expected []string }
+
+func (s *section) rows(actual, expected *node) (rows Rows) {
+	cells := func(row *node) (texts []string) {
+		for i := 0; row != nil && s.table != "" && i < len(row.children); i++ {
+			texts = append(texts, row.children[i].text)
+		}
+		return texts
+	}
+	for _, column := range s.columns {
+		rows.Columns = append(rows.Columns, column.Name)
+	}
+	rows.Actual, rows.Expected = cells(actual), cells(expected)
+	return rows
 }
 
 // describe returns the differences between the rows that a pairing has left without a partner.
@@ -45,7 +63,7 @@ func (m *matcher) describe(p *pairing) (differences []Difference) {
 	for _, row := range expected {
 		partner := p.counterpart(row, actual, len(expected) == len(actual) || len(p.expected) == len(p.actual))
 		if partner < 0 {
-			differences = append(differences, place.with(MissingRow, "", row.text))
+			differences = append(differences, place.with(MissingRow, "", row.text, p.rows(nil, row)))
 			continue
 		}
 		differences = append(differences, m.describeRow(p.section, row, actual[partner])...)
@@ -53,14 +71,14 @@ func (m *matcher) describe(p *pairing) (differences []Difference) {
 	}
 	for _, row := range actual[:min(len(actual), maxUnpaired)] {
 		if p.complete {
-			differences = append(differences, place.with(ExtraRow, row.text, ""))
+			differences = append(differences, place.with(ExtraRow, row.text, "", p.rows(row, nil)))
 		}
 	}
 	return differences
 }
 
-func (d Difference) with(kind DifferenceKind, actual, expected string) Difference {
-	d.Kind, d.Actual, d.Expected = kind, actual, expected
+func (d Difference) with(kind DifferenceKind, actual, expected string, rows Rows) Difference {
+	d.Kind, d.Actual, d.Expected, d.Rows = kind, actual, expected, rows
 	return d
 }
 
@@ -115,6 +133,7 @@ func (m *matcher) describeRow(s *section, expected, actual *node) (differences [
 	}
 	for i := range differences {
 		differences[i].Table, differences[i].Request, differences[i].Key = s.table, s.request, strings.Join(key, ", ")
+		differences[i].Rows = s.rows(actual, expected)
 	}
 	return differences
 }

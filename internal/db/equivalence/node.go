@@ -44,7 +44,9 @@ func rowNode(columns []Column, row Row) *node {
 	n, texts := &node{shape: list}, make([]string, len(row.Values))
 	for i, v := range row.Values {
 		cell := &node{shape: null, text: "NULL"}
-		if !v.Null {
+		if columns[i].IsResponse {
+			cell = responseNode(Response{Text: v.Text}).children[0]
+		} else if !v.Null {
 			cell = textNode(v.Text, false)
 		}
 		cell.name, texts[i] = columns[i].Name, cell.text

@@ -1,6 +1,10 @@
 package equivalence
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // Permutations returns all orders of some requests, the given one first.
 func Permutations(order []int) (all [][]int) {
@@ -32,4 +36,19 @@ func WithoutFailed(orders [][]int, failed func(request int) bool) [][]int {
 		orders = append(shorter, orders...)
 	}
 	return orders
+}
+
+// DescribeOrder returns a phrase such as "in the order 2, 1".
+func DescribeOrder(order []int) string {
+	var numbers []string
+	for _, i := range order {
+		numbers = append(numbers, fmt.Sprint(i+1))
+	}
+	switch len(order) {
+	case 0:
+		return "without any request"
+	case 1:
+		return "after request " + numbers[0] + " alone"
+	}
+	return "in the order " + strings.Join(numbers, ", ")
 }

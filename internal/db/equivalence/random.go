@@ -107,7 +107,7 @@ func (c *Check) uncomparedWrites() (places []string) {
 }
 
 func (r *Reference) uncomparedWrites() (places []string) {
-	for _, name := range tableNames(r.run.Before, r.run.After) {
+	for _, name := range storedTables(r.run.Before, r.run.After) {
 		if len(r.run.Before.Tables[name].Rows) != len(r.run.After.Tables[name].Rows) {
 			return nil
 		}

@@ -29,7 +29,11 @@ func (r Response) isConflict() bool {
 // withoutRefused revises the verdict NoOrder if the run equals an order without some of the refused requests. The data
 // is right then. A refusal that is no conflict, such as a passing 404, remains as a response that differs.
 func (c *Check) withoutRefused(run Run, orders [][]int, v Verdict) Verdict {
-	mayLack := func(i int) bool { return !run.Responses[i].comparable() || run.Responses[i].refuses() }
+	// A request that every order refuses, such as a login with a wrong password, must leave its usual trace.
+	mayLack := func(i int) bool {
+		isAccepted := func(order []int) bool { return !c.serial(order).run.Responses[i].refuses() }
+		return !run.Responses[i].comparable() || run.Responses[i].refuses() && slices.ContainsFunc(orders, isAccepted)
+	}
 	for _, order := range slices.Backward(WithoutFailed(orders, mayLack)) {
 		rest, m := run, Mismatch{Order: order}
 		rest.Responses = slices.Clone(run.Responses)

@@ -25,6 +25,9 @@ type State struct {
 	Sequences map[string]int64 // Sequences has the latest value that was drawn from each.
 }
 
+// ReadsTable has the responses to requests that only read, and that were sent when the other tables had been read.
+const ReadsTable = "(later reads)"
+
 // Table is a table of PostgreSQL or MySQL, or the keys of a Redis server. The order of its rows does not matter.
 type Table struct {
 	Columns []Column
@@ -36,7 +39,8 @@ type Column struct {
 	Name string
 	Key  bool // Key says that the column is part of the primary key.
 	// Sequence names the sequence that the schema gives as the source of the values, also through foreign keys.
-	Sequence string
+	Sequence   string
+	IsResponse bool `json:",omitempty"` // IsResponse says that the values are compared as responses are.
 }
 
 // Row has one value for each column.
@@ -173,11 +177,16 @@ func tableNames(states ...State) (names []string) {
 	return slices.Compact(names)
 }
 
+// storedTables is tableNames without ReadsTable.
+func storedTables(states ...State) []string {
+	return slices.DeleteFunc(tableNames(states...), func(name string) bool { return name == ReadsTable })
+}
+
 func (r Run) changes(table string) bool {
 	return !sameRows(r.Before.Tables[table].Rows, r.After.Tables[table].Rows)
 }
 
-func (r Run) hasEffect() bool { return slices.ContainsFunc(tableNames(r.Before, r.After), r.changes) }
+func (r Run) hasEffect() bool { return slices.ContainsFunc(storedTables(r.Before, r.After), r.changes) }
 
 // newCells returns for each new or changed row of a table, by its index, the columns whose values no replaced row had.
 func (r Run) newCells(table string) map[int][]int {
@@ -212,7 +221,8 @@ func (r Run) StoresTime() bool {
 		t, isTime := parseTime(word, r.Started)
 		return isTime && t.Nanosecond() != 0
 	}
-	for name, table := range r.After.Tables {
+	for _, name := range storedTables(r.After) {
+		table := r.After.Tables[name]
 		for i, columns := range r.newCells(name) {
 			for _, column := range columns {
 				if slices.ContainsFunc(splitWords(table.Rows[i].Values[column].Text), isExactTime) {
@@ -243,7 +253,7 @@ func (s State) WithoutExpiring() State {
 // Changed returns the tables that differ between two states of one run. Times do not count, so that a service with a
 // heartbeat can be at rest.
 func Changed(earlier, later State) (names []string) {
-	for _, name := range tableNames(earlier, later) {
+	for _, name := range storedTables(earlier, later) {
 		a, b := earlier.Tables[name].Rows, later.Tables[name].Rows
 		if sameRows(a, b) {
 			continue

@@ -27,6 +27,7 @@ var Database = &dbwire.Database{
 	Schemes: []string{"mysql", "mariadb"}, URL: "mysql://USER:PASSWORD@%s/DATABASE",
 	NewTracker: func() dbwire.Tracker { return new(tracker).follow },
 	SQL:        true, SpeaksFirst: true, SnapshotAtFirstRead: true,
+	ConflictCodes: []string{"#23000", "#40001", "\xff\xfc\x03#"}, // MariaDB's error 1020 has no such class.
 }
 
 var dialect = sqltext.Dialect{

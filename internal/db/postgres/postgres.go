@@ -30,6 +30,7 @@ var Database = &dbwire.Database{
 	// Each connection gets a process. Tests rely on that time: they expect an earlier session to have ended by then.
 	DialTime: 2 * time.Millisecond,
 	SQL:      true, AnyPassword: true, StopsBySIGINT: true, NamesReplies: true, SlowCommits: true,
+	ConflictCodes: []string{"ERROR\x00C23", "ERROR\x00C40"},
 }
 
 var dialect = sqltext.Dialect{

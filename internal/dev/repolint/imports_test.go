@@ -121,6 +121,7 @@ func toolRules() []importRule {
 			of: []string{"..."},
 			except: []string{
 				"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/dev/need", "internal/races/driver",
+				"internal/db/dbstate",
 			},
 			never: []string{"testing", "pgregory.net/rapid", "internal/dev/need"},
 			tests: []string{"testing", "pgregory.net/rapid"},

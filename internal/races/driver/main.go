@@ -2,7 +2,7 @@
 // journey.Spec, which is known only at run time, so it is a program and not a package with tests.
 //
 // A group starts the databases and the service, sends the steps that lead to its state, and hands its requests to
-// package sim/cluster. Its verdict becomes a pass, a broken invariant, or a skip if nothing could be checked. Without
+// package servicecheck. Its verdict becomes a pass, a broken invariant, or a skip if nothing could be checked. Without
 // a group, it has a test for each journey, which sends it once for the planner.
 //
 //simvet:outside it runs programs

@@ -22,22 +22,27 @@ const idleTime = 15 * time.Second
 // the marks from the traffic of the databases.
 func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	s := startService(t, cluster.New(t), spec, 0)
-	latest, marks, output := "", 0, ""
+	latest, output := "", ""
 	var writer *journey.Step // the latest step that has written
-	mark := func(newCookie bool) {
+	mark := func(m journey.Mark) (wrote bool) {
 		next := s.writeMark()
-		text, _ := json.Marshal(journey.Mark{Wrote: next != latest, NewCookie: newCookie}) // Booleans cannot fail.
+		m.Wrote, latest, output = next != latest, next, s.first.Output()
+		text, _ := json.Marshal(m) // Booleans cannot fail.
 		records.Mark.Send(j.Name, string(text))
-		if next != latest && marks >= journey.FirstStepMark {
-			writer = &j.Steps[marks-journey.FirstStepMark]
-		}
-		latest, marks, output = next, marks+1, s.first.Output()
+		return m.Wrote
 	}
+	begins := func() { mark(journey.Mark{}) }
 	time.Sleep(journey.SettleTime)
-	mark(false)
+	begins()
 	time.Sleep(idleTime)
-	mark(false)
-	u, err := s.play(spec.Journeys.Whole(j).Journeys, func() { mark(false) }, mark)
+	begins()
+	u, err := s.play(spec.Journeys.Whole(j).Journeys, begins, func(u *user, step journey.Step, newCookie bool) {
+		if mark(journey.Mark{NewCookie: newCookie}) {
+			writer = &step
+		} else if step.OnlyShows() && !newCookie {
+			mark(journey.Mark{Again: true, Failed: s.take(u, step) != nil})
+		}
+	})
 	if err != nil {
 		time.Sleep(journey.SettleTime) // The service may log the cause after it has closed the connection.
 		var secrets []load.Value
@@ -74,7 +79,7 @@ func (s *service) probeOverlap(u *user, step journey.Step) {
 	for range 2 {
 		request, _ := u.Fill(step) // The step has been sent before.
 		go func() {
-			_, _ = u.sendInGroup(request, s.routes[0])
+			u.sendInGroup(request, s.routes[0])
 			ended.Store(true)
 		}()
 		time.Sleep(journey.SettleTime / 2) // One worker of several may accept both connections if they arrive together.

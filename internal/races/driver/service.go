@@ -3,10 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"io"
-	"log"
 	"net"
-	"net/http"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,12 +11,15 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
 // service is one start of the service with its databases.
 type service struct {
+	dbstate.Service
 	// One of these is nil.
 	postgres *cluster.Postgres
 	mysql    *cluster.MySQL
@@ -34,31 +34,7 @@ type service struct {
 // instance with that number, from 1.
 func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int) *service {
 	s, settings := &service{}, spec.Settings
-	var tables, keys []string
-	for _, name := range settings.Ignore {
-		if key, isKey := strings.CutPrefix(name, journey.RedisPrefix); isKey {
-			keys = append(keys, key)
-		} else if !settings.NamesCalls(name) {
-			tables = append(tables, name)
-		}
-	}
-	for _, server := range spec.Servers {
-		switch server.Kind {
-		case control.Postgres:
-			s.postgres = c.Postgres(server.Node)
-			s.database = s.postgres.Node
-			s.postgres.Ignore(tables...)
-		case control.MySQL:
-			s.mysql = c.MySQL(server.Node)
-			s.database = s.mysql.Node
-			s.mysql.Ignore(tables...)
-		default:
-			c.Redis(server.Node, server.Args...).Ignore(keys...)
-		}
-	}
-	if settings.Quiet > 0 {
-		c.QuietPeriod(settings.Quiet)
-	}
+	nodes := append(s.startServers(c, spec), settings.Hosts()...)
 	start := func(name, program string, args ...string) *cluster.Node {
 		node := c.Add(name)
 		for _, variable := range spec.Env {
@@ -86,23 +62,53 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 			continue
 		}
 		node := start(name, settings.Program, settings.Args...)
-		s.first = cmp.Or(s.first, node)
+		s.first, nodes = cmp.Or(s.first, node), append(nodes, name)
 		ip, err := awaitListener(name, address)
 		if err != nil {
 			t.Fatalf("%v\nits output:\n%s", err, node.Output())
 		}
 		s.routes = append(s.routes, address+":"+ip)
 	}
+	s.Quiet, s.Disturbed = settings.Quiet, dbstate.SurvivingCrashes(nodes, s.Redis)
 	return s
 }
 
-// respondOK is the stand-in that has no program.
-func respondOK() {
-	log.Fatal(http.ListenAndServe(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.Copy(io.Discard, r.Body) // A client that has left needs no response.
-		w.Header().Set("Content-Type", "application/json")
-		fmt.Fprint(w, "{}")
-	})))
+// startServers starts the databases, and returns their names.
+func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []string) {
+	var tables, keys, calls []string
+	for _, name := range spec.Settings.Ignore {
+		switch key, isKey := strings.CutPrefix(name, journey.RedisPrefix); {
+		case isKey:
+			keys = append(keys, key)
+		case spec.Settings.NamesCalls(name):
+			calls = append(calls, name)
+		case !strings.HasPrefix(name, journey.StepPrefix):
+			tables = append(tables, name)
+		}
+	}
+	for _, host := range spec.Settings.ComparedHosts() {
+		s.StandIns = append(s.StandIns, dbstate.Server{Node: host, Ignored: calls})
+	}
+	for _, server := range spec.Servers {
+		nodes = append(nodes, server.Node)
+		var address string
+		switch server.Kind {
+		case control.Postgres:
+			s.postgres = c.Postgres(server.Node)
+			s.database, address = s.postgres.Node, s.postgres.URL()
+		case control.MySQL:
+			s.mysql = c.MySQL(server.Node)
+			s.database, address = s.mysql.Node, s.mysql.URL()
+		default:
+			c.Redis(server.Node, server.Args...)
+			s.Redis = append(s.Redis, dbstate.Server{Node: server.Node, Args: server.Args, Ignored: keys})
+			continue
+		}
+		servicecheck.SkipDraws(1)
+		database := strings.TrimSuffix(strings.SplitN(address, "/", 4)[3], "?sslmode=disable")
+		s.SQL = dbstate.Server{Node: server.Node, Kind: server.Kind, Database: database, Ignored: tables}
+	}
+	return nodes
 }
 
 // awaitListener returns the IP address of a node when that accepts connections on the port of an address.
@@ -123,7 +129,9 @@ func awaitListener(node, address string) (ip string, err error) {
 
 // play sends journeys step by step, and returns the user of the last one. It calls begins before that journey, and sent
 // after each of its steps.
-func (s *service) play(journeys journey.Journeys, begins func(), sent func(newCookie bool)) (u *user, err error) {
+func (s *service) play(
+	journeys journey.Journeys, begins func(), sent func(_ *user, _ journey.Step, newCookie bool),
+) (u *user, err error) {
 	shared := map[string]load.Value{}
 	for i, j := range journeys {
 		u = newUser(j, shared)
@@ -137,7 +145,7 @@ func (s *service) play(journeys journey.Journeys, begins func(), sent func(newCo
 				return nil, err
 			}
 			if isLast {
-				sent(u.cookies.names() > before.names() || step.IsLogin() && len(u.cookies) > len(before))
+				sent(u, step, u.cookies.names() > before.names() || step.IsLogin() && len(u.cookies) > len(before))
 			}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
@@ -61,19 +62,23 @@ func (u *user) take(step journey.Step, route string) error {
 
 // sendInGroup sends a request as cluster.HTTP does. Its checks do not apply, as it is compared with serial runs, and
 // its cookies are not kept, as the other requests of the group are already on their way.
-func (u *user) sendInGroup(request load.Target, route string) (response string, err error) {
+func (u *user) sendInGroup(request load.Target, route string) equivalence.Response {
 	request.Checks = nil
 	cookies := slices.Clone(u.cookies)
 	answer, err := send(request, route, &cookies)
-	if errors.Is(err, errNoResponse) { // The service listens, so its handler has panicked or hangs.
-		return "", statusError{u.mask(err.Error()), http.StatusBadGateway}
-	} else if err != nil {
-		return "", errors.New(u.mask(err.Error()))
+	switch code := answer.Status; {
+	case errors.Is(err, errNoResponse): // The service listens, so its handler has panicked or hangs.
+		return equivalence.Response{Outcome: equivalence.Errored, Text: u.mask(err.Error())}
+	case err != nil:
+		return equivalence.Response{Outcome: equivalence.Unknown, Text: u.mask(err.Error())}
+	case code >= http.StatusInternalServerError:
+		return equivalence.Response{Outcome: equivalence.Errored, Text: "status " + u.errorText(answer)}
+	case code == http.StatusConflict, code == http.StatusTooManyRequests:
+		return equivalence.Response{Outcome: equivalence.Declined, Text: "status " + u.errorText(answer)}
+	case code >= http.StatusBadRequest:
+		return equivalence.Response{Outcome: equivalence.Rejected, Text: u.mask(textOf(answer))}
 	}
-	if code := answer.Status; code == http.StatusConflict || code == http.StatusTooManyRequests || code >= 500 {
-		return "", statusError{"status " + u.errorText(answer), code}
-	}
-	return u.mask(textOf(answer)), nil
+	return equivalence.Response{Outcome: equivalence.Responded, Text: u.mask(textOf(answer))}
 }
 
 func (u *user) errorText(a loadhttp.Answer) string {
@@ -83,17 +88,6 @@ func (u *user) errorText(a loadhttp.Answer) string {
 	}
 	return text
 }
-
-// statusError is a response whose status makes it an error.
-type statusError struct {
-	text string
-	code int
-}
-
-func (e statusError) Error() string { return e.text }
-
-// StatusOfResponse tells package cluster whether the request was declined.
-func (e statusError) StatusOfResponse() int { return e.code }
 
 func textOf(a loadhttp.Answer) string {
 	body := a.Decoded()

@@ -54,6 +54,11 @@ func (s Script) Curl(title string, places ...string) string {
 		}
 	}
 	fmt.Fprintln(w, "wait")
+	for _, step := range s.Reads {
+		if request, err := scope.Fill(step); err == nil {
+			fmt.Fprintf(w, "%s -w ' %%{http_code}\\n'\n", w.command(request))
+		}
+	}
 	if len(places) > 0 {
 		fmt.Fprintln(w, "echo", textfmt.ShellQuote("now look at "+strings.Join(places, ", ")))
 	}

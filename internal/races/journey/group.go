@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
 // Group is one check: steps that are sent at the same time, or a single one that is repeated under faults. It starts
@@ -19,6 +21,10 @@ type Group struct {
 	Omits [][2]string `json:"omits,omitempty"`
 	// Aimed says that the second step is sent for the thing that the first one names, and with its credentials.
 	Aimed bool `json:"aimed,omitempty"`
+	// Variant changes the steps whose IDs have a suffix. It is nil unless the group is derived.
+	Variant *Variant `json:"variant,omitempty"`
+	// Reads has steps that are sent after the group, because they may show the memory of the service.
+	Reads []string `json:"reads,omitempty"`
 }
 
 // Retries reports whether the group repeats one step under faults.
@@ -35,6 +41,14 @@ func (g Group) Name() string {
 	return strings.Join(g.Steps, ",")
 }
 
+// Family returns the name of the group of copies for a step with its variant, and otherwise the name of the group.
+func (g Group) Family() string {
+	if g.Variant != nil && g.Steps[0] == withoutSuffix(g.Steps[1]) {
+		return g.Steps[0] + "," + g.Steps[0]
+	}
+	return g.Name()
+}
+
 // Variable returns groups as an environment variable of the driver, NAME=VALUE.
 func Variable(groups ...Group) string {
 	text, _ := json.Marshal(groups) // Strings cannot fail.
@@ -46,6 +60,10 @@ func (g Group) Title() string {
 	switch {
 	case g.Retries():
 		return fmt.Sprintf("%q retried", g.Steps[0])
+	case g.Variant != nil && len(g.Needs) > 0:
+		return fmt.Sprintf("%q twice, after %s", g.Steps[0], textfmt.Plural(len(g.Needs), "repetition"))
+	case g.Family() != g.Name():
+		return fmt.Sprintf("%q with a variant of it", g.Steps[0])
 	case g.Steps[0] != g.Steps[1]:
 		return fmt.Sprintf("%q with %q", g.Steps[0], g.Steps[1])
 	case len(g.Steps) == 2:
@@ -57,8 +75,8 @@ func (g Group) Title() string {
 // Script is a group with its steps.
 type Script struct {
 	// Journeys run first, one step after the other. The last is the group's own, with only the steps that prepare it.
-	Journeys Journeys
-	Steps    []Step
+	Journeys     Journeys
+	Steps, Reads []Step
 }
 
 // Preparation returns the steps of the group's own journey that are sent before it.
@@ -79,12 +97,20 @@ func (all Journeys) Script(g Group) (Script, error) {
 		return Script{}, fmt.Errorf("a group has %d steps, must have 1 to %d", len(g.Steps), MaxCopies)
 	}
 	j := all[max(0, slices.IndexFunc(all, func(j Journey) bool { return j.index(g.Steps[0]) >= 0 }))]
-	var steps []Step
-	for _, id := range slices.Concat(g.Needs, g.Steps) {
+	var steps, reads []Step
+	for _, step := range j.Steps {
+		if slices.Contains(g.Reads, step.ID) {
+			reads = append(reads, step)
+		}
+	}
+	for i, id := range slices.Concat(g.Needs, g.Steps) {
 		if j.index(id) < 0 {
 			return Script{}, fmt.Errorf("the journey has no step %q any more", id)
 		}
 		step := j.Steps[j.index(id)]
+		if g.Variant != nil && id != step.ID {
+			step = g.Variant.Of(step, 1+min(i, len(g.Needs)))
+		}
 		step.ID = id
 		steps = append(steps, step)
 	}
@@ -95,7 +121,7 @@ func (all Journeys) Script(g Group) (Script, error) {
 		}
 	}
 	s := all.Whole(j)
-	s.Steps = steps[len(g.Needs):]
+	s.Steps, s.Reads = steps[len(g.Needs):], reads
 	if g.Aimed && len(s.Steps) == 2 {
 		s.Steps[1], _ = s.Steps[1].aimedAt(s.Steps[0])
 	}
@@ -140,29 +166,33 @@ type Verdict struct {
 	// Places has the tables and columns that differ from the closest serial order, and AllPlaces those that differ
 	// from any order.
 	Places, AllPlaces []string
+
+	How        string // how the requests were sent, such as "concurrently"
+	Responses  []equivalence.Response
+	Mismatches []equivalence.Mismatch
 }
 
-// Send records the verdict and the invariant that it breaks. The record has a byte for the rank, and two lists with
-// control characters as separators: package json takes locks, which would add points to the schedule.
+// Send records the verdict and the invariant that it breaks.
 func (v Verdict) Send(g Group, description string) {
 	key := g.Key(v.Rank, v.Places...)
 	records.Verdict.Send(key, v.encode())
 	records.Broken.Send(key, description)
 }
 
+// encode leaves out the last orders until the verdict fits into a record.
 func (v Verdict) encode() string {
-	return string(rune(v.Rank)) + strings.Join(v.Places, "\x00") + "\x01" + strings.Join(v.AllPlaces, "\x00")
+	const maxBytes = 1 << 20
+	text, _ := json.Marshal(v) // Strings and numbers cannot fail.
+	if len(text) <= maxBytes || len(v.Mismatches) == 0 {
+		return string(text)
+	}
+	v.Mismatches = v.Mismatches[:len(v.Mismatches)/2]
+	return v.encode()
 }
 
 // ReadVerdict returns the verdict that a run has sent, with the key of its failure.
 func ReadVerdict(log records.Log) (key string, v Verdict, ok bool) {
-	set := func(list string) []string {
-		return slices.Compact(slices.Sorted(strings.FieldsFuncSeq(list, func(r rune) bool { return r == 0 })))
-	}
 	e, ok := log.First(records.Verdict)
-	if ok {
-		closest, all, _ := strings.Cut(e.Text[1:], "\x01")
-		v = Verdict{Rank(e.Text[0]), set(closest), set(all)}
-	}
+	ok = ok && json.Unmarshal([]byte(e.Text), &v) == nil
 	return e.Name, v, ok
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -137,9 +138,14 @@ func (all Journeys) Named(name string) Journey {
 	return all[slices.IndexFunc(all, func(j Journey) bool { return j.Name == name })]
 }
 
-// index returns the position of the step with an ID, or -1. The ID may have freshSuffix.
+// index returns the position of the step with an ID, or -1. The ID may have a suffix, such as freshSuffix.
 func (j Journey) index(id string) int {
-	return slices.IndexFunc(j.Steps, func(s Step) bool { return s.ID == strings.TrimSuffix(id, freshSuffix) })
+	return slices.IndexFunc(j.Steps, func(s Step) bool { return s.ID == withoutSuffix(id) })
+}
+
+func withoutSuffix(id string) string {
+	id, _, _ = strings.Cut(id, ":")
+	return id
 }
 
 // freshSuffix follows the ID of a copy of a step that generates values of its own.
@@ -156,6 +162,18 @@ func (s Step) generatesValues() bool {
 			values[generator.Value(e, time.Time{})] = true
 		}
 		return len(values) > 1
+	})
+}
+
+// ExpectsRefusal reports whether the step checks for a status of 400 or more.
+func (s Step) ExpectsRefusal() bool {
+	return slices.ContainsFunc(s.Request.Checks, func(c load.Check) bool {
+		ranges, err := c.Statuses()
+		isRefusal := c.Kind == load.CheckStatus && err == nil
+		for _, r := range ranges {
+			isRefusal = isRefusal && r.First >= http.StatusBadRequest
+		}
+		return isRefusal
 	})
 }
 
@@ -252,7 +270,7 @@ func (s *Scope) Fill(step Step) (load.Target, error) {
 }
 
 // FillAll returns the requests of a group. Copies of a step get the same generated values, as a repeated request has,
-// unless their IDs have freshSuffix.
+// unless their IDs have a suffix.
 func (s *Scope) FillAll(steps []Step) (requests []load.Target, err error) {
 	requests = make([]load.Target, len(steps))
 	for i, step := range steps {

@@ -16,14 +16,29 @@ type Effect struct {
 	Statements []dbwire.Statement
 	Wrote      bool // Wrote says that the SQL database has been changed, whatever the statements show.
 	NewCookie  bool // NewCookie says that the response has set a new cookie, or any at a login.
+	// Repeatable says that the step was sent again, and Cached that it has then read less.
+	Repeatable, Cached bool
 }
+
+func (e Effect) countReads() (count int) {
+	for _, s := range e.Statements {
+		count += min(len(s.Read), 1)
+	}
+	return count
+}
+
+// NoteRepetition takes the number of reads that the step has had when it was sent again.
+func (e *Effect) NoteRepetition(reads int) { e.Repeatable, e.Cached = true, reads < e.countReads() }
 
 // Plan is the groups of a journey.
 type Plan struct {
-	Groups   []Group // Groups has the likeliest ones first.
-	Writers  int     // Writers is the number of steps that write.
-	Similar  int     // Similar is the number of groups that are left out, because enough others have their routes.
-	Unlikely int     // Unlikely is the number of groups that are left out, because they seem to share no data.
+	Groups      []Group // Groups has the likeliest ones first.
+	Writers     int     // Writers is the number of steps that write.
+	Similar     int     // Similar is the number of groups that are left out, because enough others have their routes.
+	Unlikely    int     // Unlikely is the number of groups that are left out, because they seem to share no data.
+	Derivations []Derivation
+	// Incidental has the tables that look like sessions or logs. Wrong data in them is often harmless.
+	Incidental []string
 }
 
 // maxSimilar is the number of groups with the same routes. A recorded test suite sends most routes many times.
@@ -59,6 +74,8 @@ type candidate struct {
 // may write. What the statements seem to touch is an estimate, so it orders the pairs, and rules out none.
 func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 	all := j.footprints(effects)
+	j.markMemory(all, effects, settings.Ignore)
+	p.Incidental = incidentalTables(all, effects)
 	episodes := j.episodes(all)
 	var candidates []candidate
 	for first, a := range all {
@@ -72,8 +89,7 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 			if b.uses[first] || j.createsUser(episodes, first, second) {
 				continue
 			}
-			// A request that only reads can leave no wrong data.
-			if !a.writes && !b.writes || !(a.mayWrite && b.mayWrite || settings.Responses) {
+			if !a.mayRace(b, settings.Responses) {
 				if effects[first].Wrote && effects[second].Wrote { // The server has seen more than the statements show.
 					p.Unlikely++
 				}
@@ -110,6 +126,9 @@ func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
 			planned[c.likelihood]++
 			g := j.group(c, all, episodes, settings.Copies)
 			p.Groups = append(p.Groups, g)
+			if c.first == c.second {
+				p.Derivations = j.appendDerivation(p.Derivations, g, all)
+			}
 			if c.first == c.second && j.Steps[c.first].generatesValues() {
 				g.Steps = slices.Concat(g.Steps[:1], slices.Repeat([]string{g.Steps[0] + freshSuffix}, len(g.Steps)-1))
 				p.Groups = append(p.Groups, g)
@@ -147,6 +166,7 @@ func ordered(candidates []candidate, all []footprint) []candidate {
 // those that insert rows which it touches, unless they depend on the first one.
 func (j Journey) group(c candidate, all []footprint, episodes []episode, copies int) Group {
 	g := Group{Steps: []string{j.Steps[c.first].ID, j.Steps[c.second].ID}, Aimed: c.aimed}
+	g.Reads = j.laterReads(c, all)
 	for _, e := range episodes {
 		if e.last < c.first && c.first > maxRepeatedSteps {
 			g.Omits = append(g.Omits, [2]string{j.Steps[e.first].ID, j.Steps[e.last].ID})
@@ -186,6 +206,15 @@ type footprint struct {
 	mayWrite bool
 	opaque   bool         // opaque says that it writes in a way that its statements do not show, as in a function.
 	uses     map[int]bool // uses has the steps whose values or cookies it needs, also indirectly.
+	// showsMemory says that it only reads, and that its response may not come from the databases. fillsCache says that
+	// it reads less when it is sent again.
+	showsMemory, fillsCache bool
+}
+
+// mayRace reports whether two steps can have a finding. One that only reads can leave no wrong data, except in a cache.
+func (a footprint) mayRace(b footprint, responses bool) bool {
+	return (a.writes || b.writes) && (a.mayWrite && b.mayWrite || responses ||
+		a.fillsCache && a.readsWritesOf(b) || b.fillsCache && b.readsWritesOf(a))
 }
 
 func (j Journey) footprints(effects []Effect) []footprint {
@@ -242,6 +271,30 @@ func (j Journey) bookkeeping(effects []Effect) map[string]bool {
 	}
 	return common
 }
+
+// incidentalTables returns the tables that only bookkeeping writes, or that many routes write and none reads.
+func incidentalTables(all []footprint, effects []Effect) (tables []string) {
+	const minRoutes = 3
+	isRead, routes := map[string]bool{}, map[string][]string{}
+	for i, f := range all {
+		for _, s := range effects[i].Statements {
+			tables = append(tables, s.Written...)
+		}
+		for _, s := range f.statements {
+			for _, table := range s.Read {
+				isRead[table] = true
+			}
+			for _, table := range s.Written {
+				routes[table] = distinct(append(routes[table], f.route))
+			}
+		}
+	}
+	return slices.DeleteFunc(distinct(tables), func(table string) bool {
+		return routes[table] != nil && (isRead[table] || len(routes[table]) < minRoutes)
+	})
+}
+
+func distinct(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 func isWrite(s dbwire.Statement) bool { return len(s.Written) > 0 }
 

@@ -174,7 +174,7 @@ func TestStepsMustGoToOneService(t *testing.T) {
 }
 
 func TestAVerdictSurvivesItsRecord(t *testing.T) {
-	for _, want := range []Verdict{{Rank: ServerError}, {WrongData, []string{"a, b"}, []string{"a, b", "t.c"}}} {
+	for _, want := range []Verdict{{Rank: ServerError}, {Places: []string{"a, b", "t.c"}}} {
 		_, got, _ := ReadVerdict(records.Log{Entries: []records.Entry{{Kind: records.Verdict, Text: want.encode()}}})
 		require.Equal(t, want, got)
 	}

@@ -42,8 +42,8 @@ type Settings struct {
 	Idempotent []string `json:"-"` // The steps with these IDs are repeated under faults.
 }
 
-// RedisPrefix marks the keys in Settings.Ignore.
-const RedisPrefix = "redis:"
+// In Settings.Ignore, these mark the keys, and the steps that are no Group.Reads.
+const RedisPrefix, StepPrefix = "redis:", "step:"
 
 // Validate returns an error that names the flag with a wrong value.
 func (s Settings) Validate() error {

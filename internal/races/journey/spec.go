@@ -17,8 +17,24 @@ const SpecVariable = "WINDTUNNEL_JOURNEY"
 // sent once, with Marks. The name of that test is the ID of its first step.
 const GroupVariable = "WINDTUNNEL_GROUP"
 
-// OrderingVariable is the environment variable with the equivalence.Ordering of the driver's group.
+// OrderingVariable is the environment variable with the Ordering of the driver's group.
 const OrderingVariable = "WINDTUNNEL_ORDERING"
+
+// Ordering says who decides the order of the statements in a run.
+type Ordering string
+
+// The orderings.
+const (
+	Unordered  Ordering = ""     // random delays
+	OneOrder   Ordering = "one"  // the host
+	ManyOrders Ordering = "many" // the host, again and again from the same data
+	// ManyGroups is ManyOrders for one group after another. The serial runs take place in the same cluster.
+	ManyGroups Ordering = "groups"
+	// RandomGroups is ManyGroups with random delays in place of orders.
+	RandomGroups Ordering = "random"
+	// Probing sends no group. It finds out which derived ones the service accepts: see Group.Fit.
+	Probing Ordering = "probing"
+)
 
 // Spec has what the tests of the driver share.
 type Spec struct {
@@ -41,6 +57,28 @@ type Mark struct {
 	At        time.Duration `json:"-"` // At is the virtual time since the run began.
 	Wrote     bool          // See Effect.
 	NewCookie bool
+	// Again marks the end of a repetition of the latest step, which may have Failed. See CutRepetitions.
+	Again, Failed bool
+}
+
+// CutRepetitions takes the marks and the statements of repeated steps out of an observation. again counts the reads
+// of each repetition without a failure, by the position of their step.
+func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ []dbwire.Statement, again map[int]int) {
+	again = map[int]int{}
+	for i, m := range all {
+		if !m.Again {
+			marks = append(marks, m)
+			continue
+		}
+		if !m.Failed {
+			own := Effects([]Mark{all[0], all[1], all[i-1], m}, statements)[0]
+			again[len(marks)-1-FirstStepMark] = own.countReads()
+		}
+		statements = slices.DeleteFunc(statements, func(s dbwire.Statement) bool {
+			return all[i-1].At < s.At && s.At <= m.At
+		})
+	}
+	return marks, statements, again
 }
 
 // FirstStepMark is the index of the mark that ends the first step.
@@ -99,7 +137,7 @@ func Effects(marks []Mark, statements []dbwire.Statement, further ...dbwire.Stat
 		own := slices.DeleteFunc(between(marks[i-1], marks[i], statements), func(s dbwire.Statement) bool {
 			return background[Shape(s.Text)]
 		})
-		effects = append(effects, Effect{own, marks[i].Wrote, marks[i].NewCookie})
+		effects = append(effects, Effect{Statements: own, Wrote: marks[i].Wrote, NewCookie: marks[i].NewCookie})
 	}
 	return effects
 }

@@ -223,7 +223,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 
 func (s *Search) noteBounds(t Trace, j control.Judgement) {
 	s.bound, s.unambiguous = cmp.Or(s.bound, t.Bound), s.unambiguous || !t.Ambiguous
-	s.Tainted = s.Tainted || t.Bound == Background || j.Unchecked
+	s.Tainted = s.Tainted || t.Bound == Background || t.WritesLate || j.Unchecked
 	touched, leases := make([]footprint.Footprint, s.Requests), make([]bool, s.Requests)
 	for _, step := range t.Steps {
 		touched[step.Request] = touched[step.Request].Plus(step.Footprint.Named())

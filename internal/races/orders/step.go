@@ -54,6 +54,8 @@ type Trace struct {
 	// Lacking says that a request has so far left out a statement that it had sent in a new cluster. An earlier group
 	// may have changed the memory of the service.
 	Lacking bool
+	// WritesLate says that the service writes after its responses, for which serial runs in its cluster do not wait.
+	WritesLate bool
 }
 
 // A Director decides which orders a cluster runs: a Search, or a Replay.

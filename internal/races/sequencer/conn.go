@@ -121,6 +121,7 @@ func (c *conn) noteRequest(f network.Frame) {
 		if standin.IsSafe(string(line[1])) {
 			mode = footprint.Read
 		}
+		c.q.lateMayRace = c.q.lateMayRace || !c.q.isOrdering() && !c.q.isSerial
 		c.touch(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
 	}
 }
@@ -144,6 +145,10 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	if c.q.idle[shapeOf(s)] && len(c.tx.Held()) == 0 {
 		c.notePeriodic(s, e)
 		return
+	}
+	onlyInserts := e.Verb == "insert" && len(s.Read)+len(s.Changes) == 0 && !strings.Contains(e.String(), ",")
+	if len(e.Footprint) > 0 && !onlyInserts && !c.q.isOrdering() && !c.q.isSerial {
+		c.q.lateMayRace = true
 	}
 	touched := e.Footprint
 	if c.open != nil {
@@ -214,18 +219,15 @@ func (c *conn) noteReply(f network.Frame) {
 		}
 	}
 	if c.exchange != nil {
+		c.q.order.seen.Conflict = c.q.order.seen.Conflict || c.log != nil && c.log.Database.HasConflict(f.Data)
 		c.q.order.noteReply(c.exchange, c.awaited == nil, f.At)
 	}
 }
 
 func (c *conn) noteFailure(s *dbwire.Statement, at int64) {
 	c.touch("error", c.tx.Held(), at)
-	switch {
-	case c.exchange == nil:
-	case s.Cause == dbwire.NoScript: // The client sends the source next, but only in the first order.
+	if c.exchange != nil && s.Cause == dbwire.NoScript { // The client sends the source next, but only in one order.
 		c.exchange.release(at)
-	case s.Cause != 0:
-		c.q.order.seen.Conflict = true
 	}
 }
 

@@ -35,6 +35,7 @@ type order struct {
 	pick     orders.Picker
 	requests []*request
 	seen     control.Order
+	delayed  time.Duration // the maximum over its exchanges
 
 	running *request // the request of the latest step, until the step is complete
 	began   int64    // when that step began
@@ -59,6 +60,7 @@ type exchange struct {
 	conn         *conn
 	request      *request
 	step         int
+	delayed      int64 // for how long it has waited for steps
 	footprint    footprint.Footprint
 	writes       bool                              // it writes or locks; unset if its commit can be deferred
 	commitsAlone bool                              // it is a write outside of a transaction
@@ -230,6 +232,16 @@ func (o *order) endOfStep() int64 {
 func (o *order) completeStep() {
 	r, took := o.running, o.clock.Now-o.began
 	o.running = nil
+	for _, other := range o.requests {
+		for _, x := range other.exchanges {
+			if other == r {
+				x.delayed += calm
+			} else {
+				x.delayed += took
+			}
+			o.delayed = max(o.delayed, time.Duration(x.delayed))
+		}
+	}
 	if took > 2*linger && o.isOtherBusy(r) {
 		o.seen.Slept += time.Duration(took)
 	}

@@ -56,6 +56,7 @@ type Sequencer struct {
 	order  *order                           // the latest one, or nil
 	// These are what the steps have touched, the statements of Config.Idle, and others between the orders.
 	ordered, periodic, late footprint.Footprint
+	lateMayRace             bool // late has more than plain inserts, whose order does not matter
 }
 
 // New returns the sequencer for one run.
@@ -104,8 +105,8 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 		respond(control.Reply{})
 	case control.EndOrder:
 		q.order.whenEnded(func() {
-			q.order.seen.Settles = q.order.seen.Settles || q.hasBackgroundWork()
-			respond(control.Reply{Order: q.order.seen})
+			q.order.seen.Settles = q.order.seen.Settles || q.late.Writes() || q.hasBackgroundWork()
+			respond(control.Reply{Order: q.order.seen, Delayed: q.order.delayed})
 		})
 	case control.JudgeOrder:
 		if q.undecoded {
@@ -113,7 +114,7 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 		} else if q.hasBackgroundWork() && q.order.Bound != orders.TooLong {
 			q.order.Bound = orders.Background
 		}
-		q.order.Lacking = q.lacksStatements()
+		q.order.Lacking, q.order.WritesLate = q.lacksStatements(), q.late.Writes()
 		q.group.Director.Judge(q.order.Trace, r.Judgement)
 		respond(control.Reply{})
 	default:
@@ -124,6 +125,7 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 
 func (q *Sequencer) beginGroup(g Group) {
 	q.group, q.order, q.ordered, q.periodic, q.late, q.unsent = g, nil, nil, nil, nil, nil
+	q.lateMayRace = false
 	for _, statements := range g.Expected {
 		unsent := map[string]footprint.Footprint{}
 		for i := range statements {
@@ -169,5 +171,5 @@ func (q *Sequencer) isOrdering() bool {
 
 // hasBackgroundWork reports whether statements that were not ordered may have mattered.
 func (q *Sequencer) hasBackgroundWork() bool {
-	return q.late.Writes() || q.late.Plus(q.periodic).Conflicts(q.ordered)
+	return q.lateMayRace && q.late.Writes() || q.late.Plus(q.periodic).Conflicts(q.ordered)
 }

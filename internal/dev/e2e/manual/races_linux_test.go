@@ -170,16 +170,20 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 		return windtunnel(wantCode, "races", append([]string{"--seeds=1", "--shrink=0"}, args...)...)
 	}
 	printed := races(1, "controls.yaml", "--ignore=audit",
-		"--run=quota|fine|audited|left,.*right|label,.*dust|sweep,", "--", ".")
+		"--run=guess|quota|fine|audited|left,.*right|label,.*dust|sweep,", "--", ".")
 	require.Contains(t, printed, `"shelf-left" with "shelf-right": wrong data`)
 	require.Contains(t, printed, `"fine" twice: wrong data`)
 	require.Contains(t, printed, `"shelf-sweep" twice: wrong data`)
-	require.Equal(t, 3, strings.Count(printed, "--- FAIL"), printed)
-	require.Regexp(t, `5 groups: all \d+ distinct orders`, printed)
+	require.Contains(t, printed, `"guess" twice: wrong data`)
+	require.Equal(t, 4, strings.Count(printed, "--- FAIL"), printed)
+	require.Regexp(t, `6 groups: all \d+ distinct orders`, printed)
 	require.NotContains(t, printed, "a random run in a reused cluster", "orders have found all")
 	require.Regexp(t, "shelf-label,shelf-dust does not count as searched: .* SKIP LOCKED", printed)
-	require.Contains(t, printed, "searched 5 of 6 groups")
+	require.Contains(t, printed, "searched 6 of 7 groups")
 	require.Contains(t, printed, "add --with redis")
+
+	require.Regexp(t, `1 group: all \d+ distinct orders`, races(0, "controls.yaml", "--run=audited", "--", "."),
+		"no request reads the log")
 
 	printed = races(1, "letters.yaml", "--node=post.test", "--idempotent=invite,notify", "--run=retry", "--", ".")
 	require.Contains(t, printed, "invite:retry: wrong data in post.test (calls)")
@@ -191,4 +195,23 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 	races(0, append(worker, "UPDATE orders SET delivered = true WHERE NOT delivered")...)
 
 	require.Contains(t, races(3, "crash.yaml", "--", "."), "the shelf has collapsed")
+}
+
+func TestTheShopRunsTheDerivedGroupsOfALibrary(t *testing.T) {
+	folder, windtunnel := copyLibrary(t)
+	printed := windtunnel(1, "races", "derived.yaml", "--node=post.test", "--seeds=1", "--shrink=0",
+		"--run=:|,cache-stock", "--", ".")
+	require.Contains(t, printed, `"reader-edit" with a variant of it: wrong data (lost update)`)
+	require.Contains(t, printed, `"borrow" twice, after 3 repetitions: wrong data`)
+	require.Contains(t, printed, "cache-restock,cache-stock: wrong data in (later reads)")
+	require.Equal(t, 3, strings.Count(printed, "--- FAIL"), printed)
+	require.Contains(t, printed, `note: "hoard" counts before it writes`)
+
+	files, err := filepath.Glob(filepath.Join(folder, "testdata", "failures", "*edit*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	require.Contains(t, windtunnel(1, "verify", files[0]), "still fails")
+	page, err := os.ReadFile(strings.TrimSuffix(files[0], ".json") + ".html")
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)likely race</b><code>SELECT name, town.*likely race</b><code>UPDATE readers`, string(page))
 }

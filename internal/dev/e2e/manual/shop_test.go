@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -118,6 +119,14 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 			"TestQuietPeriod":  "serial equivalence",
 		}, got)
 	})
+	if runtime.Version() == "go1.26.8" { // The standard library draws numbers, too.
+		t.Run("a check has the random numbers of f39a7f30, on which stored failures depend", func(t *testing.T) {
+			require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/draws")))
+			failures := s.search(t, "--run=^TestDraws$", "--seed=1", "--seeds=1")
+			require.Len(t, failures, 1)
+			require.Equal(t, "[609 419 648] [625 105 183]", failures[0].Message)
+		})
+	}
 	t.Run("bugs", func(t *testing.T) {
 		const maxRounds = 10
 		left := maps.Clone(shopBugs)

@@ -40,6 +40,10 @@ func init() {
 			w.WriteHeader(http.StatusTooManyRequests)
 		}
 	})
+	http.HandleFunc("POST /guess", func(w http.ResponseWriter, _ *http.Request) { // It loses a wrong guess.
+		rows("UPDATE books SET copies = $1", 1+rows("SELECT generate_series(1, copies) FROM books"))
+		w.WriteHeader(http.StatusUnauthorized)
+	})
 	lines := make(chan string, 100)
 	startLog := sync.OnceFunc(func() {
 		go func() {

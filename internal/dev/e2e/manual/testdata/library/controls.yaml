@@ -4,6 +4,7 @@ workflows:
   - {name: quota, http: {method: POST, url: /quota}}
   - {name: fine, http: {method: POST, url: /fine}}
   - {name: audited, http: {method: POST, url: /audited}}
+  - {name: guess, http: {method: POST, url: /guess}, checks: {status: 401}}
   - name: shelf
     steps:
       - {name: left, http: {method: POST, url: '/feature?2'}}

@@ -11,3 +11,4 @@ INSERT INTO shelves VALUES (1, true), (2, false), (3, false);
 CREATE TABLE fines (total int, at timestamptz DEFAULT now());
 CREATE TABLE audit (line text);
 CREATE TABLE orders (host text, delivered bool DEFAULT false);
+CREATE TABLE readers (name text, town text);

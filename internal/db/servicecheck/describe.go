@@ -1,75 +1,41 @@
-package cluster
+package servicecheck
 
 import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
-// wording has the name of a check, and says how it sends its requests.
-type wording struct{ name, how string }
+// MayBeTimeout explains equivalence.Verdict.MayBeTimeout.
+const MayBeTimeout = "a server error may be a timeout, because a control run that is as slow has one, too"
 
-// report fails the test according to a verdict. If nothing could be checked, that fails only the baseline run: in any
-// other, a delay or a fault may be the cause.
-func (s *serviceCheck) report(w wording, run equivalence.Run, v equivalence.Verdict) {
-	s.c.t.Helper()
-	name, explanation := w.name+" in "+s.c.t.Name(), w.explain(v)
-	if v.Throttled {
-		records.Throttled.Send(s.c.t.Name(), "")
-	}
-	if reporter, ok := s.c.t.(equivalence.Reporter); ok {
-		reporter.Report(v, listRequests(s.requests, run.Responses)+explanation)
-		return
-	}
-	switch v.Finding {
-	case equivalence.Equivalent:
-		if v.Throttled {
-			s.c.undecided(name+": throttled", "the service has let in at most one of the requests")
-		}
-		return
-	case equivalence.NoOrder:
-	case equivalence.ServerError:
-		name += ": server error"
-	case equivalence.NoRecovery:
-		name += ": no recovery"
-	default:
-		if !s.baseline || v.Finding == equivalence.Undecidable {
-			s.c.undecided(name, strings.TrimSpace(explanation))
-			return
-		}
-		name += ": nothing was checked"
-	}
-	s.c.broken(name, listRequests(s.requests, run.Responses)+explanation)
-	s.c.t.FailNow()
-}
-
-func listRequests(requests []Request, responses []equivalence.Response) string {
+// ListRequests returns a line for each request, and one for each that has failed in a run.
+func (c *Check) ListRequests(run equivalence.Run) string {
 	var b strings.Builder
-	for i, request := range requests {
+	for i, request := range c.Requests {
 		fmt.Fprintf(&b, "request %d: %s\n", i+1, request.Name)
-		switch responses[i].Outcome {
+		switch run.Responses[i].Outcome {
 		case equivalence.Declined:
-			fmt.Fprintf(&b, "  is declined: %.200s\n", responses[i].Text)
+			fmt.Fprintf(&b, "  is declined: %.200s\n", run.Responses[i].Text)
 		case equivalence.Errored, equivalence.Unknown:
-			fmt.Fprintf(&b, "  has failed: %.200s\n", responses[i].Text)
+			fmt.Fprintf(&b, "  has failed: %.200s\n", run.Responses[i].Text)
 		default:
 		}
 	}
 	return b.String()
 }
 
-// explain returns the lines that say what a verdict means.
-func (w wording) explain(v equivalence.Verdict) string {
+// Explain returns the lines that say what a verdict means. how is Mode.How, or says how a control was sent.
+func Explain(v equivalence.Verdict, how string) string {
 	const ignore = "or leave it out with Ignore\n"
 	switch v.Finding {
 	case equivalence.NoOrder:
-		return describeMismatches(v.Mismatches, w.how, describeOrder)
+		return describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
 	case equivalence.ServerError:
 		return fmt.Sprintf("request %d has a server error %s, but in no serial order, and no fault was injected\n"+
 			"after a conflict, the service should repeat its transaction, or decline with the status 409\n",
-			v.Request+1, w.how)
+			v.Request+1, how)
 	case equivalence.NoRecovery:
 		return fmt.Sprintf("request %d still fails four minutes after the faults, but works in a run without faults\n",
 			v.Request+1)
@@ -87,7 +53,7 @@ func (w wording) explain(v equivalence.Verdict) string {
 			describeMismatches(v.Mismatches, "after one start", func([]int) string { return "after another" }) +
 			"make the start function wait until that is settled, " + ignore
 	case equivalence.Unstable:
-		return "two serial runs " + describeOrder(v.Mismatches[0].Order) + " have different results\n" +
+		return "two serial runs " + equivalence.DescribeOrder(v.Mismatches[0].Order) + " have different results\n" +
 			describeMismatches(v.Mismatches, "in one", func([]int) string { return "in the other" }) +
 			"make that deterministic, " + ignore
 	case equivalence.Restless:
@@ -112,18 +78,4 @@ func describeMismatches(mismatches []equivalence.Mismatch, how string, otherwise
 		}
 	}
 	return b.String()
-}
-
-func describeOrder(order []int) string {
-	var numbers []string
-	for _, i := range order {
-		numbers = append(numbers, fmt.Sprint(i+1))
-	}
-	switch len(order) {
-	case 0:
-		return "without any request"
-	case 1:
-		return "after request " + numbers[0] + " alone"
-	}
-	return "in the order " + strings.Join(numbers, ", ")
 }

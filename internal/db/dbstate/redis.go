@@ -1,9 +1,8 @@
-package cluster
+package dbstate
 
 import (
 	"net"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
@@ -34,22 +33,22 @@ while not redis.pcall('SELECT', db).err do
 end
 return all`
 
-// readRedis returns the keys of the server that a request has started, as a table with a row for each element.
-func (c *Cluster) readRedis(server control.Request, ignored nameFilter) equivalence.Table {
-	c.t.Helper()
+// readRedis returns the keys of a server as a table with a row for each element.
+func (r *Reader) readRedis(server Server) equivalence.Table {
+	r.host.T.Helper()
 	for deadline := time.Now().Add(recoveryTime); ; time.Sleep(time.Second) {
-		values, err := dumpRedis(server)
+		values, err := evalRedis(server, dumpKeys)
 		if err == nil {
-			return redisTable(values, ignored)
+			return redisTable(values, newNameFilter(server.Ignored))
 		}
 		if time.Now().After(deadline) {
-			c.t.Fatalf("cluster: read the keys of %s: %v; to leave them out, call Ignore(\"*\")", server.Node, err)
+			r.host.T.Fatalf("cluster: read the keys of %s: %v; to leave them out, call Ignore(\"*\")", server.Node, err)
 		}
 	}
 }
 
-func dumpRedis(server control.Request) ([]string, error) {
-	conn, err := net.DialTimeout("tcp", net.JoinHostPort(server.Node, strconv.Itoa(control.RedisPort)), recoveryTime)
+func evalRedis(server Server, script string, args ...string) ([]string, error) {
+	conn, err := net.DialTimeout("tcp", server.address(control.RedisPort), recoveryTime)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +59,7 @@ func dumpRedis(server control.Request) ([]string, error) {
 			return nil, err
 		}
 	}
-	return redis.Command(conn, "EVAL", dumpKeys, "0")
+	return redis.Command(conn, append([]string{"EVAL", script, "0"}, args...)...)
 }
 
 // redisTable turns the result of dumpKeys into a table.

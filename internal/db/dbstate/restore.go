@@ -1,20 +1,19 @@
-package cluster
+package dbstate
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
-// savedData puts the tables, sequences and keys of a cluster back as they were, also those that are not compared. Its
+// Saved puts the tables, sequences and keys of a cluster back as they were, also those that are not compared. Its
 // copies are temporary tables of the reader's session.
-type savedData struct {
-	*stateReader
-	state     equivalence.State
+type Saved struct {
+	*Reader
+	State     equivalence.State
 	err       error // the first one of saving or restoring
 	parts     []savedPart
 	checksums [][]string // for each part
@@ -47,11 +46,11 @@ end
 return 0`
 )
 
-// save copies the current data, whose state was just read. It leaves out the tables that are only counted: if one
+// Save copies the current data, whose state was just read. It leaves out the tables that are only counted: if one
 // changes, the check begins again.
-func (r *stateReader) save(state equivalence.State) *savedData {
+func (r *Reader) Save(state equivalence.State) *Saved {
 	r.saves++
-	d := &savedData{stateReader: r, state: state}
+	d := &Saved{Reader: r, State: state}
 	d.parts = r.db.prepareRestore(r, fmt.Sprint("windtunnel_saved", r.saves))
 	d.parts = slices.DeleteFunc(d.parts, func(p savedPart) bool { return slices.Contains(r.unread, p.name) })
 	d.checksums = d.readChecksums("")
@@ -61,14 +60,14 @@ func (r *stateReader) save(state equivalence.State) *savedData {
 			d.parts[i].reset += ";" + p.fill
 		}
 	}
-	for _, server := range r.c.service.redis {
+	for _, server := range r.Service.Redis {
 		d.keys = append(d.keys, d.eval(server, saveKeys, nil))
 	}
 	return d
 }
 
 // readChecksums runs some statements first, each of which ends with a semicolon. After an error it returns nil.
-func (d *savedData) readChecksums(first string) (checksums [][]string) {
+func (d *Saved) readChecksums(first string) (checksums [][]string) {
 	var sql strings.Builder
 	for _, p := range d.parts {
 		sql.WriteString(";" + p.checksum)
@@ -81,13 +80,13 @@ func (d *savedData) readChecksums(first string) (checksums [][]string) {
 	return checksums
 }
 
-// restore rewrites the parts that have changed. MySQL fires triggers meanwhile, whose effects further rounds undo.
-func (d *savedData) restore() error {
+// Restore rewrites the parts that have changed. MySQL fires triggers meanwhile, whose effects further rounds undo.
+func (d *Saved) Restore() error {
 	const maxRounds = 4
-	for i, server := range d.c.service.redis {
+	for i, server := range d.Service.Redis {
 		d.eval(server, restoreKeys, d.keys[i])
 	}
-	d.c.forgetCalls()
+	d.ForgetCalls()
 	sql, name := "", ""
 	for range maxRounds {
 		checksums := d.readChecksums(sql)
@@ -106,17 +105,16 @@ func (d *savedData) restore() error {
 	return fmt.Errorf("%s cannot be restored", name)
 }
 
-func (d *savedData) ask(sql string) (results []dbwire.Rows) {
+func (d *Saved) ask(sql string) (results []dbwire.Rows) {
 	if d.err == nil {
 		results, d.err = d.session.ask(sql)
 	}
 	return results
 }
 
-func (d *savedData) eval(server control.Request, script string, args []string) (reply []string) {
+func (d *Saved) eval(server Server, script string, args []string) (reply []string) {
 	if d.err == nil {
-		address := (&Redis{&Node{d.c, server.Node}}).Address()
-		reply, d.err = askRedis(address, server.Args, append([]string{"EVAL", script, "0"}, args...)...)
+		reply, d.err = evalRedis(server, script, args...)
 	}
 	return reply
 }
@@ -129,7 +127,7 @@ const preparePostgresRestore = `SET session_replication_role = replica; SET lock
 		FROM pg_class c WHERE oid >= '16384' AND relkind = 'r' AND relpersistence <> 't' ORDER BY c.oid;
 	SELECT oid::regclass, oid FROM pg_class WHERE relkind = 'S' AND relpersistence <> 't' ORDER BY 2`
 
-func (*Postgres) prepareRestore(r *stateReader, copies string) (parts []savedPart) {
+func (postgresDialect) prepareRestore(r *Reader, copies string) (parts []savedPart) {
 	results := r.query(fmt.Sprintf(preparePostgresRestore, copies))
 	for i, row := range results[0].Values {
 		name, rowType, columns := row[0], row[1], row[2]
@@ -156,7 +154,7 @@ const prepareMySQLRestore = `SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VAL
 		WHERE IFNULL(generation_expression, '') = '' AND` + userDatabases + ` ORDER BY ordinal_position`
 
 // The sequences of MariaDB keep advancing, which the renaming of IDs allows for.
-func (m *MySQL) prepareRestore(r *stateReader, copies string) (parts []savedPart) {
+func (m mysqlDialect) prepareRestore(r *Reader, copies string) (parts []savedPart) {
 	catalog, columns, conditions := m.readCatalog(r), map[string][]string{}, map[string]string{}
 	for _, row := range r.query(prepareMySQLRestore)[0].Values {
 		source := backquote(row[0]) + "." + backquote(row[1])

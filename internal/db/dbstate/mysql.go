@@ -1,4 +1,4 @@
-package cluster
+package dbstate
 
 import (
 	"encoding/hex"
@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/db/mysql"
 )
@@ -88,14 +89,16 @@ func parseMySQLCatalog(own string, tables, columns, foreignKeys [][]string) mysq
 	return catalog
 }
 
-func (m *MySQL) openSession() *session {
-	m.c.t.Helper()
-	s, conn := m.connect()
+type mysqlDialect struct{}
+
+func (mysqlDialect) openSession(r *Reader) *session {
+	r.host.T.Helper()
+	s, conn := logIn(r, control.MySQLPort, mysql.Connect)
 	return &session{mysqlConn{conn, s}, s.Query}
 }
 
 // hasSpareConnection is false because a new session of MySQL is cheap.
-func (m *MySQL) hasSpareConnection(*stateReader) bool { return false }
+func (m mysqlDialect) hasSpareConnection(*Reader) bool { return false }
 
 // mysqlConn logs out when it is closed. The server would log a warning otherwise.
 type mysqlConn struct {
@@ -105,10 +108,10 @@ type mysqlConn struct {
 
 func (c mysqlConn) Close() error { return c.session.Close() }
 
-func (m *MySQL) readCatalog(r *stateReader) mysqlCatalog {
-	m.c.t.Helper()
+func (m mysqlDialect) readCatalog(r *Reader) mysqlCatalog {
+	r.host.T.Helper()
 	results := r.query(selectMySQLCatalog)
-	catalog := parseMySQLCatalog(m.database, results[0].Values, results[1].Values, results[2].Values)
+	catalog := parseMySQLCatalog(r.Service.SQL.Database, results[0].Values, results[1].Values, results[2].Values)
 	for i, counter := range catalog.counters {
 		if counter.isSequence { // The server tells only how far it has reserved values.
 			row := r.query("SELECT next_not_cached_value - 1, IF(increment < 0, minimum_value, maximum_value) FROM " +
@@ -119,8 +122,8 @@ func (m *MySQL) readCatalog(r *stateReader) mysqlCatalog {
 	return catalog
 }
 
-func (m *MySQL) shiftSequences(r *stateReader) {
-	m.c.t.Helper()
+func (m mysqlDialect) shiftSequences(r *Reader) {
+	r.host.T.Helper()
 	catalog := m.readCatalog(r)
 	for i, counter := range catalog.counters {
 		const step = 1009
@@ -136,11 +139,11 @@ func (m *MySQL) shiftSequences(r *stateReader) {
 }
 
 // isUnchanged is false because MySQL has no cheap and sure sign of a commit.
-func (m *MySQL) isUnchanged(*stateReader, *equivalence.State) bool { return false }
+func (m mysqlDialect) isUnchanged(*Reader, *equivalence.State) bool { return false }
 
 // readTables adds the tables and counters of all databases to a state. The tables belong to one snapshot.
-func (m *MySQL) readTables(r *stateReader, state *equivalence.State) {
-	m.c.t.Helper()
+func (m mysqlDialect) readTables(r *Reader, state *equivalence.State) {
+	r.host.T.Helper()
 	catalog := m.readCatalog(r)
 	state.Sequences = map[string]int64{}
 	for _, counter := range catalog.counters {
@@ -197,9 +200,9 @@ func measureMySQL(t relation, source string) string {
 
 // readRows reads a table in batches, because a server can send only a few megabytes at once. Within a snapshot, the
 // same query has its rows in the same order.
-func (m *MySQL) readRows(r *stateReader, t relation, source string, count int64) (rows [][]string) {
+func (m mysqlDialect) readRows(r *Reader, t relation, source string, count int64) (rows [][]string) {
 	const batchBytes = 1 << 20
-	m.c.t.Helper()
+	r.host.T.Helper()
 	r.requireComparable(t)
 	batch := max(1, count*batchBytes/max(t.bytes, 1))
 	for offset := int64(0); offset < count; offset += batch {

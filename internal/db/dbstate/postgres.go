@@ -1,4 +1,4 @@
-package cluster
+package dbstate
 
 import (
 	"cmp"
@@ -8,8 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/postgres"
 	"github.com/windtunnel/windtunnel/internal/db/sqltext"
 )
 
@@ -54,8 +56,8 @@ func parseSnapshot(result dbwire.Rows) (latest int64, hasOpen bool) {
 
 // latestTransaction returns the ID of the latest transaction that has written. It is -1 if an earlier one was open at
 // the last read: its commit would not change that ID.
-func (r *stateReader) latestTransaction() int64 {
-	r.c.t.Helper()
+func (r *Reader) latestTransaction() int64 {
+	r.host.T.Helper()
 	if r.wasOpen {
 		return -1
 	}
@@ -81,30 +83,32 @@ const (
 	maxTable      = 256 << 20 // Requests must not change a table of more bytes.
 )
 
-func (p *Postgres) openSession() *session {
-	s, conn := p.connect()
+type postgresDialect struct{}
+
+func (postgresDialect) openSession(r *Reader) *session {
+	s, conn := logIn(r, control.PostgresPort, postgres.Connect)
 	return &session{conn, s.Query}
 }
 
-func (p *Postgres) hasSpareConnection(r *stateReader) bool {
+func (postgresDialect) hasSpareConnection(r *Reader) bool {
 	const defaultLimit = 100
 	results := r.query("SHOW max_connections; SELECT datconnlimit FROM pg_database")
 	return number(results[0].Values[0][0]) >= defaultLimit &&
 		!slices.ContainsFunc(results[1].Values, func(row []string) bool { return number(row[0]) >= 0 })
 }
 
-func (p *Postgres) shiftSequences(r *stateReader) {
+func (postgresDialect) shiftSequences(r *Reader) {
 	r.query(spreadSequences)
 	r.query(skipTransactionIDs)
 }
 
-func (p *Postgres) isUnchanged(r *stateReader, earlier *equivalence.State) bool {
+func (postgresDialect) isUnchanged(r *Reader, earlier *equivalence.State) bool {
 	return r.latestTransaction() == earlier.Sequences[transactionIDs]
 }
 
 // readTables adds the tables and sequences of the database to a state. They belong to one snapshot.
-func (p *Postgres) readTables(r *stateReader, state *equivalence.State) {
-	r.c.t.Helper()
+func (postgresDialect) readTables(r *Reader, state *equivalence.State) {
+	r.host.T.Helper()
 	results := r.query("BEGIN ISOLATION LEVEL REPEATABLE READ;" + selectCatalog)
 	classes := results[1].Values
 	for _, row := range classes {
@@ -147,8 +151,8 @@ func (p *Postgres) readTables(r *stateReader, state *equivalence.State) {
 }
 
 // readInBatches reads a large table. A server can send only a few megabytes at once.
-func (r *stateReader) readInBatches(t relation) equivalence.Table {
-	r.c.t.Helper()
+func (r *Reader) readInBatches(t relation) equivalence.Table {
+	r.host.T.Helper()
 	r.query("DECLARE batches NO SCROLL CURSOR FOR " + t.selectRows())
 	var values [][]string
 	for count, more := 16, true; more; {

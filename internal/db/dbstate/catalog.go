@@ -1,9 +1,24 @@
-package cluster
+package dbstate
+
+import "github.com/windtunnel/windtunnel/internal/abi/control"
+
+// Catalog returns what the host needs to decide which statements conflict.
+func (r *Reader) Catalog() *control.Catalog {
+	results := r.query(r.db.selectDefinitions())
+	catalog := &control.Catalog{Isolation: results[0].Values[0][0]}
+	for _, result := range results[1:] {
+		for _, row := range result.Values {
+			d := control.Definition{Name: row[0], Use: control.Use(row[1]), Source: row[2]}
+			catalog.Definitions = append(catalog.Definitions, d)
+		}
+	}
+	return catalog
+}
 
 // The first result of these queries is control.Catalog.Isolation, and each further row is a control.Definition. The
 // source "execute" stands for SQL that is not known.
 
-func (*Postgres) selectDefinitions() string {
+func (postgresDialect) selectDefinitions() string {
 	return `SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
 			ELSE current_setting('default_transaction_isolation') END;
 		SELECT relname, 'table', '' FROM pg_class WHERE oid >= '16384' AND relkind IN ('r', 'p', 'm', 'f');
@@ -37,7 +52,7 @@ func (*Postgres) selectDefinitions() string {
 }
 
 // A table of another engine than InnoDB has no transactions.
-func (*MySQL) selectDefinitions() string {
+func (mysqlDialect) selectDefinitions() string {
 	return `/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
 		SELECT LOWER(REPLACE(@level, '-', ' '));
 		SELECT table_name, 'table', '' FROM information_schema.tables WHERE` + userDatabases + `;

@@ -1,0 +1,82 @@
+package dbstate
+
+import (
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+// Service describes one start of a service.
+type Service struct {
+	SQL      Server
+	Redis    []Server      // without replicas and Sentinels
+	StandIns []Server      // Their Ignored has patterns for the HOST/PATH of calls.
+	Quiet    time.Duration // the quiet period that the user has set, or 0
+	// Disturbed has the nodes that may crash while requests are retried. With nil, all may.
+	Disturbed []string
+}
+
+// Server is a node whose data is compared.
+type Server struct {
+	Node     string
+	Kind     control.GuestKind
+	Database string
+	Args     []string // of Redis
+	Ignored  []string // patterns of tables, columns or keys
+}
+
+func (s Server) address(port int) string { return net.JoinHostPort(s.Node, strconv.Itoa(port)) }
+
+// SurvivingCrashes returns the value of Service.Disturbed for the nodes of a cluster. It spares a Redis that does not
+// sync each write: the keys that a crash takes from it are no fault of the service.
+func SurvivingCrashes(nodes []string, redisServers []Server) []string {
+	surviving := slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
+		return slices.ContainsFunc(redisServers, func(s Server) bool {
+			args := strings.Join(s.Args, " ")
+			return s.Node == name &&
+				(!strings.Contains(args, "--appendonly yes") || !strings.Contains(args, "--appendfsync always"))
+		})
+	})
+	if len(surviving) == len(nodes) {
+		return nil
+	}
+	return surviving
+}
+
+// nameFilter matches the names that were passed to Ignore.
+type nameFilter struct {
+	patterns []string
+	compiled []*regexp.Regexp
+	used     []bool
+}
+
+func newNameFilter(patterns []string) nameFilter {
+	f := nameFilter{patterns: patterns, used: make([]bool, len(patterns))}
+	for _, pattern := range patterns {
+		expression := strings.ReplaceAll(regexp.QuoteMeta(strings.ToValidUTF8(pattern, "*")), `\*`, ".*")
+		f.compiled = append(f.compiled, regexp.MustCompile("(?s)^"+expression+"$"))
+	}
+	return f
+}
+
+func (f nameFilter) matches(name string) (found bool) {
+	for i, pattern := range f.compiled {
+		if pattern.MatchString(name) {
+			found, f.used[i] = true, true
+		}
+	}
+	return found
+}
+
+// unused returns a pattern that has matched no name so far.
+func (f nameFilter) unused() (pattern string, ok bool) {
+	if i := slices.Index(f.used, false); i >= 0 {
+		return f.patterns[i], true
+	}
+	return "", false
+}

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
+	"github.com/windtunnel/windtunnel/internal/db/standin"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+)
+
+// A control is a further set of serial runs. It shows a bug that the ordinary ones share, or do not look for.
+const (
+	// oneInstance starts only one instance of the service, so that the serial runs have no race between two workers.
+	oneInstance = "one instance"
+	// sentTwice compares the calls of a request with its calls when it is sent twice, as after a lost response. It has
+	// no faults, after which a correct service may have to repeat a call.
+	sentTwice = "sent twice"
+)
+
+// decide judges a run that has a cluster of its own.
+func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
+	decide := t.Decide
+	if ordering == journey.OneOrder {
+		decide = t.Confirm
+	}
+	v, err := decide(run)
+	if err != nil {
+		return v, err
+	}
+	if v.Finding == equivalence.Equivalent && ordering == journey.Unordered && !t.Replaced {
+		other, how, err := t.runControl(*run)
+		if errors.Is(err, dbstate.ErrUnreadTable) {
+			return v, err
+		}
+		// Each instance has a memory of its own, so later reads may differ from the reads of a single one.
+		isData := func(table string) bool { return table != "" && table != equivalence.ReadsTable }
+		if err == nil && other.Finding == equivalence.NoOrder && other.DiffersIn(isData) {
+			v, t.how = other, how
+		}
+	}
+	return t.revise(v, t.Serial(servicecheck.Shared))
+}
+
+func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how string, err error) {
+	defer func() { t.Control = "" }()
+	switch settings := t.spec.Settings; {
+	case !t.group.Retries() && settings.Instances > 1:
+		t.Control = oneInstance
+		v, err = t.Decide(&run)
+		return v, "with all instances (the serial runs have one)", err
+	case !t.group.Retries() || len(settings.ComparedHosts()) == 0 || !t.Baseline:
+		return v, "", nil
+	}
+	t.Control = sentTwice
+	serial := t.Serial(servicecheck.Shared)
+	if run, err = serial.Get(servicecheck.Plan{Order: []int{0, 0}}); err == nil {
+		v, err = serial.Compare(run)
+	}
+	if v.DiffersIn(func(table string) bool { return !strings.HasSuffix(table, standin.TableSuffix) }) {
+		v = equivalence.Verdict{} // The runs with faults find that, and their reports have the statements.
+	}
+	return v, "when the request is sent again", err
+}
+
+// revise lets a run count in which a quota has refused a request. It withdraws wrong data that SKIP LOCKED may explain:
+// a worker that finds a row locked takes the next one, which it takes in no serial order.
+func (t *groupTest) revise(v equivalence.Verdict, serial *servicecheck.Serial) (equivalence.Verdict, error) {
+	if v.Throttled {
+		isQuota, err := serial.HasQuota()
+		v.Throttled = !isQuota
+		return v, err
+	}
+	if v.Finding != equivalence.NoOrder || v.OnlyResponses() {
+		return v, nil
+	}
+	skipped := t.Host.Do(control.Request{Action: control.Skipped}).Order.Skipped
+	if v.DiffersIn(func(table string) bool {
+		name := strings.Trim(table[strings.LastIndexByte(table, '.')+1:], "\"`")
+		return slices.Contains(skipped, strings.ToLower(name))
+	}) {
+		return equivalence.Verdict{Finding: equivalence.SkippedRows, Tables: skipped}, nil
+	}
+	return v, nil
+}

@@ -1,0 +1,152 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+)
+
+// groupRunner runs the orders of one group after another in one cluster, and restores the data between them.
+type groupRunner struct {
+	*groupTest
+	number  int       // of the current group
+	started time.Time // when the cluster has started
+	place   servicecheck.Place
+
+	// These belong to the current group.
+	serial  *servicecheck.Serial
+	settled []control.Judgement // those that data at rest has had
+}
+
+// runGroups runs as many groups and orders as the host asks for.
+func (t *groupTest) runGroups() {
+	r := groupRunner{groupTest: t, place: servicecheck.Restored}
+	if ordering == journey.ManyOrders {
+		r.place = servicecheck.Shared
+	}
+	t.Baseline = ordering != journey.RandomGroups
+	if t.Baseline {
+		t.Aside = func(send func()) {
+			t.Host.Do(control.Request{Action: control.BeginSerial})
+			defer t.Host.Do(control.Request{Action: control.EndSerial})
+			send()
+		}
+	}
+	err := dbstate.ErrUnreadTable
+	for errors.Is(err, dbstate.ErrUnreadTable) { // Each further round reads at least one more table.
+		err = r.runCluster()
+	}
+	if err != nil {
+		t.test.Fatal(err)
+	}
+}
+
+func (r *groupRunner) runCluster() error {
+	first := r.Start()
+	r.Data.KeepSession()
+	if r.Baseline {
+		r.Host.Do(control.Request{Action: control.SetCatalog, Catalog: r.Data.Catalog()})
+	}
+	common := r.Data.Save(first.Before)
+	r.Saved, r.started = common, first.Started
+	for ; !r.Host.Do(control.Request{Action: control.BeginGroup, Number: r.number}).Absent; r.number++ {
+		r.selectGroup(r.groups[r.number])
+		if err := r.prepareGroup(common); err != nil {
+			return err
+		}
+		r.fillRequests()
+		if err := r.runOrders(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareGroup leads from the data that all groups have in common to the current group's data, and saves it.
+func (r *groupRunner) prepareGroup(common *dbstate.Saved) error {
+	if slices.Equal(r.needs, r.group.Needs) {
+		return nil
+	}
+	if err := common.Restore(); err != nil {
+		return err
+	}
+	r.user, r.needs = r.common.clone(), r.group.Needs
+	r.Aside(func() {
+		steps := r.script.Preparation()
+		for _, step := range steps[len(steps)-len(r.needs):] {
+			r.requirePrepared(r.service.take(r.user, step))
+		}
+	})
+	r.Data.ForgetCalls()
+	r.Saved = r.Data.Save(r.Data.Read())
+	return r.Data.NoteChanges(equivalence.Run{Before: common.State, After: r.Saved.State})
+}
+
+func (r *groupRunner) runOrders() error {
+	r.serial, r.settled = r.Serial(r.place), nil
+	for isFirst := true; !r.Host.Do(control.Request{Action: control.BeginOrder}).Absent; isFirst = false {
+		run, settles := r.NewRun(), false
+		if r.place != servicecheck.Restored { // The times of the preparation differ in other clusters.
+			run.Started = r.started
+		}
+		run.Busy = servicecheck.Timed(func() {
+			switch {
+			case r.Baseline:
+				settles = r.SendInOrder(run.Responses) || r.spec.Settings.Quiet > 0
+			case isFirst:
+				r.sendAtOnce(run.Responses)
+			default:
+				r.Send(run.Responses)
+			}
+		})
+		judgement, err := r.judge(run, settles)
+		if err != nil {
+			return err
+		}
+		r.Host.Do(control.Request{Action: control.JudgeOrder, Judgement: judgement})
+		if err := r.Saved.Restore(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// judge reads the data after an order. It waits for the quiet period only if that may matter, as the service ages. If
+// restored serial runs miss background work, the host discards the group's results.
+func (r *groupRunner) judge(run equivalence.Run, settles bool) (control.Judgement, error) {
+	if !settles {
+		time.Sleep(servicecheck.ShortWait)
+		r.Read(&run)
+		j, err := r.compare(run)
+		isAlike := func(k control.Judgement) bool { return !k.Equal && k.Key == j.Key && k.Unchecked == j.Unchecked }
+		if err != nil || j.Equal || r.place == servicecheck.Restored || slices.ContainsFunc(r.settled, isAlike) {
+			return j, err
+		}
+	}
+	r.Settle(&run)
+	j, err := r.compare(run)
+	r.settled = append(r.settled, j)
+	return j, err
+}
+
+func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
+	if err := r.Data.NoteChanges(run); err != nil {
+		return control.Judgement{}, err
+	}
+	v, err := r.serial.Compare(run)
+	if err == nil {
+		v, err = r.revise(v, r.serial)
+	}
+	if err != nil {
+		return control.Judgement{}, err
+	}
+	j := r.judgementOf(v, r.serial.RandomPlaces())
+	j.StoresTime = run.StoresTime()
+	return j, nil
+}

@@ -1,0 +1,43 @@
+package main
+
+import (
+	"encoding/json"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+)
+
+// probe sends the variant of each candidate in place of its first step, from the same data. It records the first
+// group of each name that fits what the service accepts.
+func (t *groupTest) probe() {
+	first := t.Start()
+	t.Data.KeepSession()
+	saved, decided := t.Data.Save(first.Before), map[string]bool{}
+	for _, candidate := range t.groups {
+		if decided[candidate.Name()] || saved.Restore() != nil {
+			continue
+		}
+		accepted := t.countAccepted(candidate)
+		g, fits := candidate.Fit(accepted)
+		decided[g.Name()] = fits || accepted == candidate.Variant.Tries
+		if fits {
+			text, _ := json.Marshal(g) // Strings and numbers cannot fail.
+			records.Mark.Send(g.Name(), string(text))
+		}
+	}
+}
+
+// countAccepted returns how often in a row the variant of a candidate succeeds and changes data.
+func (t *groupTest) countAccepted(candidate journey.Group) int {
+	u, state := t.common.clone(), t.Data.Read()
+	step := t.scriptOf(journey.Group{Steps: candidate.Steps}).Steps[1]
+	for n := range candidate.Variant.Tries {
+		earlier, err := state, t.service.take(u, candidate.Variant.Of(step, n+1))
+		state = t.Data.Read()
+		if err != nil || equivalence.Changed(earlier, state) == nil {
+			return n
+		}
+	}
+	return candidate.Variant.Tries
+}

@@ -1,0 +1,170 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
+	"github.com/windtunnel/windtunnel/internal/db/standin"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/sim/assert"
+)
+
+// report ends a run that has a cluster of its own.
+func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
+	rank, isFinding := rankOf(v)
+	if reason := whyUnjudged(v); reason != "" {
+		records.Unjudged.Send(t.group.Name(), reason)
+	}
+	switch {
+	case v.Throttled:
+		count(t.group.ThrottledKey())
+	case v.MayBeTimeout:
+		count(t.group.UncheckedKey())
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows: // Other runs may find a race.
+	case v.Finding == equivalence.NoEffect && t.mayCancelOut():
+	case !isFinding:
+		t.skip(t.whyUnchecked(v))
+	case rank == journey.ResponsesDiffer && !t.spec.Settings.Responses:
+		count(t.group.Key(rank))
+	default:
+		found := findingOf(rank, v)
+		found.How, found.Responses, found.Mismatches = t.how, run.Responses, v.Mismatches
+		for i, r := range found.Responses { // A page of HTML would leave no room for the rows.
+			found.Responses[i].Text = fmt.Sprintf("%.2000s", r.Text)
+		}
+		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.how)))
+		t.test.FailNow()
+	}
+}
+
+// judgementOf takes the place of report if a cluster has many runs. random is equivalence.Check.RandomPlaces.
+func (t *groupTest) judgementOf(v equivalence.Verdict, random []string) (j control.Judgement) {
+	responses := t.spec.Settings.Responses
+	j.Random = slices.DeleteFunc(random, func(s string) bool { return s == equivalence.ResponsePlace && !responses })
+	j.Unjudged = whyUnjudged(v)
+	if v.MayBeTimeout && t.Baseline { // A random run only does not count, but no other order replaces this one.
+		j.Unjudged = servicecheck.MayBeTimeout + "; raise the timeouts of the service"
+	}
+	switch rank, isFinding := rankOf(v); {
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows,
+		v.Finding == equivalence.NoEffect && t.mayCancelOut():
+		j.Equal, j.Unchecked = true, v.Throttled || v.MayBeTimeout
+	case !isFinding:
+		j.Unchecked = true
+	case rank != journey.ResponsesDiffer || responses:
+		j.Key = t.group.Key(rank, findingOf(rank, v).Places...)
+	}
+	return j
+}
+
+func findingOf(rank journey.Rank, v equivalence.Verdict) journey.Verdict {
+	found := journey.Verdict{Rank: rank}
+	if rank == journey.WrongData {
+		found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
+	}
+	return found
+}
+
+// mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them
+// write, and all data is compared, so a race between them would show.
+func (t *groupTest) mayCancelOut() bool {
+	return !t.group.Retries() && !t.group.AreCopies() && len(t.spec.Settings.Ignore) == 0
+}
+
+// skip ends a run that has checked nothing. If that is the run without delays, the group counts as not searched.
+func (t *groupTest) skip(reason string) {
+	count(t.group.UncheckedKey())
+	records.Skipped.Send(t.test.Name(), reason)
+	t.test.SkipNow()
+}
+
+// count lets the search count the runs that reach a state. A direct call would be listed as one that runs should reach.
+var count = assert.Reachable
+
+// rankOf returns the rank of a verdict that is a fault of the service.
+func rankOf(v equivalence.Verdict) (_ journey.Rank, isFinding bool) {
+	switch {
+	case v.OnlyResponses():
+		return journey.ResponsesDiffer, true
+	case v.Finding == equivalence.NoOrder:
+		return journey.WrongData, true
+	case v.Finding == equivalence.ServerError:
+		return journey.ServerError, true
+	case v.Finding == equivalence.NoRecovery:
+		return journey.NoRecovery, true
+	}
+	return journey.Unranked, false
+}
+
+// dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column,
+// since it may have keys that differ from run to run. Calls count only if the stored data is right, and later reads
+// only if all else is, so that the key of a stored finding does not depend on whether they are compared.
+func dataPlaces(mismatches []equivalence.Mismatch) []string {
+	var stored, calls, reads []string
+	for _, m := range mismatches {
+		for _, d := range m.Differences {
+			switch column, _, _ := strings.Cut(d.Column, "."); {
+			case d.Table == equivalence.ReadsTable:
+				reads = []string{d.Table}
+			case strings.HasSuffix(d.Table, standin.TableSuffix):
+				calls = append(calls, d.Table)
+			case d.Table != "":
+				stored = append(stored, strings.TrimSuffix(d.Table+"."+column, "."))
+			}
+		}
+	}
+	for _, places := range [][]string{stored, calls} {
+		if places != nil {
+			return slices.Compact(slices.Sorted(slices.Values(places)))
+		}
+	}
+	return reads
+}
+
+// whyUnchecked says in one line why a verdict is neither a pass nor a finding, and what to do.
+func (t *groupTest) whyUnchecked(v equivalence.Verdict) string {
+	switch v.Finding {
+	case equivalence.NoEffect:
+		return "its requests change no data"
+	case equivalence.NeverWorks:
+		return fmt.Sprintf("%q fails in every order: %s", t.script.Steps[v.Request].Name, v.Responses[v.Request].Text)
+	default:
+		return whyUnjudged(v)
+	}
+}
+
+// whyUnjudged says in one line why the comparison cannot tell whether the data is right. It is empty if it can.
+func whyUnjudged(v equivalence.Verdict) string {
+	const ignore = "; leave that out with --ignore"
+	if len(v.Uncompared) > 0 {
+		return "its requests change only " + strings.Join(v.Uncompared, ", ") + ", which serial runs do not agree on"
+	}
+	switch v.Finding {
+	case equivalence.SkippedRows:
+		return "a run differs from the serial orders in " + strings.Join(v.Tables, ", ") +
+			", where SKIP LOCKED may have skipped a row"
+	case equivalence.UnequalStarts:
+		return "two starts of the service differ: " + firstDifference(v) + ignore
+	case equivalence.Unstable:
+		return "two serial runs differ: " + firstDifference(v) + ignore
+	case equivalence.Restless:
+		return "the service keeps changing " + strings.Join(v.Tables, ", ") + ignore
+	case equivalence.Undecidable:
+		return "too many rows differ in nothing but new IDs and tokens"
+	default:
+		return ""
+	}
+}
+
+// firstDifference describes the first difference of a verdict. It has the row, since --ignore needs the key of Redis.
+func firstDifference(v equivalence.Verdict) string {
+	if len(v.Mismatches) == 0 || len(v.Mismatches[0].Differences) == 0 {
+		return "a response"
+	}
+	return v.Mismatches[0].Differences[0].Describe("in one", "in the other")
+}

@@ -1,0 +1,31 @@
+package journey
+
+import "slices"
+
+// This file selects Group.Reads. A response that comes from the databases shows nothing that their tables do not.
+
+// OnlyShows reports whether a step can be sent again at any time: it is a GET that provides no value, such as a token.
+func (s Step) OnlyShows() bool { return s.Request.Method == "GET" && len(s.Request.Provide) == 0 }
+
+// markMemory finds the steps that read less when they are sent again, or read no table that the journey writes.
+func (j Journey) markMemory(all []footprint, effects []Effect, ignored []string) {
+	for i, f := range all {
+		if effects[i].Repeatable && !slices.ContainsFunc(effects[i].Statements, isWrite) &&
+			!slices.Contains(ignored, StepPrefix+j.Steps[i].ID) {
+			all[i].fillsCache = effects[i].Cached
+			all[i].showsMemory = effects[i].Cached || !slices.ContainsFunc(all, f.ofAnyRows().readsWritesOf)
+		}
+	}
+}
+
+// laterReads returns the first few of these steps from the beginning of a group on, one for each URL.
+func (j Journey) laterReads(c candidate, all []footprint) (ids []string) {
+	const maxReads = 4
+	urls := map[string]bool{}
+	for i := c.first; i < len(all) && len(ids) < maxReads; i++ {
+		if step := j.Steps[i]; all[i].showsMemory && !urls[step.Request.URL] {
+			ids, urls[step.Request.URL] = append(ids, step.ID), true
+		}
+	}
+	return ids
+}

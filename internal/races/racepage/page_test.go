@@ -1,0 +1,34 @@
+package racepage
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+)
+
+func TestThePageHasWholeStatementsAndRowsAsText(t *testing.T) {
+	long := "UPDATE t SET note = '<script>" + strings.Repeat("x", 500) + "'"
+	f := explain.Finding{Statements: &narrative.Statements{OfRequests: []narrative.Statement{
+		{Request: 1, Text: "SELECT n FROM t"}, {Request: 2, Text: long, Races: true},
+	}}}
+	mismatch := func(n string, order ...int) equivalence.Mismatch {
+		rows := equivalence.Rows{Columns: []string{"id", "n"}, Actual: []string{"7", "<1>"}, Expected: []string{"7", n}}
+		differences := []equivalence.Difference{{Table: "t", Column: "n", Rows: rows}}
+		return equivalence.Mismatch{Order: order, Differences: differences}
+	}
+	v := journey.Verdict{How: "at once", Mismatches: []equivalence.Mismatch{mismatch("2", 0, 1), mismatch("3", 1, 0)}}
+	var page strings.Builder
+	require.NoError(t, New(f, journey.Script{Steps: make([]journey.Step, 2)}, v).Write(&page))
+	require.Contains(t, page.String(), `
+<tr class="wrong"><th>at once</th><td>7</td><td class="differs">&lt;1&gt;</td></tr>
+<tr><th>in the order 1, 2</th><td>7</td><td class="differs">2</td></tr>
+<tr><th>in the order 2, 1</th><td>7</td><td class="differs">3</td></tr>`)
+	require.Contains(t, page.String(), "</time><div><code>SELECT n FROM t</code>")
+	require.Regexp(t, `</time><div></div><div class="races">.*&lt;script&gt;x{500}`, page.String())
+}
