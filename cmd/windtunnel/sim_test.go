@@ -58,9 +58,9 @@ func TestDoctorFindsNothingIfASeedHasOneTrace(t *testing.T) {
 	code, _, problems = windtunnel(t, "sim", "everythin")
 	require.Equal(t, 2, code)
 	require.Contains(t, problems, `no scenario "everythin"; similar names are everything; `)
-	code, _, problems = windtunnel(t, "doctor", "manger-leaves")
+	code, _, problems = windtunnel(t, "doctor", "woker-leaves")
 	require.Equal(t, 2, code)
-	require.Regexp(t, `no scenario "manger-leaves"; similar names are .*\bmanager-leaves\b.*; .*lists all `, problems)
+	require.Regexp(t, `no scenario "woker-leaves"; similar names are .*\bworker-leaves\b.*; .*lists all `, problems)
 }
 
 func TestScenariosAreListedWithTheirInvariants(t *testing.T) {
