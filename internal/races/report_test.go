@@ -51,6 +51,17 @@ func TestOneCauseIsOneFindingUnlessItIsAccepted(t *testing.T) {
 	require.Empty(t, merged)
 }
 
+func TestAnAcceptedFindingCoversTheSameColumnsOfADerivedGroup(t *testing.T) {
+	all := []explain.Finding{wrongData("a,a:value", "t.v"), wrongData("a,a:field", "t.w"), wrongData("a,a", "t.v")}
+	all[2].Accepted = "it is known"
+	s := suite{verdicts: verdicts}
+	for _, f := range all[:2] {
+		s.groups = append(s.groups, journey.Group{Steps: groupOf(f.Test).Steps, Variant: &journey.Variant{}})
+	}
+	_, merged := s.Merge(all)
+	require.Equal(t, all[:1], merged)
+}
+
 // Each of two handlers saves the whole row, and so undoes the other's change.
 func TestTheSameStatementsOfAGroupAreOneCauseForAllColumnsOfATable(t *testing.T) {
 	all := []explain.Finding{

@@ -225,6 +225,9 @@ func (j Journey) otherValues(fields map[string]string, own []string) (variants [
 	isID := regexp.MustCompile(`^path/|([_/]id|Id|ID)$`).MatchString
 	add(Variant{Vary: slices.DeleteFunc(slices.Clone(own), isID)})
 	for _, name := range slices.Concat(slices.DeleteFunc(slices.Clone(own), isID), own) {
+		if len(variants) >= maxCandidates {
+			break
+		}
 		add(Variant{Vary: []string{name}})
 		for _, step := range j.Steps {
 			if value := step.fields()[name]; value != "" && value != fields[name] && path.Dir(name) != "path" {

@@ -89,12 +89,12 @@ func TestOnlyReadsThatMayShowMemoryFollowAGroup(t *testing.T) {
 	get := func(name string) load.Step {
 		return load.Step{Name: name, Target: load.Target{Method: "GET", URL: "http://shop:8080/" + name}}
 	}
-	j := journeysOf(t, step("set", "/set"), get("plain"), get("cached"), get("kept"))[0]
-	effects := []Effect{effect("UPDATE x"), effect("SELECT x"), effect("SELECT x"), {}}
-	for i, reads := range []int{1, 0, 0} {
+	j := journeysOf(t, step("set", "/set"), get("plain"), get("cached"), get("set/1"), get("health"))[0]
+	effects := []Effect{effect("UPDATE x"), effect("SELECT x"), effect("SELECT x"), {}, {}}
+	for i, reads := range []int{1, 0, 0, 0} {
 		effects[1+i].NoteRepetition(reads)
 	}
-	reads := []string{"cached", "kept"}
+	reads := []string{"cached", "set-1"}
 	require.Equal(t, []Group{
 		{Steps: []string{"set", "set"}, Reads: reads}, {Steps: []string{"set", "cached"}, Reads: reads},
 	}, j.Plan(effects, Settings{Copies: 2}).Groups)

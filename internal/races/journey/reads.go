@@ -1,21 +1,32 @@
 package journey
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // This file selects Group.Reads. A response that comes from the databases shows nothing that their tables do not.
 
 // OnlyShows reports whether a step can be sent again at any time: it is a GET that provides no value, such as a token.
 func (s Step) OnlyShows() bool { return s.Request.Method == "GET" && len(s.Request.Provide) == 0 }
 
-// markMemory finds the steps that read less when they are sent again, or read no table that the journey writes.
+// markMemory finds the steps that read less when they are sent again, and those that show a written resource without
+// reading its tables. A health check may show the size of a pool, which rightly differs after concurrent requests.
 func (j Journey) markMemory(all []footprint, effects []Effect, ignored []string) {
 	for i, f := range all {
 		if effects[i].Repeatable && !slices.ContainsFunc(effects[i].Statements, isWrite) &&
 			!slices.Contains(ignored, StepPrefix+j.Steps[i].ID) {
 			all[i].fillsCache = effects[i].Cached
-			all[i].showsMemory = effects[i].Cached || !slices.ContainsFunc(all, f.ofAnyRows().readsWritesOf)
+			all[i].showsMemory = effects[i].Cached ||
+				slices.ContainsFunc(all, f.isWrittenBy) && !slices.ContainsFunc(all, f.ofAnyRows().readsWritesOf)
 		}
 	}
+}
+
+// isWrittenBy reports whether another step writes to the path of this one, or to a path above or below it.
+func (a footprint) isWrittenBy(b footprint) bool {
+	own, other := strings.Split(a.route, " ")[1]+"/", strings.Split(b.route, " ")[1]+"/"
+	return b.writes && (strings.HasPrefix(own, other) || strings.HasPrefix(other, own))
 }
 
 // laterReads returns the first few of these steps from the beginning of a group on, one for each URL.
