@@ -113,7 +113,7 @@ func (r *recorder) recordAll(result Result) {
 		r.record(f)
 		final[f.File] = true
 	}
-	r.env.Recorder.SetAssertions(result.Assertions)
+	r.env.Recorder.SetAssertions(result.properties)
 	var replaced []string
 	for _, path := range r.early {
 		if !final[path] {

@@ -31,6 +31,7 @@ type Result struct {
 	Problems []error // Each fails the search, such as a file that could not be replayed.
 	// Assertions has the assertions of the programs, and the checks of clusters.
 	Assertions []assertions.Count
+	properties []assertions.Count // Assertions without the counters of the suite, such as "nothing was checked"
 	// Total has the counts of all calls with the same folder; nil without one.
 	Total   *shards.Tally
 	Novelty guide.Novelty

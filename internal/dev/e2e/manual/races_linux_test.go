@@ -165,7 +165,7 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 }
 
 func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
-	_, windtunnel := copyLibrary(t)
+	folder, windtunnel := copyLibrary(t)
 	races := func(wantCode int, args ...string) string {
 		return windtunnel(wantCode, "races", append([]string{"--seeds=1", "--shrink=0"}, args...)...)
 	}
@@ -182,8 +182,12 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 	require.Contains(t, printed, "searched 6 of 7 groups")
 	require.Contains(t, printed, "add --with redis")
 
-	require.Regexp(t, `1 group: all \d+ distinct orders`, races(0, "controls.yaml", "--run=audited", "--", "."),
-		"no request reads the log")
+	printed = races(0, "controls.yaml", "--run=audited|idle", "--out=out", "--", ".")
+	require.Regexp(t, `1 group: all \d+ distinct orders`, printed, "no request reads the log")
+	report, err := os.ReadFile(filepath.Join(folder, "out", "report.html"))
+	require.NoError(t, err)
+	require.Contains(t, string(report), "its requests change no data")
+	require.NotContains(t, string(report), `class="badge good">held`)
 
 	printed = races(1, "letters.yaml", "--node=post.test", "--idempotent=invite,notify", "--run=retry", "--", ".")
 	require.Contains(t, printed, "invite:retry: wrong data in post.test (calls)")

@@ -5,6 +5,7 @@ workflows:
   - {name: fine, http: {method: POST, url: /fine}}
   - {name: audited, http: {method: POST, url: /audited}}
   - {name: guess, http: {method: POST, url: /guess}, checks: {status: 401}}
+  - {name: idle, http: {method: POST, url: '/feature?1'}}
   - name: shelf
     steps:
       - {name: left, http: {method: POST, url: '/feature?2'}}
