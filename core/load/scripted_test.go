@@ -174,6 +174,22 @@ func TestGateIsAskedInTheStepThatReleases(t *testing.T) {
 	require.Less(t, l.released[len(l.released)-1], core.Instant(time.Second))
 }
 
+func TestAUserWithARequestInFlightNeedsTheGateForItsNext(t *testing.T) {
+	cutOff := errors.New("cut off")
+	w := newWorld(1)
+	a := assignment(100, 10*time.Second)
+	a.Plan = users(1, 10*time.Second)
+	a.Gate = func() error {
+		if w.now >= core.Instant(time.Second) {
+			return cutOff
+		}
+		return nil
+	}
+	l, err := play(t, w, load.Script{Latency: 300 * ms}, a)
+	require.ErrorIs(t, err, cutOff)
+	require.Less(t, l.released[len(l.released)-1], core.Instant(time.Second))
+}
+
 type tapFunc struct {
 	*log
 	released func(now core.Instant)

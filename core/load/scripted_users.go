@@ -31,7 +31,7 @@ func (r *play) runUsers(ctx context.Context) error {
 			r.drain(now)
 			return stopped
 		}
-		r.playUsers(crowd, now)
+		r.playUsers(crowd, now, waiting || r.a.MayRelease(ctx) == nil) // a user whose response is due starts again
 		next, ok := r.nextOf(crowd)
 		if !ok {
 			return nil
@@ -43,7 +43,7 @@ func (r *play) runUsers(ctx context.Context) error {
 }
 
 // playUsers starts and ends iterations in the order in which they are due, up to now.
-func (r *play) playUsers(crowd *Crowd, now core.Instant) {
+func (r *play) playUsers(crowd *Crowd, now core.Instant, mayStart bool) {
 	for !r.broken() {
 		next, waiting := crowd.Next()
 		switch {
@@ -51,7 +51,7 @@ func (r *play) playUsers(crowd *Crowd, now core.Instant) {
 			sample := r.inFlight.pop()
 			r.done(sample)
 			crowd.Ended(sample.User, max(sample.End, sample.Planned.Add(minIteration)))
-		case waiting && next.Planned <= now:
+		case mayStart && waiting && next.Planned <= now:
 			crowd.Take()
 			sent := next.Planned
 			if sent > r.wakesAt {
