@@ -106,6 +106,9 @@ func (t *term) admitManager(
 			jobspec.MaxDatacenters)
 	}
 	t.refreshLevels(now)
+	if x.level > backpressure.None {
+		t.upkeep.Notify() // a level that had expired applies again, and needs a new timer
+	}
 	x.Earlier = max(x.earlier.Sub(now), 0)
 	answer.Incarnation, answer.Term, answer.Earlier = x.incarnation, x.Term, x.Earlier
 	answer.Adopt = t.requireAdoption(in.Datacenter, again)

@@ -116,6 +116,18 @@ func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
 	})
 }
 
+func TestALevelThatARegistrationRenewsExpiresAgain(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		job := s.job().Job
+		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject})
+		s.sleep(4 * time.Second)
+		s.register(7)
+		require.Equal(r, backpressure.Reject, s.status(job).Level)
+		s.sleep(4 * time.Second)
+		require.Equal(r, backpressure.None, s.status(job).Level)
+	})
+}
+
 func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		a, b := s.job().Job, s.submitNow(submission("other"))
