@@ -19,7 +19,7 @@ type delays struct {
 	outcome     *outcome
 	repliesLeft int           // number of replies that may still be delayed
 	sum         time.Duration // of the delays since slow replies have begun
-	concurrent  bool          // they have begun, and not ended
+	concurrent  bool          // slow replies have begun, and not ended
 	conflict    bool          // see control.EndSlowReplies
 }
 

@@ -60,7 +60,7 @@ type Check struct {
 	Inspect func(*equivalence.State)
 
 	// These belong to the run that is judged.
-	Baseline bool // It has no delays and no injected faults.
+	Baseline bool // The run has no delays and no injected faults.
 	Replaced bool // A serial run has replaced its cluster.
 	timing   timing
 	faulted  bool          // The test has injected a fault of its own.

@@ -17,10 +17,10 @@ import (
 
 // The suffixes of the IDs of derived steps.
 const (
-	fieldSuffix = ":field" // It changes a field that the step only writes back.
-	valueSuffix = ":value" // It has other values for the same fields.
-	limitSuffix = ":limit" // It is repeated until the service accepts only one more.
-	againSuffix = ":again" // It has created the thing of a later step, and now creates another one.
+	fieldSuffix = ":field" // The variant changes a field that the step only writes back.
+	valueSuffix = ":value" // The variant has other values for the same fields.
+	limitSuffix = ":limit" // The step is repeated until the service accepts only one more.
+	againSuffix = ":again" // The step that has created the thing of a later step creates another one.
 )
 
 const (
@@ -50,7 +50,7 @@ func (g Group) Fit(accepted int) (_ Group, ok bool) {
 
 // suspicion is what the statements of a step show.
 type suspicion struct {
-	rereads   bool             // It writes a table that it has read without a lock.
+	rereads   bool             // The step writes a table that it has read without a lock.
 	adds      bool             // That write inserts a row, or changes a value relatively.
 	counts    bool             // That read has count or sum.
 	overwrite dbwire.Statement // the widest such write that sets constants

@@ -40,7 +40,7 @@ func init() {
 			w.WriteHeader(http.StatusTooManyRequests)
 		}
 	})
-	http.HandleFunc("POST /guess", func(w http.ResponseWriter, _ *http.Request) { // It loses a wrong guess.
+	http.HandleFunc("POST /guess", func(w http.ResponseWriter, _ *http.Request) { // Its counter loses a wrong guess.
 		rows("UPDATE books SET copies = $1", 1+rows("SELECT generate_series(1, copies) FROM books"))
 		w.WriteHeader(http.StatusUnauthorized)
 	})
