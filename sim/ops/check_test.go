@@ -260,7 +260,7 @@ func TestTypesWithEarlierGoroutinesArePlayedInRealTime(t *testing.T) {
 	need.Long(t)
 	serving.Do(func() { go serve() })
 	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
-	require.Equal(t, program.Panics, found.Kind)
+	require.Equal(t, program.Panics, found.Kind, found.Text)
 
 	c := newChecker(t, func() *pooled { return &pooled{} }, []any{(*pooled).Request})
 	require.NoError(t, c.validate("", 0))

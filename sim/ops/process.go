@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,7 +51,7 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 	if output.Len() == maxOutput {
 		return played{}, fmt.Errorf("the operations print more than %d MB: turn their output off", maxOutput>>20)
 	}
-	p, err := readPlayed(output.Bytes(), err)
+	p, err := readPlayed(untilCrash(output.Bytes()), err)
 	if ctx.Err() != nil { // it was ended from outside, so that is no crash
 		return played{progress: p.progress}, context.Cause(parent)
 	}
@@ -134,6 +135,21 @@ func readPlayed(output []byte, ended error) (played, error) {
 }
 
 var crashBegins = regexp.MustCompile(`(?m)^(panic: |fatal error: |WARNING: DATA RACE|SIG[A-Z]+: )`)
+
+// stackBegins is the first line of a goroutine's stack.
+var stackBegins = regexp.MustCompile(`(?m)^goroutine \d+ .*\]:$`)
+
+// untilCrash removes the reports that a process wrote while it crashed. The runtime prints its message in several
+// writes, and stops the other goroutines only before it prints the stacks.
+func untilCrash(output []byte) []byte {
+	begins := crashBegins.FindAllIndex(output, -1)
+	rest, _ := program.ReadReports(output, func(string, []byte) error { return nil }) // only the function can fail
+	if begins == nil || crashBegins.Match(rest) || !stackBegins.Match(rest) {
+		return output
+	}
+	at := begins[len(begins)-1][0]
+	return slices.Concat(output[:at], program.WithoutReports(output[at:]))
+}
 
 // maxCrashLines is the number of lines of a crash that are kept: the message and the stack of one goroutine.
 const maxCrashLines = 40

@@ -133,6 +133,11 @@ func ReadReports(output []byte, read func(word string, value []byte) error) (res
 	}
 }
 
+var reportLine = regexp.MustCompile(`\n` + reportPrefix + `.*\n`)
+
+// WithoutReports returns the output of a process without its reports.
+func WithoutReports(output []byte) []byte { return reportLine.ReplaceAll(output, nil) }
+
 // LastBegun returns the program that a process was playing when its output ended, if there is one.
 func LastBegun(output []byte) (b Begun, ok bool) {
 	_, err := ReadReports(output, func(word string, value []byte) error {

@@ -1,0 +1,35 @@
+package ops
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+func TestReportsDuringACrashDoNotHideItsMessage(t *testing.T) {
+	writes := []string{
+		"fatal error: ", "send on synctest channel from outside bubble", "\n", "\ngoroutine 9 [running]:\n",
+	}
+	for interrupted := range len(writes) - 1 {
+		var output bytes.Buffer
+		out := program.Reporter{Out: &output}
+		output.WriteString("panic: logged by the type\n")
+		out.Report(program.BeginsWord, program.Begun{Program: "Get;Get"})
+		out.Report(program.ConcurrentWord, true)
+		for i, text := range writes {
+			output.WriteString(text)
+			if i == interrupted {
+				out.Report(program.BeginsWord, program.Begun{Program: "Put;Put"})
+				out.Report(program.DoneWord, progress{})
+			}
+		}
+		p, err := readPlayed(untilCrash(output.Bytes()), nil)
+		require.NoError(t, err)
+		require.NotNil(t, p.found)
+		require.Equal(t, "Get;Get", p.found.Program)
+		require.True(t, needsRealTime(p.found, p.progress, ""), p.found.Text)
+	}
+}
