@@ -56,23 +56,28 @@ func laterMoments() []moment {
 type aimedKind string
 
 const (
-	crashGate     aimedKind = "the gate crashes"
-	stopGate      aimedKind = "the gate leaves"
-	gateAway      aimedKind = "no gate can be reached"
-	diskFull      aimedKind = "the ledger fails"
-	crashManager  aimedKind = "the manager crashes"
-	stopManager   aimedKind = "the manager leaves"
-	cutLink       aimedKind = "a connection breaks"
-	holdLink      aimedKind = "a link stalls"
-	delayClass    aimedKind = "messages overtake each other"
-	rejectAll     aimedKind = "the manager is overloaded"
-	crashWorker   aimedKind = "the worker crashes"
-	stopWorker    aimedKind = "the worker leaves"
-	isolateWorker aimedKind = "the worker is cut off"
-	userActs      aimedKind = "a client acts"
-	userCancels   aimedKind = "a client cancels"
-	userChanges   aimedKind = "a client changes the load"
-	userSubmits   aimedKind = "a client submits a job"
+	crashGate      aimedKind = "the gate crashes"
+	stopGate       aimedKind = "the gate leaves"
+	gateAway       aimedKind = "no gate can be reached"
+	diskFull       aimedKind = "the ledger fails"
+	crashManager   aimedKind = "the manager crashes"
+	stopManager    aimedKind = "the manager leaves"
+	cutLink        aimedKind = "a connection breaks"
+	holdLink       aimedKind = "a link stalls"
+	delayClass     aimedKind = "messages overtake each other"
+	rejectAll      aimedKind = "the manager is overloaded"
+	crashWorker    aimedKind = "the worker crashes"
+	stopWorker     aimedKind = "the worker leaves"
+	isolateWorker  aimedKind = "the worker is cut off"
+	crashSender    aimedKind = "the sender crashes"
+	crashReceiver  aimedKind = "the receiver crashes"
+	isolateManager aimedKind = "the manager is cut off from the gate"
+	loseMethod     aimedKind = "all such messages are lost"
+	userReturns    aimedKind = "a client follows the job anew"
+	userActs       aimedKind = "a client acts"
+	userCancels    aimedKind = "a client cancels"
+	userChanges    aimedKind = "a client changes the load"
+	userSubmits    aimedKind = "a client submits a job"
 )
 
 // aimedFault is a fault, and for how long it lasts.
@@ -91,6 +96,10 @@ type aimer struct {
 	next   moment
 	skip   int // facts of that kind
 	isDue  bool
+
+	link       sim.Link        // of the message that was hit last
+	method     string          // of that message
+	longDelays []time.Duration // further delays of messages, which may cost a worker
 
 	open      int  // faults that have not ended
 	unsettled int  // these, and faults after which the cluster has not had its time to settle
@@ -143,12 +152,16 @@ func (a *aimer) observe(o sim.Observation) {
 		f := a.draw(a.label())
 		delay := check.Draw(a.Run, a.label()+" is delayed by", 0, 0, ms/2, 3*ms/2, 4*ms, 25*ms, 400*ms)
 		a.World.After(delay, string(f.kind), func() {
+			a.reach(f, a.next.name)
 			a.inject(f, worker)
 			a.number++
 			a.prepare(laterMoments())
 		})
 	})
 }
+
+// reach records a fault at its moment as a coverage state, so that a search favors the scenario while it has new ones.
+func (a *aimer) reach(f aimedFault, at string) { a.Run.Reached(string(f.kind) + " at: " + at) }
 
 // place is a worker, by the numbers of its datacenter and itself.
 type place struct{ dc, worker int }
@@ -201,6 +214,14 @@ func (a *aimer) inject(f aimedFault, near place) {
 		a.restart(worker, f.kind == stopWorker, f.lasts, a.begin(f, worker))
 	case isolateWorker:
 		a.hold(f.lasts, a.begin(f, worker), sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker})
+	case crashSender:
+		a.crashPeer(f, a.link.From)
+	case crashReceiver:
+		a.crashPeer(f, a.link.To)
+	case loseMethod:
+		a.lose(a.link, a.method, f.lasts, a.begin(f, worker))
+	case isolateManager:
+		a.hold(f.lasts, a.begin(f, worker), sim.Link{From: gate, To: manager}, sim.Link{From: manager, To: gate})
 	case rejectAll:
 		healed := a.begin(f, "")
 		a.generated.overloads++
@@ -229,6 +250,14 @@ func (a *aimer) inject(f aimedFault, near place) {
 		a.generated.actNow(a.label(), submitJob)
 	default:
 		panic(fmt.Sprintf("scenarios: no fault %q", f.kind))
+	}
+}
+
+// crashPeer crashes a node, unless it is the client, which runs the script.
+func (a *aimer) crashPeer(f aimedFault, name string) {
+	if name != topo.Client(0) {
+		a.mayLose = a.mayLose || name[0] == 'w'
+		a.restart(name, false, f.lasts, a.begin(f, ""))
 	}
 }
 
@@ -288,7 +317,7 @@ func (a *aimer) delay(lasts time.Duration, healed func()) {
 	const by = 400 * time.Millisecond
 	class := check.Draw(a.Run, a.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
 	rule := a.World.AddRule("late class", func(p sim.Packet) sim.Verdict {
-		if p.Class == class && p.Link.From != topo.Ledger && p.Link.To != topo.Ledger {
+		if p.Class == class && !isOfLedger(p) {
 			return sim.DeliverAfter(by / 2)
 		}
 		return sim.NextRule()

@@ -1,6 +1,10 @@
 package scenarios
 
 import (
+	"slices"
+	"strings"
+	"time"
+
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -14,9 +18,10 @@ import (
 func (a *aimer) aimAtMessages() {
 	kinds, seenBy := invariant.MessageKinds{}, map[string]int{} // the latest fault that has seen each, from 1
 	oneIn := check.Draw(a.Run, "kinds of messages for each fault", uint32(24), 16, 8)
+	hinders := check.Draw(a.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
 	a.isDue = false
 	a.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
-		if a.number >= a.total || p.Link.From == topo.Ledger || p.Link.To == topo.Ledger {
+		if a.total == 0 || isOfLedger(p) {
 			return sim.NextRule()
 		}
 		kind := kinds.Of(p.Body)
@@ -28,31 +33,75 @@ func (a *aimer) aimAtMessages() {
 			outOf = 3
 		}
 		seenBy[kind] = a.number + 1
-		if !a.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf) {
-			return sim.NextRule()
+		switch {
+		case a.number < a.total && a.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf):
+			return a.hit(p, kind)
+		case hinders && a.unsettled > 0 && a.World.Chance(choice.Fault, a.label()+" hinders "+kind, 1, outOf):
+			return a.hinder(a.label()+" delays "+kind+" by", nil)
 		}
-		return a.hit(p)
+		return sim.NextRule()
 	})
 }
 
 // hit injects the next fault near a packet, and decides what becomes of that packet.
-func (a *aimer) hit(p sim.Packet) sim.Verdict {
-	const lost = 0
-	delay := check.Draw(a.Run, a.label()+" delays its message by", quickTimeout*4/5, lost, lost, quickTimeout*9/5)
-	end := max(p.Link.From, p.Link.To) // the names of workers sort last, and then the names of managers
-	near := a.workerNear(sim.Observation{Node: end, Step: a.World.Step()})
+func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
+	near := a.aimAt(p, kind)
 	a.isDue = true
-	a.World.After(delay, "delivered", a.begin(aimedFault{}, ""))
 	a.World.After(0, "aim", func() {
 		for range check.Draw(a.Run, a.label()+" is the first of", 1, 1, 2) {
 			if f := a.draw(a.label()); f.kind != "" {
+				a.reach(f, kind)
 				a.inject(f, near)
 			}
 			a.number++
 		}
 		a.isDue = false
 	})
-	if delay == lost {
+	return a.hinder(a.label()+" delays its message by", a.longDelays)
+}
+
+// aimAt makes a packet the target of the next faults, and returns a worker near it.
+func (a *aimer) aimAt(p sim.Packet, kind string) place {
+	a.link, a.method = p.Link, methodOf(kind)
+	end := max(p.Link.From, p.Link.To) // the names of workers sort last, and then the names of managers
+	return a.workerNear(sim.Observation{Node: end, Step: a.World.Step()})
+}
+
+func methodOf(kind string) string {
+	method, _, _ := strings.Cut(kind, " with ")
+	return method
+}
+
+// lose drops the messages of a method to the receiver of a link, for a time. The others overtake all their retries.
+func (a *aimer) lose(link sim.Link, method string, lasts time.Duration, healed func()) {
+	kinds := invariant.MessageKinds{}
+	rule := a.World.AddRule("lost method", func(p sim.Packet) sim.Verdict {
+		if !isOfLedger(p) && methodOf(kinds.Of(p.Body)) == method && p.Link.To == link.To {
+			return sim.DropPacket()
+		}
+		return sim.NextRule()
+	})
+	a.World.After(lasts, "release", func() {
+		rule.Remove()
+		healed()
+	})
+}
+
+func isOfLedger(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.Link.To == topo.Ledger }
+
+// hinder loses or delays a packet.
+func (a *aimer) hinder(label string, long []time.Duration) sim.Verdict {
+	const lost = 0
+	delay := check.Draw(a.Run, label, append([]time.Duration{quickTimeout * 4 / 5, lost, lost, quickTimeout * 9 / 5},
+		long...)...)
+	a.mayLose = a.mayLose || slices.Contains(long, delay)
+	return a.delayPacket(delay)
+}
+
+// delayPacket delays a packet, or loses it if the delay is 0.
+func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
+	a.World.After(delay, "delivered", a.begin(aimedFault{}, ""))
+	if delay == 0 {
 		return sim.DropPacket()
 	}
 	return sim.DeliverAfter(delay)

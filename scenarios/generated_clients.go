@@ -141,6 +141,9 @@ func (a *generatedClient) play() {
 		a.last(a.env, a.client)
 	}
 	a.waitForRemoval(a.env)
+	for a.audit.Model.IsRecovering() { // The checks at the end are about a cluster that has settled.
+		a.sleep(a.env, time.Second)
+	}
 }
 
 func (a *generatedClient) reachRefusal(err error) {

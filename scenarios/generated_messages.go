@@ -33,7 +33,7 @@ const (
 
 func generatedMessages() *Scenario {
 	return &Scenario{
-		ID: "generated-messages", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-messages", Family: generatedFamily, InWorld: true,
 		Line: "any kind of message is lost or late while a node fails or a client acts, several times: " +
 			"the cluster settles where it would be without faults",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
@@ -42,7 +42,7 @@ func generatedMessages() *Scenario {
 		Vary:       drawDeployment,
 		Body: func(s *Stage) {
 			r := &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}
-			s.World.Observe(r.observeLoad)
+			s.World.Observe(r.observe)
 			s.Client(0, r.play)
 			for _, node := range s.World.Nodes() {
 				node.SetStalls(sim.StallWeights{9400, 400, 200}) // none is long enough to excuse anything
@@ -56,6 +56,8 @@ func drawDeployment(s *Stage) {
 	shape := &s.Shape
 	s.generated = &generatedRun{}
 	shape.Datacenters = check.Draw(s.Run, "datacenters", 1, 1, 1, 1, 2)
+	shape.Cores = check.Draw(s.Run, "cores of a worker, and workflows of the job", uint32(1), 2)
+	shape.Script.Latency = check.Draw(s.Run, "latency", 0, 300*time.Millisecond)
 	shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 0, 1)
 	shape.Gates = check.Draw(s.Run, "gates", 0, 0, 0, 0, 0, 3)
 	if shape.Gates == 0 {
@@ -87,10 +89,14 @@ type settlingJob struct {
 	continues bool // it is long, and was not cancelled
 }
 
-func (r *settlingRun) observeLoad(o sim.Observation) {
+func (r *settlingRun) observe(o sim.Observation) {
 	switch f := o.Event.(type) {
 	case fact.LoadAccepted:
 		r.running[f.Stream] = o
+	case fact.Leads:
+		if f.Term == 0 && r.Shape.Standbys == 0 {
+			r.Run.Unreachable(settled, "%s stands by, and no other manager is alive", o.Node)
+		}
 	case fact.LoadEnded:
 		delete(r.running, f.Stream)
 	}
@@ -99,17 +105,19 @@ func (r *settlingRun) observeLoad(o sim.Observation) {
 func (r *settlingRun) play(env core.Env, c *client.Client) {
 	r.client, r.total = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
 	kinds := check.Swarm(r.Run, "faults", crashGate, crashManager, crashManager, stopManager, crashWorker, stopWorker,
-		isolateWorker, gateAway, diskFull, rejectAll, userCancels, userCancels, userChanges, userSubmits)
+		isolateWorker, gateAway, diskFull, rejectAll, userCancels, userCancels, userChanges, userSubmits,
+		crashSender, crashSender, crashReceiver, crashReceiver, isolateManager, loseMethod, loseMethod, userReturns)
+	r.longDelays = []time.Duration{2 * time.Second, quickGateTimeout + time.Second}
 	r.draw = func(label string) aimedFault { return r.drawFault(label, append(slices.Clip(kinds), "")) }
-	r.aimAtMessages()
-	r.start(env, "j", check.Draw(r.Run, "the job lasts", longJob, shortJob), 1)
+	r.open(r.drawOpening())
+	r.start(env, r.drawJob())
 	r.awaitSettled(env)
 	if r.jobs[0].continues {
 		r.act(userCancels)
 		r.awaitSettled(env)
 	}
 	r.total = 0
-	r.start(env, "probe", shortJob, uint32(r.Shape.Workers))
+	r.start(env, r.spec("probe", shortJob, uint32(r.Shape.Workers)*r.Shape.Cores))
 	probe := r.jobs[len(r.jobs)-1]
 	r.audit.ExpectCompleted(probe.Job())
 	r.await(env, probe.Session, promptly)
@@ -122,13 +130,17 @@ func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
 	}
 	f := aimedFault{kind: check.Draw(r.Run, label, kinds...)}
 	switch f.kind {
-	case userCancels, userChanges, userSubmits:
+	case userCancels, userChanges, userSubmits, userReturns:
 		r.act(f.kind)
 		f.kind = ""
-	case gateAway, isolateWorker:
+	case gateAway, isolateWorker, isolateManager:
 		f.lasts = quickGateTimeout + check.Draw(r.Run, label+" outlasts the timeout by", 3*time.Second, time.Second/3)
 	case diskFull, rejectAll:
 		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, 5*time.Second)
+	case loseMethod:
+		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, quickGateTimeout)
+	case crashWorker:
+		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second, quickGateTimeout)
 	case "":
 	default:
 		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second)
@@ -136,11 +148,29 @@ func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
 	return f
 }
 
-func (r *settlingRun) start(env core.Env, name string, duration time.Duration, cores uint32) {
+func (r *settlingRun) spec(name string, duration time.Duration, cores uint32) protocol.JobSpec {
 	spec := r.job(name, 4, duration)
 	spec.Workflows[0].Cores, spec.Deadline, spec.ResultWait = cores, duration+2*time.Minute, 2*time.Minute
+	return spec
+}
+
+// drawJob draws the first job, which takes half of the cores.
+func (r *settlingRun) drawJob() protocol.JobSpec {
+	duration := check.Draw(r.Run, "the job lasts", longJob, shortJob)
+	spec := r.spec("j", duration, 1)
+	if second := spec.Workflows[0]; r.Shape.Cores > 1 {
+		second.Name = "second"
+		if r.Shape.Script.Latency > 0 {
+			second.Plan = load.WithUsers(load.Stage{For: duration, From: 2, To: 2})
+		}
+		spec.Workflows = append(spec.Workflows, second)
+	}
+	return spec
+}
+
+func (r *settlingRun) start(env core.Env, spec protocol.JobSpec) {
 	session := r.mustSubmit(env, r.client, spec)
-	r.jobs = append(r.jobs, &settlingJob{session, duration == longJob})
+	r.jobs = append(r.jobs, &settlingJob{session, spec.Workflows[0].Plan.Duration == longJob})
 }
 
 // act has the client do something beside its first job.
@@ -155,10 +185,13 @@ func (r *settlingRun) act(kind aimedKind) {
 			first.continues = false
 			_, _ = r.audit.Cancel(env, r.client, first.Job(), "enough")
 		case kind == userChanges:
-			change := protocol.Change{Job: first.Job(), Rate: load.PerSecond(uint64(5 + r.number))}
+			change := protocol.Change{Job: first.Job(), Workflow: "wf", Rate: load.PerSecond(uint64(5 + r.number))}
 			_, _ = r.audit.Model.Change(env.Context(), r.client, change)
+		case kind == userReturns:
+			first.Close()
+			first.Session = r.attach(r.client, first.Job(), 0)
 		case len(r.jobs) == 1 && r.acting == 1:
-			r.start(env, "beside", shortJob, 1)
+			r.start(env, r.spec("beside", shortJob, 1))
 		}
 		r.acting--
 	})
@@ -181,7 +214,7 @@ func (r *settlingRun) awaitSettled(env core.Env) {
 	for _, j := range r.jobs {
 		attempts, ended := r.attemptsOf(j.Job()), j.Books().Final != nil
 		switch {
-		case j.continues && (ended || attempts != r.Shape.Datacenters):
+		case j.continues && (ended || attempts != r.Shape.Datacenters*int(r.Shape.Cores)):
 			r.Run.Unreachable(settled, "job %s has %d attempts in %d datacenters, and is %v", j.Job(), attempts,
 				r.Shape.Datacenters, j.Books().Status.State)
 		case !j.continues && attempts > 0:

@@ -11,15 +11,39 @@ import (
 type rules struct {
 	core.Rules
 	c *Client
+
+	asked map[*Session]int // the number of subscriptions that were sent while each session was open
 }
 
 func newRules(c *Client) *rules {
-	r := &rules{core.NewRules(c.ctx, c.env, nil), c}
+	r := &rules{core.NewRules(c.ctx, c.env, nil), c, map[*Session]int{}}
 	if r.Rules == nil {
 		return nil
 	}
-	c.node.Observe(&duty.Calls{Clock: c.env, OnRespond: r.responding})
+	c.node.Observe(&duty.Calls{Clock: c.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding})
 	return r
+}
+
+func (r *rules) calling(c duty.Call) {
+	if in, is := c.Request.(*protocol.Subscribe); is {
+		r.asked[r.c.session(in.Job)]++
+	}
+}
+
+// returned requires that a session subscribes again if the gate may now skip pushes that it lacks.
+func (r *rules) returned(c duty.Call) {
+	in, is := c.Request.(*protocol.Subscribe)
+	if !is {
+		return
+	}
+	if s := r.c.session(in.Job); s != nil && s.last < in.After && c.Err == nil {
+		asked := r.asked[s]
+		r.Owe(core.Obligation{
+			Name: "the gate learns which pushes a session lacks", Subject: s.job,
+			Done:   func() bool { return r.asked[s] > asked || s.closed || s.err != nil },
+			Served: func() bool { return s.overtaken },
+		})
+	}
 }
 
 func (r *rules) responding(request, reply wire.Message, _ error) {

@@ -41,6 +41,9 @@ func (r *attemptRules) changed(from attemptState) {
 	a, state, j := r.a, r.a.state, r.a.share.job
 	name, stays := a.stream.String(), func() bool { return a.state == state && !j.forgotten() }
 	r.Assert(from.mayRun() || !state.mayRun(), "an attempt that is over stays so")
+	if x := r.m.workerOf(a); x != nil && from.mayRun() && a.end == protocol.EndLeft {
+		r.Assert(!x.acceptsWork(), "a worker that has left an attempt gets no other")
+	}
 	switch state {
 	case stateStarting, stateQueried:
 		r.calls.Owe(r, duty.Owed{

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -19,11 +20,13 @@ type rules struct {
 	m     *Manager
 	calls duty.Calls
 
-	gateAnswered core.Instant // when the latest call was sent that the gate has acknowledged to a leader
+	gateAnswered core.Instant      // when the latest call was sent that the gate has acknowledged to a leader
+	alive        []core.Address    // the processes that have responded to a ping
+	admitted     map[string]uint64 // by name: the incarnation of the worker that registered last
 }
 
 func newRules(m *Manager) *rules {
-	r := &rules{Rules: core.NewRules(m.ctx, m.env, m.wake), m: m}
+	r := &rules{Rules: core.NewRules(m.ctx, m.env, m.wake), m: m, admitted: map[string]uint64{}}
 	if r.Rules == nil {
 		return nil
 	}
@@ -148,6 +151,7 @@ func (r *rules) calling(c duty.Call) {
 		a := r.m.find(in.Stream)
 		r.Assert(a != nil && a.state.runs(), "a worker is asked to run only what may run")
 		r.Assert(a == nil || in.Deadline <= 0 || !a.share.job.ended(), "an ended job gets no time to run")
+		r.Assert(in.Deadline <= 0 || !r.m.withoutGate.Load(), "no load starts that the next heartbeat would stop")
 	}
 }
 
@@ -156,6 +160,10 @@ func (r *rules) returned(c duty.Call) {
 		r.gateAnswered = c.Sent
 	}
 	switch in := c.Request.(type) {
+	case *registration.Ping:
+		if registration.IsAlive(c.Err) {
+			r.alive = append(r.alive, c.To)
+		}
 	case *protocol.Run:
 		if a := r.m.find(in.Stream); a != nil && c.Answered() {
 			a.rules.runAnswered(c, in)
@@ -200,6 +208,10 @@ func (r *rules) responding(request, _ wire.Message, err error) {
 		x := m.members.find(in.Worker)
 		r.Assert(x != nil && !slices.ContainsFunc(in.Streams, func(s stats.Stream) bool { return r.ignores(x, s) }),
 			"the load of a worker that registers is known, awaits its job or is stopped")
+		before := m.findFormer(in.Worker, r.admitted[in.Worker])
+		r.Assert(before == nil || !before.displaced || slices.Contains(r.alive, x.address),
+			"a worker displaces another only after it has shown that it is alive")
+		r.admitted[in.Worker] = in.Incarnation
 	}
 }
 

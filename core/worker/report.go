@@ -66,7 +66,6 @@ func (w *Worker) report(now core.Instant) {
 		w.partial = full
 	}
 	if len(out.attempts) > 0 {
-		core.Publish(w.env, out.report.Entries)
 		w.sending = w.reports.Put(out) // it has room, because nothing is being sent
 	}
 }
@@ -170,6 +169,7 @@ func (w *Worker) reportSent(out outgoing, err error) {
 		a.outbox.Settle(errors.Is(err, core.ErrDefinite))
 	}
 	if err == nil {
+		core.Publish(w.env, out.report.Entries) // only now: an outbox may merge the entries that it gets back
 		w.failedReports = 0
 		return
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -20,7 +21,8 @@ type rules struct {
 
 	// When the latest heartbeat was sent that a leader has acknowledged, and the latest to which it had no gate.
 	acknowledged, withoutGate core.Instant
-	gateBoot, term            uint64 // of that leader
+	gateBoot, term            uint64   // of that leader
+	refused                   []*lease // the leases that a manager has refused to renew since then, for lack of a gate
 }
 
 func newRules(w *Worker) *rules {
@@ -141,6 +143,10 @@ func (r *rules) calling(c duty.Call) {
 		r.tellsEnd(in.Stream, in.Rest)
 	case *protocol.Refused:
 		r.tellsEnd(in.Stream, false)
+	case *protocol.WorkerHello, *protocol.WorkerHeartbeat:
+		for _, x := range r.refused {
+			r.Assert(errors.Is(x.cause(), errNoGate), "a lease that ends for lack of a gate says so")
+		}
 	}
 }
 
@@ -153,10 +159,14 @@ func (r *rules) tellsEnd(stream stats.Stream, remainder bool) {
 
 func (r *rules) returned(c duty.Call) {
 	reply, is := c.Reply.(*protocol.ManagerReply)
+	if is && errors.Is(c.Err, registration.NoGate) {
+		r.refused = slices.Clone(r.w.leases.held)
+	}
 	if !is || c.Err != nil || reply.Unknown || reply.GateBoot == r.gateBoot && reply.Term < r.term {
 		return
 	}
 	r.acknowledged, r.gateBoot, r.term = c.Sent, reply.GateBoot, reply.Term
+	r.refused = nil
 	if reply.NoGate {
 		r.withoutGate = c.Sent
 	}

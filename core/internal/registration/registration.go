@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // NoGate is the code with which a manager refuses a worker because no gate responds to the manager. No other refusal
@@ -15,6 +16,18 @@ const NoGate = rpc.NotFound
 
 // methodPing has no handler. The refusal of an unknown method shows that a process is alive, whatever its version.
 const methodPing = "node.ping"
+
+// Ping is the empty request of methodPing.
+type Ping struct{}
+
+// Fields implements wire.Message.
+func (*Ping) Fields(*wire.Coder) {}
+
+// IsAlive reports whether the result of a ping comes from its receiver.
+func IsAlive(err error) bool {
+	var refusal *rpc.RemoteError
+	return err == nil || errors.As(err, &refusal)
+}
 
 // Pinger checks that the senders of registrations are still alive.
 type Pinger struct {
@@ -28,10 +41,9 @@ type Pinger struct {
 func (p Pinger) IfAlive(ctx context.Context, r rpc.Responder, admit func()) {
 	p.Env.Go("ping", func() {
 		ctx, cancel := rpc.WithTimeout(p.Env, ctx, p.Timeout)
-		_, err := p.Node.Call(ctx, r.Caller(), core.Critical, methodPing, nil)
+		_, err := rpc.Call[Ping](ctx, p.Node, r.Caller(), core.Critical, methodPing, &Ping{})
 		cancel()
-		var refusal *rpc.RemoteError
-		if err != nil && !errors.As(err, &refusal) {
+		if !IsAlive(err) {
 			r.Fail(rpc.Errorf(rpc.Busy, "it would replace another process, and has not responded to a ping"))
 			return
 		}

@@ -2,6 +2,7 @@ package memory
 
 import (
 	"context"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -115,6 +116,8 @@ func apply(records map[string]string, changes []change) {
 
 // remote is a Server as a gate uses it.
 type remote struct {
+	io.Closer // the endpoint
+
 	env     core.Env
 	node    *rpc.Node
 	server  core.Address
@@ -125,7 +128,8 @@ type remote struct {
 // callTimeout is how long a gate waits for a response from the server.
 const callTimeout = time.Second
 
-// Dial returns the ledger of a server. It listens on an address of the caller's node for the responses.
+// Dial returns the ledger of a server. It listens on an address of the caller's node for the responses. The
+// ledger is also an io.Closer, which ends that.
 func Dial(env core.Env, listen string, server core.Address) (ledger.Shared, error) {
 	endpoint, err := env.Listen("tcp", listen)
 	if err != nil {
@@ -136,7 +140,7 @@ func Dial(env core.Env, listen string, server core.Address) (ledger.Shared, erro
 		return nil, err //nolint:wrapcheck // it names the package
 	}
 	env.Go("ledger/answers", func() { _ = node.Serve(context.Background()) })
-	return &remote{env: env, node: node, server: server}, nil
+	return &remote{Closer: endpoint, env: env, node: node, server: server}, nil
 }
 
 func (r *remote) call(ctx context.Context, method string, in *request) (answer, error) {

@@ -16,17 +16,17 @@ import (
 // extensions, + dead + grace + its result wait + 10 s, unless its gate is gone. That counts from the last start of its
 // load; a job that has to wait in the queue may do so for its queue wait. Every client that follows it
 // learns of the end soon after; if faults kept the client away for longer than the gate keeps a job, it learns
-// that the job is unknown. A deadline is extended only after progress, if that can be reported in time. No attempt is
-// forgotten (see attemptLiveness). Each job ends as its scenario expects, and a node whose shutdown was requested stops
-// in time. All this is about durations, so nothing is checked over TCP.
+// that the job is unknown. A deadline is extended only after progress, if that can be reported in time. Each job ends
+// as its scenario expects, and a node whose shutdown was requested stops in time. All this is about durations, so
+// nothing is checked over TCP.
 type liveness struct {
 	timing
-	silence  time.Duration // dead + grace
-	jobs     orderedMap[string, running]
-	follows  orderedMap[sessionKey, following]
-	leaving  orderedMap[life, departure]
-	attempts attemptLiveness
-	next     time.Duration // no scan is due before
+	audit   *Audit
+	silence time.Duration // dead + grace
+	jobs    orderedMap[string, running]
+	follows orderedMap[sessionKey, following]
+	leaving orderedMap[life, departure]
+	next    time.Duration // no scan is due before
 }
 
 // scanInterval is the virtual time between scans; the bounds are seconds. The cost of a scan grows with the cluster,
@@ -68,8 +68,7 @@ type following struct {
 
 func newLiveness(a *Audit) check.Invariant {
 	defaults := worker.DefaultConfig()
-	c := &liveness{timing: a.timing(), silence: defaults.Dead + defaults.Grace}
-	c.attempts = attemptLiveness{timing: c.timing, audit: a}
+	c := &liveness{timing: a.timing(), audit: a, silence: defaults.Dead + defaults.Grace}
 	a.lives = c
 	return c
 }
@@ -97,13 +96,12 @@ func (c *liveness) Observe(o check.Observation) error {
 	if !c.measured() {
 		return nil
 	}
-	c.attempts.observe(o)
 	switch f := o.Event.(type) {
 	case fact.Planned:
 		*c.jobs.get(f.Job) = running{
 			job: f.Job, since: o.At, gate: life{o.Node, o.Incarnation}, delayed: c.delayed(o.Node),
 			bound: drifted(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: drifted(f.QueueWait),
-			progress: f.Deadline < f.Window+c.attempts.audit.Gate.Heartbeat, // No report may arrive in time.
+			progress: f.Deadline < f.Window+c.audit.Gate.Heartbeat, // No report may arrive in time.
 		}
 	case fact.Restored:
 		j := c.jobs.get(f.Job)
@@ -237,9 +235,6 @@ func (c *liveness) Scan() error {
 		return nil
 	}
 	c.next = now + scanInterval
-	if err := c.attempts.scan(now, faultsEnded); err != nil {
-		return err
-	}
 	for _, j := range c.jobs.order {
 		if j.gone == 0 && j.gate.node != "" && !c.isRunning(j.gate) {
 			j.gone = now

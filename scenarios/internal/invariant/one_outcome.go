@@ -47,10 +47,8 @@ type outcome struct {
 	delays    map[string]time.Duration // of every node, at that time
 }
 
-const (
-	cancelWait  = 10 * time.Second // after an accepted cancel, for datacenters to become complete
-	cancelSlack = 2 * time.Second  // for the gate's task to handle it
-)
+// cancelSlack is how long the gate's task may take to handle the end of its wait after a cancel.
+const cancelSlack = 2 * time.Second
 
 func newOneOutcome(a *Audit) check.Invariant { return &oneOutcome{timing: a.timing(), audit: a} }
 
@@ -248,7 +246,7 @@ func (c *oneOutcome) Scan() error {
 			continue
 		}
 		elapsed := now - max(j.at, c.writable()) - (c.delayed(j.gate.node) - j.delays[j.gate.node])
-		if elapsed > drifted(cancelWait)+c.slack() {
+		if elapsed > drifted(c.audit.Gate.CancelWait)+c.slack() {
 			return fmt.Errorf("job %s is %v, %v after its cancel was accepted", j.job, j.state, elapsed)
 		}
 	}
