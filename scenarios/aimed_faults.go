@@ -100,6 +100,7 @@ type aimer struct {
 	link       sim.Link        // of the message that was hit last
 	method     string          // of that message
 	longDelays []time.Duration // further delays of messages, which may cost a worker
+	outlive    bool            // each message that is hit arrives after its sender has been replaced
 
 	open      int  // faults that have not ended
 	unsettled int  // these, and faults after which the cluster has not had its time to settle

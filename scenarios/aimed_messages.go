@@ -57,6 +57,9 @@ func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 		}
 		a.isDue = false
 	})
+	if a.outlive {
+		return a.delayPacket(check.Draw(a.Run, a.label()+" is outlived by", quickTimeout*4/5, 3*quickTimeout))
+	}
 	return a.hinder(a.label()+" delays its message by", a.longDelays)
 }
 

@@ -109,6 +109,12 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 		crashSender, crashSender, crashReceiver, crashReceiver, isolateManager, loseMethod, loseMethod, userReturns)
 	r.longDelays = []time.Duration{2 * time.Second, quickGateTimeout + time.Second}
 	r.draw = func(label string) aimedFault { return r.drawFault(label, append(slices.Clip(kinds), "")) }
+	if check.Draw(r.Run, "messages outlive their senders", false, false, false, false, true) {
+		r.outlive, r.draw = true, func(label string) aimedFault {
+			r.drawFault(label, []aimedKind{"", "", "", userChanges, userChanges, userCancels})
+			return aimedFault{kind: crashSender}
+		}
+	}
 	r.open(r.drawOpening())
 	r.start(env, r.drawJob())
 	r.awaitSettled(env)

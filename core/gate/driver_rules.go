@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,6 +19,7 @@ type driverRules struct {
 	d *driver
 
 	adopters  map[string]uint64   // by datacenter: the incarnation of the manager that knows the job
+	first     map[string]uint64   // by datacenter: its first manager, which may know the job from an earlier gate
 	notices   map[notice]bool     // false while one is owed, true once its manager has confirmed it
 	tasks     map[string][]string // by datacenter: the names of the tasks that may call its manager
 	askers    []asker             // who waits for a response
@@ -44,11 +46,12 @@ func (r *rules) ofDriver(d *driver) *driverRules {
 	}
 	own := &driverRules{
 		Rules: core.NewRules(d.life, d.env, d.signal), d: d, adopters: map[string]uint64{}, notices: map[notice]bool{},
-		tasks: map[string][]string{}, followers: map[core.Address]*follower{},
+		tasks: map[string][]string{}, followers: map[core.Address]*follower{}, first: map[string]uint64{},
 	}
 	for _, x := range d.members.managers {
 		own.adopters[x.datacenter] = x.incarnation
 	}
+	d.job.CheckRestored(own)
 	own.AllowSpuriousWakeUps()
 	own.AfterStep(own.checkShared)
 	own.BeforeSleep(own.checkOwned)
@@ -123,6 +126,9 @@ func (r *driverRules) stepped(l letter, effects *job.Effects) {
 			r.tasks[c.Datacenter] = append(r.tasks[c.Datacenter], task)
 		}
 	}
+	for _, x := range d.members.managers {
+		r.first[x.datacenter] = cmp.Or(r.first[x.datacenter], x.incarnation)
+	}
 	for _, decision := range d.job.Decisions() {
 		n := notice{decision, d.members.leaders[decision.Datacenter].Incarnation}
 		if _, known := r.notices[n]; !known && n.manager != 0 {
@@ -182,8 +188,8 @@ func (r *driverRules) confirmed(c duty.Call) {
 			if in.Manager != x.incarnation {
 				continue
 			}
-			for i := range in.Shares {
-				if s := &in.Shares[i]; len(s.Attempts) > 0 {
+			for i := range in.Shares { // A manager ignores the adoption of a job that it knows.
+				if s := &in.Shares[i]; len(s.Attempts) > 0 && in.Manager != r.first[x.datacenter] {
 					knows(s.Workflow.Name, len(s.Workflow.Plan.Changes))
 				}
 			}

@@ -1,10 +1,13 @@
 package gate
 
 import (
+	"errors"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
 	"github.com/windtunnel/windtunnel/core/internal/duty"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -12,10 +15,12 @@ import (
 type rules struct {
 	core.Rules
 	t *term
+
+	granted protocol.NextAttempt // the latest request for which a successor was opened
 }
 
 func newRules(t *term) *rules {
-	r := &rules{core.NewRules(t.ctx, t.env, t.upkeep), t}
+	r := &rules{Rules: core.NewRules(t.ctx, t.env, t.upkeep), t: t}
 	if r.Rules == nil {
 		return nil
 	}
@@ -64,7 +69,13 @@ func (r *rules) returned(c duty.Call) {
 	}
 }
 
-func (r *rules) responding(request, reply wire.Message, _ error) {
+func (r *rules) responding(request, reply wire.Message, err error) {
+	if in, is := request.(*protocol.NextAttempt); is {
+		r.Assert(*in != r.granted || !errors.Is(err, rpc.Conflict), "a successor that was opened is not refused later")
+		if err == nil {
+			r.granted = *in
+		}
+	}
 	hello, is := reply.(*protocol.GateHello)
 	if !is || hello.Standby {
 		return

@@ -105,8 +105,11 @@ func (r *rules) checkJobs() {
 
 // jobEnded is called when a job ends here.
 func (r *rules) jobEnded(j *job) {
-	if r != nil {
-		for _, x := range r.m.running(j) {
+	if r == nil {
+		return
+	}
+	for a := range j.all() {
+		if x := r.m.workerOf(a); x != nil && a.state.runs() {
 			r.oweStop("stop/", j.id, x)
 		}
 	}
@@ -147,7 +150,10 @@ func (r *rules) stated(s *share) {
 const rounding = 2 * time.Millisecond
 
 func (r *rules) calling(c duty.Call) {
-	if in, is := c.Request.(*protocol.Run); is {
+	switch in := c.Request.(type) {
+	case *protocol.CloseStream, *protocol.NextAttempt, *protocol.Result, *protocol.Refused:
+		r.Assert(c.To == r.m.gates.Current(), "each retry goes to the present gate")
+	case *protocol.Run:
 		a := r.m.find(in.Stream)
 		r.Assert(a != nil && a.state.runs(), "a worker is asked to run only what may run")
 		r.Assert(a == nil || in.Deadline <= 0 || !a.share.job.ended(), "an ended job gets no time to run")

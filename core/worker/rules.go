@@ -23,10 +23,12 @@ type rules struct {
 	acknowledged, withoutGate core.Instant
 	gateBoot, term            uint64   // of that leader
 	refused                   []*lease // the leases that a manager has refused to renew since then, for lack of a gate
+
+	changes map[stats.Stream]int // of the newest plan that was confirmed
 }
 
 func newRules(w *Worker) *rules {
-	r := &rules{Rules: core.NewRules(w.ctx, w.env, w.wake), w: w}
+	r := &rules{Rules: core.NewRules(w.ctx, w.env, w.wake), w: w, changes: map[stats.Stream]int{}}
 	if r.Rules == nil {
 		return nil
 	}
@@ -140,6 +142,7 @@ func (r *rules) closed(a *attempt) {
 func (r *rules) calling(c duty.Call) {
 	switch in := c.Request.(type) {
 	case *protocol.Ended:
+		r.Assert(c.To == r.w.managers.current(), "each retry goes to the present manager")
 		r.tellsEnd(in.Stream, in.Rest)
 	case *protocol.Refused:
 		r.tellsEnd(in.Stream, false)
@@ -194,7 +197,8 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 		r.Assert(in.Incarnation == w.incarnation, "a worker runs only the attempts of its own process")
 		if a := w.find(in.Stream); a != nil {
 			hasTime(a, in.Deadline)
-			r.Assert(len(*a.changes.offered.Load()) >= len(in.Plan.Changes), "a worker keeps a confirmed plan")
+			r.changes[in.Stream] = max(r.changes[in.Stream], len(in.Plan.Changes))
+			r.Assert(len(*a.changes.offered.Load()) >= r.changes[in.Stream], "a worker keeps a confirmed plan")
 		}
 		if how := reply.(*protocol.Running); how.Ended {
 			r.tellsEnd(in.Stream, how.Rest)

@@ -17,7 +17,6 @@ type statesEnd struct {
 	timing
 	audit   *Audit
 	open    []*transient
-	gauges  orderedMap[gaugeOf, pressed]
 	leavers orderedMap[life, bool]
 	overdue error         // The next scan reports it: the fact at which it was found has nothing to do with it.
 	next    time.Duration // No scan is due before this time.
@@ -59,7 +58,6 @@ func (c *statesEnd) Observe(o check.Observation) error {
 	}
 	c.observeManager(by, o.Event)
 	c.observeWorker(by, o.Event)
-	c.observeClient(by, o.Event)
 	c.overdue = cmp.Or(c.overdue, c.findOverdue())
 	return nil
 }

@@ -43,6 +43,12 @@ func (j *Job) NeedsStart() bool {
 	})
 }
 
+// CheckRestored asserts what holds before the first step of a job.
+func (j *Job) CheckRestored(r core.Rules) {
+	r.Assert(j.stage != Stopping || j.ending.until >= j.restoredAt.Add(j.config.CancelWait),
+		"a restored job waits again for its load to stop")
+}
+
 // CheckTick asserts that a Tick has left nothing undone. It returns when the next one is due at the latest.
 func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 	due = accounting.Never
@@ -62,6 +68,9 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 		}
 		for _, x := range w.all() {
 			r.Assert(x.whole || x.refused != "" || !j.isComplete(x), "a share with all its entries is whole")
+			if leader := j.now.Managers[x.datacenter].Incarnation; j.stage == Active && leader != 0 && x.split != nil {
+				r.Assert(x.manager == leader || x.whole || x.refused != "", "a split belongs to the leading manager")
+			}
 			if j.now.Failure != nil && j.stage >= Stopping && j.keptSince == 0 && x.involved && !x.whole {
 				manager, sent := j.stoppedBy[x.datacenter]
 				r.Assert(sent && manager == j.now.Managers[x.datacenter].Incarnation,
