@@ -99,6 +99,7 @@ type aimer struct {
 
 	link       sim.Link        // of the message that was hit last
 	method     string          // of that message
+	delayed    time.Duration   // its delay, or 0 if it is lost
 	longDelays []time.Duration // further delays of messages, which may cost a worker
 	outlive    bool            // each message that is hit arrives after its sender has been replaced
 

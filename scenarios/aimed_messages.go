@@ -50,7 +50,7 @@ func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 	a.World.After(0, "aim", func() {
 		for range check.Draw(a.Run, a.label()+" is the first of", 1, 1, 2) {
 			if f := a.draw(a.label()); f.kind != "" {
-				a.reach(f, kind)
+				a.reach(f, kind+", delayed by "+a.delayed.String())
 				a.inject(f, near)
 			}
 			a.number++
@@ -103,6 +103,7 @@ func (a *aimer) hinder(label string, long []time.Duration) sim.Verdict {
 
 // delayPacket delays a packet, or loses it if the delay is 0.
 func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
+	a.delayed = delay
 	a.World.After(delay, "delivered", a.begin(aimedFault{}, ""))
 	if delay == 0 {
 		return sim.DropPacket()

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// An opening is a sequence of faults that has led to a real bug, and is too long to be drawn often. Like the seed corpus
-// of a fuzzer, openings begin some runs, and random faults follow.
+// An opening is a sequence of faults that has led to a real bug, and is too long to be drawn often. Like the seed
+// corpus of a fuzzer, openings begin some runs, and random faults follow.
 type opening struct {
 	name  string
 	moves []move

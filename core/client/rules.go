@@ -25,6 +25,7 @@ func newRules(c *Client) *rules {
 }
 
 func (r *rules) calling(c duty.Call) {
+	r.Assert(c.To == r.c.gates.Current(), "each retry goes to the present gate")
 	if in, is := c.Request.(*protocol.Subscribe); is {
 		r.asked[r.c.session(in.Job)]++
 	}

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -64,7 +65,7 @@ func (c *inTurn) Observe(o check.Observation) error {
 		key := workflowKey{f.Job, f.Workflow}
 		s := c.starts.get(key)
 		s.key, s.priority, s.order, s.owner = key, f.Priority, f.Order, f.Owner
-		s.datacenters, s.waits = f.Datacenters, f.Why
+		s.datacenters, s.waits = f.Datacenters, cmp.Or(f.Why, waitsForSplit)
 		if !s.waitsBehind() {
 			s.overtaking = orderedMap[turnOf, string]{}
 		}
@@ -77,6 +78,8 @@ func (c *inTurn) Observe(o check.Observation) error {
 		c.takeBack(f.Job)
 	case fact.StartBegan:
 		return c.begin(f)
+	case fact.Opened:
+		c.starts.get(workflowKey{f.Stream.Job, f.Stream.Workflow}).waits = ""
 	case fact.StartDropped:
 		c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
 	case fact.WorkflowMoved:
@@ -96,7 +99,8 @@ func (c *inTurn) Observe(o check.Observation) error {
 }
 
 func (c *inTurn) begin(f fact.StartBegan) error {
-	c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
+	key := workflowKey{f.Job, f.Workflow}
+	*c.starts.get(key) = start{key: key, order: f.Order, owner: f.Owner, waits: waitsForSplit}
 	for _, s := range c.starts.order {
 		if s.waitsBehind() && overlap(s.datacenters, f.Datacenters) && s.isBefore(f) {
 			return fmt.Errorf("the start of %s/%s (priority %d, accepted as %d) begins while that of %s/%s "+
@@ -157,10 +161,11 @@ func (c *inTurn) isFirst(s *start) bool {
 	})
 }
 
-// Reasons for which a start waits behind others.
+// Reasons for which a start waits.
 const (
-	waitsForTurn = "turn"
-	waitsForRoom = "room"
+	waitsForTurn  = "turn"
+	waitsForRoom  = "room"
+	waitsForSplit = "split" // It has begun, and is the first of its owner until its datacenters have responded.
 )
 
 func overlap(a, b []string) bool {

@@ -103,3 +103,13 @@ func (a *Accounting) Push(push protocol.Push) {
 	}
 	a.config.Note(noted)
 }
+
+// ClosesOnTime reports whether no window can close before the time that PushClosed has returned, unless entries arrive.
+func (a *Accounting) ClosesOnTime() bool {
+	later := *a.collector // The passing of time changes nothing that the copy shares.
+	at, isOpen := later.NextClosing()
+	_, before := later.Held()
+	later.HasPending(at - 1)
+	_, after := later.Held()
+	return !isOpen || after == before
+}

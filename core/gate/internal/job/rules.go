@@ -47,6 +47,10 @@ func (j *Job) NeedsStart() bool {
 func (j *Job) CheckRestored(r core.Rules) {
 	r.Assert(j.stage != Stopping || j.ending.until >= j.restoredAt.Add(j.config.CancelWait),
 		"a restored job waits again for its load to stop")
+	for _, w := range j.all() {
+		until := min(j.resultsUntil(), j.restoredAt.Add(j.spec.ResultWait))
+		r.Assert(w.phase != phaseCompleting || j.giveUpAt(w) >= until, "a restored job waits again for its results")
+	}
 }
 
 // CheckTick asserts that a Tick has left nothing undone. It returns when the next one is due at the latest.
@@ -76,6 +80,12 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 				r.Assert(sent && manager == j.now.Managers[x.datacenter].Incarnation,
 					"load is stopped even while the ledger fails")
 			}
+		}
+	}
+	if j.stage == Active {
+		r.Assert(j.accounting.ClosesOnTime(), "a timer closes each window of the statistics")
+		if a := j.attendance; a.limit > 0 {
+			due = min(due, a.checkedAt.Add(a.limit-a.absent))
 		}
 	}
 	if at, may := j.extendAt(); may && j.stage == Active && at > j.now.Time {
