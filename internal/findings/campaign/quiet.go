@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 
@@ -23,9 +22,11 @@ type Quiet struct {
 
 // learned is what the runs of a scenario have shown.
 type learned struct {
-	seen    map[feature]bool
-	novelty guide.Novelty
-	runs    int
+	seen       map[feature]int // the number of runs with each
+	singletons int             // features that only one run has had
+	steps      uint64          // of all runs
+	novelty    guide.Novelty
+	runs       int
 }
 
 // A feature is a state, a fault with an effect, a rare branch, a fault at a call site or a failure.
@@ -35,7 +36,7 @@ type feature struct{ kind, name string }
 func NewQuiet(scenarios []explore.Scenario, limit int) *Quiet {
 	q := &Quiet{limit: limit, index: map[string]int{}, last: -1}
 	for i, s := range scenarios {
-		q.scenarios, q.index[s.Name] = append(q.scenarios, learned{seen: map[feature]bool{}}), i
+		q.scenarios, q.index[s.Name] = append(q.scenarios, learned{seen: map[feature]int{}}), i
 	}
 	return q
 }
@@ -74,15 +75,25 @@ func (q *Quiet) Saw(ran explore.Ran) (done bool) {
 	l := &q.scenarios[q.index[ran.Scenario]]
 	before := len(l.seen)
 	for _, f := range featuresOf(ran.Outcome) {
-		l.seen[f] = true
+		l.seen[f]++
+		switch l.seen[f] {
+		case 1:
+			l.singletons++
+		case 2:
+			l.singletons--
+		}
 	}
 	l.novelty.Add(l.runs, len(l.seen)-before)
-	l.runs++
+	l.runs, l.steps = l.runs+1, l.steps+max(ran.Outcome.Steps, 1)
 	return !slices.ContainsFunc(q.scenarios, q.continues)
 }
 
 // quietRuns returns the number of runs since the last one that had something new.
 func (l *learned) quietRuns() int { return l.runs - l.novelty.Last }
+
+// expectedNovelty returns the Good-Turing estimate of the number of new features in the next run, divided by the
+// steps of a run.
+func (l *learned) expectedNovelty() float64 { return float64(l.singletons+1) / float64(l.steps+1) }
 
 func (q *Quiet) continues(l learned) bool { return q.limit == 0 || l.quietRuns() < q.limit }
 
@@ -93,9 +104,8 @@ func (q *Quiet) Choose(open []int) int {
 	return q.nextTurn(open)
 }
 
-// PreferNovel is like Choose, but gives two of three runs to the scenario that has had something new most recently,
-// counted in its own runs. So a scenario gets most of the time for as long as it shows more than the others, and none
-// is left out.
+// PreferNovel is like Choose, but gives two of three runs to the scenario that is expected to show the most new
+// features. The third run leaves no scenario out.
 func (q *Quiet) PreferNovel(open []int) int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -103,12 +113,11 @@ func (q *Quiet) PreferNovel(open []int) int {
 	if q.choices%3 == 0 {
 		return q.nextTurn(open)
 	}
-	best := slices.MinFunc(open, func(a, b int) int {
-		x, y := &q.scenarios[a], &q.scenarios[b]
-		return cmp.Or(cmp.Compare(x.quietRuns(), y.quietRuns()), cmp.Compare(x.runs, y.runs))
-	})
-	if !q.continues(q.scenarios[best]) {
-		return -1
+	best, most := -1, 0.0
+	for _, i := range open {
+		if l := &q.scenarios[i]; q.continues(*l) && l.expectedNovelty() > most {
+			best, most = i, l.expectedNovelty()
+		}
 	}
 	return best
 }

@@ -27,7 +27,7 @@ func preferNovel(limit, sites int) (runs [10]int) {
 			break
 		}
 		ran := explore.Ran{Scenario: scenarios[i].Name}
-		if i == len(runs)-1 {
+		if i == len(runs)-1 && runs[i]%5 == 0 {
 			ran.Outcome.SiteFaults = []explore.Branch{{Point: strconv.Itoa(min(runs[i]/5, sites-1)), Taken: 1}}
 		}
 		quiet.Saw(ran)
