@@ -34,6 +34,7 @@ type groupSearch struct {
 	passed    int
 	repeated  []explore.Found // the confirmed finding of each that has had one
 	suspected bool            // one has had another finding
+	doubt     string          // why a random run in a shared cluster could not be judged
 }
 
 func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *groupSearch {

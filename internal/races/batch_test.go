@@ -48,3 +48,13 @@ func TestANewFindingInASharedClusterBringsAllRandomRuns(t *testing.T) {
 	require.Equal(t, 50, g.runsLeft(50))
 	require.True(t, (&enumerator{}).ordersOf(g).Suspected)
 }
+
+func TestARandomRunThatMayHaveTimedOutKeepsItsGroupFromCounting(t *testing.T) {
+	g := newGroupSearch(journey.Group{Steps: []string{"a", "a"}}, run.Test{Name: "a,a"}, journey.Settings{})
+	s := &suite{searches: []*groupSearch{g}}
+	g.noteScreened(control.Judgement{Equal: true})
+	require.Empty(t, s.whyUnjudged("a,a"))
+	g.noteScreened(control.Judgement{Equal: true, Unchecked: true, Unjudged: "it may be a timeout"})
+	require.Equal(t, "it may be a timeout", s.whyUnjudged("a,a"))
+	require.Equal(t, 1, g.passed)
+}

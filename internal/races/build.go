@@ -30,6 +30,9 @@ import (
 
 const maxPrintedGroups = 40
 
+// ErrNoSuchData is a mistake in the arguments that shows only when the service runs.
+var ErrNoSuchData = errors.New("matches no table, column or host of --node")
+
 // Validate finds the mistakes in the arguments and the job file before anything is started.
 func Validate(settings journey.Settings, with run.With) error {
 	if settings.File == "-" {
@@ -37,8 +40,8 @@ func Validate(settings journey.Settings, with run.With) error {
 	}
 	_, noServers := with.ServiceServers()
 	_, _, noProgram := goPackages(settings)
-	_, noJourneys := workspace.ReadJourneys(settings)
-	return cmp.Or(settings.Validate(), noServers, noProgram, noJourneys)
+	journeys, noJourneys := workspace.ReadJourneys(settings)
+	return cmp.Or(settings.Validate(), noServers, noProgram, noJourneys, settings.ValidateSteps(journeys))
 }
 
 // Build implements search.Suite. It sends each journey once, and plans its groups.
@@ -52,6 +55,10 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		effects, err := s.observe(ctx, b, j)
 		if err != nil {
 			return fmt.Errorf("the journey %q does not work when it is sent step by step: %w", j.Name, err)
+		}
+		if pattern := s.unjudged[j.Steps[0].ID]; pattern != "" {
+			return fmt.Errorf("--ignore %s %w; keys of Redis begin with %q, and steps with %q", pattern, ErrNoSuchData,
+				journey.RedisPrefix, journey.StepPrefix)
 		}
 		plan := j.Plan(effects, s.spec.Settings)
 		groups, s.incidental = append(groups, s.withDerived(ctx, b, plan)...), append(s.incidental, plan.Incidental...)

@@ -1,6 +1,7 @@
 package races
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -75,6 +76,8 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 func (g *groupSearch) noteScreened(j control.Judgement) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {
+	case j.Equal && j.Unchecked: // The data is right, so new clusters could only repeat the doubt about an error.
+		g.doubt = cmp.Or(g.doubt, j.Unjudged)
 	case j.Unjudged != "":
 		g.suspected = true
 	case j.Unchecked:

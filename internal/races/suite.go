@@ -164,8 +164,8 @@ func (s *suite) start(
 // whyUnjudged returns why an order or a random run of a group could not be judged, or nothing.
 func (s *suite) whyUnjudged(test string) string {
 	for _, g := range s.searches {
-		if g.test.Name == test && g.Unjudged != "" {
-			return g.Unjudged
+		if reason := cmp.Or(g.Unjudged, g.doubt); g.test.Name == test && reason != "" {
+			return reason
 		}
 	}
 	s.mu.Lock()

@@ -159,7 +159,7 @@ func (r *Reader) ReadAtRest(quiet time.Duration) (state equivalence.State, restl
 			break
 		}
 	}
-	if pattern, ok := r.ignored.unused(); ok {
+	if pattern := r.Unmatched(); pattern != "" {
 		r.host.T.Fatalf("cluster: Ignore(%q) matches no table or column of %s", pattern, r.Service.SQL.Node)
 	}
 	return state, restless

@@ -73,10 +73,10 @@ func (f nameFilter) matches(name string) (found bool) {
 	return found
 }
 
-// unused returns a pattern that has matched no name so far.
-func (f nameFilter) unused() (pattern string, ok bool) {
-	if i := slices.Index(f.used, false); i >= 0 {
-		return f.patterns[i], true
+// Unmatched returns an ignored pattern that has matched no table or column so far, or "".
+func (r *Reader) Unmatched() string {
+	if i := slices.Index(r.ignored.used, false); i >= 0 {
+		return r.ignored.patterns[i]
 	}
-	return "", false
+	return ""
 }

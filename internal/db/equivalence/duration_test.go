@@ -45,6 +45,9 @@ func TestANumberOfSecondsMayDifferByAsManyAsHavePassed(t *testing.T) {
 		v, err := check.Concurrent(timed(test.run, test.took), []int{0, 1})
 		assert.NoError(t, err)
 		assert.Equal(t, test.want, v.Finding, name)
+		if test.want == Equivalent {
+			assert.NotEmpty(t, check.RandomPlaces(), "%s is not compared in full", name)
+		}
 	}
 }
 

@@ -31,7 +31,10 @@ func (c *Check) RandomPlaces() (places []string) {
 
 func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	if n.pattern != nil {
-		n.pattern.walk(func(p *pattern) { found = found || p.origin == random || tokensRepeat && p.origin == token })
+		n.pattern.walk(func(p *pattern) {
+			found = found || slices.Contains([]origin{random, elapsed, remaining}, p.origin) ||
+				tokensRepeat && p.origin == token
+		})
 	}
 	return found || n.unstable ||
 		slices.ContainsFunc(n.children, func(c *node) bool { return c.isRandom(tokensRepeat) })

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
@@ -54,6 +55,10 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	}
 	if writer != nil && spec.Settings.Instances == 1 {
 		s.probeOverlap(u, *writer)
+	}
+	if data := dbstate.NewReader(&dbstate.Host{T: t}); len(s.SQL.Ignored) > 0 {
+		data.Begin(s.Service, false)
+		records.Unjudged.Send(j.Steps[0].ID, data.Unmatched())
 	}
 }
 

@@ -47,9 +47,6 @@ func (t *groupTest) judgementOf(v equivalence.Verdict, random []string) (j contr
 	responses := t.spec.Settings.Responses
 	j.Random = slices.DeleteFunc(random, func(s string) bool { return s == equivalence.ResponsePlace && !responses })
 	j.Unjudged = whyUnjudged(v)
-	if v.MayBeTimeout && t.Baseline { // A random run only does not count, but no other order replaces this one.
-		j.Unjudged = servicecheck.MayBeTimeout + "; raise the timeouts of the service"
-	}
 	switch rank, isFinding := rankOf(v); {
 	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows,
 		v.Finding == equivalence.NoEffect && t.mayCancelOut():
@@ -138,9 +135,12 @@ func (t *groupTest) whyUnchecked(v equivalence.Verdict) string {
 	}
 }
 
-// whyUnjudged says in one line why the comparison cannot tell whether the data is right. It is empty if it can.
+// whyUnjudged says in one line why the comparison cannot tell whether the run is right. It is empty if it can.
 func whyUnjudged(v equivalence.Verdict) string {
 	const ignore = "; leave that out with --ignore"
+	if v.MayBeTimeout {
+		return servicecheck.MayBeTimeout + "; raise the timeouts of the service"
+	}
 	if len(v.Uncompared) > 0 {
 		return "its requests change only " + strings.Join(v.Uncompared, ", ") + ", which serial runs do not agree on"
 	}

@@ -71,6 +71,28 @@ func (s Settings) Validate() error {
 	return nil
 }
 
+// ValidateSteps returns an error if a flag names a step that the journeys lack.
+func (s Settings) ValidateSteps(journeys Journeys) error {
+	var ids []string
+	for _, j := range journeys {
+		for _, step := range j.Steps {
+			ids = append(ids, step.ID)
+		}
+	}
+	const unknown = "%s: there is no step %q, only %s"
+	for _, id := range s.Idempotent {
+		if !slices.Contains(ids, id) {
+			return fmt.Errorf(unknown, "--idempotent", id, strings.Join(ids, ", "))
+		}
+	}
+	for _, name := range s.Ignore {
+		if id, isStep := strings.CutPrefix(name, StepPrefix); isStep && !slices.Contains(ids, id) {
+			return fmt.Errorf(unknown, "--ignore", id, strings.Join(ids, ", "))
+		}
+	}
+	return nil
+}
+
 var nodeHost = regexp.MustCompile(`^[a-z0-9-]{1,58}\.test$`)
 
 // Programs returns the program of the service and the programs of its nodes.

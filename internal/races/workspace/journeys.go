@@ -11,7 +11,6 @@ package workspace
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core/load"
@@ -40,17 +39,6 @@ func ReadJourneys(settings journey.Settings) (journey.Journeys, error) {
 	journeys, err := journey.New(workflows)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", settings.File, err)
-	}
-	var ids []string
-	for _, j := range journeys {
-		for _, step := range j.Steps {
-			ids = append(ids, step.ID)
-		}
-	}
-	for _, id := range settings.Idempotent {
-		if !slices.Contains(ids, id) {
-			return nil, fmt.Errorf("--idempotent: there is no step %q, only %s", id, strings.Join(ids, ", "))
-		}
 	}
 	return journeys, nil
 }

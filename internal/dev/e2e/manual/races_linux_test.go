@@ -198,6 +198,8 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 	require.Contains(t, printed, "copies is 5 with all instances (the serial runs have one), but 3")
 	races(0, append(worker, "UPDATE orders SET delivered = true WHERE NOT delivered")...)
 
+	require.Contains(t, races(2, "order.yaml", "--ignore=step:typo", "--", "."), `there is no step "typo"`)
+	require.Contains(t, races(2, "order.yaml", "--ignore=audit,typo", "--", "."), "--ignore typo matches no table")
 	require.Contains(t, races(3, "crash.yaml", "--", "."), "the shelf has collapsed")
 }
 
