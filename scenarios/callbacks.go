@@ -36,11 +36,7 @@ func stuckCallbacks() *Scenario {
 				var sessions []*client.Session
 				lasts := sized(s, 4*time.Second, 3*time.Second)
 				for n := range 2 {
-					session, err := s.submit(env, c, s.localJob("j-"+number(n), 30, lasts))
-					if err != nil {
-						s.Run.Errorf("submit: %v", err)
-						return
-					}
+					session := s.mustSubmit(env, c, s.localJob("j-"+number(n), 30, lasts))
 					sessions = append(sessions, session)
 				}
 				// Only the first job's subscribers misbehave; both jobs have one that behaves.

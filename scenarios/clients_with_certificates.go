@@ -117,11 +117,7 @@ func gatesKnowOwners() *Scenario {
 			spec := s.job("j", 20, 12*time.Second)
 			job := ""
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, spec)
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, spec)
 				job = session.Job()
 				env.Go("fault", func() {
 					s.sleep(env, check.Draw(s.Run, "a gate fails after", 2*time.Second, time.Second, 4*time.Second))

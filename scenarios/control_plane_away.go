@@ -96,11 +96,7 @@ func managersWithoutALedger() *Scenario {
 func measuredWithoutControl(interrupt func(s *Stage, env core.Env, away time.Duration)) func(*Stage) {
 	return func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {
-			session, err := s.submit(env, c, s.job("j", 20, 25*time.Second))
-			if err != nil {
-				s.Run.Errorf("not submitted: %v", err)
-				return
-			}
+			session := s.mustSubmit(env, c, s.job("j", 20, 25*time.Second))
 			s.audit.Model.ExpectMeasured(session.Job())
 			s.awaitLoad(env, c, session.Job())
 			s.sleep(env, time.Second)
@@ -128,11 +124,7 @@ func jobEndsWithAFullDisk() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				spec := s.job("j", 20, 3*time.Second)
 				spec.Deadline = 10 * time.Second
-				session, err := s.submit(env, c, spec)
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, spec)
 				s.audit.ExpectCompleted(session.Job())
 				s.audit.Model.ExpectMeasured(session.Job())
 				s.awaitLoad(env, c, session.Job())

@@ -36,11 +36,7 @@ func deadlineExtended() *Scenario {
 				second.Workflows[0].Cores = 2
 				second.Deadline = check.Draw(s.Run, "deadline", 30*time.Second, 3*time.Second)
 				second.Extensions, second.Extension = 3, 3*time.Second
-				session, err := s.submit(env, c, first)
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, first)
 				s.audit.ExpectCompleted(session.Job())
 				s.awaitLoad(env, c, session.Job()) // only its load may delay the second job, not a late registration
 				s.mustComplete(env, c, []protocol.JobSpec{second})
@@ -102,11 +98,7 @@ func workflowStuck() *Scenario {
 				rare.Workflows[0].Plan.Rate = load.Rate{Count: 1, Per: 4 * time.Second}
 				rare.Workflows[0].Cores = 1
 				rare.Stuck = check.Draw(s.Run, "patience", 20*time.Second, time.Second)
-				session, err := s.submit(env, c, stuck)
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, stuck)
 				s.audit.ExpectEndWithin(session.Job(), 20*time.Second)
 				s.mustComplete(env, c, []protocol.JobSpec{rare})
 				s.await(env, session, longEnough)

@@ -39,11 +39,7 @@ func (s *Stage) shareJobID(id string) { s.sharedJob.Store(&id) }
 // submitForFollowers submits a job that other clients can find with waitForJobID, and waits for its end.
 func (s *Stage) submitForFollowers(spec protocol.JobSpec) {
 	s.Client(0, func(env core.Env, c *client.Client) {
-		session, err := s.submit(env, c, spec)
-		if err != nil {
-			s.Run.Errorf("submit: %v", err)
-			return
-		}
+		session := s.mustSubmit(env, c, spec)
 		s.shareJobID(session.Job())
 		s.await(env, session, longEnough)
 		s.waitForRemoval(env)

@@ -214,11 +214,7 @@ func gateAwayAtTheDeadline() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				spec := s.job("j", 30, 3*time.Second)
 				spec.Deadline = 8 * time.Second
-				session, err := s.submit(env, c, spec)
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, spec)
 				s.audit.ExpectCompleted(session.Job())
 				s.awaitLoad(env, c, session.Job())
 				s.sleep(env, check.Draw(s.Run, "the gate crashes after", 2*time.Second, time.Second,

@@ -51,6 +51,8 @@ type generatedRun struct {
 	faults func(env core.Env)
 	// last is what the first client does after its jobs; it may be nil.
 	last func(env core.Env, c *client.Client)
+	// hasDatacenter is set once a manager leads. Until then, the gate refuses a job for all datacenters.
+	hasDatacenter bool
 	// acting counts the actions of actNow, and the bursts of faults, that have not ended.
 	acting int
 }
@@ -93,6 +95,9 @@ type generatedClient struct {
 func (a *generatedClient) play() {
 	if a.idle > 0 {
 		a.sleep(a.env, a.idle)
+	}
+	for tries := 0; !a.hasDatacenter && tries < 20; tries++ { // A manager that boots before the gate backs off.
+		a.sleep(a.env, 100*time.Millisecond)
 	}
 	users := core.NewGroup(a.env, a.env.Context())
 	if a.index == 0 && a.faults != nil {

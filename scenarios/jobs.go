@@ -49,11 +49,7 @@ func (s *Stage) mustSubmit(env core.Env, c *client.Client, spec protocol.JobSpec
 func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.JobSpec) {
 	var sessions []*client.Session
 	for _, spec := range specs {
-		session, err := s.submit(env, c, spec)
-		if err != nil {
-			s.Run.Errorf("not submitted: %v", err)
-			return
-		}
+		session := s.mustSubmit(env, c, spec)
 		s.audit.ExpectCompleted(session.Job())
 		sessions = append(sessions, session)
 	}

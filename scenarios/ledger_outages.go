@@ -179,11 +179,7 @@ func gatesForgetCancel() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.job("j", 20, 15*time.Second))
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, s.job("j", 20, 15*time.Second))
 				s.awaitLoad(env, c, session.Job())
 				s.disturb(env, func() {
 					s.failLedger(env, check.Draw(s.Run, "the ledger fails for", 8*time.Second, 4*time.Second,

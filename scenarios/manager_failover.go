@@ -192,11 +192,7 @@ func managerReplacedAfterCancel() *Scenario {
 		Sometimes:  []string{"a job was CANCELLED", "a manager adopted attempts after the end of their job"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.job("j", 30, time.Minute))
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, s.job("j", 30, time.Minute))
 				s.audit.ExpectEndWithin(session.Job(), 7*time.Second) // without results it would take 10 s
 				s.sleep(env, 2*time.Second)
 				manager := s.World.Node(topo.Manager(0))

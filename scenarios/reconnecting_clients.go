@@ -121,11 +121,7 @@ func clientResumes() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				spec := s.localJob("j", 30, 4*time.Second)
 				spec.Windows = smallWindows()
-				session, err := s.submit(env, c, spec)
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, spec)
 				first = session
 				s.await(env, session, longEnough)
 				s.waitForRemoval(env)

@@ -190,11 +190,7 @@ func datacenterFails() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for _, spec := range []protocol.JobSpec{s.job("j-1", 30, time.Second), s.chain("j-2", 2)} {
-					session, err := s.submit(env, c, spec)
-					if err != nil {
-						s.Run.Errorf("submit: %v", err)
-						return
-					}
+					session := s.mustSubmit(env, c, spec)
 					result, ok := s.await(env, session, longEnough)
 					if ok && (result.State != protocol.JobPartial || !blames(result, topo.Datacenter(1))) {
 						s.Run.Errorf("job %s is %v: %q, and %s has failed", session.Job(), result.State,

@@ -50,11 +50,7 @@ func gatesCrashInTakeover() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.localJob("j", 30, 12*time.Second))
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, s.localJob("j", 30, 12*time.Second))
 				s.sleep(env, check.Draw(s.Run, "the first gate crashes after", time.Second, 0, 3*time.Second))
 				for n := range check.Draw(s.Run, "gates that crash", 2, 3, 4) {
 					if n > 0 {
@@ -116,11 +112,7 @@ func gatesCutOff() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.sleep(env, time.Second)
-				session, err := s.submit(env, c, s.job("j", 30, 12*time.Second))
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, s.job("j", 30, 12*time.Second))
 				s.audit.ExpectCompleted(session.Job())
 				s.sleep(env,
 					check.Draw(s.Run, "the cut comes after", time.Second, 1500*time.Millisecond, 3*time.Second))

@@ -57,11 +57,7 @@ func gatesOneSubmission() *Scenario {
 
 // submitSame submits a job that another client submits, too, and waits for its result.
 func (s *Stage) submitSame(env core.Env, c *client.Client, jobs map[string]string, key string) {
-	session, err := s.submit(env, c, s.job(key, 20, time.Second))
-	if err != nil {
-		s.Run.Errorf("not submitted: %v", err)
-		return
-	}
+	session := s.mustSubmit(env, c, s.job(key, 20, time.Second))
 	if job, known := jobs[key]; known && job != session.Job() {
 		s.Run.Errorf("one submission made the jobs %s and %s", job, session.Job())
 	}

@@ -117,11 +117,7 @@ func workerLeavesWithEntries() *Scenario {
 		Sometimes:  []string{"a node that leaves waited"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.job("j", 20, time.Second))
-				if err != nil {
-					s.Run.Errorf("not submitted: %v", err)
-					return
-				}
+				session := s.mustSubmit(env, c, s.job("j", 20, time.Second))
 				s.awaitLoad(env, c, session.Job())
 				s.sleep(env, check.Draw(s.Run, "it leaves after", 3*time.Second, time.Second/5, time.Second/2))
 				leaving, kinds := topo.Worker(0, 0), invariant.MessageKinds{}

@@ -191,7 +191,7 @@ func (c *asSubmitted) checkOrder(all []submittedJob) error {
 				first.gate != second.gate && !c.audit.Shape.Durable() {
 				continue
 			}
-			if first.gate != second.gate && first.state.Terminal() && first.ended < b.began {
+			if first.gate != second.gate && first.state.Terminal() && first.ended < b.answered {
 				continue // the next gate counts on from the jobs that it still has
 			}
 			if first.queued.Order >= second.queued.Order {

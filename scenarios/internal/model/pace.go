@@ -164,7 +164,11 @@ func (j *job) checkWaited(end *protocol.JobStatus) error {
 	}
 	delays := latest - j.submitted.began - j.faults.took(j.submitted.began, latest)
 	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows)) + latest - soonest
-	return between("the time of its load", end.Elapsed-end.Waited, ran-reaction, ran+slack)
+	least := ran
+	if end.State != protocol.JobCompleted && !j.waitsForResults() { // The engines of a workflow may outlast its end.
+		least = min(ran, j.stuck(), j.resultWait())
+	}
+	return between("the time of its load", end.Elapsed-end.Waited, least-reaction, ran+slack)
 }
 
 // checkEnds requires that a job ends when its load has, or when the first of its limits is reached, and that clients

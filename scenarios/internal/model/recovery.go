@@ -68,17 +68,25 @@ func (f *faults) hasFailed(node string, since time.Duration) bool {
 		slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.worker == node })
 }
 
+// lacksNode reports whether a node has not returned.
+func (f *faults) lacksNode() bool {
+	return slices.ContainsFunc(f.boots, func(b boot) bool { return f.down[b.node] })
+}
+
 // hasTime reports whether the limits of a job are so wide that the faults of the run are no reason to reach one.
 func (j *job) hasTime() bool {
 	end := j.end().value
 	if !j.faults.recovers() || end == nil || j.lacksRoom() || !j.waitsForResults() {
 		return false
 	}
-	margin := j.deadline()
+	margin, waited := j.deadline(), end.Waited
 	for _, w := range j.spec.Workflows {
 		margin -= w.Plan.Duration + w.Target.Timeout
+		if j.faults.lacksNode() && end.Waited > reaction && len(j.of(w.Name, "")) == 0 {
+			waited = end.Elapsed // It waits for workers to join also while other workflows run.
+		}
 	}
-	return margin > j.faults.timeLost() && end.Waited < min(j.maxWait(true), j.maxWait(false))
+	return margin > j.faults.timeLost() && waited < j.maxWait(true) && end.Waited < j.maxWait(false)
 }
 
 // timeLost returns by how much faults and the cluster may have delayed anything.
@@ -114,7 +122,7 @@ func (j *job) checkRecovery() error {
 	if j.faults.losesNothing() {
 		err = cmp.Or(err, j.checkWaited(j.end().value))
 	}
-	if !slices.ContainsFunc(j.faults.boots, func(b boot) bool { return j.faults.down[b.node] }) {
+	if !j.faults.lacksNode() {
 		err = cmp.Or(err, j.checkStarts())
 	}
 	last := j.lastResult()
