@@ -1,12 +1,14 @@
 package manager
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // adopt takes over a job from an earlier manager of the datacenter. It does nothing for a job that is already
@@ -154,12 +156,12 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 	return a
 }
 
-// resume asks a newly registered worker for the state of the attempts that an earlier manager started on it. If their
-// job has ended, it starts none.
-func (m *Manager) resume(x *member) {
+// resume asks a worker that registers for the state of its attempts, with some exceptions. If their job has ended, it
+// starts none.
+func (m *Manager) resume(x *member, except []stats.Stream) {
 	for _, j := range m.jobs {
 		for a := range j.attempts() {
-			if a.state == stateRunning && a.assignedTo(x) {
+			if a.state == stateRunning && a.assignedTo(x) && !slices.Contains(except, a.stream) {
 				m.run(a, runRequested)
 			}
 		}

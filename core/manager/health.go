@@ -50,11 +50,13 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 		m.env.Log().Info("worker registered", "worker", in.Worker, "cores", in.Cores)
 	}
 	x := m.members[i]
-	x.unverified = in.Streams
+	x.unverified = slices.Clone(in.Streams)
 	x.stamp.Store(in.Stamp)
 	m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
-	if !known {
-		m.resume(x)
+	if known {
+		m.resume(x, in.Streams) // It may have reported the end of the others to a manager that no longer leads.
+	} else {
+		m.resume(x, nil)
 	}
 	m.stopUnknownLoad(x)
 	r.Reply(m.reply(x))

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -108,5 +109,21 @@ func TestAWorkerThatDeclinesIsNotChosenAgain(t *testing.T) {
 		s.sleep(time.Second)
 		require.Len(r, s.closes, 1)
 		require.Empty(r, s.nexts)
+	})
+}
+
+// A worker that looks for the leader may report an end to a manager that has been replaced, and does not know that yet.
+func TestAWorkerThatReturnsWithoutItsLoadIsAskedAboutIt(t *testing.T) {
+	playAll(t, stage{}, func(r *check.Run, s *stage) {
+		s.start("j", 1)
+		s.sleep(time.Second)
+		hello := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 4, Streams: []stats.Stream{streamOf("j")}}
+		s.hello(hello)
+		s.sleep(time.Second)
+		require.Len(r, s.runs, 1)
+		hello.Streams = nil
+		s.hello(hello)
+		s.sleep(time.Second)
+		require.Len(r, s.runs, 2)
 	})
 }

@@ -214,10 +214,21 @@ func (r *rules) responding(request, _ wire.Message, err error) {
 		x := m.members.find(in.Worker)
 		r.Assert(x != nil && !slices.ContainsFunc(in.Streams, func(s stats.Stream) bool { return r.ignores(x, s) }),
 			"the load of a worker that registers is known, awaits its job or is stopped")
-		before := m.findFormer(in.Worker, r.admitted[in.Worker])
-		r.Assert(before == nil || !before.displaced || slices.Contains(r.alive, x.address),
-			"a worker displaces another only after it has shown that it is alive")
-		r.admitted[in.Worker] = in.Incarnation
+		r.registered(x, in)
+	}
+}
+
+// registered checks a registration that is acknowledged.
+func (r *rules) registered(x *member, in *protocol.WorkerHello) {
+	before := r.m.findFormer(in.Worker, r.admitted[in.Worker])
+	r.Assert(before == nil || !before.displaced || slices.Contains(r.alive, x.address),
+		"a worker displaces another only after it has shown that it is alive")
+	r.admitted[in.Worker] = in.Incarnation
+	for _, j := range r.m.jobs {
+		for a := range j.attempts() {
+			r.Assert(a.state != stateRunning || !a.assignedTo(x) || slices.Contains(in.Streams, a.stream),
+				"a worker that registers without an attempt is asked how that has ended")
+		}
 	}
 }
 
@@ -240,6 +251,6 @@ func (r *rules) oweOpen(j *job, in *protocol.Open) {
 // ignores reports whether nothing is done about a stream that a worker runs.
 func (r *rules) ignores(x *member, s stats.Stream) bool {
 	j, of := r.m.job(s.Job), s.Job+"/"+x.name
-	return s.Job != "" && (j == nil || j.ended()) && !slices.Contains(x.unverified, s) &&
+	return (j == nil || j.ended()) && !slices.Contains(x.unverified, s) &&
 		!r.Runs("stop/"+of) && !r.Runs("stray/"+of)
 }

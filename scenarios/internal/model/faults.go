@@ -194,10 +194,10 @@ func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
-// bootedIn reports whether a node has begun a process after one time and until another.
-func (f *faults) bootedIn(node string, after, until time.Duration) bool {
+// bootedIn reports whether a node has begun a process between two times. A restart may take no time.
+func (f *faults) bootedIn(node string, from, until time.Duration) bool {
 	return slices.ContainsFunc(f.boots, func(b boot) bool {
-		return b.node == node && b.at > after && b.at <= until
+		return b.node == node && b.at >= from && b.at <= until
 	})
 }
 

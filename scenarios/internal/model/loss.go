@@ -101,7 +101,7 @@ const firstBoot = 400 * time.Millisecond
 
 // hasCrashed reports whether the process of a node that ran at some time has ended.
 func (f *faults) hasCrashed(node string, at time.Duration) bool {
-	return f.down[node] || f.bootedIn(node, at-1, never) // A restart may take no time.
+	return f.down[node] || f.bootedIn(node, at, never)
 }
 
 // closedAt returns when an attempt was closed, by its job's clock.
