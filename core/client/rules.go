@@ -12,11 +12,11 @@ type rules struct {
 	core.Rules
 	c *Client
 
-	asked map[*Session]int // the number of subscriptions that were sent while each session was open
+	behind map[*Session]bool // the sessions that have to subscribe again
 }
 
 func newRules(c *Client) *rules {
-	r := &rules{core.NewRules(c.ctx, c.env, nil), c, map[*Session]int{}}
+	r := &rules{core.NewRules(c.ctx, c.env, nil), c, map[*Session]bool{}}
 	if r.Rules == nil {
 		return nil
 	}
@@ -27,7 +27,7 @@ func newRules(c *Client) *rules {
 func (r *rules) calling(c duty.Call) {
 	r.Assert(c.To == r.c.gates.Current(), "each retry goes to the present gate")
 	if in, is := c.Request.(*protocol.Subscribe); is {
-		r.asked[r.c.session(in.Job)]++
+		delete(r.behind, r.c.session(in.Job))
 	}
 }
 
@@ -38,10 +38,10 @@ func (r *rules) returned(c duty.Call) {
 		return
 	}
 	if s := r.c.session(in.Job); s != nil && s.last < in.After && c.Err == nil {
-		asked := r.asked[s]
+		r.behind[s] = true
 		r.Owe(core.Obligation{
 			Name: "the gate learns which pushes a session lacks", Subject: s.job,
-			Done:   func() bool { return r.asked[s] > asked || s.closed || s.err != nil },
+			Done:   func() bool { return !r.behind[s] || s.closed || s.err != nil },
 			Served: func() bool { return s.overtaken },
 		})
 	}

@@ -21,7 +21,7 @@ type rules struct {
 	calls duty.Calls
 
 	gateAnswered core.Instant      // when the latest call was sent that the gate has acknowledged to a leader
-	alive        []core.Address    // the processes that have responded to a ping
+	alive        []core.Address    // the processes that have responded to a ping, until they are admitted
 	admitted     map[string]uint64 // by name: the incarnation of the worker that registered last
 }
 
@@ -224,6 +224,7 @@ func (r *rules) registered(x *member, in *protocol.WorkerHello) {
 	r.Assert(before == nil || !before.displaced || slices.Contains(r.alive, x.address),
 		"a worker displaces another only after it has shown that it is alive")
 	r.admitted[in.Worker] = in.Incarnation
+	r.alive = slices.DeleteFunc(r.alive, func(a core.Address) bool { return a == x.address })
 	for _, j := range r.m.jobs {
 		for a := range j.attempts() {
 			r.Assert(a.state != stateRunning || !a.assignedTo(x) || slices.Contains(in.Streams, a.stream),

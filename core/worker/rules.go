@@ -58,6 +58,9 @@ func (r *rules) check() {
 		r.Assert(entries <= bound, "an outbox keeps its bound")
 		r.Assert(entries == 0 || w.sending || a.outbox.Sendable(core.Forever), "every batch of an outbox is settled")
 	}
+	if len(w.attempts) == 0 {
+		clear(r.changes)
+	}
 	r.Assert(len(w.leases.held) == engines, "each engine has one lease")
 }
 
