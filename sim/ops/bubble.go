@@ -127,10 +127,17 @@ func allStacks() string {
 	}
 }
 
+// inCollector matches a goroutine outside all bubbles that may belong to one. The runtime takes a goroutine out of its
+// bubble while it starts or assists a garbage collection, and it may have the lock for which the others wait.
+var inCollector = regexp.MustCompile(`^goroutine \d+ \[(runnable|semacquire|GC assist)|/sim/ops\.\(\*caller\)`)
+
 func examineStacks(stacks string) bubbleEnd {
 	newest, end := 0, endless
 	for stack := range strings.SplitSeq(stacks, "\n\n") {
 		found := bubbleGoroutine.FindStringSubmatch(stack)
+		if found == nil && inCollector.MatchString(stack) {
+			return endless
+		}
 		if found == nil {
 			continue
 		}
@@ -143,7 +150,7 @@ func examineStacks(stacks string) bubbleEnd {
 		}
 		own := strings.Contains(stack, "testing.tRunner(") || strings.Contains(stack, "testing/synctest.")
 		switch state := found[1]; {
-		case hasPrefix(state, "running", "runnable", "syscall", "IO wait", "GC ", "preempted", "copystack"):
+		case !hasPrefix(state, "sync.", "synctest", "chan ", "select", "sleep", "coroutine"): // It needs no other one.
 			return endless
 		case !own && hasPrefix(state, "sleep", "select", "chan receive", "sync.Cond.Wait"):
 			end = undecided // it may wait for time to pass, or for a function that a timer calls

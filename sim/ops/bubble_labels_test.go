@@ -14,3 +14,17 @@ func TestGoroutinesWithProfilerLabelsBelongToTheirBubble(t *testing.T) {
 		require.Subset(t, bubbleGoroutine.FindStringSubmatch(header), []string{"sync.Mutex.Lock", "12"}, release)
 	}
 }
+
+func TestALockWhoseOwnerCollectsGarbageIsNoDeadlock(t *testing.T) {
+	const waiter = "goroutine 1 [running]:\n\ngoroutine 7 [sync.Mutex.Lock, synctest bubble 3]:\nf()\n\n"
+	for owner, want := range map[string]bubbleEnd{
+		"goroutine 8 [sync.Mutex.Lock, synctest bubble 3]:\nf()":  deadlock,
+		"goroutine 8 [chan receive]:\nf()":                        deadlock,
+		"goroutine 8 [semacquire, synctest bubble 3]:\nf()":       endless,
+		"goroutine 8 [semacquire]:\nf()":                          endless,
+		"goroutine 8 [GC assist wait]:\nf()":                      endless,
+		"goroutine 8 [chan receive]:\nx/sim/ops.(*caller).call()": endless,
+	} {
+		require.Equal(t, want, examineStacks(waiter+owner), owner)
+	}
+}
