@@ -214,7 +214,7 @@ func (r *driverRules) subscribed(s *subscription, has uint64) {
 	s.rules.Owe(core.Obligation{
 		Name: "a subscribed client gets every stored push, until a call to it fails", Subject: d.ID,
 		Done: func() bool { return r.followers[s.client] != f || f.failed && !isSubscribed() },
-		// If the log has dropped the stored pushes, their gap has later ones, and waits for the next checkpoint.
+		// A gap that also covers pushes which are not stored yet waits for the next checkpoint.
 		Served: func() bool { return d.job.Accounting().Pushes.Count(f.has, d.feed.through) == 0 && isSubscribed() },
 	})
 }

@@ -156,8 +156,8 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 	return a
 }
 
-// resume asks a worker that registers for the state of its attempts, with some exceptions. If their job has ended, it
-// starts none.
+// resume asks a worker that registers for the state of its attempts, other than the streams in except. The worker
+// starts no attempt whose job has ended.
 func (m *Manager) resume(x *member, except []stats.Stream) {
 	for _, j := range m.jobs {
 		for a := range j.attempts() {

@@ -150,8 +150,8 @@ func examineStacks(stacks string) bubbleEnd {
 		}
 		own := strings.Contains(stack, "testing.tRunner(") || strings.Contains(stack, "testing/synctest.")
 		switch state := found[1]; {
-		case !hasPrefix(state, "sync.", "synctest", "chan ", "select", "sleep", "coroutine"): // It needs no other one.
-			return endless
+		case !hasPrefix(state, "sync.", "synctest", "chan ", "select", "sleep", "coroutine"):
+			return endless // The goroutine continues without the help of another.
 		case !own && hasPrefix(state, "sleep", "select", "chan receive", "sync.Cond.Wait"):
 			end = undecided // it may wait for time to pass, or for a function that a timer calls
 		}
