@@ -70,6 +70,7 @@ func workerLeaves() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
+				s.World.Node(topo.Worker(0, 0)).DriftSteady(check.Draw(s.Run, "drift in ppm", int64(0), 45_000))
 				s.runTogether(env, c, []protocol.JobSpec{
 					s.job("long", 20, 10*time.Second), s.job("short", 20, time.Second),
 				})

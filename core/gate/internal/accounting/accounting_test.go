@@ -258,3 +258,16 @@ func TestTheBoundsOfTwoLossesAddUpToTheBoundOfTheirShard(t *testing.T) {
 	b.CountJob(&r, []stats.Plan{{Datacenter: "dc", Workflow: "wf", Arrivals: 600}})
 	require.Equal(t, []uint64{200, 250, 450}, []uint64{r.Lost[0].AtMost, r.Lost[1].AtMost, r.Books.Sum.Unknown})
 }
+
+func TestASuccessorBeginsAfterWhatAFastWorkerHasCounted(t *testing.T) {
+	now := start.Add(20 * time.Second)
+	for counted, first := range map[uint64]uint64{150: 200, 200: 200, 201: 201, 209: 209} {
+		b := newRig(t)
+		_, _, err := b.Close(streamIn("dc"), source, now, 0, "left")
+		require.NoError(t, err)
+		_, err = b.Answer(stats.Statement{Stream: streamIn("dc"), Cumulative: stats.Counts{OK: counted}}, source)
+		require.NoError(t, err)
+		plan, from := b.ResumeAt(streamIn("dc"), now)
+		require.Equal(t, first, plan.Before(from), "after %d arrivals", counted)
+	}
+}

@@ -104,6 +104,25 @@ func (a *Accounting) Elapsed(stream stats.Stream, now stats.Time) (load.Plan, ti
 	return o.plan, o.from + now.Sub(o.at)
 }
 
+// ResumeAt is Elapsed for the successor of a closed attempt. A worker whose clock runs fast is ahead of the gate, so
+// the successor begins no earlier than after the last arrival which that worker has counted.
+func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {
+	plan, elapsed := a.Elapsed(stream, now)
+	if plan.Closed {
+		return plan, elapsed
+	}
+	o, account := a.openings.of(stream), a.Of(stream)
+	position := plan.Before(o.from) + account.Applied.Planned() + account.Refused.Planned()
+	for latest := plan.Duration; elapsed < latest && o.reach(elapsed) < position; { // a binary search
+		if middle := elapsed + (latest-elapsed)/2; o.reach(middle) < position {
+			elapsed = middle + 1
+		} else {
+			latest = middle
+		}
+	}
+	return plan, elapsed
+}
+
 // Cores returns how many cores an opened attempt's worker has for it.
 func (a *Accounting) Cores(stream stats.Stream) uint32 { return a.openings.of(stream).cores }
 

@@ -79,7 +79,7 @@ func (j *Job) mayHaveSuccessor(stream stats.Stream) (may bool, left time.Duratio
 	if m := j.now.Managers[stream.Datacenter]; m.Incarnation != 0 && m.Edition < edition {
 		return false, 0 // its manager has been replaced by an older one, which would have another load sent
 	}
-	plan, elapsed := j.accounting.Elapsed(stream, j.now.Time)
+	plan, elapsed := j.accounting.ResumeAt(stream, j.now.Time)
 	if !plan.HasRest(elapsed) {
 		return false, 0
 	}
@@ -107,7 +107,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 	if may, _ := j.mayHaveSuccessor(in.Stream); !may {
 		return nil, rpc.Errorf(rpc.Conflict, "stream %v: no attempt may follow it", in.Stream)
 	}
-	plan, elapsed := j.accounting.Elapsed(in.Stream, j.now.Time)
+	plan, elapsed := j.accounting.ResumeAt(in.Stream, j.now.Time)
 	shard := protocol.Shard{Cores: in.Cores, Plan: plan, Worker: in.Worker, Incarnation: in.Incarnation}
 	if err := j.accounting.Open(next, shard, j.now.Time, elapsed); err != nil {
 		return nil, rpc.Errorf(rpc.Conflict, "%v", err)
