@@ -161,7 +161,9 @@ func (s *Stage) retryQuickly(heartbeat, silence time.Duration) {
 	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
 		c.Heartbeat, c.Suspected, c.Dead, c.Grace = heartbeat, 3*heartbeat, silence, 0
 		c.CallTimeout, c.RetryMost = timeout, retry
-		c.ExtraFill = func() float64 { return float64(min(g.overloads, 1)) }
+		if g.faults == nil { // Only aimed faults overload a manager.
+			c.ExtraFill = func() float64 { return float64(min(g.overloads, 1)) }
+		}
 	})
 	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.CallTimeout, c.RetryMost = heartbeat, silence, 0, timeout, retry

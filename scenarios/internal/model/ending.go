@@ -67,12 +67,6 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 	return between("its wait", end.Waited, wait, never)
 }
 
-// The time that the cluster needs to deliver all results, once a gate can write again or has been restarted.
-const (
-	afterOutage  = 7 * time.Second
-	afterRestart = 20 * time.Second
-)
-
 // checkDelivered requires that a job whose load has all been sent completes with all of it, however long and often its
 // gate was away: that time does not count.
 func (j *job) checkDelivered(end *protocol.JobStatus) error {
@@ -93,11 +87,8 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 		}
 	}
 	origin, ended := span(j.attempts)
-	left, needed := min(j.deadline()-(ended-origin), j.resultWait(), j.stuck()), afterOutage
-	if j.faults.gateRestarted {
-		needed = afterRestart
-	}
-	if left < needed+j.openingDelay(origin) || end.State == protocol.JobCompleted {
+	left := min(j.deadline()-(ended-origin), j.resultWait(), j.stuck())
+	if left < j.faults.settle()+j.openingDelay(origin) || end.State == protocol.JobCompleted {
 		return nil
 	}
 	return errors.New("the target has received all of it, and only its gate was away")

@@ -14,7 +14,8 @@ import (
 
 // faults is what went wrong in a run, as far as the model knows. It says how much time counts.
 type faults struct {
-	world *sim.World // nil over TCP
+	world  *sim.World           // nil over TCP
+	settle func() time.Duration // how long after a fault the cluster is where it would be without it
 
 	declared   bool // the script does nothing to the cluster that the model is not told
 	aimed      bool // and tells it of these as episodes
@@ -54,9 +55,9 @@ type boot struct {
 type delay struct{ at, sum time.Duration }
 
 // Watch tells the model its World. declared means that the script injects no faults by itself.
-func (m *Model) Watch(world *sim.World, declared bool) {
+func (m *Model) Watch(world *sim.World, declared bool, settle func() time.Duration) {
 	m.faults.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
-	m.terms = map[string]uint64{}
+	m.faults.settle, m.terms = settle, map[string]uint64{}
 	world.Every(256, m.faults.sample)
 }
 

@@ -105,7 +105,7 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 }
 
 // onlyBefore returns the job for which a listed one waits, if that is certain: it is the only other one, and has one
-// workflow that runs.
+// workflow that runs. A job that fits beside it is still listed as queued for a moment after it has started.
 func (j *job) onlyBefore(l *listing) *job {
 	if !j.faults.isCalm() {
 		return nil
@@ -120,7 +120,7 @@ func (j *job) onlyBefore(l *listing) *job {
 	}
 	origin, _ := span(others[0].attempts)
 	ended, _ := others[0].lifetime()
-	if origin > l.began || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
+	if origin > l.began-reaction || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
 		return nil
 	}
 	return others[0]

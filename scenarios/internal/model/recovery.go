@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// episode is a fault of which the script has told the model, until the cluster must have recovered from it.
+// episode is a fault of which the script has told the model, until the cluster must have settled after it.
 type episode struct {
 	from, until time.Duration
 	worker      string // that fails; empty for an interruption
@@ -24,7 +24,7 @@ func (m *Model) ExpectRecovery() { m.faults.declared, m.faults.aimed = true, tru
 
 // Disturb records that a worker crashes, leaves, or is cut off and survives. Without a worker it records an
 // interruption, which retries, the ledger and adoption must hide completely: it may only cost time. The caller calls
-// recovered when the fault is over, and every node has had the time to react.
+// recovered when the fault is over, and the cluster has had its time to settle.
 func (m *Model) Disturb(worker string, survives bool) (recovered func()) {
 	if !m.faults.aimed {
 		return func() {}
@@ -236,12 +236,9 @@ func (j *job) checkLeft() error {
 	return nil
 }
 
-// sessionLag is how long a session that has its result may take to notice a broken connection.
-const sessionLag = 5 * time.Second
-
 // checkAnswered requires that nothing stays unknown of a worker that was only cut off.
 func (m *Model) checkAnswered(last *protocol.JobResult) error {
-	if len(m.faults.episodes) == 0 || m.faults.disturbed(m.faults.now()-sessionLag, m.faults.now()) > 0 {
+	if len(m.faults.episodes) == 0 || m.faults.isRecovering() {
 		return nil
 	}
 	for _, l := range last.Lost {
