@@ -195,6 +195,13 @@ func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
+// MayLoseTime reports, at the end of a run, whether a gate may have continued a job by a wrong wall clock. It cannot
+// know then for how long the load has run: see "A gate that keeps its jobs" in the manual.
+func (m *Model) MayLoseTime() bool {
+	m.locked(m.settleFaults)
+	return m.faults.world != nil && !m.faults.hasSteadyClock()
+}
+
 // bootedIn reports whether a node has begun a process between two times. A restart may take no time.
 func (f *faults) bootedIn(node string, from, until time.Duration) bool {
 	return slices.ContainsFunc(f.boots, func(b boot) bool {
