@@ -29,10 +29,11 @@ type aggregates struct {
 
 // datacenterShare is the state of a datacenter's part of a workflow.
 type datacenterShare struct {
-	key    shareKey
-	result bool
-	open   map[stats.Stream]bool // attempts neither closed nor applied to their end
-	opened bool
+	key      shareKey
+	result   bool
+	open     map[stats.Stream]bool // attempts neither closed nor applied to their end
+	opened   bool
+	outdated bool // an attempt was lost after the result, so the manager has to send another
 }
 
 func newAggregateOnce() check.Invariant { return &aggregateOnce{jobs: map[string]bool{}} }
@@ -51,7 +52,8 @@ func (c *aggregateOnce) Observe(o check.Observation) error {
 		}
 	case fact.ResultIn:
 		if f.Verdict != "stale token" {
-			c.shareOf(f.Job, f.Workflow, f.Datacenter).result = true
+			s := c.shareOf(f.Job, f.Workflow, f.Datacenter)
+			s.result, s.outdated = true, s.outdated && f.Verdict != "changed"
 		}
 	case fact.Opened:
 		s := c.stream(f.Stream)
@@ -62,7 +64,9 @@ func (c *aggregateOnce) Observe(o check.Observation) error {
 			delete(c.stream(f.Stream).open, f.Stream)
 		}
 	case fact.StreamClosed:
-		delete(c.stream(f.Stream).open, f.Stream)
+		s := c.stream(f.Stream)
+		s.outdated = s.outdated || s.result && s.open[f.Stream]
+		delete(s.open, f.Stream)
 	case fact.Forgotten:
 		if o.Node == topo.Gate {
 			return c.forget(f.Job)
@@ -119,7 +123,7 @@ func (s *datacenterShare) whole() bool { return s.result && s.opened && len(s.op
 func (c *aggregateOnce) forget(job string) error {
 	for _, s := range c.shares.order {
 		in := c.workflows.get(workflowKey{job, s.key.workflow}).datacenters
-		if s.key.job == job && s.whole() && !slices.Contains(in, s.key.datacenter) {
+		if s.key.job == job && s.whole() && !s.outdated && !slices.Contains(in, s.key.datacenter) {
 			return fmt.Errorf("the gate forgot job %s, and the result of %s from %s is in no aggregate",
 				job, s.key.workflow, s.key.datacenter)
 		}
