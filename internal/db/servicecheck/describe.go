@@ -7,9 +7,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
-// MayBeTimeout explains equivalence.Verdict.MayBeTimeout.
-const MayBeTimeout = "a server error may be a timeout, because a control run that is as slow has one, too"
-
 // ListRequests returns a line for each request, and one for each that has failed in a run.
 func (c *Check) ListRequests(run equivalence.Run) string {
 	var b strings.Builder
@@ -30,6 +27,8 @@ func (c *Check) ListRequests(run equivalence.Run) string {
 func Explain(v equivalence.Verdict, how string) string {
 	const ignore = "or leave it out with Ignore\n"
 	switch v.Finding {
+	case equivalence.Equivalent:
+		return Doubt(v)
 	case equivalence.NoOrder:
 		return describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
 	case equivalence.ServerError:
@@ -64,6 +63,18 @@ func Explain(v equivalence.Verdict, how string) string {
 	default:
 		return ""
 	}
+}
+
+// Doubt says why a run that equals a serial order is no pass. It is empty for a pass.
+func Doubt(v equivalence.Verdict) string {
+	switch {
+	case v.MayBeTimeout:
+		return "a server error may be a timeout, because a control run that is as slow has one, too; " +
+			"raise the timeouts of the service"
+	case len(v.Uncompared) > 0:
+		return "its requests change only " + strings.Join(v.Uncompared, ", ") + ", which serial runs do not agree on"
+	}
+	return ""
 }
 
 func describeMismatches(mismatches []equivalence.Mismatch, how string, otherwise func(order []int) string) string {

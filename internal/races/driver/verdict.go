@@ -138,12 +138,6 @@ func (t *groupTest) whyUnchecked(v equivalence.Verdict) string {
 // whyUnjudged says in one line why the comparison cannot tell whether the run is right. It is empty if it can.
 func whyUnjudged(v equivalence.Verdict) string {
 	const ignore = "; leave that out with --ignore"
-	if v.MayBeTimeout {
-		return servicecheck.MayBeTimeout + "; raise the timeouts of the service"
-	}
-	if len(v.Uncompared) > 0 {
-		return "its requests change only " + strings.Join(v.Uncompared, ", ") + ", which serial runs do not agree on"
-	}
 	switch v.Finding {
 	case equivalence.SkippedRows:
 		return "a run differs from the serial orders in " + strings.Join(v.Tables, ", ") +
@@ -157,7 +151,7 @@ func whyUnjudged(v equivalence.Verdict) string {
 	case equivalence.Undecidable:
 		return "too many rows differ in nothing but new IDs and tokens"
 	default:
-		return ""
+		return servicecheck.Doubt(v)
 	}
 }
 

@@ -105,7 +105,7 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 		require.NoError(t, os.CopyFS(filepath.Join(s.folder, "verdicts"), source))
 		got := map[string]string{}
 		for _, f := range slices.Concat(
-			s.search(t, "./verdicts", "--seed=1", "--seeds=1", "--skip=Timeout|Volatile"),
+			s.search(t, "./verdicts", "--seed=1", "--seeds=1", "--skip=Timeout|Volatile|RandomWrite"),
 			s.search(t, "./verdicts", "--seed=1", "--seeds=10", "--run=Timeout|Volatile"),
 		) {
 			got[f.Test] = strings.Replace(f.Key, " in "+f.Test, "", 1)
@@ -118,6 +118,10 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 			"TestKeyRace":      "serial equivalence",
 			"TestQuietPeriod":  "serial equivalence",
 		}, got)
+		random := exec.Command(s.windtunnel, "test", "./verdicts", "--seed=1", "--seeds=3", "--run=RandomWrite")
+		random.Dir = s.folder
+		printed, _ := random.CombinedOutput()
+		require.Contains(t, string(printed), "undecided", "writes that are not compared are no pass")
 	})
 	if runtime.Version() == "go1.26.8" { // The standard library draws numbers, too.
 		t.Run("a check has the random numbers of f39a7f30, on which stored failures depend", func(t *testing.T) {

@@ -47,6 +47,7 @@ func serve() {
 		"/deposit/{amount}": func(r *http.Request) error { return exec(deposit, r.PathValue("amount")) },
 		"/set":              func(*http.Request) error { return exec("UPDATE accounts SET balance = 1") },
 		"/reset":            func(*http.Request) error { return exec("UPDATE accounts SET balance = 0") },
+		"/draw":             func(*http.Request) error { return exec(deposit, 1+rand.N(10_000)) },
 		"/panic": func(*http.Request) error {
 			if overlaps() {
 				panic("not reentrant")
@@ -152,6 +153,7 @@ func TestVolatileKey(t *testing.T) {
 	}, post("/reset"))
 }
 
+func TestRandomWrite(t *testing.T)   { options{}.twice(t, "/draw") }
 func TestPanic(t *testing.T)         { options{}.twice(t, "/panic") }
 func TestHang(t *testing.T)          { options{}.twice(t, "/hang") }
 func TestSlowWorker(t *testing.T)    { options{worker: 40 * time.Second}.twice(t, "/enqueue") }
