@@ -113,7 +113,9 @@ func TestAggregateOnceLosesNoDatacenter(t *testing.T) {
 	inB.Datacenter = "dc-b"
 	opened := by("g1", 0, accepted, fact.Opened{Stream: aStream}, fact.Opened{Stream: inB})
 	wholeA := by("g1", 0, result("dc-a"), last(entry(1, 7, 0, 4)))
-	wholeB := by("g1", 0, result("dc-b"), fact.StreamClosed{Stream: inB})
+	wholeB := by("g1", 0, fact.StreamClosed{Stream: inB}, result("dc-b"))
+	outdatedB, changedB := by("g1", 0, result("dc-b"), fact.StreamClosed{Stream: inB}), result("dc-b")
+	changedB.Verdict = "changed"
 	first := by("g1", 0, aggregate(1, "dc-a"), completed)
 	historyTests{
 		{"one, and a revision", []history{
@@ -135,6 +137,10 @@ func TestAggregateOnceLosesNoDatacenter(t *testing.T) {
 		}, "not whole"},
 		{"a late one forgotten", []history{
 			opened, wholeA, first, wholeB, by("g1", 0, forgotten),
+		}, "in no aggregate"},
+		{"an outdated one forgotten", []history{opened, wholeA, first, outdatedB, by("g1", 0, forgotten)}, ""},
+		{"its correction forgotten", []history{
+			opened, wholeA, first, outdatedB, by("g1", 0, changedB, forgotten),
 		}, "in no aggregate"},
 	}.test(t, func(*Audit) check.Invariant { return newAggregateOnce() })
 }
