@@ -199,8 +199,10 @@ func (f *faults) hasSteadyClock() bool {
 // know then for how long the load has run: see "A gate that keeps its jobs" in the manual.
 func (m *Model) MayLoseTime() bool {
 	m.locked(m.settleFaults)
-	return m.faults.world != nil && !m.faults.hasSteadyClock()
+	return m.faults.mayLoseTime()
 }
+
+func (f *faults) mayLoseTime() bool { return f.world != nil && !f.hasSteadyClock() }
 
 // bootedIn reports whether a node has begun a process between two times. A restart may take no time.
 func (f *faults) bootedIn(node string, from, until time.Duration) bool {

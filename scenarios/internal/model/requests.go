@@ -141,7 +141,8 @@ func (j *job) datacentersOf() (names []string, sure bool) {
 // registered is by when all managers of a calm cluster have registered, also those that came before their gate.
 const registered = 3 * time.Second
 
-// checkNumbers requires that no two arrivals have the same number, whatever their workers knew of changes.
+// checkNumbers requires that no two arrivals have the same number, whatever their workers knew of changes. Only a
+// successor may repeat some: see Model.MayLoseTime.
 func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 	type sending struct {
 		by *attempt
@@ -155,7 +156,7 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 				earlier, later = later, earlier
 				sent[x.number] = earlier
 			}
-			if later.by != nil {
+			if later.by != nil && (later.by.Stream.Attempt == earlier.by.Stream.Attempt || !j.faults.mayLoseTime()) {
 				first = earliest(first, later.by.sentIn(later.arrival).blame(fmt.Errorf(
 					"%v sends arrival %d, which %v has sent", later.by.Stream, x.number, earlier.by.Stream)))
 			}
