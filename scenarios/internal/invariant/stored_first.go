@@ -81,7 +81,9 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 	case fact.Applied:
 		c.decide(by, decision{"an entry", f.Stream, f.N})
 	case fact.CancelTaken:
-		c.decide(by, ofJob("the cancellation", f.Job, 0))
+		if !c.stored[ofJob("the end", f.Job, 0)] { // A job without a client may have cancelled itself.
+			c.decide(by, ofJob("the cancellation", f.Job, 0))
+		}
 	case fact.Stored:
 		u := c.unsaved.get(keptKey{by, f.Job})
 		u.writing = len(u.all)

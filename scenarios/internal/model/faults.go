@@ -28,6 +28,7 @@ type faults struct {
 	delays     []delay
 	inEpisodes time.Duration   // the part of all delays that is not in delays: no time counts twice
 	down       map[string]bool // nodes, at the last sample
+	lacked     bool            // the cluster has settled without some node
 
 	// What follows from these at the end of the run.
 	gateRestarted, wallMoved bool

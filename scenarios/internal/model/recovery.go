@@ -34,7 +34,10 @@ func (m *Model) Disturb(worker string, survives bool) (recovered func()) {
 	m.locked(func() { m.faults.episodes = append(m.faults.episodes, e) })
 	return func() {
 		m.faults.sample()
-		m.locked(func() { e.until = m.faults.now() })
+		m.locked(func() {
+			e.until = m.faults.now()
+			m.faults.lacked = m.faults.lacked || !m.faults.isRecovering() && m.faults.lacksNode()
+		})
 	}
 }
 
@@ -68,9 +71,9 @@ func (f *faults) hasFailed(node string, since time.Duration) bool {
 		slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.worker == node })
 }
 
-// lacksNode reports whether a node has not returned.
+// lacksNode reports whether a node has not returned, or only long after its fault.
 func (f *faults) lacksNode() bool {
-	return slices.ContainsFunc(f.boots, func(b boot) bool { return f.down[b.node] })
+	return f.lacked || slices.ContainsFunc(f.boots, func(b boot) bool { return f.down[b.node] })
 }
 
 // hasTime reports whether the limits of a job are so wide that the faults of the run are no reason to reach one.
