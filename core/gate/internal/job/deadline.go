@@ -153,6 +153,9 @@ func (j *Job) nextDecision() stats.Time {
 		return j.ending.until
 	}
 	next := j.resultsUntil()
+	if j.stage == Active { // After a restart or an outage, results may come later.
+		next = min(next, j.expires())
+	}
 	if at, may := j.extendAt(); may && at > j.now.Time {
 		next = min(next, at)
 	}

@@ -65,7 +65,7 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 	r.Assert(j.stage < Ended || !j.recounted, "late counts revise the result")
 	for _, w := range j.all() {
 		if j.stage == Active && w.phase != phaseDecided {
-			due = min(due, j.giveUpAt(w))
+			due = min(due, j.giveUpAt(w), j.expires())
 			complete, broken := j.dependencies(w)
 			r.Assert(w.phase != phaseBlocked || !complete && broken == nil,
 				"a workflow waits only for open dependencies")
