@@ -50,7 +50,7 @@ The cluster must **settle** within four retries after its last fault: it is then
 retry is the timeout of a call and the longest wait before the next one. That gives 28 s by default, and 3.2 s in the
 generated scenarios about recovery, whose last resorts take longer. Several gates add one and a half leases, and a lost
 worker adds the time until it has certainly stopped. The reference model counts only the time in which the
-cluster has settled.
+cluster has settled. After mere crashes, the load of a cancelled job must stop sooner.
 
 Each family names the three invariants that it tests most, and each scenario the faults that are injected besides
 the faults of its script.

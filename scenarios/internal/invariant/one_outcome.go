@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -26,6 +27,8 @@ type oneOutcome struct {
 	jobs         orderedMap[string, outcome]
 	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
 	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
+	lost         uint64                         // messages that were sent on broken connections
+	lostAt       time.Duration                  // of the first release of load after the last of them
 }
 
 // outcome is what was decided about one job.
@@ -192,6 +195,11 @@ func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
 	return nil
 }
 
+const (
+	keepAlive         = 5 * time.Second // for which a connection stays half-open, by default
+	registrationRetry = 4 * time.Second // by default, a registration times out after 2 s and is repeated within 2 s
+)
+
 // release checks load of a job whose cancel was accepted. A worker that is separated from its manager, or whose
 // manager is separated from the gate, stops when it learns of the cancel. Other invariants check that case, until
 // the last fault has been over for long enough to notify every node.
@@ -199,13 +207,22 @@ func (c *oneOutcome) release(f *released, o check.Observation) error {
 	if !c.measured() {
 		return nil
 	}
+	if lost := c.audit.World.NetworkStats().Dropped[sim.DropBroken]; lost > c.lost {
+		c.lost, c.lostAt = lost, o.At
+	}
 	j := c.jobs.find(f.stream.Job)
 	if j == nil || !j.cancelled {
 		return nil
 	}
 	since := j.at
 	if lastFault := c.faultsEnd(); lastFault > 0 {
-		since = max(since, lastFault+c.settle())
+		notified := lastFault + c.settle()
+		if c.audit.onlyCrashes { // No message is late then, so slow retries must not excuse load for that long.
+			lastLoss := min(c.lostAt, lastFault+keepAlive) // no fault explains a later one
+			noticed := lastFault + max(twoHeartbeats, 2*c.audit.managerHeartbeat())
+			notified = min(notified, max(noticed, lastLoss)+registrationRetry)
+		}
+		since = max(since, notified)
 	}
 	bound := drifted(twoHeartbeats)
 	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {
