@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -13,7 +14,7 @@ import (
 )
 
 // clocks returns the scenarios of clocks that are wrong.
-func clocks() []*Scenario { return []*Scenario{skewedClocks(), datacenterClocks()} }
+func clocks() []*Scenario { return []*Scenario{skewedClocks(), datacenterClocks(), gateClockSetBack()} }
 
 // skewedClocks finds the known bugs F6-* (see testdata/mutants).
 func skewedClocks() *Scenario {
@@ -85,5 +86,23 @@ func datacenterClocks() *Scenario {
 				s.waitForRemoval(env)
 			})
 		},
+	}
+}
+
+func gateClockSetBack() *Scenario {
+	shape := shortTimeoutShape(3, 2)
+	shape.Disk = &memory.Faults{Latency: 20 * time.Millisecond}
+	return &Scenario{
+		ID: "gate-clock-set-back", Family: "clock skew, drift, jump", Shape: shape, InWorld: true,
+		Line: "a gate restarts with a clock that was set back, and a worker is lost: " +
+			"the bound for its requests holds, and its successor repeats none",
+		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad},
+		Sometimes:  []string{"a successor was opened", "a restarted gate continued a job"},
+		Body: oneJob(30, 16*time.Second, func(s *Stage, _ *protocol.JobSpec) {
+			gate, worker := s.World.Node(topo.Gate), s.World.Node(topo.Worker(0, 0))
+			s.World.After(2*time.Second, "crash the gate", func() { gate.Crash(); gate.JumpWall(-time.Minute) })
+			s.World.After(time.Second*check.Draw[time.Duration](s.Run, "its restart", 8, 3), "restart", gate.Restart)
+			s.World.After(time.Second*check.Draw[time.Duration](s.Run, "the loss", 7, 1, 4, 9), "loss", worker.Crash)
+		}),
 	}
 }

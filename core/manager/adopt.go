@@ -138,6 +138,7 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 	a.rules = m.rules.ofAttempt(a)
 	switch {
 	case given.Closed:
+		a.beganAt = m.env.Now().Add(-given.Elapsed)
 		a.state, a.end, a.reason = stateClosing, protocol.EndLost, "an earlier manager gave it up"
 		if given.Next {
 			a.stoppedAt = m.stoppedBy(a)

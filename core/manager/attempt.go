@@ -118,7 +118,7 @@ type attempt struct {
 	state      attemptState
 	rules      *attemptRules
 	over       atomic.Bool  // !state.mayRun(), for the task that calls its worker
-	beganAt    core.Instant // of a later attempt: start of the shard's plan, by the elapsed time from the gate
+	beganAt    core.Instant // once it is opened: the gate had begun the shard's plan by then
 	ahead      uint64       // of a later attempt: see load.Assignment
 	holdsCores bool         // or shares them, if its shard has none
 	end        protocol.EndState

@@ -106,6 +106,7 @@ func (m *Manager) openShare(j *job, in *protocol.Open) {
 
 func (m *Manager) runAll(s *share, opened []protocol.Attempt) {
 	for _, a := range s.attempts {
+		a.beganAt = m.env.Now()
 		if a.state == stateEnded { // its worker was lost, or its job ended, before the gate opened it
 			if a.origin == allocatedHere {
 				a.neverRan()

@@ -34,6 +34,18 @@ func (s *stage) reportEnd(attempt uint32, ended protocol.Ended) {
 
 func (s *stage) last() protocol.Result { return s.results[len(s.results)-1] }
 
+func TestASuccessorSkipsTheTimeThatAGateHasLost(t *testing.T) {
+	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
+		s.second(4)
+		s.start("j", 2)
+		s.sleep(14 * time.Second)
+		s.alive = false
+		s.sleep(20 * time.Second)
+		require.Greater(r, s.nexts[0].Elapsed, 25*time.Second) // the gate responds with 20 s
+		require.GreaterOrEqual(r, s.runs[len(s.runs)-1].Elapsed, s.nexts[0].Elapsed)
+	})
+}
+
 func TestAnotherWorkerRunsWhatALostOneLeft(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.second(4)
@@ -45,6 +57,8 @@ func TestAnotherWorkerRunsWhatALostOneLeft(t *testing.T) {
 		require.Len(r, s.nexts, 1)
 		require.GreaterOrEqual(r, s.nextAt[0].Sub(s.answered), certain)
 		want := protocol.NextAttempt{Stream: streamOf("j"), Token: 5, Worker: "x", Incarnation: 7, Cores: 1}
+		require.GreaterOrEqual(r, s.nexts[0].Elapsed, certain)
+		want.Elapsed = s.nexts[0].Elapsed
 		require.Equal(r, want, s.nexts[0])
 		run := s.runs[len(s.runs)-1]
 		require.Equal(r, uint32(2), run.Stream.Attempt)

@@ -85,7 +85,7 @@ func (m *Manager) openSuccessor(a *attempt, x *member) {
 	a.successor.next = next
 	request := protocol.NextAttempt{
 		Stream: a.stream, Token: a.share.job.token, Worker: x.name, Incarnation: x.incarnation,
-		Cores: shard.Cores, Term: a.share.job.term,
+		Cores: shard.Cores, Term: a.share.job.term, Elapsed: m.env.Now().Sub(a.beganAt),
 	}
 	askGate(m, a.share.job, "next/"+a.stream.String(), protocol.MethodNextAttempt, &request,
 		func(r response[protocol.NextOpened]) { m.successorOpened(a, r.reply, r.at, r.err) })
@@ -113,6 +113,7 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	a.apply(attemptEnds)
 	next.apply(gateOpens)
 	next.stream.Attempt, next.beganAt = opened.Attempt, answered.Add(-opened.Elapsed)
+	next.beganAt = min(next.beganAt, a.beganAt) // the gate may have lost time since the request
 	next.ahead = opened.Ahead
 	if opened.Plan != nil {
 		m.change(a.share, opened.Plan.Changes) // what is ahead was counted with these

@@ -143,6 +143,9 @@ type CloseStream struct {
 	Term uint64
 	// CutOff means that the worker has stopped because it got no responses. It is only for incident records.
 	CutOff bool
+	// Elapsed is how much of the shard's plan has elapsed at least, by the manager's monotonic clock; 0 from older
+	// managers. A gate that has restored the job has only its wall clock for the time in which no gate ran.
+	Elapsed time.Duration
 }
 
 // Fields implements wire.Message.
@@ -157,6 +160,7 @@ func (m *CloseStream) Fields(c *wire.Coder) {
 	wire.Nested(c, 8, &m.Counted)
 	c.Uint64(9, &m.Term)
 	c.Bool(10, &m.CutOff)
+	c.Duration(11, &m.Elapsed)
 }
 
 // StreamClosed is the last entry at which a stream was closed. Closing a stream whose final entry was applied changes
@@ -187,7 +191,8 @@ type NextAttempt struct {
 	Worker      string
 	Incarnation uint64
 	Cores       uint32
-	Term        uint64 // as in CloseStream
+	Term        uint64        // as in CloseStream
+	Elapsed     time.Duration // as in CloseStream
 }
 
 // Fields implements wire.Message.
@@ -198,6 +203,7 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 	c.Uint64(4, &m.Incarnation)
 	wire.Enum(c, 5, &m.Cores)
 	c.Uint64(6, &m.Term)
+	c.Duration(7, &m.Elapsed)
 }
 
 // NextOpened is the response: the attempt's number, and how much of the shard's plan has elapsed.

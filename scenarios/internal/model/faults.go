@@ -30,6 +30,9 @@ type faults struct {
 	down       map[string]bool // nodes, at the last sample
 	lacked     bool            // the cluster has settled without some node
 
+	latestEpoch                  stats.Time // by the wall clock of any gate when it used its ledger
+	gateSetBack, managerReplaced bool
+
 	// What follows from these at the end of the run.
 	gateRestarted, wallMoved bool
 	kind                     runKind
@@ -135,7 +138,7 @@ func (f *faults) took(from, to time.Duration) time.Duration {
 // settleFaults decides which kind of run it was.
 func (m *Model) settleFaults() {
 	f := &m.faults
-	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, m.faults.world == nil
+	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, f.world == nil || f.gateSetBack
 	if m.faults.world == nil {
 		return
 	}
@@ -196,14 +199,9 @@ func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
-// MayLoseTime reports, at the end of a run, whether a gate may have continued a job by a wrong wall clock. It cannot
-// know then for how long the load has run: see "A gate that keeps its jobs" in the manual.
-func (m *Model) MayLoseTime() bool {
-	m.locked(m.settleFaults)
-	return m.faults.mayLoseTime()
-}
-
-func (f *faults) mayLoseTime() bool { return f.world != nil && !f.hasSteadyClock() }
+// MayLoseTime reports whether no node may know for how long load has run: a gate has read its ledger with a clock that
+// was behind, and a manager was replaced as well. See "A gate that keeps its jobs" in the manual.
+func (m *Model) MayLoseTime() bool { return m.faults.gateSetBack && m.faults.managerReplaced }
 
 // bootedIn reports whether a node has begun a process between two times. A restart may take no time.
 func (f *faults) bootedIn(node string, from, until time.Duration) bool {

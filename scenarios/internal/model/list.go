@@ -105,7 +105,7 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 }
 
 // onlyBefore returns the job for which a listed one waits, if that is certain: it is the only other one, and has one
-// workflow that runs. A job that fits beside it is still listed as queued for a moment after it has started.
+// workflow that runs. A job that starts beside it does not wait, but is listed as queued for a moment.
 func (j *job) onlyBefore(l *listing) *job {
 	if !j.faults.isCalm() {
 		return nil
@@ -118,9 +118,10 @@ func (j *job) onlyBefore(l *listing) *job {
 		len(others[0].spec.Workflows) != 1 || j.faults.took(l.began-reaction, l.ended) < reaction-engineStep {
 		return nil
 	}
-	origin, _ := span(others[0].attempts)
+	origin, last := span(others[0].attempts)
 	ended, _ := others[0].lifetime()
-	if origin > l.began-reaction || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
+	if first, _ := span(j.attempts); first < last || j.fitsBeside(l.began, l.ended) ||
+		origin > l.began || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
 		return nil
 	}
 	return others[0]

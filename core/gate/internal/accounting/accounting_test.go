@@ -271,3 +271,13 @@ func TestASuccessorBeginsAfterWhatAFastWorkerHasCounted(t *testing.T) {
 		require.Equal(t, first, plan.Before(from), "after %d arrivals", counted)
 	}
 }
+
+func TestCatchingUpNeverTakesTimeBack(t *testing.T) {
+	now := start.Add(20 * time.Second)
+	for told, want := range map[time.Duration]time.Duration{5: 21, 20: 21, 30: 31} {
+		b := newRig(t)
+		b.CatchUp(streamIn("dc"), now, told*time.Second)
+		_, elapsed := b.Elapsed(streamIn("dc"), now.Add(time.Second))
+		require.Equal(t, want*time.Second, elapsed)
+	}
+}

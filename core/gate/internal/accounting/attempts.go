@@ -104,6 +104,14 @@ func (a *Accounting) Elapsed(stream stats.Stream, now stats.Time) (load.Plan, ti
 	return o.plan, o.from + now.Sub(o.at)
 }
 
+// CatchUp records that at least elapsed of an opened attempt's plan has passed by now.
+func (a *Accounting) CatchUp(stream stats.Stream, now stats.Time, elapsed time.Duration) {
+	if i, found := a.openings.search(stream); found {
+		o := &a.openings[i]
+		o.at = min(o.at, now.Add(o.from-elapsed))
+	}
+}
+
 // ResumeAt is Elapsed for the successor of a closed attempt. A worker whose clock runs fast is ahead of the gate, so
 // the successor begins no earlier than after the last arrival which that worker has counted.
 func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {

@@ -27,12 +27,21 @@ func (j *Job) checkTerm(datacenter string, term uint64) error {
 	return rpc.Errorf(rpc.Busy, "another manager leads datacenter %s", datacenter)
 }
 
+// catchUp takes the elapsed time of an attempt's plan from its manager. The clock of a restored job lacks the time
+// without a gate if the wall clock was set back meanwhile, or is behind the clock of the previous leader.
+func (j *Job) catchUp(stream stats.Stream, elapsed time.Duration) {
+	if j.restoredAt != 0 && elapsed > 0 {
+		j.accounting.CatchUp(stream, j.now.Time, min(elapsed, jobspec.MaxDuration))
+	}
+}
+
 // closeAttempt closes the attempt of a worker that its manager gave up, or that left, and answers whether another
 // attempt may run the remainder of its plan.
 func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, error) {
 	if err := cmp.Or(j.checkToken(in.Token), j.checkTerm(in.Stream.Datacenter, in.Term)); err != nil {
 		return nil, err
 	}
+	j.catchUp(in.Stream, in.Elapsed)
 	source, why := stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}, shortened(in.Reason, maxReported)
 	closing, lost, err := j.accounting.Close(in.Stream, source, j.now.Time, min(in.MayRun, jobspec.MaxDuration), why)
 	if err != nil {
@@ -104,6 +113,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 	if x.attempts[next.Shard] == uint64(next.Attempt) && j.accounting.Of(next).Source == source {
 		return j.nextOpened(next), nil
 	}
+	j.catchUp(in.Stream, in.Elapsed)
 	if may, _ := j.mayHaveSuccessor(in.Stream); !may {
 		return nil, rpc.Errorf(rpc.Conflict, "stream %v: no attempt may follow it", in.Stream)
 	}
