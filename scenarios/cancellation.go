@@ -34,7 +34,6 @@ func (s *Stage) cancelAndWait(env core.Env, c *client.Client, job string) {
 func (s *Stage) cancelAfter(env core.Env, c *client.Client, spec protocol.JobSpec, after time.Duration) {
 	session, err := s.submit(env, c, spec)
 	if err != nil {
-		env.Log().Info("not submitted", "job", spec.Name, "error", err)
 		return
 	}
 	s.sleep(env, after)

@@ -43,7 +43,6 @@ func gateNeverReturns() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session, err := s.submit(env, c, s.job("j", 40, time.Minute))
 				if err != nil {
-					env.Log().Info("not submitted", "error", err)
 					return
 				}
 				s.sleep(env, check.Draw(s.Run, "the gate stalls after", time.Second, 300*time.Millisecond))
@@ -101,7 +100,6 @@ func gateBackInTheLastMoment() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session, err := s.submit(env, c, s.job("j", 30, 15*time.Second))
 				if err != nil {
-					env.Log().Info("not submitted", "error", err)
 					return
 				}
 				for n := range 2 {

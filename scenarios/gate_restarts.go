@@ -43,7 +43,6 @@ func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 				spec.ResultWait = 30 * time.Second // a datacenter's result may be lost twice, for 5 s each
 				session, err := s.submit(env, c, spec)
 				if err != nil {
-					env.Log().Info("not submitted", "job", spec.Name, "error", err)
 					continue
 				}
 				s.audit.ExpectCompleted(session.Job())
@@ -134,7 +133,6 @@ func cancelled(s *Stage) {
 	s.Client(0, func(env core.Env, c *client.Client) {
 		session, err := s.submit(env, c, s.narrowJob("j", 30, 20*time.Second))
 		if err != nil {
-			env.Log().Info("not submitted", "error", err)
 			return
 		}
 		s.sleep(env, check.Draw(s.Run, "the cancel comes after", 1500*time.Millisecond, time.Second,

@@ -21,7 +21,6 @@ func (s *Stage) runTogether(env core.Env, c *client.Client, specs []protocol.Job
 	for _, spec := range specs {
 		session, err := s.submit(env, c, spec)
 		if err != nil {
-			env.Log().Info("not submitted", "job", spec.Name, "error", err)
 			continue
 		}
 		sessions = append(sessions, session)

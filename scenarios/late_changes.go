@@ -37,7 +37,6 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 	const raised = 24
 	session, err := s.submit(env, c, s.job("j", 10, 14*time.Second))
 	if err != nil {
-		env.Log().Info("not submitted", "error", err)
 		return
 	}
 	s.audit.Model.ExpectChangesArrive(session.Job())

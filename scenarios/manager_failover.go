@@ -138,7 +138,6 @@ func oldManagerReturns() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session, err := s.submit(env, c, s.job("j", 20, 6*time.Second))
 				if err != nil {
-					env.Log().Info("not submitted", "error", err)
 					return
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, 4*time.Second))

@@ -52,7 +52,6 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 	spec.Workflows = append(spec.Workflows, users)
 	session, err := s.submit(env, c, spec)
 	if err != nil {
-		env.Log().Info("not submitted", "error", err)
 		return
 	}
 	s.audit.Model.ExpectChangesArrive(session.Job())

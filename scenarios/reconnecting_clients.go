@@ -50,7 +50,6 @@ func brokenConnections() *Scenario {
 					spec.Windows = smallWindows()
 					session, err := s.submit(env, c, spec)
 					if err != nil {
-						env.Log().Info("not submitted", "error", err)
 						return
 					}
 					s.subscribe(session, "gaps", client.Callbacks{Gap: func(protocol.Gap) {
@@ -86,7 +85,6 @@ func clientDies() *Scenario {
 					s.sleep(env, time.Duration(i)*700*time.Millisecond)
 					session, err := s.submit(env, c, s.job("j", 30, 3*time.Second))
 					if err != nil {
-						env.Log().Info("not submitted", "error", err)
 						return
 					}
 					if i > 0 && submitted {

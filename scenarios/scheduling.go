@@ -63,9 +63,7 @@ func largeIsNotOvertaken() *Scenario {
 				for n := range 6 {
 					spec := s.job("small-"+number(n), 20, 1500*time.Millisecond)
 					spec.Workflows[0].Cores, spec.Deadline = 1, time.Minute
-					if _, err := s.submit(env, c, spec); err != nil {
-						env.Log().Info("not submitted", "error", err)
-					}
+					_, _ = s.submit(env, c, spec) // nobody waits for it
 					s.sleep(env, 400*time.Millisecond)
 				}
 				s.waitForRest(env, 10*time.Second+removalWait)
@@ -121,7 +119,6 @@ func lateWorker() *Scenario {
 				large.Workflows[0].Cores = 4
 				sessions, err := s.submit(env, c, large)
 				if err != nil {
-					env.Log().Info("not submitted", "error", err)
 					return
 				}
 				s.runTogether(env, c, []protocol.JobSpec{s.job("small", 20, time.Second)})

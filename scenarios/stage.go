@@ -156,6 +156,7 @@ func (s *Stage) job(name string, rate uint64, duration time.Duration) protocol.J
 func (s *Stage) submit(env core.Env, c *client.Client, spec protocol.JobSpec) (*client.Session, error) {
 	job, err := s.audit.Register(env, c, spec)
 	if err != nil {
+		env.Log().Info("not submitted", "job", spec.Name, "error", err)
 		return nil, err
 	}
 	session := c.Follow(job)

@@ -100,7 +100,6 @@ func reconnectFlood() *Scenario {
 					spec.Workflows[0].Cores = uint32(s.Shape.Workers)
 					session, err := s.submit(env, c, spec)
 					if err != nil {
-						env.Log().Info("not submitted", "error", err)
 						return
 					}
 					for n := range 4 {

@@ -174,7 +174,6 @@ func sameNameTwice() *Scenario {
 				spec := s.job("j", 20, 8*time.Second)
 				session, err := s.submit(env, c, spec)
 				if err != nil {
-					env.Log().Info("not submitted", "error", err)
 					return
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, 100*time.Millisecond))
@@ -213,7 +212,6 @@ func replacedWithEmptyState() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session, err := s.submit(env, c, s.inSmallWindows("j", 8*time.Second))
 				if err != nil {
-					env.Log().Info("not submitted", "error", err)
 					return
 				}
 				for n := range 4 {
