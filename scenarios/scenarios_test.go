@@ -2,10 +2,10 @@ package scenarios_test
 
 import (
 	"flag"
+	"maps"
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -36,16 +36,19 @@ func TestScenarios(t *testing.T) {
 	simtest.Budget(t, o, suite)
 }
 
-// generatedSeeds is the number of schedules of each generated scenario, which draws another cluster and other jobs each
-// time.
-const generatedSeeds = 160
+// moreSeeds has the number of schedules of the scenarios that need more than TestScenarios gives them. The generated
+// ones draw another cluster and other jobs each time. The others are those of the nine faults, or seldom reach what
+// they are about. In a long run, each gets at least 128.
+var moreSeeds = map[string]int{
+	"generated-calm": 160, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
+	"generated-interruptions": 140, "generated-recovery": 160, "generated-queue": 80, "generated-messages": 640,
+	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100, "generated-sites": 160,
+	"generated-long-outages": 80, "generated-successors": 60, "generated-sites-recovery": 160,
 
-// moreSeeds has the scenarios that get as many schedules as any check with package simtest: the scenarios of the nine
-// faults, and those that seldom reach what they are about.
-var moreSeeds = []string{
-	"one-job-fails", "two-takers", "rogue-entries", "stale-level", "second-reader", "skewed-clocks", "stuck-callbacks",
-	"results-twice", "late-datacenter", "worker-leaves-with-entries",
-	"idle-worker-leaves", "gate-back-in-the-last-moment", "waits-a-moment", "successor-adopted",
+	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 100, "second-reader": 24,
+	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64, "idle-worker-leaves": 100,
+	"gate-back-in-the-last-moment": 100, "waits-a-moment": 24, "successor-adopted": 12,
+	"worker-leaves-with-entries": 100,
 }
 
 func TestMoreSeeds(t *testing.T) {
@@ -54,16 +57,10 @@ func TestMoreSeeds(t *testing.T) {
 	}
 	t.Parallel() // with the tests that use one core
 	for _, s := range scenarios.All() {
-		o := simtest.Options{Scenario: s.ID, TwinEvery: 64}
-		if strings.HasPrefix(s.Family, "generated") {
-			o.Seeds = generatedSeeds
-		} else if !slices.Contains(moreSeeds, s.ID) {
-			continue
+		if seeds := moreSeeds[s.ID]; seeds > 0 {
+			o := simtest.Options{Scenario: s.ID, Seeds: max(seeds, need.Of(0, 128)), TwinEvery: 64}
+			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 		}
-		if s.ID == "generated-messages" { // Its runs are short, and have the most combinations of faults.
-			o.Seeds *= 4
-		}
-		t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 	}
 }
 
@@ -95,7 +92,7 @@ func TestEveryScenarioSaysWhatItIs(t *testing.T) {
 		assert.Subset(t, known, s.Invariants, s.ID)
 		leantOn = append(leantOn, s.Invariants...)
 	}
-	assert.Subset(t, ids, moreSeeds)
+	assert.Subset(t, ids, slices.Collect(maps.Keys(moreSeeds)))
 	unique := slices.Compact(slices.Sorted(slices.Values(ids)))
 	assert.Len(t, unique, len(ids), "two scenarios of one id")
 	assert.Subset(t, leantOn, known, "an invariant that no scenario was made for")
