@@ -14,7 +14,7 @@ import (
 )
 
 // clocks returns the scenarios of clocks that are wrong.
-func clocks() []*Scenario { return []*Scenario{skewedClocks(), datacenterClocks(), gateClockSetBack()} }
+func clocks() []*Scenario { return []*Scenario{skewedClocks(), datacenterClocks(), gateClockJumps()} }
 
 // skewedClocks finds the known bugs F6-* (see testdata/mutants).
 func skewedClocks() *Scenario {
@@ -89,20 +89,24 @@ func datacenterClocks() *Scenario {
 	}
 }
 
-func gateClockSetBack() *Scenario {
+func gateClockJumps() *Scenario {
 	shape := shortTimeoutShape(3, 2)
 	shape.Disk = &memory.Faults{Latency: 20 * time.Millisecond}
 	return &Scenario{
-		ID: "gate-clock-set-back", Family: "clock skew, drift, jump", Shape: shape, InWorld: true,
-		Line: "a gate restarts with a clock that was set back, and a worker is lost: " +
+		ID: "gate-clock-jumps", Family: "clock skew, drift, jump", Shape: shape, InWorld: true,
+		Line: "a gate restarts with a clock that was set back or ahead, and a worker is lost: " +
 			"the bound for its requests holds, and its successor repeats none",
 		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad},
 		Sometimes:  []string{"a successor was opened", "a restarted gate continued a job"},
 		Body: oneJob(30, 16*time.Second, func(s *Stage, _ *protocol.JobSpec) {
 			gate, worker := s.World.Node(topo.Gate), s.World.Node(topo.Worker(0, 0))
-			s.World.After(2*time.Second, "crash the gate", func() { gate.Crash(); gate.JumpWall(-time.Minute) })
+			jump := check.Draw(s.Run, "its clock jumps by", -time.Minute, -time.Second, 2*time.Second)
+			s.World.After(2*time.Second, "crash the gate", func() { gate.Crash(); gate.JumpWall(jump) })
 			s.World.After(time.Second*check.Draw[time.Duration](s.Run, "its restart", 8, 3), "restart", gate.Restart)
 			s.World.After(time.Second*check.Draw[time.Duration](s.Run, "the loss", 7, 1, 4, 9), "loss", worker.Crash)
+			if check.Draw(s.Run, "the manager restarts, so that no node has the time", false, false, true) {
+				s.World.After(2500*time.Millisecond, "restart the manager", s.World.Node(topo.Manager(0)).Restart)
+			}
 		}),
 	}
 }

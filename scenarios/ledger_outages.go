@@ -74,27 +74,18 @@ func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) 
 // fourSecondsWithoutGate is the time for which managers let load run while no gate answers.
 func fourSecondsWithoutGate(_ *Stage, _ int, c *manager.Config) { c.GateTimeout = 4 * time.Second }
 
-// startLongJob submits a job of a minute, and lets it run for two seconds. It returns nil if the gate refuses the job.
+// startLongJob submits a job of a minute, and lets it run for two seconds.
 func (s *Stage) startLongJob(env core.Env, c *client.Client) *client.Session {
-	session, err := s.submit(env, c, s.job("j", 20, time.Minute))
-	if err != nil {
-		s.Run.Errorf("not submitted: %v", err)
-		return nil
-	}
+	session := s.mustSubmit(env, c, s.job("j", 20, time.Minute))
 	s.sleep(env, 2*time.Second)
 	return session
 }
 
-// startShortJob submits a job of two seconds that waits only one second for results, and lets its load run for one. It
-// returns nil if the gate refuses the job.
+// startShortJob submits a job of two seconds that waits only one second for results, and lets its load run for one.
 func (s *Stage) startShortJob(env core.Env, c *client.Client) *client.Session {
 	spec := s.job("j", 20, 2*time.Second)
 	spec.ResultWait = time.Second
-	session, err := s.submit(env, c, spec)
-	if err != nil {
-		s.Run.Errorf("not submitted: %v", err)
-		return nil
-	}
+	session := s.mustSubmit(env, c, spec)
 	s.awaitLoad(env, c, session.Job())
 	s.sleep(env, time.Second)
 	return session
@@ -206,9 +197,6 @@ func gatesForgetCancel() *Scenario {
 func cancelledWithoutLedger(s *Stage) {
 	s.Client(0, func(env core.Env, c *client.Client) {
 		session := s.startLongJob(env, c)
-		if session == nil {
-			return
-		}
 		accepted := false
 		s.disturb(env, func() {
 			s.failLedger(env, check.Draw(s.Run, "the ledger fails for",
@@ -249,9 +237,6 @@ func cancelHandedOver() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.startLongJob(env, c)
-				if session == nil {
-					return
-				}
 				const ms = time.Millisecond
 				s.disturb(env, func() {
 					s.sleep(env, check.Draw(s.Run, "the gate crashes after", 20*ms, 0, ms, 5*ms, 100*ms))
@@ -293,9 +278,6 @@ func revisionWithoutLedger() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.startShortJob(env, c)
-				if session == nil {
-					return
-				}
 				s.disturb(env, func() {
 					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
 					s.await(env, session, longEnough)

@@ -249,9 +249,6 @@ func managerLostAfterTheEnd() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.startShortJob(env, c)
-				if session == nil {
-					return
-				}
 				s.disturb(env, func() {
 					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
 					s.await(env, session, longEnough)

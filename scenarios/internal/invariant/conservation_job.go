@@ -94,7 +94,8 @@ func (c *conservation) checkBounds(j *jobTotals) error {
 	}
 	for _, r := range j.results {
 		applied, upper := r.Totals.Sent(), r.Refused+r.LostAtMost+r.Missing
-		if executed < applied+r.Refused || released > applied+upper && !r.Uncounted && !c.audit.Model.MayLoseTime() {
+		bounded := !r.Uncounted && !c.audit.Model.MayLoseTime(j.job)
+		if executed < applied+r.Refused || bounded && released > applied+upper {
 			return fmt.Errorf("result %d of %s: executed %d, released %d, but applied %d + refused %d, and "+
 				"%d unknown, %d missing at most", r.Revision, j.job, executed, released, applied, r.Refused,
 				r.LostAtMost, r.Missing)

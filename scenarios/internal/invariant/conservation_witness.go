@@ -53,7 +53,8 @@ func (c *conservation) checkShardBounds(job string, l stats.Line) error {
 		}
 	}
 	applied, refused := l.Applied.Sent(), l.Refused.Sent()
-	if executed < applied+refused || released > applied+refused+l.Unknown+l.Missing && !l.Uncounted {
+	bounded := !l.Uncounted && !c.audit.Model.MayLoseTime(job)
+	if executed < applied+refused || bounded && released > applied+refused+l.Unknown+l.Missing {
 		return fmt.Errorf("shard %d of %s in %s: executed %d, released %d, "+
 			"but applied %d + refused %d, and %d unknown, %d missing at most",
 			l.Shard, job, l.Datacenter, executed, released, applied, refused, l.Unknown, l.Missing)

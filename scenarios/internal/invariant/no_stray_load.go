@@ -130,8 +130,9 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 	left := func(elapsed time.Duration) float64 {
 		return float64(first.planned) * float64(plan.Rest(elapsed)) / float64(plan.Arrivals())
 	}
-	lower, upper := left(drifted(at-first.at))-roundAllowed, left((s.at-first.at)*20/21)+roundAllowed
-	if planned := float64(f.Planned); planned < lower || planned > upper {
+	lower := left(drifted(at-first.at)+c.audit.Model.ClockSpread()) - roundAllowed
+	upper := left((s.at-first.at)*20/21) + roundAllowed
+	if planned := float64(f.Planned); planned < lower || planned > upper && !c.audit.Model.MayLoseTime(f.Stream.Job) {
 		return fmt.Errorf("%v accepted %d arrivals %v after its shard began and %v after it was opened, "+
 			"but the shard's plan has %d in %v", f.Stream, f.Planned, at-first.at, at-s.at, first.planned,
 			plan.Duration)

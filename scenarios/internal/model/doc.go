@@ -1,7 +1,7 @@
 // Package model is the reference model of the load tester: what a user must observe, given what was submitted and which
 // faults happened.
 //
-// It knows nothing of how the roles work, and reads no fact that they note. Its inputs are what clients requested and
+// It knows nothing of how the roles work, and trusts no count that they note. Its inputs are what clients requested and
 // were told (calls.go), what the target received (target.go), what was written to the ledger (ledger.go), and the
 // faults (faults.go). At the end of a run, it compares them:
 //

@@ -30,8 +30,10 @@ type faults struct {
 	down       map[string]bool // nodes, at the last sample
 	lacked     bool            // the cluster has settled without some node
 
-	latestEpoch                  stats.Time // by the wall clock of any gate when it used its ledger
-	gateSetBack, managerReplaced bool
+	joined                     []string // datacenters, as their first managers have registered
+	lastJoined                 time.Duration
+	earliestEpoch, latestEpoch stats.Time // by the wall clock of any gate when it used its ledger
+	gateSetBack                bool       // a gate has read its ledger with a clock that was behind
 
 	// What follows from these at the end of the run.
 	gateRestarted, wallMoved bool
@@ -138,7 +140,7 @@ func (f *faults) took(from, to time.Duration) time.Duration {
 // settleFaults decides which kind of run it was.
 func (m *Model) settleFaults() {
 	f := &m.faults
-	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, f.world == nil || f.gateSetBack
+	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, f.world == nil || m.ClockSpread() > 0
 	if m.faults.world == nil {
 		return
 	}
@@ -199,9 +201,12 @@ func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
-// MayLoseTime reports whether no node may know for how long load has run: a gate has read its ledger with a clock that
-// was behind, and a manager was replaced as well. See "A gate that keeps its jobs" in the manual.
-func (m *Model) MayLoseTime() bool { return m.faults.gateSetBack && m.faults.managerReplaced }
+// MayLoseTime reports whether no node may know for how long a job's load has run: a gate's clock was set back, and a
+// manager had to learn of the load from a gate. See "A gate that keeps its jobs" in the manual.
+func (m *Model) MayLoseTime(job string) bool { return m.faults.gateSetBack && m.adopted[job] }
+
+// ClockSpread returns by how much the wall clocks of gates have differed so far. A restored job may be that far ahead.
+func (m *Model) ClockSpread() time.Duration { return m.faults.latestEpoch.Sub(m.faults.earliestEpoch) }
 
 // bootedIn reports whether a node has begun a process between two times. A restart may take no time.
 func (f *faults) bootedIn(node string, from, until time.Duration) bool {

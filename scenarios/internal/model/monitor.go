@@ -15,19 +15,23 @@ import (
 )
 
 // Monitor compares what a node shows its operator, in metrics and on its page, with what has happened. It is for a
-// cluster without faults, after all nodes have registered. A task of that node must call it.
+// cluster without faults. A task of that node must call it.
 func (m *Model) Monitor(node string, r interface{ Run() error }) {
-	var err error
+	var err, unregistered error
 	switch r := r.(type) {
 	case *gate.Gate:
-		err = cmp.Or(r.Ready(), m.monitorJobs(r, node), m.monitorDatacenters(r))
+		err, unregistered = cmp.Or(r.Ready(), m.monitorJobs(r, node)), m.monitorDatacenters(r)
 	case *manager.Manager:
 		all, free := r.Cores()
-		err = cmp.Or(r.Ready(), equal("the number of its cores", all, m.cores()),
+		unregistered = r.Ready()
+		err = cmp.Or(equal("the number of its cores", all, m.cores()),
 			between("the number of its free cores", free, 0, all),
 			equal("the number of its live workers", counted(r.Workers(), "live"), uint64(m.shape.Workers)))
 	case *worker.Worker:
 		err = cmp.Or(r.Ready(), m.monitorRequests(r.Requests(), node))
+	}
+	if m.faults.now() > registered {
+		err = cmp.Or(err, unregistered)
 	}
 	m.locked(func() { m.broken = cmp.Or(m.broken, m.here(node).blame(in("what "+node+" shows", err))) })
 }

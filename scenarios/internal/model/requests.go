@@ -156,7 +156,8 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 				earlier, later = later, earlier
 				sent[x.number] = earlier
 			}
-			if later.by != nil && (later.by.Stream.Attempt == earlier.by.Stream.Attempt || !j.model.MayLoseTime()) {
+			if later.by != nil &&
+				(later.by.Stream.Attempt == earlier.by.Stream.Attempt || !j.model.MayLoseTime(j.id)) {
 				first = earliest(first, later.by.sentIn(later.arrival).blame(fmt.Errorf(
 					"%v sends arrival %d, which %v has sent", later.by.Stream, x.number, earlier.by.Stream)))
 			}
