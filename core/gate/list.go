@@ -25,6 +25,9 @@ func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Respon
 		case t.config.permit(d.owner, r.Peer(), ShareLook) != nil:
 		case len(list.Jobs) < limit:
 			status := d.status()
+			if status.State != protocol.JobQueued {
+				delete(starts, d.ID)
+			}
 			requests, _, planned := status.InRequests()
 			list.Jobs = append(list.Jobs, protocol.ListedJob{
 				Job: d.ID, Name: d.view.Load().Spec.Name, Owner: d.owner.client, State: status.State,

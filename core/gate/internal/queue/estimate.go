@@ -67,11 +67,12 @@ func intersect(a, b []string) bool {
 }
 
 // StartsIn returns in how long jobs will probably start of which nothing has run, by id. Those that wait for what their
-// datacenters do not have are missing. waiting returns the booking of such a job, and false for others.
+// datacenters do not have are missing. waiting returns the booking of such a job, and false for others. A job whose
+// managers are being asked for cores keeps its estimate, since they may have none.
 func (q *Queue) StartsIn(running []Booking, waiting func(*Job) (Booking, bool)) map[string]time.Duration {
 	var queued []Booking
 	for _, s := range q.starts {
-		if s.why == waitNothing || s.why == waitDatacenter || s.Nth != 0 || len(queued) == maxEstimated {
+		if s.why == waitDatacenter || s.Nth != 0 || len(queued) == maxEstimated {
 			continue
 		}
 		if b, is := waiting(s.Job); is {

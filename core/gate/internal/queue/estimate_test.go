@@ -52,3 +52,17 @@ func TestWhenWaitingJobsWillProbablyStart(t *testing.T) {
 		require.Equal(t, c.want, got, name)
 	}
 }
+
+func TestAJobKeepsItsEstimateWhileItsManagerIsAsked(t *testing.T) {
+	running := []Booking{{Job: line(0, 0, 4, "x").Job, Cores: 4, Until: time.Minute}}
+	for _, refused := range []bool{true, false} {
+		first := line(1, 0, 4, "x")
+		first.lacksRoom = refused
+		q := roomy(first, line(2, 0, 4, "x"))
+		q.Update()
+		got := q.StartsIn(running, func(j *Job) (Booking, bool) {
+			return Booking{Job: j, Cores: 4, Until: time.Hour}, true
+		})
+		require.Equal(t, map[string]time.Duration{"b": time.Minute, "c": time.Minute + time.Hour}, got)
+	}
+}
