@@ -118,11 +118,7 @@ func (s *Stage) runAndClose(
 	group := core.NewGroup(env, env.Context())
 	for _, spec := range specs {
 		group.Go("play/"+spec.Name, func(context.Context) error {
-			session, err := s.submit(env, c, spec)
-			if err != nil {
-				s.Run.Errorf("%s: %v", spec.Name, err)
-				return nil
-			}
+			session := s.mustSubmit(env, c, spec)
 			defer session.Close()
 			if cancelAfter > 0 {
 				s.sleep(env, cancelAfter)

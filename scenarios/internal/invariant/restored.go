@@ -88,6 +88,7 @@ func (j *storedJob) restore(f fact.Restored) error {
 		return fmt.Errorf("job %s is restored as %v from checkpoint %d, and the ledger had it as %v in checkpoint %d",
 			f.Job, f.State, f.Number, j.saved.state, j.saved.number)
 	}
+	j.saved.number = min(j.saved.number, f.Number) // The gate counts on from there.
 	return nil
 }
 

@@ -28,3 +28,11 @@ func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 	require.ErrorContains(t, markAfter(writes, applies, written), "before the ledger has it")
 	require.ErrorContains(t, markAfter(applies, ends, writes), "before the ledger has it")
 }
+
+func TestCheckpointsCountOnFromTheRestoredOne(t *testing.T) {
+	const queued, timeout = protocol.JobQueued, protocol.JobTimeout
+	j := storedJob{written: []checkpoint{{2, queued}, {3, timeout}}, saved: checkpoint{4, queued}}
+	require.Error(t, j.restore(fact.Restored{Number: 3, State: timeout}))
+	require.NoError(t, j.restore(fact.Restored{Number: 2, State: queued}))
+	require.NoError(t, j.restore(fact.Restored{Number: 3, State: timeout}))
+}
