@@ -463,3 +463,25 @@ func TestUsersWhoPauseAreNotStuck(t *testing.T) {
 		})
 	})
 }
+
+// A manager corrects a start that is too early, but only if it has seen the plan begin.
+func TestEachSuccessorBeginsWhereThePlanIs(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		playOn(r, &memory.Disk{}, nil, func(s *stage) {
+			request := s.closeOf(s.job().Job, "wf")
+			began := s.env.Now()
+			for range 2 {
+				s.sleep(500 * time.Millisecond)
+				passed := s.env.Now().Sub(began)
+				_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
+				require.NoError(r, err)
+				next, err := call[protocol.NextOpened](s, protocol.MethodNextAttempt, &protocol.NextAttempt{
+					Stream: request.Stream, Token: 1, Worker: request.Worker, Incarnation: request.Incarnation,
+				})
+				require.NoError(r, err)
+				require.GreaterOrEqual(r, next.Elapsed, passed)
+				request.Stream.Attempt++
+			}
+		})
+	})
+}
