@@ -81,6 +81,7 @@ func (c *inTurn) Observe(o check.Observation) error {
 	case fact.Opened:
 		c.starts.get(workflowKey{f.Stream.Job, f.Stream.Workflow}).waits = ""
 	case fact.StartDropped:
+		c.takeBack(f.Job)
 		c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
 	case fact.WorkflowMoved:
 		if s := c.starts.find(workflowKey{f.Job, f.Workflow}); s != nil && f.To.Ended() {
@@ -131,7 +132,7 @@ func (c *inTurn) overtake(f fact.StartBegan) error {
 	return nil
 }
 
-// takeBack records that a start waits again, without cores: its job has overtaken nobody.
+// takeBack records that a start was dropped, or waits again without cores: its job has overtaken nobody.
 func (c *inTurn) takeBack(job string) {
 	for _, s := range c.starts.order {
 		for _, earlier := range s.overtaking.order {
