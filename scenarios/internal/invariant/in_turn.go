@@ -32,8 +32,8 @@ type start struct {
 	order       uint64
 	owner       string
 	datacenters []string
-	waits       string                     // the reason; empty if it does not wait
-	overtaking  orderedMap[turnOf, string] // the job that began while this one was the first of its own owner
+	waits       string                          // the reason; empty if it does not wait
+	overtaking  orderedMap[turnOf, workflowKey] // what began while this one was the first of its own owner
 }
 
 // turnOf is the turn of an owner in a datacenter.
@@ -67,7 +67,7 @@ func (c *inTurn) Observe(o check.Observation) error {
 		s.key, s.priority, s.order, s.owner = key, f.Priority, f.Order, f.Owner
 		s.datacenters, s.waits = f.Datacenters, cmp.Or(f.Why, waitsForSplit)
 		if !s.waitsBehind() {
-			s.overtaking = orderedMap[turnOf, string]{}
+			s.overtaking = orderedMap[turnOf, workflowKey]{}
 		}
 		if f.Why == "" {
 			return c.overtake(fact.StartBegan{
@@ -75,13 +75,13 @@ func (c *inTurn) Observe(o check.Observation) error {
 				Datacenters: f.Datacenters,
 			})
 		}
-		c.takeBack(f.Job)
+		c.takeBack(key)
 	case fact.StartBegan:
 		return c.begin(f)
 	case fact.Opened:
 		c.starts.get(workflowKey{f.Stream.Job, f.Stream.Workflow}).waits = ""
 	case fact.StartDropped:
-		c.takeBack(f.Job)
+		c.takeBack(workflowKey{f.Job, f.Workflow})
 		c.starts.get(workflowKey{f.Job, f.Workflow}).waits = ""
 	case fact.WorkflowMoved:
 		if s := c.starts.find(workflowKey{f.Job, f.Workflow}); s != nil && f.To.Ended() {
@@ -122,22 +122,22 @@ func (c *inTurn) overtake(f fact.StartBegan) error {
 		}
 		for _, datacenter := range f.Datacenters {
 			earlier := s.overtaking.get(turnOf{f.Owner, datacenter})
-			if *earlier != "" && *earlier != f.Job {
+			if earlier.job != "" && earlier.job != f.Job {
 				return fmt.Errorf("jobs %s and %s of %s began while job %s of %s waited for its %s: clients take turns",
-					*earlier, f.Job, f.Owner, s.key.job, s.owner, s.waits)
+					earlier.job, f.Job, f.Owner, s.key.job, s.owner, s.waits)
 			}
-			*earlier = f.Job
+			*earlier = cmp.Or(*earlier, workflowKey{f.Job, f.Workflow})
 		}
 	}
 	return nil
 }
 
-// takeBack records that a start was dropped, or waits again without cores: its job has overtaken nobody.
-func (c *inTurn) takeBack(job string) {
+// takeBack records that a start was dropped, or waits again without cores: it has overtaken nobody.
+func (c *inTurn) takeBack(key workflowKey) {
 	for _, s := range c.starts.order {
 		for _, earlier := range s.overtaking.order {
-			if *earlier == job {
-				*earlier = ""
+			if *earlier == key {
+				*earlier = workflowKey{}
 			}
 		}
 	}
@@ -147,7 +147,7 @@ func (c *inTurn) takeBack(job string) {
 func (c *inTurn) serve(owner string) {
 	for _, s := range c.starts.order {
 		if s.owner == owner {
-			s.overtaking = orderedMap[turnOf, string]{}
+			s.overtaking = orderedMap[turnOf, workflowKey]{}
 		}
 	}
 }

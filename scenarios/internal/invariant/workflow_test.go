@@ -150,6 +150,7 @@ func TestClientsTakeTurns(t *testing.T) {
 		return by("g1", 0, fact.StartBegan{Job: job, Workflow: "wf", Order: order, Owner: owner,
 			Datacenters: []string{"dc-a"}})
 	}
+	drops := func(workflow string) history { return by("g1", 0, fact.StartDropped{Job: "j1", Workflow: workflow}) }
 	ben := waits("j3", "ben", 3, "turn")
 	historyTests{
 		{"one of each client", []history{ben, begins("j1", "ann", 1), begins("j9", "cem", 9), begins("j3", "ben", 3),
@@ -158,6 +159,9 @@ func TestClientsTakeTurns(t *testing.T) {
 		{"the same again", []history{ben, begins("j1", "ann", 1), begins("j1", "ann", 1)}, ""},
 		{"one instead of another", []history{ben, begins("j2", "ann", 2), waits("j2", "ann", 2, "turn"),
 			begins("j1", "ann", 1)}, ""},
+		{"after a dropped one", []history{ben, begins("j1", "ann", 1), drops("wf"), begins("j2", "ann", 2)}, ""},
+		{"after one whose second workflow was dropped", []history{ben, begins("j1", "ann", 1), drops("second"),
+			begins("j2", "ann", 2)}, "clients take turns"},
 		{"one that gets cores after another", []history{ben, begins("j2", "ann", 2), waits("j2", "ann", 2, "room"),
 			begins("j1", "ann", 1), waits("j2", "ann", 2, "")}, "clients take turns"},
 		{"two while it waits for its target", []history{ben, begins("j1", "ann", 1), waits("j3", "ben", 3, "target"),
