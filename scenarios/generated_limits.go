@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -43,8 +44,14 @@ func generatedTightDeadlines() *Scenario {
 	}
 }
 
-// monitor has the model look at every gate, manager and worker a few times, as their operator does.
+// monitor has the model look at every gate, manager and worker a few times, as their operator does. A client lists
+// the jobs whenever one gets its turn.
 func (s *Stage) monitor() {
+	s.World.Observe(func(o sim.Observation) {
+		if f, is := o.Event.(fact.StartBegan); is {
+			s.World.After(0, "list", func() { s.generated.actNow("the turn of "+f.Job, listJobs) })
+		}
+	})
 	for _, node := range s.World.Nodes() {
 		s.Host.Workload(node.Name(), "monitor", func(env core.Env) {
 			for range 3 {

@@ -122,9 +122,7 @@ func lateWorker() *Scenario {
 					return
 				}
 				s.runTogether(env, c, []protocol.JobSpec{s.job("small", 20, time.Second)})
-				s.Host.Boot(lateWorkerName, func(env core.Env) {
-					s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName)
-				})
+				s.bootLateWorker()
 				s.await(env, sessions, longEnough)
 				if s.audit.Ran(lateWorkerName) {
 					s.Run.Reached("a late worker ran load")
@@ -143,11 +141,8 @@ func lateWorkerThenDependent() *Scenario {
 		Invariants: []string{invariant.Liveness},
 		Sometimes:  []string{"a start waited for its place", "a dependent was opened"},
 		Body: func(s *Stage) {
-			s.World.After(check.Draw(s.Run, "it joins after", time.Second, 6*time.Second), "late worker", func() {
-				s.Host.Boot(lateWorkerName, func(env core.Env) {
-					s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName)
-				})
-			})
+			delay := check.Draw(s.Run, "it joins after", time.Second, 6*time.Second)
+			s.World.After(delay, "late worker", s.bootLateWorker)
 			s.Client(0, func(env core.Env, c *client.Client) {
 				spec := s.job("j", 10, 4*time.Second)
 				spec.Workflows[0].Cores, spec.Deadline = 2, 8*time.Second
@@ -202,6 +197,11 @@ func waitForADatacenter(waits ...time.Duration) func(*Stage) {
 }
 
 const lateWorkerName = "w-late"
+
+// bootLateWorker boots an additional worker in the first datacenter.
+func (s *Stage) bootLateWorker() {
+	s.Host.Boot(lateWorkerName, func(env core.Env) { s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName) })
+}
 
 func absentDatacenter() *Scenario {
 	return &Scenario{

@@ -167,7 +167,7 @@ func (g *Jobs) workflows() (all []protocol.WorkflowSpec) {
 	job := g.label
 	after := with(g, dependencies, "workflows after", [][]string{nil}, [][]string{nil, {"a"}}, [][]string{nil, {"a"}},
 		[][]string{nil, nil}, [][]string{nil, nil, {"a", "b"}}, [][]string{nil, {"a"}, {"a"}, {"c", "b"}},
-		[][]string{nil, nil, {"a"}, {"b"}})
+		[][]string{nil, nil, {"a"}, {"b"}}, [][]string{{"b"}, nil})
 	for i := range after {
 		w := protocol.WorkflowSpec{Name: string(rune('a' + i)), After: after[i]}
 		g.label = job + "/" + w.Name

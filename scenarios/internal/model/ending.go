@@ -61,7 +61,7 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 		return nil
 	}
 	wait := j.maxWait(false)
-	if !j.faults.losesNothing() || j.lackedRoom() || j.faults.disturbed(0, never) >= j.maxWait(true) {
+	if !j.faults.losesNothing() || j.mayWaitForNodes() || j.faults.disturbed(0, never) >= j.maxWait(true) {
 		wait = min(wait, j.maxWait(true))
 	}
 	return between("its wait", end.Waited, wait, never)
@@ -169,7 +169,7 @@ func (j *job) isTimeUp(end *protocol.JobStatus) bool {
 	if len(j.changes) > 0 || slices.ContainsFunc(j.attempts, func(a *attempt) bool { return !a.isBusy() }) {
 		deadline = end.Deadline
 	}
-	return end.Waited >= j.maxWait(j.lackedRoom()) || end.Elapsed-end.Waited >= deadline-deadline/10
+	return end.Waited >= j.maxWait(j.mayWaitForNodes()) || end.Elapsed-end.Waited >= deadline-deadline/10
 }
 
 // isBusy reports whether an attempt has shown progress all the time.
@@ -184,8 +184,8 @@ func (a *attempt) isBusy() bool {
 	return a.reliable && len(a.arrivals) > 0
 }
 
-// lackedRoom is lacksRoom at the submission: a manager that has called before its gate listened registers late.
-func (j *job) lackedRoom() bool { return j.lacksRoom() || j.submitted.began < j.faults.lastJoined }
+// mayWaitForNodes reports whether a job lacks room, or was submitted before all managers had registered.
+func (j *job) mayWaitForNodes() bool { return j.lacksRoom() || j.submitted.began < j.faults.lastJoined }
 
 // lacksRoom reports whether a job needs a datacenter, or more cores, than the cluster has.
 func (j *job) lacksRoom() bool {

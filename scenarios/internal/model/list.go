@@ -84,10 +84,14 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 	}
 	if listed.State > protocol.JobQueued {
 		err = cmp.Or(err, equal("the time until it starts", listed.StartsIn, 0))
-	} else if other := j.onlyBefore(l); other != nil && listed.Place == 1 {
-		origin, _ := span(other.attempts)
-		left := max(origin+other.spec.Workflows[0].Plan.Duration-l.began, time.Second)
-		err = cmp.Or(err, between("the time until it starts", listed.StartsIn, left-reaction, left+reaction))
+	} else if listed.Place > 0 && j.faults.isCalm() && !j.mayWaitForNodes() {
+		if other := j.onlyBefore(l); other != nil && listed.Place == 1 {
+			origin, _ := span(other.attempts)
+			left := max(origin+other.spec.Workflows[0].Plan.Duration-l.began, time.Second)
+			err = cmp.Or(err, between("the time until it starts", listed.StartsIn, left-reaction, left+reaction))
+		} else if len(j.attempts) > 0 && j.faults.took(j.submitted.ended, l.began) > reaction {
+			err = cmp.Or(err, equal("whether its start is estimated", listed.StartsIn > 0, true))
+		}
 	}
 	for s := range j.statuses {
 		if s.at >= l.began {
@@ -107,21 +111,18 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 // onlyBefore returns the job for which a listed one waits, if that is certain: it is the only other one, and has one
 // workflow that runs. A job that starts beside it does not wait, but is listed as queued for a moment.
 func (j *job) onlyBefore(l *listing) *job {
-	if !j.faults.isCalm() {
-		return nil
-	}
 	others := slices.DeleteFunc(j.model.known(), func(other *job) bool {
 		_, ended := other.lifetime()
 		return other == j || other.submitted.began > l.ended || ended < j.faults.before(l.began, reaction)
 	})
-	if len(others) != 1 || j.lacksRoom() || len(j.spec.Datacenters) == 0 ||
+	if len(others) != 1 || len(j.spec.Datacenters) == 0 ||
 		len(others[0].spec.Workflows) != 1 || j.faults.took(l.began-reaction, l.ended) < reaction-engineStep {
 		return nil
 	}
 	origin, last := span(others[0].attempts)
 	ended, _ := others[0].lifetime()
 	if first, _ := span(j.attempts); first < last || j.fitsBeside(l.began, l.ended) ||
-		origin > l.began || ended < l.ended || j.submitted.ended > l.began || l.began < registered {
+		origin > l.began || ended < l.ended || j.submitted.ended > l.began {
 		return nil
 	}
 	return others[0]

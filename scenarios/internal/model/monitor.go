@@ -30,7 +30,7 @@ func (m *Model) Monitor(node string, r interface{ Run() error }) {
 	case *worker.Worker:
 		err = cmp.Or(r.Ready(), m.monitorRequests(r.Requests(), node))
 	}
-	if m.faults.now() > registered {
+	if m.faults.now() > registered || len(m.faults.joined) == m.shape.Datacenters {
 		err = cmp.Or(err, unregistered)
 	}
 	m.locked(func() { m.broken = cmp.Or(m.broken, m.here(node).blame(in("what "+node+" shows", err))) })

@@ -72,7 +72,7 @@ func intersect(a, b []string) bool {
 func (q *Queue) StartsIn(running []Booking, waiting func(*Job) (Booking, bool)) map[string]time.Duration {
 	var queued []Booking
 	for _, s := range q.starts {
-		if s.why == waitDatacenter || s.Nth != 0 || len(queued) == maxEstimated {
+		if s.why == waitDatacenter || len(queued) == maxEstimated {
 			continue
 		}
 		if b, is := waiting(s.Job); is {

@@ -57,7 +57,7 @@ func TestAJobKeepsItsEstimateWhileItsManagerIsAsked(t *testing.T) {
 	running := []Booking{{Job: line(0, 0, 4, "x").Job, Cores: 4, Until: time.Minute}}
 	for _, refused := range []bool{true, false} {
 		first := line(1, 0, 4, "x")
-		first.lacksRoom = refused
+		first.lacksRoom, first.Nth = refused, 1 // its first workflow waits for its second
 		q := roomy(first, line(2, 0, 4, "x"))
 		q.Update()
 		got := q.StartsIn(running, func(j *Job) (Booking, bool) {
