@@ -13,13 +13,17 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// confirmed returns the changes of a job that were confirmed before a time.
+// confirmed returns the changes of a job that were confirmed before a time, in the order of their effect.
 func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
 	for _, c := range j.changes {
 		if c.err == nil && c.ended < before {
 			all = append(all, c.response.Workflows...)
 		}
 	}
+	slices.SortStableFunc(all, func(a, b protocol.WorkflowChange) int {
+		stated := cmp.Or(j.end().value, &protocol.JobStatus{}).Changes // the gate orders those of one moment
+		return cmp.Or(cmp.Compare(a.Change.At, b.Change.At), slices.Index(stated, a)-slices.Index(stated, b))
+	})
 	return all
 }
 
