@@ -122,6 +122,7 @@ type Opened struct {
 	Stream      stats.Stream
 	Worker      string
 	Incarnation uint64
+	From        time.Duration // how much of its plan had elapsed
 }
 
 // AppendText implements core.Event.

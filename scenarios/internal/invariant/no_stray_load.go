@@ -41,6 +41,7 @@ type loadOf struct {
 	opened   bool
 	at       time.Duration // of the opening
 	closed   bool
+	ran      time.Duration // of its plan, at least, when it was closed
 	accepted bool
 	planned  uint64 // arrivals that its worker accepted
 	taken    stopwatch
@@ -79,9 +80,13 @@ func (c *noStrayLoad) Observe(o check.Observation) error {
 	case *released:
 		return c.release(f, who, o.At)
 	case fact.Opened:
-		return c.open(f.Stream, o.At)
+		return c.open(f.Stream, f.From, o.At)
 	case fact.StreamClosed:
-		c.streams.get(f.Stream).closed = true
+		s := c.streams.get(f.Stream)
+		s.closed = true
+		if first := c.firstOf(f.Stream); first.released > 0 && c.audit.World != nil {
+			s.ran = o.At - first.first
+		}
 	case fact.LoadAccepted:
 		return c.accept(f, who, o.At)
 	case fact.Leaving:
@@ -107,9 +112,6 @@ func (c *noStrayLoad) accept(f fact.LoadAccepted, who process, at time.Duration)
 	}
 	s.accepted, s.by, s.planned, s.taken = true, who, f.Planned, c.timing.start(who.node, at)
 	s.gaps = len(w.gaps)
-	if c.audit.World == nil {
-		return nil
-	}
 	return c.remainder(f, s, at)
 }
 
@@ -117,13 +119,11 @@ func (c *noStrayLoad) accept(f fact.LoadAccepted, who process, at time.Duration)
 // and no less than it has left now. The bounds allow for clock drift, and for arrivals that are distributed in
 // rounds.
 func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration) error {
-	whole := f.Stream
-	whole.Attempt = 1
-	if f.Stream.Attempt == 1 {
+	if f.Stream.Attempt == 1 || c.audit.World == nil {
 		return nil
 	}
 	plan, known := c.audit.plan(f.Stream)
-	first := c.streams.get(whole)
+	first := c.firstOf(f.Stream)
 	if !first.accepted || !known || plan.Closed {
 		return nil // the plan of the whole shard is unknown
 	}
@@ -143,13 +143,21 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 // roundAllowed is by how many arrivals a part of a plan may be ahead of, or behind, its even share.
 const roundAllowed = 4
 
-// open records a new attempt.
-func (c *noStrayLoad) open(s stats.Stream, at time.Duration) error {
+// firstOf returns the first attempt of a stream's shard.
+func (c *noStrayLoad) firstOf(s stats.Stream) *loadOf {
+	s.Attempt = 1
+	return c.streams.get(s)
+}
+
+// open checks a new attempt. Its manager would correct too early a start, but not what the gate derives from it.
+func (c *noStrayLoad) open(s stats.Stream, from, at time.Duration) error {
 	c.streams.get(s).opened, c.streams.get(s).at = true, at
 	if before := s; s.Attempt > 1 {
 		before.Attempt--
 		if earlier := c.streams.get(before); !earlier.opened || !earlier.closed {
 			return fmt.Errorf("%v was opened and its attempt %d was not closed", s, before.Attempt)
+		} else if drifted(from) < earlier.ran && !c.audit.Model.MayLoseTime(s.Job) {
+			return fmt.Errorf("%v was opened at %v of its plan, which had run for %v", s, from, earlier.ran)
 		}
 	}
 	return nil

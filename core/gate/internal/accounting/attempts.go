@@ -89,7 +89,7 @@ func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.T
 		followed := stats.Followed{Changes: uint32(len(shard.Plan.Changes))}
 		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores, followed})
 	}
-	a.config.Note(fact.Opened{Stream: stream, Worker: shard.Worker, Incarnation: shard.Incarnation})
+	a.config.Note(fact.Opened{Stream: stream, Worker: shard.Worker, Incarnation: shard.Incarnation, From: from})
 	stream.Attempt--
 	if i, found := a.losses.search(stream); found {
 		a.losses[i].next = shard.Worker
