@@ -32,22 +32,27 @@ func priorities() *Scenario {
 		Sometimes: []string{
 			"a start waited for its turn", "a start overtook an earlier one", "a job was COMPLETED",
 		},
-		Body: func(s *Stage) {
-			for i := range s.Shape.Clients {
-				s.Client(i, func(env core.Env, c *client.Client) {
-					var specs []protocol.JobSpec
-					for n := range 3 {
-						spec := s.job("j-"+number(i)+"-"+number(n), 20, time.Second)
-						spec.Workflows[0].Cores = 2
-						spec.Priority = check.Draw(s.Run, spec.Name+" priority", uint32(0), 1, 9)
-						spec.Deadline = time.Minute
-						specs = append(specs, spec)
-					}
-					s.runTogether(env, c, specs)
-					s.waitForRemoval(env)
-				})
-			}
-		},
+		Body: threeJobsEach(func(s *Stage, spec *protocol.JobSpec) {
+			spec.Workflows[0].Cores, spec.Priority = 2, check.Draw(s.Run, spec.Name+" priority", uint32(0), 1, 9)
+		}),
+	}
+}
+
+// threeJobsEach returns a body in which every client submits three short jobs together.
+func threeJobsEach(change func(*Stage, *protocol.JobSpec)) func(*Stage) {
+	return func(s *Stage) {
+		for i := range s.Shape.Clients {
+			s.Client(i, func(env core.Env, c *client.Client) {
+				specs := make([]protocol.JobSpec, 3)
+				for n := range specs {
+					specs[n] = s.job("j-"+number(i)+"-"+number(n), 20, time.Second)
+					specs[n].Deadline = time.Minute
+					change(s, &specs[n])
+				}
+				s.runTogether(env, c, specs)
+				s.waitForRemoval(env)
+			})
+		}
 	}
 }
 
@@ -86,21 +91,9 @@ func targetLock() *Scenario {
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2, Cores: 4},
 		Invariants: []string{invariant.InTurn, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a start waited for its target", "a target was shared", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			for i := range s.Shape.Clients {
-				s.Client(i, func(env core.Env, c *client.Client) {
-					var specs []protocol.JobSpec
-					for n := range 3 {
-						spec := s.job("j-"+number(i)+"-"+number(n), 20, time.Second)
-						spec.ShareTarget = check.Draw(s.Run, spec.Name+" shares", true, false)
-						spec.Deadline = time.Minute
-						specs = append(specs, spec)
-					}
-					s.runTogether(env, c, specs)
-					s.waitForRemoval(env)
-				})
-			}
-		},
+		Body: threeJobsEach(func(s *Stage, spec *protocol.JobSpec) {
+			spec.ShareTarget = check.Draw(s.Run, spec.Name+" shares", true, false)
+		}),
 	}
 }
 

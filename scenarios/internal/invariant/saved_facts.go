@@ -134,10 +134,7 @@ func jobOf(event any) string {
 
 // seesUnsavedFacts reports whether an invariant is about what processes do at the moment, whether or not it is stored.
 func seesUnsavedFacts(name string) bool {
-	switch name {
-	case NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue,
-		Liveness, InTurn, AsSubmitted, Together:
-		return true
-	}
-	return false
+	return slices.Contains([]string{
+		NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue, Liveness, InTurn, AsSubmitted, Together,
+	}, name)
 }
