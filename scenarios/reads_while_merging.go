@@ -29,7 +29,7 @@ func secondReader() *Scenario {
 				s.waitForRemoval(env)
 			})
 			for i := 1; i < s.Shape.Clients; i++ {
-				s.Client(i, func(env core.Env, c *client.Client) { s.read(env, c, s.twoWorkflows("j")) })
+				s.Client(i, func(env core.Env, c *client.Client) { s.read(env, c, i-1, s.twoWorkflows("j")) })
 			}
 		},
 	}
@@ -44,14 +44,14 @@ func (s *Stage) twoWorkflows(name string) protocol.JobSpec {
 }
 
 // read finds a job by its key and reads its statistics until it is terminal.
-func (s *Stage) read(env core.Env, c *client.Client, spec protocol.JobSpec) {
+func (s *Stage) read(env core.Env, c *client.Client, nth int, spec protocol.JobSpec) {
 	job, err := s.audit.Register(env, c, spec)
 	if err != nil {
 		s.Run.Errorf("the job's reader did not find it: %v", err)
 		return
 	}
 	for {
-		status, err := c.Status(env.Context(), job.Job)
+		status, err := s.audit.ReadStatus(env, c, nth, job.Job)
 		if err != nil || status.State.Terminal() {
 			return
 		}

@@ -8,13 +8,14 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 // wholeSnapshots checks that a reader of job statistics sees the state after a whole number of merges. A job's
 // merges and reads are a history, which porcupine checks at the end. It has the reads that the gate notes, and
-// the reads of a client's task (Audit.readStatus), which overlap with merges.
+// the reads of a client's task (Audit.ReadStatus), which overlap with merges.
 //
 // In a World a fact is noted in the same step as what it reports. On real nodes other tasks run in between: there
 // a merge lasts from its first entry to its note, and the gate's own reads are ignored, since they may have
@@ -26,7 +27,6 @@ type wholeSnapshots struct {
 
 // snapshots is what was merged into one job's statistics, and read from them.
 type snapshots struct {
-	job     string
 	applied stats.Counts     // in all entries so far
 	merged  stats.Counts     // as of the last merge
 	merging *check.Operation // on real nodes: set while there are unmerged entries
@@ -91,9 +91,11 @@ func (j *snapshots) merge() {
 }
 
 func (c *wholeSnapshots) job(id string) *snapshots {
+	c.audit.mu.Lock() // clients call it, too
+	defer c.audit.mu.Unlock()
 	j := c.jobs.get(id)
 	if j.history == nil {
-		j.job, j.history = id, c.audit.Run.NewHistory()
+		j.history = c.audit.Run.NewHistory()
 	}
 	return j
 }
@@ -120,18 +122,11 @@ func statistics() porcupine.Model {
 	}
 }
 
-// ReadStatus repeatedly reads a job's status, in a task of its own, until the job is terminal.
-func (a *Audit) ReadStatus(env core.Env, c *client.Client, job string, every time.Duration) {
-	a.reads.job(job)
-	env.Go("reader/"+job, func() {
-		for env.Sleep(env.Context(), every) == nil && !a.Ended(job) {
-			op := a.reads.job(job).history.Call(opClientRead, read{})
-			status, err := a.Status(env, c, job)
-			if err != nil {
-				op.Refuse() // a read without an answer has no effect
-				continue
-			}
-			op.Return(status.Totals)
-		}
+// ReadStatus has the nth reader read a job's status, as an operation of the history.
+func (a *Audit) ReadStatus(env core.Env, c *client.Client, nth int, job string) (status protocol.JobStatus, err error) {
+	err = a.reads.job(job).history.Record(opClientRead+nth, read{}, func() (any, error) {
+		status, err = c.Status(env.Context(), job)
+		return status.Totals, err
 	})
+	return status, err
 }
