@@ -61,7 +61,7 @@ func (s *Stage) bootByzantineManager(breaks bool) {
 		}
 		rpc.HandleInline(node, protocol.MethodDispatch, r.dispatch)
 		rpc.HandleInline(node, protocol.MethodOpen, r.open)
-		rpc.HandleInline(node, protocol.MethodGateMarks, r.marks)
+		rpc.HandleInline(node, protocol.MethodGateMarks, func(core.Address, *protocol.Marks, rpc.Responder) {})
 		rpc.HandleInline(node, protocol.MethodJobEnd, r.end)
 		env.Go("register", r.register)
 		_ = node.Serve(env.Context())
@@ -84,16 +84,19 @@ func (r *byzantineManager) register() {
 		answer, err := rpc.Call[protocol.GateHello](ctx, r.node, r.gate, core.Critical, method, hello)
 		cancel()
 		registered = err == nil
+		pause := 50 * time.Millisecond
 		if registered {
-			r.gateIncarnation = answer.Incarnation
-			r.stage.sleep(r.env, time.Second)
-			continue
+			r.gateIncarnation, pause = answer.Incarnation, time.Second
 		}
-		r.stage.sleep(r.env, 50*time.Millisecond)
+		r.stage.sleep(r.env, pause)
 	}
 }
 
 func (r *byzantineManager) dispatch(_ core.Address, in *protocol.Dispatch, to rpc.Responder) {
+	if code, refuses := map[string]rpc.Code{"invalid": rpc.Invalid, "busy": rpc.Busy}[in.Workflow.Name]; refuses {
+		to.Fail(rpc.Errorf(code, "workflow %s is refused", in.Workflow.Name))
+		return
+	}
 	share := cmp.Or(r.shares[in.Job], &byzantineShare{})
 	r.shares[in.Job] = share
 	share.windows, share.arrivals = in.Windows, in.Workflow.Plan.Arrivals()
@@ -104,8 +107,6 @@ func (r *byzantineManager) dispatch(_ core.Address, in *protocol.Dispatch, to rp
 		Cores: 1, Plan: in.Workflow.Plan, Worker: byzantineName, Incarnation: byzantineIncarnation,
 	}}})
 }
-
-func (r *byzantineManager) marks(core.Address, *protocol.Marks, rpc.Responder) {}
 
 func (r *byzantineManager) end(_ core.Address, _ *protocol.JobEnd, to rpc.Responder) {
 	to.Reply(&protocol.Taken{})

@@ -7,7 +7,7 @@ func All() []*Scenario {
 	all := slices.Concat(
 		windows(),
 		clocks(),
-		invalidEntries(),
+		[]*Scenario{rogueEntries()},
 		backpressureLevels(),
 		readsWhileMerging(),
 		callbacks(),

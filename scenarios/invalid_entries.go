@@ -10,12 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// invalidEntries returns the scenarios of invalid entries.
-func invalidEntries() []*Scenario { return []*Scenario{rogueEntries()} }
-
 // rogueEntries finds the known bugs F3-* (see testdata/mutants). The rogue is a Byzantine manager of a datacenter of
 // its own: the gate dispatches to it, and it owns one stream of each job. Between valid entries it sends every kind
-// of invalid one. In half of the runs it breaks its stream, at a moment that it draws.
+// of invalid one. In half of the runs it breaks its stream, at a random moment. It refuses the third job.
 func rogueEntries() *Scenario {
 	return &Scenario{
 		ID: "rogue-entries", Family: "message limits",
@@ -36,7 +33,10 @@ func rogueEntries() *Scenario {
 					specs[i].Datacenters = append(specs[i].Datacenters, byzantineDatacenter)
 					specs[i].ResultWait = time.Second
 				}
-				s.runTogether(env, c, specs)
+				refused := s.twoWorkflows("j-3")
+				refused.Workflows[0].Name, refused.Workflows[1].Name = "invalid", "busy"
+				refused.Datacenters, refused.QueueWait = []string{byzantineDatacenter}, 4*time.Second
+				s.runTogether(env, c, append(specs, refused))
 				s.waitForRemoval(env)
 			})
 		},

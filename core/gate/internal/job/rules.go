@@ -64,6 +64,7 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 	}
 	r.Assert(j.stage < Ended || !j.recounted, "late counts revise the result")
 	for _, w := range j.all() {
+		r.Assert(w.phase != phaseDecided || w.place == 0, "a workflow that has ended has no place in the queue")
 		if j.stage == Active && w.phase != phaseDecided {
 			due = min(due, j.giveUpAt(w), j.expires())
 			complete, broken := j.dependencies(w)

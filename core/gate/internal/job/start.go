@@ -90,16 +90,19 @@ func (e Queued) apply(j *Job) {
 	}
 	j.remindManagers()
 	why := shortened(e.Why, maxMessage)
-	if first := &j.workflows[e.Start.Workflows[0]]; first.place == e.Place && first.message == why {
-		return
-	}
-	onlyWaits := true // no other workflow is being dispatched
+	changed, onlyWaits := false, true // onlyWaits: no other workflow is being dispatched
 	for i, w := range j.all() {
-		if slices.Contains(e.Start.Workflows, i) {
+		switch {
+		case w.phase == phaseDecided: // for example, refused, while the others of its start go on
+		case slices.Contains(e.Start.Workflows, i):
+			changed = changed || w.place != e.Place || w.message != why
 			w.place, w.message = e.Place, why
-		} else if w.state == protocol.WorkflowDispatched {
+		case w.state == protocol.WorkflowDispatched:
 			onlyWaits = false
 		}
+	}
+	if !changed {
+		return
 	}
 	if (j.state == protocol.JobSubmitted || j.state == protocol.JobDispatching) && onlyWaits {
 		j.moveTo(protocol.JobQueued, why)
