@@ -308,7 +308,7 @@ func (s *Session) awaitSilence(silence time.Duration) {
 	}
 }
 
-// fail ends the session: no more pushes will come.
+// fail ends the wait for a result. Until the session is closed, it takes the pushes that still arrive.
 func (s *Session) fail(err error) {
 	s.mu.Lock()
 	s.err = err
@@ -316,9 +316,9 @@ func (s *Session) fail(err error) {
 	switch {
 	case errors.Is(err, ErrGateGone):
 		s.client.env.Note(fact.GateGone{Job: s.job})
-		s.client.env.Note(fact.Unfollowed{Job: s.job})
+		s.client.env.Note(fact.Unfollowed{Job: s.job, Open: true})
 	case errors.Is(err, rpc.NotPermitted):
-		s.client.env.Note(fact.Unfollowed{Job: s.job})
+		s.client.env.Note(fact.Unfollowed{Job: s.job, Open: true})
 	default:
 		s.client.env.Note(fact.NotFinished{Job: s.job})
 	}

@@ -36,8 +36,11 @@ func (f Followed) AppendText(b []byte) []byte {
 	return line(b).s("follows ", f.Job, " after ").u(f.After)
 }
 
-// Unfollowed: a client closed a session.
-type Unfollowed struct{ Job string }
+// Unfollowed: a client closed a session, or no longer subscribes for it.
+type Unfollowed struct {
+	Job  string
+	Open bool // the session is not closed, and takes the pushes that still arrive
+}
 
 // AppendText implements core.Event.
 func (f Unfollowed) AppendText(b []byte) []byte { return line(b).s("no longer follows ", f.Job) }

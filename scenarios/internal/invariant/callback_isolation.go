@@ -37,7 +37,6 @@ type delivery struct {
 	key     subscriptionKey
 	calling bool
 	closed  bool      // waiting pushes are still delivered, but no later ones
-	gaveUp  bool      // its session has just given the gate up; it stays open, and takes pushes if the gate returns
 	free    stopwatch // since its callback returned
 	waiting []arrival // received by the session, not delivered yet
 }
@@ -71,12 +70,10 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 	case fact.Subscribed:
 		key := subscriptionKey{session(f.Job), f.Subscription}
 		*c.subscriptions.get(key) = delivery{key: key}
-	case fact.GateGone:
-		for _, h := range c.subscriptions.order {
-			h.gaveUp = h.gaveUp || h.key.sessionKey == session(f.Job)
-		}
 	case fact.Unfollowed:
-		c.close(session(f.Job))
+		for _, h := range c.subscriptions.order {
+			h.closed = h.closed || h.key.sessionKey == session(f.Job) && !f.Open
+		}
 	case fact.PushIn:
 		if busy := c.tasks[taskKey{life{o.Node, o.Incarnation}, o.Task}]; busy != nil && o.Task != "" {
 			return fmt.Errorf("%s: push %d of job %s is taken in by the task that calls %s",
@@ -99,15 +96,6 @@ func (c *callbackIsolation) queue(session sessionKey, number uint64, o check.Obs
 	for _, h := range c.subscriptions.order {
 		if h.key.sessionKey == session && !h.closed {
 			h.waiting = append(h.waiting, arrival{number, o.ID, c.start(o.Node, o.At)})
-		}
-	}
-}
-
-// close records that the subscriptions of a closed session receive no pushes of a later session of the job.
-func (c *callbackIsolation) close(session sessionKey) {
-	for _, h := range c.subscriptions.order {
-		if h.key.sessionKey == session {
-			h.closed, h.gaveUp = h.closed || !h.gaveUp, false
 		}
 	}
 }

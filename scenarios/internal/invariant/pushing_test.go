@@ -163,6 +163,10 @@ func TestCallbackIsolationFollowsTasksCausesAndTime(t *testing.T) {
 		{"never handed over", []action{
 			follows, arrives(2, 1), in(one, at(2.1, "c1", calls("one", 1))), slept(3),
 		}, "waits for two"},
+		{"to a session that has failed", []action{
+			follows, at(1.5, "c1", fact.Unfollowed{Job: "j1", Open: true}), arrives(2, 1),
+			in(one, at(2.1, "c1", calls("one", 1))), in(two, at(2.1, "c1", calls("two", 1))),
+		}, ""},
 		{"handed over what never came", []action{
 			follows, in(one, at(2.1, "c1", calls("one", 1))),
 		}, "did not arrive"},
