@@ -54,7 +54,7 @@ func (c *storedFirst) Observe(o check.Observation) error {
 	case fact.LoadAccepted:
 		return c.learn(o.Node, decision{"the opening", f.Stream, 0})
 	case fact.CancelAnswered:
-		if f.Accepted {
+		if f.Accepted && !c.stored[ofJob("the end", f.Job, 0)] { // A job without a client may have cancelled itself.
 			return c.learn(o.Node, ofJob("the cancellation", f.Job, 0))
 		}
 	case fact.Leads:
@@ -81,9 +81,7 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 	case fact.Applied:
 		c.decide(by, decision{"an entry", f.Stream, f.N})
 	case fact.CancelTaken:
-		if !c.stored[ofJob("the end", f.Job, 0)] { // A job without a client may have cancelled itself.
-			c.decide(by, ofJob("the cancellation", f.Job, 0))
-		}
+		c.decide(by, ofJob("the cancellation", f.Job, 0))
 	case fact.Stored:
 		u := c.unsaved.get(keptKey{by, f.Job})
 		u.writing = len(u.all)

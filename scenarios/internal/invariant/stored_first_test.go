@@ -29,6 +29,15 @@ func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 	require.ErrorContains(t, markAfter(applies, ends, writes), "before the ledger has it")
 }
 
+func TestARestartedGateStoresACancelThatHadComeTooLate(t *testing.T) {
+	c, cancels, writes := storedFirst{stored: map[decision]bool{}}, fact.CancelTaken{}, fact.Stored{}
+	ends := fact.State{To: protocol.JobTimeout}
+	for n, f := range []core.Event{ends, writes, cancels, fact.Restored{}, cancels, writes, fact.Saved{}} {
+		c.observeGate(life{"g1", min(n/3, 1)}, check.Observation{Event: f}) // it restarts after three facts
+	}
+	require.NoError(t, c.learn("c1", ofJob("the cancellation", "", 0)))
+}
+
 func TestCheckpointsCountOnFromTheRestoredOne(t *testing.T) {
 	const queued, timeout = protocol.JobQueued, protocol.JobTimeout
 	j := storedJob{written: []checkpoint{{2, queued}, {3, timeout}}, saved: checkpoint{4, queued}}
