@@ -102,7 +102,7 @@ const maxSilence = time.Minute
 // received records a message of the datacenter.
 func (d *datacenterState) received(now Time, config Config) {
 	if silence := now.Sub(d.lastMessage); silence > config.LiveWithin {
-		if now >= d.catchUp {
+		if d.lastMessage >= d.catchUp {
 			d.silentSince = d.lastMessage
 		}
 		d.catchUp = now.Add(min(max(silence, config.MaximumAge), maxSilence))
@@ -117,10 +117,21 @@ func (d *datacenterState) delayedSince(now Time, config Config) Time {
 	if now.Sub(d.lastMessage) > config.LiveWithin {
 		since = d.lastMessage
 	}
-	if now < d.catchUp {
+	if since < d.catchUp { // A further silence interrupts the catching up, however long it lasts.
 		since = min(since, d.silentSince)
 	}
 	return max(since, now.Add(-maxSilence))
+}
+
+// awaitResend records that entries of a datacenter were lost. An outage that is too short to count as a silence can do
+// that, and the worker's timer for sending them again must not make them too old.
+func (c *Collector) awaitResend(datacenter string) {
+	for i := range c.datacenters {
+		if d := &c.datacenters[i]; d.name == datacenter {
+			d.silentSince = d.delayedSince(c.now, c.config)
+			d.catchUp = max(d.catchUp, c.now.Add(c.config.MaximumAge))
+		}
+	}
 }
 
 // NewCollector returns the collector of a job whose clock shows now. Errors match ErrInvalid.

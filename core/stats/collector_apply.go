@@ -32,6 +32,7 @@ func (c *Collector) apply(e *Entry, source Source) Receipt {
 	case s.broken != nil:
 		return Receipt{Result: RefusedBroken, Next: s.next, Err: s.broken}
 	case e.N > s.next:
+		c.awaitResend(e.Stream.Datacenter)
 		return Receipt{Result: Gap, Next: s.next}
 	}
 	planned, err := c.checkNext(s, e)

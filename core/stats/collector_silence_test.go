@@ -43,3 +43,33 @@ func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 		})
 	}
 }
+
+func TestSilencesInARowCountTogether(t *testing.T) {
+	for _, silences := range [][]time.Duration{{12, 13}, {13, 12}, {4, 20}, {4, 10, 25}} {
+		c := newTestCollector(t, testStart)
+		s, now := opened(t, c, 0), at(0)
+		c.Heard("east", now)
+		for _, seconds := range silences {
+			now = now.Add(seconds * time.Second)
+			c.Heard("east", now)
+		}
+		require.Equal(t, AppliedLate, c.Apply(s.report(0, 1), testSource, now).Result, "%d", silences)
+		require.Equal(t, AppliedLate, c.Apply(s.report(0, 1), testSource, now.Add(time.Second)).Result, "%d", silences)
+	}
+}
+
+func TestALostEntryDoesNotAgeWhileItIsSentAgain(t *testing.T) {
+	for seconds, want := range map[int]Result{7: AppliedLate, 9: AppliedUnwindowed} {
+		c := newTestCollector(t, testStart)
+		s, now := opened(t, c, 0), at(0)
+		lost := s.report(0, 1)
+		for second := 1; second <= seconds; second++ {
+			now = now.Add(time.Second)
+			c.Heard("east", now)
+			if second == 3 {
+				require.Equal(t, Gap, c.Apply(s.report(12, 1), testSource, now).Result)
+			}
+		}
+		require.Equal(t, want, c.Apply(lost, testSource, now).Result, "after %d s", seconds)
+	}
+}

@@ -20,7 +20,7 @@ type Config struct {
 	ClosingTolerance time.Duration
 	// MaximumAge is how long after its end a window can still get a revision, and how far ahead of the owner's
 	// clock it may start: DriftTolerance + ClosingTolerance to 10 minutes. Time during which a datacenter was silent,
-	// up to a minute, does not count.
+	// or had to send lost entries again, up to a minute, does not count.
 	MaximumAge time.Duration
 	// LiveWithin is how recently a datacenter must have sent a message for windows to wait for its "complete
 	// through": 1 ms to 1 minute.
