@@ -98,7 +98,16 @@ func (r *nodeRules) Runs(name string) bool {
 	return slices.ContainsFunc(r.env.tasks, func(t *task) bool { return t.name == name })
 }
 
-func (r *nodeRules) Awake() bool { return r.wake != nil && !r.sleeps() && !r.hasReturned() }
+func (r *nodeRules) Awake() bool {
+	return r.wake != nil && !r.sleeps() && !r.hasReturned() && !r.lacksLoop()
+}
+
+// lacksLoop reports whether the loop was never started, or has returned before its first sleep. Only a sleep shows
+// which task is the loop, so any task may be a loop that is still starting, for Config.WorkloadBound.
+func (r *nodeRules) lacksLoop() bool {
+	return r.wake != nil && r.wake.loop.task == nil &&
+		(len(r.env.tasks) == 0 || r.env.Now().Sub(r.wake.loop.wokeAt) > r.env.world.config.WorkloadBound)
+}
 
 func (r *nodeRules) WakesBy(at core.Instant) bool {
 	return r.Awake() || r.sleeps() && r.wake.loop.until <= max(at, r.env.Now()).Add(timerTolerance)
@@ -139,7 +148,7 @@ func (r *nodeRules) check(t *task) {
 		r.owed = slices.DeleteFunc(r.owed, func(o obligation) bool { return o.Done() })
 		for i := range r.owed {
 			if o := &r.owed[i]; o.Served == nil || !o.Served() {
-				o.fail(t)
+				o.fail(t, r.lacksLoop())
 			}
 		}
 	}
@@ -154,10 +163,13 @@ func (r *nodeRules) check(t *task) {
 }
 
 // fail reports that nothing serves the obligation after the present step of a task.
-func (o *obligation) fail(t *task) {
+func (o *obligation) fail(t *task, lacksLoop bool) {
 	w, how := t.env.world, "ends"
 	if !t.ended {
 		how = "waits" + inBrackets(callerOutside())
+	}
+	if lacksLoop {
+		how += "; no task has ever waited on the Signal of its loop"
 	}
 	w.Fail(keyObligation+o.Name, fmt.Sprintf("sim: no task or timer serves it%s after step %d, in which %s %s; "+
 		"it was incurred at +%v, at %s",

@@ -135,3 +135,33 @@ func TestWhenRulesAreChecked(t *testing.T) {
 		require.Equal(t, want, key)
 	}
 }
+
+func TestAnObligationNeedsItsLoopToStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		starts, ends time.Duration // the loop, and the run
+		fails        bool
+	}{
+		"a slow start":               {time.Minute, time.Hour, false},
+		"the run ends during it":     {time.Minute, time.Second, false},
+		"no loop beside other tasks": {core.Forever, time.Hour, true},
+		"no task is left":            {0, time.Second, true},
+	} {
+		w := sim.NewWorld(sim.Config{})
+		w.Workload(w.AddNode("n", nil), "user", func(env core.Env) {
+			f := &flusher{owes: true, env: env, wake: env.NewSignal()}
+			f.rules = core.NewRules(env.Context(), env, f.wake)
+			env.Go("loop", func() {
+				if c.starts > 0 && env.Sleep(env.Context(), c.starts) == nil {
+					f.loop()
+				}
+			})
+			f.change()
+			_ = env.Sleep(env.Context(), c.ends)
+		})
+		failure := w.Run()
+		require.Equal(t, c.fails, failure != nil, name)
+		if c.fails {
+			require.Contains(t, failure.Message, "no task has ever waited", name)
+		}
+	}
+}
