@@ -1,5 +1,8 @@
 // Package sim simulates a whole cluster on one thread, reproducibly.
 //
+// In a test, use [github.com/windtunnel/windtunnel/sim/simtest]: it runs a World under many schedules, and shrinks and
+// replays what fails.
+//
 // A World owns the time, the choices and all nodes. A step resumes one ready task until it waits; between
 // steps nothing else runs. The schedule decides which task runs, how long a delay is, and which fault occurs.
 // The same schedule and the same binary produce the same trace.

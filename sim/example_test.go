@@ -1,63 +1,42 @@
 package sim_test
 
 import (
-	"context"
-	"fmt"
 	"strconv"
+	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/trace"
+	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// Two nodes each add one to a number that ann keeps. A node that reads the number and then writes it loses an
-// update when both read before either writes. Asking ann to add loses none.
-func Example() {
-	found := search(func(query func(request string) int) { query(strconv.Itoa(query("get") + 1)) })
-	fmt.Println("found:", found.Failure.Message)
-	for _, e := range found.Trace {
-		if e.Kind == trace.Note {
-			fmt.Printf("  %s asked %s\n", e.Lane, e.Text)
-		}
-	}
-	fixed := search(func(query func(request string) int) { query("add") })
-	fmt.Println("fixed:", fixed.Failure == nil)
-	// Unordered output:
-	// found: the number is 1 after 2 increments
-	//   ann/increment asked "get", was told 0
-	//   bob/increment asked "get", was told 0
-	//   ann/increment asked "1", was told 1
-	//   bob/increment asked "1", was told 1
-	// fixed: true
+// t stands for the parameter of a test function. An Example has none, so TestExample runs this one.
+var t *testing.T
+
+func TestExample(test *testing.T) {
+	t = test
+	Example()
 }
 
-// search runs the scenario under up to 100 schedules and returns the first run that failed.
-func search(increment func(query func(request string) int)) explore.Outcome {
-	scenario := check.Scenario("counter", func(r *check.Run) {
-		w := r.World(sim.Config{})
-		number := 0
-		ann := w.AddNode("ann", func(env core.Env) { keep(env, &number) })
-		bob := w.AddNode("bob", func(core.Env) {})
-		for _, node := range []*sim.Node{ann, bob} {
-			w.Workload(node, "increment", func(env core.Env) {
-				endpoint, _ := env.Listen("tcp", node.Name()+":0")
-				increment(func(request string) int { return call(env, endpoint, request) })
+// This is the body of an ordinary test with the parameter t. Two nodes each add one to a number that ann keeps. If they
+// read it with "get" and then write it, one of the schedules lets both read first, and an update is lost.
+func Example() {
+	simtest.Check(t, func(r *check.Run) {
+		world, number := r.World(sim.Config{}), 0
+		ann := world.AddNode("ann", func(env core.Env) { keep(env, &number) })
+		for _, node := range []*sim.Node{ann, world.AddNode("bob", nil)} {
+			world.Workload(node, "increment", func(env core.Env) {
+				endpoint, err := env.Listen("tcp", node.Name()+":0")
+				require.NoError(r, err)
+				require.Positive(r, call(env, endpoint, "add"))
 			})
 		}
-		if w.Run() == nil && number != 2 {
-			r.Errorf("the number is %d after 2 increments", number)
-		}
+		world.Run()
+		require.Equal(r, 2, number)
 	})
-	reports, err := explore.Campaign{
-		Scenarios: []explore.Scenario{scenario}, Base: 1, Seeds: 100,
-	}.Explore(context.Background())
-	if err != nil || len(reports[0].Found) == 0 {
-		return explore.Outcome{}
-	}
-	return reports[0].Found[0].Outcome
 }
 
 // keep answers requests: "get" reads the number, "add" adds one to it, and a number replaces it.
@@ -84,15 +63,5 @@ func call(env core.Env, endpoint core.Endpoint, request string) int {
 	}
 	_, m, _ := endpoint.Recv(env.Context())
 	answer, _ := strconv.Atoi(string(m.Body))
-	env.Note(waiting{request, answer})
 	return answer
-}
-
-type waiting struct {
-	request string
-	answer  int
-}
-
-func (a waiting) AppendText(b []byte) []byte {
-	return fmt.Appendf(b, "%q, was told %d", a.request, a.answer)
 }

@@ -20,15 +20,26 @@ func TestExample(test *testing.T) {
 	Example()
 }
 
-// This is the body of an ordinary test function with the parameter t. It uses the Run for assertions, inside tasks too.
+// This is the body of an ordinary test with the parameter t. Ann's deposit normally ends before Bob's begins. Without
+// the lock, one of the schedules delays Ann between her read and her write, and the test fails with a lost update.
 func Example() {
 	simtest.Check(t, func(r *check.Run) {
-		w := r.World(sim.Config{})
-		w.Workload(w.AddNode("n1", func(core.Env) {}), "nap", func(env core.Env) {
-			before := env.Now()
-			require.NoError(r, env.Sleep(env.Context(), time.Hour)) // takes no real time
-			require.GreaterOrEqual(r, env.Now().Sub(before), time.Hour)
+		world, balance := r.World(sim.Config{}), 0
+		bank := world.AddNode("bank", nil)
+		world.Workload(bank, "open", func(env core.Env) {
+			lock := env.NewLocker()
+			for i, name := range []string{"ann", "bob"} {
+				world.Workload(bank, name, func(env core.Env) {
+					_ = env.Sleep(env.Context(), time.Duration(i)*time.Millisecond) // takes no real time
+					lock.Lock()
+					defer lock.Unlock()
+					read := balance
+					env.Yield("between the read and the write")
+					balance = read + 10
+				})
+			}
 		})
-		w.Run()
+		world.Run()
+		require.Equal(r, 20, balance)
 	})
 }

@@ -25,7 +25,7 @@ func TestCommandsOnlyParseFlagsAndPrint(t *testing.T) {
 
 func TestTheRootTestsOnlyTheReadme(t *testing.T) {
 	for _, s := range ours(t) {
-		if s.folder() == "." && s.test && s.name != "readme_test.go" {
+		if s.folder() == "." && s.test && s.name != "readme_test.go" && s.name != "example_test.go" {
 			t.Errorf("%s: move it beside what it tests, or to internal/dev/e2e", s.name)
 		}
 	}
