@@ -200,7 +200,15 @@ func (w *World) betweenSteps() bool {
 	}
 	w.scan()
 	w.pollContexts()
-	return w.failure != nil || w.workload && !w.workloadRemains()
+	for w.failure == nil && w.workload && !w.workloadRemains() {
+		if len(w.afterWorkload) == 0 {
+			return true
+		}
+		next := w.afterWorkload[0]
+		w.afterWorkload = w.afterWorkload[1:]
+		next()
+	}
+	return w.failure != nil
 }
 
 // workloadRemains removes the workload tasks that have ended, and reports whether any remain.

@@ -87,6 +87,9 @@ func (n *nemesis) drawKind(d draws) {
 }
 
 func (n *nemesis) begin(e *episode) {
+	if e.ended {
+		return
+	}
 	n.begun = append(n.begun, e)
 	if e.kind == FaultCore {
 		n.loseMembers(e)
@@ -95,13 +98,21 @@ func (n *nemesis) begin(e *episode) {
 	}
 	n.world.net.traceFault(eventtext.Fault(eventtext.Begins, e.String()))
 	n.apply(e)
-	n.world.net.after(e.end-n.world.now, func() {
-		n.world.net.traceFault(eventtext.Fault(eventtext.Ends, e.String()))
-		if e.undo != nil {
-			e.undo()
-			e.undo = nil
-		}
-	})
+	n.world.net.after(e.end-n.world.now, func() { n.end(e) })
+}
+
+// end undoes an episode, or keeps it from beginning.
+func (n *nemesis) end(e *episode) {
+	isActive := !e.ended && e.kind != FaultCore && slices.Contains(n.begun, e)
+	e.ended = true
+	if !isActive {
+		return
+	}
+	n.world.net.traceFault(eventtext.Fault(eventtext.Ends, e.String()))
+	if e.undo != nil {
+		e.undo()
+		e.undo = nil
+	}
 }
 
 func (n *nemesis) apply(e *episode) {

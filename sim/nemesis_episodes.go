@@ -25,6 +25,7 @@ type episode struct {
 	undo     func() // set while the episode is active
 	affected func() uint64
 	stopping *env // of FaultStop: the process that is still shutting down after the episode has ended
+	ended    bool // also if EndFaults has dropped it
 }
 
 const (

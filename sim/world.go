@@ -45,26 +45,27 @@ type World struct {
 	blocked    *Failure    // the World was given up, and nothing else of it may be read
 	fetched    uint64      // makes prefetch read
 
-	nodes       []*Node
-	byName      map[string]*Node
-	workloads   []*task
-	workload    bool    // there has been a workload task
-	abandoned   []*task // of crashed nodes, and of all at the end; they are unwound later
-	coroutines  int     // made for this World so far
-	polledTasks []*task // parked under a context whose end only polling detects
-	spare       *Spare  // Config.Spare, or one of its own
-	streams     map[streamKey]*choice.Stream
-	observers   []func(Observation)
-	scans       []*scan
-	scratch     []byte
-	heartbeat   heartbeat
-	codeStacks  *codeStacks // nil unless Config.Stacks
-	sites       *sites      // nil unless all events are kept
-	injector    *injector   // nil without site faults
-	published   []publication
-	taps        []func(Exchange)
-	rareState   rareState
-	warnings    []string
+	nodes         []*Node
+	byName        map[string]*Node
+	workloads     []*task
+	afterWorkload []func()
+	workload      bool    // there has been a workload task
+	abandoned     []*task // of crashed nodes, and of all at the end; they are unwound later
+	coroutines    int     // made for this World so far
+	polledTasks   []*task // parked under a context whose end only polling detects
+	spare         *Spare  // Config.Spare, or one of its own
+	streams       map[streamKey]*choice.Stream
+	observers     []func(Observation)
+	scans         []*scan
+	scratch       []byte
+	heartbeat     heartbeat
+	codeStacks    *codeStacks // nil unless Config.Stacks
+	sites         *sites      // nil unless all events are kept
+	injector      *injector   // nil without site faults
+	published     []publication
+	taps          []func(Exchange)
+	rareState     rareState
+	warnings      []string
 }
 
 type streamKey struct {

@@ -1,0 +1,38 @@
+package sim
+
+import "slices"
+
+// AfterWorkload calls f once, outside the nodes, when all workload tasks have ended without a failure. If f starts
+// another workload task, the run continues. Use it with EndFaults to check that a system recovers. The run is the same
+// as without f until then. Several functions are called in order, each after the workload of the one before.
+func (w *World) AfterWorkload(f func()) { w.afterWorkload = append(w.afterWorkload, f) }
+
+// EndFaults ends the episodes of Inject early, and drops those that have not begun. It also ends InjectAtSites and
+// every partition, hold and pause, and removes the rules for packets.
+//
+// What the faults have done remains: delayed packets and tasks are still late, half-open connections stay so until
+// their nodes notice, and clocks that have jumped keep their time. A node that has crashed for good, or by Node.Crash,
+// stays down until Node.Restart.
+func (w *World) EndFaults() {
+	for _, n := range w.net.nemeses {
+		for _, e := range n.episodes {
+			e.begin, e.end = min(e.begin, w.now), min(e.end, w.now)
+			n.end(e)
+		}
+	}
+	if w.injector != nil {
+		w.injector.Until = 0
+	}
+	w.net.rules = nil
+	w.Heal()
+	for _, e := range slices.Clone(w.net.effects) {
+		if e.hold {
+			w.Release(e.held)
+		}
+	}
+	for _, node := range w.nodes {
+		if node.paused {
+			node.Resume()
+		}
+	}
+}
