@@ -65,7 +65,7 @@ func TestAForgottenJobTakesNothingOfTheBudgets(t *testing.T) {
 		j, some := jobs[0], job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 64)}}}
 		fillLog(j, 1<<20)
 		j.sendEntries(some, nil)
-		j.keep(promise{Promise: job.Promise{Ended: true}})
+		j.fulfill(promise{Promise: job.Promise{Ended: true}})
 		g.forget(j)
 		j.sendEntries(some, nil)
 		j.changeLog(j.job.Accounting().Pushes.Halve)

@@ -24,19 +24,19 @@ const checkpointInterval = 250 * time.Millisecond
 // to reach it.
 const maxHeldBack = 1024
 
-// driver is the task of one job. It steps the job, stores it, and keeps its promises once it is stored.
+// driver is the task of one job. It steps the job, stores it, and fulfills its promises once it is stored.
 type driver struct {
 	*handle
 	records       *store.Job    // nil without a ledger
-	outagesBefore time.Duration // of the ledger, when the driver began
+	outagesBefore time.Duration // how long the ledger had failed when the driver began
 	restoredAt    core.Instant  // 0: this gate has accepted the job
 
 	held      []promise // for the next checkpoint
-	urgent    bool      // that is not to wait for its interval
+	urgent    bool      // the next checkpoint must not wait for checkpointInterval
 	savedAt   core.Instant
-	writing   *checkpoint // nil: none is being written
-	lastPush  uint64      // the newest of the job
-	savedPush uint64      // and of the last checkpoint
+	writing   *checkpoint // nil unless a checkpoint is being written
+	lastPush  uint64      // the number of the job's newest push
+	savedPush uint64      // lastPush at the last checkpoint
 	stopped   atomic.Bool // the job is no longer active, and managers may know that
 }
 
@@ -50,7 +50,7 @@ type promise struct {
 type checkpoint struct {
 	promises []promise
 	removal  bool
-	stopped  bool // it has a job that is no longer active
+	stopped  bool // the job is no longer active in this checkpoint
 	written  atomic.Bool
 }
 
@@ -81,7 +81,7 @@ func (d *driver) run() (expired bool) {
 }
 
 // nextEvent returns the next event, and whether it has waited: otherwise it is a tick.
-func (d *driver) nextEvent() (letter, bool) {
+func (d *driver) nextEvent() (queuedEvent, bool) {
 	if l, ok := d.events.TryTake(); ok {
 		return l, true
 	}
@@ -91,15 +91,15 @@ func (d *driver) nextEvent() (letter, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.replaced) == 0 {
-		return letter{event: job.Tick{}}, false
+		return queuedEvent{event: job.Tick{}}, false
 	}
 	datacenter := d.replaced[0]
 	d.replaced = d.replaced[1:]
-	return letter{event: job.ManagerReplaced{Datacenter: datacenter}}, true
+	return queuedEvent{event: job.ManagerReplaced{Datacenter: datacenter}}, true
 }
 
 // step has the job take an event, and does what that requires at once. Everything else is held back.
-func (d *driver) step(l letter) (effects job.Effects) {
+func (d *driver) step(l queuedEvent) (effects job.Effects) {
 	d.changeLog(func() {
 		effects = d.job.Step(d.moment(), l.event)
 		d.view.Store(core.Publish(d.env, d.job.View()))
@@ -160,14 +160,14 @@ func (d *driver) hold(p promise) {
 	switch {
 	case p.Answer.Body == nil && p.Err == nil && len(p.Calls) == 0 && !p.Ended:
 	case d.writer == nil, d.view.Load().Stage == job.Expired && !d.writer.Shared:
-		d.keep(p)
+		d.fulfill(p)
 	case !marks || len(d.held) < maxHeldBack:
 		d.held = append(d.held, p)
 	}
 }
 
-// keep does what a step has promised.
-func (d *driver) keep(p promise) {
+// fulfill does what a step has promised.
+func (d *driver) fulfill(p promise) {
 	d.rules.keeps(p)
 	if p.Ended {
 		d.locked(func() {
@@ -258,7 +258,7 @@ func (d *driver) finishCheckpoint(c *checkpoint) {
 		d.stopped.Store(true)
 	}
 	for _, p := range c.promises {
-		d.keep(p)
+		d.fulfill(p)
 	}
 	d.changeLog(func() { d.feed.allow(d.savedPush) })
 }

@@ -116,7 +116,7 @@ func (r *driverRules) calls(datacenter string) bool {
 }
 
 // stepped incurs what the job owes after a step.
-func (r *driverRules) stepped(l letter, effects *job.Effects) {
+func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 	if r == nil {
 		return
 	}

@@ -28,8 +28,8 @@ type handle struct {
 	rules *driverRules
 
 	signal  core.Signal // of the driver
-	events  *core.Mailbox[letter]
-	entries *core.Mailbox[letter] // events of type job.Entries, which have their own bound and come second
+	events  *core.Mailbox[queuedEvent]
+	entries *core.Mailbox[queuedEvent] // events of type job.Entries, which have their own bound and come second
 
 	view    atomic.Pointer[job.View]
 	level   atomic.Uint32 // backpressure.Level in force; set under mu
@@ -50,8 +50,8 @@ type handle struct {
 	logBytes atomic.Int64 // of its pushes, as the budget counts them; set under the lock
 }
 
-// letter is an event, and who waits for its response, if anybody does.
-type letter struct {
+// queuedEvent is an event, and who waits for its response, if anybody does.
+type queuedEvent struct {
 	event job.Event
 	from  asker
 }
@@ -73,7 +73,7 @@ func (h *handle) lastContact() stats.Time { return stats.Time(h.contact.Load()) 
 
 // send queues an event. It returns false when the queue is full.
 func (h *handle) send(event job.Event, from asker) bool {
-	queued := h.events.Put(letter{event, from})
+	queued := h.events.Put(queuedEvent{event, from})
 	if h.life.Err() != nil {
 		h.drain()
 	}
@@ -118,7 +118,7 @@ func (h *handle) ask(event job.Event) (wire.Message, error) {
 func (h *handle) sendEntries(entries job.Entries, from asker) {
 	n := countEntries(entries)
 	if h.budgets.entries.reserve(n * entrySize) {
-		if h.entries.Put(letter{entries, from}) {
+		if h.entries.Put(queuedEvent{entries, from}) {
 			if h.life.Err() != nil {
 				h.drain()
 			}
@@ -132,7 +132,7 @@ func (h *handle) sendEntries(entries job.Entries, from asker) {
 	})
 }
 
-func (h *handle) takeEntries() (l letter, ok bool) {
+func (h *handle) takeEntries() (l queuedEvent, ok bool) {
 	l, ok = h.entries.TryTake()
 	if ok {
 		h.budgets.entries.release(countEntries(l.event.(job.Entries)) * entrySize)

@@ -71,7 +71,7 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 			require.Zero(r, jobs[0].job.Accounting().Pushes.Dropped(), "the largest are trimmed first")
 			require.Positive(r, g.counters.replayDropped.Load())
 			for _, j := range jobs {
-				j.keep(promise{Promise: job.Promise{Ended: true}})
+				j.fulfill(promise{Promise: job.Promise{Ended: true}})
 				g.forget(j)
 			}
 			require.Zero(r, g.budgets.logs.used.Load())

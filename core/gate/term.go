@@ -88,8 +88,9 @@ func (t *term) newDriver(id string, plan *job.Plan, wall stats.Time) *driver {
 			ID: id, Group: t.config.groupOf(of), Priority: spec.Priority, Order: plan.Order,
 			Datacenters: spec.Datacenters, Targets: targetsOf(spec), ShareTarget: spec.ShareTarget,
 		},
-		signal: signal, events: core.NewMailbox[letter](signal, bound), entries: core.NewMailbox[letter](signal, bound),
-		lock: t.env.NewLocker(), specBytes: sizeOf(spec),
+		signal: signal, events: core.NewMailbox[queuedEvent](signal, bound),
+		entries: core.NewMailbox[queuedEvent](signal, bound),
+		lock:    t.env.NewLocker(), specBytes: sizeOf(spec),
 	}}
 	d.outagesBefore, _ = t.writer.Failure()
 	d.recordContact()

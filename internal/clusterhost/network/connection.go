@@ -169,7 +169,7 @@ func (nw *Network) SetAllTimers() {
 func (nw *Network) setTimers(conn *Conn) {
 	for i := range conn.sockets {
 		s := &conn.sockets[i]
-		due, _ := nw.fate(conn, s)
+		due, _ := nw.nextBreak(conn, s)
 		if due == eventqueue.Never {
 			due = 0
 		}
@@ -188,8 +188,8 @@ func (nw *Network) stopTimer(s *socket) {
 	s.due, nw.timers = 0, slices.DeleteFunc(nw.timers, func(other *socket) bool { return other == s })
 }
 
-// fate returns when a socket finds its connection broken, and by which frame. It notes whether the peer is silent.
-func (nw *Network) fate(conn *Conn, s *socket) (at int64, kind uint64) {
+// nextBreak returns when a socket finds its connection broken, and by which frame. It notes if the peer is silent.
+func (nw *Network) nextBreak(conn *Conn, s *socket) (at int64, kind uint64) {
 	_, peer := conn.ends(s.node)
 	switch {
 	case s.gone:
@@ -213,7 +213,7 @@ func (nw *Network) expire(conn *Conn, s *socket) {
 	if nw.conns[conn.id] != conn {
 		return
 	}
-	if at, kind := nw.fate(conn, s); at <= nw.Clock.Now {
+	if at, kind := nw.nextBreak(conn, s); at <= nw.Clock.Now {
 		_, peer := conn.ends(s.node)
 		nw.Arrive(s.node, Frame{Kind: kind, At: nw.Clock.Now, Conn: conn.id, Peer: peer.node.Address})
 		if w := nw.wires[[2]*Endpoint{s.node, peer.node}]; w != nil { // it sends nothing again
