@@ -116,7 +116,7 @@ func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
 	a := &aimer{Stage: s, draw: draw, total: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
 	begin := a.aimAtMessages
 	if !s.generated.aimsAtMessages {
-		s.World.Observe(a.observe)
+		s.watch(a.observe)
 		begin = func() { a.prepare(firstMoments()) }
 	}
 	s.World.After(s.generated.idle+400*time.Millisecond, "aim", begin) // after all boots
@@ -197,6 +197,9 @@ func (a *aimer) workerNear(o sim.Observation) place {
 
 // inject begins a fault near a worker.
 func (a *aimer) inject(f aimedFault, near place) {
+	if a.audit.Settling {
+		return
+	}
 	gate, manager, worker := topo.Gate, topo.Manager(near.dc), topo.Worker(near.dc, near.worker)
 	if a.Shape.Gates > 0 && a.audit.Leader().Node != "" {
 		gate = a.audit.Leader().Node

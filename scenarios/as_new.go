@@ -9,7 +9,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -21,41 +20,18 @@ const (
 	asNewRetention = 12 * time.Second
 )
 
-// expectAsNew requires that, after the faults, a new job runs as on a new cluster. In some runs, all jobs then expire,
-// and every field of every role must be back where it began.
+// expectAsNew has all jobs expire at the end of some runs. No role may then hold more than at its start.
 func (s *Stage) expectAsNew() {
-	var before []map[string]int64
 	s.generated.idle = time.Second
 	// A gate that no longer leads keeps its last term.
-	if s.Shape.Gates == 0 && check.Draw(s.Run, "all jobs expire", false, true) {
-		for _, at := range []time.Duration{900 * time.Millisecond, 1270 * time.Millisecond, 1490 * time.Millisecond} {
-			s.World.After(at, "footprint", func() { before = append(before, s.footprint()) })
-		}
+	if s.Shape.Gates > 0 || !check.Draw(s.Run, "all jobs expire", false, true) {
+		return
 	}
-	s.generated.last = func(env core.Env, c *client.Client) {
-		s.runProbe(env, c)
-		if before != nil {
-			s.awaitFootprint(env, before)
-		}
+	var before []map[string]int64
+	for _, at := range []time.Duration{900 * time.Millisecond, 1270 * time.Millisecond, 1490 * time.Millisecond} {
+		s.World.After(at, "footprint", func() { before = append(before, s.footprint()) })
 	}
-}
-
-// runProbe runs a short job on all cores, once the cluster has recovered.
-func (s *Stage) runProbe(env core.Env, c *client.Client) {
-	for s.audit.Model.IsRecovering() || s.generated.acting > 0 {
-		s.sleep(env, 250*time.Millisecond)
-	}
-	spec := s.job("probe", 16, time.Second/2)
-	spec.Workflows[0].Cores = s.Shape.Cores * uint32(s.Shape.Workers)
-	session, err := s.submit(env, c, spec)
-	if err != nil {
-		return // the model judges that
-	}
-	result, ok := s.await(env, session, longEnough)
-	if ok && (result.State != protocol.JobCompleted || len(result.Lost) > 0) {
-		s.Run.Unreachable(asNew, "job %s began after all faults, and is %v with %d lost attempts: %s", session.Job(),
-			result.State, len(result.Lost), result.Message)
-	}
+	s.afterProbe = func(env core.Env) { s.awaitFootprint(env, before) }
 }
 
 // awaitFootprint waits until each field has had one of its first values again. Heartbeats raise some for a moment.
@@ -79,10 +55,12 @@ func (s *Stage) awaitFootprint(env core.Env, before []map[string]int64) {
 	for i, field := range fields {
 		fields[i] = fmt.Sprintf("%s is %d, and was %d", field, now[field], before[0][field])
 	}
-	s.Run.Unreachable(asNew, "all jobs have expired, but %s", strings.Join(fields[:min(len(fields), 12)], "; "))
+	s.Run.Unreachable(asNew, "all jobs have expired, but %s; if a role is meant to keep that, list it in mayDiffer",
+		strings.Join(fields[:min(len(fields), 12)], "; "))
 }
 
-// footprint returns the sums over all servers, so that it does not matter which of them leads.
+// footprint returns what can grow or run out: tasks, slices, maps and reservations. It sums over all servers, so that
+// it does not matter which of them leads. The probe job shows what other fields do to the cluster's behavior.
 func (s *Stage) footprint() map[string]int64 {
 	sums := map[string]int64{}
 	for node, role := range s.cluster.Roles() { //simvet:allow sums do not depend on the order
@@ -92,31 +70,35 @@ func (s *Stage) footprint() map[string]int64 {
 		for _, task := range s.World.Node(node).Tasks() {
 			sums["the number of tasks "+task]++
 		}
-		for field, n := range check.Footprint(role, mayDiffer()...) {
-			sums[field] += n
+		for field, n := range check.Footprint(role, mayDiffer()...) { //simvet:allow sums do not depend on the order
+			if strings.HasPrefix(field, "len(") || slices.Contains(reservations(), field) {
+				sums[field] += n
+			}
 		}
 	}
 	return sums
 }
 
+// reservations lists the numbers that count what a role has taken and must give back.
+func reservations() []string {
+	return []string{
+		"core.Mailbox.count", "rpc.call.live", "gate.budget.used", "gate.budgets.active", "gate.budgets.subscribers",
+		"gate.manager.free", "manager.Manager.free", "manager.member.held", "manager.member.sharing",
+		"worker.Worker.sending",
+	}
+}
+
 // mayDiffer lists what a cluster is meant to remember.
 func mayDiffer() []string {
 	return []string{
-		// Settings, counters and times.
+		// Settings, counters and who leads.
 		"gate.Config", "manager.Config", "worker.Config", "gate.counters", "manager.counters", "worker.counters",
-		"rpc.counters", "worker.requests", "core.Mailbox.refused", "role.Commands.Refused", "gate.term.accepted",
-		"queue.Queue.turn", "rpc.calls.number", "core.Instant", "manager.Manager.gateAnsweredAt",
-		"manager.member.stamp", "worker.leases.answered", "gate.members.vacancy", "store.Outage",
+		"rpc.counters", "worker.requests", "store.Leader", "job.Manager", "job.ManagerProfile",
 		// What only the rules of a role need.
 		"gate.rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
-		// Who leads, and the identities of processes.
-		"store.Leader", "store.Writer.Token", "job.Manager", "gate.manager.incarnation", "gate.members.earlierTerms",
-		"gate.members.lastIncarnation", "manager.Manager.boot", "manager.Manager.gateBoot",
-		"manager.Manager.incarnation", "manager.Manager.term", "manager.member.incarnation",
-		"worker.Worker.incarnation", "worker.managers.index", "job.ManagerProfile",
 		// Memory that is used again.
-		"core.Mailbox.items", "core.Mailbox.head", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free",
-		"rpc.call.id", "rpc.call.slot", "manager.Manager.encoded", "worker.Worker.encoded",
+		"core.Mailbox.items", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
+		"worker.Worker.encoded",
 		// Bounded lists that outlast jobs.
 		"gate.members.before", "gate.term.nextTries", "queue.Queue.turns", "manager.Manager.former",
 		"worker.tombstones",

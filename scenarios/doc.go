@@ -8,11 +8,13 @@
 // The files of this package are the scenarios, by family. A body runs on a Stage, whose cluster boots on a Host: a
 // simulated World, or this machine over TCP. Every second run takes some rare branches of core (core.Env.Rare). Below:
 //
-//	internal/invariant  what must hold, one file each, and the coverage states; all are on in every run
+//	internal/invariant  what must hold, one file each, and the coverage states; SCENARIOS.md defines them
 //	internal/model      the reference model: what a user must observe; every run is compared with it
+//	internal/settle     says why a cluster has not recovered yet; every run ends with that and a probe job (ending.go)
 //	internal/generate   draws jobs and policies from all features, for the generated scenarios
 //	internal/harness    boots gates, managers, workers and clients
 //	internal/topo       the names of the nodes
+//	internal/player     the program that cmd/demo builds with a mutant
 //
 // FromIncident makes a further scenario of the result of a real job.
 //

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 )
 
 //go:generate go test . -run=TestScenariosDocumentIsFresh -write
@@ -46,17 +48,44 @@ Every scenario runs in simulation under many schedules, and every run has three 
 2. **Invariants** compare the facts that different nodes note. For example, each request is counted once.
 3. **The reference model** compares what clients are told with what they have submitted and the target has received.
 
-The cluster must **settle** within four retries after its last fault: it is then where it would be without faults. A
-retry is the timeout of a call and the longest wait before the next one. That gives 28 s by default, and 3.2 s in the
-generated scenarios about recovery, whose last resorts take longer. Several gates add one and a half leases, and a lost
-worker adds the time until it has certainly stopped. The reference model counts only the time in which the
-cluster has settled. After mere crashes, the load of a cancelled job must stop sooner.
+A run is of one of three kinds, by the faults that it draws.
+
+| run | faults | what must hold |
+|---|---|---|
+| calm | none | exact results and exact times, by the reference model |
+| mild | [outages that cost nothing](docs/operating/outages.md) | the same result as without them |
+| harsh | any | all invariants but "same result" |
+
+Most runs of generated-mild are mild, and so are the scripts in testdata/scripts that do not say "harsh".
+
+Every simulated run ends in the same way. The faults stop, and servers that are down start again. Within two minutes
+the cluster must **settle**: its nodes hear from each other, each job has ended, its clients know that, and no load
+runs. Then a probe job on all cores must complete.
+
+Invariants about time give the cluster four retries after its last fault. A retry is the timeout of a call and the
+longest wait before the next one. That gives 28 s by default, and 3.2 s in the generated scenarios about recovery.
+Several gates add one and a half leases, and a lost worker adds the time until it has certainly stopped. After mere
+crashes, the load of a cancelled job must stop sooner.
 
 Each family names the three invariants that it tests most, and each scenario the faults that are injected besides
 the faults of its script.
 Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
 reaches one of its coverage states, or if one of its kinds of faults never takes effect. Its source has the states and
 the cluster.
+
+## Verdicts
+
+A report begins with the key of its failure. A key that is not listed here is a check in the body of its scenario, or
+[a failure of any simulation](sim/failure.go), such as a deadlock. Each check applies to every shape of cluster, unless
+its row says otherwise. Over TCP, there are no rules, no probe job, and no checks of durations, tasks, messages or a
+scenario's expectations.
+
+| key | what must hold |
+|---|---|
+| invariant: NAME, obligation: NAME | A role keeps its rule of that name; the report has the line. |
+| lost wake-up | No loop of a role sleeps while it has work. |
+| settled | After the faults, the cluster settles and accepts a new job. |
+| as new | The probe job completes. Where a scenario lets all jobs expire, no role holds more than at its start. |
 `
 
 const rareBranches = `
@@ -73,6 +102,12 @@ never taken.
 func Document(all []*Scenario, mutants func(id string) []string) string {
 	var b strings.Builder
 	b.WriteString(preface)
+	for _, d := range invariant.Definitions() {
+		if d.Applies != "" {
+			d.Rule += " It applies " + d.Applies + "."
+		}
+		fmt.Fprintf(&b, "| %s | %s |\n", d.Name, d.Rule)
+	}
 	var families []string // in the order of their first scenarios
 	checks := map[string][]string{}
 	for _, s := range all {

@@ -31,7 +31,7 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 		require.NoError(t, os.WriteFile(document, []byte(want), 0o644))
 		return
 	}
-	const checks = 150 // words that explain the checks
+	const checks = 1200 // words that explain the checks
 	assert.LessOrEqual(t, len(strings.Fields(want)), checks+33*len(scenarios.All()), "words; a scenario may take 33")
 	have, err := os.ReadFile(document)
 	require.NoError(t, err)

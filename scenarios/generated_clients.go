@@ -49,8 +49,6 @@ type generatedRun struct {
 	unattended bool
 	// faults injects the faults of the script; it may be nil.
 	faults func(env core.Env)
-	// last is what the first client does after its jobs; it may be nil.
-	last func(env core.Env, c *client.Client)
 	// hasDatacenter is set once a manager leads. Until then, the gate refuses a job for all datacenters.
 	hasDatacenter bool
 	// acting counts the actions of actNow, and the bursts of faults, that have not ended.
@@ -142,11 +140,8 @@ func (a *generatedClient) play() {
 	if a.audit.Ran(lateWorkerName) {
 		a.Run.Reached("a late worker ran load")
 	}
-	if a.index == 0 && a.last != nil {
-		a.last(a.env, a.client)
-	}
 	a.waitForRemoval(a.env)
-	for a.audit.Model.IsRecovering() { // The checks at the end are about a cluster that has settled.
+	for a.audit.Model.IsRecovering() || a.acting > 0 { // The checks at the end are about a cluster that has settled.
 		a.sleep(a.env, time.Second)
 	}
 }
@@ -182,7 +177,7 @@ func (g *generatedRun) actNow(label string, actions ...action) {
 func (s *Stage) submitDuringFailovers() {
 	const ms, maxLateJobs = time.Millisecond, 3
 	g, late := s.generated, 0
-	s.World.Observe(func(o sim.Observation) {
+	s.watch(func(o sim.Observation) {
 		switch o.Event.(type) {
 		case fact.Restored, fact.Leads, fact.Adopted:
 		default:

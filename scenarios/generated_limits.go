@@ -47,7 +47,7 @@ func generatedTightDeadlines() *Scenario {
 // monitor has the model look at every gate, manager and worker a few times, as their operator does. A client lists
 // the jobs whenever one gets its turn.
 func (s *Stage) monitor() {
-	s.World.Observe(func(o sim.Observation) {
+	s.watch(func(o sim.Observation) {
 		if f, is := o.Event.(fact.StartBegan); is {
 			s.World.After(0, "list", func() { s.generated.actNow("the turn of "+f.Job, listJobs) })
 		}

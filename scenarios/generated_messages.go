@@ -20,9 +20,6 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// settled is the key of a failure in which the cluster is not where it would be without faults.
-const settled = "settled"
-
 const (
 	shortJob, longJob = time.Second, 5 * time.Minute
 	// promptly is how long a settled cluster may take for a short job, or to end a cancelled one.
@@ -42,7 +39,7 @@ func generatedMessages() *Scenario {
 		Vary:       drawDeployment,
 		Body: func(s *Stage) {
 			r := &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}
-			s.World.Observe(r.observe)
+			s.watch(r.observe)
 			s.Client(0, r.play)
 			for _, node := range s.World.Nodes() {
 				node.SetStalls(sim.StallWeights{9400, 400, 200}) // none is long enough to excuse anything
@@ -122,11 +119,6 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 		r.act(userCancels)
 		r.awaitSettled(env)
 	}
-	r.total = 0
-	r.start(env, r.spec("probe", shortJob, uint32(r.Shape.Workers)*r.Shape.Cores))
-	probe := r.jobs[len(r.jobs)-1]
-	r.audit.ExpectCompleted(probe.Job())
-	r.await(env, probe.Session, promptly)
 }
 
 func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {

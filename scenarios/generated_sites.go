@@ -162,7 +162,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 		},
 	}
 	var waiting []func(core.Event) bool
-	b.World.Observe(func(o sim.Observation) {
+	b.watch(func(o sim.Observation) {
 		waiting = slices.DeleteFunc(waiting, func(ends func(core.Event) bool) bool { return ends(o.Event) })
 	})
 	for _, c := range b.changes {

@@ -19,7 +19,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/internal/incidents"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -120,7 +119,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	r.declareFaults()
 	r.withholdCores()
 	s.audit.WithoutCauses = check.Draw(s.Run, "without causes", true, true, true, true, true, true, true, false)
-	s.World.Observe(r.follow)
+	s.watch(r.follow)
 	return r
 }
 
@@ -197,7 +196,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 		})
 	}
 	const patience = 5 * time.Minute // the invariants have tighter bounds
-	gateLost := r.script.Has(eventkind.GateLost)
+	gateLost := r.script.Has(incident.GateLost)
 	for r.pending+r.open > 0 ||
 		r.endedAt == 0 && !gateLost && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
 		r.sleep(env, time.Second)
@@ -213,9 +212,6 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 		r.judge(result.State, result.Elapsed, result.Incident)
 	default: // the client has given up, as `run` does; its user would ask again
 		r.judgeStatus(env)
-	}
-	if check.Draw(r.Run, "another job follows", false, false, false, false, false, false, false, true) {
-		r.checkAftermath(env)
 	}
 }
 
@@ -256,7 +252,7 @@ func (r *incidentRun) judgeWithoutGate(env core.Env, session *client.Session) {
 // checkEndsSoon requires that a job does not wait for its deadline once the gate has all entries, and every node that
 // has to report an end is there. The reference model requires that only of short outages of single nodes.
 func (r *incidentRun) checkEndsSoon() {
-	isGone := func(f incidents.Fault) bool { return f.Permanent && !f.OfWorker() || f.Kind == eventkind.GateLost }
+	isGone := func(f incidents.Fault) bool { return f.Permanent && !f.OfWorker() || f.Kind == incident.GateLost }
 	if r.endedAt != 0 || len(r.attempts) == 0 || slices.ContainsFunc(r.script.Faults, isGone) {
 		return
 	}
@@ -277,18 +273,4 @@ func (r *incidentRun) checkEndsSoon() {
 		r.Run.Unreachable("a job ends after its load",
 			"job %s has not ended %v after its last entry and the last fault", r.job, within)
 	}
-}
-
-// checkAftermath starts the nodes that are down, and requires that a new job gets all cores and completes.
-func (r *incidentRun) checkAftermath(env core.Env) {
-	r.sleep(env, r.audit.SettleTime())
-	for _, node := range r.World.Nodes() {
-		if !node.Up() || !node.HasTasks() {
-			r.restart(node.Name(), false, 0, r.beginFault(node.Name(), crashWorker))
-		}
-	}
-	r.sleep(env, incidentRetention)
-	spec := r.Stage.job("afterwards", 20, time.Second)
-	spec.Workflows[0].Cores = uint32(r.Shape.Workers) * r.Shape.Cores
-	r.mustComplete(env, r.client, []protocol.JobSpec{spec})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/incidents"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -85,7 +84,7 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 		r.Host.Workload(topo.Client(0), label, func(env core.Env) { r.request(env, f.Kind, label) })
 	case f.OfWorker():
 		r.failWorkers(f, label, lasts)
-	case f.Permanent && (f.Kind == incident.GateReplaced || f.Kind == eventkind.GateLost):
+	case f.Permanent && (f.Kind == incident.GateReplaced || f.Kind == incident.GateLost):
 		r.loseForGood(f, r.audit.Shape.GateNames(), r.script.GateTimeout+incidentReconnect)
 	case f.Permanent:
 		r.loseForGood(f, r.audit.Shape.ManagersOf(datacenter), r.script.Dead+r.script.Grace)
@@ -97,12 +96,12 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 			r.failLedger(env, lasts)
 			healed()
 		})
-	case f.Kind == eventkind.GateStalled:
+	case f.Kind == incident.GateStalled:
 		r.pause(gate, lasts, r.beginFault("", crashGate))
 	case f.Kind == incident.GateReplaced && r.Shape.Gates > 0:
 		r.takeDownStandbys(f, gate, r.audit.Shape.GateNames(), lasts)
 		r.silence(f, label, gate, []string{topo.Ledger}, lasts)
-	case f.Kind == incident.GateReplaced, f.Kind == eventkind.GateLost:
+	case f.Kind == incident.GateReplaced, f.Kind == incident.GateLost:
 		r.takeDown(gate, f.Graceful, lasts, r.beginFault("", crashGate))
 	case f.Kind == incident.ManagerRestarted:
 		r.takeDown(manager, f.Graceful, lasts, r.beginFault("", crashManager))

@@ -4,14 +4,14 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
 // withholdCores keeps the workers of a datacenter from booting, if the job of an incident has waited for cores.
 func (r *incidentRun) withholdCores() {
-	if !r.script.Has(eventkind.QueuedForCores) {
+	if !r.script.Has(incident.QueuedForCores) {
 		return
 	}
 	r.World.After(0, "no cores", func() {
@@ -31,7 +31,7 @@ func (r *incidentRun) withholdCores() {
 // submitBlocker submits a job that has the target of an incident's job, if that has waited for other jobs. The blocker
 // runs until it is cancelled.
 func (r *incidentRun) submitBlocker(env core.Env, blocked *protocol.JobSpec) {
-	if !r.script.Has(eventkind.Queued) {
+	if !r.script.Has(incident.Queued) {
 		return
 	}
 	spec := r.Stage.job("blocker", uint64(r.Shape.Datacenters), blocked.QueueWait+10*time.Second)

@@ -17,7 +17,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/incidents"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -116,7 +115,7 @@ func workerOutages() []outage {
 		},
 	}, {
 		row: stalls, name: "stalled", load: 18 * s, happen: func(a actor) { a.pauseFor(8, "w-a2") },
-		outcome: allCounted, events: []dated{{eventkind.WorkerSilent, 5, 13}},
+		outcome: allCounted, events: []dated{{incident.WorkerSilent, 5, 13}},
 	}, {
 		row: "a worker gets SIGTERM", name: "terminated", load: 26 * s, happen: func(a actor) { a.terminate("w-a1") },
 		outcome: continuedExactly, events: []dated{{incident.WorkerLeft, 5, 20}, {incident.SuccessorOpened, 20, 20}},
@@ -125,14 +124,14 @@ func workerOutages() []outage {
 		cores: 1, happen: func(a actor) { a.kill("w-b1", "w-b2") },
 		outcome: partial,
 		events: []dated{
-			{incident.WorkerLost, 5, 21}, {eventkind.IdleLost, 5, 21}, {eventkind.NoWorkers, 5, ongoing},
+			{incident.WorkerLost, 5, 21}, {incident.IdleLost, 5, 21}, {incident.NoWorkers, 5, ongoing},
 		},
 	}, {
 		row: "all workers of a datacenter", name: "more than a run has", shape: Shape{Datacenters: 2, Workers: 5},
 		load: 24 * s, cores: 1, happen: func(a actor) { a.kill("w-b1", "w-b2", "w-b3", "w-b4", "w-b5") },
 		outcome: partial,
-		events: append(slices.Repeat([]dated{{eventkind.IdleLost, 5, 21}}, 4),
-			dated{incident.WorkerLost, 5, 21}, dated{eventkind.NoWorkers, 5, ongoing}),
+		events: append(slices.Repeat([]dated{{incident.IdleLost, 5, 21}}, 4),
+			dated{incident.WorkerLost, 5, 21}, dated{incident.NoWorkers, 5, ongoing}),
 	}}
 }
 
@@ -165,7 +164,7 @@ func gateOutages() []outage {
 	resumed := []dated{{incident.WorkerCutOff, 36, 45}, {incident.SuccessorOpened, 45, 45}}
 	return []outage{{
 		row: brief, name: "stall", load: 20 * s, happen: func(a actor) { a.pauseFor(12, "g1") },
-		outcome: allCounted, events: []dated{{eventkind.GateStalled, 5, 17}},
+		outcome: allCounted, events: []dated{{incident.GateStalled, 5, 17}},
 	}, {
 		row: brief, name: "restart", shape: withLedgerFile(), load: 14 * s,
 		happen:  func(a actor) { a.killFor(2, "g1") },
@@ -188,10 +187,10 @@ func gateOutages() []outage {
 		},
 	}, {
 		row: gone, name: "gone", load: 20 * s, happen: func(a actor) { a.kill("g1") },
-		outcome: "still RUNNING", events: []dated{{eventkind.GateLost, 5, ongoing}},
+		outcome: "still RUNNING", events: []dated{{incident.GateLost, 5, ongoing}},
 	}, {
 		row: gone, name: "restart", load: 20 * s, happen: func(a actor) { a.killFor(0.2, "g1") },
-		outcome: "still RUNNING", events: []dated{{eventkind.GateLost, 5, 5.2}},
+		outcome: "still RUNNING", events: []dated{{incident.GateLost, 5, 5.2}},
 	}, {
 		row: stopped, name: "without a ledger", load: 30 * s, happen: func(a actor) { a.terminate("g1") },
 		outcome: "CANCELLED, all requests accounted for", events: []dated{{incident.GateStopped, 5, 20}},
@@ -210,14 +209,14 @@ func otherOutages() []outage {
 	const s = time.Second
 	return []outage{{
 		name: "a job hangs in the queue", load: 5 * s, blocked: 12 * s, happen: func(a actor) { a.wait(3) }, asks: true,
-		outcome: stillQueued, events: []dated{{eventkind.Queued, 0, ongoing}},
+		outcome: stillQueued, events: []dated{{incident.Queued, 0, ongoing}},
 	}, {
 		name: "a gate restarts while a job waits", shape: withLedgerFile(), load: 5 * s, blocked: 30 * s,
 		happen: func(a actor) {
 			a.wait(15)
 			a.killFor(0.2, "g1")
 		},
-		outcome: allCounted, events: []dated{{eventkind.Queued, 0, 31}, {incident.GateReplaced, 20, 20.2}},
+		outcome: allCounted, events: []dated{{incident.Queued, 0, 31}, {incident.GateReplaced, 20, 20.2}},
 	}, {
 		name: "a gate restarts while its only job waits for cores", shape: withLedgerFile(), load: 5 * s, cores: 9,
 		happen: func(a actor) {
@@ -225,7 +224,7 @@ func otherOutages() []outage {
 			a.killFor(0.2, "g1")
 		},
 		outcome: "TIMEOUT in the queue, before any load",
-		events:  []dated{{eventkind.QueuedForCores, 0, ongoing}, {incident.GateReplaced, 15, 15.2}},
+		events:  []dated{{incident.QueuedForCores, 0, ongoing}, {incident.GateReplaced, 15, 15.2}},
 	}, {
 		name: "a job is cancelled while etcd hangs", shape: Shape{Gates: 2}, load: 30 * s,
 		happen: func(a actor) {

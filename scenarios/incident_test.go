@@ -12,7 +12,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/incidents"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -39,13 +38,13 @@ var injectedKinds = []incident.Kind{
 	incident.ManagerSilent, incident.ManagerStopped, incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft,
 	incident.WorkerCutOff, incident.Throttle, incident.Batch, incident.Reject, incident.Cancelled,
 	incident.RateChanged, incident.Paused, incident.GateStopped, incident.Resumed,
-	eventkind.Queued, eventkind.QueuedForCores, eventkind.GateStalled, eventkind.GateLost, eventkind.WorkerSilent,
-	eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft, eventkind.NoWorkers,
+	incident.Queued, incident.QueuedForCores, incident.GateStalled, incident.GateLost, incident.WorkerSilent,
+	incident.IdleSilent, incident.IdleLost, incident.IdleLeft, incident.NoWorkers,
 }
 
 func smallRecord() incident.Record {
 	return incident.Record{
-		Version: 1, Revision: eventkind.Revision, Started: 1, Durable: true, Deadline: 30_000,
+		Version: 1, Revision: 1, Started: 1, Durable: true, Deadline: 30_000,
 		LostWorkers: "redispatch",
 		Workflows:   []incident.Workflow{{Duration: 12_000, Arrivals: 100, Cores: 2}},
 		Datacenters: []incident.Datacenter{{Name: "a", Workers: 2, Cores: 2, Dead: 6000}},
@@ -54,7 +53,7 @@ func smallRecord() incident.Record {
 
 func checkRecord(t *testing.T, r incident.Record, o simtest.Options) {
 	for _, e := range r.Events {
-		if e.Kind == eventkind.Queued || e.Kind == eventkind.QueuedForCores {
+		if e.Kind == incident.Queued || e.Kind == incident.QueuedForCores {
 			r.Started = e.Until
 		}
 	}
@@ -78,9 +77,9 @@ func TestEachEventOfAnIncidentRecursInItsRuns(t *testing.T) {
 				r.Events[0].Ongoing = true
 			case incident.GateStopped:
 				r.Durable = false
-			case eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft:
+			case incident.IdleSilent, incident.IdleLost, incident.IdleLeft:
 				r.Workflows[0].Cores = 1
-			case eventkind.NoWorkers:
+			case incident.NoWorkers:
 				r.Workflows[0].Cores, r.Events[0].Ongoing = 1, true
 				r.Events = append(r.Events,
 					incident.Event{Kind: incident.WorkerLost, From: 2000, Until: 7000, Datacenter: "a"})
@@ -97,7 +96,7 @@ func TestEachEventOfAnIncidentRecursInItsRuns(t *testing.T) {
 func TestAGateThatReturnsAfterItsClientGaveUpRaisesNoAlarm(t *testing.T) {
 	need.Long(t)
 	r := smallRecord()
-	r.Events = []incident.Event{{Kind: eventkind.GateStalled, From: 2000, Until: 62_000}}
+	r.Events = []incident.Event{{Kind: incident.GateStalled, From: 2000, Until: 62_000}}
 	checkRecord(t, r, simtest.Options{Seeds: 4})
 }
 

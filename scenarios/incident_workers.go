@@ -7,14 +7,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/incidents"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 // isSilence reports whether the worker of a kind of fault lives on.
 func isSilence(kind incident.Kind) bool {
-	return kind == incident.WorkerCutOff || kind == eventkind.WorkerSilent || kind == eventkind.IdleSilent
+	return kind == incident.WorkerCutOff || kind == incident.WorkerSilent || kind == incident.IdleSilent
 }
 
 // failWorkers injects a fault of an incident into the workers that it selects.
@@ -31,7 +30,7 @@ func (r *incidentRun) failWorkers(f incidents.Fault, label string, lasts time.Du
 			r.separate(worker, managers, lasts, r.beginFault(worker, isolateWorker))
 		}
 	}
-	if f.Kind == eventkind.NoWorkers && !f.Permanent {
+	if f.Kind == incident.NoWorkers && !f.Permanent {
 		healed := r.beginFault("", crashWorker)
 		r.World.After(lasts, "a worker joins", func() {
 			r.ensureWorker(f.Datacenter)
@@ -57,7 +56,7 @@ func (r *incidentRun) victimsOf(f incidents.Fault) []string {
 			return a.Worker == worker && a.finalAt == 0
 		})
 	})
-	if f.Kind == eventkind.NoWorkers || len(idle) == 0 {
+	if f.Kind == incident.NoWorkers || len(idle) == 0 {
 		return slices.DeleteFunc(idle, func(worker string) bool { return slices.Contains(r.victims, worker) })
 	}
 	return []string{idle[len(idle)-1-f.Shard%len(idle)]} // managers choose the first ones for load

@@ -57,17 +57,6 @@ func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.Jo
 	}
 }
 
-// mustRecover runs a job of one core when the last fault has been over for long enough that every node is back. The
-// job must complete.
-func (s *Stage) mustRecover(env core.Env, c *client.Client) {
-	for s.World.Now() < s.World.FaultsEnd()+s.audit.SettleTime() {
-		s.sleep(env, time.Second)
-	}
-	spec := s.job("recovered", 20, time.Second)
-	spec.Workflows[0].Cores = 1
-	s.mustComplete(env, c, []protocol.JobSpec{spec})
-}
-
 // slow makes a node's processor slow, if the host can do that, so that its tasks interleave.
 func (s *Stage) slow(node string) {
 	if s.World != nil {

@@ -57,7 +57,6 @@ func managerRestarts() *Scenario {
 				all := s.job("j-3", 20, time.Second) // it needs every core that was allocated before
 				all.Workflows[0].Cores = 4
 				s.runTogether(env, c, []protocol.JobSpec{all})
-				s.mustRecover(env, c)
 				s.waitForRemoval(env)
 			})
 		},

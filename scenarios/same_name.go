@@ -43,7 +43,7 @@ func sameName() *Scenario {
 				older, newer = topo.Manager(0), otherManager
 			}
 			registered := !ofWorker // either manager may be the first
-			s.World.Observe(func(o check.Observation) {
+			s.watch(func(o check.Observation) {
 				f, ok := o.Event.(fact.Heartbeat)
 				registered = registered || ok && f.Answered && o.Node == older
 			})

@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/worker"
-	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -69,7 +68,7 @@ type Engine struct {
 }
 
 // Play runs the scenario in a new World, as campaigns do: the cluster, whose nodes take rare branches, the
-// workload, the faults and every invariant.
+// workload, the faults and every invariant. Then the faults stop, the cluster must settle, and a new job must complete.
 func (sc *Scenario) Play(r *check.Run) {
 	config := sim.Config{Network: sim.NetworkConfig{Describe: rpc.Describe}, Rare: sc.ID}
 	// The model requires less of a run with rare branches, so generated scenarios take them less often.
@@ -83,6 +82,7 @@ func (sc *Scenario) Play(r *check.Run) {
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
 	s.drawSavings(sc)
+	s.endBySettling()
 	sc.start(s)
 	if len(sc.Faults) > 0 {
 		if err := world.Inject(sc.faults(s)); err != nil {
@@ -112,12 +112,7 @@ func (sc *Scenario) start(s *Stage) {
 
 // faults returns the faults of the scenario. Crashes and stops target workers, unless Aim changes that.
 func (sc *Scenario) faults(s *Stage) sim.Faults {
-	var workers []string
-	for dc := range s.Shape.Datacenters {
-		for i := range s.Shape.Workers {
-			workers = append(workers, topo.Worker(dc, i))
-		}
-	}
+	workers := s.audit.Shape.WorkerNames()
 	f := sim.Faults{
 		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil, NoSwarm: sc.noSwarm,
 		Nodes: map[sim.FaultKind][]string{

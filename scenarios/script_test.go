@@ -24,7 +24,8 @@ import (
 
 // TestScripts runs the scripts in testdata/scripts, each in a World of its own without delays or faults other
 // than those in the script, and with every invariant on. -rewrite replaces the expected output. A script's first
-// command is cluster; the commands are methods in script_*_test.go.
+// command is cluster; the commands are methods in script_*_test.go. Unless cluster has the argument harsh, each job
+// must have the result that it would have without faults.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "../testdata/scripts", func(t *testing.T, path string) {
 		p := &play{verbs: verbs}
@@ -73,6 +74,7 @@ type script struct {
 	fills  map[string]float64 // by manager: the external pressure on it
 	facts  facts
 	cut    bool // some nodes cannot reach others
+	mild   bool // its jobs must have the same result as without its faults
 }
 
 // verb is a command. It returns its output; empty output is shown as ok.
@@ -142,7 +144,11 @@ func (p *play) cluster(t *testing.T, d *datadriven.TestData) string {
 	gates, cores, disks := 1, 2, 0
 	s := &script{fills: map[string]float64{}}
 	shape := Shape{Datacenters: 1, Workers: 1, Clients: 1}
+	s.mild = !d.HasArg("harsh")
 	for _, arg := range d.CmdArgs {
+		if arg.Key == "harsh" {
+			continue
+		}
 		n, known := map[string]*int{
 			"gates": &gates, "datacenters": &shape.Datacenters, "workers": &shape.Workers, "cores": &cores,
 			"disks": &disks,
@@ -174,7 +180,7 @@ func (p *play) cluster(t *testing.T, d *datadriven.TestData) string {
 
 // play is the scenario's body.
 func (p *play) play(s *script, stage *Stage) {
-	s.Stage = stage
+	s.Stage, stage.audit.Mild = stage, s.mild
 	stage.World.Observe(s.observe)
 	stage.Client(0, func(env core.Env, c *client.Client) {
 		s.env, s.client, s.facts.matchedSignal = env, c, env.NewSignal()
@@ -183,6 +189,7 @@ func (p *play) play(s *script, stage *Stage) {
 			p.answers <- s.run(p.verbs[d.Cmd], d)
 			s.disturb()
 		}
+		s.audit.Disturbed = min(s.audit.Disturbed, s.World.Now())
 	})
 }
 

@@ -65,7 +65,7 @@ func managerDiesAtDispatch() *Scenario {
 		Invariants: []string{invariant.Reference, invariant.Liveness},
 		Sometimes:  []string{"a job was PARTIAL"},
 		Body: func(s *Stage) {
-			s.World.Observe(func(o sim.Observation) {
+			s.watch(func(o sim.Observation) {
 				if _, is := o.Event.(fact.Assigned); is {
 					s.World.After(0, "crash", s.World.Node(topo.Manager(1)).Crash)
 				}
@@ -93,7 +93,7 @@ func lastEntriesAreLost() *Scenario {
 		Body: func(s *Stage) {
 			relays := sim.Link{From: topo.Manager(0), To: topo.Gate}
 			breaks := check.Draw(s.Run, "the connection to the gate breaks", false, false, true)
-			s.World.Observe(func(o sim.Observation) {
+			s.watch(func(o sim.Observation) {
 				if _, is := o.Event.(fact.LoadEnded); !is {
 					return
 				}

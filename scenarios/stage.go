@@ -31,11 +31,13 @@ type Stage struct {
 	audit   *invariant.Audit
 	cluster *harness.Cluster
 
-	sharedJob atomic.Pointer[string] // the id of a job that one client submits and others follow
-	saved     savings                // what this run leaves out
-	generated *generatedRun          // of a generated scenario
-	incident  *incidentRun           // of the scenario of an incident
-	aim       func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
+	sharedJob  atomic.Pointer[string] // the id of a job that one client submits and others follow
+	saved      savings                // what this run leaves out
+	generated  *generatedRun          // of a generated scenario
+	incident   *incidentRun           // of the scenario of an incident
+	aim        func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
+	afterProbe func(core.Env)         // the last check of the run; may be nil
+	mild       *mildRun               // of generated-mild
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.
@@ -86,6 +88,7 @@ func (s *Stage) configure() {
 			if shape.Manager != nil {
 				shape.Manager(s, dc, c)
 			}
+			c.ExtraFill = s.untilSettling(c.ExtraFill)
 		},
 		Worker: func(c *worker.Config) {
 			if shape.Worker != nil {
@@ -190,12 +193,10 @@ func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration
 	return result, err == nil
 }
 
-// awaitCompleted waits for a job that must complete. With one gate, the liveness invariant checks that.
+// awaitCompleted waits for a job that must complete.
 func (s *Stage) awaitCompleted(env core.Env, session *client.Session) {
-	result, ok := s.await(env, session, longEnough)
-	if s.Shape.Gates > 0 && ok && result.State != protocol.JobCompleted {
-		s.Run.Errorf("job %s is %v, must be COMPLETED: %s", session.Job(), result.State, result.Message)
-	}
+	s.audit.ExpectCompleted(session.Job())
+	s.await(env, session, longEnough)
 }
 
 func number(i int) string { return strconv.Itoa(i + 1) }

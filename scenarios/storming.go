@@ -42,7 +42,7 @@ func registrationStorm() *Scenario {
 		Sometimes:  []string{"a registration was made again", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			sent, registered := map[string]int{}, map[string]bool{}
-			s.World.Observe(func(o check.Observation) {
+			s.watch(func(o check.Observation) {
 				if f, ok := o.Event.(fact.Heartbeat); ok {
 					sent[o.Node]++
 					if f.Answered {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // StatusWithIncident is Status with the job's incident record, which is nil from a gate of an earlier version. The gate
@@ -35,7 +34,7 @@ func (s *Session) recordSoFar() *incident.Record {
 		return &r
 	}
 	from := status.Elapsed + s.lastMessage.Sub(s.statusAt)
-	lost := incident.Event{Kind: eventkind.GateLost, From: incident.MillisOf(from), Ongoing: gone}
+	lost := incident.Event{Kind: incident.GateLost, From: incident.MillisOf(from), Ongoing: gone}
 	lost.Until = lost.From
 	if !gone { // it may have been away for longer, until the session asked again
 		lost.Until += incident.MillisOf(max(s.failedAt.Sub(s.lastMessage), 0))

@@ -11,7 +11,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // recordProfile keeps what incident records need of a hello, before its sender takes the place of x.
@@ -101,7 +100,7 @@ func (h *handle) addConditions(now *job.Now) {
 				job.Outage{Kind: kind, From: at(a.from), Until: at(a.until), Ongoing: ongoing})
 		}
 	}
-	add(eventkind.GateStalled, h.stall, false)
+	add(incident.GateStalled, h.stall, false)
 	add(incident.LedgerFailed, h.ledgerOutage, false)
 	if o, found := h.writer.LatestOutage(); found {
 		add(incident.LedgerFailed, absence{o.From, o.Until}, o.Ongoing)

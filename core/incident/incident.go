@@ -145,6 +145,19 @@ const (
 	Resumed          Kind = "resumed"
 )
 
+// The kinds of events from revision 1 on. An idle worker runs no load of the job, but might have taken some over.
+const (
+	Queued         Kind = "queued"           // a workflow waits for other jobs
+	QueuedForCores Kind = "queued for cores" // it waits for a datacenter that is absent or too small
+	GateStalled    Kind = "gate stalled"     // its process did not run
+	GateLost       Kind = "gate lost"        // the client has given it up, or it has forgotten the job
+	WorkerSilent   Kind = "worker silent"    // it has stalled or is cut off, and has not been given up
+	IdleSilent     Kind = "idle worker silent"
+	IdleLost       Kind = "idle worker lost"
+	IdleLeft       Kind = "idle worker left"
+	NoWorkers      Kind = "no workers" // a datacenter has lost its last worker
+)
+
 // Event is something that has happened to a job. The loss of a node lasts from its last sign of life until it was
 // replaced or given up.
 type Event struct {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/incident"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // maxAbsences bounds the absences in a heartbeat.
@@ -45,7 +44,7 @@ func (l *absences) update(all members, now core.Instant, wall time.Time, keep ti
 		}
 	}
 	for _, x := range all {
-		e := incident.Event{Kind: eventkind.WorkerSilent, Worker: x.name, Ongoing: true}
+		e := incident.Event{Kind: incident.WorkerSilent, Worker: x.name, Ongoing: true}
 		switch {
 		case x.leaving && !x.reportedLeaving:
 			e.Kind, e.Ongoing, x.reportedLeaving = incident.WorkerLeft, false, true

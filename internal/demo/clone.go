@@ -17,7 +17,7 @@ import (
 // Folders of a clone.
 const (
 	mutantsFolder = "testdata/mutants"
-	playerFolder  = "internal/demo/player"
+	playerFolder  = "scenarios/internal/player"
 	outFolder     = "out/demo"
 )
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // Fault is something that a script does to the cluster or the job.
@@ -32,15 +31,15 @@ func managerKinds() []incident.Kind {
 func workerKinds() []incident.Kind {
 	return []incident.Kind{
 		incident.WorkerLost, incident.WorkerRestarted, incident.WorkerLeft, incident.WorkerCutOff,
-		eventkind.WorkerSilent,
+		incident.WorkerSilent,
 	}
 }
 
 func idleKinds() []incident.Kind {
-	return []incident.Kind{eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft, eventkind.NoWorkers}
+	return []incident.Kind{incident.IdleSilent, incident.IdleLost, incident.IdleLeft, incident.NoWorkers}
 }
 
-func queueKinds() []incident.Kind { return []incident.Kind{eventkind.Queued, eventkind.QueuedForCores} }
+func queueKinds() []incident.Kind { return []incident.Kind{incident.Queued, incident.QueuedForCores} }
 
 func levelKinds() []incident.Kind {
 	return []incident.Kind{incident.Throttle, incident.Batch, incident.Reject}
@@ -142,7 +141,7 @@ func (in *Incident) faults(s *Script) (faults []Fault) {
 // waitedLater reports whether a workflow has waited for other jobs after the load of the job had begun.
 func (in *Incident) waitedLater() bool {
 	return in.Record.Started > 0 && slices.ContainsFunc(in.Record.Events, func(e incident.Event) bool {
-		return e.Kind == eventkind.Queued && e.From >= in.Record.Started && (in.end(e)-e.From).Duration() > dispatch
+		return e.Kind == incident.Queued && e.From >= in.Record.Started && (in.end(e)-e.From).Duration() > dispatch
 	})
 }
 
@@ -162,7 +161,7 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 		Workflow: int(e.Workflow), Shard: int(e.Shard),
 	}
 	switch e.Kind {
-	case incident.SuccessorOpened, incident.WorkerReturned, eventkind.Queued, eventkind.QueuedForCores:
+	case incident.SuccessorOpened, incident.WorkerReturned, incident.Queued, incident.QueuedForCores:
 		return f, false
 	case incident.GateStopped:
 		f.Kind, f.Graceful, f.Permanent = incident.GateReplaced, true, true
@@ -171,7 +170,7 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 	case incident.GateReplaced:
 		f.Graceful = in.find("", e.From-1000, e.Until, incident.GateStopped) != nil
 		return in.failoverOf(e, f)
-	case eventkind.GateLost:
+	case incident.GateLost:
 		f.Permanent = e.Ongoing || in.Record.Durable // a simulated gate does not lose its ledger
 	case incident.ManagerStopped:
 		f.Kind, f.Graceful, f.Permanent = incident.ManagerRestarted, true, true
@@ -192,10 +191,10 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 		f.Graceful, f.Permanent, f.From = true, true, f.Until-HandOver
 	case incident.WorkerLost, incident.WorkerCutOff:
 		return in.lossOf(e, f)
-	case eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft, eventkind.NoWorkers:
+	case incident.IdleSilent, incident.IdleLost, incident.IdleLeft, incident.NoWorkers:
 		return in.idleFaultOf(e, f, s)
-	case incident.LedgerFailed, incident.Throttle, incident.Batch, incident.Reject, eventkind.WorkerSilent,
-		eventkind.GateStalled:
+	case incident.LedgerFailed, incident.Throttle, incident.Batch, incident.Reject, incident.WorkerSilent,
+		incident.GateStalled:
 		if e.Ongoing {
 			f.Until = in.end(e).Duration() + time.Second
 		}
@@ -230,10 +229,10 @@ func (in *Incident) failoverOf(e incident.Event, f Fault) (_ Fault, isCause bool
 // idleFaultOf returns the fault of one idle worker, or of all in a datacenter.
 func (in *Incident) idleFaultOf(e incident.Event, f Fault, s *Script) (_ Fault, isCause bool) {
 	r := &in.Record
-	if e.Kind != eventkind.IdleSilent && (r.Started == 0 || !e.Ongoing && e.Until <= r.Started) {
+	if e.Kind != incident.IdleSilent && (r.Started == 0 || !e.Ongoing && e.Until <= r.Started) {
 		return f, false // the record's datacenter is already without these workers
 	}
-	if e.Kind == eventkind.NoWorkers {
+	if e.Kind == incident.NoWorkers {
 		f.Permanent = e.Ongoing
 		return f, true
 	}
@@ -249,7 +248,7 @@ func (in *Incident) idleFaultOf(e incident.Event, f Fault, s *Script) (_ Fault, 
 		}
 	}
 	f.Shard, f.Until = max(slices.Index(names, e.Worker), 0), in.end(e).Duration()
-	f.Permanent, f.Graceful = e.Kind != eventkind.IdleSilent, e.Kind == eventkind.IdleLeft
+	f.Permanent, f.Graceful = e.Kind != incident.IdleSilent, e.Kind == incident.IdleLeft
 	return f, true
 }
 
@@ -271,7 +270,7 @@ func (in *Incident) lossOf(e incident.Event, f Fault) (_ Fault, isCause bool) {
 	isLong := func(outage *incident.Event) bool {
 		return outage != nil && outage.Until-outage.From >= (d.Dead+d.Grace)/2
 	}
-	gate := in.find("", from, e.Until, incident.GateReplaced, eventkind.GateStalled)
+	gate := in.find("", from, e.Until, incident.GateReplaced, incident.GateStalled)
 	if in.Record.Revision > 0 && isLong(gate) {
 		return f, false
 	}

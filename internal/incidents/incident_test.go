@@ -13,7 +13,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // large is a job of ten hours on 200 workers.
@@ -109,10 +108,10 @@ func TestARunIsJudgedByPhaseEventsAndLoad(t *testing.T) {
 			Planned:     100, Sent: j.percent, Events: j.events,
 		}
 	}
-	stall := []incident.Event{{Kind: eventkind.WorkerSilent, From: 2000, Until: 9000, Datacenter: "a"}}
+	stall := []incident.Event{{Kind: incident.WorkerSilent, From: 2000, Until: 9000, Datacenter: "a"}}
 	lost := []incident.Event{{Kind: incident.WorkerLost, From: 2000, Until: 18_000, Datacenter: "a"}}
 	replaced := []incident.Event{lost[0], {Kind: incident.SuccessorOpened, From: 18_000, Until: 18_000}}
-	later := []incident.Event{{Kind: eventkind.Queued, From: 1000, Until: 9000}}
+	later := []incident.Event{{Kind: incident.Queued, From: 1000, Until: 9000}}
 	const queued, running, done = protocol.JobQueued, protocol.JobRunning, protocol.JobCompleted
 	for name, c := range map[string]struct {
 		real, run job

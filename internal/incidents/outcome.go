@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // Outcome is the phase that a job has reached. It does not depend on the size of the job.
@@ -79,7 +78,7 @@ func (in *Incident) causes(faults []Fault) (kinds []incident.Kind) {
 }
 
 // laterWait stands for a wait in the queue that no fault causes.
-const laterWait = eventkind.Queued + " (a later workflow)"
+const laterWait = incident.Queued + " (a later workflow)"
 
 // expectation is what a run must have in common with the incident.
 type expectation struct {

@@ -13,7 +13,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -212,7 +211,7 @@ func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
 			shards[f.Datacenter] = seen
 		}
 		f.Shard = (seen[0] + slices.Index(seen, f.Shard)) % min(s.Workers, int(workflows[f.Workflow].Cores))
-		emptied := func(o Fault) bool { return o.Kind == eventkind.NoWorkers && o.Datacenter == f.Datacenter }
+		emptied := func(o Fault) bool { return o.Kind == incident.NoWorkers && o.Datacenter == f.Datacenter }
 		if f.Permanent && !slices.ContainsFunc(s.Faults, emptied) {
 			lost[f.Datacenter]++
 			f.Permanent = lost[f.Datacenter] < s.Workers || !in.hadSuccessor()
@@ -277,7 +276,7 @@ func (s *Script) shortenTimes(in *Incident, workflows []incident.Workflow) *time
 		points = append(points, min(t.observed, t.end))
 	}
 	t.short = shorten(t.faults, points)
-	if !in.state().Terminal() && !s.Has(eventkind.GateLost) {
+	if !in.state().Terminal() && !s.Has(incident.GateLost) {
 		s.Observed = t.short(t.observed)
 	}
 	if short := t.span(t.begin, t.end); short < t.end-t.begin {

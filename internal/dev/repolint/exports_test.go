@@ -17,9 +17,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// Whatever a release exports must keep working, so only the supported packages may export more. Fields are exempt,
-// because messages and stored records have to grow. With -record, the test saves the exports for a new release. It
-// cannot read the release's *.api, whose format needs a later golang.org/x/tools than this module requires.
+// Whatever a release exports must keep working, so only the supported packages may export more. Fields and the
+// constants of a package's types are exempt, because messages and stored records have to grow. With -record, the test
+// saves the exports for a new release. It cannot read the release's *.api, whose format needs a later
+// golang.org/x/tools than this module requires.
 func TestOnlySupportedPackagesGainExports(t *testing.T) {
 	now := map[string][]string{} // by folder
 	for _, s := range ours(t) {
@@ -66,13 +67,20 @@ func exportedNames(file *ast.File) []string {
 			names = append(names, prefix+name.Name)
 		}
 	}
+	isConstant := false
 	ast.Inspect(file, func(node ast.Node) bool {
 		switch node := node.(type) {
-		case *ast.File, *ast.GenDecl:
+		case *ast.File:
+			return true
+		case *ast.GenDecl:
+			isConstant = node.Tok == token.CONST
 			return true
 		case *ast.TypeSpec:
 			add("", node.Name)
 		case *ast.ValueSpec:
+			if of, isNamed := node.Type.(*ast.Ident); isConstant && isNamed && of.IsExported() {
+				break
+			}
 			for _, name := range node.Names {
 				add("", name)
 			}

@@ -39,7 +39,8 @@ func TestLibrariesForTestsDoNotLinkTheGoTools(t *testing.T) {
 // A new user waits until these are compiled: the demo, and the player that it builds.
 func TestTheDemoLinksNoLargeLibrary(t *testing.T) {
 	const foreign = `{{if and .Module (not .Module.Main)}}{{.ImportPath}}{{end}}`
-	linked, err := exec.Command("go", "list", "-deps", "-f", foreign, "./cmd/demo", "./internal/demo/player").Output()
+	linked, err := exec.Command("go", "list", "-deps", "-f", foreign,
+		"./cmd/demo", "./scenarios/internal/player").Output()
 	require.NoError(t, err)
 	require.NotEmpty(t, linked)
 	small := []string{

@@ -2,7 +2,10 @@ package repolint
 
 import (
 	"go/ast"
+	"os"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,5 +38,21 @@ func TestMutantsStillApply(t *testing.T) {
 		if test := path.Clean(m.Test.Package) + " " + name; !tests[test] {
 			t.Errorf("mutant %s: there is no test %s to catch it", m.ID, test)
 		}
+	}
+}
+
+// CI compares a mutant of a scenario with its row, so without one it would not notice that it is found later.
+func TestTheScoreHasEachMutantOfAScenario(t *testing.T) {
+	mutants, err := mutate.Load("testdata/mutants")
+	require.NoError(t, err)
+	page, err := os.ReadFile("testdata/mutants/SCORE.md")
+	require.NoError(t, err)
+	record, err := mutate.ReadRecord(strings.NewReader(string(page)))
+	require.NoError(t, err)
+	mutants = slices.DeleteFunc(mutants, func(m mutate.Mutant) bool { return m.Scenario == "" })
+	require.Empty(t, record.Stale(mutants), "run make score")
+	for _, m := range mutants {
+		row := regexp.QuoteMeta("| "+m.ID+" |") + ".*" + regexp.QuoteMeta("| "+m.Invariant+" ("+m.Scenario+") |")
+		require.True(t, regexp.MustCompile(row).Match(page), "the row of %s names another check: run make score", m.ID)
 	}
 }

@@ -176,6 +176,17 @@ func TestMarkdownLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
+func TestMarkdownTablesHaveHeaders(t *testing.T) {
+	headless := regexp.MustCompile(`(?m)^[^|\n]*\n(\| ?:?-{3,}:? ?)+\|$`)
+	for _, name := range files() {
+		if strings.HasSuffix(name, ".md") {
+			text, err := os.ReadFile(name)
+			require.NoError(t, err)
+			require.False(t, headless.Match(text), "%s has a table without a header row", name)
+		}
+	}
+}
+
 func TestTheIndexOfTheManualListsEveryPage(t *testing.T) {
 	index, err := os.ReadFile("docs/README.md")
 	require.NoError(t, err)

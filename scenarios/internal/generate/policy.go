@@ -59,6 +59,9 @@ func restrict(spec *protocol.JobSpec) error {
 
 // Rights implements gate.Policy.
 func (p *Policy) Rights(client string) gate.Rights {
+	if client == topo.Prober {
+		return gate.Rights{Group: client}
+	}
 	if client == topo.Client(0) || client == topo.Client(1) && !p.Moved {
 		return p.teams[0]
 	}

@@ -5,7 +5,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -14,7 +13,7 @@ import (
 // checks nothing.
 type coverage struct {
 	run      *check.Run
-	model    *model.Model
+	audit    *Audit
 	failed   string // the job whose push failed last
 	taken    orderedMap[windowTaker, bool]
 	terminal orderedMap[string, bool]
@@ -27,7 +26,7 @@ type coverage struct {
 
 func newCoverage(a *Audit) *coverage {
 	r := a.Run
-	return &coverage{run: r, model: a.Model, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
+	return &coverage{run: r, audit: a, life: lifeCycleCoverage{run: r}, gates: gateCoverage{run: r}}
 }
 
 type windowTaker struct{ job, taker string }
@@ -39,13 +38,16 @@ func (v *coverage) Name() string { return "coverage" }
 
 // End implements check.Invariant.
 func (v *coverage) End() error {
-	state := v.model.Coverage()
+	state := v.audit.Model.Coverage()
 	v.when(state != "", state)
 	return nil
 }
 
 // Observe implements check.Invariant.
 func (v *coverage) Observe(o check.Observation) error {
+	if v.audit.Settling {
+		return nil
+	}
 	v.gates.observe(o)
 	switch f := o.Event.(type) {
 	case fact.PushFailed:

@@ -2,9 +2,11 @@ package invariant
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -53,9 +55,10 @@ func (c *leaders) End() error { return nil }
 // leadingGate shows invariants one gate that is restarted, instead of several that lead one after another. What a
 // gate notes that does not lead any more is left out: its ledger refuses it.
 type leadingGate struct {
-	node  string
-	token uint64
-	terms int
+	process life // that leads, or has led last
+	token   uint64
+	// shown is what invariants see of the process in this term. Its incarnation is negative, so that it is no real one.
+	shown life
 }
 
 // show appends a fact to shown as the one gate has noted it, unless it is left out.
@@ -64,31 +67,29 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 		return append(shown, o)
 	}
 	if f, is := o.Event.(fact.TermBegan); is && f.Token > c.token {
-		c.node, c.token = o.Node, f.Token
-		c.terms++
+		c.process, c.token, c.shown = life{o.Node, o.Incarnation}, f.Token, life{topo.Gate, c.shown.incarnation - 1}
 	}
-	if o.Node != c.node {
+	if c.process != (life{o.Node, o.Incarnation}) {
 		return shown
 	}
-	o.Node, o.Incarnation = topo.Gate, c.terms
+	o.Node, o.Incarnation = c.shown.node, c.shown.incarnation
 	return append(shown, o)
 }
 
-// holdsAcrossGates reports whether an invariant applies to several gates. Those that do not measure how fast one gate
-// reacts.
-func holdsAcrossGates(name string) bool {
-	switch name {
-	case NoPushUnderReject, Liveness, NoResidue, OneOutcome:
-		return false
-	}
-	return true
-}
+// termTask is the task that one of several gates has while it leads.
+const termTask = "term"
 
-// seesAllGates reports whether an invariant sees the facts of all gates as they are noted.
-func seesAllGates(name string) bool {
-	switch name {
-	case SingleOwner, Reference, StatesEnd, RestoredAsStored, StoredFirst, SameDeadline:
-		return true
+// nodeOf returns the node on which a process runs, or nil if the process has ended. The gate that leadingGate shows
+// ends with its term.
+func (a *Audit) nodeOf(l life) *sim.Node {
+	isTerm := l == a.leading.shown
+	if isTerm {
+		l = a.leading.process
 	}
-	return false
+	node := a.World.Node(l.node)
+	if node == nil || node.Incarnation() != l.incarnation || !node.HasTasks() ||
+		isTerm && !slices.Contains(node.Tasks(), termTask) {
+		return nil
+	}
+	return node
 }

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -50,9 +51,11 @@ type running struct {
 	wait     time.Duration // that it may wait in the queue
 	waited   bool          // it had to
 	terminal bool
-	result   bool // there is a result to push
-	progress bool // something was counted since its deadline was last extended
-	complete bool // its scenario expects that it completes
+	result   bool  // there is a result to push
+	progress bool  // something was counted since its deadline was last extended
+	expected bool  // its scenario expects how or when it ends
+	complete bool  // its scenario expects that it completes
+	flaw     error // why its end is not complete
 	gate     life
 	gone     time.Duration // when its gate was first seen to be gone; 0 if it is up
 	delayed  time.Duration // delay of its gate when it was accepted
@@ -73,18 +76,19 @@ func newLiveness(a *Audit) check.Invariant {
 	return c
 }
 
-// ExpectCompleted requires that a job, if accepted, ends COMPLETED: its script knows that nothing prevents that.
+// ExpectCompleted requires that an accepted job ends COMPLETED: its script knows that nothing prevents that.
 func (a *Audit) ExpectCompleted(job string) {
 	if a.lives.measured() {
-		a.lives.jobs.get(job).complete = true
+		j := a.lives.jobs.get(job)
+		j.job, j.expected, j.complete = job, true, true
 	}
 }
 
-// ExpectEndWithin requires that a job, if accepted, ends within d.
+// ExpectEndWithin requires that an accepted job ends within d.
 func (a *Audit) ExpectEndWithin(job string, d time.Duration) {
 	if a.lives.measured() {
 		j := a.lives.jobs.get(job)
-		j.bound, j.wait = drifted(d), 0
+		j.job, j.expected, j.bound, j.wait = job, true, drifted(d), 0
 	}
 }
 
@@ -130,21 +134,18 @@ func (c *liveness) Observe(o check.Observation) error {
 			return c.leftInOrder(d.life)
 		}
 	case fact.State:
-		if j := c.jobs.get(f.Job); f.To.Terminal() {
-			j.terminal, j.since = true, o.At
-			if j.complete && f.To != protocol.JobCompleted {
-				return fmt.Errorf("job %s ended %v, and nothing kept it from completing", f.Job, f.To)
-			}
+		if f.To.Terminal() {
+			return c.end(c.jobs.get(f.Job), f.To, o.At)
 		}
 	case fact.Ended:
-		c.jobs.get(f.Job).result = true
 		lacks := f.Totals.NotSent[stats.Cancelled] + f.LostAtMost + f.Missing
 		j := c.jobs.get(f.Job)
 		j.result = true
-		if j.complete && lacks > 0 {
-			return fmt.Errorf("result %d of job %s lacks %d arrivals, and nothing kept it from completing",
+		if lacks > 0 && j.flaw == nil {
+			j.flaw = fmt.Errorf("result %d of job %s lacks %d arrivals, and nothing kept it from completing",
 				f.Revision, f.Job, lacks)
 		}
+		return j.checkComplete()
 	case fact.Followed:
 		key := sessionKey{life{o.Node, o.Incarnation}, f.Job}
 		*c.follows.get(key) = following{key: key, job: c.jobs.get(f.Job), resumes: f.After > 0}
@@ -156,6 +157,29 @@ func (c *liveness) Observe(o check.Observation) error {
 		return c.gaveUp(c.session(o, f.Job), o.At)
 	case fact.NotFinished:
 		return c.lost(c.session(o, f.Job), o.At)
+	}
+	return nil
+}
+
+// end checks how and when a job has ended. In a quiet cluster, scans are too far apart for a short bound.
+func (c *liveness) end(j *running, state protocol.JobState, at time.Duration) error {
+	if state != protocol.JobCompleted {
+		j.flaw = fmt.Errorf("job %s ended %v, and nothing kept it from completing", j.job, state)
+	}
+	err := cmp.Or(j.checkComplete(), c.checkInTime(j, at))
+	j.terminal, j.since = true, at
+	return err
+}
+
+// checkInTime returns an error if a job should have ended before now.
+func (c *liveness) checkInTime(j *running, now time.Duration) error {
+	bound := j.bound
+	if j.waited {
+		bound += j.wait
+	}
+	if elapsed := now - max(j.since, c.faultsEnd()) - (c.delayed(topo.Gate) - j.delayed); elapsed > bound {
+		return fmt.Errorf("job %s is not terminal %v after its last start and the last fault, must be after %v",
+			j.job, elapsed, bound)
 	}
 	return nil
 }
@@ -242,14 +266,8 @@ func (c *liveness) Scan() error {
 		if j.terminal || !c.isRunning(j.gate) {
 			continue
 		}
-		bound := j.bound
-		if j.waited {
-			bound += j.wait
-		}
-		if elapsed := now - max(j.since, faultsEnded) - (c.delayed(topo.Gate) - j.delayed); elapsed > bound {
-			return fmt.Errorf(
-				"job %s is not terminal %v after its last start and the last fault, must be after %v",
-				j.job, elapsed, bound)
+		if err := c.checkInTime(j, now); err != nil {
+			return err
 		}
 	}
 	for _, f := range c.follows.order {
@@ -300,5 +318,23 @@ func (c *liveness) departed(now time.Duration) error {
 	return nil
 }
 
-// End implements check.Invariant.
-func (c *liveness) End() error { return nil }
+// checkComplete returns why a job that must complete has not.
+func (j *running) checkComplete() error {
+	if j.complete {
+		return j.flaw
+	}
+	return nil
+}
+
+// End implements check.Invariant. An expectation that nothing has checked fails the run.
+func (c *liveness) End() error {
+	for _, j := range c.jobs.order {
+		if j.expected && !j.terminal {
+			return fmt.Errorf("the scenario expects an end of job %s, and no gate has noted one", j.job)
+		}
+		if err := j.checkComplete(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -21,7 +21,7 @@ import (
 // tasks, so it checks nothing over TCP.
 type noResidue struct {
 	timing
-	tasks     func(node string) []string
+	tasks     func(life) []string
 	givenUp   func() time.Duration // time after which a silent worker is considered dead
 	workers   func() time.Duration // how long workers keep entries that nobody takes
 	retention time.Duration
@@ -51,7 +51,7 @@ const removalTime = 5 * time.Second
 func newNoResidue(a *Audit) check.Invariant {
 	return &noResidue{
 		timing: a.timing(), retention: a.Gate.Retention,
-		tasks:   func(node string) []string { return a.World.Node(node).Tasks() },
+		tasks:   func(l life) []string { return a.nodeOf(l).Tasks() },
 		givenUp: a.givenUpAfter, workers: a.keptByWorkers,
 	}
 }
@@ -209,7 +209,7 @@ func (c *noResidue) checkRemoved(k *keeping, now time.Duration) error {
 	if !k.forgotten {
 		return fmt.Errorf("%s still keeps %s %v after it ended there", k.key.node, k.key.what, now-k.since.at)
 	}
-	for _, task := range c.tasks(k.key.node) {
+	for _, task := range c.tasks(k.key.life) {
 		if belongsTo(task, k.key.what) && strings.HasPrefix(task, "stop/") && c.awaitsWorkers(k.since.at, undelayed) {
 			k.done = false // checked again at the next scan
 			continue

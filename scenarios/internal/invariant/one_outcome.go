@@ -174,7 +174,7 @@ func (c *oneOutcome) take(f fact.CancelTaken, o check.Observation) error {
 		j.cancelled, j.at, j.delays = true, o.At, map[string]time.Duration{}
 		if c.measured() {
 			for _, node := range c.audit.World.Nodes() {
-				j.delays[node.Name()] = node.Delayed()
+				j.delays[node.Name()] = c.delayed(node.Name())
 			}
 		}
 	}

@@ -37,9 +37,10 @@ func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
 const maxLevelDelay = time.Second
 
 // mustHold returns a datacenter of a job whose manager has read REJECT for so long that the gate must know it, or
-// "" if there is none. In a run with faults it returns "", since they may keep the level from the gate.
+// "" if there is none. In a run with faults it returns "", since they may keep the level from the gate, and
+// also once the pressure has ended with the scenario.
 func (a *Audit) mustHold(job string, at time.Duration) string {
-	if a.World == nil || a.timing().faultsEnd() > 0 {
+	if a.World == nil || a.Settling || a.timing().faultsEnd() > 0 {
 		return ""
 	}
 	for _, dc := range a.datacenters(job) {

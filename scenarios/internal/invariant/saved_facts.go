@@ -131,10 +131,3 @@ func jobOf(event any) string {
 	}
 	return ""
 }
-
-// seesUnsavedFacts reports whether an invariant is about what processes do at the moment, whether or not it is stored.
-func seesUnsavedFacts(name string) bool {
-	return slices.Contains([]string{
-		NoPushUnderReject, CallbackIsolation, NoStrayLoad, Capacity, NoResidue, Liveness, InTurn, AsSubmitted, Together,
-	}, name)
-}

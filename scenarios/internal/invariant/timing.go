@@ -42,10 +42,7 @@ func (a *Audit) timing() timing {
 			return total
 		},
 		now: a.World.Now, settle: a.SettleTime,
-		isRunning: func(l life) bool {
-			node := a.World.Node(l.node)
-			return node != nil && node.Up() && node.Incarnation() == l.incarnation && node.HasTasks()
-		},
+		isRunning: func(l life) bool { return a.nodeOf(l) != nil },
 		faultsEnd: func() time.Duration { return max(a.World.FaultsEnd(), a.Disturbed) },
 		writable: func() time.Duration {
 			if !a.Model.LedgerFailed() {

@@ -2,6 +2,15 @@ package invariant
 
 import "github.com/windtunnel/windtunnel/sim/check"
 
+// view is which facts of the gates an invariant sees, in a cluster with a ledger.
+type view uint8
+
+const (
+	storedFacts view = iota // of the gate that leads, once the ledger has them
+	leaderFacts             // of the gate that leads, at once
+	allFacts
+)
+
 // views translates each fact of a cluster with a ledger once, for all invariants. A run holds it before them.
 type views struct {
 	leading *leadingGate // nil for a gate without peers
@@ -13,7 +22,7 @@ type views struct {
 func newViews(a *Audit) *views {
 	v := &views{ledger: savedFacts{isStored: a.isStored}}
 	if a.Shape.Gates > 0 {
-		v.leading = new(leadingGate)
+		v.leading = &a.leading
 	}
 	return v
 }
@@ -39,11 +48,11 @@ func (v *views) Observe(o check.Observation) error {
 func (v *views) End() error { return nil }
 
 // apply returns an invariant that sees the facts of its view.
-func (v *views) apply(invariant check.Invariant) check.Invariant {
+func (v *views) apply(invariant check.Invariant, sees view) check.Invariant {
 	switch {
-	case !seesUnsavedFacts(invariant.Name()):
+	case sees == storedFacts:
 		return &viewer{invariant, &v.saved}
-	case v.leading != nil:
+	case sees == leaderFacts && v.leading != nil:
 		return &viewer{invariant, &v.current}
 	}
 	return invariant

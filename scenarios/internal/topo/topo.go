@@ -14,6 +14,7 @@ import (
 const (
 	Gate   = "g1" // the only gate, or the first of several
 	Ledger = "l1" // that several gates share
+	Prober = "c0" // the client of the last job of each run
 )
 
 // Rogue is the datacenter of a node that only acts as a manager and its worker.
@@ -67,6 +68,28 @@ func (s Shape) ManagersOf(datacenter string) []string {
 	names := []string{ManagerOf(datacenter)}
 	for i := range s.Standbys {
 		names = append(names, ManagerOf(datacenter)+strconv.Itoa(i+2))
+	}
+	return names
+}
+
+// Servers lists the ledger, the gates, the managers and the workers.
+func (s Shape) Servers() []string {
+	names := s.GateNames()
+	if s.Gates > 0 {
+		names = append(names, Ledger)
+	}
+	for dc := range s.Datacenters {
+		names = append(names, s.ManagersOf(Datacenter(dc))...)
+	}
+	return append(names, s.WorkerNames()...)
+}
+
+// WorkerNames lists the workers of all datacenters.
+func (s Shape) WorkerNames() (names []string) {
+	for dc := range s.Datacenters {
+		for i := range s.Workers {
+			names = append(names, Worker(dc, i))
+		}
 	}
 	return names
 }

@@ -11,8 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
+
+// recordRevision is the incident.Record.Revision that a gate of this version writes.
+const recordRevision = 1
 
 // history keeps the incident record of a job. No decision depends on it, and it never asks for a checkpoint.
 type history struct {
@@ -66,7 +68,7 @@ func (j *Job) beginHistory(partial bool) {
 		return
 	}
 	r := &incident.Record{
-		Version: incident.Version, Revision: eventkind.Revision, Durable: j.config.Ledger, Partial: partial,
+		Version: incident.Version, Revision: recordRevision, Durable: j.config.Ledger, Partial: partial,
 		Deadline: ms(s.Deadline), ResultWait: ms(s.ResultWait), Stuck: ms(s.Stuck), Window: ms(s.Windows.Size),
 		Extensions: s.Extensions, Extension: ms(s.Extension), LostWorkers: s.LostWorkers.String(),
 	}
@@ -204,7 +206,7 @@ func (h *history) recordOutage(o Outage) {
 // hang.
 func (h *history) wasGateStalled(e incident.Event) bool {
 	return slices.ContainsFunc(h.record.Events, func(o incident.Event) bool {
-		return o.Kind == eventkind.GateStalled && e.From >= o.From-sameTime && e.Until <= o.Until+sameTime
+		return o.Kind == incident.GateStalled && e.From >= o.From-sameTime && e.Until <= o.Until+sameTime
 	})
 }
 
@@ -310,7 +312,7 @@ func (j *Job) recordStart() {
 
 // isQueue reports whether an event is a wait in the queue that has not ended.
 func isQueue(e incident.Event) bool {
-	return e.Ongoing && (e.Kind == eventkind.Queued || e.Kind == eventkind.QueuedForCores)
+	return e.Ongoing && (e.Kind == incident.Queued || e.Kind == incident.QueuedForCores)
 }
 
 // recordQueued records that a start waits, and what for. That does not change while managers are about to register at a
@@ -318,10 +320,10 @@ func isQueue(e incident.Event) bool {
 func (j *Job) recordQueued(q Queued, at incident.Millis) {
 	h := &j.history
 	e := incident.Event{
-		Kind: eventkind.Queued, From: at, Until: at, Ongoing: true, Workflow: uint32(q.Start.Workflows[0]),
+		Kind: incident.Queued, From: at, Until: at, Ongoing: true, Workflow: uint32(q.Start.Workflows[0]),
 	}
 	if q.Missing {
-		e.Kind = eventkind.QueuedForCores
+		e.Kind = incident.QueuedForCores
 	}
 	i := slices.IndexFunc(h.record.Events, func(o incident.Event) bool {
 		return isQueue(o) && o.Workflow == e.Workflow

@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 func (b *rig) lead(term uint64, profile ManagerProfile) {
@@ -76,7 +75,7 @@ func TestAViewReportsConditionsThatNoStepHasSeen(t *testing.T) {
 	b := running(t, nil)
 	now := start.Add(time.Minute)
 	r := b.View().StatusWithIncident(Now{Time: now, Silent: []Silence{{"dc", 1e9, 0}}, Outages: []Outage{
-		{Kind: eventkind.GateStalled, From: start.Add(-time.Minute), Until: start.Add(-time.Second)},
+		{Kind: incident.GateStalled, From: start.Add(-time.Minute), Until: start.Add(-time.Second)},
 		{Kind: incident.LedgerFailed, From: start.Add(50 * time.Second), Until: now, Ongoing: true},
 	}}).Incident
 	require.Equal(t, []incident.Event{
@@ -101,25 +100,25 @@ func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
 		}
 		for range 2 {
 			b.lead(1, ManagerProfile{Absences: []incident.Event{
-				absent(eventkind.WorkerSilent, "earlier", -9000, -1000), absent(incident.WorkerLost, "w", 2000, 18_500),
+				absent(incident.WorkerSilent, "earlier", -9000, -1000), absent(incident.WorkerLost, "w", 2000, 18_500),
 				absent(incident.WorkerLost, "spare", 3000, 19_500),
 			}})
 			b.settle(Request{b.closing()})
 		}
 		require.ElementsMatch(t, []incident.Event{
 			{Kind: incident.WorkerLost, From: 2000, Until: 18_500, Datacenter: "dc", Worker: "w", Attempt: 1},
-			{Kind: eventkind.IdleLost, From: 3000, Until: 19_500, Datacenter: "dc", Worker: "spare"},
-			{Kind: eventkind.NoWorkers, From: 3000, Until: 3000, Datacenter: "dc", Ongoing: true},
+			{Kind: incident.IdleLost, From: 3000, Until: 19_500, Datacenter: "dc", Worker: "spare"},
+			{Kind: incident.NoWorkers, From: 3000, Until: 3000, Datacenter: "dc", Ongoing: true},
 		}, b.history.record.Events)
 	}
 }
 
 func TestASilenceEndsWhenNoManagerReportsItAnyMore(t *testing.T) {
 	b := running(t, nil)
-	b.lead(1, ManagerProfile{Absences: []incident.Event{absent(eventkind.WorkerSilent, "w", 500, 500)}})
+	b.lead(1, ManagerProfile{Absences: []incident.Event{absent(incident.WorkerSilent, "w", 500, 500)}})
 	b.wait(4 * time.Second)
 	silence := incident.Event{
-		Kind: eventkind.WorkerSilent, From: 500, Until: 500, Ongoing: true, Datacenter: "dc", Worker: "w", Attempt: 1,
+		Kind: incident.WorkerSilent, From: 500, Until: 500, Ongoing: true, Datacenter: "dc", Worker: "w", Attempt: 1,
 	}
 	require.Equal(t, []incident.Event{silence}, b.history.record.Events)
 	b.lead(1, ManagerProfile{})

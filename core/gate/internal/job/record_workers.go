@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/incidents/eventkind"
 )
 
 // The gate learns of workers in two ways: from the requests that close and open their attempts, and from the absences
@@ -23,7 +22,7 @@ func lossKinds() []incident.Kind {
 
 // idleKinds returns the events of workers that run no load of the job.
 func idleKinds() []incident.Kind {
-	return []incident.Kind{eventkind.IdleSilent, eventkind.IdleLost, eventkind.IdleLeft}
+	return []incident.Kind{incident.IdleSilent, incident.IdleLost, incident.IdleLeft}
 }
 
 // maxReporters bounds history.reportedAt.
@@ -125,7 +124,7 @@ func (j *Job) recordAttempt(kind incident.Kind, stream stats.Stream, from, until
 			return
 		}
 		// The silence before a loss is a part of it, and the manager knows its times better.
-		if i := j.history.overlapping(e, eventkind.WorkerSilent); i >= 0 {
+		if i := j.history.overlapping(e, incident.WorkerSilent); i >= 0 {
 			silence := j.history.record.Events[i]
 			e.From = silence.From
 			if !silence.Ongoing && kind == incident.WorkerLost {
@@ -184,7 +183,7 @@ func (j *Job) recordAbsence(datacenter string, absence incident.Event, at incide
 		return // it is older than the job
 	}
 	if absence.Kind == incident.WorkerLeft {
-		e.Kind = eventkind.IdleLeft
+		e.Kind = incident.IdleLeft
 		_, loaded := j.attemptOn(datacenter, e.Worker)
 		sinceThen := e
 		sinceThen.Ongoing = true
@@ -206,18 +205,18 @@ func (j *Job) recordAbsence(datacenter string, absence incident.Event, at incide
 // recordSilence adds or updates the silence of a worker that has not lost an attempt. lost means that it was given up.
 func (j *Job) recordSilence(e incident.Event, lost bool) {
 	h := &j.history
-	i := h.overlapping(e, eventkind.WorkerSilent, eventkind.IdleSilent, eventkind.IdleLost)
+	i := h.overlapping(e, incident.WorkerSilent, incident.IdleSilent, incident.IdleLost)
 	if i >= 0 {
 		known := h.record.Events[i]
 		e.Kind, e.Workflow, e.Shard, e.Attempt = known.Kind, known.Workflow, known.Shard, known.Attempt
 	} else if stream, loaded := j.attemptOn(e.Datacenter, e.Worker); loaded {
-		e.Kind, e.Workflow = eventkind.WorkerSilent, j.workflowIndex(stream.Workflow)
+		e.Kind, e.Workflow = incident.WorkerSilent, j.workflowIndex(stream.Workflow)
 		e.Shard, e.Attempt = stream.Shard, stream.Attempt
 	} else {
-		e.Kind = eventkind.IdleSilent
+		e.Kind = incident.IdleSilent
 	}
-	if lost && e.Kind == eventkind.IdleSilent {
-		e.Kind = eventkind.IdleLost
+	if lost && e.Kind == incident.IdleSilent {
+		e.Kind = incident.IdleLost
 	}
 	switch explained := h.wasManagerSilent(e); {
 	case explained && i >= 0:
@@ -255,8 +254,8 @@ func (j *Job) attemptOn(datacenter, worker string) (_ stats.Stream, found bool) 
 // trackNoWorkers tracks whether a datacenter has lost all workers, since the last sign of life of any. A new manager
 // has no workers either, but has lost none.
 func (h *history) trackNoWorkers(datacenter string, empty bool, at incident.Millis) {
-	if i := h.ongoing(eventkind.NoWorkers, datacenter); i >= 0 && !empty {
-		h.track(eventkind.NoWorkers, datacenter, false, at)
+	if i := h.ongoing(incident.NoWorkers, datacenter); i >= 0 && !empty {
+		h.track(incident.NoWorkers, datacenter, false, at)
 		if h.wasManagerSilent(h.record.Events[i]) {
 			h.remove(i)
 		}
@@ -270,17 +269,17 @@ func (h *history) trackNoWorkers(datacenter string, empty bool, at incident.Mill
 			continue
 		}
 		switch e.Kind {
-		case incident.WorkerLost, incident.WorkerLeft, eventkind.IdleLost, eventkind.IdleLeft:
+		case incident.WorkerLost, incident.WorkerLeft, incident.IdleLost, incident.IdleLeft:
 			lostFrom, lostUntil = max(lostFrom, e.From), max(lostUntil, e.Until)
-		case incident.ManagerRestarted, incident.ManagerReplaced, eventkind.NoWorkers:
+		case incident.ManagerRestarted, incident.ManagerReplaced, incident.NoWorkers:
 			renewed = max(renewed, e.Until)
 		}
 	}
 	if lostUntil <= renewed {
 		return
 	}
-	h.track(eventkind.NoWorkers, datacenter, true, lostFrom)
-	i := h.ongoing(eventkind.NoWorkers, datacenter)
+	h.track(incident.NoWorkers, datacenter, true, lostFrom)
+	i := h.ongoing(incident.NoWorkers, datacenter)
 	e := h.record.Events[i]
 	e.From, e.Until = lostFrom, lostFrom // the last loss may be reported after the last worker was removed
 	h.set(i, e)

@@ -1,0 +1,121 @@
+package scenarios
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/scenarios/internal/settle"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// settled is the key of a failure in which the cluster is not where it would be without faults.
+const settled = "settled"
+
+// endBySettling gives a simulated run its ending. After the scenario's workload, the faults stop, the cluster must
+// settle, and a probe job must complete. All invariants stay on.
+func (s *Stage) endBySettling() {
+	cluster := settle.Watch(s.World, &s.audit.Shape)
+	s.World.AfterWorkload(func() {
+		s.endFaults()
+		s.Host.Boot(topo.Prober, nil)
+		s.Host.Workload(topo.Prober, "probe", func(env core.Env) {
+			s.settle(env, cluster)
+			s.probe(env)
+			if s.afterProbe != nil {
+				s.afterProbe(env)
+			}
+		})
+	})
+}
+
+// endFaults ends the faults of the World and of the scenario's script.
+func (s *Stage) endFaults() {
+	s.audit.Settling = true
+	s.World.EndFaults()
+	if s.cluster.Disk != nil {
+		s.audit.Disk.Faults, s.cluster.Disk = memory.Faults{}, &memory.Faults{}
+	}
+	if slices.ContainsFunc(s.Shape.Engines, func(e Engine) bool { return e.Script.HangAt > 0 }) {
+		for _, name := range s.audit.Shape.WorkerNames() { // An engine that hangs ends only with its process.
+			s.World.Node(name).Crash()
+		}
+	}
+}
+
+// watch shows a script the facts of its scenario, and none of the ending.
+func (s *Stage) watch(observe func(sim.Observation)) {
+	s.World.Observe(func(o sim.Observation) {
+		if !s.audit.Settling {
+			observe(o)
+		}
+	})
+}
+
+// settle starts the servers that are down, and waits until nothing is pending.
+func (s *Stage) settle(env core.Env, cluster *settle.Cluster) {
+	began := s.World.Now()
+	for {
+		for _, name := range s.audit.Shape.Servers() {
+			if node := s.World.Node(name); !node.HasTasks() {
+				node.Restart()
+				s.audit.Disturbed = max(s.audit.Disturbed, s.World.Now())
+			}
+		}
+		s.sleep(env, 250*time.Millisecond)
+		pending := cluster.Pending(max(began, s.World.FaultsEnd(), s.audit.Disturbed))
+		if pending == "" {
+			return
+		}
+		if s.World.Now() > began+longEnough {
+			s.Run.Unreachable(settled, "%v after the end of the faults, %s", longEnough, pending)
+			return
+		}
+	}
+}
+
+// probe runs a short job on all cores, which must complete as on a new cluster.
+func (s *Stage) probe(env core.Env) {
+	s.cluster.Client = func(*client.Config) {} // A scenario's clients may be too impatient for any job.
+	c, err := s.cluster.NewClient(env, topo.Prober, 0)
+	if err != nil {
+		s.Run.Fatalf("%s: %v", topo.Prober, err)
+	}
+	spec := s.job("probe", 16, time.Second/4)
+	spec.Workflows[0].Cores = s.Shape.Cores * uint32(s.Shape.Workers)
+	session, err := s.submit(env, c, spec)
+	if errors.Is(err, rpc.Busy) && s.audit.Gate.Jobs < gate.DefaultConfig().Jobs { // Ended jobs fill it.
+		s.sleep(env, s.audit.Gate.Retention)
+		session, err = s.submit(env, c, spec)
+	}
+	if err != nil {
+		s.Run.Unreachable(settled, "the probe job is refused: %v", err)
+		return
+	}
+	result, _ := s.await(env, session, longEnough)
+	if result.State != protocol.JobCompleted || len(result.Lost) > 0 {
+		s.Run.Unreachable(asNew, "job %s began after all faults, and is %v with %d lost attempts: %s", session.Job(),
+			result.State, len(result.Lost), result.Message)
+	}
+	s.sleep(env, time.Second/2) // for its callbacks
+}
+
+// untilSettling has the external pressure on a manager end with the other faults.
+func (s *Stage) untilSettling(fill func() float64) func() float64 {
+	if fill == nil {
+		return nil
+	}
+	return func() float64 {
+		if s.audit.Settling {
+			return 0
+		}
+		return fill()
+	}
+}

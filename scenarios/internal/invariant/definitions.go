@@ -1,0 +1,95 @@
+package invariant
+
+// Definition describes an invariant, for SCENARIOS.md.
+type Definition struct {
+	Name    string
+	sees    view
+	Applies string // "": in every run
+	Rule    string
+}
+
+// The shapes of cluster to which some invariants are limited. A test plants a violation in all that remain.
+const (
+	severalGates = "with several gates"
+	withLedger   = "with a ledger"
+)
+
+// Definitions has a row for each invariant.
+func Definitions() []Definition {
+	return []Definition{
+		{Conservation, storedFacts, "",
+			"Each request that reached the target is counted, or lies within the result's bound for lost workers."},
+		{Once, storedFacts, "",
+			"Each entry of a worker is applied at most once, and in order."},
+		{WholeSnapshots, storedFacts, "",
+			"Reads of a job's statistics are linearizable with its merges."},
+		{LateEntries, storedFacts, "",
+			"A late entry is counted as late, and reaches clients in a revised window or as unwindowed."},
+		{NoStrayLoad, leaderFacts, "",
+			"A worker sends requests only for an open attempt that it has accepted, and while its lease lasts."},
+		{Capacity, leaderFacts, "",
+			"A manager allocates each core once and frees it, and its level follows from how full its queues are."},
+		{NoDoubleBooking, storedFacts, "",
+			"A worker runs no more load than it has cores, and each term of a datacenter has one leader."},
+		{Quantiles, storedFacts, "",
+			"Quantiles are within the sketch's error of the true latencies, and each unsent request has a reason."},
+		{NoPushUnderReject, leaderFacts, "",
+			"No periodic push starts at the level REJECT, and held windows follow when the level falls."},
+		{CallbackIsolation, leaderFacts, "",
+			"A slow callback delays no other subscription of its client."},
+		{Duplicates, storedFacts, "",
+			"A repeated result of a datacenter counts as a duplicate, and a contradicting one as a conflict."},
+		{AggregateOnce, storedFacts, "",
+			"A workflow is aggregated once, and each revision adds a datacenter."},
+		{TerminalState, storedFacts, "",
+			"A job ends in one state, which all its results have."},
+		{ClientOrder, storedFacts, "",
+			"A client gets each push once and in order, or is notified of the gap."},
+		{PushLog, storedFacts, "",
+			"What clients read of a job's pushes is linearizable with what the gate appends."},
+		{OneKeyOneJob, storedFacts, "unless teams share a key",
+			"An idempotency key names one job for as long as the gate must remember it."},
+		{OneOutcome, storedFacts, "",
+			"An accepted cancel stops the load and ends the job as CANCELLED, and all nodes agree on that."},
+		{DependenciesFirst, storedFacts, "",
+			"A workflow starts only after the workflows on which it depends have completed."},
+		{InTurn, leaderFacts, "",
+			"Waiting jobs start by priority, by their clients' turns and in the order of acceptance."},
+		{Together, leaderFacts, "",
+			"Workflows of a job that wait for the same workflows start at the same time."},
+		{Bounded, storedFacts, "",
+			"A gate accepts and keeps no more jobs than its configuration allows."},
+		{AsSubmitted, leaderFacts, "",
+			"A job has the owner, priority, datacenters and limits with which it was submitted."},
+		{JobRegistry, storedFacts, "unless a gate restarts without a ledger",
+			"Submissions, cancels and reads of a job's state are linearizable."},
+		{NoResidue, leaderFacts, "",
+			"After its retention time, no node keeps data or tasks of a job that has ended."},
+		{Liveness, leaderFacts, "",
+			"After the faults, each job ends in time and as its scenario expects, and its clients learn that."},
+		{SingleOwner, allFacts, severalGates,
+			"The ledger takes no write of a gate after another gate has begun to lead."},
+		{Reference, allFacts, "",
+			"What clients are told agrees with what they have submitted and the target has received."},
+		{StatesEnd, allFacts, "",
+			"No node stays in a transient state, such as stopping or standing by, once its reason is gone."},
+		{RestoredAsStored, allFacts, "",
+			"A gate or manager that continues a job begins with what its predecessor had stored."},
+		{StoredFirst, allFacts, withLedger,
+			"No other node learns of a decision of the gate before the ledger has it."},
+		{SameDeadline, allFacts, "",
+			"A manager passes on a job's deadline as the same moment that it was given."},
+		{SameResult, storedFacts, "in mild runs",
+			"Each job completes and loses no worker, and each request is sent once and counted in its own window."},
+	}
+}
+
+// viewOf returns the view of an invariant. The Truth, which has no definition, sees what is stored.
+func viewOf(name string) view {
+	for _, d := range Definitions() {
+		if d.Name == name {
+			return d.sees
+		}
+	}
+	return storedFacts
+}

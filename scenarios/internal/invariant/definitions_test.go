@@ -1,0 +1,178 @@
+package invariant
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// plot plants a violation, from a task of the gate that leads.
+type plot struct {
+	*Audit
+	gate  string
+	envs  map[string]core.Env
+	saved uint64
+}
+
+func (p *plot) note(node string, events ...core.Event) {
+	for _, event := range events {
+		p.envs[node].Note(event)
+	}
+}
+
+// decide has the gate note facts about job j1, and store them.
+func (p *plot) decide(events ...core.Event) {
+	p.note(p.gate, events...)
+	if p.Shape.Durable() {
+		p.saved++
+		p.note(p.gate, fact.Stored{Job: "j1", Number: p.saved}, fact.Saved{Job: "j1", Number: p.saved})
+	}
+}
+
+// wait lets a minute pass, in so many steps that invariants are scanned meanwhile.
+func (p *plot) wait() {
+	for range 1200 {
+		_ = p.envs[p.gate].Sleep(p.envs[p.gate].Context(), 50*time.Millisecond)
+	}
+}
+
+func decides(events ...core.Event) func(*plot) {
+	return func(p *plot) {
+		p.decide(events...)
+		p.wait()
+	}
+}
+
+func notes(node string, events ...core.Event) func(*plot) {
+	return func(p *plot) {
+		p.note(node, events...)
+		p.wait()
+	}
+}
+
+var violations = map[string]func(*plot){
+	Conservation:      decides(entry(1, 7, 0, 11)),
+	Once:              decides(fact.Opened{Stream: aStream}, entry(1, 7, 0, 4), entry(1, 7, 0, 4)),
+	WholeSnapshots:    decides(entry(1, 7, 0, 4), fact.Merged{Job: "j1"}, fact.StatusRead{Job: "j1", Totals: ok(2)}),
+	LateEntries:       decides(entry(1, 7, 0, 4), taken(7, 1, 4), entry(2, 7, 4, 6)),
+	NoStrayLoad:       notes("w-a1", fact.LoadAccepted{Stream: aStream}),
+	Capacity:          notes("m-a", fact.Allocated{Worker: "w-a1", Job: "j1", Cores: 5, Of: 4}),
+	NoDoubleBooking:   notes("w-a1", fact.LoadAccepted{Stream: aStream, Cores: 5, Of: 4}),
+	Quantiles:         notes("w-a1", fact.LoadAccepted{Stream: aStream, Planned: 10}, over(8)),
+	NoPushUnderReject: decides(accepted, fact.PushListed{Job: "j1"}),
+	CallbackIsolation: notes("c1", fact.Followed{Job: "j1"}, fact.Subscribed{Job: "j1", Subscription: "s"},
+		fact.PushIn{Job: "j1", From: 1, Number: 1}),
+	Duplicates:    decides(fact.ResultIn{Job: "j1", Verdict: "duplicate"}),
+	AggregateOnce: decides(accepted, fact.Aggregated{Job: "j1", Revision: 2}),
+	TerminalState: decides(accepted, completed, became(protocol.JobCompleted, protocol.JobTimeout)),
+	ClientOrder:   decides(fact.Pushed{Job: "j1", Number: 1}, fact.Pushed{Job: "j1", Number: 3}),
+	PushLog: func(p *plot) {
+		p.decide(accepted, fact.Pushed{Job: "j1", Number: 1, Digest: 1})
+		p.note("c1", fact.Followed{Job: "j1"}, fact.PushIn{Job: "j1", From: 1, Number: 1, Digest: 2})
+	},
+	OneKeyOneJob:      decides(accepted, fact.Accepted{Key: "k2", Job: "j1"}),
+	OneOutcome:        decides(accepted, fact.CancelTaken{Job: "j1", Accepted: true}),
+	DependenciesFirst: decides(fact.DependsOn{Job: "j1", Workflow: "wf", On: "a"}, fact.Opened{Stream: aStream}),
+	InTurn:            decides(fact.TargetTaken{Job: "j1", Target: "t"}, fact.TargetTaken{Job: "j2", Target: "t"}),
+	Together: func(p *plot) {
+		decides(fact.Opened{Stream: aStream})(p)
+		p.decide(fact.Opened{Stream: stats.Stream{Job: "j1", Workflow: "late", Attempt: 1}})
+	},
+	Bounded: func(p *plot) {
+		for n := range p.Gate.ActiveJobs + 1 {
+			job := strconv.Itoa(n)
+			p.note(p.gate, fact.Accepted{Job: job}, fact.Stored{Job: job}, fact.Saved{Job: job})
+		}
+	},
+	AsSubmitted: func(p *plot) {
+		p.submissions.all = append(p.submissions.all, submittedJob{"j1", "c1", protocol.JobSpec{Priority: 3}, 1, 2})
+		p.decide(fact.StartQueued{Job: "j1"})
+	},
+	JobRegistry: func(p *plot) {
+		op := p.registry.call("k1", submit{})
+		p.decide(accepted, completed)
+		op.Return("j1")
+		p.registry.call("k1", getStatus{"j1"}).Return(protocol.JobRunning)
+	},
+	NoResidue:        decides(accepted, planned, completed),
+	Liveness:         decides(accepted, planned),
+	SingleOwner:      notes(topo.Gate, fact.Stored{Job: "j1"}, fact.Saved{Job: "j1"}),
+	StatesEnd:        notes("w-a1", fact.Heartbeat{}),
+	RestoredAsStored: notes("m-a", fact.Allocated{Job: "j1", Cores: 2, Adopted: true}),
+	StoredFirst: func(p *plot) {
+		p.note(p.gate, planned)
+		p.note("c1", fact.Followed{Job: "j1"})
+	},
+	SameDeadline: func(p *plot) {
+		env, extend := p.envs["m-a"], wire.Marshal(&protocol.Extend{Job: "j1", Left: time.Hour})
+		env.Go("extend", func() {
+			endpoint, _ := env.Listen("tcp", "m-a:1")
+			body := wire.Marshal(&frame{kind: 1, method: []byte(protocol.MethodAttemptExtend), body: extend})
+			_ = endpoint.Send(env.Context(), "m-a:1", core.Message{Body: body})
+		})
+		p.wait()
+	},
+	SameResult: decides(became(protocol.JobRunning, protocol.JobPartial)),
+}
+
+// Each invariant is held alone, through the views by which a scenario holds it. The reference model needs real
+// clients, so package scenarios plants its violation.
+func TestEachInvariantFailsInEachShape(t *testing.T) {
+	all := NewAudit(nil).All()[1:] // without the Truth
+	require.Len(t, Definitions(), len(all))
+	for i, d := range Definitions() {
+		require.Equal(t, all[i].Name(), d.Name)
+		for name, shape := range map[string]topo.Shape{"one gate": {}, "disk": {Disk: true}, "three": {Gates: 3}} {
+			if d.Name == Reference || d.Applies == severalGates && shape.Gates == 0 ||
+				d.Applies == withLedger && !shape.Durable() {
+				continue
+			}
+			t.Run(d.Name+"/"+name, func(t *testing.T) {
+				require.Contains(t, violations, d.Name)
+				require.Nil(t, plant(shape, d.Name, (*plot).wait))
+				failure := plant(shape, d.Name, violations[d.Name])
+				require.NotNil(t, failure)
+				require.Equal(t, d.Name, failure.Key, failure.Message)
+			})
+		}
+	}
+}
+
+// plant returns the failure of a run that holds one invariant. Of several gates, the last one has taken over.
+func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure {
+	return check.Execute(check.Settings{}, func(r *check.Run) {
+		gates := shape.GateNames()
+		p := &plot{Audit: NewAudit(r), gate: gates[len(gates)-1], envs: map[string]core.Env{}}
+		shape.Datacenters, shape.Workers = 1, 1
+		p.Shape, p.Mild, p.Gate.ActiveJobs = shape, true, 2
+		p.Watch(r.World(sim.Config{Stalls: sim.Quiet()}), nil)
+		p.hold(slices.DeleteFunc(p.All(), func(i check.Invariant) bool { return i.Name() != name }))
+		for _, node := range append(shape.Servers(), "c1") {
+			p.World.AddNode(node, func(env core.Env) {
+				p.envs[node] = env
+				env.Go(termTask, func() { _ = env.Sleep(env.Context(), core.Forever) })
+			})
+		}
+		p.World.Workload(p.World.Node(p.gate), "plot", func(env core.Env) {
+			_ = env.Sleep(env.Context(), time.Second)
+			for i := range shape.Gates {
+				p.note(gates[i], fact.TermBegan{Token: uint64(i + 1)})
+			}
+			violate(p)
+		})
+		p.World.Run()
+	}).Failure
+}

@@ -1,0 +1,140 @@
+// Package settle says why a simulated cluster is not yet where it would be without the faults that it has had.
+//
+// A [Cluster] follows the facts of a run, with any number of gates. When the faults have stopped, the run polls
+// [Cluster.Pending] until it returns no reason. The package knows nothing of the faults, and sets no bound of time.
+// It does not promise that a settled cluster works: the probe job that follows shows that.
+package settle
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// Cluster follows the facts of all nodes.
+type Cluster struct {
+	world *sim.World
+	shape *topo.Shape
+
+	gate       process // that has begun to lead last, of several
+	token      uint64
+	managers   map[string]process       // by datacenter: who has begun to lead last
+	heartbeats map[string]time.Duration // by node: when a manager last responded to its worker
+	work       []work
+}
+
+// process is one incarnation of a node.
+type process struct {
+	node        string
+	incarnation int
+}
+
+// work is something that a process must end.
+type work struct {
+	process
+	kind, subject string
+}
+
+// The kinds of work, as Pending words them.
+const (
+	job     = "has not ended job"
+	attempt = "still runs"
+	session = "has no result of job"
+)
+
+// Watch begins to follow a World. It reads shape only in Pending.
+func Watch(world *sim.World, shape *topo.Shape) *Cluster {
+	c := &Cluster{world: world, shape: shape, managers: map[string]process{}, heartbeats: map[string]time.Duration{}}
+	world.Observe(c.observe)
+	return c
+}
+
+func (c *Cluster) observe(o sim.Observation) {
+	by := process{o.Node, o.Incarnation}
+	set := func(kind, subject string, isOpen bool) {
+		c.work = slices.DeleteFunc(c.work, func(w work) bool { return w == work{by, kind, subject} })
+		if isOpen {
+			c.work = append(c.work, work{by, kind, subject})
+		}
+	}
+	switch f := o.Event.(type) {
+	case fact.TermBegan:
+		if f.Token > c.token { // The earlier gate drops its jobs without a fact.
+			c.gate, c.token = by, f.Token
+			c.work = slices.DeleteFunc(c.work, func(w work) bool { return w.kind == job })
+		}
+	case fact.Leads:
+		if f.Term > 0 {
+			c.managers[f.Datacenter] = by
+		}
+	case fact.Heartbeat:
+		if f.Answered {
+			c.heartbeats[o.Node] = o.At
+		}
+	case fact.State:
+		set(job, f.Job, !f.To.Terminal() && (c.token == 0 || by == c.gate))
+	case fact.Restored:
+		set(job, f.Job, !f.State.Terminal() && (c.token == 0 || by == c.gate))
+	case fact.LoadAccepted:
+		set(attempt, f.Stream.String(), true)
+	case fact.LoadEnded:
+		set(attempt, f.Stream.String(), false)
+	case fact.Followed:
+		set(session, f.Job, f.After == 0) // A later push may be the last one.
+	case fact.Learned:
+		set(session, f.Job, false)
+	case fact.Unfollowed:
+		set(session, f.Job, false)
+	case fact.NotFinished:
+		set(session, f.Job, false)
+	case fact.GateGone:
+		set(session, f.Job, false)
+	}
+}
+
+// Pending returns why the cluster has not settled, or "". It has settled when its nodes have heard from each other
+// since the faults ended, each job has ended, its clients know that, and no load runs.
+func (c *Cluster) Pending(faultsEnded time.Duration) string {
+	for _, name := range c.shape.Servers() {
+		if !c.world.Node(name).HasTasks() {
+			return "the process of " + name + " has ended"
+		}
+	}
+	gate := topo.Gate
+	if c.shape.Gates > 0 {
+		gate = c.gate.node
+		if !c.runs(c.gate) {
+			return "no gate leads"
+		}
+	}
+	for dc := range c.shape.Datacenters {
+		manager := c.managers[topo.Datacenter(dc)]
+		if !c.runs(manager) {
+			return "no manager leads " + topo.Datacenter(dc)
+		}
+		for _, link := range []sim.Link{{From: manager.node, To: gate}, {From: gate, To: manager.node}} {
+			if at, _ := c.world.LastDelivered(link.From, link.To); at <= faultsEnded {
+				return link.To + " has no message from " + link.From
+			}
+		}
+		for i := range c.shape.Workers {
+			if name := topo.Worker(dc, i); c.heartbeats[name] <= faultsEnded {
+				return "no manager responds to the heartbeats of " + name
+			}
+		}
+	}
+	for _, w := range c.work {
+		if c.runs(w.process) {
+			return w.node + " " + w.kind + " " + w.subject
+		}
+	}
+	return ""
+}
+
+func (c *Cluster) runs(p process) bool {
+	node := c.world.Node(p.node)
+	return node != nil && node.HasTasks() && node.Incarnation() == p.incarnation
+}

@@ -1,0 +1,110 @@
+package scenarios
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/worker"
+)
+
+// interruption is a set of what a fault interrupts.
+type interruption uint8
+
+const (
+	workerLink interruption = 1 << iota // between workers and their manager
+	gateLink                            // between a manager and the gate
+	clientLink                          // between the gate and the client
+	oneWorker                           // the entries of a worker, while other entries of its datacenter arrive
+	rejection                           // all entries, by backpressure
+
+	measurements = workerLink | gateLink | rejection
+)
+
+// settings are all that configures a run of generated-mild.
+type settings struct {
+	gate    gate.Config
+	manager manager.Config
+	worker  worker.Config
+	client  client.Config
+	job     protocol.JobSpec
+}
+
+// limit is a time of the roles that an outage can reach. Its times are in seconds. The manual's table "Outages that
+// cost nothing" has the same margins.
+type limit struct {
+	fields    string // of settings, separated by spaces
+	reachedBy interruption
+	value     float64
+	// margin is how much of the limit the recovery needs. It is 0 for a limit that costs nothing when it is exceeded.
+	margin float64
+	// set gives the limit its value in the runs that approach it, and a wide one in the others. A limit without set
+	// always has its value, which is the default.
+	set func(s *settings, d time.Duration)
+}
+
+func (l limit) String() string { return l.fields }
+
+// The margins: a node finds its peer again, or the measurements also reach the gate.
+const reconnect, redeliver = 5, 15
+
+// wide is the value of a limit that no fault approaches.
+const wide = 600
+
+// maximumAge does not count the time in which a whole datacenter is silent. Half of the runs test that.
+func maximumAge() limit {
+	return limit{"gate.Windows.MaximumAge", oneWorker, 5, redeliver,
+		func(s *settings, d time.Duration) { s.gate.Windows.MaximumAge = d }}
+}
+
+// limits has every limit that an outage can reach. A test requires a reason for each setting that is missing.
+func limits() []limit {
+	return []limit{
+		{"manager.GateTimeout", gateLink, 30, reconnect, nil},
+		{"worker.Dead worker.Grace manager.Dead manager.Grace", workerLink, 15, reconnect, nil},
+		{"client.GateTimeout", clientLink, 45, redeliver, nil},
+		{"gate.DispatchTries", gateLink, 15, 2 * reconnect,
+			func(s *settings, d time.Duration) { s.gate.DispatchTries = min(int(d/s.gate.DispatchTimeout), 100) }},
+		{maximumAge().fields, oneWorker, 22, redeliver, maximumAge().set},
+		{"worker.Buffer", measurements, 24, redeliver,
+			func(s *settings, d time.Duration) { s.worker.Buffer = min(int(d/s.gate.Windows.Size), 1024) }},
+		{"worker.Retention", measurements, 24, redeliver,
+			func(s *settings, d time.Duration) { s.worker.Retention = d }},
+		{"gate.Retention gate.KeyMemory", clientLink, 24, redeliver,
+			func(s *settings, d time.Duration) { s.gate.Retention, s.gate.KeyMemory = d, d }},
+		{"client.CancelUnattended", clientLink, 24, redeliver,
+			func(s *settings, d time.Duration) { s.client.CancelUnattended = d }},
+		{"job.ResultWait gate.ResultWait", measurements, 30, redeliver,
+			func(s *settings, d time.Duration) { s.job.ResultWait = d }},
+		{"job.Deadline gate.DeadlineSlack", measurements, 24, redeliver,
+			func(s *settings, d time.Duration) { s.gate.DeadlineSlack = d }},
+		{"job.QueueWait gate.QueueWait", measurements, 24, redeliver,
+			func(s *settings, d time.Duration) { s.job.QueueWait = d }},
+		{"job.Stuck gate.Stuck", workerLink | gateLink, 24, redeliver, setStuck},
+		{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck}, // which only backpressure may exceed
+
+		{"gate.Lease", gateLink, 10, 0, nil},
+		{"gate.Heartbeat gate.Windows.LiveWithin", gateLink, 3, 0, nil},
+		{"manager.Suspected", workerLink, 3, 0, nil},
+		{"worker.Resend", measurements, 2, 0, nil},
+		{"gate.Windows.ClosingTolerance", measurements, 1, 0, nil},
+		{"gate.DispatchTimeout manager.CallTimeout worker.CallTimeout", workerLink | gateLink, 5, 0, nil},
+		{"gate.PushTimeout client.CallTimeout client.Silence", clientLink, 5, 0, nil},
+		{"gate.PushTries", clientLink, 15, 0, nil},
+	}
+}
+
+func setStuck(s *settings, d time.Duration) { s.job.Stuck = d }
+
+// tolerance returns the longest outage that costs nothing under some limits, in seconds. It may be negative.
+func tolerance(in []limit, of interruption) float64 {
+	longest := float64(wide)
+	for _, l := range in {
+		if l.margin > 0 && l.reachedBy&of != 0 {
+			longest = min(longest, l.value-l.margin)
+		}
+	}
+	return longest
+}
