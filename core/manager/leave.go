@@ -2,6 +2,7 @@ package manager
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
 )
@@ -57,10 +58,13 @@ func (m *Manager) waitsFor(now core.Instant) string {
 	return ""
 }
 
-// resultTaken reports whether the gate knows how the share ended here.
+// resultTaken reports whether the gate knows how the share ended here, and has its measurements.
 func (s *share) resultTaken() bool {
 	if !s.opened {
 		return s.job.ended() // otherwise it may still be opened
+	}
+	if !s.job.ended() && slices.ContainsFunc(s.attempts, (*attempt).unconfirmed) {
+		return false // The end of an attempt may overtake its last entries, which need this manager.
 	}
 	return s.allEnded() && s.result.exists && s.result.taken == s.result.current.Count
 }
