@@ -56,7 +56,8 @@ A run is of one of three kinds, by the faults that it draws.
 | mild | [outages that cost nothing](docs/operating/outages.md) | the same result as without them |
 | harsh | any | all invariants but "same result" |
 
-Most runs of generated-mild are mild, and so are the scripts in testdata/scripts that do not say "harsh".
+Most runs of generated-mild are mild. So are servers-drain, client-drains, and the scripts in testdata/scripts that do
+not say "harsh".
 
 Every simulated run ends in the same way. The faults stop, and servers that are down start again. Within two minutes
 the cluster must **settle**: its nodes hear from each other, each job has ended, its clients know that, and no load
@@ -85,6 +86,7 @@ scenario's expectations.
 | invariant: NAME, obligation: NAME | A role keeps its rule of that name; the report has the line. |
 | lost wake-up | No loop of a role sleeps while it has work. |
 | settled | After the faults, the cluster settles and accepts a new job. |
+| drained | A node that shuts down delivers what it has, and then ends without waiting for its timeout. |
 | as new | The probe job completes. Where a scenario lets all jobs expire, no role holds more than at its start. |
 `
 

@@ -30,12 +30,12 @@ const (
 
 func generatedMessages() *Scenario {
 	return &Scenario{
-		ID: "generated-messages", Family: generatedFamily, InWorld: true,
+		ID: "generated-messages", Family: generatedFamily, InWorld: true, splitsAdoptions: true,
 		Line: "any kind of message is lost or late while a node fails or a client acts, several times: " +
 			"the cluster settles where it would be without faults",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
 		Invariants: []string{invariant.Liveness, invariant.Conservation},
-		Sometimes:  []string{"a successor was opened", "a manager adopted attempts", "a job was CANCELLED"},
+		Sometimes:  []string{"a successor was opened", "a manager adopted a job in parts", "a job was CANCELLED"},
 		Vary:       drawDeployment,
 		Body: func(s *Stage) {
 			r := &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}

@@ -17,7 +17,7 @@ import (
 
 func generatedInterruptions() *Scenario {
 	return &Scenario{
-		ID: "generated-interruptions", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-interruptions", Family: generatedFamily, InWorld: true, Usual: true, splitsAdoptions: true,
 		Line:       "gates and managers restart and connections fail, at any step of a job: that only costs time",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2},
 		Invariants: []string{invariant.Reference, invariant.Conservation},
@@ -48,7 +48,7 @@ func generatedInterruptions() *Scenario {
 
 func generatedRecovery() *Scenario {
 	return &Scenario{
-		ID: "generated-recovery", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-recovery", Family: generatedFamily, InWorld: true, Usual: true, splitsAdoptions: true,
 		Line: "workers crash, leave or are cut off at any step of a job, and other roles restart meanwhile: " +
 			"others run the rest, and all that can be known is counted",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1},

@@ -24,7 +24,8 @@ const (
 
 func generatedMild() *Scenario {
 	return &Scenario{
-		ID: "generated-mild", Family: "mild faults", InWorld: true, Usual: true, // Rare branches shrink buffers.
+		ID: "generated-mild", Family: "mild faults", InWorld: true, splitsAdoptions: true,
+		Usual: true, // Rare branches shrink buffers.
 		Line: "outages, failovers and backpressure end just before a limit, and then change no result, " +
 			"or just after it",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1},

@@ -31,11 +31,12 @@ type Scenario struct {
 	Sometimes               []string            // coverage states that a suite must reach in it
 	Body                    func(s *Stage)
 
-	noSwarm       bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
-	watchesValues bool    // a quarter of the runs check that published values do not change, which is slow
-	ignoresRules  bool    // a rule of a role would fail before the symptom that it has to show
-	needs         savings // what its bugs depend on, so that no run may leave it out
-	saves         savings // what most runs leave out; nothing outside the catalog
+	noSwarm         bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
+	watchesValues   bool    // a quarter of the runs check that published values do not change, which is slow
+	splitsAdoptions bool    // in half of the runs, a manager adopts a job in one message for each workflow
+	ignoresRules    bool    // a rule of a role would fail before the symptom that it has to show
+	needs           savings // what its bugs depend on, so that no run may leave it out
+	saves           savings // what most runs leave out; nothing outside the catalog
 }
 
 // Shape describes a cluster: the number of nodes of each role, the behavior of their target, and constants that
@@ -105,6 +106,7 @@ func (sc *Scenario) start(s *Stage) {
 		sc.Vary(s)
 	}
 	s.configure()
+	s.cluster.SplitsAdoptions = sc.splitsAdoptions && check.Draw(s.Run, "adoptions come in parts", false, true)
 	s.audit.Hold()
 	s.cluster.Boot()
 	sc.Body(s)

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -25,15 +26,17 @@ type facts struct {
 
 // noted is a fact in the form that scripts show.
 type noted struct {
-	at      time.Duration
 	text    string // "node text"
 	matters bool
 }
 
+// incidental matches the numbers of pushes, windows and entries, which depend on when heartbeats are due.
+var incidental = regexp.MustCompile(`\b(push|held|with|at) \d+( of| windows|:)`)
+
 // observe records a fact, and wakes the script if it waits for that fact.
 func (s *script) observe(o check.Observation) {
-	text := o.Node + " " + string(o.Event.AppendText(nil))
-	s.facts.noted = append(s.facts.noted, noted{o.At, text, matters(o.Event)})
+	text := o.Node + " " + incidental.ReplaceAllString(string(o.Event.AppendText(nil)), "$1 N$2")
+	s.facts.noted = append(s.facts.noted, noted{text, matters(o.Event)})
 	if s.facts.wanted != "" && !s.facts.matched && s.facts.look(s) {
 		s.facts.matchedSignal.Notify()
 	}
@@ -75,12 +78,16 @@ func (s *script) runUntil(d *datadriven.TestData) (string, error) {
 	if !s.facts.matched {
 		return "", fmt.Errorf("nothing of the kind within %v", maxWait)
 	}
-	found := s.facts.noted[s.facts.looked-1]
-	return fmt.Sprintf("+%.1fs %s", found.at.Seconds(), found.text), nil
+	return s.facts.noted[s.facts.looked-1].text, nil
+}
+
+// showTime shows the time. Use it only where that does not depend on when a heartbeat is due.
+func (s *script) showTime(*datadriven.TestData) (string, error) {
+	return fmt.Sprintf("+%.1fs", s.World.Now().Seconds()), nil
 }
 
 // events shows the facts that were noted since the last events command: those that contain one of the given texts
-// ("events g1 push, held"), or, without texts, those that matter.
+// ("events g1 push, held"), or, without texts, those that matter. It shows a repeated fact once.
 func (s *script) events(d *datadriven.TestData) (string, error) {
 	var shown, wanted []string
 	if len(d.CmdArgs) > 0 {
@@ -97,7 +104,7 @@ func (s *script) events(d *datadriven.TestData) (string, error) {
 	if len(shown) == 0 {
 		return "nothing", nil
 	}
-	return strings.Join(shown, "\n"), nil
+	return strings.Join(slices.Compact(shown), "\n"), nil
 }
 
 // matters reports whether events shows a fact by default: decisions, but not entries, pushes and heartbeats.

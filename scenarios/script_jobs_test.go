@@ -212,12 +212,18 @@ func (s *script) showAccounting(d *datadriven.TestData) (string, error) {
 		return "no result yet", nil
 	}
 	sum := final.Books.Sum
-	text := fmt.Sprintf("revision %d %v\n", final.Revision, final.State)
-	text += fmt.Sprintf("planned %d = applied %d + refused %d", final.Planned, sum.Applied.Planned(),
-		sum.Refused.Planned())
-	text += fmt.Sprintf(" + lost %d + not run %d + unknown %d + missing %d", sum.WorkerLost, sum.NotRun,
-		sum.Unknown, sum.Missing)
-	return text, nil
+	var terms []string // The invariants check the numbers, which depend on when a heartbeat was due.
+	for name, n := range map[string]uint64{
+		"applied": sum.Applied.Planned(), "refused": sum.Refused.Planned(), "lost": sum.WorkerLost,
+		"not run": sum.NotRun, "unknown": sum.Unknown, "missing": sum.Missing,
+	} {
+		if n > 0 {
+			terms = append(terms, name)
+		}
+	}
+	slices.Sort(terms)
+	return fmt.Sprintf("revision %d %v\nplanned %d = %s", final.Revision, final.State, final.Planned,
+		strings.Join(terms, " + ")), nil
 }
 
 // windows shows how many counts of a job's result are in no window.

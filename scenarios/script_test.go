@@ -85,7 +85,7 @@ var verbs = map[string]verb{
 	"submit": (*script).submits, "cancel": (*script).cancelJob, "status": (*script).showStatus,
 	"accounting": (*script).showAccounting, "windows": (*script).windows,
 	"run-for": (*script).runFor, "run-until": (*script).runUntil,
-	"events":    (*script).events,
+	"events": (*script).events, "time": (*script).showTime,
 	"partition": (*script).partition, "heal": (*script).heal, "pressure": (*script).press,
 	"crash": (*script).crash, "restart": (*script).restart, "stop": (*script).stop,
 	"duplicate": (*script).duplicate,

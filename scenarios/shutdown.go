@@ -22,7 +22,10 @@ const shutdownFamily = "graceful shutdown under load"
 
 // shutdown returns the scenarios of nodes whose shutdown is requested.
 func shutdown() []*Scenario {
-	return []*Scenario{workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(), rollingRestart()}
+	return []*Scenario{
+		workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(), rollingRestart(),
+		serversDrain(), clientDrains(),
+	}
 }
 
 // setShortShutdown sets short shutdown times for the gate, managers and workers.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/sim"
 )
@@ -64,6 +65,9 @@ func (a *Audit) watchFrames(checkers []frameChecker) {
 		*f = frame{}
 		if wire.Unmarshal(e.Message.Body, f) != nil {
 			return
+		}
+		if e.Received && string(f.method) == protocol.MethodAdopt && bodyOf[protocol.Adopt](f).More {
+			a.Run.Reached("a manager adopted a job in parts")
 		}
 		for _, c := range checkers {
 			if err := c.checkFrame(e, f); err != nil {

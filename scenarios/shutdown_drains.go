@@ -1,0 +1,159 @@
+package scenarios
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// drained is the key of a failure in which a node has shut down too early or too late.
+const drained = "drained"
+
+func serversDrain() *Scenario {
+	return &Scenario{
+		ID: "servers-drain", Family: shutdownFamily, InWorld: true, Usual: true,
+		Line: "a server shuts down with time enough for its job, while measurements are held up: " +
+			"that changes no result, and it ends soon after the job",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Script: load.Script{Latency: time.Second / 3}},
+		Invariants: []string{invariant.SameResult, invariant.Conservation, invariant.Liveness},
+		Sometimes:  []string{"a node that leaves waited", "a node left in order"},
+		Vary: func(s *Stage) {
+			s.audit.Mild, s.audit.Gate.Windows.MaximumAge = true, time.Minute
+			s.keepFor(time.Minute)
+		},
+		Body: func(s *Stage) { s.Client(0, s.drainServer) },
+	}
+}
+
+func (s *Stage) drainServer(env core.Env, c *client.Client) {
+	gate, manager, worker := topo.Gate, topo.Manager(0), topo.Worker(0, 0)
+	s.sleep(env, 2*time.Second)
+	s.slow(worker) // Its messages overtake each other.
+	session := s.mustSubmit(env, c, s.job("j", 10, 3*time.Second))
+	for len(s.Truth.Streams()) < s.Shape.Workers {
+		s.sleep(env, 50*time.Millisecond)
+	}
+	leaver := s.World.Node(check.Draw(s.Run, "who leaves", worker, worker, manager, gate))
+	s.World.After(seconds(check.Draw(s.Run, "it leaves after", 1, 0, 2.7, 3.1)), "shutdown", leaver.Stop)
+	s.sleep(env, seconds(check.Draw(s.Run, "a link stalls after", 2.5, 0.5, 3)))
+	s.disturb(env, func() {
+		link := check.Draw(s.Run, "the link", sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker},
+			sim.Link{From: manager, To: gate}, sim.Link{From: gate, To: manager},
+			sim.Link{From: gate, To: topo.Client(0)})
+		s.World.Hold(link)
+		s.sleep(env, seconds(check.Draw(s.Run, "it stalls for", 0, 0.8, 3)))
+		// A gate that shuts down does not wait for a client whose connection has broken.
+		if link.To != topo.Client(0) && check.Draw(s.Run, "its messages are lost", false, true) {
+			s.World.Cut(link.To, link.From)
+		}
+		s.World.Release(link)
+	})
+	s.await(env, session, longEnough)
+	s.awaitExit(env, leaver, seconds(redeliver))
+}
+
+// awaitExit requires that the process of a node ends within a time.
+func (s *Stage) awaitExit(env core.Env, node *sim.Node, within time.Duration) {
+	for until := s.World.Now() + within - node.Delayed(); node.HasTasks(); s.sleep(env, 100*time.Millisecond) {
+		if s.World.Now() > until+node.Delayed() {
+			s.Run.Unreachable(drained, "%s has had nothing to wait for since %v, and still has the tasks %q",
+				node.Name(), within, node.Tasks())
+			return
+		}
+	}
+}
+
+func clientDrains() *Scenario {
+	return &Scenario{
+		ID: "client-drains", Family: shutdownFamily, InWorld: true, Usual: true,
+		Line: "a client shuts down while its callbacks lag: they get every push that has arrived, " +
+			"its waits end, and the job continues",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 2},
+		Invariants: []string{invariant.ClientOrder, invariant.SameResult},
+		Sometimes:  []string{"a node that leaves waited", "a node left in order"},
+		needs:      fineWindows,
+		Body: func(s *Stage) {
+			s.audit.Mild = true
+			l := &leavingClient{Stage: s, name: topo.Client(1)}
+			s.watch(l.observe)
+			s.Client(0, l.play)
+		},
+	}
+}
+
+// leavingClient is the second client of clientDrains. It follows the job with two subscriptions.
+type leavingClient struct {
+	*Stage
+	name    string
+	arrived uint64    // the number of its last push
+	handed  [2]uint64 // the number of the last push that each subscription has taken
+	calling int       // callbacks that have not returned
+}
+
+func (l *leavingClient) play(env core.Env, c *client.Client) {
+	session := l.mustSubmit(env, c, l.job("j", 10, 2*time.Second))
+	l.Host.Boot(l.name, func(env core.Env) { l.follow(env, session.Job()) })
+	l.sleep(env, seconds(check.Draw(l.Run, "it leaves after", 1, 0.002, 0.01, 0.51, 1.95, 2.5, 12)))
+	node := l.World.Node(l.name)
+	node.Stop()
+	for l.lags() && node.HasTasks() {
+		l.sleep(env, 100*time.Millisecond)
+	}
+	l.awaitExit(env, node, time.Second)
+	l.await(env, session, longEnough)
+}
+
+func (l *leavingClient) follow(env core.Env, job string) {
+	c, err := l.cluster.NewClient(env, l.name, 0)
+	if err != nil {
+		l.Run.Fatalf("%s: %v", l.name, err)
+	}
+	ctx := context.WithoutCancel(env.Context())
+	session := c.FollowWith(protocol.Submitted{Job: job}, func(session *client.Session) {
+		for i := range l.handed {
+			lag := seconds(check.Draw(l.Run, "callback "+number(i)+" takes", 0.6, 0, 0.1))
+			_, _ = session.Subscribe(strconv.Itoa(i), client.Callbacks{ // A client that has left refuses it.
+				Windows: func([]stats.Window) { _ = env.Sleep(ctx, lag) },
+			})
+		}
+	})
+	if _, err := session.Wait(ctx); err != nil && !errors.Is(err, client.ErrStopped) {
+		l.Run.Unreachable(drained, "the wait of %s ends with %v", l.name, err)
+	}
+}
+
+func (l *leavingClient) lags() bool { return l.calling > 0 || slices.Min(l.handed[:]) < l.arrived }
+
+func (l *leavingClient) observe(o sim.Observation) {
+	if o.Node != l.name {
+		return
+	}
+	switch f := o.Event.(type) {
+	case fact.PushIn:
+		l.arrived = max(l.arrived, f.Number)
+	case fact.HandedOver:
+		i, _ := strconv.Atoi(f.Subscription)
+		l.handed[i] = f.Number
+		l.calling++
+	case fact.CallbackEnded:
+		l.calling--
+	case fact.Leaving:
+		if f.Waits == "" && l.lags() {
+			l.Run.Unreachable(drained, "%s leaves after push %d; its subscriptions are at %d, and %d callbacks run",
+				l.name, l.arrived, l.handed, l.calling)
+		}
+	}
+}
