@@ -175,6 +175,7 @@ var incidents = []struct {
 		require.ErrorIs(s.run, s.program.Ready(), role.ErrStopping)
 		_, _ = s.dispatch("k", 1, 5)
 		s.ended("j")
+		s.endJob("j")
 	}, counts{"dispatches_refused": 1}, []string{
 		"INFO leaving waits for=1 shares", "INFO leaving waits for=nothing",
 		"INFO manager stopped counters=[dispatches_refused=1]",
