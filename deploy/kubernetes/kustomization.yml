@@ -6,4 +6,4 @@ resources:
 images:
   - name: windtunnel
     newName: registry.example.com/windtunnel
-    newTag: f39a7f30
+    newTag: e6bd2031

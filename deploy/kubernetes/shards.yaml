@@ -9,7 +9,7 @@
 # Replace the image, in both files, by one with Go, windtunnel and your module as its working directory:
 #
 #     FROM golang:1.26
-#     RUN go install github.com/windtunnel/windtunnel/cmd/windtunnel@f39a7f30
+#     RUN go install github.com/windtunnel/windtunnel/cmd/windtunnel@e6bd2031
 #     WORKDIR /src
 #     COPY . .
 #     RUN go mod download

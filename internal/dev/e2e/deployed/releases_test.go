@@ -33,7 +33,9 @@ func TestNodesOfTheFourthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, re
 
 func TestNodesOfTheFifthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "78240dc7")) }
 
-func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "f39a7f30")) }
+func TestNodesOfTheSixthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "f39a7f30")) }
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "e6bd2031")) }
 
 // The gate is what stores jobs: it is upgraded under a job with steps.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 const (
 	present  = "present"
-	previous = "f39a7f30"
+	previous = "e6bd2031"
 )
 
 // The folders of this module, and of the versions that the tests share.

@@ -41,7 +41,7 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 
 func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 	need.Compiler(t)
-	for _, version := range []string{"78240dc7", previous} {
+	for _, version := range []string{"78240dc7", "f39a7f30", previous} {
 		p := newProject(t, sample("module"), present, present)
 		p.copy(stored(version, "merged"), "merged")
 		n := p.runNight("test . --seeds 1")
@@ -115,7 +115,7 @@ func TestAFindingOfRacesStaysKnownOrAccepted(t *testing.T) {
 	const python, search = "/usr/bin/python3", "races journey.yaml --with postgres --env LOCK= --seeds 1"
 	need.Installed(t, "Flask or psycopg2", exec.Command(python, "-c", "import flask, psycopg2").Run() == nil)
 	service := []string{"--setup", "psql -q -f schema.sql", "--", python, "app.py"}
-	for _, version := range []string{"78240dc7", previous} {
+	for _, version := range []string{"78240dc7", "f39a7f30"} {
 		p := newProject(t, sample("races"), present, present)
 		p.remove("go.work")
 		p.remove("merged")
