@@ -57,9 +57,12 @@ func drawMild(s *Stage) *mildRun {
 	case threeOfThem:
 		shape.Gates = 3
 	}
-	leases := slices.Repeat(limits()[:2], 4) // Every user depends on these.
-	m.near = check.Draw(s.Run, "faults approach", slices.Concat(leases, limits())...)
+	usual := slices.Repeat(append(limits()[:2], maximumAge()), 4) // Every user depends on these.
+	m.near = check.Draw(s.Run, "faults approach", slices.Concat(usual, limits())...)
 	s.audit.Mild = m.near.margin == 0 || !check.Draw(s.Run, "they exceed it", false, false, false, false, true)
+	if m.near.reachedBy == oneWorker {
+		shape.Workers = 2
+	}
 	m.drawSettings()
 	s.watch(m.countEntries)
 	return m
@@ -70,7 +73,7 @@ func (m *mildRun) drawSettings() {
 	s := &m.settings
 	*s = settings{gate: gate.DefaultConfig(), manager: manager.DefaultConfig(), worker: worker.DefaultConfig()}
 	s.gate.Windows.Size = check.Draw(m.Run, "windows", time.Second, time.Second, time.Second, s.gate.Windows.Size)
-	if m.near.value < m.near.margin {
+	if m.near.fields == "job.Stuck" {
 		s.gate.Windows.Size = time.Second / 4 // At BATCH, only every fourth window shows progress.
 	}
 	for _, l := range limits() {
@@ -146,8 +149,11 @@ func (m *mildRun) drawRound(env core.Env, label string) (faults []func()) {
 		length = m.near.value + check.Draw(m.Run, label+" exceeds the limit by", 0.05, -0.05, -0.6, 0.6, 2)
 	}
 	aim := m.near.reachedBy
-	if length <= 0 { // The faults that the limit does not count must cost nothing.
-		length, aim = 24, rejection
+	switch { // If a limit leaves no time for a recovery, the faults that it does not count must still cost nothing.
+	case length <= 0 && aim == oneWorker:
+		length, aim = tolerance(m.inForce, workerLink), straggling
+	case length <= 0:
+		length, aim = check.Draw(m.Run, label+" lasts", 24., 5, 10, 20), rejection
 	}
 	for i := range check.Draw(m.Run, label+" has", 1, 1, 2, 3) {
 		label := label + "." + number(i)

@@ -75,13 +75,12 @@ func (m *mildRun) faults(env core.Env, label string) (all []mildFault) {
 			m.failLedger(env, lasts)
 		}})
 	}
-	straggler := mildFault{"partition, and " + worker + " returns last", gateLink | workerLink, func(d time.Duration) {
+	return append(all, mildFault{worker + " returns last", gateLink | workerLink | straggling, func(d time.Duration) {
 		m.straggle(sim.Link{From: worker, To: manager}, d)
 		m.partition(gate, manager)
 		m.sleep(env, d)
 		m.heal()
-	}}
-	return append(all, straggler, straggler)
+	}})
 }
 
 // straggle holds a worker's link while its datacenter is silent, and for a second more.

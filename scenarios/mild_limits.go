@@ -19,6 +19,7 @@ const (
 	clientLink                          // between the gate and the client
 	oneWorker                           // the entries of a worker, while other entries of its datacenter arrive
 	rejection                           // all entries, by backpressure
+	straggling                          // all entries of a datacenter, and the entries of one worker for a little longer
 
 	measurements = workerLink | gateLink | rejection
 )
@@ -68,6 +69,7 @@ func limits() []limit {
 		{"gate.DispatchTries", gateLink, 15, 2 * reconnect,
 			func(s *settings, d time.Duration) { s.gate.DispatchTries = min(int(d/s.gate.DispatchTimeout), 100) }},
 		{maximumAge().fields, oneWorker, 22, redeliver, maximumAge().set},
+		maximumAge(),
 		{"worker.Buffer", measurements, 24, redeliver,
 			func(s *settings, d time.Duration) { s.worker.Buffer = min(int(d/s.gate.Windows.Size), 1024) }},
 		{"worker.Retention", measurements, 24, redeliver,

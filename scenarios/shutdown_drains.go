@@ -41,12 +41,18 @@ func serversDrain() *Scenario {
 func (s *Stage) drainServer(env core.Env, c *client.Client) {
 	gate, manager, worker := topo.Gate, topo.Manager(0), topo.Worker(0, 0)
 	s.sleep(env, 2*time.Second)
-	s.slow(worker) // Its messages overtake each other.
+	late, kinds := seconds(check.Draw(s.Run, "reports are late by", 0, 0.05, 0.4)), invariant.MessageKinds{}
+	s.World.AddRule("late reports", func(p sim.Packet) sim.Verdict {
+		if late > 0 && p.Link.From == worker && methodOf(kinds.Of(p.Body)) == protocol.MethodReport {
+			return sim.DeliverAfter(late)
+		}
+		return sim.NextRule()
+	})
 	session := s.mustSubmit(env, c, s.job("j", 10, 3*time.Second))
 	for len(s.Truth.Streams()) < s.Shape.Workers {
 		s.sleep(env, 50*time.Millisecond)
 	}
-	leaver := s.World.Node(check.Draw(s.Run, "who leaves", worker, worker, manager, gate))
+	leaver := s.World.Node(check.Draw(s.Run, "who leaves", worker, manager, gate))
 	s.World.After(seconds(check.Draw(s.Run, "it leaves after", 1, 0, 2.7, 3.1)), "shutdown", leaver.Stop)
 	s.sleep(env, seconds(check.Draw(s.Run, "a link stalls after", 2.5, 0.5, 3)))
 	s.disturb(env, func() {
