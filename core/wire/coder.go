@@ -21,6 +21,7 @@ type Coder struct {
 	// Decoding only.
 	next     int            // the number of the next field in buf, 0 if there is none
 	kind     protowire.Type // its wire type
+	stored   bool           // MaxDepth and MaxElements do not apply
 	depth    int
 	elements int // decoded so far, in all lists
 	err      error

@@ -55,7 +55,7 @@ func (c *Coder) another(n int) (b []byte, ok bool) {
 
 func (c *Coder) element(n int) (b []byte, ok bool) {
 	c.elements++
-	if c.elements > MaxElements {
+	if c.elements > MaxElements && !c.stored {
 		c.fail(n, fmt.Sprintf("more than %d elements in all lists", MaxElements))
 		return nil, false
 	}
@@ -66,7 +66,7 @@ func (c *Coder) element(n int) (b []byte, ok bool) {
 func (c *Coder) capacity(n int) int {
 	tag := protowire.EncodeTag(protowire.Number(n), protowire.BytesType)
 	count, maximum := 1, MaxElements-c.elements+1
-	for b := c.buf; count < maximum; count++ {
+	for b := c.buf; count < maximum || c.stored; count++ {
 		got, size := protowire.ConsumeVarint(b)
 		if size < 0 || got != tag {
 			break

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// MaxDepth bounds the nesting of messages in decoding.
+	// MaxDepth bounds the nesting of messages in Unmarshal.
 	MaxDepth = 16
 	// MaxElements bounds the elements of all lists of messages and strings in one Unmarshal: two bytes on the wire
 	// may take hundreds in memory.
@@ -35,7 +35,7 @@ func Marshal(m Message) []byte {
 }
 
 // Append appends the encoding of m to b. It panics if m visits its fields out of order, which is a programming
-// error. It does not enforce MaxDepth and MaxElements: beyond them no peer will decode the bytes.
+// error. It does not enforce MaxDepth and MaxElements: beyond them only UnmarshalStored decodes the bytes.
 func Append(b []byte, m Message) []byte {
 	c := Coder{buf: b}
 	m.Fields(&c)
@@ -47,10 +47,10 @@ func Unmarshal(b []byte, m Message) error {
 	return new(Coder).unmarshal(b, m)
 }
 
-// UnmarshalStored is Unmarshal for what this program has stored itself. MaxElements, which protects from peers, does
-// not apply: what could be written can be read.
+// UnmarshalStored is Unmarshal for what this program has stored itself. MaxDepth and MaxElements, which protect from
+// peers, do not apply: what could be written can be read.
 func UnmarshalStored(b []byte, m Message) error {
-	return (&Coder{elements: -1 << 30}).unmarshal(b, m)
+	return (&Coder{stored: true}).unmarshal(b, m)
 }
 
 func (c *Coder) unmarshal(b []byte, m Message) error {

@@ -105,7 +105,7 @@ func (c *Coder) decode(n int, m Message, body []byte) {
 	rest, next, kind, visited := c.buf, c.next, c.kind, c.visited
 	failed := c.err != nil
 	c.depth++
-	if c.depth > MaxDepth {
+	if c.depth > MaxDepth && !c.stored {
 		c.fail(n, fmt.Sprintf("nested more than %d deep", MaxDepth))
 	} else {
 		c.open(body)
@@ -116,7 +116,7 @@ func (c *Coder) decode(n int, m Message, body []byte) {
 	if c.err != nil {
 		rest, next = nil, 0
 	}
-	if c.err != nil && !failed {
+	if c.err != nil && !failed && c.depth <= MaxDepth { // a longer path would take quadratic memory
 		c.err = fmt.Errorf("field %d: %T: %w", n, m, c.err)
 	}
 	c.buf, c.next, c.kind, c.visited = rest, next, kind, visited

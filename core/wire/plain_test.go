@@ -103,3 +103,59 @@ func TestPlainNamesTheFieldThatItCannotSend(t *testing.T) {
 	require.PanicsWithError(t, "wire: map[bool]int has keys of type bool: want integers or strings",
 		func() { wire.Plain(new(map[bool]int)) })
 }
+
+type (
+	Header struct{ ID uint64 }
+	Marker struct{}
+
+	promoted struct {
+		Header
+		Amount int
+	}
+	promotedGeneric[T any] struct {
+		Amount T
+		*Header
+	}
+	promotedEmpty struct {
+		Marker
+		Amount int
+	}
+	declared               promoted
+	declaredByValue        promoted
+	declaredGeneric[T any] promoted
+)
+
+func (h *Header) Fields(c *wire.Coder)             { c.Uint64(1, &h.ID) }
+func (Marker) Fields(*wire.Coder)                  {}
+func (d *declared) Fields(c *wire.Coder)           { wire.Int(c, 1, &d.Amount) }
+func (d declaredByValue) Fields(c *wire.Coder)     { wire.Int(c, 1, &d.Amount) }
+func (d *declaredGeneric[T]) Fields(c *wire.Coder) { wire.Int(c, 1, &d.Amount) }
+
+func TestPlainRefusesAPromotedMethodThatOmitsFields(t *testing.T) {
+	require.PanicsWithError(t, "wire: wire_test.promoted.Amount would not be sent by the Fields method of the "+
+		"embedded Header: name the embedded field, or give wire_test.promoted a Fields method",
+		func() { wire.Plain(new(promoted)) })
+	require.Panics(t, func() { wire.Plain(new(map[int][]*promoted)) })
+	require.Panics(t, func() { wire.Plain(new(struct{ promoted })) })
+	require.Panics(t, func() { wire.Plain(new(promotedGeneric[int])) })
+	require.Panics(t, func() { wire.Plain(new(promotedEmpty)) })
+	for _, m := range []wire.Message{
+		wire.Plain(&struct{ Header }{Header{2}}), wire.Plain(&declared{Amount: 1}),
+		wire.Plain(&declaredByValue{Amount: 1}), wire.Plain(&declaredGeneric[int]{Amount: 1}),
+	} {
+		require.Equal(t, []byte{1 << 3, 2}, wire.Marshal(m), "%T", m)
+	}
+}
+
+func TestAStoredValueOfAnySizeIsReadable(t *testing.T) {
+	type tree struct {
+		Below map[string]*tree
+		Flags []bool
+	}
+	stored, read := &tree{Flags: make([]bool, wire.MaxElements+1)}, new(tree)
+	for range 10 * wire.MaxDepth {
+		stored = &tree{Below: map[string]*tree{"a": stored}}
+	}
+	require.NoError(t, wire.UnmarshalStored(wire.Marshal(wire.Plain(stored)), wire.Plain(read)))
+	require.Equal(t, stored, read)
+}
