@@ -14,7 +14,8 @@ import (
 //go:embed sim/*.go sim/assert/*.go sim/check/*.go sim/check/model/*.go sim/choice/*.go sim/cluster/*.go
 //go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/frames/*.go sim/internal/goroutines/*.go
 //go:embed sim/internal/inspect/*.go sim/linear/*.go sim/internal/excerpt/*.go
-//go:embed internal/findings/settings/*.go internal/base/outfile/*.go
+//go:embed internal/findings/settings/*.go internal/base/outfile/*.go internal/base/errno/*.go
+//go:embed internal/base/netdial/*.go
 //go:embed sim/story/internal/lines/*.go sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
 var driverSource embed.FS
 

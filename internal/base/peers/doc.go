@@ -1,4 +1,4 @@
-// Package peers decides which of an endpoint's connections carries the messages to a peer.
+// Package peers makes the decisions of an endpoint about its peers and connections, without any I/O.
 //
 // Packages transport and sim carry messages in different ways, but they must agree on what happens when peers
 // reconnect, dial each other at the same time, or share a name. Both ask a [Table], which is pure: it waits for
@@ -13,4 +13,8 @@
 //
 // A message to a name goes to the newest peer with that name, that is, the one whose first connection was the
 // latest. A message to a peer's own address ([Peer.Address]) goes to that peer or nowhere.
+//
+// [Liveness] decides when a connection is pinged, probed and given up, [Backoff] when an address is dialled again,
+// [Addresses] which address of a name is tried, and [Place] when a process has certainly ended. Package sim does not
+// use these.
 package peers

@@ -50,7 +50,7 @@ func importRules() []importRule {
 			of: []string{"transport/...", "sim/..."}, except: []string{"transport/transporttest"},
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/abi/control",
-				"internal/process/group", "internal/base/peers",
+				"internal/process/group", "internal/base/peers", "internal/base/netdial", "internal/base/errno",
 				"internal/abi/handshake",
 				"internal/db/...", "internal/base/eventtext", "internal/findings",
 				"internal/abi/program", "internal/abi/shm",

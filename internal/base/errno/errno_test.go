@@ -1,0 +1,17 @@
+package errno
+
+import (
+	"os"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTheNumbersOfWindowsCountOnlyThere(t *testing.T) {
+	full := os.NewSyscallError("write", syscall.Errno(112))
+	require.True(t, isOn("windows", full, syscall.ENOSPC))
+	require.False(t, isOn("windows", full, syscall.ENOMEM))
+	require.False(t, isOn("linux", full, syscall.ENOSPC))
+	require.True(t, Is(os.NewSyscallError("write", syscall.ENOSPC), syscall.ENOSPC))
+}

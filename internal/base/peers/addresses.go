@@ -1,0 +1,74 @@
+package peers
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// FallbackDelay is how long a dial waits for one address of a name before it also tries the next one.
+	FallbackDelay = 300 * time.Millisecond
+	// avoidFor is how long an address that has failed is tried last.
+	avoidFor = 10 * time.Second
+	// maxAddresses bounds the addresses that are remembered. Beyond it all are forgotten.
+	maxAddresses = 4096
+)
+
+// Addresses decides in which order the addresses of a name are tried. They have the form "ip:port", and times are
+// those of any monotonic clock. The zero value is ready for use. It is not safe for concurrent use.
+type Addresses struct {
+	known map[string]addressState
+	uses  uint64
+}
+
+type addressState struct {
+	lastUse    uint64
+	avoidUntil time.Duration // 0 unless its last attempt has failed
+}
+
+// Order returns the addresses for one dial. The least recently used one comes first, so dials take turns however the
+// resolver shuffles them. Only the IP version of the resolver's first address takes turns; the other is a fallback.
+func (a *Addresses) Order(resolved []string, now time.Duration) []string {
+	if len(resolved) < 2 {
+		return resolved
+	}
+	const preferred, fallback, avoided = 0, 1, 2
+	rank := func(address string) int {
+		switch {
+		case now < a.known[address].avoidUntil:
+			return avoided
+		case SameFamily(address, resolved[0]):
+			return preferred
+		}
+		return fallback
+	}
+	order := slices.Clone(resolved)
+	slices.SortStableFunc(order, func(x, y string) int {
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(a.known[x].lastUse, a.known[y].lastUse))
+	})
+	if i := slices.IndexFunc(order, func(x string) bool { return rank(x) == fallback }); i > 1 {
+		other := order[i] // comes second, because a whole IP version may be broken
+		order = slices.Insert(slices.Delete(order, i, i+1), 1, other)
+	}
+	// One dial at a time finds out whether a failed address has recovered.
+	a.Record(order[0], a.known[order[0]].avoidUntil == 0, now)
+	return order
+}
+
+// Record takes the result of an attempt.
+func (a *Addresses) Record(address string, connected bool, now time.Duration) {
+	if a.known == nil || len(a.known) >= maxAddresses {
+		a.known = map[string]addressState{}
+	}
+	a.uses++
+	state := addressState{lastUse: a.uses}
+	if !connected {
+		state.avoidUntil = now + avoidFor
+	}
+	a.known[address] = state
+}
+
+// SameFamily reports whether two addresses have the same IP version.
+func SameFamily(x, y string) bool { return strings.HasPrefix(x, "[") == strings.HasPrefix(y, "[") }

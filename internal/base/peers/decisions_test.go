@@ -1,0 +1,80 @@
+package peers
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestSilenceLeadsToAPingAProbeAndTheEnd(t *testing.T) {
+	for dialled, probe := range map[bool]int{true: 10, false: 0} {
+		l := Liveness{Dialled: dialled}
+		for range 2 {
+			var actions []Action
+			for range 40 {
+				actions = append(actions, l.Check(false, true))
+			}
+			require.Equal(t, 3, slices.Index(actions, Ping)+1)
+			require.Equal(t, probe, slices.Index(actions, Probe)+1)
+			require.Equal(t, 40, slices.Index(actions, GiveUp)+1)
+			require.Equal(t, Wait, l.Check(true, true))
+		}
+	}
+}
+
+// The sender's pings wait behind its data, so only the receiver can show that the connection works.
+func TestALongTransferOverASlowLinkIsNotProbed(t *testing.T) {
+	sender, receiver, pong := Liveness{Dialled: true}, Liveness{}, false
+	for range 100 {
+		pong = receiver.Check(true, pong) == Pong
+		require.Contains(t, []Action{Wait, Ping}, sender.Check(pong, true))
+	}
+}
+
+func TestABusyPeerGetsALongerGrace(t *testing.T) {
+	require.Equal(t, 250*time.Millisecond, ProbeGrace(KeepAlive, time.Millisecond))
+	require.Equal(t, 3*time.Second, ProbeGrace(KeepAlive, 3*time.Second))
+}
+
+func TestBackoffDoublesWithinItsBounds(t *testing.T) {
+	for failures, want := range []time.Duration{100, 200, 400, 800, 1000, 1000} {
+		require.Equal(t, want/2, Backoff(100, 1000, failures, func(int64) int64 { return 0 }))
+		require.Equal(t, want, Backoff(100, 1000, failures, func(n int64) int64 { return n - 1 }))
+	}
+}
+
+func TestAddressesTakeTurnsInAnyOrderOfTheResolver(t *testing.T) {
+	var a Addresses
+	require.Equal(t, []string{"a", "[x]", "b", "c"}, a.Order([]string{"a", "b", "c", "[x]"}, 0))
+	require.Equal(t, "c", a.Order([]string{"c", "a", "b", "[x]"}, 0)[0])
+	require.Equal(t, "b", a.Order([]string{"a", "c", "b", "[x]"}, 0)[0])
+	require.Equal(t, "a", a.Order([]string{"b", "c", "a", "[x]"}, 0)[0])
+}
+
+func TestAFailedAddressIsRetriedByOneDial(t *testing.T) {
+	var a Addresses
+	firsts := func(now time.Duration) (all string) {
+		for range 4 {
+			all += a.Order([]string{"a", "b"}, now)[0]
+		}
+		return all
+	}
+	a.Record("a", false, 0)
+	require.Equal(t, "bbbb", firsts(avoidFor-1))
+	require.Equal(t, "abbb", firsts(avoidFor))
+	a.Record("a", true, avoidFor)
+	require.Equal(t, "baba", firsts(avoidFor))
+}
+
+func TestAHostNameDoesNotProveThatAProcessHasEnded(t *testing.T) {
+	id := func(stack, address string, endpoint uint64) string {
+		return Place{Stack: stack, Address: address, Host: "debian", Node: "m", Endpoint: endpoint}.ID()
+	}
+	require.True(t, ProvesEnd(id("a", ":1", 2), id("a", ":1", 1)), "a restart")
+	require.False(t, ProvesEnd(id("b", ":1", 2), id("a", ":1", 1)), "a clone")
+	require.False(t, ProvesEnd(id("a", ":2", 2), id("a", ":1", 1)), "another port")
+	require.False(t, ProvesEnd(id("", ":1", 2), id("", ":1", 1)), "an unknown network stack")
+	require.False(t, ProvesEnd("debian :1", "debian :1"), "released managers")
+}
