@@ -52,7 +52,7 @@ func (e *endpoint) admit(socket net.Conn) {
 	e.node.network.Add(1) // safe: the accepting goroutine is still counted
 	go func() {
 		defer e.node.network.Done()
-		_, err := e.greet(socket, e.hello)
+		_, err := e.greet(socket, e.hello, "")
 		if err != nil && !errors.Is(err, errServed) {
 			e.node.count.acceptFailures.Add(1)
 		}

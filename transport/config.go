@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // Config describes a node. Only Name is required; a zero in any other field means its default.
@@ -41,10 +42,12 @@ type Config struct {
 	// Connections bounds the connections of an endpoint: 1 to 1,048,576, default 4,096.
 	Connections int
 
-	// HandshakeTimeout bounds a dial and the exchange of hellos. Default 5 s, at least 1 ms.
+	// HandshakeTimeout bounds a dial and the exchange of hellos. Default 5 s, at least 1 ms. The lookup of a name has
+	// 30 s of its own.
 	HandshakeTimeout time.Duration
-	// KeepAlive is the interval at which a silent connection is pinged. A connection that stays silent for four
-	// intervals is closed. Default 5 s, at least 1 ms.
+	// KeepAlive is how long a connection may be silent although it is pinged. From then on, the side that has dialled
+	// replaces it as soon as the peer responds on a new one. A connection that stays silent for four times as long is
+	// closed. Default 5 s, at least 1 ms.
 	KeepAlive time.Duration
 	// BackoffMin and BackoffMax limit the time before an address is dialled again after a failed dial. It doubles
 	// with each failure and has jitter. Defaults 50 ms and 2 s.
@@ -90,10 +93,10 @@ func (c Config) withDefaults() Config {
 	orInt(&c.QueueBytes, max(16*mebibyte, c.MessageLimit))
 	orInt(&c.Window, c.MessageLimit+mebibyte)
 	orInt(&c.Connections, 4096)
-	orDuration(&c.HandshakeTimeout, 5*time.Second)
-	orDuration(&c.KeepAlive, 5*time.Second)
-	orDuration(&c.BackoffMin, 50*time.Millisecond)
-	orDuration(&c.BackoffMax, max(2*time.Second, c.BackoffMin))
+	orDuration(&c.HandshakeTimeout, peers.HandshakeTimeout)
+	orDuration(&c.KeepAlive, peers.KeepAlive)
+	orDuration(&c.BackoffMin, peers.BackoffMin)
+	orDuration(&c.BackoffMax, max(peers.BackoffMax, c.BackoffMin))
 	orDuration(&c.Linger, time.Second)
 	return c
 }

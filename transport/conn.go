@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // conn is one connection after its handshake: a reader, a writer and what they share.
@@ -23,8 +24,12 @@ type conn struct {
 	dead     chan struct{} // closed when it has ended
 	ending   sync.Once
 
-	received atomic.Bool // data has arrived since the last call of checkSilence
-	silent   int         // consecutive checks without data; only checkSilence uses it
+	dialled core.Address  // empty if the peer has dialled
+	reads   atomic.Uint64 // of the socket, that have returned data
+	sent    atomic.Bool   // data was written since the last check
+	// Only checkSilence uses these:
+	checkedReads uint64
+	liveness     peers.Liveness
 
 	window [core.ClassCount]atomic.Int64 // bytes that the peer may still send
 	// Guarded by the inbox's lock:
@@ -34,10 +39,11 @@ type conn struct {
 	turn uint64 // the connection's turn as reported by the peer; only the reader uses it
 }
 
-func newConn(e *endpoint, socket net.Conn, theirs hello, who identity) *conn {
+func newConn(e *endpoint, socket net.Conn, theirs hello, who identity, dialled core.Address) *conn {
 	version, _ := commonVersion(e.hello, theirs) // the handshake has made sure that there is one
 	c := &conn{
 		endpoint: e, net: socket, hello: theirs, identity: who,
+		dialled: dialled, liveness: peers.Liveness{Dialled: dialled != ""},
 		turns: version >= versionWithTurns,
 		out:   newOutbox(e.node.config),
 		dead:  make(chan struct{}),

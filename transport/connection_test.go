@@ -222,11 +222,11 @@ func survivesPings(t *testing.T, interval time.Duration) bool {
 	socket := rawDial(t, e.Addr(), rawHello(1, 1, 5, "peer"))
 	rawAnswer(t, socket)
 	frame := make([]byte, 8)
-	for range 8 {
+	for range 16 {
 		if _, err := io.ReadFull(socket, frame); err != nil {
 			return false
 		}
-		require.Equal(t, rawFrame(ping, 0, 0), frame)
+		require.Contains(t, [][]byte{rawFrame(ping, 0, 0), rawFrame(pong, 0, 0)}, frame)
 		if _, err := socket.Write(rawFrame(pong, 0, 0)); err != nil {
 			return false
 		}

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 )
 
 // folder is a core.Disk in a folder of the machine.
@@ -126,7 +127,7 @@ func explainDisk(err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, syscall.ENOSPC) {
+	if errno.Is(err, syscall.ENOSPC) {
 		err = fmt.Errorf("%w: %w", core.ErrNoSpace, err)
 	}
 	return fmt.Errorf("disk: %w", err)

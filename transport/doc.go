@@ -24,6 +24,9 @@
 // one connection at a time. Node names should be unique: if two endpoints have the same one, messages to that
 // name go to the one whose first connection was the latest.
 //
+// Dials of a name take turns among its addresses, and skip those that do not respond. A silent connection is replaced
+// as soon as the peer responds on a new one: see Config.KeepAlive.
+//
 // The memory that a peer can make this side use is limited to Window bytes for each class of each connection.
 // When they are used up, further messages wait in the peer's queues. What waits to be written is limited, too;
 // beyond that limit, Send refuses messages.

@@ -2,14 +2,16 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"sync"
 	"syscall"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
+	"github.com/windtunnel/windtunnel/internal/base/netdial"
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
@@ -23,6 +25,10 @@ type endpoint struct {
 	hello    hello           // sent to each peer
 	closing  context.Context // ends when the endpoint closes
 	stop     context.CancelFunc
+	dialer   netdial.Dialer
+	// Tests replace these two.
+	lookup  func(ctx context.Context, address string) ([]string, error)
+	dialTCP netdial.Connect
 
 	mu          sync.RWMutex
 	closed      bool
@@ -64,25 +70,32 @@ func newEndpoint(n *Node, listener net.Listener) *endpoint {
 			limit: uint32(n.config.MessageLimit), window: uint32(n.config.Window),
 			name: n.config.Name, role: n.config.Role,
 		},
-		conns:  map[*conn]struct{}{},
-		peers:  peers.New[*conn](n.config.Connections),
-		routes: map[core.Address]*route{},
+		lookup:  netdial.Lookup,
+		dialTCP: (&net.Dialer{KeepAlive: -1}).DialContext, // this package sends its own pings
+		conns:   map[*conn]struct{}{},
+		peers:   peers.New[*conn](n.config.Connections),
+		routes:  map[core.Address]*route{},
 	}
 	e.closing, e.stop = context.WithCancel(context.Background())
 	return e
 }
 
-// wsaAddressInUse is the error of Windows for an address in use; package syscall has no name for it there.
-const wsaAddressInUse = syscall.Errno(10048)
-
 func inUse(err error) error {
-	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, wsaAddressInUse) {
+	if errno.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: %w", core.ErrAddressInUse, err)
 	}
 	return err
 }
 
 func (e *endpoint) Addr() core.Address { return e.addr }
+
+// Place implements peers.Placer.
+func (e *endpoint) Place() string {
+	host, _ := os.Hostname() // it only tells places apart
+	return peers.Place{
+		Stack: networkStack(), Address: string(e.addr), Host: host, Node: e.hello.name, Endpoint: e.hello.endpoint,
+	}.ID()
+}
 
 func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error) {
 	e.node.exitIfDead()

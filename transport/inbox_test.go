@@ -15,7 +15,7 @@ func testInbox(t *testing.T) (*inbox, func(p *peer) *conn) {
 	t.Cleanup(n.Kill)
 	e := &endpoint{node: n}
 	return &inbox{signal: newSignal(n)}, func(p *peer) *conn {
-		c := newConn(e, nil, hello{name: "p"}, identity{})
+		c := newConn(e, nil, hello{name: "p"}, identity{}, "")
 		c.peer = p
 		return c
 	}

@@ -52,7 +52,7 @@ type receivedReader struct{ conn *conn }
 func (r *receivedReader) Read(b []byte) (int, error) {
 	n, err := r.conn.net.Read(b)
 	if n > 0 {
-		r.conn.received.Store(true)
+		r.conn.reads.Add(1)
 		r.conn.endpoint.node.count.bytesReceived.Add(uint64(n))
 	}
 	return n, err

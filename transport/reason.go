@@ -15,16 +15,18 @@ import (
 )
 
 // reason returns a short text that says why no connection could be made. err itself remains the Cause.
-func (e *endpoint) reason(err error) string {
+func (e *endpoint) reason(err error, r *route) string {
 	var (
 		name  *net.DNSError
 		errno syscall.Errno
 	)
 	switch {
-	case errors.As(err, &name):
+	case errors.As(err, &name) && name.IsNotFound:
 		return name.Err
+	case errors.As(err, &name):
+		return "the lookup of the name failed: " + name.Err
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
-		return fmt.Sprintf("no response within %v", e.node.config.HandshakeTimeout)
+		return fmt.Sprintf("no response within %v%s", e.node.config.HandshakeTimeout, r.awaited())
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return "the connection was closed without a response"
 	case errors.As(err, &errno):
@@ -33,10 +35,20 @@ func (e *endpoint) reason(err error) string {
 	return err.Error()
 }
 
+// awaited returns the words after "no response" that name the stage of a dial. r may be nil.
+func (r *route) awaited() string {
+	if r == nil {
+		return ""
+	}
+	return [...]string{stageLookup: " to the lookup of the name", stageHandshake: " to the handshake"}[r.stage.Load()]
+}
+
 // waitError is the error of a Send whose context ended while a connection was being made.
-func waitError(to core.Address, cause error) error {
+func (e *endpoint) waitError(to core.Address, cause error) error {
 	if errors.Is(cause, context.DeadlineExceeded) {
-		return &core.UnreachableError{Address: to, Reason: "no response in time", Cause: cause}
+		e.mu.RLock()
+		defer e.mu.RUnlock()
+		return &core.UnreachableError{Address: to, Reason: "no response in time" + e.routes[to].awaited(), Cause: cause}
 	}
 	return cause
 }

@@ -60,7 +60,7 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 		"HTTP": {e, core.Address(web.Listener.Addr().String()), "the peer speaks HTTP, " +
 			"not the protocol of package transport"},
 		"TLS":     {e, core.Address(secure.Listener.Addr().String()), ""},
-		"silence": {hasty, rawServer(t, readAll), "no response within 50ms"},
+		"silence": {hasty, rawServer(t, readAll), "no response within 50ms to the handshake"},
 		"closes":  {e, rawServer(t, func(net.Conn) {}), ""},
 		"a new node": {e, rawServer(t, func(s net.Conn) {
 			_, _ = s.Write(rawHello(7, 9, 1, "new"))
@@ -78,6 +78,9 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 			var unreachable *core.UnreachableError
 			require.ErrorAs(t, err, &unreachable)
 			require.Equal(t, c.to, unreachable.Address)
+			if c.from == hasty && unreachable.Reason == "no response within 50ms" {
+				return // a busy machine has not even connected by then
+			}
 			if c.want != "" { // else it depends on which of two closes comes first
 				require.EqualError(t, err, "cannot reach "+string(c.to)+": "+c.want)
 			}

@@ -39,7 +39,7 @@ func greetFrom(t *testing.T, e *endpoint, dial uint64) greeted {
 }
 
 func (g greeted) attach(e *endpoint) error {
-	return e.attach(newConn(e, g.socket, g.theirs, identity{}), g.greeting)
+	return e.attach(newConn(e, g.socket, g.theirs, identity{}, ""), g.greeting)
 }
 
 func TestAConnectionAttachedLateDoesNotReplaceTheLaterOne(t *testing.T) {

@@ -4,19 +4,30 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // route is the state of an address that was dialled.
 type route struct {
-	peer     *peer         // the peer that was reached; nil before the first success
-	dialling chan struct{} // closed when the current attempt ends; nil when there is none
-	err      error         // why the last attempt failed, an UnreachableError; nil after a success
-	failures int           // in a row
-	earliest time.Time     // no attempt before this time
+	peer      *peer         // the peer that was reached; nil before the first success
+	dialling  chan struct{} // closed when the current attempt ends; nil when there is none
+	err       error         // why the last attempt failed, an UnreachableError; nil after a success
+	failures  int           // in a row
+	earliest  time.Time     // no attempt before this time
+	suggested []string      // replaces the lookup of the next attempt; usually nil
+	stage     atomic.Uint32 // of the current or last attempt
 }
+
+// The stages of a dial.
+const (
+	stageConnect = iota
+	stageLookup
+	stageHandshake
+)
 
 // connection returns a connection to a peer, and dials if necessary. Names contain no ':', addresses do.
 func (e *endpoint) connection(ctx context.Context, to core.Address) (*conn, error) {
@@ -52,7 +63,7 @@ func (e *endpoint) reach(ctx context.Context, to core.Address) (*conn, error) {
 		select {
 		case <-dialling:
 		case <-ctx.Done():
-			return nil, waitError(to, context.Cause(ctx))
+			return nil, e.waitError(to, context.Cause(ctx))
 		case <-e.node.dead:
 			e.node.exitIfDead()
 		}
@@ -100,7 +111,8 @@ func (e *endpoint) dialling(to core.Address) (<-chan struct{}, error) {
 	}
 	r.dialling = make(chan struct{})
 	e.node.network.Add(1) // safe: the endpoint is open, so its accepting goroutine is still counted
-	go e.dial(to, r)
+	go e.dial(to, r.suggested, r)
+	r.suggested = nil
 	return r.dialling, nil
 }
 
@@ -117,12 +129,12 @@ func (e *endpoint) dropOldRoutes() {
 }
 
 // dial makes one attempt and notifies those who wait for it.
-func (e *endpoint) dial(to core.Address, r *route) {
+func (e *endpoint) dial(to core.Address, addresses []string, r *route) {
 	defer e.node.network.Done()
 	e.node.count.dials.Add(1)
-	p, err := e.connect(to)
+	p, err := e.connect(to, addresses, r)
 	if err != nil {
-		err = &core.UnreachableError{Address: to, Reason: e.reason(err), Cause: err}
+		err = &core.UnreachableError{Address: to, Reason: e.reason(err, r), Cause: err}
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -133,17 +145,26 @@ func (e *endpoint) dial(to core.Address, r *route) {
 		return
 	}
 	e.node.count.dialFailures.Add(1)
-	r.earliest = time.Now().Add(e.backoff(r.failures))
+	config := &e.node.config
+	r.earliest = time.Now().Add(peers.Backoff(config.BackoffMin, config.BackoffMax, r.failures, e.node.rand.Int64N))
 	r.failures++
 }
 
-// backoff returns the time to wait after a number of failures. It doubles with each failure. Up to half of it is
-// random, so that nodes that lost the same peer do not reconnect at the same time.
-func (e *endpoint) backoff(failures int) time.Duration {
-	d := e.node.config.BackoffMin
-	for ; failures > 0 && d < e.node.config.BackoffMax; failures-- {
-		d *= 2
+// suggest makes the next dial of an address go where a probe has just found the peer, without a lookup.
+func (e *endpoint) suggest(to core.Address, found string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if r := e.routes[to]; r != nil {
+		r.suggested = []string{found}
 	}
-	d = min(d, e.node.config.BackoffMax)
-	return d/2 + time.Duration(e.node.rand.Int64N(int64(d/2)+1))
+}
+
+// Redial implements peers.Redialer.
+func (e *endpoint) Redial(to core.Address) {
+	e.mu.RLock()
+	c := e.find(to)
+	e.mu.RUnlock()
+	if c != nil {
+		c.end(nil)
+	}
 }

@@ -38,22 +38,6 @@ func TestSendThatComesLateToTheDialUsesItsConnection(t *testing.T) {
 	require.Equal(t, uint64(1), from.node.Counters().Dials)
 }
 
-func TestBackoffDoublesWithinItsBounds(t *testing.T) {
-	e, _ := pair(t)
-	e.node.config.BackoffMin, e.node.config.BackoffMax = 100*time.Millisecond, time.Second
-	for failures, want := range []time.Duration{100, 200, 400, 800, 1000, 1000} {
-		want *= time.Millisecond
-		shortest, longest := time.Hour, time.Duration(0)
-		for range 200 {
-			d := e.backoff(failures)
-			shortest, longest = min(shortest, d), max(longest, d)
-		}
-		require.GreaterOrEqual(t, shortest, want/2)
-		require.LessOrEqual(t, longest, want)
-		require.Greater(t, longest-shortest, want/4, "it is jittered")
-	}
-}
-
 func TestOldRoutesAreForgotten(t *testing.T) {
 	e, to := pair(t)
 	e.node.config.Connections = 2

@@ -1,7 +1,10 @@
+//go:build !windtunnel_portable
+
 package transport
 
 import (
 	"net"
+	"os"
 	"syscall"
 )
 
@@ -24,4 +27,15 @@ func tune(socket net.Conn) {
 	_ = raw.Control(func(fd uintptr) {
 		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, tcpNotSentLowat, unsentBytes)
 	})
+}
+
+// networkStack identifies the running kernel and the network namespace of this process, or returns "". The kernel
+// reuses the number of a namespace only when no process is left in it.
+func networkStack() string {
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	namespace, _ := os.Readlink("/proc/self/ns/net")
+	if len(boot) == 0 || namespace == "" {
+		return ""
+	}
+	return string(boot) + namespace
 }

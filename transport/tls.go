@@ -10,10 +10,13 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // TLS encrypts the connections of a node. Both sides need a certificate: peers without TLS are refused.
@@ -118,7 +121,11 @@ func (e *endpoint) secure(socket net.Conn, dialled bool) (net.Conn, identity, er
 	} else {
 		secured = tls.Server(socket, t.config())
 	}
+	began := time.Now()
 	if err := secured.HandshakeContext(e.closing); err != nil {
+		if errors.Is(err, io.EOF) && peers.HandshakeTimedOut(time.Since(began), e.node.config.HandshakeTimeout) {
+			err = os.ErrDeadlineExceeded
+		}
 		return socket, identity{}, e.handshakeError(socket, err, dialled)
 	}
 	state := secured.ConnectionState()
@@ -162,7 +169,7 @@ func (e *endpoint) handshakeError(socket net.Conn, err error, dialled bool) erro
 	var plain tls.RecordHeaderError
 	isPlain := errors.As(err, &plain)
 	switch {
-	case dialled && (isPlain || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)):
+	case dialled && (isPlain || errors.Is(err, io.EOF) || errno.Is(err, syscall.ECONNRESET)):
 		return errNoTLS
 	case dialled || !isPlain || plain.Conn == nil:
 		return fmt.Errorf("TLS handshake: %w", err)

@@ -52,6 +52,7 @@ func (c *conn) wrote(batch *batcher, bytes int) {
 	count.messagesSent.Add(uint64(messages))
 	count.bytesSent.Add(uint64(bytes))
 	count.writes.Add(1)
+	c.sent.Store(true)
 }
 
 // closeWrite ends the stream after the last byte. The reader continues until the peer has closed its side, too:

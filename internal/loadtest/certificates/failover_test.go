@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -73,4 +74,9 @@ func TestTheErrorNamesEachNodeThatHasNotResponded(t *testing.T) {
 	_, err := askAny(ctx, nodes, nil, request{})
 	require.ErrorContains(t, err, "no certificate from "+nodes[0])
 	require.ErrorContains(t, err, "no certificate from "+nodes[1])
+}
+
+func TestAHandshakeThatTimesOutDoesNotBlameCertificates(t *testing.T) {
+	require.ErrorContains(t, handshakeError("m:1", io.EOF, 5*time.Second), "the TLS handshake has timed out after 5s")
+	require.ErrorContains(t, handshakeError("m:1", io.EOF, time.Second), "it may run without a certificate")
 }

@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/netdial"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // joinProtocol is the name in TLS (ALPN) of the protocol by which nodes get certificates: one request and one response,
@@ -30,6 +32,9 @@ const (
 	maxJoin     = 32 << 10         // bytes of a request or a response
 	joinTimeout = 10 * time.Second // for each address
 )
+
+// joinDialer makes a repeated request go to another address of a name.
+var joinDialer netdial.Dialer
 
 // request asks for a certificate. It proves that the sender has a token, or a certificate that is to be renewed.
 type request struct {
@@ -140,25 +145,35 @@ func (a *Authority) permitRenewal(r request) (peer core.Peer, err error) {
 func exchange(ctx context.Context, to string, check func([]*x509.Certificate) error, r request) (
 	got response, err error,
 ) {
+	addresses, err := netdial.Lookup(ctx, to)
+	if err != nil {
+		return got, joinError(to, err)
+	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
+	tcp, err := joinDialer.Dial(ctx, addresses, new(net.Dialer).DialContext)
+	if err != nil {
+		return got, joinError(to, err)
+	}
+	host, _, _ := net.SplitHostPort(to)
 	var refused error
-	dialer := tls.Dialer{Config: &tls.Config{
-		MinVersion: tls.VersionTLS13, NextProtos: []string{joinProtocol},
+	socket := tls.Client(tcp, &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{joinProtocol}, ServerName: host,
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection checks the certificate: see identify
 		VerifyConnection: func(state tls.ConnectionState) error {
 			refused = check(state.PeerCertificates)
 			return refused
 		},
-	}}
-	socket, err := dialer.DialContext(ctx, "tcp", to)
+	})
+	defer socket.Close()
+	began := time.Now()
+	err = socket.HandshakeContext(ctx)
 	if refused != nil {
 		return got, &RefusedError{fmt.Sprintf("the node at %s is refused: %v", to, refused)}
 	}
 	if err != nil {
-		return got, joinError(to, err)
+		return got, handshakeError(to, err, time.Since(began))
 	}
-	defer socket.Close()
 	context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) })
 	if err := json.NewEncoder(socket).Encode(r); err != nil {
 		return got, joinError(to, err)
@@ -169,20 +184,26 @@ func exchange(ctx context.Context, to string, check func([]*x509.Certificate) er
 	return got, nil
 }
 
-// joinError explains the failures that have another cause than the network.
-func joinError(to string, err error) error {
-	var (
-		plain tls.RecordHeaderError
-		call  *os.SyscallError
-	)
-	if errors.As(err, &call) {
-		err = call.Err // without the address, which the text has already
-	}
+// handshakeError explains a TLS handshake that has failed after some time.
+func handshakeError(to string, err error, after time.Duration) error {
+	var plain tls.RecordHeaderError
+	closed := errors.Is(err, io.EOF)
 	switch {
 	case strings.Contains(err.Error(), "no application protocol"):
 		return &RefusedError{fmt.Sprintf("the node at %s issues no certificates: its gate needs --authority", to)}
-	case errors.As(err, &plain), errors.Is(err, io.EOF):
+	case errors.Is(err, context.DeadlineExceeded), closed && peers.HandshakeTimedOut(after, peers.HandshakeTimeout):
+		return joinError(to, fmt.Errorf("the TLS handshake has timed out after %v: %w", after.Round(time.Second), err))
+	case errors.As(err, &plain), closed:
 		return fmt.Errorf("the node at %s does not respond with TLS: it may run without a certificate", to)
+	}
+	return joinError(to, err)
+}
+
+// joinError returns the error of a request without a response.
+func joinError(to string, err error) error {
+	var call *os.SyscallError
+	if errors.As(err, &call) {
+		err = call.Err // without the address, which the text has already
 	}
 	return fmt.Errorf("no certificate from %s: %w", to, err)
 }
