@@ -1,3 +1,5 @@
+//go:build !windtunnel_portable
+
 package arrivals
 
 import (

@@ -3,35 +3,73 @@ package http
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"net/netip"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load/targets"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/netdial"
 )
 
 // DialAllowed returns a function that connects to allowed targets only, for net/http and the like. The address is
 // checked after its name was resolved, and before anything is sent to it: a refusal is a *targets.NotAllowedError. With
-// nil it connects to all.
+// nil it connects to all. Connections on "tcp" are spread over the addresses of a name.
 func DialAllowed(rules *targets.Rules) func(ctx context.Context, network, address string) (net.Conn, error) {
-	if rules == nil {
-		return new(net.Dialer).DialContext
-	}
+	return dialSpread(rules, netdial.Lookup, nil)
+}
+
+// dialSpread is DialAllowed with its resolver, and with a function for netdial.Dialer.Skipped.
+func dialSpread(
+	rules *targets.Rules, lookup func(context.Context, string) ([]string, error), skipped func(string, error),
+) dialer {
+	spread := &netdial.Dialer{Skipped: skipped}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		host, _, err := net.SplitHostPort(address)
+		var only net.Dialer
+		if rules != nil {
+			host, _, err := net.SplitHostPort(address)
+			if err != nil {
+				return nil, err
+			}
+			only.Control = func(_, resolved string, _ syscall.RawConn) error {
+				to, err := netip.ParseAddrPort(resolved)
+				if err != nil {
+					return err
+				}
+				return rules.Check(host, to.Addr())
+			}
+		}
+		if network != "tcp" {
+			return only.DialContext(ctx, network, address)
+		}
+		addresses, err := lookup(ctx, address)
 		if err != nil {
 			return nil, err
 		}
-		only := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error {
-			to, err := netip.ParseAddrPort(resolved)
-			if err != nil {
-				return err
-			}
-			return rules.Check(host, to.Addr())
-		}}
-		return only.DialContext(ctx, network, address)
+		return spread.Dial(ctx, addresses, only.DialContext)
+	}
+}
+
+// maxLogged bounds the dead addresses that a client logs.
+const maxLogged = 64
+
+// logSkipped returns a function that logs each dead address of a target once. No request fails, so no result shows it.
+func logSkipped(log func() *slog.Logger) func(address string, cause error) {
+	var mu sync.Mutex // guards logged
+	logged := map[string]bool{}
+	return func(address string, cause error) {
+		mu.Lock()
+		defer mu.Unlock()
+		isOurs := exhausted(cause) != "" || connectCause(cause) == causeNotAllowed
+		if isOurs || logged[address] || len(logged) == maxLogged {
+			return
+		}
+		logged[address] = true
+		log().Error("connecting to an address of the target failed: its other addresses are used",
+			"address", address, "cause", cause)
 	}
 }
 

@@ -1,11 +1,14 @@
 package http
 
 import (
+	"context"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -103,4 +106,30 @@ func TestTheListOfAJobHoldsForProxiesAndRedirects(t *testing.T) {
 		require.ErrorContains(t, got.Err, "the gate's policy", name)
 	}
 	require.Zero(t, connections.Load())
+}
+
+func TestConnectionsAreSpreadAndADeadAddressIsLogged(t *testing.T) {
+	addresses := []string{"127.0.0.1:0"} // nothing can listen there
+	for range 2 {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		require.NoError(t, err)
+		defer listener.Close()
+		addresses = append(addresses, listener.Addr().String())
+	}
+	dial := dialSpread(nil, func(context.Context, string) ([]string, error) { return addresses, nil }, nil)
+	reached := map[string]bool{}
+	for i := 0; i < 20 && len(reached) < 2; i++ {
+		socket, err := dial(t.Context(), "tcp", "shop:80")
+		require.NoError(t, err)
+		reached[socket.RemoteAddr().String()] = true
+		socket.Close()
+	}
+	require.Len(t, reached, 2)
+
+	var log strings.Builder
+	skipped := logSkipped(func() *slog.Logger { return slog.New(slog.NewTextHandler(&log, nil)) })
+	skipped("a:80", syscall.EMFILE)
+	skipped("b:80", syscall.ECONNREFUSED)
+	skipped("b:80", syscall.ECONNREFUSED)
+	require.Regexp(t, `^[^\n]* address=b:80 [^\n]*\n$`, log.String())
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/targets"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 )
 
 // failure is why a request has no complete response.
@@ -90,7 +91,7 @@ func exhausted(err error) string {
 		{syscall.ENOMEM, causeNoMemory}, {syscall.ENOBUFS, causeNoMemory},
 	} {
 		var lookup *net.DNSError // it keeps only the text of its cause
-		if errors.Is(err, x.errno) || errors.As(err, &lookup) && strings.HasSuffix(lookup.Err, x.errno.Error()) {
+		if errno.Is(err, x.errno) || errors.As(err, &lookup) && strings.HasSuffix(lookup.Err, x.errno.Error()) {
 			return x.cause
 		}
 	}
@@ -116,11 +117,11 @@ func connectCause(err error) string {
 		return causeDNS
 	case isTimeout(err):
 		return causeConnectTime
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.Is(err, syscall.ECONNREFUSED):
 		return causeRefused
-	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errno.Is(err, syscall.ECONNRESET), errno.Is(err, syscall.EPIPE):
 		return causeReset
-	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
+	case errno.Is(err, syscall.EHOSTUNREACH), errno.Is(err, syscall.ENETUNREACH):
 		return causeUnreachable
 	}
 	return certificateCause(err)
@@ -158,7 +159,7 @@ func unanswered(err error, begun bool) *failure {
 	switch {
 	case isTimeout(err):
 		f.cause = load.CauseTimeout
-	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errno.Is(err, syscall.ECONNRESET), errno.Is(err, syscall.EPIPE):
 		f.cause, f.err = causeReset, err
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		f.cause = causeClosed
@@ -185,7 +186,7 @@ func isAlert(err error) bool {
 func isTimeout(err error) bool {
 	var timeout net.Error
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) ||
-		errors.As(err, &timeout) && timeout.Timeout()
+		errors.As(err, &timeout) && timeout.Timeout() || errno.Is(err, syscall.ETIMEDOUT)
 }
 
 // stopped returns the failure of a request that was in flight when the load was stopped. If nothing of it was

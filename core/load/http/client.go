@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/netdial"
 )
 
 // dialer makes connections: (*net.Dialer).DialContext, or a test's function.
@@ -86,7 +87,7 @@ func NewClient(ctx context.Context, env core.Env, config Config) (*Client, error
 	if err != nil {
 		return nil, err
 	}
-	return newClient(ctx, env, config, DialAllowed(config.Targets)), nil
+	return newClient(ctx, env, config, dialSpread(config.Targets, netdial.Lookup, logSkipped(env.Log))), nil
 }
 
 // NewClientFor is NewClient for the requests of an assignment: it keeps a connection for each that may be in flight,

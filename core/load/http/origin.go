@@ -269,7 +269,7 @@ func (o *origin) dropAll() {
 
 // closedAfter records that the target closed a connection after an idle time. Called under the lock.
 func (o *origin) closedAfter(idle time.Duration) {
-	if canInspect && (o.closesAfter == 0 || idle < o.closesAfter) {
+	if o.closesAfter == 0 || idle < o.closesAfter {
 		o.closesAfter = idle
 	}
 }

@@ -139,10 +139,6 @@ func TestAnswersMeanTheSameHoweverTheyAreRead(t *testing.T) {
 
 // A body that is longer than its Content-Length does not become the answer to the next request.
 func TestWhatFollowsALongAnswerIsNotTheNextOne(t *testing.T) {
-	if !canInspect {
-		t.Log("nobody can tell on this system")
-		return
-	}
 	url := serveRaw(t, func(conn net.Conn, requests *bufio.Reader) {
 		for readRequest(requests) != nil {
 			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\n"+strings.Repeat("a", 9001))

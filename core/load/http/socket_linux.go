@@ -1,3 +1,5 @@
+//go:build !windtunnel_portable
+
 package http
 
 import (
@@ -8,23 +10,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// canInspect reports whether the system shows the state of a connection.
+// canInspect reports whether the system shows unacknowledged bytes, and waits for data without a buffer.
 const canInspect = true
 
 // unacknowledged returns how many bytes written to a TCP connection the peer's system has not acknowledged.
 func unacknowledged(c net.Conn) (n int64, ok bool) {
-	control(c, func(fd int) {
-		pending, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
+	control(c, func(fd uintptr) {
+		pending, err := unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
 		n, ok = int64(pending), err == nil
 	})
 	return n, ok
-}
-
-// hasNothingToRead reports whether an idle connection has nothing to read: neither its end nor unexpected data.
-func hasNothingToRead(c net.Conn) bool {
-	nothing := true
-	control(c, func(fd int) { nothing = wouldBlock(uintptr(fd)) })
-	return nothing
 }
 
 // wouldBlock reports whether a read of a socket would have to wait. Each request asks, and the call never waits, so
@@ -59,13 +54,5 @@ func waitReadable(c net.Conn) func() {
 	return func() {
 		waited = false
 		_ = raw.Read(isReadable) // the read that follows has the same error
-	}
-}
-
-func control(c net.Conn, f func(fd int)) {
-	if raw, ok := c.(syscall.Conn); ok {
-		if raw, err := raw.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { f(int(fd)) }) // if it is closed already, f is not called
-		}
 	}
 }
