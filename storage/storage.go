@@ -23,6 +23,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 )
 
 // FileName is the name of a ledger's file in its folder.
@@ -177,7 +178,7 @@ func (f *File) update(change func(*bbolt.Tx) error) (err error) {
 
 // explain makes the errors of a full disk match ledger.ErrFull.
 func explain(err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, bolterrors.ErrMaxSizeReached) {
+	if errno.Is(err, syscall.ENOSPC) || errors.Is(err, bolterrors.ErrMaxSizeReached) {
 		return fmt.Errorf("%w: %w", ledger.ErrFull, err)
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -100,7 +101,7 @@ func (f *File) Backup(to string) error {
 const maxCompactStep = 16 << 20
 
 // Compact writes the ledger of a stopped gate anew, without the space of deleted records. The old file is replaced in
-// one step, when the new one is complete.
+// one step, when the new one is complete. It keeps its owner, so root may compact the ledger of another user.
 func Compact(folder string) (err error) {
 	defer reportDamage(filepath.Join(folder, FileName), &err)
 	f, err := Open(folder) // also locks the file: a gate cannot start meanwhile
@@ -113,7 +114,12 @@ func Compact(folder string) (err error) {
 		if err != nil {
 			return err
 		}
-		return errors.Join(bbolt.Compact(db, f.db, maxCompactStep), db.Close())
+		err = errors.Join(copyOwner(f.path, compact), bbolt.Compact(db, f.db, maxCompactStep), db.Close())
+		if runtime.GOOS == "windows" {
+			// An open file cannot be replaced there. That also protects a gate that starts now.
+			err = errors.Join(err, f.Close())
+		}
+		return err
 	})
 	return errors.Join(err, f.Close())
 }
