@@ -204,9 +204,11 @@ func (f *FollowCommand) Run(c *commandIO) error {
 	defer closeWeb()
 	// Reports a wrong gate or job at once, not only after the gate timeout.
 	var judged criteria.Criteria
+	var accepted time.Time
 	err = f.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		status, err := gateClient.Status(ctx, f.Job)
 		if err == nil {
+			accepted = acceptedAt(ctx, time.Now(), status, gateClient.List)
 			judged, err = f.criteria(status)
 		}
 		return err
@@ -218,7 +220,26 @@ func (f *FollowCommand) Run(c *commandIO) error {
 	if err != nil {
 		return err
 	}
+	end.Started = accepted // the pushes that a follower receives first may be old
 	return f.finish(c, end)
+}
+
+// acceptedAt returns when the gate accepted a job, or zero if that is not known. The elapsed time in a status stops
+// when the job ends; its age in the list does not.
+func acceptedAt(
+	ctx context.Context, now time.Time, status protocol.JobStatus,
+	list func(context.Context, uint32) (protocol.JobList, error),
+) time.Time {
+	if !status.State.Terminal() {
+		return now.Add(-status.Elapsed)
+	}
+	listed, _ := list(ctx, 0) // the result is useful without its date
+	for _, job := range listed.Jobs {
+		if job.Job == status.Job {
+			return now.Add(-job.Age)
+		}
+	}
+	return time.Time{}
 }
 
 // criteria returns the criteria of the job and of the flags.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
@@ -32,4 +34,17 @@ func TestACommandWaitsUntilOneOfSeveralGatesLeads(t *testing.T) {
 	require.ErrorContains(t, remote.GateFailure("127.0.0.1:1", standsBy), "give --gate the addresses of all gates")
 	interrupt()
 	require.ErrorIs(t, flags.awaitLeader(c, nil, request, standsBy), rpc.StandBy, "it is not asked any more")
+}
+
+func TestAFollowedJobIsDatedByItsAcceptance(t *testing.T) {
+	list := func(context.Context, uint32) (protocol.JobList, error) {
+		return protocol.JobList{Jobs: []protocol.ListedJob{{Job: "listed", Age: time.Minute}}}, nil
+	}
+	at := func(job string, state protocol.JobState) time.Time {
+		status := protocol.JobStatus{Job: job, State: state, Elapsed: time.Second}
+		return acceptedAt(t.Context(), time.Unix(100, 0), status, list)
+	}
+	require.Equal(t, time.Unix(99, 0), at("other", protocol.JobRunning))
+	require.Equal(t, time.Unix(40, 0), at("listed", protocol.JobCompleted))
+	require.Zero(t, at("other", protocol.JobCompleted))
 }
