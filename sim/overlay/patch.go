@@ -38,6 +38,7 @@ type edit struct {
 func parsePatch(text string) ([]edit, error) {
 	var edits []edit
 	for i, line := range strings.Split(text, "\n") {
+		line = strings.TrimSuffix(line, "\r")
 		if line == "" || line[0] == '#' {
 			continue
 		}

@@ -33,6 +33,12 @@ func TestPatchReplacesWholeLines(t *testing.T) {
 	require.ErrorContains(t, err, "1 times, expected 2")
 }
 
+func TestPatchMayHaveWindowsLineEndings(t *testing.T) {
+	edits, err := parsePatch("--- c.go\r\n-x\r\n+y\r\n\r\n")
+	require.NoError(t, err)
+	require.Equal(t, []edit{{file: "c.go", old: "x\n", new: "y\n", times: 1}}, edits)
+}
+
 func TestPatchErrorsNameTheLine(t *testing.T) {
 	for text, problem := range map[string]string{
 		" x\n":                    "line 1: no file is named before it",
