@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -20,42 +22,23 @@ const (
 // Command returns a line for the shell that builds the image, and repeats this process's command in it. On Windows,
 // the line is for PowerShell.
 func Command() string {
-	c := call{goos: runtime.GOOS, root: ".", args: os.Args[1:]}
+	c := call{goos: runtime.GOOS, folder: ".", mounts: []mount{{".", sourceFolder}}, args: slices.Clone(os.Args[1:])}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		c.version = info.Main.Version
 	}
 	if folder, err := os.Getwd(); err == nil {
-		c.root = projectRoot(folder)
-		c.below = strings.TrimPrefix(folder, c.root)
+		c.folder, c.mounts = folder, projectMounts(folder)
+		c.mountNamedFiles()
 	}
 	return c.command()
-}
-
-// projectRoot returns the root of the repository that has a folder, or else of its outermost module, or else the
-// folder. Tests need more than their own folder: go.mod, the programs that they start, and the history.
-func projectRoot(folder string) string {
-	has := func(folder, name string) bool {
-		_, err := os.Stat(filepath.Join(folder, name))
-		return err == nil
-	}
-	root := folder
-	for ; folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
-		if has(folder, ".git") {
-			return folder
-		}
-		if has(folder, "go.mod") || has(folder, "go.work") {
-			root = folder
-		}
-	}
-	return root
 }
 
 // A call is a command of windtunnel, with the place where it was typed.
 type call struct {
 	goos    string
-	version string   // of windtunnel's module, if the binary knows it
-	root    string   // the folder that is mounted
-	below   string   // the working folder, relative to root
+	version string // of windtunnel's module, if the binary knows it
+	folder  string // the working folder
+	mounts  []mount
 	args    []string // without the name of the program
 }
 
@@ -64,23 +47,52 @@ func (c call) command() string {
 	if !strings.HasPrefix(version, "v") || strings.HasSuffix(version, "+dirty") { // go install cannot get these.
 		version = "latest"
 	}
-	below, args := c.below, make([]string, len(c.args))
+	words := []string{"docker run --rm --init"}
+	for _, m := range c.mounts {
+		words = append(words, "-v", c.quote(m.host+":"+m.container))
+	}
+	words = append(words, "-w", c.quote(c.translate(c.folder)), "-v windtunnel:"+cacheFolder,
+		"$(docker build -q --build-arg", c.quote("VERSION="+version), c.quote(buildContext)+")", "windtunnel")
+	for _, arg := range c.args {
+		flag := flagPrefix.FindString(arg)
+		words = append(words, c.quote(flag+c.translate(arg[len(flag):])))
+	}
+	return strings.Join(words, " ")
+}
+
+// flagPrefix matches what precedes the value in "--flag=value".
+var flagPrefix = regexp.MustCompile(`^--?[\w-]+=`)
+
+// translate returns a path as the container sees it, and any other word unchanged.
+func (c call) translate(word string) string {
+	slashed, equal := func(s string) string { return s }, func(a, b string) bool { return a == b }
 	if c.goos == "windows" {
-		below = strings.ReplaceAll(below, `\`, "/")
+		slashed, equal = strings.NewReplacer(`\`, "/").Replace, strings.EqualFold
 	}
-	for i, arg := range c.args {
-		if c.goos == "windows" && (strings.HasPrefix(arg, `.\`) || strings.HasPrefix(arg, `..\`)) {
-			arg = strings.ReplaceAll(arg, `\`, "/") // In other arguments, a backslash may belong to a pattern.
+	name := slashed(word) + "/"
+	for _, m := range c.mounts {
+		if prefix := slashed(m.host) + "/"; len(name) >= len(prefix) && equal(name[:len(prefix)], prefix) {
+			return path.Join(m.container, name[len(prefix):])
 		}
-		args[i] = c.quote(arg)
 	}
-	return strings.Join(append([]string{
-		"docker run --rm --init",
-		"-v", c.quote(c.root + ":" + sourceFolder), "-w", c.quote(path.Join(sourceFolder, below)),
-		"-v windtunnel:" + cacheFolder,
-		"$(docker build -q --build-arg", c.quote("VERSION=" + version), c.quote(buildContext) + ")",
-		"windtunnel",
-	}, args...), " ")
+	// A backslash may also belong to a pattern. In a path it follows a folder.
+	if first, _, _ := strings.Cut(name, "/"); first != "" && exists(".", first) {
+		return slashed(word)
+	}
+	return word
+}
+
+// mountNamedFiles adds a mount for each file outside of the project that an argument names, such as a download.
+func (c *call) mountNamedFiles() {
+	for i, arg := range c.args {
+		flag := flagPrefix.FindString(arg)
+		file, _ := filepath.Abs(arg[len(flag):])
+		if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || isMounted(c.mounts, file) {
+			continue
+		}
+		c.mounts = append(c.mounts, mount{file, path.Join("/mnt", strconv.Itoa(i), filepath.Base(file))})
+		c.args[i] = flag + file
+	}
 }
 
 // plainWord matches what neither a POSIX shell nor PowerShell changes. PowerShell splits a flag at a dot.

@@ -18,8 +18,9 @@ func TestAShellPassesTheArgumentsUnchanged(t *testing.T) {
 		t.Skip("needs a POSIX shell")
 	}
 	c := call{
-		goos: "darwin", version: "v1.2.3", root: "/Users/ann/my shop", below: "/api",
-		args: []string{"test", "./...", "--run", `^TestA\.b$`, "--setup=psql -c 'SELECT 1'", ""},
+		goos: "darwin", version: "v1.2.3", folder: "/Users/ann/my shop/api",
+		mounts: []mount{{"/Users/ann/my shop", "/src"}},
+		args:   []string{"test", "./...", "--run", `^TestA\.b$`, "--setup=psql -c 'SELECT 1'", ""},
 	}
 	const docker = `docker() { if [ "$1" = build ]; then echo "image-of-$4"; else printf '%s\n' "$@"; fi; }; `
 	printed, err := exec.Command("sh", "-c", docker+c.command()).CombinedOutput()
@@ -33,7 +34,7 @@ func TestAShellPassesTheArgumentsUnchanged(t *testing.T) {
 
 func TestTheCommandForPowerShell(t *testing.T) {
 	c := call{
-		goos: "windows", root: `C:\Ann's\shop`, below: `\api\v2`,
+		goos: "windows", folder: `C:\Ann's\shop\api\v2`, mounts: []mount{{`C:\Ann's\shop`, "/src"}},
 		args: []string{"test", `.\...`, "--run", `a\.b`, "--out=a.b"},
 	}
 	require.Equal(t, `docker run --rm --init -v 'C:\Ann''s\shop:/src' -w /src/api/v2 -v windtunnel:/cache `+
@@ -76,4 +77,43 @@ func TestTheImageHasWhatTheCommandNames(t *testing.T) {
 	var settings struct{ RemoteUser string }
 	require.NoError(t, json.Unmarshal(text, &settings))
 	require.Contains(t, string(image), "\nUSER "+settings.RemoteUser+"\n")
+}
+
+// writeFiles returns a new folder with some files.
+func writeFiles(t *testing.T, files map[string]string) string {
+	root := t.TempDir()
+	for name, text := range files {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o750))
+		require.NoError(t, os.WriteFile(filepath.Join(root, name), []byte(text), 0o600))
+	}
+	return root
+}
+
+func TestReplacedModulesAndWorkspacesAreMounted(t *testing.T) {
+	home := writeFiles(t, map[string]string{
+		"shop/.git": "", "shop/go.work": "use .\nuse ../tools\n", "shop/inner/go.mod": "", "private/key": "",
+		"shop/go.mod":  "replace a => ./inner\nreplace b => ../missing\nreplace c => d v1.0.0\n",
+		"tools/go.mod": "replace e => ../forks/e\n", "forks/e/go.mod": "",
+	})
+	var want []mount
+	for _, name := range []string{"forks/e", "shop", "tools"} {
+		want = append(want, mount{filepath.Join(home, name), "/src/" + name})
+	}
+	require.Equal(t, want, projectMounts(filepath.Join(home, "shop")))
+}
+
+func TestPathsInArgumentsAreTranslated(t *testing.T) {
+	shop := filepath.Join(writeFiles(t, map[string]string{"shop/testdata/a.json": "", "shop.json": ""}), "shop")
+	t.Chdir(shop)
+	c := call{
+		goos: runtime.GOOS, folder: shop, mounts: []mount{{shop, "/src"}},
+		args: []string{filepath.Join(shop, "testdata", "a.json"), "--out=" + shop, "../shop.json", "./..."},
+	}
+	c.mountNamedFiles()
+	require.Contains(t, c.command(), shop+".json:/mnt/2/shop.json")
+	require.Contains(t, c.command(), " windtunnel /src/testdata/a.json '--out=/src' /mnt/2/shop.json ./...")
+
+	c = call{goos: "windows", mounts: []mount{{`C:\shop`, "/src"}}}
+	require.Equal(t, "/src/a/B.json", c.translate(`c:\shop\a\B.json`))
+	require.Equal(t, "testdata/a.json", c.translate(`testdata\a.json`))
 }
