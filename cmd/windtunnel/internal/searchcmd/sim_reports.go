@@ -32,7 +32,7 @@ func (r simReports) writable(failures string) error {
 		folder = parent // it is created with the first failure
 	}
 	if err := outfile.Check(filepath.Join(folder, "failure.json")); err != nil {
-		return fmt.Errorf("failure files: %w", err)
+		return fmt.Errorf("failure files: %w; choose another folder with --out", err)
 	}
 	for _, path := range []string{r.JUnit, r.Summary} {
 		if path == "" {
