@@ -34,6 +34,7 @@ type Client struct {
 	stop              context.CancelFunc
 	config            Config
 	node              *rpc.Node
+	endpoint          core.Endpoint // of node
 	gates             *role.Gates
 	retries           rpc.RetryPolicy
 	counters          counters
@@ -70,7 +71,7 @@ func New(env core.Env, config Config) (*Client, error) {
 	}
 	c := &Client{
 		env: env, config: config, node: node, subscriptionEnded: env.NewSignal(),
-		gates: role.NewGates(config.Gate),
+		gates: role.NewGates(config.Gate), endpoint: endpoint,
 		retries: rpc.RetryPolicy{
 			Timeout: config.CallTimeout, First: min(firstRetry, config.RetryMost), Most: config.RetryMost,
 		},
@@ -105,7 +106,7 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 	var refused refusals
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		submitted, err = rpc.Call[protocol.Submitted](ctx, c.node, gate, core.High, protocol.MethodSubmit, &submit)
+		submitted, err = callAt[protocol.Submitted](ctx, c, gate, core.High, protocol.MethodSubmit, &submit)
 		c.gates.Called(gate, err)
 		if refused.add(err) == c.gates.Len() {
 			giveUp() // another try would have the same response
@@ -192,7 +193,7 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 	cancel := protocol.Cancel{Job: job, Reason: reason}
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		answer, err = rpc.Call[protocol.Cancelling](ctx, c.node, gate, core.Critical, protocol.MethodCancel, &cancel)
+		answer, err = callAt[protocol.Cancelling](ctx, c, gate, core.Critical, protocol.MethodCancel, &cancel)
 		c.gates.Called(gate, err)
 		return err
 	}, c.mayRetry)
@@ -213,7 +214,7 @@ func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.C
 	}
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		answer, err = rpc.Call[protocol.Changed](ctx, c.node, gate, core.High, protocol.MethodChange, &change)
+		answer, err = callAt[protocol.Changed](ctx, c, gate, core.High, protocol.MethodChange, &change)
 		c.gates.Called(gate, err)
 		return err
 	}, c.mayRetry)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/balanced"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -346,7 +347,7 @@ func call[Resp any, P interface {
 	for range c.gates.Len() {
 		gate := c.gates.Current()
 		timed, cancel := rpc.WithTimeout(c.env, ctx, c.config.CallTimeout)
-		answer, err = rpc.Call[Resp, P](timed, c.node, gate, core.High, method, request)
+		answer, err = callAt[Resp, P](timed, c, gate, core.High, method, request)
 		cancel()
 		if !c.gates.Called(gate, err) || ctx.Err() != nil {
 			return answer, err
@@ -359,6 +360,32 @@ func call[Resp any, P interface {
 		err = standsBy
 	}
 	return answer, err
+}
+
+// maxRedials bounds the search for the leader behind one address. With a load balancer that chooses among three gates
+// at random, about one search in 1,000 fails.
+const maxRedials = 16
+
+// callAt calls the gate at an address. If that gate stands by, it tries others that may share the address. A
+// subscription leaves that to its retries, which back off: during a failover all followers subscribe at once.
+func callAt[Resp any, P interface {
+	*Resp
+	wire.Message
+}](
+	ctx context.Context, c *Client, gate core.Address, class core.Class, method string, request wire.Message,
+) (Resp, error) {
+	var standsBy error
+	for redials := 0; ; redials++ {
+		answer, err := rpc.Call[Resp, P](ctx, c.node, gate, class, method, request)
+		if standsBy != nil && errors.Is(err, core.ErrDefinite) && errors.Is(err, context.DeadlineExceeded) {
+			return answer, standsBy
+		}
+		left := balanced.LeaveStandby(c.endpoint, c.gates, err)
+		if !left || redials == maxRedials || method == protocol.MethodSubscribe {
+			return answer, err
+		}
+		standsBy = err
+	}
 }
 
 // digest returns the FNV-1a hash of an encoded push.

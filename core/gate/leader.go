@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // leadership is which process leads a datacenter, and which ones did. It survives the gate if there is a ledger.
@@ -68,11 +69,11 @@ func (m *members) lostAfter(x *manager) core.Instant {
 const lostHeartbeats = 6
 
 // lead makes the sender of hello the leader. The one before it, whose last message arrived at lastMessage, may respond
-// to its workers for some time, unless it ran in the same place: then its process is gone.
+// to its workers for some time, unless the sender's place proves that its process is gone.
 func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant) {
 	if l.Boot != 0 && l.Boot != hello.Boot {
 		l.Displaced = append(l.Displaced, l.Boot)
-		if hello.Place != "" && l.Place != "" && hello.Place != l.Place {
+		if hello.Place != "" && l.Place != "" && !peers.ProvesEnd(hello.Place, l.Place) {
 			l.earlier = max(l.earlier, lastMessage.Add(l.GateTimeout+l.GateTimeout/driftMargin))
 		}
 	}

@@ -67,6 +67,13 @@ func TestATermHasOneLeaderAndTheEarlierOnesStopAnsweringInTime(t *testing.T) {
 	require.Equal(t, []uint64{7, 9}, x.Displaced)
 }
 
+func TestTheHostNameOfAReleasedManagerDoesNotShortenTheWait(t *testing.T) {
+	m := members{silence: 3 * time.Second}
+	x := m.register("a:1", helloFrom("debian 0.0.0.0:7410", 7), second)
+	m.register("b:1", helloFrom("debian 0.0.0.0:7410", 8), 2*second)
+	require.Equal(t, second+22*second, x.earlier)
+}
+
 // The manager that leads would know nothing of such a successor, and its result would never name the current attempts.
 func TestAManagerThatNoLongerLeadsClosesAndOpensNothing(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {

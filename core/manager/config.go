@@ -16,7 +16,7 @@ type Config struct {
 	Gate       core.Address // the gate's "host:port"; or the addresses of several gates, separated by commas
 	// Place names the machine and the address of the manager, up to 512 bytes. Of several managers of a datacenter one
 	// leads, and the others stand by until it leaves or is lost; but a new process in the leader's place replaces it at
-	// once. Empty: the address on which it listens.
+	// once. So two running processes must never have the same. Empty: its endpoint's, which ensures that.
 	Place string
 
 	// WorkersEnded says that no worker of an earlier manager still runs: they were in one process with it, and that has

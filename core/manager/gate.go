@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/internal/balanced"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -63,6 +64,7 @@ func (m *Manager) gateLoop() {
 func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 	gate.failed++
 	m.contact.Failed(m.env, err)
+	balanced.LeaveStandby(m.endpoint, m.gates, err)
 	if !gate.gateLost && sent.Sub(gate.answeredAt) >= m.config.gateTimeout() {
 		gate.standing = gate.after(gateTimedOut)
 		m.commands.MustDo(m.loseGate)

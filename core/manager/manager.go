@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // ErrDisplaced is returned when the gate knows a later manager of the same datacenter.
@@ -27,7 +28,8 @@ type Manager struct {
 	config        Config
 	node          *rpc.Node
 	gates         *role.Gates
-	contact       role.Contact // owned by the gate task
+	endpoint      core.Endpoint // of node
+	contact       role.Contact  // owned by the gate task
 	retries       rpc.RetryPolicy
 	boot          uint64
 	bootAt        core.Instant
@@ -99,6 +101,9 @@ func New(env core.Env, config Config) (*Manager, error) {
 	}
 	if config.Place == "" {
 		config.Place = string(endpoint.Addr())
+		if placer, ok := endpoint.(peers.Placer); ok {
+			config.Place = placer.Place()
+		}
 	}
 	node, err := rpc.New(env, endpoint, rpc.Config{Permit: protocol.Permissions{}})
 	if err != nil {
@@ -122,9 +127,10 @@ func New(env core.Env, config Config) (*Manager, error) {
 			stop()
 			leave()
 		},
-		config: config,
-		node:   node,
-		gates:  role.NewGates(config.Gate), contact: role.NewContact("gate", config.Gate),
+		config:   config,
+		node:     node,
+		endpoint: endpoint,
+		gates:    role.NewGates(config.Gate), contact: role.NewContact("gate", config.Gate),
 		boot:   env.Rand().Uint64() | 1,
 		bootAt: now, leadsSince: now,
 		wake:          wake,

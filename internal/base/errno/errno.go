@@ -2,6 +2,8 @@
 //
 // There, the constants of package syscall, such as ECONNRESET, are invented numbers that no call returns.
 //
+// Not promised: the numbers of Windows for other errors than those of sockets, memory and full disks.
+//
 //simvet:outside it classifies the errors of real system calls
 package errno
 

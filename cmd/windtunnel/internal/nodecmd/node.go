@@ -193,7 +193,6 @@ func (m *ManagerCommand) Run(c *remote.Process) error {
 	config.Gate = core.Address(m.Gate)
 	config.Heartbeat, config.Dead, config.Grace, config.GateTimeout = m.Heartbeat, m.Dead, m.Grace, m.GateTimeout
 	config.Suspected, config.StopWithin = min(config.Suspected, m.Dead), m.StopWithin
-	config.Place = placeOf(m.Listen)
 	if err := config.Validate(); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -213,16 +212,6 @@ func (m *ManagerCommand) Run(c *remote.Process) error {
 	}
 	c.Printf("manager %s of %s listens on %s, gate %s\n", m.Name, m.Datacenter, address, m.Gate)
 	return serve(c, n, &m.nodeFlags, "")
-}
-
-// placeOf names the place of a manager, by which the gate recognizes that it was started again. The address alone is
-// not enough if others can reach it: managers on several machines may all listen on 0.0.0.0:7410.
-func placeOf(listen string) string {
-	machine, err := os.Hostname()
-	if err != nil || remote.IsLoopback(listen) {
-		return ""
-	}
-	return machine + " " + listen
 }
 
 // WorkerCommand runs one worker.
