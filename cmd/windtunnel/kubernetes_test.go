@@ -79,7 +79,9 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 		c.Env = append(c.Env, "PATH="+bin+":"+os.Getenv("PATH"), "DATA="+data,
 			"JOB_COMPLETION_INDEX=0", "JOB_UID=5f1c0d2e-77aa-4b0c-9d11-0123456789ab")
 		out, err := c.Output()
-		accepted(t, job.Metadata.Name, strings.Fields(string(out)))
+		if len(out) > 0 {
+			accepted(t, job.Metadata.Name, strings.Fields(string(out)))
+		}
 		return string(out), err
 	}
 	job := readManifests(t, "shards.yaml")[1]
@@ -90,6 +92,28 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 	args, err = run(readManifests(t, "merge.yaml")[0])
 	require.Error(t, err)
 	require.Equal(t, fmt.Sprintf("merge %s/shards/1 --out %[1]s/merged\n", data), args)
+
+	_, err = run(readManifests(t, "merge.yaml")[0])
+	require.EqualError(t, err, "exit status 4", "no shard has run since")
+	_, err = run(job)
+	require.NoError(t, err)
+	_, err = run(readManifests(t, "merge.yaml")[0])
+	require.EqualError(t, err, "exit status 1")
+}
+
+func TestPodsAreRestrictedAndReachableAtOnce(t *testing.T) {
+	needs := map[string][]string{
+		"Service": {"publishNotReadyAddresses: true"},
+		"Deployment": {
+			"allowPrivilegeEscalation: false", "runAsNonRoot: true", "capabilities: {drop: [ALL]}",
+			"seccompProfile: {type: RuntimeDefault}",
+		},
+	}
+	for _, m := range readManifests(t, "windtunnel.yaml") {
+		for _, setting := range needs[m.Kind] {
+			require.Contains(t, m.text, setting, m.Metadata.Name)
+		}
+	}
 }
 
 // apiServer is a kube-apiserver on loopback, without controllers or nodes.
@@ -182,7 +206,7 @@ func TestKubernetesAcceptsTheManifests(t *testing.T) {
 		require.Contains(t, []int{http.StatusBadRequest, http.StatusUnprocessableEntity}, status, response)
 	}
 	all := readManifests(t, "*.yaml")
-	require.Len(t, all, 10)
+	require.Len(t, all, 11)
 	for _, m := range all {
 		status, response, warning := s.create(m)
 		require.Equal(t, http.StatusCreated, status, response)

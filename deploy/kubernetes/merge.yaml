@@ -17,7 +17,15 @@ spec:
           command:
             - sh
             - -ec
-            - windtunnel merge "$DATA"/shards/* --out "$DATA/merged"
+            - |
+              if [ -e "$DATA/reported" ]; then
+                echo "all shards are missing: none has started since the last merge" >&2
+                exit 4
+              fi
+              code=0
+              windtunnel merge "$DATA"/shards/* --out "$DATA/merged" || code=$?
+              [ "$code" -gt 1 ] || touch "$DATA/reported" # a merge without a verdict may be repeated
+              exit "$code"
           env:
             - {name: DATA, value: /data}
           resources:

@@ -45,7 +45,7 @@ spec:
               shard=`expr "$JOB_COMPLETION_INDEX" + 1`
               seed=`echo "$JOB_UID" | tr -d -` # the same in all pods, and another in each search
               out=$DATA/shards/$shard
-              rm -rf "$out"
+              rm -rf "$out" "$DATA/reported"
               mkdir -p "$out" "$DATA/merged"
               cp -R "$DATA/merged/." "$out"
               windtunnel test ./... --shard "$shard/$SHARDS" --seed-of "$seed" --for 1h --seeds 1000000 \

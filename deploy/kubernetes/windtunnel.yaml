@@ -32,9 +32,21 @@ metadata:
   namespace: windtunnel
 spec:
   selector: {app: windtunnel-gate}
+  publishNotReadyAddresses: true # managers must reach a new pod at once, and one that is shutting down
   ports:
     - {name: gate, port: 7400}
     - {name: web, port: 8090}
+---
+# The gate's ledger, with which a new pod continues the jobs.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: windtunnel-gate
+  namespace: windtunnel
+spec:
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests: {storage: 2Gi}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -52,10 +64,15 @@ spec:
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8090"}
     spec:
       terminationGracePeriodSeconds: 40
+      securityContext: {fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch} # makes the volume writable
+      volumes:
+        - name: data
+          persistentVolumeClaim: {claimName: windtunnel-gate}
       containers:
         - name: gate
           image: windtunnel
-          args: [gate, --listen, "0.0.0.0:7400", --web, "0.0.0.0:8090"]
+          args: [gate, --listen, "0.0.0.0:7400", --web, "0.0.0.0:8090", --data, /data/gate]
+          volumeMounts: [{name: data, mountPath: /data}]
           ports: [{containerPort: 7400}, {containerPort: 8090}]
           readinessProbe:
             httpGet: {path: /readyz, port: 8090}
@@ -71,6 +88,7 @@ spec:
             runAsNonRoot: true
             runAsUser: 65532
             capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
 ---
 apiVersion: v1
 kind: Service
@@ -79,6 +97,7 @@ metadata:
   namespace: windtunnel
 spec:
   selector: {app: windtunnel-manager}
+  publishNotReadyAddresses: true # workers stop their load after 15 s without a manager: they cannot wait for a probe
   ports:
     - {name: manager, port: 7410}
 ---
@@ -122,6 +141,7 @@ spec:
             runAsNonRoot: true
             runAsUser: 65532
             capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -165,3 +185,4 @@ spec:
             runAsNonRoot: true
             runAsUser: 65532
             capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
