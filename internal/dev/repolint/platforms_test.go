@@ -17,6 +17,7 @@ func TestOtherPlatformsHaveNoTypeErrors(t *testing.T) {
 		t.Run(system, func(t *testing.T) {
 			loaded, err := packages.Load(&packages.Config{
 				Context: t.Context(),
+				Tests:   true,
 				Mode:    packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedTypes,
 				Env:     append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0"),
 			}, "./...")
