@@ -16,12 +16,12 @@ import (
 var errSilent = errors.New("no sign of life")
 
 // checkInterval returns the time between two checks of a connection.
-func (c Config) checkInterval() time.Duration { return c.KeepAlive / peers.ChecksPerKeepAlive }
+func (n *Node) checkInterval() time.Duration { return n.config.KeepAlive / peers.ChecksPerKeepAlive }
 
 // keepAliveLoop checks that the peers of all connections respond, and that their certificates still count.
 func (e *endpoint) keepAliveLoop() {
 	defer e.node.network.Done()
-	ticker := time.NewTicker(e.node.config.checkInterval())
+	ticker := time.NewTicker(e.node.checkInterval())
 	defer ticker.Stop()
 	for checks := 1; ; checks++ {
 		select {
@@ -55,7 +55,7 @@ func (c *conn) checkSilence() {
 	case peers.Probe:
 		node.network.Go(func() { c.replaceIfStuck(reads) })
 	case peers.GiveUp:
-		c.end(fmt.Errorf("%w for %v", errSilent, peers.GiveUpChecks*node.config.checkInterval()))
+		c.end(fmt.Errorf("%w for %v", errSilent, peers.GiveUpChecks*node.checkInterval()))
 	}
 }
 
@@ -74,7 +74,7 @@ func (c *conn) replaceIfStuck(reads uint64) {
 	}
 	// TCP backs off its connection requests, too, so each check interval gets a new one. Most go to the known address,
 	// because the name server may be unreachable as well. The name finds a peer that has moved.
-	known, interval := c.net.RemoteAddr().String(), e.node.config.checkInterval()
+	known, interval := c.net.RemoteAddr().String(), e.node.checkInterval()
 	attempts := []string{known, known, string(c.dialled), known, known}
 	for next := time.Now(); staysSilent(time.Until(next)); {
 		next = time.Now().Add(time.Duration(len(attempts)) * interval)
