@@ -165,7 +165,7 @@ func exchange(ctx context.Context, to string, check func([]*x509.Certificate) er
 			return refused
 		},
 	})
-	defer socket.Close()
+	defer func() { _ = socket.Close() }()
 	began := time.Now()
 	err = socket.HandshakeContext(ctx)
 	if refused != nil {
