@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"html"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -129,7 +130,7 @@ func send(t load.Target, route string, cookies *jar) (loadhttp.Answer, error) {
 	return answer, nil
 }
 
-// clock is the only part of core.Env that a client uses.
+// clock has the parts of core.Env that a client uses.
 type clock struct {
 	core.Env
 	began time.Time
@@ -137,6 +138,9 @@ type clock struct {
 
 // Now implements core.Env.
 func (c clock) Now() core.Instant { return core.Instant(time.Since(c.began)) }
+
+// Log implements core.Env.
+func (clock) Log() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 // jar is a cookie jar that can be copied. It keeps what responses have set.
 type jar []setCookies
