@@ -106,7 +106,8 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 	var refused refusals
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		submitted, err = callAt[protocol.Submitted](ctx, c, gate, core.High, protocol.MethodSubmit, &submit)
+		submitted, err = rpc.Call[protocol.Submitted](ctx, c.node, gate, core.High, protocol.MethodSubmit, &submit)
+		err = seekLeader(ctx, c, core.High, protocol.MethodSubmit, &submit, &submitted, err)
 		c.gates.Called(gate, err)
 		if refused.add(err) == c.gates.Len() {
 			giveUp() // another try would have the same response
@@ -193,7 +194,8 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 	cancel := protocol.Cancel{Job: job, Reason: reason}
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		answer, err = callAt[protocol.Cancelling](ctx, c, gate, core.Critical, protocol.MethodCancel, &cancel)
+		answer, err = rpc.Call[protocol.Cancelling](ctx, c.node, gate, core.Critical, protocol.MethodCancel, &cancel)
+		err = seekLeader(ctx, c, core.Critical, protocol.MethodCancel, &cancel, &answer, err)
 		c.gates.Called(gate, err)
 		return err
 	}, c.mayRetry)
@@ -214,7 +216,8 @@ func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.C
 	}
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		answer, err = callAt[protocol.Changed](ctx, c, gate, core.High, protocol.MethodChange, &change)
+		answer, err = rpc.Call[protocol.Changed](ctx, c.node, gate, core.High, protocol.MethodChange, &change)
+		err = seekLeader(ctx, c, core.High, protocol.MethodChange, &change, &answer, err)
 		c.gates.Called(gate, err)
 		return err
 	}, c.mayRetry)

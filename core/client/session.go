@@ -347,7 +347,8 @@ func call[Resp any, P interface {
 	for range c.gates.Len() {
 		gate := c.gates.Current()
 		timed, cancel := rpc.WithTimeout(c.env, ctx, c.config.CallTimeout)
-		answer, err = callAt[Resp, P](timed, c, gate, core.High, method, request)
+		answer, err = rpc.Call[Resp, P](timed, c.node, gate, core.High, method, request)
+		err = seekLeader[Resp, P](timed, c, core.High, method, request, &answer, err)
 		cancel()
 		if !c.gates.Called(gate, err) || ctx.Err() != nil {
 			return answer, err
@@ -366,25 +367,25 @@ func call[Resp any, P interface {
 // at random, about one search in 1,000 fails.
 const maxRedials = 16
 
-// callAt calls the gate at an address. If that gate stands by, it tries others that may share the address. A
-// subscription leaves that to its retries, which back off: during a failover all followers subscribe at once.
-func callAt[Resp any, P interface {
+// seekLeader takes the result of a call, and repeats the call while it reaches standbys that may share the leader's
+// address. A subscription leaves that to its retries, which back off: during a failover all followers subscribe at
+// once. The first call stays with the caller, because failure files name faults by their call sites.
+func seekLeader[Resp any, P interface {
 	*Resp
 	wire.Message
 }](
-	ctx context.Context, c *Client, gate core.Address, class core.Class, method string, request wire.Message,
-) (Resp, error) {
-	var standsBy error
+	ctx context.Context, c *Client, class core.Class, method string, request wire.Message, reply *Resp, err error,
+) error {
 	for redials := 0; ; redials++ {
-		answer, err := rpc.Call[Resp, P](ctx, c.node, gate, class, method, request)
-		if standsBy != nil && errors.Is(err, core.ErrDefinite) && errors.Is(err, context.DeadlineExceeded) {
-			return answer, standsBy
-		}
 		left := balanced.LeaveStandby(c.endpoint, c.gates, err)
 		if !left || redials == maxRedials || method == protocol.MethodSubscribe {
-			return answer, err
+			return err
 		}
-		standsBy = err
+		standsBy := err
+		*reply, err = rpc.Call[Resp, P](ctx, c.node, c.gates.Current(), class, method, request)
+		if errors.Is(err, core.ErrDefinite) && errors.Is(err, context.DeadlineExceeded) {
+			return standsBy
+		}
 	}
 }
 
