@@ -99,7 +99,7 @@ func TestRunsKnowAndReportTheirFolders(t *testing.T) {
 func TestRunsReportRandomNumbersOfTheirStart(t *testing.T) {
 	run := buildPackage(t, "./draws")
 	for source, want := range map[string]bool{
-		"nothing": false, "constant": false, "time": true, "v1": true, "v2": true, "crypto": true,
+		"nothing": false, "constant": false, "time": true, "v1": true, "v2": true, "crypto": true, "hash": true,
 	} {
 		run.Env = []string{"DRAWS=" + source}
 		require.Equal(t, want, pass(t, run, "TestDraws").Records.Uses.Has(shm.UsesStartRandom), source)

@@ -59,7 +59,8 @@ func TestRealSocketsReachChildrenAndNothingElse(t *testing.T) {
 		inMemory, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.False(t, inMemory.Passed, test)
-		require.Equal(t, shm.UsesSocket|uses, inMemory.Records.Uses&^(shm.UsesStartRandom|shm.UsesGoroutines), test)
+		const others = shm.UsesStartRandom | shm.UsesStartGoroutines | shm.UsesGoroutines
+		require.Equal(t, shm.UsesSocket|uses, inMemory.Records.Uses&^others, test)
 		run.RealSockets = true
 		require.Empty(t, pass(t, run, test).Notes, test)
 	}

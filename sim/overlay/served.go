@@ -124,5 +124,6 @@ func (r Run) sharingOf(s shm.Results) runserver.Report {
 	return runserver.Report{
 		Shareable:      s.Start.Obstacle == shm.NoObstacle && r.obstacle() == "",
 		StartUsesClock: s.Start.Clock != 0, TestUsesClock: s.ReadsClock != 0, StartCPU: time.Duration(s.Start.CPU),
+		Preempted: r.Sharing.Preempts,
 	}
 }

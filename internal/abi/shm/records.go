@@ -31,12 +31,13 @@ type Uses uint64
 
 // The members of Uses.
 const (
-	UsesProcess     Uses = 1 << iota // it has started a child process
-	UsesSocket                       // it has listened or dialed on this machine
-	UsesTestdata                     // it has opened a folder named testdata, usually to list it
-	UsesStartRandom                  // it has drawn or seeded random numbers before its first test
-	UsesGoroutines                   // a goroutine has run that is no test or subtest
-	UsesParallel                     // two or more subtests have called Parallel
+	UsesProcess         Uses = 1 << iota // it has started a child process
+	UsesSocket                           // it has listened or dialed on this machine
+	UsesTestdata                         // it has opened a folder named testdata, usually to list it
+	UsesStartRandom                      // it has drawn or seeded random numbers before its first test
+	UsesGoroutines                       // a goroutine has run that is no test or subtest
+	UsesParallel                         // two or more subtests have called Parallel
+	UsesStartGoroutines                  // it has started a goroutine before its first test
 )
 
 // Has reports whether the set has one of the members.

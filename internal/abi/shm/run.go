@@ -78,6 +78,7 @@ const (
 	FlagEndsAfterFailure             // see overlay.Run.EndsAfterFailure
 	FlagClockPoints                  // see overlay.Run.ClockPoints
 	FlagCollects                     // see overlay.Run.Collects
+	FlagPreemptsStart                // see runserver.Options.Preempts
 )
 
 // Results is what the process writes while it runs.

@@ -17,6 +17,8 @@ type Conditions struct {
 	Began      time.Time   `json:"began,omitzero"`
 	ShortReads []ShortRead `json:"short_reads,omitempty"` // the first one of each line
 	Collected  bool        `json:"collected,omitempty"`   // garbage was collected during a delay
+	// PreemptedStart reports that the goroutines of package initialization and TestMain had another schedule.
+	PreemptedStart bool `json:"preempted_start,omitempty"`
 	// Warnings say what of its installed servers is not simulated, which may be the cause of the failure.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -32,7 +34,7 @@ func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditio
 	if r.ClockShift != 0 && r.ReadsClock {
 		c.Began = time.Unix(0, shm.Epoch).Add(r.ClockShift).UTC()
 	}
-	c.Warnings, c.Collected = gotest.WarningsOf(r.Guests), r.Collected
+	c.Warnings, c.Collected, c.PreemptedStart = gotest.WarningsOf(r.Guests), r.Collected, r.Sharing.Preempted
 	for _, read := range r.ShortReads {
 		operation, at := t.Package.CallSite(read.Stack)
 		place := t.Package.Place(source, operation, at)
@@ -44,7 +46,9 @@ func (t narrator) conditions(r overlay.Result, source gotest.Source) (c Conditio
 }
 
 // Usual reports whether the run has the conditions of the baseline.
-func (c Conditions) Usual() bool { return c.Began.IsZero() && len(c.ShortReads) == 0 && !c.Collected }
+func (c Conditions) Usual() bool {
+	return c.Began.IsZero() && len(c.ShortReads) == 0 && !c.Collected && !c.PreemptedStart
+}
 
 // Print writes a line for each unusual condition.
 func (c Conditions) Print(w io.Writer) {
@@ -60,6 +64,9 @@ func (c Conditions) Print(w io.Writer) {
 	}
 	if c.Collected {
 		fmt.Fprintln(w, "it fails when garbage is collected during a delay")
+	}
+	if c.PreemptedStart {
+		fmt.Fprintln(w, "it fails when goroutines are preempted during package initialization or TestMain")
 	}
 	for _, warning := range c.Warnings {
 		fmt.Fprintln(w, "warning:", warning)

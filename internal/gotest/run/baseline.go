@@ -190,8 +190,11 @@ func (r Result) concurrent() bool {
 	return r.Records.Uses.Has(shm.UsesGoroutines) || deadline.Possible(r.Result)
 }
 
-// Alone reports whether a run has had only one schedule: its subtests ran one after another, and nothing beside them.
-func (r Result) Alone() bool { return !r.concurrent() && !r.Records.Uses.Has(shm.UsesParallel) }
+// Alone reports whether a run has had only one schedule: its subtests ran one after another, and it had no other
+// goroutine or process, not even in its start.
+func (r Result) Alone() bool {
+	return !r.concurrent() && !r.Records.Uses.Has(shm.UsesParallel|shm.UsesStartGoroutines|shm.UsesProcess)
+}
 
 func tooSlow(limit time.Duration) string {
 	unit := time.Second

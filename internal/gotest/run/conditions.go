@@ -139,6 +139,9 @@ func neededConditions(
 	if c.Collected && fails(without(collectionsStream)) {
 		c.Collected, choices = false, without(collectionsStream)
 	}
+	if c.PreemptedStart && fails(without(preemptionStream)) {
+		c.PreemptedStart, choices = false, without(preemptionStream)
+	}
 	if len(c.ShortReads) > 0 && fails(without(shortReadsStream)) {
 		c.ShortReads = nil
 	}

@@ -22,11 +22,14 @@ import (
 const (
 	programStream     = "program"
 	commonStartStream = "common-start"
+	preemptionStream  = "start-preemption"
 
 	ownStartEvery = 64 // With Test.CommonStarts, one in this many seeds still has its own start.
-	// ownStartEveryTimed replaces that if the test reads the clock, and only its own start can have another time.
+	// ownStartEveryTimed replaces that if the test reads the clock, and only its own start can have another time, or
+	// if the start has goroutines.
 	ownStartEveryTimed = 8
-	// ownStartEveryRandom replaces both if the start draws random numbers, which may decide all that the test draws.
+	// ownStartEveryRandom replaces both if the start draws random numbers, which may decide all that the test draws,
+	// or if only the start has goroutines.
 	ownStartEveryRandom = 2
 	// costlyStart is the CPU time from which a start is not repeated that often: it would take most of the search.
 	costlyStart = 100 * time.Millisecond
@@ -39,6 +42,9 @@ type Start struct {
 	TestUsesClock bool `json:"test_uses_clock,omitempty"`
 	Random        bool `json:"random,omitempty"` // it draws random numbers, or seeds a generator with the time
 	Costly        bool `json:"costly,omitempty"`
+	// Concurrent reports that it starts goroutines, and TestConcurrent that goroutines run during the test.
+	Concurrent     bool `json:"concurrent,omitempty"`
+	TestConcurrent bool `json:"test_concurrent,omitempty"`
 }
 
 func startOf(r Result) Start {
@@ -48,6 +54,7 @@ func startOf(r Result) Start {
 	return Start{
 		Shareable: r.Sharing.Shareable, UsesClock: r.Sharing.StartUsesClock, TestUsesClock: r.Sharing.TestUsesClock,
 		Random: r.Records.Uses.Has(shm.UsesStartRandom), Costly: r.Sharing.StartCPU >= costlyStart,
+		Concurrent: r.Records.Uses.Has(shm.UsesStartGoroutines), TestConcurrent: r.concurrent(),
 	}
 }
 
@@ -56,9 +63,9 @@ func (s Start) OwnEvery() uint32 {
 	switch {
 	case !s.Shareable:
 		return 1
-	case s.Random && !s.Costly:
+	case (s.Random || s.Concurrent && !s.TestConcurrent) && !s.Costly:
 		return ownStartEveryRandom
-	case s.UsesClock && s.TestUsesClock:
+	case s.UsesClock && s.TestUsesClock, s.Concurrent && !s.Costly:
 		return ownStartEveryTimed
 	}
 	return ownStartEvery
@@ -79,6 +86,18 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 		weights[1] = t.start.OwnEvery() - 1
 	}
 	return choice.NewStream(choice.Config, commonStartStream).Ask(chooser, len(weights), weights) == 1
+}
+
+// choosePreemption returns the value of runserver.Options.Preempts for a run with its own start.
+func (t Test) choosePreemption(chooser choice.Chooser) bool {
+	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
+		return false
+	}
+	weights := []uint32{1, 0} // A replay gets its recorded answer in any case.
+	if t.start.Concurrent {
+		weights[1] = 7
+	}
+	return choice.NewStream(choice.Config, preemptionStream).Ask(chooser, len(weights), weights) == 1
 }
 
 // usualTimeChooser draws no other time of day, but replays one. A common start that has read the clock needs it: the
@@ -106,6 +125,7 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	}
 	p.ClockShift, p.Splits = t.chooseConditions(chooser)
 	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin}
+	p.Sharing.Preempts = !common && t.choosePreemption(o.Chooser)
 	if t.Inexact { // No new process could confirm a served run.
 		p.Sharing.Obstacle = "a test does not repeat exactly"
 	}
@@ -146,7 +166,8 @@ func (t Test) checkServed(ctx context.Context, p overlay.Run, o Options, served 
 // MayNeedOwnStart reports whether a failure may be rarer in runs with the common start.
 func MayNeedOwnStart(choices explore.Choices) bool {
 	return choices[firstKey(choice.Config, commonStartStream)] == 0 &&
-		(choices[firstKey(choice.Seed, programStream)] != 0 || choices[firstKey(choice.Config, timeOfDayStream)] != 0)
+		(choices[firstKey(choice.Seed, programStream)] != 0 || choices[firstKey(choice.Config, timeOfDayStream)] != 0 ||
+			choices[firstKey(choice.Config, preemptionStream)] != 0)
 }
 
 // RepeatsBySeed reports whether a search that begins with the seed of a failing run has that failure at once.

@@ -13,6 +13,8 @@ import (
 type Options struct {
 	// CommonStart gives the start the seed 0. The seed of the run then applies from the first test on.
 	CommonStart bool
+	// Preempts lets the goroutines of the start take turns at points that follow from its seed.
+	Preempts bool
 	// Variable replaces an environment variable of the same name and length when the first test begins. It has at most
 	// shm.MaxLateVariable bytes.
 	Variable string
@@ -29,6 +31,7 @@ type Options struct {
 
 // Report is what a run has shown about its start.
 type Report struct {
+	Preempted bool // see Options.Preempts
 	Served    bool
 	Shareable bool // it has had no obstacle
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.

@@ -72,6 +72,9 @@ func seededIdentify(gp *g, b *synctestBubble) {
 		starter.seeded.children++
 		gp.seeded.name(seededID(starter.seeded.id, starter.seeded.children))
 	}
+	if seeded.run.Started == 0 {
+		seededNoteStartGoroutine(gp)
+	}
 	gp.seeded.parent = 0
 	if starter != nil {
 		gp.seeded.parent = starter.seeded.id

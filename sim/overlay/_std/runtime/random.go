@@ -77,6 +77,7 @@ func seededNoteSeed() {
 
 // seededNoteDraw is called when the program itself draws a random number, and not a map or a select statement.
 //
+//go:linkname seededNoteDraw
 //go:nosplit
 func seededNoteDraw() {
 	if seeded.on && seeded.run.Started == 0 {

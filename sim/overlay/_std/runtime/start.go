@@ -23,6 +23,25 @@ func seededSelection() string {
 	return unsafe.String(&seeded.run.Server.Selection[0], seeded.run.Server.SelectionLen)
 }
 
+// seededNoteStartGoroutine is called for each new goroutine of the start.
+func seededNoteStartGoroutine(gp *g) {
+	function := funcname(findfunc(gp.startpc))
+	if !stringslite.HasPrefix(function, "runtime.") && !stringslite.HasPrefix(function, "os/signal.") {
+		seededUses(shm.UsesStartGoroutines)
+	}
+}
+
+// seededPreemptsStart reports whether another goroutine runs at the latest point of the start. The seed decides that,
+// and whether it happens at one point in 2, 4, 16 or 64.
+func seededPreemptsStart(b *synctestBubble) bool {
+	run := seeded.run
+	if run.Flags&shm.FlagPreemptsStart == 0 || b.seeded.runnable.empty() {
+		return false
+	}
+	every := max(uint64(1)<<(seededHash(run.Seed, 0, 1)%4*2), 2)
+	return seededHash(run.Seed, run.Points, 1)%every == 0
+}
+
 // seededEndStart is called before the first test begins. In a run server it returns once for each run.
 func seededEndStart() {
 	seeded.startEnded = true

@@ -2,6 +2,7 @@ package draws
 
 import (
 	secure "crypto/rand"
+	"hash/maphash"
 	former "math/rand"
 	"math/rand/v2"
 	"os"
@@ -16,6 +17,7 @@ func init() {
 		"time":     func() { former.NewSource(time.Now().UnixNano()) },
 		"v1":       func() { former.Int() },
 		"v2":       func() { rand.Int() },
+		"hash":     func() { maphash.MakeSeed() },
 		"crypto":   func() { secure.Text() },
 	}[os.Getenv("DRAWS")]()
 }

@@ -1,0 +1,8 @@
+// Added to package maphash by windtunnel: what it needs of the seeded scheduler in package runtime.
+
+package maphash
+
+import _ "unsafe"
+
+//go:linkname seededNoteDraw runtime.seededNoteDraw
+func seededNoteDraw()
