@@ -15,14 +15,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Config has the keys that windtunnel writes. A field is zero if its key is missing.
 type Config struct {
-	MachineModel int      // the version of the simulated machine of a Go test; 0 for the first
-	Features     Features // what that machine has gained since its last version
-	Inexact      bool     // runs with the same choices may differ
-	RealSockets  bool     // the kernel serves the sockets of the test
+	MachineModel int       // the version of the simulated machine of a Go test; 0 for the first
+	Features     Features  // what that machine has gained since its last version
+	Inexact      bool      // runs with the same choices may differ
+	RealSockets  bool      // the kernel serves the sockets of the test
+	Begins       time.Time // the start of the clock, for a test that needs a later date than the usual one
 	Servers      []Server
 	GuestModel   int      // the version of the simulation of Servers; 0 for the first
 	With         Document // the servers on localhost: a run.With
@@ -45,6 +47,7 @@ const (
 	featuresKey = "machine features"
 	inexactKey  = "inexact"
 	socketsKey  = "real sockets"
+	beginsKey   = "clock begins"
 	serverKey   = "server " // followed by the name of the node
 	guestKey    = "guest model"
 	withKey     = "with"
@@ -68,6 +71,7 @@ func Read(config map[string]string) Config {
 		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
 	}
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
+	c.Begins, _ = time.Parse(time.RFC3339, config[beginsKey])
 	c.GuestModel, _ = strconv.Atoi(config[guestKey])
 	c.Features, _ = ReadFeatures(config) // A file with an unknown feature does not open.
 	for _, key := range slices.Sorted(maps.Keys(config)) {
@@ -89,6 +93,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.Features != 0, featuresKey, c.Features.String())
 	putIf(c.Inexact, inexactKey, "true")
 	putIf(c.RealSockets, socketsKey, "true")
+	putIf(!c.Begins.IsZero(), beginsKey, c.Begins.Format(time.RFC3339))
 	for _, s := range c.Servers {
 		put(serverKey+s.Node, s.Program)
 	}

@@ -78,8 +78,11 @@ type Baseline struct {
 	Children      bool `json:"children,omitempty"`       // it starts processes
 	RealSockets   bool `json:"real_sockets,omitempty"`   // it needs them
 	ListsTestdata bool `json:"lists_testdata,omitempty"` // it would meet the folder of failure files
+	// Begins is the time at which its runs begin, if it passes only with the present date. Otherwise it is zero.
+	Begins time.Time `json:"-"`
 
-	sockets bool // it listens or dials, and could do so with real sockets
+	timed   *explore.Failure // the failure of its first run, if that has read the clock
+	sockets bool             // it listens or dials, and could do so with real sockets
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -88,9 +91,24 @@ const minTimeout = time.Minute
 // otherSchedules is the number of schedules that a test which fails without delays gets to pass.
 const otherSchedules = 40
 
-// Examine runs the test twice without delays, each time for at most limit. If the sockets in memory may keep it from
-// passing, it is also examined with real ones.
+// Examine runs the test twice without delays, each time for at most limit. If the simulated date or the sockets in
+// memory may keep it from passing, it is also examined with the real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
+	t.Timeout = limit
+	b := t.examineSockets(ctx, limit)
+	if b.Obstacle != AlwaysFails || b.timed == nil {
+		return b
+	}
+	if dated, ok := t.withPresentDate(ctx, b.timed); ok {
+		if today := dated.examineSockets(ctx, limit); today.Obstacle != AlwaysFails {
+			return today
+		}
+	}
+	return b
+}
+
+// examineSockets returns the baseline with the better kind of sockets.
+func (t Test) examineSockets(ctx context.Context, limit time.Duration) Baseline {
 	b := t.examine(ctx, limit)
 	if !b.mayNeedRealSockets() {
 		return b
@@ -104,7 +122,6 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 
 // examine returns the baseline with one kind of sockets.
 func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
-	t.Timeout = limit
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
@@ -152,7 +169,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
-		Start: startOf(r), UsesEthernet: r.UsesEthernet,
+		Start: startOf(r), UsesEthernet: r.UsesEthernet, Begins: t.begins,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	b.Inexact, b.RealSockets, b.ListsTestdata = t.Inexact, t.realSockets, r.Records.Uses.Has(shm.UsesTestdata)
@@ -174,6 +191,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(TooSlow, tooSlow(t.Timeout))
 	case f != nil && (r.OwnCluster || f.Invariant || verdict.SymptomOf(f) == verdict.DataRace):
 		b.Found = t.found(r, explore.Choices{})
+	case f != nil && r.ReadsClock:
+		b.timed = f
 	case f != nil:
 	case !r.Ran:
 		return b.obstructed(NoRun, "there is no such test")
@@ -290,6 +309,6 @@ func (b Baseline) maxSteps() uint64 {
 func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
 	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
-	t.start, t.Inexact, t.realSockets = b.Start, b.Inexact, b.RealSockets
+	t.start, t.Inexact, t.realSockets, t.begins = b.Start, b.Inexact, b.RealSockets, b.Begins
 	return t
 }

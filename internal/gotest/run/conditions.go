@@ -83,7 +83,9 @@ func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, spl
 	if t.model.precedesThird() || t.harness().Rules(t.Name).UsualConditions {
 		return 0, splits
 	}
-	if t.With == nil && !t.servers {
+	if !t.begins.IsZero() {
+		shift = t.begins.Sub(time.Unix(0, shm.Epoch))
+	} else if t.With == nil && !t.servers {
 		shift = chooseClockShift(chooser)
 	}
 	return shift, chooseSplits(chooser)

@@ -43,7 +43,7 @@ const guestModel = 2
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
 	c := settings.Config{With: t.With.document(t.Package), Races: t.harness().Rules(t.Name).Races}
 	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features
-	c.Inexact, c.RealSockets = t.Inexact, t.realSockets
+	c.Inexact, c.RealSockets, c.Begins = t.Inexact, t.realSockets, t.begins
 	if t.model != firstModel {
 		c.MachineModel = cmp.Or(t.model.older, lastModel)
 	}

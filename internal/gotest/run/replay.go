@@ -23,13 +23,14 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	t.Features = config.Features & settings.BusyFeatures
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
-		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets,
+		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, begins: config.Begins,
 	}
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
 		t.LongDelays = true // The search that has written the file had that flag.
 	}
 	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
+		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
 	}
 	if t.Programs {
 		t.MaxSteps = maxProgramSteps

@@ -56,8 +56,9 @@ type Profile struct {
 	// Inexact says that runs with the same choices may differ, so a failure counts only if it comes again.
 	Inexact bool
 
-	realSockets bool // see overlay.Run.RealSockets
-	servers     bool // some of its nodes run installed servers
+	realSockets bool      // see overlay.Run.RealSockets
+	servers     bool      // some of its nodes run installed servers
+	begins      time.Time // see Baseline.Begins
 	model       model
 	start       Start
 }

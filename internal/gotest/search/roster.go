@@ -106,6 +106,10 @@ func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 		r.sayOnce("start of "+path, fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
 			"which only one seed in %d varies; those that a test draws vary with each", path, every))
 	}
+	if !b.Begins.IsZero() {
+		r.sayOnce("date", test.ScenarioName()+" needs the present date, so its runs begin now and their time of day "+
+			"does not vary (said only for the first such test)")
+	}
 	for _, warning := range b.Warnings {
 		r.sayOnce(warning, "warning: "+warning)
 	}
