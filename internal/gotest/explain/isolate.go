@@ -18,6 +18,9 @@ func cannotIsolate(t run.Test) error {
 
 // runIsolated runs a binary that was built without the overlay. It reaches real servers only if the test may.
 func runIsolated(t run.Test, command *exec.Cmd) error {
+	mark := "WINDTUNNEL_PLAIN_RUN=" + group.RunName()
+	command.Env = append(command.Environ(), mark)
+	defer group.KillMarked(command, mark)
 	if t.Outside {
 		return group.Run(command)
 	}

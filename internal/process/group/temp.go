@@ -6,12 +6,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"sync/atomic"
 )
 
 var (
-	tempOwner = fmt.Sprintf("%010x", rand.Uint64()>>24) // tells the folders of this process from other folders
+	tempOwner = fmt.Sprintf("%010x", rand.Uint64()>>24)        // tells the folders of this process from other folders
+	runOwner  = fmt.Sprintf("%06s", base36(rand.Uint64()>>33)) // the same for RunName
 	tempCount atomic.Uint32
 )
 
@@ -19,6 +21,20 @@ var (
 // them in memory.
 func TempName(kind string) string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-%s-%s%06x", kind, tempOwner, tempCount.Add(1)%(1<<24)))
+}
+
+// RunName returns a new path for the TMPDIR of a test. It is short, because tests create Unix sockets below it, whose
+// paths may have only 107 bytes.
+func RunName() string {
+	return filepath.Join(os.TempDir(), fmt.Sprintf("wt%s%05s", runOwner, base36(uint64(tempCount.Add(1)%(1<<25)))))
+}
+
+func base36(n uint64) string { return strconv.FormatUint(n, 36) }
+
+// RunFolder makes a folder with a RunName, which the caller removes.
+func RunFolder() (string, error) {
+	folder := RunName()
+	return folder, os.Mkdir(folder, 0o700)
 }
 
 // TempFolder makes a folder with a TempName, which the caller removes.
@@ -35,9 +51,9 @@ func GuardTempFolders() error {
 
 // tempGuard starts a process whose input ends with this one. Its second attempt is for programs that were still dying.
 var tempGuard = sync.OnceValues(func() (*exec.Cmd, error) {
-	const remove = `rm -rf "$0"/windtunnel-*-"$1"??????`
+	const remove = `rm -rf "$0"/windtunnel-*-"$1"?????? "$0"/wt"$2"?????`
 	shell := exec.Command("/bin/sh", "-c", "read -r line; "+remove+" || { sleep 1; "+remove+"; }",
-		os.TempDir(), tempOwner)
+		os.TempDir(), tempOwner, runOwner)
 	detach(shell)
 	shell.Stderr = os.Stderr                     // whoever reads that to its end finds the folders removed
 	if _, err := shell.StdinPipe(); err != nil { // the command keeps the end that is written to, and is kept here

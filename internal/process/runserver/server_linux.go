@@ -47,7 +47,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 	if s.memory, err = memfile.Share[shm.Run]("run"); err != nil {
 		return err
 	}
-	if s.folder, err = group.TempFolder("test"); err != nil {
+	if s.folder, err = group.RunFolder(); err != nil {
 		return err
 	}
 	if err := r.Write(s.memory.File); err != nil {
@@ -155,6 +155,7 @@ func (s *server) close() {
 	s.requests.Close()
 	if s.command != nil && s.command.Process != nil {
 		s.stop()
+		group.KillMarked(s.command, "TMPDIR="+s.folder)
 	}
 	s.wall.Close()
 	s.output.Close()

@@ -1,0 +1,42 @@
+package group
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// maxSweeps bounds KillMarked, because a process may start another one before it is killed.
+const maxSweeps = 5
+
+// KillMarked kills the descendants of a command that have left its process group. They have lost their parent, so they
+// are known by the variable NAME=VALUE that they have inherited, which no other command may have had.
+func KillMarked(command *exec.Cmd, variable string) {
+	for sweep, found := 0, command.Process != nil; found && sweep < maxSweeps; sweep++ {
+		found = false
+		for _, pid := range startedAfter(command.Process.Pid) {
+			environment, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // It may have ended.
+			if slices.Contains(strings.Split(string(environment), "\x00"), variable) {
+				found = syscall.Kill(pid, syscall.SIGKILL) == nil || found
+			}
+		}
+	}
+}
+
+// startedAfter returns the processes that may be newer than one. IDs increase until they wrap around.
+func startedAfter(first int) (pids []int) {
+	entries, _ := os.ReadDir("/proc") // Without it, only the process group ends.
+	load, _ := os.ReadFile("/proc/loadavg")
+	last, _ := strconv.Atoi(strings.TrimSpace(string(load[bytes.LastIndexByte(load, ' ')+1:])))
+	for _, entry := range entries {
+		if pid, err := strconv.Atoi(entry.Name()); err == nil && (pid > first || last < first) {
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}

@@ -1,0 +1,35 @@
+package group
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A pipe has an end of file only when no process has it open for writing any more.
+func TestMarkedProcessEndsOutsideOfItsGroup(t *testing.T) {
+	reader, writer, err := os.Pipe()
+	require.NoError(t, err)
+	defer reader.Close()
+	input, open, err := os.Pipe()
+	require.NoError(t, err)
+	defer input.Close()
+	defer open.Close()
+	mark := "TMPDIR=" + RunName()
+	command := exec.CommandContext(t.Context(), "sh", "-c", `(setsid sh -c 'echo; read -r a <&4' &) | read -r a`)
+	command.Env, command.ExtraFiles = append(os.Environ(), mark), []*os.File{writer, input}
+	require.NoError(t, Run(command))
+	require.NoError(t, writer.Close())
+	KillMarked(command, mark)
+	_, err = io.ReadAll(reader)
+	require.NoError(t, err)
+}
+
+func TestRunNameIsShort(t *testing.T) {
+	require.Regexp(t, `^wt\w{11}$`, filepath.Base(RunName()))
+	require.NotEqual(t, RunName(), RunName())
+}
