@@ -5,6 +5,7 @@ import (
 	"os"
 	"reflect"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -203,7 +204,7 @@ func (c *checker) validateArguments() error {
 	for _, o := range c.operations {
 		for _, parameter := range c.parameters(o) {
 			_, _, ok := c.argument(parameter, 0)
-			if !ok && !c.isSubject(parameter) && !returned[parameter] {
+			if !ok && !c.isSubject(o, parameter) && !returned[parameter] {
 				return fmt.Errorf("%s has a parameter of type %v, for which there is no value: add "+
 					"ops.Arg(func(choice int) %v { ... })", o.name, parameter, parameter)
 			}
@@ -212,7 +213,19 @@ func (c *checker) validateArguments() error {
 	return nil
 }
 
-func (c *checker) isSubject(t reflect.Type) bool {
+// isSubject reports whether a parameter of an operation gets the value under test. A context or an error is generated
+// even if that value is one, unless the operation has no other parameter for the value.
+func (c *checker) isSubject(o Operation, t reflect.Type) bool {
+	if !c.fits(t) {
+		return false
+	}
+	isGenerated := func(t reflect.Type) bool { return t != c.subject && (t == contextType || t == errorType) }
+	return !isGenerated(t) ||
+		!slices.ContainsFunc(c.parameters(o), func(p reflect.Type) bool { return c.fits(p) && !isGenerated(p) })
+}
+
+// fits reports whether the value under test can be an argument of a type.
+func (c *checker) fits(t reflect.Type) bool {
 	return t == c.subject ||
 		t.Kind() == reflect.Interface && t.NumMethod() > 0 && c.subject.Implements(t) && c.values[t] == nil
 }

@@ -159,7 +159,7 @@ func (c *caller) callOnce(call program.Call, round int) (state callState, text s
 	o := c.run.c.operation(call.Operation)
 	var arguments []reflect.Value
 	for i, t := range c.run.c.parameters(o) {
-		v, ok := c.value(t, choiceOf(call, i)+round*program.Choices)
+		v, ok := c.value(o, t, choiceOf(call, i)+round*program.Choices)
 		if !ok {
 			return notMade, ""
 		}
@@ -192,8 +192,8 @@ func choiceOf(call program.Call, i int) int {
 }
 
 // value returns an argument: the subject, a new value, or the latest that an earlier call returned.
-func (c *caller) value(t reflect.Type, choice int) (reflect.Value, bool) {
-	if c.run.c.isSubject(t) {
+func (c *caller) value(o Operation, t reflect.Type, choice int) (reflect.Value, bool) {
+	if c.run.c.isSubject(o, t) {
 		return c.subject, true
 	}
 	if v, _, ok := c.run.c.argument(t, choice); ok {

@@ -106,7 +106,7 @@ func (g *generator) with(o Operation) program.Call {
 	call := program.Call{Operation: o.key}
 	for _, t := range g.c.parameters(o) {
 		choice := 0
-		if !g.c.isSubject(t) {
+		if !g.c.isSubject(o, t) {
 			choice = g.rand.IntN(program.Choices)
 		}
 		call.Choices = append(call.Choices, choice)

@@ -20,6 +20,14 @@ type progress struct {
 
 // String says what a test without a finding has done.
 func (p progress) String() string {
+	if p.Runs > 0 && p.Undecided > 0 {
+		return fmt.Sprintf("%s; %d of the programs were set aside, because a run of each has not ended",
+			p.describeRuns(), p.Undecided)
+	}
+	return p.describeRuns()
+}
+
+func (p progress) describeRuns() string {
 	switch {
 	case p.Runs == 0:
 		return "no program was run: each waits for a lock, or for goroutines from before the test; " +

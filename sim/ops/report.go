@@ -76,7 +76,7 @@ func (c *checker) callText(call program.Call) string {
 	o := c.operation(call.Operation)
 	var arguments []string
 	for i, t := range c.parameters(o) {
-		if c.isSubject(t) {
+		if c.isSubject(o, t) {
 			continue
 		}
 		_, text, ok := c.argument(t, choiceOf(call, i))

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,4 +18,17 @@ func TestASearchWhoseTimeIsOverStillRunsAProgram(t *testing.T) {
 	_, total, _, err := c.searchFor(t.Context(), program.Work{Runs: nativeRuns, For: 1})
 	require.NoError(t, err)
 	require.Positive(t, total.Runs)
+}
+
+func TestContextsAreGeneratedForATypeThatIsOne(t *testing.T) {
+	type worker struct{ context.Context }
+	c := newChecker(t, func() *worker { return nil }, []any{func(context.Context, *worker) {}, context.Context.Err})
+	require.NoError(t, c.validate("", 0))
+	require.False(t, c.isSubject(c.operations[0], contextType))
+	require.True(t, c.isSubject(c.operations[0], c.subject))
+	require.True(t, c.isSubject(c.operations[1], contextType), "it is the receiver")
+}
+
+func TestProgramsWithoutAnEndAreNamed(t *testing.T) {
+	require.Contains(t, progress{Programs: 9, Runs: 50, Undecided: 2}.String(), "2 of the programs were set aside")
 }

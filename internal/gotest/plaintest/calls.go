@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -112,7 +113,7 @@ func (w *writer) resolve(calls []*call, owned []value) ([]value, error) {
 			number = fmt.Sprintf("%d*n", program.Choices)
 		}
 		for i, t := range w.parameters(o.signature) {
-			if w.isSubject(t) {
+			if w.isSubject(o.signature, t) {
 				c.arguments = append(c.arguments, w.subjectName)
 				continue
 			}
@@ -177,7 +178,17 @@ func (w *writer) parameters(s *types.Signature) []types.Type {
 	return all
 }
 
-func (w *writer) isSubject(t types.Type) bool {
+// isSubject reports whether package sim/ops passes the value under test for a parameter of an operation.
+func (w *writer) isSubject(operation *types.Signature, t types.Type) bool {
+	isGenerated := func(t types.Type) bool {
+		return !types.Identical(t, w.subject) && (t.String() == "context.Context" || t.String() == "error")
+	}
+	return w.fits(t) && (!isGenerated(t) ||
+		!slices.ContainsFunc(w.parameters(operation), func(p types.Type) bool { return w.fits(p) && !isGenerated(p) }))
+}
+
+// fits reports whether the value under test can be an argument of a type.
+func (w *writer) fits(t types.Type) bool {
 	if types.Identical(t, w.subject) {
 		return true
 	}
