@@ -7,6 +7,7 @@
 //	Pipeline.Finish     shrink it, and write its file with its evidence, by Failure.Write
 //	Picture.Write       draw its HTML page, or export its trace
 //	Report              write JUnit XML, Markdown and GitHub annotations
+//	package account     count how all runs have ended, and derive the verdict
 //	package shards      record all that in a folder, and merge the folders of many machines
 //
 // Failures have the same cause if explore.Failure.Same reports so: they break the same invariant, or fail in the same

@@ -1,0 +1,49 @@
+package account
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+)
+
+func TestOnlyABalancedAccountWithoutDoubtsPasses(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var sum Account
+		had := map[Reason]bool{}
+		for _, end := range rapid.SliceOf(rapid.SampledFrom([]Reason{
+			"pass", "pass", "fail", "lost", Skipped, LongDelay, TimedOut, "a new reason",
+		})).Draw(t, "ends") {
+			one := Account{Started: 1}
+			switch had[end] = true; end {
+			case "pass":
+				one.Passed++
+			case "fail":
+				one.Failed++
+			case "lost":
+			default:
+				one.SetAside(end, 1)
+			}
+			before, text := sum, fmt.Sprint(sum)
+			sum = sum.Plus(one)
+			require.Equal(t, text, fmt.Sprint(before), "a copy is independent")
+		}
+		got, cause := sum.Verdict()
+		require.Equal(t, had["lost"], sum.Missing() != 0)
+		require.Equal(t, had["fail"], got == Fails)
+		spoiled := had["fail"] || had["lost"] || had[TimedOut] || had["a new reason"]
+		require.Equal(t, had["pass"] && !spoiled, got == Passes)
+		require.Equal(t, got == CannotTell, cause != "")
+	})
+}
+
+func TestEqualLinesAreMerged(t *testing.T) {
+	var a Account
+	require.Empty(t, a.Lines())
+	a.SetAside(TimedOut, 1)
+	a.SetAside(Skipped, 2)
+	a.AddGap("data races", "add --race")
+	require.Equal(t, []string{"set aside: 4 runs skipped, 2 runs timed out", "not checked: data races (add --race)"},
+		a.Plus(a).Lines())
+}
