@@ -23,7 +23,7 @@ func TestInexactTestsAreSearched(t *testing.T) {
 		"--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)
 	for _, text := range []string{
-		`\nmay not repeat exactly: 4 tests with real processes`, `\nsearched 4 of 4 tests`, `\n2 failures:\n`,
+		`\nmay not repeat exactly: 3 tests with real processes`, `\nsearched 3 of 4 tests`, `\n2 failures:\n`,
 		`not counted: \S+TestFailsOnce failed once`,
 	} {
 		require.Regexp(t, text, out)

@@ -48,6 +48,7 @@ type Baseline struct {
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
 	Points   uint64        `json:"points"`             // how often its goroutines synchronise
 	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
+	Hash     uint64        `json:"hash,omitempty"`     // of the order of its goroutines; 0 if it is Inexact
 	Alone    bool          `json:"alone,omitempty"`    // see Result.Alone
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
@@ -232,6 +233,9 @@ func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 func (b Baseline) measured(r Result) Baseline {
 	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
 	b.Alone = r.Alone()
+	if !b.Inexact {
+		b.Hash = r.Hash
+	}
 	b.Skipped, b.OnlySkips = r.Skipped, len(r.Skipped) > 0 && r.Records.Completed == 0
 	if b.Diverges || b.RealSockets { // Real time may decide whether a goroutine is left.
 		b.EndsAll = false

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Coverage counts the tests by how much they were searched, with earlier calls.
+// Coverage counts the tests by how much they were searched. Earlier calls count for a test that had a run in this one.
 type Coverage struct {
 	Searched int `json:"searched"`
 	Hardly   int `json:"hardly"` // tests with fewer than enoughRuns runs
@@ -23,7 +23,7 @@ func (r Result) Coverage() Coverage {
 			c.Skipped++
 		case s.Reason != "":
 			c.Not++
-		case s.Orders.NeverMet, s.Orders.Unjudged != "", s.lacksAloneRuns:
+		case s.Orders.NeverMet, s.Orders.Unjudged != "", s.lacksAloneRuns, s.inDoubt():
 			c.Hardly++
 		case s.Orders.Suffice():
 			c.Searched++

@@ -17,6 +17,7 @@ import (
 )
 
 // Memory is what earlier calls know of the tests of a package. It holds as long as the test binary is the same.
+// A test may also read files and variables, so each call makes its baseline again.
 type Memory struct {
 	Format int    `json:"format"`
 	Binary string `json:"binary"` // Binary is the hash of the test binary.
@@ -35,7 +36,7 @@ type Remembered struct {
 }
 
 // memoryFormat is the version of the file. One of another version is ignored: what it says is found out again.
-const memoryFormat = 3
+const memoryFormat = 4
 
 // Recall reads what earlier calls have found out about the tests of the package, run with these flags. Nothing is known
 // if the package has changed since.
@@ -73,6 +74,17 @@ func (m Memory) Note(test string, e run.Baseline, total Progress, failed bool) {
 	if !e.Cluster {
 		m.Tests[test] = Remembered{e, total}
 	}
+}
+
+// resume returns the earlier progress of a test. If its baseline has changed, it forgets the test and its subtests.
+func (m Memory) resume(test string, now run.Baseline) Progress {
+	r, known := m.Tests[test]
+	if old := r.Examined; known && (old.Hash != now.Hash || old.Alone != now.Alone || old.Completed != now.Completed) {
+		delete(m.Tests, test)
+		delete(m.Suites, test)
+		return Progress{}
+	}
+	return r.Progress
 }
 
 // Write stores the memory for the next call.

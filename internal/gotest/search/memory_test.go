@@ -50,3 +50,18 @@ func TestNothingIsRememberedOfACluster(t *testing.T) {
 	m.Note("TestServers", run.Baseline{Cluster: true}, Progress{Runs: 50}, false)
 	require.Empty(t, m.Tests)
 }
+
+func TestEarlierRunsNeedTheSameBaselineAndANewRun(t *testing.T) {
+	e, m := New(t.Context(), Config{}), Memory{Tests: map[string]Remembered{}}
+	e.scheduler.memory = map[string]Memory{"": m}
+	m.Note("TestX", run.Baseline{Hash: 1}, Progress{Runs: 50}, false)
+	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].waits())
+	require.Equal(t, 50, m.resume("TestX", run.Baseline{Hash: 1}).Runs)
+	require.Zero(t, m.resume("TestX", run.Baseline{Hash: 2}))
+
+	require.Zero(t, Result{Tests: []Searchable{{Earlier: 50}}}.Coverage().Searched)
+	shared := Campaign{}.open()
+	shared.add([]Searched{{Alone: true, Before: Progress{Runs: 50}}})
+	require.False(t, shared.tests[0].finished())
+	require.True(t, shared.tests[0].lacksRuns(time.Second))
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/junit"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
@@ -51,6 +52,8 @@ type Reproduction struct {
 	// LoopRuns counts the runs of plain go test. NotCounted describes the failures that the loop may have caused.
 	LoopRuns   int      `json:"loop_runs,omitempty"`
 	NotCounted []string `json:"not_counted,omitempty"`
+	// Account has the runs of the simulation and of the loop.
+	Account account.Account `json:"account,omitzero"`
 }
 
 // Outcome says how what --flaky has found relates to the failure of a log.
@@ -63,6 +66,7 @@ const (
 	OtherFailure   Outcome = "other failure"
 	SomeFailure    Outcome = "failure" // there is nothing to compare it with
 	NoFailure      Outcome = "no failure"
+	Undecided      Outcome = "cannot tell"
 	NotSearched    Outcome = "not searched"
 )
 
@@ -88,6 +92,8 @@ type Searchable struct {
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
 	Notes   []string `json:"notes,omitempty"`        // Notes say what it wanted from outside.
 	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
+	// Account says how the runs of Runs have ended.
+	Account account.Account `json:"account,omitzero"`
 	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves its sockets.
 	Inexact     bool `json:"inexact,omitempty"`
 	RealSockets bool `json:"real_sockets,omitempty"`
@@ -110,6 +116,7 @@ type Searchable struct {
 	InSuite bool `json:"in_suite,omitempty"`
 	Missing bool `json:"-"` // the test has not started, or has no such subtest
 
+	skippedRuns    int  // the runs of Runs and Earlier in which it has skipped itself
 	lacksAloneRuns bool // it has one schedule, and the time has ended before enoughAloneRuns
 }
 
@@ -153,7 +160,7 @@ func (s Searchable) status(failed bool) Status {
 		return HasFailed
 	case s.Skipped:
 		return WasSkipped
-	case s.Reason != "" || s.Runs+s.Earlier+s.Orders.Count == 0 && !s.Alone:
+	case s.Reason != "" || s.Runs+s.Orders.Count == 0 && !s.Alone:
 		return CouldNotRun
 	}
 	return WasSearched
@@ -285,9 +292,11 @@ func JSON(out io.Writer, r Result) (err error) {
 
 		Skipped         int `json:"skipped,omitempty"`
 		SkippedSubtests int `json:"skipped_subtests,omitempty"`
+
+		Account account.Account `json:"account,omitzero"`
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
-		r.subtestCoverage(), r.Total, r.Novelty, r.Cover, r.Flaky, skipped, skippedSubtests,
+		r.subtestCoverage(), r.Total, r.Novelty, r.Cover, r.Flaky, skipped, skippedSubtests, r.Account(),
 	}))
 }
 

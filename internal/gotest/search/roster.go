@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -339,8 +340,11 @@ func (r *roster) account(report *Report) {
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
+	passed, failed := r.passed[report.Scenario], len(unseeded)
+	searched.Account = report.account.Plus(account.Account{Started: passed + failed, Passed: passed, Failed: failed})
+	searched.skippedRuns = report.Progress.Skipped
 	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
-		report.Runs+report.earlier < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
+		searched.checkedRuns() < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
 	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
 	if r.env.traits.Unjudged != nil && len(report.Found) == 0 {
 		searched.Orders.Unjudged = r.env.traits.Unjudged(searched.Test)
@@ -357,7 +361,9 @@ func (r *roster) account(report *Report) {
 	case report.Unjudged != nil:
 		searched.Reason = "under some schedules, " + report.Unjudged.Error()
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
-	case report.Runs+searched.Earlier+searched.Orders.Count == 0 && !searched.Alone:
+	case searched.inDoubt() && len(report.Unknown) == 0:
+		searched.Reason = searched.Account.Doubts()
+	case report.Runs+searched.Orders.Count == 0 && !searched.Alone:
 		searched.Reason = noTime
 	default:
 		for _, unknown := range report.Unknown {
@@ -369,6 +375,7 @@ func (r *roster) account(report *Report) {
 	case baseline.OnlySkips:
 		r.skip(searched, withRemedy("so are all of its subtests", baseline))
 		return
+	case searched.Runs == 0:
 	case searched.Throttled > 0 && searched.checkedRuns() <= 0:
 		r.skip(searched, searched.describeThrottled())
 		return
@@ -378,8 +385,14 @@ func (r *roster) account(report *Report) {
 	r.accounted = append(r.accounted, searched)
 }
 
-// checkedRuns returns the number of runs that count for the coverage, with the runs of earlier calls.
-func (s Searchable) checkedRuns() int { return s.Runs + s.Earlier - s.Throttled }
+// checkedRuns returns the number of runs that count for the coverage. The runs of earlier calls count only beside a
+// run of this call.
+func (s Searchable) checkedRuns() int {
+	if s.Runs == 0 {
+		return 0
+	}
+	return s.Runs + s.Earlier - s.Throttled - s.skippedRuns
+}
 
 // describeThrottled says why runs of a test do not count, and what to do.
 func (s Searchable) describeThrottled() string {

@@ -94,6 +94,9 @@ func (s *scheduler) searchTests(all []run.Test) {
 // admit returns the examined tests that can be searched, and prints what the first runs of top-level tests have shown.
 func (s *scheduler) admit(examined []*candidate) []Searched {
 	examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
+	for _, c := range examined {
+		c.before = s.memory[c.test.Package.Path].resume(c.test.Name, *c.baseline)
+	}
 	searched := s.roster.admit(examined)
 	for _, c := range examined {
 		s.watch.recordBaseline(c)
@@ -165,12 +168,13 @@ func (s *scheduler) remember(reports []Report) {
 
 // candidate is a test that waits for its baseline.
 type candidate struct {
-	test     run.Test
-	baseline *run.Baseline // nil until the first run
-	part     bool          // it is a subtest of a suite
-	before   Progress      // of earlier calls
-	limit    time.Duration // of the latest run
-	maxLimit time.Duration // 0: only the time of the search bounds it
+	test       run.Test
+	baseline   *run.Baseline // nil until the first run
+	part       bool          // it is a subtest of a suite
+	before     Progress      // of earlier calls
+	tookBefore time.Duration // by a run of their baseline
+	limit      time.Duration // of the latest run
+	maxLimit   time.Duration // 0: only the time of the search bounds it
 }
 
 // slow reports whether the test has not ended within its limit. It may get a longer one.
@@ -190,20 +194,21 @@ const (
 // nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
 // the time, so that a slow test cannot keep quick ones from being examined.
 func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
-	limit := min(max(limitGrowth*c.limit, share, minFirstLimit), longest, cmp.Or(c.maxLimit, longest))
+	limit := max(limitGrowth*max(c.limit, c.tookBefore), share, minFirstLimit)
+	limit = min(limit, longest, cmp.Or(c.maxLimit, longest))
 	if !c.waits() || limit < 2*c.limit || limit <= 0 {
 		return 0
 	}
 	return limit
 }
 
-// candidates returns the tests with the baselines that an earlier call has found.
+// candidates returns the tests with what earlier calls know of them.
 func (s *scheduler) candidates(all []run.Test) []*candidate {
 	candidates := make([]*candidate, len(all))
 	for i, test := range all {
 		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
 		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
-			candidates[i].baseline, candidates[i].before = &r.Examined, r.Progress
+			candidates[i].tookBefore, candidates[i].before = r.Examined.Took, r.Progress
 		}
 	}
 	return candidates
@@ -246,11 +251,14 @@ func (s *scheduler) examine(tests []*candidate, first bool) {
 }
 
 // shuffle returns a random order, so that another call reaches other tests if there is no time for all. The tests of a
-// package stay together, for its run servers.
+// package stay together, for its run servers, except that those which earlier calls have searched come last.
 func shuffle(tests []*candidate, seed uint64) []int {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
 	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })
+	searched := func(i int) int { return min(tests[i].before.Runs/enoughAloneRuns, 1) }
+	slices.SortStableFunc(order, func(a, b int) int {
+		return cmp.Or(searched(a)-searched(b), cmp.Compare(rank(a), rank(b)))
+	})
 	return order
 }
 

@@ -10,6 +10,7 @@ type Progress struct {
 	Spent time.Duration `json:"spent_ns"`
 	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled,omitempty"`
+	Skipped   int `json:"skipped,omitempty"` // runs in which the test has skipped itself
 	// Interacts reports that a run was not run.Result.Alone, which may depend on its random numbers.
 	Interacts bool `json:"interacts,omitempty"`
 }
@@ -43,15 +44,18 @@ type contender struct {
 	most   int
 	over   bool          // it has had its seeds, its runs have nothing new, or it is settled
 	took   time.Duration // A run without delays takes this long.
-	begun  int           // runs that this search has begun
-	active int           // runs that have not ended
+	// onlyEarlier reports that all of its runs are from earlier calls, so that it does not count as searched yet.
+	onlyEarlier bool
+	begun       int // runs that this search has begun
+	active      int // runs that have not ended
 }
 
 func (c *contender) sequential() bool { return c.alone && !c.Interacts }
 
 // finished reports whether more runs of the test would show nothing.
 func (c *contender) finished() bool {
-	return c.over || c.capped && c.begun >= c.most || c.sequential() && max(c.Runs, c.begun) >= aloneRuns
+	return c.over || c.capped && c.begun >= c.most ||
+		c.sequential() && max(c.Runs, c.begun) >= aloneRuns && !c.onlyEarlier
 }
 
 // wait returns how long a test can wait for its next run: the time that it has had, longer if few runs had a new order.
@@ -103,7 +107,8 @@ func (c *contender) lacksRuns(within time.Duration) bool {
 		enough = enoughAloneRuns
 	}
 	each := (c.Spent + c.took) / time.Duration(c.Runs+1)
-	return c.Runs+c.active < enough && each*time.Duration(enough) <= within
+	return c.onlyEarlier && c.Runs >= enough && each <= within ||
+		c.Runs+c.active < enough && each*time.Duration(enough) <= within
 }
 
 // budget is the time of a search, for all its parallel runs together.

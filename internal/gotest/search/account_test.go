@@ -1,0 +1,80 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// fakeHarness ends each run as its function says.
+type fakeHarness struct {
+	run.GoTest
+	end func() (run.Result, error)
+}
+
+func (f fakeHarness) Start(context.Context, run.Test, overlay.Run, run.Options) (run.Result, error) {
+	return f.end()
+}
+
+// fakeRun returns a process that has ended in some way.
+func fakeRun(end string) (r run.Result, _ error) {
+	switch end {
+	case "pass":
+		r.Passed = true
+	case "skip":
+		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Skipped, Name: "TestX"}}
+	case "throttle":
+		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Throttled}}
+	case "crash":
+		r.Records.Dump = "panic: no"
+	case "no start":
+		return r, errors.New("no memory")
+	}
+	return r, nil
+}
+
+func TestEveryRunOfASearchIsCounted(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		ways := []string{"pass", "pass", "skip", "throttle", "crash", "signal", "no start"}
+		ends := rapid.SliceOfN(rapid.SampledFrom(ways), 1, 6).Draw(t, "ends")
+		repeated, left := rapid.SampledFrom(ways).Draw(t, "end of a repetition"), ends
+		test := run.Test{Name: "TestX", Profile: run.Profile{Inexact: true}}
+		test.Harness = fakeHarness{end: func() (run.Result, error) {
+			end := repeated
+			if len(left) > 0 {
+				end, left = left[0], left[1:]
+			}
+			return fakeRun(end)
+		}}
+		e := New(t.Context(), Config{Out: io.Discard, Warn: func(error) {}})
+		e.roster.tests[test.ScenarioName()] = test
+		campaign := Campaign{Base: 1, Seeds: len(ends), For: time.Hour, Parallel: 1}
+		report := campaign.Explore(t.Context(), []Searched{{Test: test, Alone: true}})[0]
+		e.countFailures(&report)
+		e.roster.account(&report)
+		result, had := Result{Tests: e.roster.accounted}, map[string]int{}
+		for _, end := range ends {
+			had[end]++
+		}
+		a := result.Account()
+		require.Equal(t, len(ends), a.Started)
+		require.Zero(t, a.Missing())
+		require.Equal(t, had["pass"], a.Passed)
+		require.Equal(t, had["skip"], a.Count(account.Skipped))
+		if a.Failed == 0 {
+			require.Equal(t, had["crash"]+had["signal"]+had["no start"] == 0,
+				strings.HasPrefix(result.conclusion("test"), "no failures"))
+		}
+	})
+}
