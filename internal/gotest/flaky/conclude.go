@@ -1,21 +1,23 @@
 package flaky
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
 // conclude returns the outcome of the search, and the sentence for it.
 func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
-	looped, unlooped, loopRuns := ts.loop.account()
+	looped, unlooped, loopRuns := ts.loop.summary()
 	o = search.Reproduction{
 		Package: ts.Package, Test: ts.Test, Tried: slices.Concat(looped, ts.tried),
-		LoopRuns: loopRuns, NotCounted: ts.loop.uncounted,
+		LoopRuns: loopRuns, NotCounted: ts.loop.uncounted, Account: ts.account(),
 	}
 	where := ""
 	found := func(outcome search.Outcome, is func(explain.Finding) bool) bool {
@@ -42,6 +44,8 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	case len(o.Tried) == 0:
 		o.Outcome = search.NotSearched
 		return o, "not searched"
+	case ts.doubts() != "":
+		o.Outcome, text = search.Undecided, "cannot tell: "+ts.doubts()+","
 	default:
 		o.Outcome, text = search.NoFailure, "no failures"
 	}
@@ -49,6 +53,9 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
 		textfmt.Plural(ts.result.Runs(), "simulated run"), textfmt.Plural(loopRuns, "run"),
 		strings.Join(o.Tried, "; "), strings.Join(untried, "; "))
+	for _, line := range o.Account.Lines() {
+		text += "\n  " + line
+	}
 	for _, failure := range o.NotCounted {
 		text += "\n  not counted: " + failure
 	}
@@ -62,6 +69,18 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 			strings.Join(o.Timeouts, "; ") + "\n  if you have seen one of these, pass its log, or add --long-delays"
 	}
 	return o, text
+}
+
+// account returns how the runs of the simulation and of the loop have ended.
+func (ts *targetSearch) account() account.Account { return ts.result.Account().Plus(ts.loop.account()) }
+
+// doubts says why a search without findings, except accepted ones, is no success. It is empty if it is one.
+func (ts *targetSearch) doubts() string {
+	if f := ts.ignored; f != nil && len(ts.result.Findings) == 0 && !slices.Contains(ts.timeouts, f.key) {
+		return "a failure with another message has not come again"
+	}
+	_, cause := ts.account().Verdict()
+	return cmp.Or(cause, ts.account().Doubts())
 }
 
 // add adds the result of a search to those before it, whose failures it may have replayed.
@@ -94,6 +113,6 @@ func sum(a, b search.Searchable) search.Searchable {
 	}
 	subtests := search.Result{Tests: a.Subtests}
 	add(&subtests, search.Result{Tests: b.Subtests})
-	a.Runs, a.Subtests = a.Runs+b.Runs, subtests.Tests
+	a.Runs, a.Subtests, a.Account = a.Runs+b.Runs, subtests.Tests, a.Account.Plus(b.Account)
 	return a
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/loop"
@@ -40,7 +41,10 @@ type looper struct {
 	known     []Target   // failures that are accepted, or have been examined
 	sightings []sighting // those that count
 	uncounted []string
-	timeouts  []sighting // processes that have not ended, although others have passed
+	timeouts  []sighting      // processes that have not ended, although others have passed
+	timedOut  int             // their number, with the processes that have run beside them
+	lost      string          // the first loop.Ended.Lost
+	rounds    account.Account // counts the timeouts only as started
 }
 
 // A sighting is a failure of the loop.
@@ -65,7 +69,7 @@ func (l *looper) hasWanted() bool {
 // next returns the variant whose turn it is, or nil. The first stage runs no other tests. Without clues it continues
 // after a failure, because the user may have seen another one.
 func (l *looper) next(isFirst bool) *variant {
-	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) == maxTimeouts {
+	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) >= maxTimeouts {
 		return nil
 	}
 	return next(l.variants, func(v *variant) bool {
@@ -131,24 +135,27 @@ func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duratio
 	m.Short, m.Skip = l.config.Short, l.config.Without
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	var found *sighting
+	var found []sighting
 	began, cpu, isProbe := time.Now(), time.Duration(0), b.first == nil && !m.WholePackage
 	spent := func() time.Duration { return max(time.Since(began), cpu/time.Duration(cores)) }
 	err := b.Repeat(running, m, limit, func(e loop.Ended) bool {
 		cpu += e.CPU
 		v.count(e, limit)
-		if s := (sighting{loop.Sighting{Ended: e, Mode: m}, b.Test}); found == nil && l.isNew(s) {
-			found = &s
+		if s := (sighting{loop.Sighting{Ended: e, Mode: m}, b.Test}); l.note(s) {
+			found = append(found, s)
 			stop()
 		}
 		return found == nil && !isProbe && v.ended == "" && v.runs < l.config.Seeds && spent() < length
 	})
 	took := spent()
-	if found != nil {
-		l.judge(ctx, v, *found, limit)
-	} else if err != nil {
+	if err != nil && running.Err() == nil {
 		v.ended = err.Error()
 	}
+	l.judgeAll(v, found, func(m loop.Mode, more func(loop.Ended) bool) {
+		if err := b.Repeat(ctx, m, limit, more); err != nil && ctx.Err() == nil {
+			l.config.Warn(fmt.Errorf("a control run of %s: %w", b.Name, err))
+		}
+	})
 	return took
 }
 
@@ -162,6 +169,8 @@ func (v *variant) count(e loop.Ended, limit time.Duration) {
 	case e.TimedOut():
 	case e.Failure != nil:
 		v.runs++
+	case e.Lost != "":
+		v.ended = e.Lost
 	case e.Passed > 0 && v.binary.first == nil && v.company == alone:
 		v.binary.first = &e
 	case v.runs > 0:
@@ -174,31 +183,69 @@ func (v *variant) count(e loop.Ended, limit time.Duration) {
 	}
 }
 
-func (l *looper) isNew(s sighting) bool {
-	return s.Failure != nil && !slices.ContainsFunc(l.known, func(t Target) bool { return t.matches(s.finding()) })
+// note counts the rounds of a process. It reports whether the process has a new failure, which has to be judged.
+func (l *looper) note(s sighting) (isNew bool) {
+	l.rounds = l.rounds.Plus(s.Account())
+	if s.Failure == nil {
+		l.lost = cmp.Or(l.lost, s.Lost)
+		return false
+	}
+	if slices.ContainsFunc(l.known, func(t Target) bool { return t.matches(s.finding()) }) {
+		l.rounds.Failed++
+		return false
+	}
+	return true
 }
 
 // maxKnown ends a variant whose test fails in ever new ways.
 const maxKnown = 10
 
-// judge shows a new failure, and decides whether it counts.
-func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.Duration) {
+// judgeAll judges new failures until one counts. Processes that run side by side may have several, and so may control
+// runs. Equal failures share their control runs.
+func (l *looper) judgeAll(v *variant, open []sighting, repeat loop.Repeater) {
+	control := func(m loop.Mode, more func(loop.Ended) bool) {
+		repeat(m, func(e loop.Ended) bool {
+			if s := (sighting{loop.Sighting{Ended: e, Mode: m}, v.binary.Test}); l.note(s) {
+				open = append(open, s)
+			}
+			return more(e)
+		})
+	}
+	for i := 0; len(open) > 0 && i < maxKnown; i++ {
+		first := open[0]
+		reason, own := l.judge(v, first, control), targetOf(first.finding())
+		if reason == "" {
+			l.rounds.Failed += len(open)
+			return
+		}
+		before := len(open)
+		open = slices.DeleteFunc(open[1:], func(s sighting) bool {
+			// A collision has many symptoms. If one is a bug, the later turns have it with a single process.
+			mayCollide := reason == account.LoopArtifact && v.binary.oneProcess && s.Mode.Processes > 1
+			return mayCollide || first.TimedOut() && s.TimedOut() || own.matches(s.finding())
+		})
+		if reason == account.TimedOut {
+			l.timedOut += before - len(open)
+		} else {
+			l.rounds.SetAside(reason, before-len(open))
+		}
+	}
+	l.rounds.SetAside(account.NoResult, len(open))
+}
+
+// judge shows a new failure, and returns why it is set aside, or nothing if it counts.
+func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Reason {
 	f := s.finding()
 	shown := strings.ReplaceAll(gotest.Clip(strings.TrimSpace(f.Message), maxLoopOutput), "\n", "\n  ")
 	isLogged := l.target.matches(f)
 	if s.TimedOut() && (!isLogged || v.passed == 0) {
 		l.timeouts = append(l.timeouts, s)
 		fmt.Fprintf(l.config.Out, "%v has not ended in run %d, which may only be slow:\n  %s\n", v, v.runs+1, shown)
-		return
+		return account.TimedOut
 	}
 	fmt.Fprintf(l.config.Out, "%v has failed in run %d: %s\n  %s\n", v, v.runs, f.Key, shown)
 	own := targetOf(f)
-	repeat := func(m loop.Mode, more func(loop.Ended) bool) {
-		if err := s.test.Repeat(ctx, m, limit, more); err != nil && ctx.Err() == nil {
-			l.config.Warn(fmt.Errorf("a control run of %s: %w", s.test.Name, err))
-		}
-	}
-	passed := v.passed - s.Passed
+	passed := max(v.passed-s.Passed, 0)
 	if v.company == underLoad { // It has passed alone.
 		passed++
 	}
@@ -210,7 +257,7 @@ func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.D
 		if len(l.sightings) >= maxKnown {
 			v.ended = "the test fails in too many ways"
 		}
-		return
+		return ""
 	}
 	text := fmt.Sprintf("%v fails at %s, but %s", v, f.Key, s.Needs[len(s.Needs)-1])
 	fmt.Fprintf(l.config.Out, "not counted: %s\n", text)
@@ -222,7 +269,9 @@ func (l *looper) judge(ctx context.Context, v *variant, s sighting, limit time.D
 		v.binary.oneProcess = true
 	default:
 		v.ended = "no run passes"
+		return account.NeverPassed
 	}
+	return account.LoopArtifact
 }
 
 // fewRuns is the number of failing runs up to which a test may only have been unlucky.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -42,8 +43,8 @@ func (l *looper) addTo(r *search.Result) {
 	}
 }
 
-// account returns the variants that have checked something, the others with their reasons, and the number of rounds.
-func (l *looper) account() (tried, untried []string, runs int) {
+// summary returns the variants that have checked something, the others with their reasons, and the number of rounds.
+func (l *looper) summary() (tried, untried []string, runs int) {
 	if l.problem != nil {
 		untried = []string{fmt.Sprintf("a loop of go test (%v)", l.problem)}
 	}
@@ -60,11 +61,24 @@ func (l *looper) account() (tried, untried []string, runs int) {
 	return tried, untried, runs
 }
 
-// doubt returns an error if a process has not ended although others have passed. That is neither a failure nor a pass.
-func (l *looper) doubt() error {
-	if len(l.timeouts) == 0 || !l.hasPassed() {
-		return nil
+// account returns how the rounds have ended. A timeout may be a hang only if other processes have been fast enough.
+func (l *looper) account() account.Account {
+	a, reason := l.rounds, account.TooSlow
+	if l.hasPassed() {
+		reason = account.TimedOut
 	}
-	return fmt.Errorf("cannot tell whether %s hangs or only takes long in some runs of plain go test: %s",
-		l.target.Test, l.timeouts[len(l.timeouts)-1].Failure.Message)
+	a.SetAside(reason, l.timedOut)
+	return a
+}
+
+// describeDoubt returns what to add to the doubts of the account, or nothing.
+func (l *looper) describeDoubt() string {
+	switch {
+	case len(l.timeouts) > 0 && l.hasPassed():
+		return "; it hangs or only takes long in some runs of plain go test: " +
+			l.timeouts[len(l.timeouts)-1].Failure.Message
+	case l.lost != "":
+		return "; " + l.lost
+	}
+	return ""
 }

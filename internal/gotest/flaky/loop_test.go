@@ -1,12 +1,16 @@
 package flaky
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -32,7 +36,7 @@ func TestLoopThatChecksNothingIsNotTried(t *testing.T) {
 	} {
 		l := looper{variants: []*variant{{binary: &plainBinary{}}}}
 		l.variants[0].count(e, time.Minute)
-		tried, untried, _ := l.account()
+		tried, untried, _ := l.summary()
 		require.Empty(t, tried)
 		require.Contains(t, untried[0], want)
 	}
@@ -42,9 +46,10 @@ func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
 	v := &variant{binary: &plainBinary{}, passed: 5}
 	l, s := looper{config: silent, variants: []*variant{v}}, sighting{}
 	s.Failure = &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end at a.go:5"}
-	l.judge(t.Context(), v, s, time.Minute)
+	require.True(t, l.note(s))
+	l.judgeAll(v, []sighting{s}, nil)
 	require.Empty(t, l.sightings)
-	require.ErrorContains(t, l.doubt(), "cannot tell")
+	require.Equal(t, "1 run timed out", l.account().Doubts())
 }
 
 func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
@@ -80,4 +85,41 @@ func TestFewFailingRunsCountIfAnotherVariantHasPassed(t *testing.T) {
 	require.True(t, l.counts(s))
 	s.Rate.Runs = 21
 	require.False(t, l.counts(s))
+}
+
+func TestEveryRoundOfTheLoopIsCounted(t *testing.T) {
+	ends := rapid.SampledFrom([]loop.Ended{
+		{Passed: 1}, {Passed: 4}, {Skipped: []string{"TestA"}}, {}, {Lost: "killed"},
+		{Failure: &explore.Failure{Key: "a_test.go:3"}}, {Passed: 1, Failure: &explore.Failure{Key: "a_test.go:9"}},
+		{Failure: &explore.Failure{Kind: string(verdict.Exits), Key: "exit", Message: "exits\nsignal: terminated"}},
+		{Failure: &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end"}},
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		v, m := &variant{binary: &plainBinary{}}, loop.Mode{Processes: rapid.IntRange(1, 2).Draw(t, "processes")}
+		ts := targetSearch{loop: looper{config: silent, variants: []*variant{v}}}
+		var found []sighting
+		passed, lost := 0, false
+		for _, e := range rapid.SliceOfN(ends, 1, 4).Draw(t, "ends") {
+			v.count(e, time.Minute)
+			passed, lost = passed+e.Passed, lost || e.Lost != ""
+			if s := (sighting{Sighting: loop.Sighting{Ended: e, Mode: m}}); ts.loop.note(s) {
+				found = append(found, s)
+			}
+		}
+		control := ends.Draw(t, "end of the control runs")
+		control.Took = time.Second
+		ts.loop.judgeAll(v, found, func(_ loop.Mode, more func(loop.Ended) bool) {
+			for again := true; again; again = more(control) {
+				passed += control.Passed
+			}
+		})
+		o, text := ts.conclude()
+		require.Zero(t, o.Account.Missing())
+		require.Equal(t, passed, o.Account.Passed)
+		require.Equal(t, len(ts.loop.sightings) > 0, o.Account.Failed > 0)
+		if o.Outcome == search.NoFailure && o.Account.Failed == 0 {
+			require.False(t, lost)
+			require.Equal(t, found != nil, strings.Contains(text, string(account.LoopArtifact)), text)
+		}
+	})
 }

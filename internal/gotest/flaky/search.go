@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -16,70 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
-	"github.com/windtunnel/windtunnel/sim/explore"
 )
-
-// delays says for how long a stage delays goroutines.
-type delays string
-
-const (
-	short delays = "short delays"
-	busy  delays = "the delays of a busy machine"
-	long  delays = "--long-delays"
-)
-
-// A stage is one kind of search.
-type stage struct {
-	delays delays
-	race   bool
-	whole  bool // A subtest runs with the others of its test.
-}
-
-func (s stage) String() string {
-	text := string(s.delays)
-	if s.race {
-		text += " and --race"
-	}
-	if s.whole {
-		text += " in the whole test"
-	}
-	return text
-}
-
-// weightOf returns the weight of some stages, by which they divide the time.
-func weightOf(stages ...stage) (sum float64) {
-	for _, s := range stages {
-		switch {
-		case s.whole, s.delays == long:
-			sum++
-		case s.race:
-			sum += 2
-		default:
-			sum += 4
-		}
-	}
-	return sum
-}
-
-// stagesOf returns the searches for a target, the cheapest first: the race detector needs another build, and slows
-// each run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set
-// apply to all, and so does --race if the log has a data race.
-func stagesOf(t Target, c search.Config) (stages []stage) {
-	race := c.Race || t.hasDataRace()
-	for _, s := range []stage{
-		{delays: short}, {delays: busy}, {delays: short, race: true}, {delays: busy, race: true},
-		{delays: busy, whole: true}, {delays: short, race: true, whole: true}, {delays: long},
-	} {
-		s.race, s.whole = s.race || race, s.whole && t.Test != topOf(t.Test)
-		if c.LongDelays {
-			s.delays = long
-		}
-		if !slices.Contains(stages, s) {
-			stages = append(stages, s)
-		}
-	}
-	return stages
-}
 
 // Options are the settings that no other search has.
 type Options struct {
@@ -134,8 +70,9 @@ func searchWith(
 		if outcome.Outcome == search.NotSearched {
 			failed = errors.Join(failed, fmt.Errorf("%s was not searched: %w", t.Test, cmp.Or(ts.err, ctx.Err())))
 		}
-		if outcome.Outcome == search.NoFailure {
-			failed = errors.Join(failed, ts.loop.doubt())
+		if outcome.Outcome == search.Undecided {
+			failed = errors.Join(failed,
+				fmt.Errorf("cannot tell whether %s fails: %s%s", t.Test, ts.doubts(), ts.loop.describeDoubt()))
 		}
 		add(&total, ts.result)
 		total.Flaky, conclusions = append(total.Flaky, outcome), append(conclusions, t.Test+": "+text)
@@ -177,44 +114,36 @@ type ignoredFailure struct {
 	config       search.Config
 }
 
-// firstPassRuns is how many runs a stage gets before the later ones have had any. Most failures come early.
-const firstPassRuns = 1000
-
-// run makes all stages, and then gives the time that is left to those that have used up their runs.
+// run takes the steps that the plan chooses.
 func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
-	ts.runLoop(ctx, min(firstLoopFor, c.For/4), true)
-	first, rest := c, c
-	first.Seeds, first.For = min(c.Seeds, firstPassRuns), max(c.For-ts.result.Took, c.For/2)
-	stages := ts.pass(ctx, first, stagesOf(ts.Target, c), do)
-	rest.Seeds, rest.For, rest.Base = c.Seeds-first.Seeds, c.For-ts.result.Took, c.Base+1
-	if rest.Seeds > 0 && rest.For > c.For/10 {
-		ts.pass(ctx, rest, stages, do)
-	}
-	if ts.runLoop(ctx, c.For-ts.result.Took, false) && len(ts.tried) > 0 {
-		first.For, first.Base = max(c.For-ts.result.Took, c.For/10), c.Base+2
-		ts.pass(ctx, first, stagesOf(ts.Target, c), do)
-	}
-	if ts.ignored != nil && ctx.Err() == nil && !ts.isDone() {
-		ts.reportIgnored(do)
-	}
-	if ctx.Err() == nil {
-		ts.tryRaceDetector(first, do)
+	for p := (plan{config: c}); ctx.Err() == nil; {
+		p.target, p.found, p.ignored = ts.Target, ts.isDone(), ts.ignored != nil
+		p.onlyTiming = !slices.ContainsFunc(ts.result.Findings, needsNoTiming)
+		p.loopOpen, p.loopFound = ts.loop.next(len(p.done) == 0) != nil, ts.loop.hasWanted()
+		s, ok := p.next()
+		if !ok {
+			break
+		}
+		done := doneStep{step: s}
+		switch {
+		case s.isLoop:
+			done.took = ts.loop.run(ctx, s.limit, s.phase == firstLoop)
+			ts.result.Took += done.took
+		case s.phase == otherMessage:
+			ts.reportIgnored(do)
+		default:
+			done = ts.search(s, c, do)
+		}
+		ts.followLoop()
+		p.done = append(p.done, done)
 	}
 	ts.loop.addTo(&ts.result)
 }
 
+func needsNoTiming(f explain.Finding) bool { return f.Kind != explain.Timing }
+
 // isDone reports whether the simulation has the wanted failure.
 func (ts *targetSearch) isDone() bool { return slices.ContainsFunc(ts.result.Findings, ts.isWanted) }
-
-// runLoop gives some time to the loop, and reports whether it has found the wanted failure in that time.
-func (ts *targetSearch) runLoop(ctx context.Context, limit time.Duration, isFirst bool) (found bool) {
-	if ts.isDone() || ts.loop.next(isFirst) == nil {
-		return false
-	}
-	ts.result.Took += ts.loop.run(ctx, limit, isFirst)
-	ts.followLoop()
-	return ts.loop.hasWanted()
-}
 
 // followLoop makes the first failure of the loop that the simulation lacks the wanted one, unless a log names that.
 func (ts *targetSearch) followLoop() {
@@ -224,24 +153,6 @@ func (ts *targetSearch) followLoop() {
 			ts.clues = seen.clues
 			return
 		}
-	}
-}
-
-// tryRaceDetector adds a search for data races if all failures so far have needed a busy machine. Many tests have a
-// tight timeout besides the bug that the user has seen.
-func (ts *targetSearch) tryRaceDetector(c search.Config, do searcher) {
-	s, isOther := stage{delays: short, race: true}, func(f explain.Finding) bool { return f.Kind != explain.Timing }
-	if len(ts.clues) > 0 || !ts.isDone() || slices.ContainsFunc(ts.result.Findings, isOther) ||
-		c.LongDelays || slices.Contains(ts.tried, s.String()) || !slices.Contains(ts.tried, string(busy)) {
-		return
-	}
-	fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s)
-	c = ts.configOf(s, c)
-	c.For, c.StopAt = max(c.For/6, time.Second), isOther
-	c.Ignore = func(f explain.Finding) bool { return verdict.SymptomOf(causeOf(f)) != verdict.DataRace }
-	if r, err := do(c); err == nil { // The race detector may be unavailable.
-		add(&ts.result, r)
-		ts.tried = append(ts.tried, s.String())
 	}
 }
 
@@ -275,52 +186,28 @@ func (ts *targetSearch) reportIgnored(do searcher) {
 	add(&ts.result, r)
 }
 
-// pass makes stages until the failure is found, and returns those that have had all their runs.
-func (ts *targetSearch) pass(ctx context.Context, c search.Config, stages []stage, do searcher) (quick []stage) {
-	before, impossible := ts.result.Took, map[string]bool{} // the patterns whose tests cannot be searched
-	for i, s := range stages {
-		if ctx.Err() != nil || ts.isDone() {
-			return nil
-		}
-		if impossible[ts.pattern(s.whole)] || ts.hasDataRace() && !s.race {
-			continue
-		}
-		fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s)
-		own, left := ts.configOf(s, c), c.For-(ts.result.Took-before)
-		seconds := c.For.Seconds() * weightOf(s) / weightOf(stages...)
-		if len(quick) == 0 { // Otherwise the time that is left over is kept for the second pass.
-			seconds = max(seconds, left.Seconds()*weightOf(s)/weightOf(stages[i:]...))
-		}
-		if ts.loop.next(false) != nil { // It gets as much time as the stage takes.
-			seconds /= 2
-		}
-		own.For, own.Base = time.Duration(max(math.Round(seconds), 1))*time.Second, explore.SeedAt(c.Base, i)
-		r, err := do(ts.ignoring(own))
-		for i, f := range r.Findings {
-			if f.File == "" && own.Features != 0 { // A search by its seed would not have these features.
-				r.Findings[i].Replay = ""
-			}
-		}
-		add(&ts.result, r)
-		ts.followLoop()
-		if err == nil {
-			ts.tried = withOnce(ts.tried, s.String())
-			if r.Runs() >= c.Seeds {
-				quick = append(quick, s)
-			}
-			ts.runLoop(ctx, min(r.Took, own.For), false)
-			continue
-		}
-		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s, err))
-		if !s.race { // With --race, only the race detector may be unavailable.
-			impossible[own.Pattern] = true
-		}
-		// Only a subtest that needs the others has a chance in a later stage.
-		if len(ts.tried) == 0 && (s.whole || ts.Test == topOf(ts.Test) || !hasSubtest(r)) {
-			return nil
+// search makes the search of a step.
+func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
+	fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s.stage)
+	c.For, c.Seeds, c.Base = s.limit, s.seeds, s.base
+	c = ts.ignoring(ts.configOf(s.stage, c))
+	if s.phase == raceCheck {
+		c.StopAt = needsNoTiming
+		c.Ignore = func(f explain.Finding) bool { return verdict.SymptomOf(causeOf(f)) != verdict.DataRace }
+	}
+	r, err := do(c)
+	for i, f := range r.Findings {
+		if f.File == "" && c.Features != 0 { // A search by its seed would not have these features.
+			r.Findings[i].Replay = ""
 		}
 	}
-	return quick
+	add(&ts.result, r)
+	if err == nil {
+		ts.tried = withOnce(ts.tried, s.stage.String())
+	} else {
+		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s.stage, err))
+	}
+	return doneStep{step: s, took: r.Took, runs: r.Runs(), unable: err != nil, hasSubtest: hasSubtest(r)}
 }
 
 // configOf returns the search of a stage.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
@@ -30,7 +31,7 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 		"other":    {logged, explain.Finding{Key: "a_test.go:3", Message: "empty"}, search.OtherFailure, 7},
 	} {
 		run := func(config search.Config) (search.Result, error) {
-			r := search.Result{Tests: []search.Searchable{{Test: "TestA", Runs: 1}}}
+			r := search.Result{Tests: passing(1)}
 			if config.Busy {
 				r.Findings = []explain.Finding{c.finding}
 			}
@@ -83,7 +84,7 @@ func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
 		for _, test := range alone {
 			run := func(c search.Config) (search.Result, error) {
 				if c.Pattern == "^TestA$" {
-					return search.Result{Tests: []search.Searchable{{Test: "TestA", Runs: 1}}}, nil
+					return search.Result{Tests: passing(1)}, nil
 				}
 				return search.Result{Tests: []search.Searchable{test}}, errors.New("nothing can be searched")
 			}
@@ -99,9 +100,9 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 	run := func(c search.Config) (search.Result, error) {
 		seeds = append(seeds, c.Seeds)
 		if c.Race { // Its time ends first.
-			return search.Result{Tests: []search.Searchable{{Runs: 50}}, Took: c.For}, nil
+			return search.Result{Tests: passing(50), Took: c.For}, nil
 		}
-		return search.Result{Tests: []search.Searchable{{Runs: c.Seeds}}, Took: time.Second}, nil
+		return search.Result{Tests: passing(c.Seeds), Took: time.Second}, nil
 	}
 	c := search.Config{Out: io.Discard, Seeds: 5000, For: time.Minute}
 	_, err := searchWith(t.Context(), c, Options{}, []Target{{Test: "TestA"}}, run)
@@ -130,4 +131,40 @@ func TestTightTimeoutDoesNotHideADataRace(t *testing.T) {
 	r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA"}}, run)
 	require.NoError(t, err)
 	require.Len(t, r.Findings, 2)
+}
+
+func passing(runs int) []search.Searchable {
+	return []search.Searchable{{Test: "TestA", Runs: runs, Account: account.Account{Started: runs, Passed: runs}}}
+}
+
+func TestDoubtOfOneStageIsNoSuccess(t *testing.T) {
+	r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA"}},
+		func(c search.Config) (search.Result, error) {
+			tests := passing(5)
+			if c.Busy {
+				tests[0].Account.Started++
+			}
+			return search.Result{Tests: tests}, nil
+		})
+	require.ErrorContains(t, err, "cannot tell")
+	require.Equal(t, search.Undecided, r.Flaky[0].Outcome)
+}
+
+func TestLoopTakesTurnsWithTheSearches(t *testing.T) {
+	p := plan{config: search.Config{For: time.Minute, Seeds: 10}, loopOpen: true}
+	var steps []string
+	for range 11 {
+		s, ok := p.next()
+		require.True(t, ok)
+		require.Equal(t, len(steps)%2 == 0, s.isLoop)
+		steps, p.done = append(steps, s.limit.String()), append(p.done, doneStep{step: s, took: s.limit})
+	}
+	require.Equal(t, "8s 8s 8s 8s 8s 4s 4s 4s 4s 2s 2s", strings.Join(steps, " "))
+	s, _ := p.next()
+	require.Equal(t, lastLoop, s.phase)
+	p.done = append(p.done, doneStep{step: s})
+	for _, p.loopFound = range []bool{false, true} {
+		_, ok := p.next()
+		require.Equal(t, p.loopFound, ok, "the simulation looks for a late failure of the loop")
+	}
 }

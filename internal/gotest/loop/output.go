@@ -1,9 +1,12 @@
 package loop
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -35,9 +38,13 @@ func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 		name = t.top()
 	}
 	if m.WholePackage {
+		if t.runsLast(output) {
+			e.Lost = "the process has ended during the test: " + gotest.LastLines(output, 1)
+		}
 		output, succeeded = t.ownPart(output, name)
 	}
 	e.Passed = strings.Count(output, "--- PASS: "+name+" (")
+	e.skippedRounds = strings.Count(output, "--- SKIP: "+name+" (")
 	if t.Package.Ginkgo {
 		if _, completed, ok := gotest.CountSpecs([]byte(output)); ok && completed == 0 {
 			e.Passed = 0
@@ -56,6 +63,42 @@ func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 	e.Passed, e.Output = strings.Count(output[:begins], "--- PASS: "+name+" ("), output[begins:]
 	e.Failure = verdict.PlainRun{Output: e.Output}.Failure(t.Package)
 	return e
+}
+
+// readAborted is read for a process that the loop has ended at its time limit.
+func (t Test) readAborted(m Mode, output string, limit time.Duration) Ended {
+	before, stacks, dumped := strings.Cut(output, "SIGABRT: abort\n")
+	if !dumped { // The test has caught the signal, which may have made it fail.
+		before = ""
+	}
+	if m.WholePackage { // The other tests have had a part of the time.
+		e := t.read(m, before, false)
+		e.Lost = ""
+		return e
+	}
+	return t.read(m, fmt.Sprintf("%s\npanic: test timed out after %v\n%s", before, limit, stacks), false)
+}
+
+// readSignaled is read for a process that has died by a signal. That is a failure, as under go test. Only SIGKILL may
+// be the fault of the loop: the kernel sends it when its processes need too much memory.
+func (t Test) readSignaled(m Mode, output string, signal syscall.Signal) Ended {
+	e := t.read(m, fmt.Sprintf("%ssignal: %v\n", output, signal), false)
+	if signal == syscall.SIGKILL && e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.Exits {
+		e.Failure, e.Lost = nil, "the process was killed, perhaps for lack of memory"
+	}
+	return e
+}
+
+func hasBegun(output string) bool { return strings.Contains(output, "=== RUN ") }
+
+// runsLast reports whether the output of all tests ends while this test runs.
+func (t Test) runsLast(output string) (runs bool) {
+	for line := range strings.Lines(output) {
+		if parts := framing.FindStringSubmatch(line); parts != nil {
+			runs = parts[1] == t.top() && strings.HasPrefix(line, "===")
+		}
+	}
+	return runs && !strings.Contains(output, ": "+t.top()+" (")
 }
 
 const raceWarning = "WARNING: DATA RACE"

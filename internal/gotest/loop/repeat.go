@@ -8,9 +8,11 @@ import (
 	"os/exec"
 	"runtime"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/group"
@@ -20,11 +22,15 @@ import (
 
 // Ended is a process that has ended.
 type Ended struct {
-	Passed    int              // the rounds in which the test has passed, before any failure
-	Skipped   []string         // the tests and subtests that have skipped themselves
-	Failure   *explore.Failure // nil if there is none
-	Output    string           // of the round that has failed
+	Passed  int              // the rounds in which the test has passed, before any failure
+	Skipped []string         // the tests and subtests that have skipped themselves
+	Failure *explore.Failure // nil if there is none
+	Output  string           // of the round that has failed
+	// Lost says why the last round has no result, if that may or may not be the fault of the test.
+	Lost      string
 	Took, CPU time.Duration
+
+	skippedRounds int
 }
 
 // TimedOut reports whether the time limit has ended the process. The test may hang, or only take long.
@@ -32,35 +38,81 @@ func (e Ended) TimedOut() bool {
 	return e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.OutOfSteps
 }
 
+// Account returns the rounds of the process. A failing round counts only as started: the caller judges it.
+func (e Ended) Account() account.Account {
+	a := account.Account{Started: e.Passed + 1, Passed: e.Passed}
+	switch {
+	case e.Failure != nil:
+	case e.Lost != "":
+		a.SetAside(account.NoResult, 1)
+	case e.Passed+e.skippedRounds > 0:
+		a.Started--
+	case len(e.Skipped) > 0:
+		a.SetAside(account.Skipped, 1)
+	default:
+		a.SetAside(account.NotRun, 1)
+	}
+	a.Started += e.skippedRounds
+	a.SetAside(account.Skipped, e.skippedRounds)
+	return a
+}
+
 // Run runs one process with a time limit. The error means that its end says nothing about the test.
+//
+// A test can read its timeout, so it has the default of go test, and a signal ends it at the limit.
 func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, error) {
-	folder, err := group.TempFolder("loop")
+	folder, err := group.RunFolder()
 	if err != nil {
 		return Ended{}, err
 	}
 	defer os.RemoveAll(folder)
-	limited, cancel := context.WithTimeout(ctx, 2*limit+10*time.Second) // -test.timeout does not cover TestMain.
+	limited, cancel := context.WithTimeout(ctx, limit+10*time.Second) // The test may catch the signal.
 	defer cancel()
-	args := append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout="+limit.String())
+	args := append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s")
 	command := exec.CommandContext(limited, t.Package.Binary, args...)
 	command.Dir, command.WaitDelay = t.Package.Folder, time.Second
 	command.Env = append(command.Environ(), "TMPDIR="+folder, "GORACE=atexit_sleep_ms=0", program.ReportVariable+"=1")
+	defer group.KillMarked(command, "TMPDIR="+folder)
 	var output tail
 	command.Stdout, command.Stderr = &output, &output
-	execute, began := sandbox.Run, time.Now()
-	if t.Outside {
-		execute = group.Run
-	}
-	err = execute(command)
+	began := time.Now()
+	aborted, err := t.execute(command, limit)
 	const cannotExecute = 126 // the exit code of the sandbox itself
 	state := command.ProcessState
-	if state == nil || !state.Exited() || state.ExitCode() == cannotExecute {
-		return Ended{}, fmt.Errorf("its process has no result: %w: %s", cmp.Or(limited.Err(), err),
-			gotest.LastLines(string(output.text), 1))
+	var e Ended
+	switch text := string(output.text); {
+	case state == nil, ctx.Err() != nil && !state.Exited(), state.ExitCode() == cannotExecute && !hasBegun(text):
+		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
+	case (aborted || limited.Err() != nil && ctx.Err() == nil) && !state.Success():
+		e = t.readAborted(m, text, limit)
+	case !state.Exited():
+		status, _ := state.Sys().(syscall.WaitStatus)
+		e = t.readSignaled(m, text, status.Signal())
+	default:
+		e = t.read(m, text, state.Success())
 	}
-	e := t.read(m, string(output.text), state.Success())
 	e.Took, e.CPU = time.Since(began), state.UserTime()+state.SystemTime()
 	return e, nil
+}
+
+// execute runs a command, and sends it SIGABRT after a time. A Go program then prints its goroutines and exits.
+func (t Test) execute(command *exec.Cmd, limit time.Duration) (aborted bool, err error) {
+	var timer *time.Timer
+	started := func() {
+		timer = time.AfterFunc(limit, func() { _ = command.Process.Signal(syscall.SIGABRT) }) // It may have ended.
+	}
+	if t.Outside {
+		err = group.RunWith(command, func(command *exec.Cmd) error {
+			err := command.Start()
+			if err == nil {
+				started()
+			}
+			return err
+		})
+	} else {
+		err = sandbox.RunWith(command, started)
+	}
+	return timer != nil && !timer.Stop(), err
 }
 
 const (

@@ -20,11 +20,18 @@ func Check() error { return firewall.Check() }
 
 // Run is [group.Run] in a sandbox. The sockets that the command and its descendants create work as usual. If the error
 // is no *exec.ExitError, the command may not have run.
-func Run(command *exec.Cmd) error {
+func Run(command *exec.Cmd) error { return RunWith(command, func() {}) }
+
+// RunWith is Run with a function that is called when the command has started.
+func RunWith(command *exec.Cmd, started func()) error {
 	var wall firewall.Firewall
 	defer wall.Close()
 	return group.RunWith(command, func(command *exec.Cmd) error {
 		Unshare(command)
-		return wall.Start(command)
+		err := wall.Start(command)
+		if err == nil {
+			started()
+		}
+		return err
 	})
 }
