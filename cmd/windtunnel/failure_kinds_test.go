@@ -208,7 +208,7 @@ func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T)
 				expect(exitcode.Failed, "1 new")(r.run("merge", shard, "--out", merged))
 			}
 			file := onlyFailure(t, merged)
-			verify := slices.Concat([]string{"verify", file, "--seed=1", "--for=1h", "--rarer=1"}, k.with)
+			verify := slices.Concat([]string{"verify", file, "--seed=1", "--for=1h", "--rarer=1", "--no-race"}, k.with)
 			replay := []string{"replay", file}
 			if k.with != nil { // Only flags can name a setup command.
 				replay = append([]string{"test", "--replay", file}, k.with...)

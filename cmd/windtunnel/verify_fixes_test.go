@@ -75,11 +75,37 @@ func TestCount(t *testing.T) {
 }
 `
 
+// pingingTest reports any error at one line.
+const pingingTest = `package shop
+
+import ("errors"; "sync/atomic"; "testing"; "time")
+
+var _ = time.Sleep
+
+func TestPing(t *testing.T) {
+	var ready atomic.Bool
+	started, err := make(chan bool, 1), errors.New("not ready")
+	go func() {
+		started <- true
+		ready.Store(true)
+	}()
+	<-started
+	// FIX
+	if !ready.Load() {
+		t.Fatal(err)
+	}
+}
+`
+
 func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 	need.Compiler(t)
+	need.CC(t)
 	fix := func(code string) []string { return []string{"// FIX", code} }
 	poll := func(times string) []string {
 		return fix("for i := 0; i < " + times + " && !sent.Load(); i++ { time.Sleep(10 * time.Millisecond) }")
+	}
+	retry := func(message string) []string {
+		return append(fix("if !ready.Load() { time.Sleep(30 * time.Millisecond) }"), "not ready", message)
 	}
 	const broken, fixed = `still fails\n.* delayed for `, `fixed, with 99% confidence\n(?s).*`
 	wait := edit{
@@ -98,6 +124,14 @@ func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 			{"retries", poll("5"), exitcode.Failed, broken + `80ms at a_test.go:1\d\n`},
 			{"generous polling", poll("100"), exitcode.OK, fixed + `only a delay of 1.28s at a_test`},
 			wait,
+		}},
+		"has one line for errors": {pingingTest, []edit{
+			{"wrapped", retry("giving up: not ready"), exitcode.Failed, broken + `40ms`},
+			{"reworded", retry("giving up"), exitcode.Incomplete, `cannot tell\n.* another message .* 40ms`},
+			{
+				"data race", []string{"// FIX", "ready.Store(true); err = nil", "<- true", "<- true; err = nil"},
+				exitcode.Failed, `fails in another way\n.* race detector\n  data race`,
+			},
 		}},
 		"sleeps anyway": {sleepingTest, []edit{
 			{"atomic", []string{"Store(n.Load() + 1)", "Add(1)"}, exitcode.OK, fixed + `only a delay of 320ms`},

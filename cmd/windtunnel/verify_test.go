@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,7 +31,8 @@ func (r repository) verifyEdits(file, source, buggy string, edits []edit) {
 	r.t.Helper()
 	for _, e := range edits {
 		require.NoError(r.t, os.WriteFile(source, []byte(strings.NewReplacer(e.replaced...).Replace(buggy)), 0o600))
-		code, out := r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "4", "--out", r.t.TempDir())
+		code, out := r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "4", "--out", r.t.TempDir(),
+			fmt.Sprint("--no-race=", !strings.Contains(e.says, "race detector"))) // It needs another build.
 		require.Regexp(r.t, e.says, out, e.name)
 		require.Equal(r.t, e.code, code, "%s: %s", e.name, out)
 	}
@@ -83,7 +85,7 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 	reworded := strings.Replace(countingTest, "t.Errorf", "t.Fatalf", 1)
 	require.NoError(t, os.WriteFile("a_test.go", []byte(reworded), 0o600))
 	for line, want := range map[string]int{"a_test.go:18": exitcode.OK, "a_test.go:1": exitcode.Usage} {
-		code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "1", "--check", line)
+		code, out = r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "1", "--no-race", "--check", line)
 		require.Equal(t, want, code, out)
 	}
 	require.NoError(t, os.WriteFile("a_test.go", []byte(countingTest), 0o600))

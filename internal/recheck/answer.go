@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -14,7 +15,7 @@ import (
 type Answer struct {
 	Found    *explore.FileFailure // Found is the failure with its present key and message, or nil.
 	Times    int                  // Times is the number of new runs with that failure.
-	Clean    int                  // Clean is the number of new runs without a failure.
+	Account  account.Account      // Account says how the new runs have ended.
 	Failed   int                  // Failed is the number of runs with one of the other failures.
 	Orders   int                  // Orders is the number of orders of a group, if all of them were run.
 	OnTarget int                  // OnTarget is the number of runs that are known to have had an aimed delay.
@@ -25,20 +26,21 @@ type Answer struct {
 	path string
 }
 
-func (a Answer) runs() int { return a.Times + a.Clean + a.Failed }
+// runs returns the number of runs that were not set aside.
+func (a Answer) runs() int { return a.Times + a.Account.Passed + a.Failed }
 
 // plus returns what the runs of both answers have seen.
 func (a Answer) plus(more Answer) Answer {
 	if a.Found == nil && (more.Found != nil || a.path == "") {
 		a.Found, a.path = more.Found, more.path
 	}
-	a.Times, a.Clean, a.Failed = a.Times+more.Times, a.Clean+more.Clean, a.Failed+more.Failed
+	a.Times, a.Account, a.Failed = a.Times+more.Times, a.Account.Plus(more.Account), a.Failed+more.Failed
 	a.Orders, a.OnTarget = max(a.Orders, more.Orders), a.OnTarget+more.OnTarget
 	a.Caveats, a.Problem = a.Caveats.Plus(more.Caveats), cmp.Or(a.Problem, more.Problem)
 	return a
 }
 
-// add counts runs that have failed. path is the file of one of them, or empty.
+// add notes a failure of some runs, which the caller adds to Account. path is the file of one of them, or empty.
 func (a *Answer) add(f explore.FileFailure, isWanted bool, runs int, path string) {
 	if isWanted {
 		*a = a.plus(Answer{Found: &f, Times: runs, path: path})
@@ -70,17 +72,22 @@ const (
 
 // Verdict returns the verdict, and a few words that explain it.
 func (a Answer) Verdict() (Verdict, string) {
-	runs := textfmt.Plural(a.Clean+a.Failed, "run")
+	runs := textfmt.Plural(a.runs(), "run")
+	for _, line := range a.Account.Lines() {
+		runs += " (" + line + ")"
+	}
 	switch {
 	case a.Found != nil:
 		return Fails, "fails"
 	case a.Problem != nil:
 		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
+	case a.Account.Doubts() != "":
+		return CannotTell, a.Account.Doubts()
 	case a.Orders > 0 && a.Caveats.None():
 		return Passes, "passes in all orders"
-	case a.Clean+a.Failed == 0:
+	case a.runs() == 0:
 		return CannotTell, "the test has had no run"
-	case a.Clean <= a.Failed:
+	case a.Account.Passed <= a.Failed:
 		return CannotTell, a.Caveats.String()
 	case !a.Caveats.None():
 		return NotSeen, fmt.Sprintf("not this failure in %s, but %v", runs, a.Caveats)

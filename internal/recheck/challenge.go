@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/message"
@@ -16,9 +19,73 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// challenged is what the runs with long delays have shown.
+type challenged struct {
+	provoke.Outlasted
+	account account.Account // A failure is set aside, unless it breaks the fix.
+	keys    []string        // of the failures
+	// reworded is set if the failure that breaks the fix has the recorded line, but another message. It may be the old
+	// bug, or a tight timeout that the test has always had.
+	reworded *explore.Failure
+}
+
+// maxKeys bounds challenged.keys.
+const maxKeys = 5
+
+// count adds a run that does not break the fix by itself.
+func (o *challenged) count(r run.Result, hasResult bool) {
+	o.account.Started++
+	switch {
+	case !hasResult:
+		o.account.SetAside(account.NoResult, 1)
+	case r.Failure != nil:
+		o.account.SetAside(account.LongDelay, 1)
+		if len(o.keys) < maxKeys && !slices.Contains(o.keys, r.Failure.Key) {
+			o.keys = append(o.keys, r.Failure.Key)
+		}
+	case r.SkipsAll():
+		o.account.SetAside(account.Skipped, 1)
+	default:
+		o.account.Passed++
+	}
+}
+
+// A planRunner makes the run of a plan.
+type planRunner func(guide.Plan) (run.Planned, run.Result)
+
+// outlast makes the runs of a challenge, until a time. If the recorded line has failed with another message, it makes
+// them again, and counts any failure of that line. Doing so at once would end the challenge at a generous timeout.
+func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Time) (o challenged) {
+	anyMessage, sawOther := false, false
+	c.Try = func(plan guide.Plan) (provoke.Trial, bool) {
+		if time.Now().After(until) {
+			return provoke.Trial{}, false
+		}
+		ran, r := makeRun(plan)
+		o.count(r, len(ran.Outcome.Unknown) == 0)
+		trial := provoke.Trial{Fails: r.Failure != nil, Took: verdict.Duration(r.Result)}
+		if trial.Fails && s.isWanted(fileFailureOf(r.Failure)) {
+			trial.Recurs = anyMessage || s.hasMessage(r.Failure)
+			sawOther = sawOther || !trial.Recurs
+		}
+		return trial, len(ran.Outcome.Unknown) == 0
+	}
+	first := c.Run()
+	first.Broken = first.Broken || first.Needed > 0 && run.IsFault(verdict.CauseOf(s.File)) // No timeout excuses that.
+	o.Outlasted = first
+	if sawOther && !first.Broken && !first.Incomplete {
+		anyMessage = true
+		if second := c.Run(); second.Broken || second.Incomplete || first.Needed == 0 {
+			o.Outlasted = second
+		}
+	}
+	o.Runs = o.account.Started
+	return o
+}
+
 // challenge tries to break a fix by long delays, until a time. The answer has the failure if that succeeds. The faults
 // of a cluster and the programs of ops.Check belong to no line of source, so their tests get no such runs.
-func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Time) (o provoke.Outlasted, a Answer) {
+func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Time) (o challenged, a Answer) {
 	s, cause := t.session, verdict.CauseOf(t.session.File)
 	test, _, err := t.engine.Recorded(s.File)
 	if err != nil || test.Programs || test.Cluster || test.With != nil {
@@ -41,16 +108,10 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 		r, _ := ran.Make(ctx)
 		return ran, r
 	}
-	c.Try = func(plan guide.Plan) (provoke.Trial, bool) {
-		if time.Now().After(until) {
-			return provoke.Trial{}, false
-		}
-		ran, r := makeRun(plan)
-		trial := provoke.Trial{Fails: r.Failure != nil, Recurs: s.recurs(r.Failure), Took: verdict.Duration(r.Result)}
-		return trial, len(ran.Outcome.Unknown) == 0
+	o = s.outlast(c, makeRun, until)
+	if o.account.Count(account.Skipped) > 0 { // These may be the runs that would have failed.
+		a.Caveats.Skipped = []string{test.Name + " after a long delay"}
 	}
-	o = c.Run()
-	o.Broken = o.Broken || o.Needed > 0 && run.IsFault(cause) // No timeout excuses a data race.
 	if !o.Broken {
 		return o, a
 	}
@@ -58,7 +119,12 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	if r.Failure == nil {
 		return o, Answer{Problem: fmt.Errorf("a run with a delay of %v has failed only once", o.Needed)}
 	}
-	a.add(fileFailureOf(r.Failure), true, 0, "")
+	o.account = o.account.Plus(account.Account{Started: 1, Failed: 1})
+	if s.hasMessage(r.Failure) {
+		a.add(fileFailureOf(r.Failure), true, 0, "")
+	} else {
+		o.reworded = r.Failure
+	}
 	if !o.Replayable() {
 		return o, a
 	}
@@ -74,14 +140,12 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	return o, a
 }
 
-// recurs reports whether the failure of a run with a long delay is the recorded one. A check must also have its
-// message, because the delay may cause a timeout at the same line.
-func (s *session) recurs(f *explore.Failure) bool {
-	if f == nil || !s.isWanted(fileFailureOf(f)) {
-		return false
-	}
-	hasMessage := verdict.IsWrongResult(f) && !f.Invariant || verdict.SymptomOf(f) == verdict.Panics
-	return !hasMessage || !message.Of(f.Message).Differs(message.Of(s.File.Failure.Message))
+// hasMessage reports whether a failure at the recorded line has the recorded message, or wraps it. A long delay may
+// also cause a timeout at that line.
+func (s *session) hasMessage(f *explore.Failure) bool {
+	matters := verdict.IsWrongResult(f) && !f.Invariant || verdict.SymptomOf(f) == verdict.Panics
+	now, recorded := message.Of(f.Message), message.Of(s.File.Failure.Message)
+	return !matters || !now.Differs(recorded) || now.Wraps(recorded)
 }
 
 func fileFailureOf(f *explore.Failure) explore.FileFailure {
@@ -89,12 +153,15 @@ func fileFailureOf(f *explore.Failure) explore.FileFailure {
 }
 
 // describeLimit says what the long delays have shown about a fix that they have not broken.
-func describeLimit(o provoke.Outlasted) string {
+func describeLimit(o challenged) string {
 	if o.Needed > 0 {
 		return "only a delay of " + o.Delay() + " brings the failure back, which is more than a busy machine has"
 	}
 	text := fmt.Sprintf("%s with delays of up to %v do not bring the failure back",
 		textfmt.Plural(o.Runs, "more run"), o.Longest)
+	if len(o.keys) > 0 {
+		text += ", but some fail at other places, as tests with a timeout do: " + strings.Join(o.keys, ", ")
+	}
 	if o.Slower > 0 {
 		text += fmt.Sprintf("; the test waits %v longer than its failing run: if your fix has added a sleep, "+
 			"a race that needs several delays may still hide behind it", o.Slower)

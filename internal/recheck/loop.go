@@ -3,6 +3,7 @@ package recheck
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/loop"
@@ -27,7 +29,7 @@ type looped struct {
 	marks
 	session *session
 	record  loop.Record
-	// The probes of watched take a lock, which could hide a race. So only the runs of test count.
+	// The probes of watched take a lock, which could hide a race. So its failures count, but not its passes.
 	test, watched loop.Test
 }
 
@@ -73,7 +75,10 @@ func (l *looped) search(ctx context.Context, r round) Answer {
 	})
 	hasReached := func() bool { return !slices.Contains(l.reached(), false) }
 	if a.Found == nil && a.Problem == nil && !hasReached() {
-		l.repeat(ctx, l.watched, isWanted, func(a Answer) bool { return isOver(a) || hasReached() })
+		watched := l.repeat(ctx, l.watched, isWanted, func(a Answer) bool { return isOver(a) || hasReached() })
+		watched.Account.Started -= watched.Account.Passed
+		watched.Account.Passed = 0
+		a = a.plus(watched)
 	}
 	return a
 }
@@ -83,20 +88,32 @@ func (l *looped) repeat(
 	ctx context.Context, test loop.Test, isWanted func(loop.Ended) bool, isDone func(Answer) bool,
 ) (a Answer) {
 	err := test.Repeat(ctx, l.record.Mode, loopLimit, func(e loop.Ended) bool {
-		a.Caveats = a.Caveats.Plus(Caveats{Skipped: e.Skipped})
-		switch {
-		case e.TimedOut() && !isWanted(e):
-			a.Problem = fmt.Errorf("a run has not ended: %s", e.Failure.Message)
-		case e.Failure != nil:
-			a.add(fileFailureOf(e.Failure), isWanted(e), 1, "")
-		case e.Passed == 0:
-			a.Problem = fmt.Errorf("%s does not run, or skips itself", test.Name)
-		default:
-			a.Clean++
-		}
+		a = a.plus(answerOfProcess(test.Name, e, isWanted))
 		return a.Problem == nil && !isDone(a)
 	})
 	a.Problem = cmp.Or(a.Problem, err)
+	return a
+}
+
+// answerOfProcess returns the answer of one process of a test.
+func answerOfProcess(test string, e loop.Ended, isWanted func(loop.Ended) bool) Answer {
+	a := Answer{Account: account.Account{Started: 1}, Caveats: Caveats{Skipped: e.Skipped}}
+	switch {
+	case e.TimedOut() && !isWanted(e):
+		a.Account.SetAside(account.TimedOut, 1)
+		a.Problem = fmt.Errorf("a run has not ended: %s", e.Failure.Message)
+	case e.Failure != nil:
+		a.Account.Failed++
+		a.add(fileFailureOf(e.Failure), isWanted(e), 1, "")
+	case e.Lost != "":
+		a.Account.SetAside(account.NoResult, 1)
+		a.Problem = errors.New(e.Lost)
+	case e.Passed == 0:
+		a.Account.SetAside(account.Skipped, 1)
+		a.Problem = fmt.Errorf("%s does not run, or skips itself", test)
+	default:
+		a.Account.Passed++
+	}
 	return a
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -57,6 +58,10 @@ func TestOnlyATestThatRanWithoutAFailurePasses(t *testing.T) {
 		"could not run":   {test: search.Searchable{Status: search.CouldNotRun}, want: CannotTell},
 		"missing":         {err: errors.New("no test matches"), want: CannotTell},
 	} {
+		c.test.Account = passes(c.test.Runs)
+		for _, f := range c.findings {
+			c.test.Account = c.test.Account.Plus(account.Account{Passed: -f.Times, Failed: f.Times})
+		}
 		result := search.Result{Tests: []search.Searchable{c.test}, Findings: c.findings}
 		got, why := answerOf(result, c.err, func(f explain.Finding) bool { return f.Key == "wanted" }).Verdict()
 		require.Equal(t, c.want, got, name)
@@ -72,8 +77,8 @@ func TestASkipInAnyRunIsACaveat(t *testing.T) {
 	for _, test := range []string{"TestA/always", "TestA", "TestA"} {
 		skips.note(verdict.Verdict{Skipped: []verdict.Skip{{Test: test}}})
 	}
-	a := skips.addTo(Answer{Clean: 100, Caveats: Caveats{Skipped: []string{"TestA/always"}}})
+	a := skips.addTo(Answer{Caveats: Caveats{Skipped: []string{"TestA/always"}}})
 	require.Equal(t, "it skips TestA in some runs, TestA/always", a.Caveats.String())
 	skips.ofGroup = true
-	require.Equal(t, Answer{Clean: 97}, skips.addTo(Answer{Clean: 100}))
+	require.Zero(t, skips.addTo(Answer{}))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -44,6 +45,8 @@ type Result struct {
 	Aimed  Aimed         `json:"aimed,omitzero"`
 	// LongDelays describes the runs that have tried to break the fix. Runs does not count them.
 	LongDelays *provoke.Outlasted `json:"long_delays,omitempty"`
+	// Account has all new runs, also those with long delays and with the race detector.
+	Account account.Account `json:"account,omitzero"`
 }
 
 // Failure is a way in which the test fails.
@@ -57,7 +60,8 @@ type observed struct {
 	Standard
 	before         settings.Rate
 	aimed          Aimed
-	long           provoke.Outlasted
+	long           challenged
+	race           Answer        // of the search with the race detector
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
 	isLoop         bool          // The runs are processes of plain go test, and there is no replay.
@@ -67,14 +71,22 @@ type observed struct {
 func (o observed) result() Result {
 	all := o.replay.plus(o.search)
 	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs(), Aimed: o.aimed}
+	r.Account = all.Account.Plus(o.long.account).Plus(o.race.Account)
 	d := o.demand()
 	if o.before.IsKnown() {
 		r.Needed = d.runs()
 	}
 	if o.long.Runs > 0 {
-		r.LongDelays = &o.long
+		r.LongDelays = &o.long.Outlasted
 	}
-	passed := o.describePassed()
+	if all.Found != nil || all.Failed > 0 {
+		return o.withFailure(r, all)
+	}
+	return o.withoutFailure(r, all)
+}
+
+// withFailure adds the verdict to a result whose replay or search has failed.
+func (o observed) withFailure(r Result, all Answer) Result {
 	switch {
 	case o.replay.Found != nil:
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
@@ -91,13 +103,33 @@ func (o observed) result() Result {
 		if !o.isLoop {
 			r.Reason = "the replay no longer shows the failure, but " + r.Reason
 		}
-	case all.Failed > 0 && r.Runs == 0:
+	case r.Runs == 0:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Caveats.Failures...)
 		r.Reason = "the replay does not have the recorded failure, but the test fails"
-	case all.Failed > 0:
+	default:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(all.Caveats.Failures...)
 		r.Reason = fmt.Sprintf("none of %s has the recorded failure, but the test fails",
 			textfmt.Plural(r.Runs, "new run"))
+	}
+	return r
+}
+
+// withoutFailure adds the verdict to a result whose replay and search have not failed.
+func (o observed) withoutFailure(r Result, all Answer) Result {
+	d, passed := o.demand(), o.describePassed()
+	switch {
+	case o.race.Found != nil:
+		r.Status, r.Failures = StillFails, failuresOf(*o.race.Found)
+		r.Reason = passed + ", but a run with the race detector has the failure"
+	case o.race.Failed > 0:
+		r.Status, r.Failures = FailsOtherwise, failuresOf(o.race.Caveats.Failures...)
+		r.Reason = passed + ", but the test fails with the race detector"
+		r.Advice = "if that failure is older than your fix, --no-race leaves out these runs"
+	case o.long.reworded != nil:
+		r.Failures = failuresOf(fileFailureOf(o.long.reworded))
+		r.Reason = passed + ", but the same line fails with another message when a goroutine is delayed for " +
+			o.long.Delay()
+		r.Advice = "wait for that goroutine; if this is a timeout of the test, make it longer"
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
 	case !all.Caveats.None():
@@ -105,6 +137,8 @@ func (o observed) result() Result {
 		if len(all.Caveats.Removed) > 0 {
 			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
 		}
+	case r.Account.Doubts() != "" || r.Account.Failed > 0:
+		r.Reason = passed + ", but " + cmp.Or(r.Account.Doubts(), "others have failed")
 	case all.Orders > 0:
 		r.Status, r.Orders, r.Needed = Fixed, all.Orders, 0
 		r.Reason = fmt.Sprintf("all %d distinct orders of the statements pass; %s", all.Orders, passed)
@@ -198,6 +232,11 @@ func (r Result) String() string {
 	for _, f := range r.Failures {
 		message := gotest.Clip(strings.TrimSpace(f.Message), maxMessageLines)
 		fmt.Fprintf(&b, "  %s: %s\n", f.Key, strings.ReplaceAll(message, "\n", "\n    "))
+	}
+	if r.Status == Fixed || r.Status == Undecided {
+		for _, line := range r.Account.Lines() {
+			fmt.Fprintf(&b, "  %s\n", line)
+		}
 	}
 	if r.Advice != "" {
 		fmt.Fprintf(&b, "  %s\n", r.Advice)

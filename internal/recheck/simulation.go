@@ -16,6 +16,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -145,7 +146,7 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 	case checked.Key == "" && checked.Runs == 0:
 		return Answer{Problem: fmt.Errorf("%s has had no run", scenario)}
 	case checked.Key == "": // The test may have failed outside of its runs.
-		return Answer{Clean: checked.Runs, Problem: failed}
+		return Answer{Account: account.Account{Started: checked.Runs, Passed: checked.Runs}, Problem: failed}
 	}
 	failure, path := explore.FileFailure{Key: checked.Key}, ""
 	written, _ := findings.Read(out) // Without a file, the key is all that is known.
@@ -154,8 +155,9 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 			failure, path = k.File.Failure, k.Path
 		}
 	}
-	a := Answer{Clean: max(checked.Runs-1, 0)}
-	a.add(failure, m.session.isWanted(failure), min(checked.Runs, 1), path)
+	last := min(checked.Runs, 1)
+	a := Answer{Account: account.Account{Started: checked.Runs, Passed: checked.Runs - last, Failed: last}}
+	a.add(failure, m.session.isWanted(failure), last, path)
 	return a
 }
 

@@ -29,11 +29,15 @@ type goTest struct {
 	engine  *search.Engine
 }
 
-func openTest(ctx context.Context, s *session) (subject, error) {
-	config := search.Config{
+func (s *session) searchConfig() search.Config {
+	return search.Config{
 		Suite: races.SuiteOf(s.File), Tags: s.Tags, With: s.With, Parallel: s.Parallel,
 		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
+}
+
+func openTest(ctx context.Context, s *session) (subject, error) {
+	config := s.searchConfig()
 	if s.isAimed {
 		config.Similar = similarBeforeAimed
 	}
@@ -86,9 +90,8 @@ type skipLog struct {
 	// That is no edit of the user, so other runs can make up for it.
 	ofGroup bool
 
-	mu    sync.Mutex // guards tests and runs, because runs end concurrently
+	mu    sync.Mutex // guards tests, because runs end concurrently
 	tests []string
-	runs  int
 }
 
 // maxSkips bounds a skipLog, because the names of subtests may be random.
@@ -100,7 +103,6 @@ func (l *skipLog) note(v verdict.Verdict) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.runs++
 	for _, skip := range v.Skipped {
 		if len(l.tests) < maxSkips && !slices.Contains(l.tests, skip.Test) {
 			l.tests = append(l.tests, skip.Test)
@@ -108,12 +110,11 @@ func (l *skipLog) note(v verdict.Verdict) {
 	}
 }
 
-// addTo adds the skips to the caveats of an answer, or takes the skips of a group from its clean runs.
+// addTo adds the skips to the caveats of an answer.
 func (l *skipLog) addTo(a Answer) Answer {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ofGroup {
-		a.Clean = max(0, a.Clean-l.runs)
 		return a
 	}
 	var more Caveats
@@ -134,13 +135,11 @@ func (t goTest) isWanted(f explain.Finding) bool {
 
 // answerOf returns the answer of a search, which may have failed. isWanted recognizes the failure.
 func answerOf(result search.Result, failed error, isWanted func(explain.Finding) bool) Answer {
-	var a Answer
+	a := Answer{Account: result.Account()}
 	for _, f := range result.Findings {
 		a.add(failureOf(f), isWanted(f), f.Times, f.File)
 	}
-	a.Clean = max(0, result.Runs()-a.Failed-a.Times)
 	for _, test := range result.Tests {
-		a.Clean = max(0, a.Clean-test.Throttled)
 		if test.Orders.Suffice() {
 			a.Orders = test.Orders.Count
 		}

@@ -37,6 +37,7 @@ type Verification struct {
 	Corpus   string        // folder that may have the corpus of the search that found the failure
 	Out      string        // folder for the file of a new run that fails
 	Check    settings.Line // the position of the check that replaces a removed one, or the zero value
+	NoRace   bool          // A fix gets no search with the race detector.
 	Progress io.Writer
 	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
 	SearchRuns int
@@ -97,10 +98,13 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 		}
 		v.search(ctx, s, &e)
 	}
+	if e.result().Status == Fixed && ctx.Err() == nil {
+		e.race = v.searchDataRaces(ctx, s)
+	}
 	result := e.result()
 	result.Seed = v.Seed
-	if e.search.path != "" {
-		file, err := explore.ReadFile(e.search.path)
+	if path := cmp.Or(e.search.path, e.race.path); path != "" {
+		file, err := explore.ReadFile(path)
 		if err == nil {
 			result.File, err = file.Write(v.Out)
 		}
@@ -140,7 +144,9 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 			e.search = e.search.plus(v.searchUntil(ctx, s, r, func(a Answer) bool { return isDone(e.search.plus(a)) }))
 		}
 	}
-	isOpen := func() bool { return !isDone(e.search) && e.search.Problem == nil && e.before.IsKnown() }
+	isOpen := func() bool {
+		return !isDone(e.search) && e.search.Problem == nil && e.before.IsKnown() && !e.long.Broken
+	}
 	// The long delays need few runs, so they do not wait for all fresh runs of a rare failure.
 	fresh(v.Seed, "search", min(e.demand().fresh, max(unratedRuns, v.roundLength())), time.Until(until))
 	e.took = time.Since(began)

@@ -42,6 +42,17 @@ func (g Gist) Differs(other Gist) bool {
 	return !slices.EqualFunc(g[:n], other[:n], slices.Equal)
 }
 
+// Wraps reports whether a message has all words of another one in their order, as a wrapped error has.
+func (g Gist) Wraps(inner Gist) bool {
+	wanted := slices.Concat(inner...)
+	for _, word := range slices.Concat(g...) {
+		if len(wanted) > 0 && word == wanted[0] {
+			wanted = wanted[1:]
+		}
+	}
+	return len(wanted) == 0
+}
+
 // quoted matches a quotation. One with a space is a sentence, such as the text of an error, and not a value.
 var quoted = regexp.MustCompile(`"[^"]*"`)
 

@@ -31,6 +31,7 @@ type VerifyCommand struct {
 	Check      string        `help:"New line of a check that the fix has rewritten." placeholder:"FILE:LINE"`
 	Seed       uint64        `help:"Base seed of the new runs; random by default." placeholder:"N"`
 	Out        string        `help:"Folder for the file of a new failure; empty: a temporary one." placeholder:"FOLDER"`
+	NoRace     bool          `help:"Leave out the short search with the race detector."`
 	JSON       bool          `help:"Print the result as JSON." name:"json"`
 	recheckFlags
 }
@@ -122,7 +123,7 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 	return recheck.Verification{
 		Question: question, Standard: recheck.Standard{Confidence: v.Confidence, Rarer: v.Rarer}, Before: rate,
 		Corpus: folder, Out: cmp.Or(v.Out, filepath.Join(os.TempDir(), "windtunnel-failures")),
-		SearchRuns: searchRuns, Check: check, Progress: (&console.Console{Out: c.Err}).Writer(),
+		SearchRuns: searchRuns, Check: check, NoRace: v.NoRace, Progress: (&console.Console{Out: c.Err}).Writer(),
 	}, errors.Join(err, noFolder)
 }
 
