@@ -121,7 +121,9 @@ func passes(runs int) account.Account { return account.Account{Started: runs, Pa
 func passing(runs int) Answer { return Answer{Account: passes(runs)} }
 
 func TestNoNumberOfPassesOutweighsAnotherEnd(t *testing.T) {
-	ofProcess := func(e loop.Ended) Answer { return answerOfProcess("TestA", e, func(loop.Ended) bool { return false }) }
+	ofProcess := func(e loop.Ended) Answer {
+		return answerOfProcess("TestA", e, func(loop.Ended) bool { return false })
+	}
 	ofSearch := func(reason account.Reason) Answer {
 		test := search.Searchable{Runs: 1, Account: account.Account{Started: 1}}
 		test.Account.SetAside(reason, 1)

@@ -16,7 +16,8 @@ func TestOnlyABalancedAccountWithoutDoubtsPasses(t *testing.T) {
 			"pass", "pass", "fail", "lost", Skipped, LongDelay, TimedOut, "a new reason",
 		})).Draw(t, "ends") {
 			one := Account{Started: 1}
-			switch had[end] = true; end {
+			had[end] = true
+			switch end {
 			case "pass":
 				one.Passed++
 			case "fail":

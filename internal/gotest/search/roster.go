@@ -342,7 +342,7 @@ func (r *roster) account(report *Report) {
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
 	passed, failed := r.passed[report.Scenario], len(unseeded)
 	searched.Account = report.account.Plus(account.Account{Started: passed + failed, Passed: passed, Failed: failed})
-	searched.skippedRuns = report.Progress.Skipped
+	searched.skippedRuns = report.Progress.Unchecked
 	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
 		searched.checkedRuns() < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
 	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]

@@ -10,7 +10,7 @@ type Progress struct {
 	Spent time.Duration `json:"spent_ns"`
 	// Throttled is the number of runs in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled,omitempty"`
-	Skipped   int `json:"skipped,omitempty"` // runs in which the test has skipped itself
+	Unchecked int `json:"unchecked,omitempty"` // runs in which the test has skipped itself
 	// Interacts reports that a run was not run.Result.Alone, which may depend on its random numbers.
 	Interacts bool `json:"interacts,omitempty"`
 }
