@@ -20,11 +20,13 @@ const endVariable = "WINDTUNNEL_LOOP_END"
 
 // TestEndsAsAsked is the test that the loop repeats.
 func TestEndsAsAsked(t *testing.T) {
-	switch end := os.Getenv(endVariable); end {
+	end := os.Getenv(endVariable)
+	if end == "skip" {
+		t.Skip()
+	}
+	switch end {
 	case "deadline":
 		require.Equal(t, "10m0s", flag.Lookup("test.timeout").Value.String())
-	case "skip":
-		t.Skip()
 	case "exit":
 		os.Exit(126)
 	case "term", "kill":
