@@ -21,6 +21,19 @@ func count() int64 {
 
 var counted = count()
 
+// The worker is no leak of a test, even if it starts late.
+func init() {
+	ready := make(chan bool)
+	go func() {
+		close(ready)
+		var n atomic.Int64
+		for n.Add(1) < 400 {
+		}
+		go func() { select {} }()
+	}()
+	<-ready
+}
+
 func TestStart(t *testing.T) {
 	if counted != 2 {
 		t.Fatal("lost")
