@@ -34,4 +34,7 @@ func TestRacesOfTheStartAndOfThePresentDateReplay(t *testing.T) {
 		t.Setenv("ISSUED", issued)
 		require.Contains(t, find(exitcode.Failed, "--replay", old), "replayed: identical", certificate)
 	}
+
+	t.Setenv("WORKER", "late")
+	require.Contains(t, find(exitcode.OK, "--run", "Nothing", "--seeds", "100"), "TestMain) has goroutines")
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
@@ -115,8 +116,13 @@ func checkAlone(t *testing.T, p gotest.Package) {
 		"TestGoroutine": {false, true}, "TestGoroutineOfStart": {false, true}, "TestTimerFunction": {false, true},
 		"TestDeadline": {false, true},
 	} {
-		b := Test{Package: p, Name: name, Args: []string{"-start=settle"}}.Examine(t.Context(), time.Minute)
-		require.Equal(t, want, [2]bool{b.Alone, b.Concurrent}, name)
+		test := Test{Package: p, Name: name, Args: []string{"-start=settle"}}
+		b := test.Examine(t.Context(), time.Minute)
+		require.False(t, b.Alone, "the start of %s has a goroutine", name)
+		r, err := test.Trace(t.Context(), nil)
+		require.NoError(t, err)
+		r.Records.Uses &^= shm.UsesStartGoroutines
+		require.Equal(t, want, [2]bool{r.Alone(), b.Concurrent}, name)
 	}
 }
 

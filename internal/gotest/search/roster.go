@@ -106,6 +106,9 @@ func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	if every, path := b.Start.OwnEvery(), test.Package.Path; b.Start.Random && every > 1 {
 		r.sayOnce("start of "+path, fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
 			"which only one seed in %d varies; those that a test draws vary with each", path, every))
+	} else if b.Start.Concurrent && every > 1 {
+		r.sayOnce("start of "+path, path+": its start (initialization and TestMain) has goroutines, whose order "+
+			"only some seeds vary; to search that code fully, call it from a test")
 	}
 	if !b.Begins.IsZero() {
 		r.sayOnce("date", test.ScenarioName()+" needs the present date, so its runs begin now and their time of day "+

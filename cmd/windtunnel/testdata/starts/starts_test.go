@@ -23,6 +23,9 @@ var counted = count()
 
 // The worker is no leak of a test, even if it starts late.
 func init() {
+	if os.Getenv("WORKER") == "" {
+		return
+	}
 	ready := make(chan bool)
 	go func() {
 		close(ready)
@@ -30,9 +33,12 @@ func init() {
 		for n.Add(1) < 400 {
 		}
 		go func() { select {} }()
+		select {}
 	}()
 	<-ready
 }
+
+func TestNothing(*testing.T) {}
 
 func TestStart(t *testing.T) {
 	if counted != 2 {
