@@ -409,7 +409,7 @@ func TestValuesOfTheUserComeFirst(t *testing.T) {
 		[]any{Named("With", func(*sync.RWMutex, sync.Locker) {}), Arg(locker)})
 	require.NoError(t, c.validate("", 0))
 	caller := &caller{run: c.newRun(program.Program{}), subject: c.construct.Call(nil)[0]}
-	v, ok := caller.value(reflect.TypeFor[sync.Locker](), 0)
+	v, ok := caller.value(Operation{}, reflect.TypeFor[sync.Locker](), 0)
 	require.True(t, ok)
 	require.IsType(t, &sync.Mutex{}, v.Interface(), "the type is a Locker, too")
 }
