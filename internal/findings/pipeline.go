@@ -21,6 +21,7 @@ type Pipeline struct {
 	Incident settings.Document // what the scenario was made of; empty for others
 	Similar  int               // how many similar schedules must pass before a kept failure is gone
 	Shrink   time.Duration     // for each failing run; with 0, it stays as it was found
+	MinRuns  int               // of shrinking: see explore.Shrinking
 	Progress io.Writer         // gets a line each second while a failure is shrunk; may be nil
 	// AllowUnjudged ignores a replay whose history was not judged in time.
 	AllowUnjudged bool
@@ -148,7 +149,7 @@ func (p *Pipeline) shrink(
 ) (smallest Failure, from explore.Found) {
 	smallest, from = p.asFound(report.Scenario, report.Base, runs[0]), runs[0]
 	printf := everySecond(p.Progress, time.Now)
-	shrinking := explore.Shrinking{For: p.Shrink, Progress: func(now explore.Progress) {
+	shrinking := explore.Shrinking{For: p.Shrink, MinRuns: p.MinRuns, Progress: func(now explore.Progress) {
 		printf("%s: shrinking, %d of %d choices left after %d runs\n", now.Scenario, now.Choices, now.Before, now.Runs)
 	}}
 	body = onlyVariant(body, from.Outcome.Failure)

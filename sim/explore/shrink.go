@@ -17,6 +17,9 @@ type Shrinking struct {
 	// For limits the time, measured by Now. Zero means 10 s, or no limit if Runs is set. A run that has started
 	// is finished.
 	For time.Duration
+	// MinRuns is the number of runs that are made even after For, up to twelve times as long, so that a busy machine
+	// gets as small a failure.
+	MinRuns int
 	// Now returns the time by which For is measured. Nil means the real time.
 	Now func() time.Time
 	// Parallel is the number of concurrent runs. Zero means one per core. It does not affect the result unless
@@ -35,6 +38,16 @@ type Progress struct {
 }
 
 const defaultShrinkFor = 10 * time.Second
+
+// maxOvertime is the factor by which MinRuns may extend For.
+const maxOvertime = 12
+
+func (s Shrinking) isSpent(runs int, elapsed time.Duration) bool {
+	if runs < s.MinRuns {
+		elapsed /= maxOvertime
+	}
+	return s.Runs > 0 && runs >= s.Runs || s.For > 0 && elapsed >= s.For
+}
 
 // Shrunk is a failure reduced to the choices that matter.
 type Shrunk struct {
@@ -75,16 +88,14 @@ func (s Shrinking) Shrink(ctx context.Context, body Body, original File) (Shrunk
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", original.Scenario, errNoChoices)
 	}
 	s.setDefaults()
-	until := s.Now().Add(s.For)
+	began := s.Now()
 	minimum := shrink.Minimize(shrink.Problem{
 		Choices: original.Choices, Step: original.Failure.Step, Who: original.Failure.Who, Parallel: s.Parallel,
 		Run: func(chooser choice.Chooser) shrink.Result {
 			return compared(body(chooser, false), original.Failure.Key)
 		},
 		Fresh: func(number int) choice.Chooser { return choice.NewSeeded(SeedAt(original.Seed, number)) },
-		Spent: func(runs int) bool {
-			return ctx.Err() != nil || s.Runs > 0 && runs >= s.Runs || s.For > 0 && !s.Now().Before(until)
-		},
+		Spent: func(runs int) bool { return ctx.Err() != nil || s.isSpent(runs, s.Now().Sub(began)) },
 		Progress: func(choices, runs int) {
 			if s.Progress != nil {
 				s.Progress(Progress{

@@ -3,6 +3,7 @@ package simtest
 import (
 	"cmp"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,8 +24,12 @@ func newSuite(o Options) *suite {
 		SeedCommand:   func(f explore.Found) string { return seedCommand(s.named(f.File.Scenario).test, f) },
 	}
 	s.pipeline.Source, _ = os.Getwd() // Without it, a file has no lines.
+	isLimited := false
+	flag.Visit(func(f *flag.Flag) { isLimited = isLimited || f.Name == "sim.shrink" })
 	if fuzzing() {
 		s.pipeline.Shrink = min(*simFlags.shrink, maxShrinkWhileFuzzing)
+	} else if !isLimited {
+		s.pipeline.MinRuns = minShrinkRuns
 	}
 	return s
 }
@@ -77,6 +82,9 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	}
 	m.failures = append(m.failures, text)
 }
+
+// minShrinkRuns is about what an idle machine makes of a cluster in the default time for shrinking.
+const minShrinkRuns = 1000
 
 // maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
 const maxShrinkWhileFuzzing = 3 * time.Second
