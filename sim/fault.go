@@ -1,10 +1,8 @@
 package sim
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -64,7 +62,7 @@ type Faults struct {
 	Kinds []FaultKind // which may occur; nil means every kind
 	// Nodes lists the nodes that a kind may affect: the one that crashes, or one end of a link. A kind without an
 	// entry may affect every node, except that crashes, stops, disk faults and the loss of all but a core then affect
-	// none. Inject refuses such a kind without an entry if Kinds selects it, and does not list every kind.
+	// none. Package simtest logs such a kind if Kinds selects it, and does not list every kind.
 	Nodes map[FaultKind][]string
 	// Core is the minimum number of the nodes named for FaultCore that stay: a quorum. The others may be lost
 	// at Until, when all else is healed: each is down for good, or cut off from all that are not lost.
@@ -127,31 +125,19 @@ func (f Faults) validate(nodes []string) error {
 	case f.Intensity < 0 || f.Intensity > maxIntensity:
 		return fmt.Errorf("sim: faults: Intensity is %d: want 0 (4) to %d", f.Intensity, maxIntensity)
 	}
-	return f.validateTargets(nodes)
+	return nil
 }
 
-// validateTargets refuses faults that can affect no node: a test would pass without them. A list of every kind selects
-// whichever kinds have a target, and an empty entry of Nodes turns its kind off.
-func (f Faults) validateTargets(nodes []string) error {
-	switch {
-	case len(f.Kinds) == 0:
-		return nil
-	case len(nodes) == 0:
-		return errors.New("sim: faults: the World has no node that they could affect: call Inject after AddNode")
-	case len(f.Kinds) == int(FaultKindCount):
+// withoutTargets returns the selected kinds that can affect none of the nodes. A list of every kind selects whichever
+// kinds have a target, and an empty entry of Nodes turns its kind off.
+func (f Faults) withoutTargets(nodes []string) []FaultKind {
+	if len(nodes) > 0 && len(f.Kinds) == int(FaultKindCount) {
 		return nil
 	}
-	for _, kind := range f.Kinds {
-		if _, named := f.Nodes[kind]; !named && kind.row().namedOnly {
-			return fmt.Errorf("sim: faults: Kinds has %v, which can affect no node: name some of %s in Nodes[%v]",
-				kind, strings.Join(nodes, ", "), kind)
-		}
-	}
-	if len(nodes) == 1 && !slices.ContainsFunc(f.Kinds, func(k FaultKind) bool { return !k.affectsLinks() }) {
-		return fmt.Errorf("sim: faults: each of %v needs two nodes, but there is only %s: call Inject after AddNode",
-			f.Kinds, nodes[0])
-	}
-	return nil
+	return slices.DeleteFunc(slices.Clone(f.Kinds), func(kind FaultKind) bool {
+		_, named := f.Nodes[kind]
+		return len(nodes) > 0 && (named || !kind.row().namedOnly) && (len(nodes) > 1 || !kind.affectsLinks())
+	})
 }
 
 // affectsLinks reports whether the kind affects what is between two nodes.
@@ -163,4 +149,5 @@ type FaultCount struct {
 	Injected int    // episodes that began
 	Biting   int    // episodes that affected something
 	Touched  uint64 // what they affected: packets, connections, a node's steps
+	NoTarget bool   // Faults.Kinds has selected it, but it can affect no node
 }

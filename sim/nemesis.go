@@ -16,6 +16,7 @@ type nemesis struct {
 	world    *World
 	faults   Faults
 	nodes    []string // nodes at the time of Inject; later ones are only affected by partitions
+	noTarget []FaultKind
 	enabled  []enabledKind
 	episodes []*episode
 	begun    []*episode
@@ -30,8 +31,7 @@ type enabledKind struct {
 
 // Inject starts a nemesis, which disturbs the existing nodes as the run's schedule decides. All its faults
 // are drawn now, and FaultSummary lists them; the beginning and the end of each episode are events of the
-// trace. If a field of faults is out of bounds, or selects a kind that can affect no node, Inject returns an error
-// that names it, and injects nothing.
+// trace. If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
 func (w *World) Inject(faults Faults) error {
 	n := &nemesis{world: w, faults: faults.withDefaults()}
 	for _, node := range w.nodes {
@@ -40,6 +40,7 @@ func (w *World) Inject(faults Faults) error {
 	if err := n.faults.validate(n.nodes); err != nil {
 		return err
 	}
+	n.noTarget = n.faults.withoutTargets(n.nodes)
 	label := "nemesis"
 	if earlier := len(w.net.nemeses); earlier > 0 {
 		label += "~" + strconv.Itoa(earlier+1)
@@ -133,6 +134,9 @@ func (w *World) FaultCounts() []FaultCount {
 		counts[i].Kind = FaultKind(i)
 	}
 	for _, n := range w.net.nemeses {
+		for _, kind := range n.noTarget {
+			counts[kind].NoTarget = true
+		}
 		for _, e := range n.begun {
 			c := &counts[e.kind]
 			c.Injected++

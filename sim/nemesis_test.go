@@ -335,17 +335,12 @@ func TestFaultsOutOfBoundsAreRefused(t *testing.T) {
 	}
 }
 
-func TestFaultsThatCanAffectNoNodeAreRefused(t *testing.T) {
-	w := NewWorld(Config{})
-	require.ErrorContains(t, w.Inject(Faults{}), "the World has no node that they could affect")
-	w.AddNode("a", asleep)
-	require.ErrorContains(t, w.Inject(Faults{Kinds: []FaultKind{FaultCut}}), "needs two nodes, but there is only a")
-	w.AddNode("b", asleep)
-	kinds := []FaultKind{FaultCut, FaultCrash}
-	require.EqualError(t, w.Inject(Faults{Kinds: kinds}),
-		"sim: faults: Kinds has crash, which can affect no node: name some of a, b in Nodes[crash]")
-	require.Equal(t, "no faults\n", w.FaultSummary())
-
-	require.NoError(t, w.Inject(Faults{Kinds: kinds, Nodes: map[FaultKind][]string{FaultCrash: nil}}))
-	require.NoError(t, w.Inject(Faults{Kinds: EveryFault()}))
+func TestFaultsThatCanAffectNoNodeAreNamed(t *testing.T) {
+	both := []FaultKind{FaultCut, FaultCrash}
+	require.Equal(t, both, Faults{Kinds: both}.withoutTargets(nil))
+	require.Equal(t, both, Faults{Kinds: both}.withoutTargets([]string{"a"}))
+	two := []string{"a", "b"}
+	require.Equal(t, both[1:], Faults{Kinds: both}.withoutTargets(two))
+	require.Empty(t, Faults{Kinds: both, Nodes: map[FaultKind][]string{FaultCrash: nil}}.withoutTargets(two))
+	require.Empty(t, Faults{Kinds: EveryFault()}.withoutTargets(two))
 }

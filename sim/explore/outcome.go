@@ -89,7 +89,7 @@ type Count struct {
 // Fault counts how often one kind of fault was injected, and how often it then took effect.
 type Fault struct {
 	Kind     string
-	Injected uint64
+	Injected uint64 // 0 for a kind that was selected, but can affect no node
 	Biting   uint64 // the number of effective injections
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -111,6 +112,9 @@ func (f finding) reportTo(t *testing.T) {
 	if g := f.report.Guidance; g != nil {
 		t.Log("guided: " + g.Describe())
 	}
+	for _, line := range notReached(f.report) {
+		t.Log(line)
+	}
 	for _, text := range f.failures {
 		fmt.Fprint(t.Output(), text)
 		t.Fail()
@@ -118,6 +122,18 @@ func (f finding) reportTo(t *testing.T) {
 	if t.Failed() || testing.Verbose() {
 		hint(t)
 	}
+}
+
+// notReached returns a line for each kind of fault that a scenario has selected, and that can affect no node.
+func notReached(r explore.Report) []string {
+	var runs account.Account
+	for _, fault := range r.Faults {
+		if fault.Injected == 0 {
+			runs.AddGap(fmt.Sprintf("the fault %q can affect no node", fault.Kind),
+				"call Inject after AddNode, and name its nodes in Faults.Nodes")
+		}
+	}
+	return runs.Lines()
 }
 
 // search replays the kept failures of every scenario, and then searches the scenarios in which none has
