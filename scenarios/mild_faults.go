@@ -54,7 +54,7 @@ func (m *mildRun) faults(env core.Env, label string) (all []mildFault) {
 			m.World.Cut(l.To, l.From)
 			m.World.Release(l)
 		})
-		add("partition "+a+" "+b, interrupts, func() { m.partition(a, b) }, m.heal)
+		add("partition "+a+" "+b, interrupts, func() { m.partition([]string{a}, []string{b}) }, m.heal)
 	}
 	link(gate, manager, gateLink)
 	link(gate, topo.Client(0), clientLink)
@@ -77,7 +77,7 @@ func (m *mildRun) faults(env core.Env, label string) (all []mildFault) {
 	}
 	return append(all, mildFault{worker + " returns last", gateLink | workerLink | straggling, func(d time.Duration) {
 		m.straggle(sim.Link{From: worker, To: manager}, d)
-		m.partition(gate, manager)
+		m.partition(m.audit.Shape.GateNames(), m.audit.Shape.ManagersOf(topo.Datacenter(dc)))
 		m.sleep(env, d)
 		m.heal()
 	}})
@@ -98,9 +98,9 @@ func (m *mildRun) straggle(l sim.Link, silence time.Duration) {
 	})
 }
 
-func (m *mildRun) partition(a, b string) {
+func (m *mildRun) partition(a, b []string) {
 	m.partitions++
-	m.World.Partition([]string{a}, []string{b})
+	m.World.Partition(a, b)
 }
 
 // heal ends the partitions together, because a World cannot end one alone.

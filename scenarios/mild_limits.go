@@ -19,7 +19,7 @@ const (
 	clientLink                          // between the gate and the client
 	oneWorker                           // the entries of a worker, while other entries of its datacenter arrive
 	rejection                           // all entries, by backpressure
-	straggling                          // all entries of a datacenter, and the entries of one worker for a little longer
+	straggling                          // all entries of a datacenter, and one worker's for a little longer
 
 	measurements = workerLink | gateLink | rejection
 )
