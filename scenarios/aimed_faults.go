@@ -271,7 +271,7 @@ func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
 	a.open, a.unsettled = a.open+1, a.unsettled+1
 	a.mayLose = a.mayLose || worker != "" || f.kind == gateAway
 	a.audit.Disturbed = a.World.Now() + time.Hour
-	recovered := a.audit.Model.Disturb(worker, f.kind == isolateWorker)
+	recovered := a.audit.Model.Disturb(worker)
 	return func() {
 		a.open--
 		if a.open == 0 {

@@ -128,7 +128,7 @@ func remainderWaits() *Scenario {
 				spec.ResultWait = 20 * time.Second
 				session := s.mustSubmit(env, c, spec)
 				s.sleep(env, time.Second)
-				recovered := s.audit.Model.Disturb(worker.Name(), false)
+				recovered := s.audit.Model.Disturb(worker.Name())
 				s.disturb(env, func() {
 					worker.Crash()
 					s.sleep(env, 3*time.Second)

@@ -3,17 +3,16 @@
 //
 // It knows nothing of how the roles work, and trusts no count that they note. Its inputs are what clients requested and
 // were told (calls.go), what the target received (target.go), what was written to the ledger (ledger.go), and the
-// faults (faults.go). At the end of a run, it compares them:
+// faults (faults.go, episodes.go). At the end of a run, it compares them:
 //
 //	requests.go   the target received what was submitted: content, numbers and times, also after a change
 //	result.go     every field of a result follows from the specification and from what the target received
 //	loss.go       what a lost worker may have sent is bounded tightly, and another one continues
 //	status.go     the same for statuses; list.go has lists of jobs and of kept results
 //	admission.go  who may submit and see what, and budgets; change.go has changes of the load
-//	ending.go     a job that could complete does, and nothing ends too early
+//	ending.go     in a calm run, a job that could complete does; nothing ends too early
 //	reasons.go    a job says why it fell short, and shows failed requests as they were
 //	monitor.go    metrics and the gate's page show the cluster and its jobs as they are
-//	recovery.go   faults cost no more than their time, and what failed workers had not delivered
 //	pace.go       nothing starts, stops, ends or is forgotten too late; order.go: nothing starts out of turn
 //
 // A failure names the first event that contradicts a rule (event.go), and the inputs that led to it (history.go).

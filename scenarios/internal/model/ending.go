@@ -30,7 +30,7 @@ func (j *job) checkEnding() error {
 		return nil
 	}
 	err := cmp.Or(j.checkNotEarly(end.value), j.checkDelivered(end.value))
-	if err == nil && (j.faults.isCalm() || j.faults.losesNothing() && j.hasTime()) {
+	if err == nil && j.faults.isCalm() {
 		err = j.checkCalmEnding(end.value)
 	}
 	return in(fmt.Sprintf("it is %v after %v, of which it waited %v (%q)", end.value.State, end.value.Elapsed,
@@ -104,7 +104,7 @@ func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 	if end.State == protocol.JobCancelled {
 		return j.checkCancelled(end)
 	}
-	if j.faults.isCalm() && j.isTimeUp(end) {
+	if j.isTimeUp(end) {
 		return nil
 	}
 	for i, w := range end.Workflows {
@@ -117,9 +117,8 @@ func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 		return fmt.Errorf("nothing went wrong, and it has lost %q", end.Degraded)
 	}
 	for _, r := range j.results() {
-		exact := end.State == protocol.JobCompleted &&
-			(j.faults.isCalm() || len(j.changes) == 0) // a change may come late
-		if exact && !r.value.Books.Balanced() || r.value.Conflicts > 0 || j.faults.isCalm() && r.value.Duplicates > 0 {
+		exact := end.State == protocol.JobCompleted
+		if exact && !r.value.Books.Balanced() || r.value.Conflicts > 0 || r.value.Duplicates > 0 {
 			return fmt.Errorf("nothing went wrong, and it has %d duplicates, %d conflicts and the sum %+v",
 				r.value.Duplicates, r.value.Conflicts, r.value.Books.Sum)
 		}
@@ -201,7 +200,7 @@ func (m *Model) cores() uint32 { return m.shape.Cores * uint32(m.shape.Workers) 
 // checkCancelled requires that a cancelled job has the reason of a cancel, or has been without a client for its limit.
 func (j *job) checkCancelled(end *protocol.JobStatus) error {
 	for _, c := range j.cancels {
-		if (c.response.Accepted || c.err != nil && !j.faults.isCalm()) && strings.Contains(end.Message, c.reason) {
+		if c.response.Accepted && strings.Contains(end.Message, c.reason) {
 			return nil
 		}
 	}

@@ -28,7 +28,6 @@ type faults struct {
 	delays     []delay
 	inEpisodes time.Duration   // the part of all delays that is not in delays: no time counts twice
 	down       map[string]bool // nodes, at the last sample
-	lacked     bool            // the cluster has settled without some node
 
 	joined                     []string // datacenters, as their first managers have registered
 	lastJoined                 time.Duration

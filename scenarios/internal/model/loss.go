@@ -67,14 +67,6 @@ func (f *faults) onlyWorkersFail() bool {
 	return f.kind == workersCrashed || f.kind == workersFailed
 }
 
-// lostAs returns what a result says about an attempt that it reports as lost, or nil.
-func lostAs(r *protocol.JobResult, stream stats.Stream) *protocol.LostStream {
-	if i := slices.IndexFunc(r.Lost, func(l protocol.LostStream) bool { return l.Stream == stream }); i >= 0 {
-		return &r.Lost[i]
-	}
-	return nil
-}
-
 // checkLostAll requires that a workflow is not COMPLETED if a datacenter has run none of its shards to the end.
 func checkLostAll(r *protocol.JobResult, w *protocol.WorkflowResult) error {
 	for _, d := range w.Datacenters {
@@ -157,7 +149,7 @@ func (f *faults) before(at, d time.Duration) time.Duration {
 // checkSuccessor requires that a worker that never fails runs the rest of a plan, if the job allows that, and soon.
 func (j *job) checkSuccessor(r *protocol.JobResult, l *protocol.LostStream) error {
 	a := j.model.running[l.Stream]
-	mustContinue := r.State == protocol.JobCompleted || j.hasTime() && len(j.cancels) == 0
+	mustContinue := r.State == protocol.JobCompleted
 	if !j.faults.onlyWorkersFail() || a == nil || j.spec.LostWorkers != protocol.LostRedispatch || !mustContinue ||
 		len(j.changes) > 0 || a.Plan.Closed || errors.Is(a.err, load.ErrBroken) {
 		return nil

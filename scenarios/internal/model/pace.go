@@ -40,7 +40,7 @@ func (j *job) checkStarts() error {
 			ready = max(ready, last)
 		}
 		began, _ := span(j.of(w.Name, ""))
-		if began == never && (len(w.After) > 0 || j.lacksRoom() || j.hasLost(w.Name)) ||
+		if began == never && (len(w.After) > 0 || j.lacksRoom()) ||
 			j.end().value.Workflows[i].State == protocol.WorkflowSkipped {
 			continue
 		}
@@ -54,13 +54,6 @@ func (j *job) checkStarts() error {
 		}
 	}
 	return nil
-}
-
-// hasLost reports whether the result names a lost attempt of a workflow, which may have started but never run.
-func (j *job) hasLost(workflow string) bool {
-	last := j.lastResult()
-	return last != nil &&
-		slices.ContainsFunc(last.Lost, func(l protocol.LostStream) bool { return l.Stream.Workflow == workflow })
 }
 
 // fitsBeside reports whether a job and all others of some time have enough cores, and need no target for themselves.
@@ -124,19 +117,13 @@ func (j *job) checkExclusive() error {
 	return nil
 }
 
-// checkStops requires that load stops after a cancel, at the deadline, at the end of its job, and after a loss that
-// fails the job.
+// checkStops requires that load stops after a cancel, at the deadline, and at the end of its job.
 func (j *job) checkStops(end *protocol.JobStatus) (first error) {
 	_, stop := j.lifetime()
 	stop = min(stop, j.submitted.ended+end.Waited+end.Deadline)
 	for _, c := range j.cancels {
 		if c.err == nil && c.response.Accepted {
 			stop = min(stop, c.ended)
-		}
-	}
-	if last := j.lastResult(); last != nil && j.spec.LostWorkers == protocol.LostFail {
-		for i := range last.Lost {
-			stop = min(stop, j.faults.closedAt(&last.Lost[i]))
 		}
 	}
 	isLate := func(at time.Duration) bool { return at > stop && j.faults.took(stop, at) > reaction }
@@ -165,7 +152,9 @@ func (j *job) checkWaited(end *protocol.JobStatus) error {
 	delays := latest - j.submitted.began - j.faults.took(j.submitted.began, latest)
 	slack := delays + 2*reaction*time.Duration(len(j.spec.Workflows)) + latest - soonest
 	least := ran
-	if end.State != protocol.JobCompleted && !j.waitsForResults() { // The engines of a workflow may outlast its end.
+	mayGiveUp := min(j.resultWait(), j.stuck()) <= j.faults.now()-j.faults.took(0, j.faults.now())+4*reaction ||
+		slices.ContainsFunc(j.attempts, hangs)
+	if end.State != protocol.JobCompleted && mayGiveUp { // The engines of a workflow may outlast its end.
 		least = min(ran, j.stuck(), j.resultWait())
 	}
 	return between("the time of its load", end.Elapsed-end.Waited, least-reaction, ran+slack)

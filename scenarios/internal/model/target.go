@@ -28,8 +28,6 @@ type attempt struct {
 	arrivals                 []arrival // of an open plan
 	last                     time.Duration
 	followed                 []load.Change
-	asked                    time.Duration // for changes, last
-	stopWithin               time.Duration // of its worker
 	examples                 []example
 	provided                 []load.Value
 	tally                    stats.Tally
@@ -74,7 +72,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	m, e := o.model, &o.of
 	a := &attempt{
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
-		ended: never, stopWithin: e.Config.StopWithin, beganIn: m.here(e.Node), lastIn: m.here(e.Node),
+		ended: never, beganIn: m.here(e.Node), lastIn: m.here(e.Node),
 	}
 	if m.faults.world != nil { // over TCP the model has no clock: all its times are 0
 		a.began = m.faults.now() - env.Now().Sub(given.Start)
@@ -94,7 +92,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	}
 	given.Changes = func(next uint64) []load.Change {
 		changes := a.Changes(next)
-		m.locked(func() { a.followed, a.asked = changes, m.faults.now() })
+		m.locked(func() { a.followed = changes })
 		return changes
 	}
 	requests, counts := to.(load.RequestRecorder)
