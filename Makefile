@@ -30,7 +30,7 @@ bugs: ## search for known bugs: SET is hard, fixes, libraries, stores or servers
 	go -C benchmarks run ./bugs -only '$(ONLY)' $(SET)
 score: ## measure testdata/mutants/SCORE.md; resumed from out/score.jsonl, so remove that to start afresh
 	mkdir -p out
-	WINDTUNNEL_EFFORT=system go run ./sim/mutate/mutants -bases 10 -strategies random -timeout 20m \
+	go run ./sim/mutate/mutants -scenarios -bases 10 -strategies random -timeout 20m \
 		-resume out/score.jsonl -score testdata/mutants/SCORE.md
 sim-commit: ## what pull requests run: SEEDS runs (20000), with COMMIT (HEAD) as the base seed
 	go run ./cmd/windtunnel sim --seed-of $(COMMIT) --seeds $(SEEDS) $(SIM_FLAGS)

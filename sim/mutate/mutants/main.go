@@ -46,13 +46,14 @@ const importPath = "github.com/windtunnel/windtunnel/sim/mutate/mutants"
 
 // options holds the values of the flags.
 type options struct {
-	config  mutate.Config
-	dir     string // of the mutants, relative to the root
-	quick   bool
-	refresh bool
-	score   string // the page to write
-	against string // the page to compare with
-	ids     []string
+	config    mutate.Config
+	dir       string // of the mutants, relative to the root
+	quick     bool
+	scenarios bool // leave out the mutants that a test must catch
+	refresh   bool
+	score     string // the page to write
+	against   string // the page to compare with
+	ids       []string
 }
 
 func parse(args []string, stderr io.Writer) (o options, err error) {
@@ -70,6 +71,7 @@ func parse(args []string, stderr io.Writer) (o options, err error) {
 		"how choices are made, with commas between; the first one judges; empty: the scenarios' own")
 	flags.DurationVar(&c.Timeout, "timeout", 2*time.Minute, "the most time of one process")
 	flags.BoolVar(&o.quick, "quick", false, fmt.Sprintf("%d base seeds", mutate.QuickBases))
+	flags.BoolVar(&o.scenarios, "scenarios", false, "only the mutants that a scenario must catch")
 	flags.DurationVar(&c.Shrink, "shrink", 0, "shrink each failure for so long, and say how small they got")
 	flags.StringVar(&c.Resume, "resume", "", "file of what has been measured: it is not measured again")
 	flags.StringVar(&o.score, "score", "", "write the result to this page")
@@ -112,7 +114,7 @@ func run(ctx context.Context, args []string, out, stderr io.Writer) int {
 		return 2
 	}
 	folder := filepath.Join(o.config.Root, filepath.FromSlash(o.dir))
-	mutants, err := load(folder, o.ids)
+	mutants, err := load(folder, o.ids, o.scenarios)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return 2
@@ -181,7 +183,7 @@ func compare(ctx context.Context, o options, mutants []mutate.Mutant, out, stder
 }
 
 // load reads the mutants with the given ids, or all if there are none.
-func load(folder string, ids []string) ([]mutate.Mutant, error) {
+func load(folder string, ids []string, onlyScenarios bool) ([]mutate.Mutant, error) {
 	mutants, err := mutate.Load(folder)
 	if err != nil {
 		return nil, err
@@ -191,11 +193,9 @@ func load(folder string, ids []string) ([]mutate.Mutant, error) {
 			return nil, fmt.Errorf("mutants: no %s in %s", id, folder)
 		}
 	}
-	if len(ids) > 0 {
-		mutants = slices.DeleteFunc(mutants, func(m mutate.Mutant) bool {
-			return !slices.Contains(ids, m.ID)
-		})
-	}
+	mutants = slices.DeleteFunc(mutants, func(m mutate.Mutant) bool {
+		return len(ids) > 0 && !slices.Contains(ids, m.ID) || onlyScenarios && m.Scenario == ""
+	})
 	if len(mutants) == 0 {
 		return nil, fmt.Errorf("mutants: none in %s", folder)
 	}
