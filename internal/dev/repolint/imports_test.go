@@ -52,7 +52,7 @@ func importRules() []importRule {
 				"core", "core/rpc", "core/wire", "internal/abi/control",
 				"internal/process/group", "internal/base/peers", "internal/base/netdial", "internal/base/errno",
 				"internal/abi/handshake",
-				"internal/db/...", "internal/base/eventtext", "internal/findings",
+				"internal/db/...", "internal/base/eventtext", "internal/findings", "internal/findings/account",
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall",
 				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
