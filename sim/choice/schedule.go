@@ -65,7 +65,7 @@ func (r *Recorder) Schedule() (Schedule, bool) {
 func (r *Recorder) Answered(c Choice, answer int) {
 	r.count++
 	r.answers[c.Key()] = answer
-	if _, answered, ok := ScheduleOf(r.next); ok {
-		answered(c, answer)
+	if next, ok := r.next.(Scheduled); ok { // ScheduleOf would copy all answers for each one.
+		next.Answered(c, answer)
 	}
 }

@@ -44,3 +44,21 @@ func TestASeedsScheduleIsNeverTheDefaultAndIgnoresAnswers(t *testing.T) {
 		require.Equal(t, choice.Schedule{Seed: before.Seed}, after)
 	}
 }
+
+// countedSchedule counts how often its schedule is copied.
+type countedSchedule struct {
+	*choice.Replayer
+	copies int
+}
+
+func (c *countedSchedule) Schedule() (choice.Schedule, bool) {
+	c.copies++
+	return c.Replayer.Schedule()
+}
+
+func TestRecordingAnAnswerDoesNotCopyTheSchedule(t *testing.T) {
+	next := &countedSchedule{Replayer: choice.NewReplayer(nil, nil)}
+	_, answered, _ := choice.ScheduleOf(choice.NewRecorder(choice.NewRecorder(next)))
+	answered(choice.Choice{Kind: choice.Stall, Stream: choice.NewStream(choice.Stall, "g1"), Alternatives: 3}, 2)
+	require.Equal(t, 1, next.copies)
+}

@@ -13,6 +13,7 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 type Switch struct {
 	first, second choice.Chooser
 	until, done   uint64
+	schedule      *choice.Schedule // of the current chooser; nil until it is asked for
 }
 
 var (
@@ -26,15 +27,27 @@ func NewSwitch(first choice.Chooser, until uint64, second choice.Chooser) *Switc
 }
 
 // StepDone implements choice.Follower.
-func (s *Switch) StepDone() { s.done++ }
+func (s *Switch) StepDone() {
+	s.done++
+	if s.done == s.until {
+		s.schedule = nil
+	}
+}
 
 // Choose implements choice.Chooser.
 func (s *Switch) Choose(c choice.Choice) int { return s.current().Choose(c) }
 
-// Schedule implements choice.Scheduled. It is that of the chooser that answers now.
+// Schedule implements choice.Scheduled. It is that of the chooser that answers now. A cluster asks for it in each step,
+// so the answers are copied only once, and callers must not change them.
 func (s *Switch) Schedule() (choice.Schedule, bool) {
-	schedule, _, ok := choice.ScheduleOf(s.current())
-	return schedule, ok
+	if s.schedule == nil {
+		schedule, _, ok := choice.ScheduleOf(s.current())
+		if !ok {
+			return schedule, false
+		}
+		s.schedule = &schedule
+	}
+	return *s.schedule, true
 }
 
 // Answered implements choice.Scheduled. Nobody reads the answers of a run that switches.
