@@ -10,11 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-func TestClustersHaveReadyWorkloads(t *testing.T) {
+// searchWorkloads returns the output of a search, and the keys of the failures and the number of runs of each test.
+func searchWorkloads(t *testing.T, flags ...string) (out string, failures map[string]string, runs map[string]int) {
+	t.Helper()
 	inClusterModule(t)
-	_, out := testCommandLine(t, "test", "./workloads", "--skip", "^TestFirstStart", "--json", "--seed", "1",
-		"--seeds", "8", "--for", "20m", "--shrink", "0")
-	failures, runs := map[string]string{}, map[string]int{}
+	args := []string{"test", "./workloads", "--json", "--seed", "1", "--for", "20m", "--shrink", "0"}
+	_, out = testCommandLine(t, append(args, flags...)...)
+	failures, runs = map[string]string{}, map[string]int{}
 	for text := range strings.Lines(out) {
 		var line struct {
 			Type, Test, Key string
@@ -33,6 +35,11 @@ func TestClustersHaveReadyWorkloads(t *testing.T) {
 			runs[line.Test] = line.Runs
 		}
 	}
+	return out, failures, runs
+}
+
+func TestClustersHaveReadyWorkloads(t *testing.T) {
+	out, failures, runs := searchWorkloads(t, "--skip", "^Test(FirstStart|Recovery)", "--seeds", "8")
 	for _, name := range []string{
 		"Set", "Counter", "Queue", "EventualSet", "EventualCounter", "Histories", "ExitAtFirstStart",
 	} {
@@ -55,6 +62,29 @@ func TestClustersHaveReadyWorkloads(t *testing.T) {
 		require.Contains(t, failures[name], key, "%s\n%s", name, out)
 	}
 	require.Contains(t, out, "node a has ended by itself, exit code 4")
+}
+
+func TestClustersWorkloadsCheckTheRecoveryOfEachServer(t *testing.T) {
+	out, failures, runs := searchWorkloads(t, "--run", "^TestRecovery", "--seeds", "1")
+	for _, name := range []string{"Set", "Counter", "Queue", "Register"} {
+		require.Contains(t, failures["TestRecoveryStuck"+name], "a write succeeds after the faults",
+			"no kind of fault hides a stuck %s\n%s", name, out)
+	}
+	for name, key := range map[string]string{
+		"MustNotLeave": "every server recovers", "MustNotDiverge": "the replicas agree",
+		"Frozen": "no acknowledged write is lost",
+	} {
+		require.Contains(t, failures["TestRecovery"+name], key, "%s\n%s", name, out)
+	}
+	for _, name := range []string{"ReadOnly", "ReadOnlyThenCut", "Slow", "MayLeave", "MayDiverge"} {
+		require.NotZero(t, runs["TestRecovery"+name], "%s\n%s", name, out)
+		require.Empty(t, failures["TestRecovery"+name], "%s\n%s", name, out)
+	}
+	require.Contains(t, out, "recovery in TestRecoveryMayLeave, where in some runs server b serves no read or write")
+	require.Contains(t, out, "recovery in TestRecoveryMayDiverge, where in some runs the replicas differ")
+	require.NotContains(t, out, "server a serves no")
+	require.Contains(t, out, "faults in TestRecoverySlow, whose workload injects none")
+	require.NotContains(t, out, "faults in TestRecoveryReadOnly")
 }
 
 func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {

@@ -19,6 +19,10 @@ type Counter struct {
 	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
 	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
+
+	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
+	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	EveryServer bool
 }
 
 // CheckCounter runs a workload (see the package comment) that increments the counter and reads it. It fails the test if
@@ -36,8 +40,15 @@ func (c *Cluster) CheckCounter(n Counter) {
 		first = first[:1]
 	}
 	w.run(first, client{increment, maxThinkTime}, client{read, maxThinkTime})
-	w.judge(read, n.StaleReads, checkCounter)
-	w.requireWrite(increment)
+	if singleCheck {
+		w.judge(read, n.StaleReads, checkCounter)
+		w.requireWrite(increment)
+		return
+	}
+	w.checkRecovery(recovery{
+		write: increment, read: read, everyServer: n.EveryServer, staleReads: n.StaleReads,
+		judge: func() { c.t.Helper(); w.judge(read, n.StaleReads, checkCounter) },
+	})
 }
 
 // checkCounter returns the gravest anomaly in the history of a counter.
@@ -74,10 +85,11 @@ func checkCounter(h history, staleReads bool) anomaly {
 
 // findExcess returns an anomaly if no choice of increments explains the value of a read.
 func findExcess(increments []operation, read operation) anomaly {
+	var latest operation
 	sent := 0
 	for _, op := range increments {
 		if op.outcome != refused && op.began.before(read.ended) {
-			sent++
+			sent, latest = sent+1, op
 		}
 	}
 	value := read.values[0]
@@ -86,8 +98,8 @@ func findExcess(increments []operation, read operation) anomaly {
 		return nothingUnexpected.brokenBy("the read %v returned %d, but the counter begins at 0, and %d increments "+
 			"were sent", read, value, sent)
 	case value > sent:
-		return nothingDuplicated.brokenBy("the read %v returned %d, but only %d increments were sent and not refused",
-			read, value, sent)
+		return nothingDuplicated.brokenBy("the read %v returned %d, but only %d increments were sent and not refused"+
+			"\nthe latest of them was sent %v", read, value, sent, latest)
 	}
 	return anomaly{}
 }

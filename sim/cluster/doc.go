@@ -31,9 +31,12 @@
 // must not repeat a request that may have taken effect, unless the servers recognize the repetition.
 //
 // A workload waits until a write succeeds. Then the faults begin, and each server has a client that writes and one that
-// reads. Then the faults end; if PowerCuts was one of them, all of Disturbed, or else of Servers, lose their power at
-// once and restart. Final reads, the check and one more write follow. The servers have two minutes each for the first
-// write, the final reads and the last write; otherwise the test fails.
+// reads. Then the faults end, and the workload checks the recovery: it reads, writes and reads again at each server,
+// and checks the history. With PowerCuts, the clients then run for another second, all of Disturbed, or else of
+// Servers, lose their power at once and restart, and the recovery is checked again.
+//
+// The test fails if no server serves one of these steps within two minutes. A single server that does not is named in
+// the output of the search, and fails the test with EveryServer. Faults has no default: without it, none are injected.
 //
 // In half of the runs, the faults begin at once and disturb the first start of the servers. The first write then need
 // not succeed until the faults have ended. A program that was started before their end is restarted if it exits.

@@ -22,6 +22,10 @@ type Queue struct {
 	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
 	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
+
+	// EveryServer fails the test unless each server serves both calls again after the faults.
+	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	EveryServer bool
 }
 
 // CheckQueue runs a workload (see the package comment) that enqueues unique numbers, dequeues half as often, and drains
@@ -43,13 +47,30 @@ func (c *Cluster) CheckQueue(q Queue) {
 	})
 	first := []prerequisite{{respondsBeforeFaults, enqueue}}
 	w.run(first, client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
-	w.drain(dequeue, q.AtLeastOnce)
-	w.report(checkQueue(w.history, q.AtLeastOnce))
-	if missing := undelivered(w.history); len(missing) > 0 {
-		c.undecided(string(nothingLost), "failed dequeues may have taken "+list(missing))
+	if singleCheck {
+		w.judgeQueue(dequeue, q.AtLeastOnce, 0)
+		w.requireWrite(enqueue)
+		w.requireDelivery(enqueue, dequeue)
+		return
 	}
-	w.requireWrite(enqueue)
+	backlog, missing := len(undelivered(w.history)), 0
+	w.checkRecovery(recovery{
+		write: enqueue, read: dequeue, everyServer: q.EveryServer, backlog: backlog,
+		judge: func() { c.t.Helper(); missing = w.judgeQueue(dequeue, q.AtLeastOnce, missing) },
+	})
 	w.requireDelivery(enqueue, dequeue)
+}
+
+// judgeQueue drains the queue and checks the history. It returns the number of missing elements, which failed dequeues
+// may have taken. A later call gets that number as givenUp, so that it does not wait for them again.
+func (w *workload) judgeQueue(dequeue call, atLeastOnce bool, givenUp int) int {
+	w.c.t.Helper()
+	w.report(w.drain(dequeue, atLeastOnce, givenUp))
+	missing := undelivered(w.history)
+	if len(missing) > givenUp {
+		w.c.undecided(string(nothingLost), "failed dequeues may have taken "+list(missing))
+	}
+	return len(missing)
 }
 
 // requireDelivery fails the test unless some dequeue has returned an element, or one does now. Otherwise failed
@@ -73,8 +94,7 @@ func (w *workload) requireDelivery(enqueue, dequeue call) {
 }
 
 // drain dequeues from all servers until the verdict is certain, or until no new element has come for recoveryTime.
-func (w *workload) drain(dequeue call, atLeastOnce bool) {
-	w.c.t.Helper()
+func (w *workload) drain(dequeue call, atLeastOnce bool, givenUp int) anomaly {
 	drained := map[int]bool{}
 	for end := time.Now().Add(recoveryTime); ; {
 		first, known, empty := len(w.history.reads), len(drained), true
@@ -85,18 +105,18 @@ func (w *workload) drain(dequeue call, atLeastOnce bool) {
 			}
 		}
 		found := checkQueue(w.history, atLeastOnce)
-		complete := err == nil && (empty || atLeastOnce) && len(undelivered(w.history)) == 0
+		complete := err == nil && (empty || atLeastOnce) && len(undelivered(w.history)) <= givenUp
 		switch {
 		case complete, found.rule != "" && found.rule != nothingLost:
-			return
+			return found
 		case len(drained) > known:
 			end = time.Now().Add(recoveryTime)
 		case time.Now().Before(end):
 			time.Sleep(retryInterval)
 		case err != nil:
-			w.report(rule(respondsAfterFaults).brokenBy("not so within %v: %v", recoveryTime, err))
+			return rule(respondsAfterFaults).brokenBy("not so within %v: %v", recoveryTime, err)
 		default:
-			return
+			return found
 		}
 	}
 }
@@ -115,7 +135,8 @@ func checkQueue(h history, atLeastOnce bool) anomaly {
 			}
 			for _, element := range op.values {
 				if other, ok := first[element]; ok {
-					return nothingDuplicated.brokenBy("%d was dequeued %v, and again %v", element, other, op)
+					return nothingDuplicated.brokenBy("%d was dequeued %v, and again %v\n%s",
+						element, other, op, h.describeWrite(element))
 				}
 				first[element] = op
 			}

@@ -19,6 +19,10 @@ type Register struct {
 	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
 	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
+
+	// EveryServer fails the test unless each server serves both calls again after the faults.
+	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	EveryServer bool
 }
 
 // CheckRegister runs a workload (see the package comment) that writes unique numbers and reads. It fails the test
@@ -28,9 +32,18 @@ func (c *Cluster) CheckRegister(r Register) {
 	w := c.newWorkload(r.Servers, r.Disturbed, r.Faults, r.For, r.Write != nil && r.Read != nil)
 	write, read := w.writer(r.Write), w.numberReader(r.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, write}}, client{write, maxThinkTime}, client{read, maxThinkTime})
-	w.readLast(read, false)
-	c.Linearizable("the register is linearizable", model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
-	w.requireWrite(write) // after the check: a new write would hide a lost one
+	const name = "the register is linearizable"
+	if singleCheck {
+		w.readLast(read, false)
+		c.Linearizable(name, model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
+		w.requireWrite(write)
+		return
+	}
+	w.checkRecovery(recovery{write: write, read: read, everyServer: r.EveryServer, judge: func() {
+		c.t.Helper()
+		w.readLast(read, false)
+		c.Linearizable(name, model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
+	}})
 }
 
 // registerHistory converts a history for the linearizability check. Client 2i writes to server i, and client 2i+1 reads

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,6 +20,10 @@ type Set struct {
 	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
 	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
+
+	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
+	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	EveryServer bool
 }
 
 // CheckSet runs a workload (see the package comment) that adds unique numbers and reads the set. It fails the test if
@@ -31,13 +34,23 @@ func (c *Cluster) CheckSet(s Set) {
 	w := c.newWorkload(s.Servers, s.Disturbed, s.Faults, s.For, s.Add != nil && s.Read != nil)
 	add, read := w.writer(s.Add), w.reader(s.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, add}}, client{add, maxThinkTime}, client{read, maxThinkTime})
-	w.judge(read, s.StaleReads, checkSet)
-	w.requireWrite(add)
+	if singleCheck {
+		w.judge(read, s.StaleReads, checkSet)
+		w.requireWrite(add)
+		return
+	}
+	w.checkRecovery(recovery{
+		write: add, read: read, everyServer: s.EveryServer, staleReads: s.StaleReads,
+		judge: func() { c.t.Helper(); w.judge(read, s.StaleReads, checkSet) },
+	})
 }
 
 // checkSet returns the gravest anomaly in the history of a set.
 func checkSet(h history, staleReads bool) anomaly {
-	if found := cmp.Or(h.findUnexpected("read"), findRepeatedElement(h.reads)); found.rule != "" {
+	if found := h.findUnexpected("read"); found.rule != "" {
+		return found
+	}
+	if found := findRepeatedElement(h); found.rule != "" {
 		return found
 	}
 	known := knownElements(h, staleReads)
@@ -61,12 +74,14 @@ func checkSet(h history, staleReads bool) anomaly {
 	return anomaly{}
 }
 
-func findRepeatedElement(reads []operation) anomaly {
-	for _, read := range reads {
+// findRepeatedElement returns the first duplicate in a history without unexpected elements.
+func findRepeatedElement(h history) anomaly {
+	for _, read := range h.reads {
 		sorted := slices.Sorted(slices.Values(read.values))
 		for i := 1; i < len(sorted); i++ {
 			if sorted[i] == sorted[i-1] {
-				return nothingDuplicated.brokenBy("the read %v returned %d more than once", read, sorted[i])
+				return nothingDuplicated.brokenBy("the read %v returned %d more than once\n%s",
+					read, sorted[i], h.describeWrite(sorted[i]))
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // ErrRefused marks the error of a workload's request that has certainly had no effect, such as the reply "not the
@@ -43,6 +44,9 @@ type workload struct {
 	servers, disturbed []*Node
 	faults             []Fault
 	duration           time.Duration
+	clients            []client // Each server has each of them.
+
+	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
 
 	mu      sync.Mutex // mu guards the fields below.
 	history history
@@ -69,6 +73,9 @@ func (c *Cluster) newWorkload(servers, disturbed []*Node, faults []Fault, d time
 	case d == 0:
 		d = defaultWorkloadTime
 	}
+	if len(faults) == 0 && !singleCheck {
+		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", "set its Faults")
+	}
 	return &workload{c: c, servers: servers, disturbed: disturbed, faults: faults, duration: d}
 }
 
@@ -82,6 +89,7 @@ type prerequisite struct {
 // faults. In some runs the faults begin before the first requests. Those need not succeed until the faults have ended.
 func (w *workload) run(first []prerequisite, clients ...client) {
 	w.c.t.Helper()
+	w.clients = clients
 	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.faults).Absent
 	if !early {
 		for _, p := range first {
@@ -93,15 +101,26 @@ func (w *workload) run(first []prerequisite, clients ...client) {
 	end := time.Now().Add(w.duration)
 	served := !early || w.tryFirst(first, end)
 	if served {
-		w.runClients(clients, end)
+		w.runClients(end)
 	}
 	w.c.Calm()
+	w.diskFailed = w.hasDiskErrors()
 	if !served {
 		w.requireWrite(first[len(first)-1].call)
 	}
-	if slices.Contains(w.faults, PowerCuts) {
-		w.restartAll((*Node).PowerOff) // No replica hides a missing sync then.
+	if singleCheck && slices.Contains(w.faults, PowerCuts) {
+		w.restartAll((*Node).PowerOff)
 	}
+}
+
+// hasDiskErrors reports whether the faults may have made an operation of a disk fail.
+func (w *workload) hasDiskErrors() bool {
+	possible := slices.Contains(w.faults, FullDisks) || slices.Contains(w.faults, FailingDisks)
+	if !possible || singleCheck {
+		return possible
+	}
+	reply, err := w.c.host.Send(control.Request{Action: control.HasDiskErrors})
+	return err != nil || !reply.Absent // An older command does not know the action.
 }
 
 // tryFirst reports whether the first requests succeed, one after the other, before the faults end.
@@ -144,7 +163,7 @@ func (w *workload) requireWrite(write call) {
 	if secondModel {
 		return
 	}
-	if slices.Contains(w.faults, FullDisks) || slices.Contains(w.faults, FailingDisks) {
+	if w.diskFailed {
 		if w.succeedsBy(write, time.Now().Add(recoveryTime)) {
 			return
 		}
@@ -155,10 +174,10 @@ func (w *workload) requireWrite(write call) {
 }
 
 // runClients runs each of the clients at each server until a deadline.
-func (w *workload) runClients(clients []client, end time.Time) {
+func (w *workload) runClients(end time.Time) {
 	var running sync.WaitGroup
 	for _, server := range w.servers {
-		for _, client := range clients {
+		for _, client := range w.clients {
 			running.Go(func() {
 				for time.Now().Before(end) {
 					_ = client.call(server.name) // The history has the result.
@@ -275,7 +294,7 @@ func (w *workload) record(to *[]operation, server string, do func(context.Contex
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	op := &(*to)[index]
-	op.ended = w.nextMoment()
+	op.ended, op.err = w.nextMoment(), err
 	if err == nil {
 		op.outcome, op.values = succeeded, slices.Clone(values)
 	} else if errors.Is(err, ErrRefused) {

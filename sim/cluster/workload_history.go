@@ -18,6 +18,7 @@ type operation struct {
 	began, ended moment
 	outcome      outcome
 	values       []int // that a read has returned
+	err          error // nil if it has succeeded
 }
 
 // moment is when an operation began or ended. Several may have one time, but each has its own order, from 1 on.
@@ -41,6 +42,15 @@ func (op operation) String() string {
 	return fmt.Sprintf("at %s (%v to %v)", op.server, op.began.at, op.ended.at)
 }
 
+// describeWrite returns "7 was acknowledged at b (1.2s to 1.25s)" for an element that was sent and not refused.
+func (h history) describeWrite(element int) string {
+	write := h.writes[element-1]
+	if write.outcome == succeeded {
+		return fmt.Sprintf("%d was acknowledged %v", element, write)
+	}
+	return fmt.Sprintf("%d was sent once %v, and that request failed", element, write)
+}
+
 // successes returns the operations that have succeeded.
 func successes(all []operation) (found []operation) {
 	for _, op := range all {
@@ -59,6 +69,8 @@ const (
 	nothingDuplicated rule = "no write takes effect twice"
 	nothingUnexpected rule = "only what was written is read"
 	nothingStale      rule = "no read is stale"
+	allRecover        rule = "every server recovers"
+	allAgree          rule = "the replicas agree"
 )
 
 // anomaly is a broken rule with its evidence. The zero value means that there is none.

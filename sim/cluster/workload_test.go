@@ -70,7 +70,12 @@ func TestAnomaliesOfSets(t *testing.T) {
 		{"w? r1 | r", nothingLost, "", "the final read at a (3s to 4s) lacks 1\n1 was read at a (1s to 2s)"},
 		{"w r | r1", nothingStale, "", "the read at a (1s to 2s) lacks 1\n1 was acknowledged at a (0s to 1s)"},
 		{"w | r1 r", nothingStale, nothingLost, "the read at a (3s to 4s) lacks 1\n1 was acknowledged at a (0s to 1s)"},
-		{"w w | r1,2,1", nothingDuplicated, nothingDuplicated, "the read at a (3s to 4s) returned 1 more than once"},
+		{"w w | r1,2,1", nothingDuplicated, nothingDuplicated, "the read at a (3s to 4s) returned 1 more than once\n" +
+			"1 was acknowledged at a (0s to 1s)"},
+		{"w? | r1,1", nothingDuplicated, nothingDuplicated, "the read at a (2s to 3s) returned 1 more than once\n" +
+			"1 was sent once at a (0s to 1s), and that request failed"},
+		{"w | r7,7", nothingUnexpected, nothingUnexpected,
+			"the read at a (2s to 3s) returned 7, which no client had sent"},
 		{"r1 w | r1", nothingUnexpected, nothingUnexpected,
 			"the read at a (0s to 1s) returned 1, which no client had sent"},
 		{"w | r1,0", nothingUnexpected, nothingUnexpected,
@@ -90,7 +95,8 @@ func TestAnomaliesOfCounters(t *testing.T) {
 		{"w r0 | r1", nothingStale, "", "the read at a (1s to 2s) returned 0, and must be at least 1\n" +
 			"increments that were acknowledged before it: 1"},
 		{"w w! | r2", nothingDuplicated, nothingDuplicated,
-			"the read at a (3s to 4s) returned 2, but only 1 increments were sent and not refused"},
+			"the read at a (3s to 4s) returned 2, but only 1 increments were sent and not refused\n" +
+				"the latest of them was sent at a (0s to 1s)"},
 		{"r7 w | r1", nothingUnexpected, nothingUnexpected,
 			"the read at a (0s to 1s) returned 7, but the counter begins at 0, and 0 increments were sent"},
 	})
@@ -104,7 +110,8 @@ func TestAnomaliesOfQueues(t *testing.T) {
 		{"w w w r2 r?", nothingLost, nothingLost,
 			"no dequeue returned 1, 3\n1 was acknowledged at a (0s to 1s)\n" +
 				"failed dequeues explain at most 1 of these 2"},
-		{"w r1 r1", nothingDuplicated, "", "1 was dequeued at a (1s to 2s), and again at a (2s to 3s)"},
+		{"w r1 r1", nothingDuplicated, "", "1 was dequeued at a (1s to 2s), and again at a (2s to 3s)\n" +
+			"1 was acknowledged at a (0s to 1s)"},
 		{"w r1 r2", nothingUnexpected, nothingUnexpected,
 			"the dequeue at a (2s to 3s) returned 2, which no client had sent"},
 	})

@@ -64,6 +64,8 @@ const (
 	DisturbStart Action = "disturb start"
 	// IsBaseline asks whether the run has the default seed and no injected fault so far. Reply.Absent means no.
 	IsBaseline Action = "is baseline"
+	// HasDiskErrors asks whether a fault has made an operation of any disk fail. Reply.Absent means no.
+	HasDiskErrors Action = "has disk errors"
 )
 
 // Request asks the host for an action.
@@ -145,6 +147,10 @@ const TestVariable = "WINDTUNNEL_CLUSTER"
 // SecondModelVariable is set in the environment of a test that replays a failure of the first or second model of the
 // machine. Its checks must then make exactly the requests that they made when the failure was recorded.
 const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
+
+// SingleCheckVariable is set in the environment of a test that replays a failure without the feature "recovery-checks".
+// Its workloads must then check the servers only once, after the last power cut.
+const SingleCheckVariable = "WINDTUNNEL_SINGLE_CHECK"
 
 const functionVariable = "WINDTUNNEL_FUNCTION"
 

@@ -50,6 +50,8 @@ const (
 	Random Kind = Held + 21
 	// Unjudged has the name of a group whose run has neither passed nor failed. The text says why.
 	Unjudged Kind = Held + 22
+	// Gap has as its name what the run has not checked. The text says how to check it.
+	Gap Kind = Held + 23
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

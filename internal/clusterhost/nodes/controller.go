@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"syscall"
 	"time"
 
@@ -113,6 +114,8 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return h.c.starts.disturb(r)
 	case control.IsBaseline:
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
+	case control.HasDiskErrors:
+		reply.Absent = !slices.ContainsFunc(h.c.roster.nodes, func(n *node) bool { return n.failedOperations() > 0 })
 	case control.GetShared:
 		return h.getShared(r)
 	case control.BeginSlowReplies:

@@ -17,6 +17,7 @@ const (
 	ClockPoints                           // see overlay.Run.ClockPoints
 	Collections                           // some runs have overlay.Run.Collects
 	LateSelection                         // see runserver.Options.Test
+	RecoveryChecks                        // see control.SingleCheckVariable
 	AllFeatures      Features = 1<<iota - 1
 
 	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
@@ -25,7 +26,9 @@ const (
 )
 
 // featureNames has the names in failure files. A released name never changes.
-var featureNames = []string{"ends-after-failure", "monotonic", "clock-points", "collections", "late-selection"}
+var featureNames = []string{
+	"ends-after-failure", "monotonic", "clock-points", "collections", "late-selection", "recovery-checks",
+}
 
 // String returns the names of the features.
 func (f Features) String() string {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -26,6 +27,9 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.Skipped, 1)
 	default:
 		a.Passed++
+		for _, gap := range r.Records.All(records.Gap) {
+			a.AddGap(gap.Name, gap.Text)
+		}
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 // serve keeps a list in a file of lines: "add N", and "take" for the first element. It responds to these and to "read".
 // Its argument names its mistake.
 func serve() {
-	mistake := os.Args[1]
+	mistake, began := os.Args[1], time.Now()
 	file, err := os.OpenFile("log", os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o644)
 	must(err)
 	text, err := os.ReadFile("log")
@@ -58,11 +58,16 @@ func serve() {
 		}
 		switch {
 		case mistake == "no writes", mistake == "no writes after a restart" && len(text) > 0,
-			mistake == "no deliveries" && line == "take":
+			mistake == "no deliveries" && line == "take",
+			mistake == "stuck until a restart" && len(text) == 0 && line != "take" && time.Since(began) > lasts/2:
 			return []string{"error"}
 		}
 		beforeWrite()
 		_, err := file.WriteString(line + "\n")
+		if err != nil && mistake == "read-only after an error" {
+			mistake = "no writes"
+			return []string{"error"}
+		}
 		must(err)
 		if mistake != "no sync" {
 			must(file.Sync())
@@ -274,9 +279,12 @@ func serveWithIdentity() {
 
 func identity(t *testing.T, draft string, fault cluster.Fault) {
 	c := cluster.New(t)
+	checkRegister(c, []*cluster.Node{c.StartFunc("a", serveWithIdentity, draft)}, time.Second, fault)
+}
+
+func checkRegister(c *cluster.Cluster, servers []*cluster.Node, lasts time.Duration, faults ...cluster.Fault) {
 	c.CheckRegister(cluster.Register{
-		Servers: []*cluster.Node{c.StartFunc("a", serveWithIdentity, draft)},
-		Faults:  []cluster.Fault{fault}, For: time.Second, Write: add,
+		Servers: servers, Faults: faults, For: lasts, Write: add,
 		Read: func(ctx context.Context, server string) (int, error) {
 			list, err := ask(ctx, server, "read")
 			return append([]int{0}, list...)[len(list)], err

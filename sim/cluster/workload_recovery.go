@@ -1,0 +1,214 @@
+package cluster
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+)
+
+// singleCheck says that the run replays a failure that was recorded when workloads checked their servers only once.
+// Such a run must keep its points, and each call of Helper has some, so it does not enter checkRecovery.
+var singleCheck = secondModel || os.Getenv(control.SingleCheckVariable) != ""
+
+const (
+	// warningTime replaces recoveryTime where waiting cannot fail the test. Each run with a removed server spends it.
+	warningTime = 15 * time.Second
+	// lastLoadTime is how long the clients run again before the last power cut.
+	lastLoadTime = time.Second
+)
+
+// recovery says how a workload checks its servers after the faults.
+type recovery struct {
+	write, read             call
+	judge                   func() // judge makes the final reads, and ends the test if the history is wrong.
+	backlog                 int    // backlog is the number of elements that judge takes out of a queue.
+	staleReads, everyServer bool
+}
+
+// checkRecovery checks the servers as the faults have left them, because a restart repairs a server that is stuck. With
+// PowerCuts, all of them then lose power at once, so that no replica hides a missing sync, and are checked again.
+func (w *workload) checkRecovery(r recovery) {
+	w.c.t.Helper()
+	cutsPower := slices.Contains(w.faults, PowerCuts)
+	switch {
+	case w.diskFailed && !cutsPower:
+		// This may kill the servers, which need not keep their data then. So no check of the data follows.
+		w.checkService(r)
+	case w.diskFailed: // The servers may refuse requests until they are restarted.
+		w.restartAll((*Node).PowerOff)
+		w.checkReplicas(r)
+	case cutsPower:
+		w.checkReplicas(r)
+		w.resumeLoad(r)
+		w.restartAll((*Node).PowerOff)
+		w.checkReplicas(r)
+	default:
+		w.checkReplicas(r)
+	}
+}
+
+// resumeLoad gives the last power cut something to lose. A check drains a queue, and gives a late sync time to happen.
+func (w *workload) resumeLoad(r recovery) {
+	end := time.Now().Add(w.duration)
+	for want := len(successes(w.history.writes)) + r.backlog; len(successes(w.history.writes)) < want; {
+		if !w.succeedsBy(r.write, end) {
+			break
+		}
+	}
+	w.runClients(time.Now().Add(lastLoadTime))
+}
+
+// checkService checks the history, and that the servers serve reads and writes again.
+func (w *workload) checkService(r recovery) {
+	w.c.t.Helper()
+	since := moment{order: w.events}
+	r.judge() // It comes first, because a new write to a register would hide a lost one.
+	w.requireWrite(r.write)
+	silent := w.awaitServers(r, since)
+	if len(silent) > 0 && r.everyServer && w.diskFailed {
+		w.restartAll((*Node).Kill)
+		silent = w.awaitServers(r, moment{order: w.events})
+	}
+	for _, s := range silent {
+		w.reportOrWarn(r, allRecover.brokenBy("%v after the faults\nits last request, %v, failed: %v",
+			s, s.last, s.last.err), s.String())
+	}
+}
+
+// checkReplicas is checkService, and then checks that a new write reaches all replicas.
+func (w *workload) checkReplicas(r recovery) {
+	w.c.t.Helper()
+	w.checkService(r)
+	w.requireWrite(r.write) // A server that has returned late must get this one, too.
+	r.judge()
+	if !r.staleReads {
+		return
+	}
+	// With stale reads, judge allows replicas to differ in the writes that have failed.
+	for end := time.Now().Add(r.patience()); ; {
+		found := findDisagreement(w.history.reads[w.history.final:])
+		if found.rule == "" || !time.Now().Before(end) {
+			w.reportOrWarn(r, found, "the replicas differ in writes that have failed")
+			return
+		}
+		time.Sleep(retryInterval)
+		r.judge()
+	}
+}
+
+// patience returns how long the workload waits for a single server.
+func (r recovery) patience() time.Duration {
+	if r.everyServer {
+		return recoveryTime
+	}
+	return warningTime
+}
+
+// reportOrWarn handles an anomaly that some systems have by design. The summary is the same in each run that has it.
+func (w *workload) reportOrWarn(r recovery, found anomaly, summary string) {
+	w.c.t.Helper()
+	if r.everyServer {
+		w.report(found)
+	} else if found.rule != "" {
+		w.c.undecided(summary+" after the faults", found.text)
+		records.Gap.Send(fmt.Sprintf("recovery in %s, where in some runs %s after the faults", w.c.t.Name(), summary),
+			"set EveryServer to make that a failure")
+	}
+}
+
+// awaitServers repeats the requests that servers have not served since a moment, and returns the servers that remain.
+// Unless that can fail the test, it does not wait for requests that only a leader seems to serve.
+func (w *workload) awaitServers(r recovery, since moment) []silence {
+	for end := time.Now().Add(r.patience()); ; time.Sleep(retryInterval) {
+		for _, s := range w.history.silentSince(since, namesOf(w.servers)) {
+			if s.noRead {
+				_ = r.read(s.server) // The history has the result.
+			}
+			if s.noWrite {
+				_ = r.write(s.server)
+			}
+		}
+		silent := w.history.silentSince(since, namesOf(w.servers))
+		waits := slices.ContainsFunc(silent, func(s silence) bool {
+			return r.everyServer || s.noRead && isShared(w.history.reads) || s.noWrite && isShared(w.history.writes)
+		})
+		if !waits || !time.Now().Before(end) {
+			return silent
+		}
+	}
+}
+
+// silence is what a server has not served.
+type silence struct {
+	server          string
+	noRead, noWrite bool
+	last            operation // its latest request of such a kind
+}
+
+// String returns "server b serves no write".
+func (s silence) String() string {
+	var kinds []string
+	if s.noRead {
+		kinds = append(kinds, "read")
+	}
+	if s.noWrite {
+		kinds = append(kinds, "write")
+	}
+	return fmt.Sprintf("server %s serves no %s", s.server, strings.Join(kinds, " or "))
+}
+
+// silentSince returns the servers that have not served both a read and a write since a moment.
+func (h history) silentSince(since moment, servers []string) (silent []silence) {
+	for _, server := range servers {
+		s := silence{server: server}
+		lacks := func(all []operation) bool {
+			last := s.last
+			for _, op := range all {
+				if op.server == server && since.before(op.began) {
+					if op.outcome == succeeded {
+						return false
+					}
+					last = op
+				}
+			}
+			s.last = last
+			return true
+		}
+		s.noRead, s.noWrite = lacks(h.reads), lacks(h.writes)
+		if s.noRead || s.noWrite {
+			silent = append(silent, s)
+		}
+	}
+	return silent
+}
+
+// isShared reports whether two servers have served some of the operations at about the same time.
+func isShared(all []operation) bool {
+	served := successes(all)
+	for i := 1; i < len(served); i++ {
+		if a, b := served[i-1], served[i]; a.server != b.server && b.began.at-a.began.at < maxThinkTime {
+			return true
+		}
+	}
+	return false
+}
+
+// findDisagreement returns an anomaly if one of some successful reads has a value that another one lacks.
+func findDisagreement(reads []operation) anomaly {
+	for _, a := range reads {
+		for _, b := range reads {
+			extra := slices.DeleteFunc(slices.Clone(a.values), func(v int) bool { return slices.Contains(b.values, v) })
+			if len(extra) > 0 {
+				slices.Sort(extra)
+				return allAgree.brokenBy("the final read %v returned %s, but the final read %v did not",
+					a, list(extra), b)
+			}
+		}
+	}
+	return anomaly{}
+}

@@ -1,0 +1,39 @@
+package cluster
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestOnlyRequestsAfterTheFaultsShowARecovery(t *testing.T) {
+	for text, want := range map[string]string{
+		"w r w? w r r?": "[]",
+		"w r w! r":      "[server a serves no write]",
+		"w r w r?":      "[server a serves no read]",
+		"w r w? r!":     "[server a serves no read or write]",
+	} {
+		require.Equal(t, want, fmt.Sprint(script(text).silentSince(moment{order: 4}, []string{"a"})), text)
+	}
+	h := script("r? r? w")
+	require.Equal(t, []silence{{"a", true, false, h.reads[1]}, {"b", true, true, operation{}}},
+		h.silentSince(moment{}, []string{"a", "b"}))
+}
+
+func TestAFailoverIsNoSharedService(t *testing.T) {
+	writes := script("w w").writes
+	writes[1].server = "b"
+	require.False(t, isShared(writes))
+	writes[1].began.at = maxThinkTime / 2
+	require.True(t, isShared(writes))
+	writes[1].outcome = refused
+	require.False(t, isShared(writes))
+}
+
+func TestReplicasAgreeInAnyOrder(t *testing.T) {
+	require.Zero(t, findDisagreement(script("r1,2 r2,1").reads))
+	require.Equal(t,
+		anomaly{allAgree, "the final read at a (1s to 2s) returned 2 to 3, but the final read at a (0s to 1s) did not"},
+		findDisagreement(script("r1 r3,1,2").reads))
+}
