@@ -156,6 +156,16 @@ func TestAFailureOfTheFourthModelReplaysIdentically(t *testing.T) {
 	}
 }
 
+func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
+	need.Compiler(t)
+	enterModule(t, "../../testdata/released/e6bd2031/workloads")
+	_, out := testCommandLine(t, "test", "--replay", "failure.json")
+	require.Contains(t, out, "replayed: ")
+	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+		require.Contains(t, out, "replayed: identical")
+	}
+}
+
 // The module has the failures of an ordinary test and of a cluster, and accepts both.
 func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
 	need.Compiler(t)
