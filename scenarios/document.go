@@ -61,7 +61,7 @@ not say "harsh".
 
 Every simulated run ends in the same way. The faults stop, and servers that are down start again. Within two minutes
 the cluster must **settle**: its nodes hear from each other, each job has ended, its clients know that, and no load
-runs. Then a probe job on all cores must complete.
+runs. Then a probe job on all cores, of up to eight workers in each datacenter, must complete.
 
 Invariants about time give the cluster four retries after its last fault. A retry is the timeout of a call and the
 longest wait before the next one. That gives 28 s by default, and 3.2 s in the generated scenarios about recovery.

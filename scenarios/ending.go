@@ -81,15 +81,23 @@ func (s *Stage) settle(env core.Env, cluster *settle.Cluster) {
 	}
 }
 
+// maxProbedWorkers keeps the probe of a large datacenter from overloading a manager whose queues are short.
+const maxProbedWorkers = 8
+
 // probe runs a short job on all cores, which must complete as on a new cluster.
 func (s *Stage) probe(env core.Env) {
-	s.cluster.Client = func(*client.Config) {} // A scenario's clients may be too impatient for any job.
+	ofScenario := s.cluster.Client
+	s.cluster.Client = func(c *client.Config) { // A scenario's clients may be too impatient for any job.
+		theirs := *c
+		ofScenario(&theirs)
+		c.Silence, c.RetryMost = theirs.Silence, theirs.RetryMost
+	}
 	c, err := s.cluster.NewClient(env, topo.Prober, 0)
 	if err != nil {
 		s.Run.Fatalf("%s: %v", topo.Prober, err)
 	}
 	spec := s.job("probe", 16, time.Second/4)
-	spec.Workflows[0].Cores = s.Shape.Cores * uint32(s.Shape.Workers)
+	spec.Workflows[0].Cores = s.Shape.Cores * uint32(min(s.Shape.Workers, maxProbedWorkers))
 	session, err := s.submit(env, c, spec)
 	if errors.Is(err, rpc.Busy) && s.audit.Gate.Jobs < gate.DefaultConfig().Jobs { // Ended jobs fill it.
 		s.sleep(env, s.audit.Gate.Retention)

@@ -115,7 +115,10 @@ func (l *leavingClient) play(env core.Env, c *client.Client) {
 	l.sleep(env, seconds(check.Draw(l.Run, "it leaves after", 1, 0.002, 0.01, 0.51, 1.95, 2.5, 12)))
 	node := l.World.Node(l.name)
 	node.Stop()
-	for l.lags() && node.HasTasks() {
+	for l.lags() {
+		if !slices.Contains(node.Tasks(), "client") {
+			l.Run.Unreachable(drained, "Run of %s has returned before its callbacks", l.name)
+		}
 		l.sleep(env, 100*time.Millisecond)
 	}
 	l.awaitExit(env, node, time.Second)
