@@ -55,7 +55,7 @@ func writeSinglePage(s shard, started time.Time) error {
 	return errors.Join(failed, err, outfile.Fill(m.Page(), m.html))
 }
 
-// previousSingle returns the last search in a folder, or the merge in whose copy it has started if that is later.
+// previousSingle returns the newest record in a folder: of its last search, or of a merge that was copied there.
 // Findings whose file somebody has removed are left out.
 func previousSingle(folder string) (Merged, error) {
 	var (

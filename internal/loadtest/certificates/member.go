@@ -94,8 +94,8 @@ func WithAuthority(config Config, a *Authority) (*Member, error) {
 	return m, err
 }
 
-// Join returns a member whose certificate a token has provided. It tries until a node answers, or ctx ends. Another
-// refusal than that is a *RefusedError.
+// Join returns a member whose certificate a token has provided. It tries until a node responds, or ctx ends. If the
+// node refuses the token, the error is a *RefusedError.
 func Join(ctx context.Context, config Config, t *Token) (*Member, error) {
 	if err := t.CheckRole(config.Role); err != nil {
 		return nil, &RefusedError{err.Error()}
