@@ -81,9 +81,9 @@ func (s *script) runUntil(d *datadriven.TestData) (string, error) {
 	return s.facts.noted[s.facts.looked-1].text, nil
 }
 
-// showTime shows the time. Use it only where that does not depend on when a heartbeat is due.
+// showTime shows the whole seconds so far. Use it only where they do not depend on when a heartbeat is due.
 func (s *script) showTime(*datadriven.TestData) (string, error) {
-	return fmt.Sprintf("+%.1fs", s.World.Now().Seconds()), nil
+	return "+" + s.World.Now().Truncate(time.Second).String(), nil
 }
 
 // events shows the facts that were noted since the last events command: those that contain one of the given texts
