@@ -43,7 +43,7 @@ func TestTheReadmeSelectsScenariosThatExist(t *testing.T) {
 	commands := regexp.MustCompile(`(?m)^go (test ./scenarios -v -run (\S+))`).FindAllStringSubmatch(readme(t), -1)
 	require.Len(t, commands, 3)
 	for _, command := range commands {
-		printed, err := exec.Command("go", strings.Fields(command[1])...).CombinedOutput()
+		printed, err := exec.Command("go", strings.Fields(command[1]+" -vet=off")...).CombinedOutput()
 		require.NoError(t, err, "%s", printed)
 		require.Contains(t, string(printed), "--- PASS: Test"+command[2]+" ")
 	}

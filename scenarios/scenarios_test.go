@@ -38,7 +38,7 @@ func TestScenarios(t *testing.T) {
 
 // moreSeeds has the number of schedules of the scenarios that need more than TestScenarios gives them. The generated
 // ones draw another cluster and other jobs each time. The others are those of the nine faults, or seldom reach what
-// they are about. In a long run, each gets at least 128.
+// they are about. At night, each gets at least 128.
 var moreSeeds = map[string]int{
 	"generated-calm": 160, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
 	"generated-interruptions": 140, "generated-recovery": 160, "generated-queue": 80, "generated-messages": 640,
@@ -58,7 +58,7 @@ func TestMoreSeeds(t *testing.T) {
 	t.Parallel() // with the tests that use one core
 	for _, s := range scenarios.All() {
 		if seeds := moreSeeds[s.ID]; seeds > 0 {
-			o := simtest.Options{Scenario: s.ID, Seeds: max(seeds, need.Of(0, 128)), TwinEvery: 64}
+			o := simtest.Options{Scenario: s.ID, Seeds: max(seeds, need.AtFull(0, 128)), TwinEvery: 64}
 			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 		}
 	}

@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [build, tests, realtime, mutants, manual, command, clusters, programs, modules, fuzz]
+        step: [build, tests, realtime, race, mutants, manual, command, clusters, programs, modules, fuzz]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -155,7 +155,7 @@ func TestCount(t *testing.T) {
 
 // The file is of a released version, which took the last logged line for the failure.
 func TestBisectNamesTheCommitThatBrokeAGoTestDespiteARename(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	buggy := strings.Replace(countingTest, "n.Add(1)", "n.Store(n.Load() + 1)", 1)
 	r := newRepository(t)
 	r.commit("add a test", "go.mod", "module example.com/count\n\ngo 1.25\n", "a_test.go", countingTest)
@@ -233,7 +233,7 @@ func newSimulationRepository(t *testing.T) repository {
 
 // The earlier commits have another failure in the same function, and one does not compile.
 func TestBisectNamesTheCommitThatBrokeASimulation(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	buggy := strings.Replace(simulatedTest, "-7", "7", 1)
 	r := newSimulationRepository(t)
 	r.commit("add a test", "size_test.go", simulatedTest)

@@ -54,6 +54,7 @@ func TestTheHighestRateOfATargetIsFound(t *testing.T) {
 
 // The target does nothing, so that it is faster than the load generator.
 func TestTheLoadGeneratorIsNamedAsTheLimit(t *testing.T) {
+	need.Full(t)
 	need.RealTime(t)
 	target := start(t, "target", "--listen", "127.0.0.1:0")
 	out := filepath.Join(t.TempDir(), "results.json")

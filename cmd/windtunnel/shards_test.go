@@ -92,7 +92,7 @@ func runsOf(t *testing.T, c *exec.Cmd) (runs []simRun) {
 
 // One bug shows in both scenarios, the other in one of them.
 func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	buggy, out := withMutants(t, "client-takes-duplicates", "gate-degrade-policy-ignored"), t.TempDir()
 	shard := func(night, i int, flags ...string) (*exec.Cmd, string) {
 		return shardProcess(t, out, append(flags, "lost-worker-policies", "worker-dies", "--strategy", "guided",

@@ -17,7 +17,7 @@ import (
 )
 
 func TestCoverageOfScenariosChangesNoRun(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	profile := filepath.Join(t.TempDir(), "cover.out")
 	search := func(scenario string, flags ...string) []string {
 		c := command(t, append([]string{

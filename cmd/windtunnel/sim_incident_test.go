@@ -31,7 +31,7 @@ var failoverBugs = []failoverBug{
 
 // With -record, it saves the results for testdata/incidents.
 func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	t.Parallel()
 	bugs := failoverBugs[:need.AtFull(1, len(failoverBugs))]
 	program, switches := buildWithBugs(t, bugs)

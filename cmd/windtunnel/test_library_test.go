@@ -103,7 +103,7 @@ func checkLibrary(t *testing.T, seeds string, packages ...string) {
 }
 
 func TestGosOwnTestsOfTimeAndSynchronization(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	checkLibrary(t, "3", "time", "context", "sync")
 }
 

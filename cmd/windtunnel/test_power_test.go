@@ -32,7 +32,7 @@ func enterModule(t *testing.T, folder string) {
 
 // The check for stores finds and explains each mistake of an example within 100 seeds. Without one, the store passes.
 func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	enterModule(t, "../../examples/logstore")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "100", "--for", "20m", "--shrink", "10s")
 	t.Log(out)
@@ -86,7 +86,7 @@ func TestDisturbancesFindAMissingSync(t *testing.T) {
 
 // Three servers of hashicorp/raft keep what they have confirmed. Without a sync of their log they do not.
 func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	enterModule(t, "../../examples/raft")

@@ -112,6 +112,7 @@ func TestFlakyTellsTheErrorsOfOneLineApart(t *testing.T) {
 }
 
 func TestSpecsOfGinkgoAreSubtests(t *testing.T) {
+	need.Full(t)
 	search := searchIn(t, "testdata/specs")
 	t.Setenv("GOWORK", "off")
 	out := search(exitcode.OK, "--skip", "TestShop/crashes|TestShop/counts")

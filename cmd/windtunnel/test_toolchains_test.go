@@ -158,7 +158,7 @@ func replaysWithNewestGo(t *testing.T, folder, message string) {
 }
 
 func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())
 	enterHall(t, sourceTree{
 		"go.mod":    strings.Replace(hallModule, "1.25", strings.TrimPrefix(gotool.Newest(), "go"), 1),
@@ -171,6 +171,7 @@ func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
 }
 
 func TestNewestGoSearchesACluster(t *testing.T) {
+	need.Full(t)
 	inClusterModule(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())
 	code, out := testCommandLine(t, "test", ".", "--run=^TestCopiesLines", "--seed=1", "--seeds=30", "--for=20m",

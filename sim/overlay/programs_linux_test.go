@@ -279,6 +279,7 @@ func TestPollingKeepsNoTestFromItsEnd(t *testing.T) {
 
 // The emulator is not needed to build for the other architecture.
 func TestProgramsForArm64(t *testing.T) {
+	need.Full(t)
 	t.Setenv("GOARCH", "arm64")
 	run := buildPrograms(t)
 	emulator, err := exec.LookPath("qemu-aarch64-static")

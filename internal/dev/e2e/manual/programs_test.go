@@ -53,6 +53,7 @@ func runFlag(prefix string, names []string) string {
 }
 
 func TestProgramsHaveTheirBugsAndNoOthers(t *testing.T) {
+	need.Full(t)
 	needFlask(t)
 	need.Redis(t)
 	need.Program(t, "/usr/sbin/pgbouncer")

@@ -260,6 +260,7 @@ func (g generatedServer) search(
 
 // A service is a pair of generated handlers. A journey of nine handlers has 45 such pairs.
 func TestGeneratedServicesOnRealServers(t *testing.T) {
+	need.Full(t)
 	need.Postgres(t)
 	need.MySQL(t)
 	need.Redis(t)

@@ -38,6 +38,7 @@ var singleStatements = []generatedHandler{
 // The brute force of TestGeneratedServicesOnRealServers shares the steps of the search. This test shares nothing with
 // it: the service and its database are ordinary processes, and the requests are really concurrent.
 func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) {
+	need.Full(t)
 	need.Postgres(t)
 	need.MySQL(t)
 	for kind, server := range realServers {

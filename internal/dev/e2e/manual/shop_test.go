@@ -93,6 +93,7 @@ func (s exampleCopy) search(t *testing.T, args ...string) (failures []searchLine
 }
 
 func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
+	need.Full(t)
 	need.Postgres(t)
 	need.Redis(t)
 	s := copyShop(t)

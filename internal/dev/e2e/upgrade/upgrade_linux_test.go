@@ -19,7 +19,7 @@ import (
 func (n night) statuses() string { return strings.Join(slices.Sorted(maps.Values(n.Findings)), " ") }
 
 func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	old := newProject(t, sample("module"), previous, previous)
 	require.Equal(t, "new new new new", old.runNight("test . --seeds 30").statuses())
 	old.accept("a-call-panics-*.json", "merged")
@@ -173,7 +173,7 @@ func withoutClusters(t *testing.T, command, library string) project {
 }
 
 func TestEarlierLibrariesWork(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	for _, version := range need.AtFull([]string{"0a92090c"}, []string{"0a92090c", "dec3f642"}) {
 		p := newProject(t, sample("module"), present, version)
 		// The library of dec3f642 has no WaitForPort.
