@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -70,5 +71,14 @@ func TestTheModelIsCheckedWithAnyGates(t *testing.T) {
 	mustFail(t, invariant.Reference, "a budget of 1", func(s *Stage, env core.Env, c *client.Client, _ string) {
 		s.audit.Gate.ActiveJobs = 1 // The gates keep their higher limit.
 		s.mustSubmit(env, c, s.job("one too many", 2, time.Second))
+	})
+}
+
+// Invariants skip a gate whose term has ended, so they must know that a real gate still leads.
+func TestTheTasksOfTheLeadingGateAreChecked(t *testing.T) {
+	mustFail(t, invariant.NoResidue, "/left lives", func(s *Stage, _ core.Env, _ *client.Client, job string) {
+		s.Host.Workload(cmp.Or(s.audit.Leader().Node, topo.Gate), "job/"+job+"/left", func(env core.Env) {
+			s.sleep(env, time.Minute)
+		})
 	})
 }

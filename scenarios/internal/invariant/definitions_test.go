@@ -163,7 +163,7 @@ func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure 
 		for _, node := range append(shape.Servers(), "c1") {
 			p.World.AddNode(node, func(env core.Env) {
 				p.envs[node] = env
-				env.Go(termTask, func() { _ = env.Sleep(env.Context(), core.Forever) })
+				env.Go("upkeep", func() { _ = env.Sleep(env.Context(), core.Forever) })
 			})
 		}
 		p.World.Workload(p.World.Node(p.gate), "plot", func(env core.Env) {

@@ -76,8 +76,8 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 	return append(shown, o)
 }
 
-// termTask is the task that one of several gates has while it leads.
-const termTask = "term"
+// isOfTerm reports whether a gate has a task only while it leads. The first one restores the jobs.
+func isOfTerm(task string) bool { return task == "term" || task == "upkeep" }
 
 // nodeOf returns the node on which a process runs, or nil if the process has ended. The gate that leadingGate shows
 // ends with its term.
@@ -88,7 +88,7 @@ func (a *Audit) nodeOf(l life) *sim.Node {
 	}
 	node := a.World.Node(l.node)
 	if node == nil || node.Incarnation() != l.incarnation || !node.HasTasks() ||
-		isTerm && !slices.Contains(node.Tasks(), termTask) {
+		isTerm && !slices.ContainsFunc(node.Tasks(), isOfTerm) {
 		return nil
 	}
 	return node
