@@ -24,12 +24,12 @@ type conn struct {
 	dead     chan struct{} // closed when it has ended
 	ending   sync.Once
 
-	dialled core.Address  // empty if the peer has dialled
-	reads   atomic.Uint64 // of the socket, that have returned data
-	sent    atomic.Bool   // data was written since the last check
-	// Only checkSilence uses these:
-	checkedReads uint64
-	liveness     peers.Liveness
+	dialled  core.Address   // empty if the peer has dialled
+	reads    atomic.Uint64  // of the socket, that have returned data
+	pongs    atomic.Uint64  // that were received
+	sent     atomic.Bool    // data was written since the last check
+	probing  atomic.Bool    // a probe has connected to the peer
+	liveness peers.Liveness // only checkSilence uses it
 
 	window [core.ClassCount]atomic.Int64 // bytes that the peer may still send
 	// Guarded by the inbox's lock:

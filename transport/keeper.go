@@ -8,7 +8,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/base/netdial"
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
@@ -43,59 +42,58 @@ func (e *endpoint) keepAliveLoop() {
 
 // checkSilence does what the connection's failure detector decides.
 func (c *conn) checkSilence() {
-	node, reads := c.endpoint.node, c.reads.Load()
-	action := c.liveness.Check(reads != c.checkedReads, c.sent.Swap(false))
-	c.checkedReads = reads
-	switch action {
+	node, pongs := c.endpoint.node, c.pongs.Load()
+	switch c.liveness.Check(peers.Traffic{Reads: c.reads.Load(), Pongs: pongs}, c.sent.Swap(false)) {
 	case peers.Wait:
 	case peers.Ping:
 		c.out.notify(func(control *control) { control.ping = true })
 	case peers.Pong:
 		c.out.notify(func(control *control) { control.pong = true })
 	case peers.Probe:
-		node.network.Go(func() { c.replaceIfStuck(reads) })
+		node.network.Go(func() { c.replaceIfStuck(c.net.RemoteAddr().String(), pongs) })
+	case peers.ProbeName:
+		node.network.Go(func() { c.replaceIfStuck(string(c.dialled), pongs) })
 	case peers.GiveUp:
 		c.end(fmt.Errorf("%w for %v", errSilent, peers.GiveUpChecks*node.checkInterval()))
 	}
 }
 
-// replaceIfStuck probes the peer while the connection stays at a number of reads, and dials again if the peer responds.
-func (c *conn) replaceIfStuck(reads uint64) {
-	e := c.endpoint
-	staysSilent := func(d time.Duration) bool {
-		select {
-		case <-c.dead:
-			return false
-		case <-e.closing.Done():
-			return false
-		case <-time.After(d):
-			return c.reads.Load() == reads
-		}
+// replaceIfStuck probes the peer at an address. It dials again if the peer responds there, while the connection stays
+// at a number of pongs.
+func (c *conn) replaceIfStuck(address string, pongs uint64) {
+	e, keepAlive := c.endpoint, c.endpoint.node.config.KeepAlive
+	if c.probing.Load() {
+		return
 	}
-	// TCP backs off its connection requests, too, so each check interval gets a new one. Most go to the known address,
-	// because the name server may be unreachable as well. The name finds a peer that has moved.
-	known, interval := c.net.RemoteAddr().String(), e.node.checkInterval()
-	attempts := []string{known, known, string(c.dialled), known, known}
-	for next := time.Now(); staysSilent(time.Until(next)); {
-		next = time.Now().Add(time.Duration(len(attempts)) * interval)
-		ctx, cancel := context.WithDeadline(e.closing, next)
-		socket, _ := netdial.Race(ctx, attempts, interval, e.dialAny)
-		cancel()
-		connected := time.Now()
-		if socket == nil || !e.probe(socket) {
-			continue
-		}
-		if staysSilent(peers.ProbeGrace(e.node.config.KeepAlive, time.Since(connected))) {
+	ctx, cancel := context.WithTimeout(e.closing, peers.ProbeTimeout(keepAlive))
+	defer cancel()
+	socket, err := e.dialAny(ctx, address)
+	if err != nil {
+		return
+	}
+	if c.probing.Swap(true) {
+		_ = socket.Close()
+		return
+	}
+	defer c.probing.Store(false)
+	connected := time.Now()
+	if !e.probe(socket) {
+		return
+	}
+	select {
+	case <-c.dead:
+	case <-e.closing.Done():
+	case <-time.After(peers.ProbeGrace(keepAlive, time.Since(connected))):
+		if c.pongs.Load() == pongs {
 			e.suggest(c.dialled, socket.RemoteAddr().String())
 			c.end(fmt.Errorf("%w, although a new connection gets a response", errSilent))
 			_, _ = e.dialling(c.dialled) // the next Send reports an error
 		}
-		return
 	}
 }
 
 // dialAny connects to any address of a name.
-func (e *endpoint) dialAny(ctx context.Context, _, address string) (net.Conn, error) {
+func (e *endpoint) dialAny(ctx context.Context, address string) (net.Conn, error) {
 	addresses, err := e.lookup(ctx, address)
 	if err != nil {
 		return nil, err

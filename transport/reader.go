@@ -87,6 +87,7 @@ func (r *reader) frame() error {
 		r.conn.out.notify(func(control *control) { control.pong = true })
 		return nil
 	case kindPong:
+		r.conn.pongs.Add(1)
 		return nil
 	case kindWindow:
 		r.conn.out.notify(func(control *control) { control.granted[h.class] += int(h.length) })

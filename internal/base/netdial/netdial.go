@@ -19,16 +19,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
-// lookupTimeout is long enough for a resolver to give up two name servers, each after 5 s, several times.
-const lookupTimeout = 30 * time.Second
-
 // Lookup returns the addresses of "host:port" as "ip:port": at least one, or an error as from net.Dial.
 func Lookup(ctx context.Context, address string) ([]string, error) {
 	host, port, _ := net.SplitHostPort(address) // connecting reports a malformed address
 	if ip, _ := netip.ParseAddr(host); ip.IsValid() || host == "" {
 		return []string{address}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	ctx, cancel := context.WithTimeout(ctx, peers.LookupTimeout)
 	defer cancel()
 	ips, err := net.DefaultResolver.LookupIPAddr(ctx, host)
 	if err == nil && len(ips) == 0 {
@@ -72,7 +69,7 @@ func (d *Dialer) Dial(ctx context.Context, addresses []string, connect Connect) 
 	if deadline, ok := ctx.Deadline(); ok {
 		delay = min(delay, time.Until(deadline)/2)
 	}
-	socket, errs := Race(ctx, order, delay, connect)
+	socket, errs := race(ctx, order, delay, connect)
 	d.mu.Lock()
 	for i, err := range errs {
 		d.addresses.Record(order[i], err == nil, time.Since(d.began))
@@ -91,9 +88,9 @@ func (d *Dialer) Dial(ctx context.Context, addresses []string, connect Connect) 
 
 var errOvertaken = errors.New("no response in time")
 
-// Race tries at least one address, in order, and returns the first connection, or nil. The next attempt begins when one
+// race tries at least one address, in order, and returns the first connection, or nil. The next attempt begins when one
 // fails, or after the delay. errs has the results of the attempts, up to the successful one.
-func Race(ctx context.Context, order []string, delay time.Duration, connect Connect) (socket net.Conn, errs []error) {
+func race(ctx context.Context, order []string, delay time.Duration, connect Connect) (socket net.Conn, errs []error) {
 	type result struct {
 		index  int
 		socket net.Conn

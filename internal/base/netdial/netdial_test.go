@@ -65,7 +65,7 @@ func TestTheErrorIsThatOfTheResolversFirstAddress(t *testing.T) {
 
 func TestAConnectionThatLosesTheRaceIsClosed(t *testing.T) {
 	late, peer := net.Pipe()
-	Race(t.Context(), []string{"dead", "a"}, 0, func(ctx context.Context, _, address string) (net.Conn, error) {
+	race(t.Context(), []string{"dead", "a"}, 0, func(ctx context.Context, _, address string) (net.Conn, error) {
 		if socket, _ := connectFake(ctx, "", address); socket != nil {
 			return socket, nil
 		}

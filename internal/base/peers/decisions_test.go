@@ -11,15 +11,15 @@ import (
 func TestSilenceLeadsToAPingAProbeAndTheEnd(t *testing.T) {
 	for dialled, probe := range map[bool]int{true: 10, false: 0} {
 		l := Liveness{Dialled: dialled}
-		for range 2 {
+		for n := range uint64(2) {
 			var actions []Action
 			for range 40 {
-				actions = append(actions, l.Check(false, true))
+				actions = append(actions, l.Check(Traffic{n, n}, true))
 			}
 			require.Equal(t, 3, slices.Index(actions, Ping)+1)
 			require.Equal(t, probe, slices.Index(actions, Probe)+1)
 			require.Equal(t, 40, slices.Index(actions, GiveUp)+1)
-			require.Equal(t, Wait, l.Check(true, true))
+			require.Equal(t, Wait, l.Check(Traffic{n + 1, n + 1}, true))
 		}
 	}
 }
@@ -27,10 +27,23 @@ func TestSilenceLeadsToAPingAProbeAndTheEnd(t *testing.T) {
 // The sender's pings wait behind its data, so only the receiver can show that the connection works.
 func TestALongTransferOverASlowLinkIsNotProbed(t *testing.T) {
 	sender, receiver, pong := Liveness{Dialled: true}, Liveness{}, false
-	for range 100 {
-		pong = receiver.Check(true, pong) == Pong
-		require.Contains(t, []Action{Wait, Ping}, sender.Check(pong, true))
+	var pongs uint64
+	for n := range uint64(100) {
+		pong = receiver.Check(Traffic{Reads: n + 1}, pong) == Pong
+		if pong {
+			pongs++
+		}
+		require.Contains(t, []Action{Wait, Ping}, sender.Check(Traffic{Reads: pongs}, true))
 	}
+}
+
+func TestAfterAnOutageOnlyAPongEndsTheProbes(t *testing.T) {
+	l := Liveness{Dialled: true}
+	for range ChecksPerKeepAlive {
+		l.Check(Traffic{}, true)
+	}
+	require.Equal(t, Probe, l.Check(Traffic{Reads: 1}, true))
+	require.Equal(t, Wait, l.Check(Traffic{Reads: 2, Pongs: 1}, true))
 }
 
 func TestABusyPeerGetsALongerGrace(t *testing.T) {

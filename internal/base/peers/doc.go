@@ -15,6 +15,6 @@
 // latest. A message to a peer's own address ([Peer.Address]) goes to that peer or nowhere.
 //
 // [Liveness] decides when a connection is pinged, probed and given up, [Backoff] when an address is dialled again,
-// [Addresses] which address of a name is tried, and [Place] when a process has certainly ended. Package sim does not
-// use these.
+// [Addresses] which address of a name is tried, and [Place] when a process has certainly ended. Package sim uses
+// these if its network is realistic.
 package peers

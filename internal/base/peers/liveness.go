@@ -2,12 +2,14 @@ package peers
 
 import "time"
 
-// The default times of a real endpoint.
+// The default times of an endpoint.
 const (
 	KeepAlive        = 5 * time.Second
 	HandshakeTimeout = 5 * time.Second
 	BackoffMin       = 50 * time.Millisecond
 	BackoffMax       = 2 * time.Second
+	// LookupTimeout is long enough for a resolver to give up two name servers, each after 5 s, several times.
+	LookupTimeout = 30 * time.Second
 )
 
 // ChecksPerKeepAlive is how often Liveness.Check is called in a keep-alive interval. Silence is counted in checks, so
@@ -21,6 +23,11 @@ const (
 	GiveUpChecks = 4 * ChecksPerKeepAlive
 )
 
+const (
+	doubtChecks  = pingChecks + 2 // A peer that receives data is never silent for longer.
+	lookupChecks = 5              // from one ProbeName to the next
+)
+
 // Action is what the owner of a connection does after a check.
 type Action uint8
 
@@ -30,10 +37,14 @@ const (
 	Ping
 	// Pong is sent without a ping, which may be queued behind the peer's data on a slow link.
 	Pong
-	// Probe begins to test, while the silence lasts, whether the peer responds on a new connection. If it does, and
-	// the silence outlasts ProbeGrace, the connection is replaced: a firewall has forgotten it, or TCP is backing off
-	// after an outage. Silence alone does not show that, because a paused peer is silent, too.
+	// Probe tests whether the peer responds on a new connection to its known address. If it does, and no pong comes
+	// within ProbeGrace, the connection is replaced: a firewall has forgotten it, or TCP is backing off after an
+	// outage. Silence alone does not show that, because a paused peer is silent, too. TCP also backs off its connection
+	// requests, so each check asks for a new one. Only one probe at a time stays connected.
 	Probe
+	// ProbeName is Probe after a lookup, which finds a peer that has moved. Few probes do that, because the name server
+	// may be unreachable as well.
+	ProbeName
 	GiveUp
 )
 
@@ -41,34 +52,47 @@ const (
 type Liveness struct {
 	Dialled bool // by this side; the other side cannot dial again
 
+	checked    Traffic
+	doubted    int // checks since the connection was last known to work in both directions
 	silent     int // consecutive checks without received data
 	unanswered int // checks with received data since data was last sent
 }
 
-// Check takes whether data was received and sent since the last check.
-func (l *Liveness) Check(received, sent bool) Action {
+// Traffic counts what a connection has received.
+type Traffic struct{ Reads, Pongs uint64 }
+
+// Check takes what was received so far, and whether data was sent since the last check.
+func (l *Liveness) Check(now Traffic, sent bool) Action {
+	received, ponged := now.Reads != l.checked.Reads, now.Pongs != l.checked.Pongs
+	l.checked, l.silent, l.doubted = now, l.silent+1, l.doubted+1
 	if sent {
 		l.unanswered = 0
 	}
 	if received {
-		l.silent = 0
-		l.unanswered++
-		if l.unanswered > pingChecks {
-			return Pong
-		}
-		return Wait
+		l.silent, l.unanswered = 0, l.unanswered+1
 	}
-	l.silent++
+	// Each direction backs off on its own. So after an outage, only a pong shows that the peer receives again, too.
+	if ponged || received && l.doubted <= doubtChecks {
+		l.doubted = 0
+	}
 	switch {
 	case l.silent >= GiveUpChecks:
 		return GiveUp
-	case l.silent == probeChecks && l.Dialled:
+	case l.doubted >= probeChecks && l.Dialled:
+		if (l.doubted-probeChecks)%lookupChecks == lookupChecks/2 {
+			return ProbeName
+		}
 		return Probe
-	case l.silent%pingChecks == 0:
+	case received && l.unanswered > pingChecks:
+		return Pong
+	case !received && l.silent%pingChecks == 0:
 		return Ping
 	}
 	return Wait
 }
+
+// ProbeTimeout returns how long a probe may take to connect.
+func ProbeTimeout(keepAlive time.Duration) time.Duration { return keepAlive / 2 }
 
 // ProbeGrace returns how long a connection may stay silent after its peer has responded to a probe. A peer that took
 // long for that is busy, and gets as long again.
