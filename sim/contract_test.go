@@ -42,7 +42,9 @@ func (s simulated) Run(t *testing.T, script envtest.Script) {
 		w := NewWorld(Config{
 			Chooser: choice.NewSeeded(seed), Stalls: s.stalls, Rare: "contract",
 			UnwindCrashed: true, // the contract counts tasks by their deferred calls, right after a crash
-			Network:       NetworkConfig{Link: LinkConfig{Queue: 500}, MessageLimit: contractLimit},
+			Network: NetworkConfig{
+				Link: LinkConfig{Queue: 500}, MessageLimit: contractLimit, Realistic: seed%2 == 1,
+			},
 		})
 		described := &reports{}
 		for _, node := range script(described, control{w}) {

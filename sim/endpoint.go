@@ -12,6 +12,7 @@ type endpoint struct {
 	net    *network
 	env    *env
 	node   *Node
+	host   *host
 	kind   string // "tcp" or "udp"
 	addr   core.Address
 	name   string // the name that it gives to peers: the node's name, unless SetPeerName changed it
@@ -26,6 +27,11 @@ type endpoint struct {
 	inOrder []*conn                       // all connections in the order in which they were made, attached or not
 	dials   map[core.Address]*dial        // in progress
 	replies map[core.Address]core.Address // "udp": the origin of the last datagram from each node name
+
+	// Only a realistic network uses these.
+	failed map[core.Address]failedDials
+	order  peers.Addresses
+	ticker ticker
 }
 
 // maxConnections is the expected maximum number of connections of an endpoint: it remembers that many peers.
@@ -41,10 +47,15 @@ func (n *network) listen(env *env, kind, addr string) (core.Endpoint, error) {
 	}
 	n.listened++
 	e := &endpoint{net: n, env: env, node: node, kind: kind, addr: own, name: n.peerName(node), id: n.listened}
+	e.host = node.host
 	if kind == "tcp" {
 		e.peers = peers.New[*conn](maxConnections)
 		e.routes = make(map[core.Address]*peer)
 		e.dials = make(map[core.Address]*dial)
+		if n.config.Realistic {
+			e.failed = make(map[core.Address]failedDials)
+			e.ticker.start(e)
+		}
 	} else {
 		e.replies = make(map[core.Address]core.Address)
 	}

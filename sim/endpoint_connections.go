@@ -32,6 +32,7 @@ func (e *endpoint) connectionTo(to core.Address) *conn {
 // closeConnections closes the endpoint, and ends each of its connections with endConnection.
 func (e *endpoint) closeConnections(endConnection func(*conn)) {
 	e.closed = true
+	e.net.world.cancel(&e.ticker.ticket)
 	e.net.addresses.remove(e)
 	for _, side := range slices.Clone(e.inOrder) {
 		endConnection(side)

@@ -12,8 +12,12 @@ func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sen
 	e.net.setMessage(p, m, e.node)
 	side.append(p)
 	side.pending[p.class]++
+	side.keeper.sent = true
 	if side.broken {
 		e.net.drop(p, DropBroken)
+		if e.net.config.Realistic {
+			side.sendFrame(frameLost) // It may get a reset.
+		}
 		return nil
 	}
 	outcome := side.link.drawReset()

@@ -37,6 +37,12 @@ const (
 	FaultSlowDisk                          // calls of a node's disk take longer, half of them by 1 ms to 1 s
 	FaultFullDisk                          // no file of a node's disk can grow
 	FaultFailingDisk                       // 0.1 to 20 % of the calls of a node's disk fail
+
+	// These occur only if NetworkConfig.Realistic is set. FaultLoss then affects connections, too.
+
+	FaultBlackHole // the connections between two nodes drop everything for good, while new ones work
+	FaultVanish    // a node's machine disappears without a notice, and returns at another address
+	FaultLookup    // a node's lookups take 0.1 to 10 s, fail, or return 1 to 4 dead addresses first
 	FaultKindCount
 )
 
@@ -47,9 +53,15 @@ func (k FaultKind) String() string {
 	return fmt.Sprintf("fault%d", uint8(k))
 }
 
-// EveryFault returns all kinds.
-func EveryFault() []FaultKind {
+// EveryFault returns all kinds that do not need a realistic network.
+func EveryFault() []FaultKind { return faultsOf(false) }
+
+// faultsOf returns all kinds that a network has.
+func faultsOf(realistic bool) []FaultKind {
 	kinds := make([]FaultKind, FaultKindCount)
+	if !realistic {
+		kinds = kinds[:FaultBlackHole]
+	}
 	for i := range kinds {
 		kinds[i] = FaultKind(i)
 	}
@@ -59,7 +71,7 @@ func EveryFault() []FaultKind {
 // Faults configures a nemesis. The run's schedule draws what it does: first, as in swarm testing, which kinds
 // are enabled and how strong they are; then the episodes of each.
 type Faults struct {
-	Kinds []FaultKind // which may occur; nil means every kind
+	Kinds []FaultKind // which may occur; nil means every kind that the network has
 	// Nodes lists the nodes that a kind may affect: the one that crashes, or one end of a link. A kind without an
 	// entry may affect every node, except that crashes, stops, disk faults and the loss of all but a core then affect
 	// none. Package simtest logs such a kind if Kinds selects it, and does not list every kind.
@@ -86,9 +98,9 @@ const (
 	maxFaultTime      = 24 * time.Hour
 )
 
-func (f Faults) withDefaults() Faults {
+func (f Faults) withDefaults(realistic bool) Faults {
 	if f.Kinds == nil {
-		f.Kinds = EveryFault()
+		f.Kinds = faultsOf(realistic)
 	}
 	if f.Until == 0 {
 		f.Until = f.StartAfter + defaultFaultsLast
@@ -130,11 +142,14 @@ func (f Faults) validate(nodes []string) error {
 
 // withoutTargets returns the selected kinds that can affect none of the nodes. A list of every kind selects whichever
 // kinds have a target, and an empty entry of Nodes turns its kind off.
-func (f Faults) withoutTargets(nodes []string) []FaultKind {
-	if len(nodes) > 0 && len(f.Kinds) == int(FaultKindCount) {
+func (f Faults) withoutTargets(nodes []string, realistic bool) []FaultKind {
+	if len(nodes) > 0 && len(f.Kinds) >= len(EveryFault()) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(f.Kinds), func(kind FaultKind) bool {
+		if !slices.Contains(faultsOf(realistic), kind) {
+			return false
+		}
 		_, named := f.Nodes[kind]
 		return len(nodes) > 0 && (named || !kind.row().namedOnly) && (len(nodes) > 1 || !kind.affectsLinks())
 	})

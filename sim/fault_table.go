@@ -19,7 +19,7 @@ type faultRow struct {
 
 func (k FaultKind) row() faultRow { return faultTable()[k] }
 
-// Datagrams reports whether the kind affects only what is sent over "udp".
+// Datagrams reports whether the kind affects only what is sent over "udp", unless the network is realistic.
 func (k FaultKind) Datagrams() bool { return k < FaultKindCount && k.row().datagrams }
 
 // faultTable returns a row for each kind. It is a function, because its rows use methods that use it.
@@ -52,6 +52,9 @@ func faultTable() [FaultKindCount]faultRow {
 		FaultSlowDisk:    {name: "slow disk", chooseTarget: targetNode, onNode: slowDisk, namedOnly: true},
 		FaultFullDisk:    {name: "full disk", chooseTarget: targetNode, onNode: fullDisk, namedOnly: true},
 		FaultFailingDisk: {name: "failing disk", chooseTarget: targetNode, onNode: failingDisk, namedOnly: true},
+		FaultBlackHole:   {name: "black hole", chooseTarget: targetConnections, onConnection: (*conn).blackHole},
+		FaultVanish:      {name: "vanishing host", chooseTarget: targetNode, onNode: vanish, namedOnly: true},
+		FaultLookup:      {name: "bad lookups", chooseTarget: targetNode, onNode: disturbLookups},
 	}
 }
 

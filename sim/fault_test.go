@@ -8,7 +8,7 @@ import (
 )
 
 func TestOnlyThreeFaultsAreLimitedToDatagrams(t *testing.T) {
-	kinds := EveryFault()
+	kinds := faultsOf(true)
 	require.Len(t, kinds, int(FaultKindCount))
 	limited := slices.DeleteFunc(kinds, func(k FaultKind) bool { return !k.Datagrams() })
 	require.ElementsMatch(t, []FaultKind{FaultLoss, FaultDuplicate, FaultReorder}, limited)

@@ -34,7 +34,7 @@ type link struct {
 type linkStreams struct {
 	latency                                         [core.ClassCount]*choice.Stream
 	loss, duplicate, reorder, heldBack, reset, tail *choice.Stream
-	accept                                          *choice.Stream
+	accept, timer                                   *choice.Stream
 }
 
 // link returns a link, and creates it on first use.
@@ -84,6 +84,8 @@ func (p *packet) arrive() {
 	switch {
 	case p.lost:
 		l.net.drop(p, DropTail)
+	case p.to != nil && l.net.config.Realistic && l.holds == 0:
+		p.to.other.segmentDue(segment{message: p})
 	case l.passes():
 		l.net.deliver(p)
 	case l.holds == 0 && p.to == nil:
@@ -97,7 +99,7 @@ func (p *packet) arrive() {
 
 // flush delivers the waiting packets. Those that were lost in the meantime are dropped.
 func (l *link) flush() {
-	for l.passes() {
+	for l.passes() || l.net.config.Realistic && l.holds == 0 {
 		p := l.waiting.pop()
 		if p == nil {
 			return

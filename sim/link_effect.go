@@ -67,9 +67,9 @@ func (l *link) refresh() {
 	l.transmitNext()
 	if passed != l.passes() {
 		l.changes++
-		l.flush()
 	}
-	if l.blocks > 0 {
+	l.flush()
+	if l.blocks > 0 && !l.net.config.Realistic {
 		l.breakAfterKeepAlive()
 	}
 }

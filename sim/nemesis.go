@@ -33,21 +33,24 @@ type enabledKind struct {
 // are drawn now, and FaultSummary lists them; the beginning and the end of each episode are events of the
 // trace. If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
 func (w *World) Inject(faults Faults) error {
-	n := &nemesis{world: w, faults: faults.withDefaults()}
+	realistic := w.net.config.Realistic
+	n := &nemesis{world: w, faults: faults.withDefaults(realistic)}
 	for _, node := range w.nodes {
 		n.nodes = append(n.nodes, node.name)
 	}
 	if err := n.faults.validate(n.nodes); err != nil {
 		return err
 	}
-	n.noTarget = n.faults.withoutTargets(n.nodes)
+	n.noTarget = n.faults.withoutTargets(n.nodes, realistic)
 	label := "nemesis"
 	if earlier := len(w.net.nemeses); earlier > 0 {
 		label += "~" + strconv.Itoa(earlier+1)
 	}
 	w.net.nemeses = append(w.net.nemeses, n)
 	for _, kind := range n.faults.Kinds {
-		n.drawKind(draws{world: w, kind: kind, label: label + "/" + kind.String() + "/"})
+		if slices.Contains(faultsOf(realistic), kind) {
+			n.drawKind(draws{world: w, kind: kind, label: label + "/" + kind.String() + "/"})
+		}
 	}
 	slices.SortStableFunc(n.episodes, func(a, b *episode) int { return cmp.Compare(a.begin, b.begin) })
 	for _, e := range n.episodes {

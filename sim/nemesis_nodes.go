@@ -70,13 +70,33 @@ func driftSteady(_ *nemesis, e *episode, node *Node) {
 // crash takes a node down until the episode ends. In one of four cases the machine crashes: the peers get no notice.
 func crash(n *nemesis, e *episode, node *Node) {
 	net := n.world.net
-	net.machineCrash = e.side == sides-1
-	node.Crash()
-	net.machineCrash = false
+	if e.side == sides-1 {
+		node.crashMachine()
+	} else {
+		node.Crash()
+	}
 	e.undo = func() {
 		if !node.Up() && !net.lostForGood[node.name] {
 			node.Restart()
 		}
+	}
+}
+
+func vanish(n *nemesis, e *episode, node *Node) {
+	node.Vanish()
+	crash(n, e, node)
+}
+
+// disturbLookups makes them slow, makes them fail at once or late, or adds dead addresses to their results.
+func disturbLookups(_ *nemesis, e *episode, node *Node) {
+	takes := [strengths]time.Duration{time.Second / 10, time.Second, 5 * time.Second, 10 * time.Second}[e.strength]
+	node.resolver = [sides]resolver{
+		{takes: takes}, {fails: true}, {takes: takes, fails: true}, {dead: e.strength + 1},
+	}[e.side]
+	e.affected = func() uint64 { return node.resolver.lookups }
+	e.undo = func() {
+		lookups := node.resolver.lookups
+		e.affected, node.resolver = func() uint64 { return lookups }, resolver{}
 	}
 }
 

@@ -23,7 +23,7 @@ func numberedChatter(
 	t *testing.T, seed uint64, kind string, until time.Duration,
 ) (*World, map[orderLane][]uint64) {
 	received := make(map[orderLane][]uint64)
-	w := NewWorld(Config{Chooser: choice.NewSeeded(seed)})
+	w := NewWorld(Config{Chooser: choice.NewSeeded(seed), Network: NetworkConfig{Realistic: seed%2 == 1}})
 	names := []string{"n1", "n2", "n3", "n4"}
 	for _, name := range names {
 		w.AddNode(name, func(env core.Env) {

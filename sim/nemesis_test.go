@@ -25,6 +25,7 @@ func tracedChatter(chooser choice.Chooser, faults Faults) *World {
 }
 
 func chatterFor(length time.Duration, config Config, faults Faults) *World {
+	config.Network.Realistic = true
 	w := NewWorld(config)
 	names := []string{"n1", "n2", "n3", "n4"}
 	for _, name := range names {
@@ -88,7 +89,7 @@ func everyFault() Faults {
 	crashable := []string{"n3", "n4"}
 	return Faults{
 		Nodes: map[FaultKind][]string{
-			FaultCrash: crashable, FaultCrashForGood: {"n4"}, FaultStop: crashable,
+			FaultCrash: crashable, FaultCrashForGood: {"n4"}, FaultStop: crashable, FaultVanish: crashable,
 			FaultSlowDisk: {"n1"}, FaultFullDisk: {"n2"}, FaultFailingDisk: {"n1", "n2"},
 		},
 		Until: 50 * time.Second, NoSwarm: true,
@@ -337,10 +338,12 @@ func TestFaultsOutOfBoundsAreRefused(t *testing.T) {
 
 func TestFaultsThatCanAffectNoNodeAreNamed(t *testing.T) {
 	both := []FaultKind{FaultCut, FaultCrash}
-	require.Equal(t, both, Faults{Kinds: both}.withoutTargets(nil))
-	require.Equal(t, both, Faults{Kinds: both}.withoutTargets([]string{"a"}))
+	require.Equal(t, both, Faults{Kinds: both}.withoutTargets(nil, false))
+	require.Equal(t, both, Faults{Kinds: both}.withoutTargets([]string{"a"}, false))
 	two := []string{"a", "b"}
-	require.Equal(t, both[1:], Faults{Kinds: both}.withoutTargets(two))
-	require.Empty(t, Faults{Kinds: both, Nodes: map[FaultKind][]string{FaultCrash: nil}}.withoutTargets(two))
-	require.Empty(t, Faults{Kinds: EveryFault()}.withoutTargets(two))
+	require.Equal(t, both[1:], Faults{Kinds: both}.withoutTargets(two, false))
+	require.Empty(t, Faults{Kinds: both, Nodes: map[FaultKind][]string{FaultCrash: nil}}.withoutTargets(two, false))
+	realistic := []FaultKind{FaultBlackHole}
+	require.Equal(t, realistic, Faults{Kinds: realistic}.withoutTargets(two, false))
+	require.Empty(t, Faults{Kinds: EveryFault()}.withoutTargets(two, false))
 }

@@ -1,15 +1,23 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // NetworkConfig configures all links and connections of a World.
 type NetworkConfig struct {
+	// Realistic makes connections behave as those of package transport on Linux. What a partition or a lossy link has
+	// dropped is retransmitted with backoff. Silent connections are pinged, replaced and given up, and failed dials
+	// are repeated, by the code of that package. DialTimeout and KeepAlive then have the meanings and defaults of its
+	// HandshakeTimeout and KeepAlive. Without Realistic, a link delivers at the moment when it heals.
+	Realistic bool
+
 	Link         LinkConfig    // for links without SetLink; a zero Latency means 0.5 to 1.5 ms, uniform
 	MessageLimit int           // maximum size of a message's body in bytes; 0 means core.DefaultMessageLimit
 	DialTimeout  time.Duration // after which an unanswered dial fails; 0 means 3 s
@@ -31,6 +39,10 @@ func (c NetworkConfig) withDefaults() NetworkConfig {
 	c.Link = c.Link.withDefaults()
 	if c.MessageLimit == 0 {
 		c.MessageLimit = core.DefaultMessageLimit
+	}
+	if c.Realistic {
+		c.DialTimeout = cmp.Or(c.DialTimeout, peers.HandshakeTimeout)
+		c.KeepAlive = max(cmp.Or(c.KeepAlive, peers.KeepAlive), time.Millisecond)
 	}
 	if c.DialTimeout == 0 {
 		c.DialTimeout = defaultDialTimeout
@@ -62,24 +74,25 @@ func (c NetworkConfig) validate() error {
 //	endpoint   what a node listens and sends with
 //	conn       one side of a connection; a connection has two
 //	link       one direction between two nodes, shared by all connections and datagrams between them
+//	host       the machine of a node, at one IP address
 //	effect     a temporary disturbance of links, by a fault or a scenario's script
 type network struct {
-	world        *World
-	config       NetworkConfig
-	links        map[Link]*link
-	names        map[*Node]string // set by SetPeerName
-	inOrder      []*link          // links in the order of their first use, in which they are all processed
-	addresses    addressBook
-	listened     uint64 // number of endpoints so far
-	effects      []*effect
-	rules        []*Rule
-	nemeses      []*nemesis
-	lostForGood  map[string]bool // nodes that crashed for good
-	memory       bodyAllocator
-	free         *packet   // packets to reuse
-	weights      [3]uint32 // scratch for one weighted question
-	machineCrash bool      // a node that crashes now crashes with its machine: see nodeDown
-	stats        NetworkStats
+	world       *World
+	config      NetworkConfig
+	links       map[Link]*link
+	names       map[*Node]string    // set by SetPeerName
+	records     map[string][]string // set by SetAddresses
+	inOrder     []*link             // links in the order of their first use, in which they are all processed
+	addresses   addressBook
+	listened    uint64 // number of endpoints so far
+	effects     []*effect
+	rules       []*Rule
+	nemeses     []*nemesis
+	lostForGood map[string]bool // nodes that crashed for good
+	memory      bodyAllocator
+	free        *packet   // packets to reuse
+	weights     [3]uint32 // scratch for one weighted question
+	stats       NetworkStats
 }
 
 func newNetwork(w *World, config NetworkConfig) *network {

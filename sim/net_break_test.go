@@ -168,10 +168,12 @@ func TestResetIsIndefiniteAndTheMessageArrivesOrNot(t *testing.T) {
 func TestCrashBreaksConnectionsAtThePeers(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		w := fixedNet(1, fixedLatency())
-		w.net.machineCrash = silent
 		received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			b := w.Node("b")
+			if silent {
+				b.Vanish()
+			}
 			b.Crash()
 			require.NoError(t, e.Send(env.Context(), "b:7000", normal("vanishes")))
 			if silent {
@@ -195,7 +197,6 @@ func TestCrashLosesWhatWasNotYetTransmitted(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Bandwidth = 1000
 	w := faultless(config) // so that only unavoidable losses occur
-	w.net.machineCrash = true
 	var received []got
 	w.AddNode("b", sink(w, "tcp", &received))
 	a := w.AddNode("a", func(env core.Env) {
@@ -207,7 +208,7 @@ func TestCrashLosesWhatWasNotYetTransmitted(t *testing.T) {
 		_, _, err := e.Recv(env.Context())
 		require.NoError(t, err)
 	})
-	w.after(50*time.Millisecond, 0, a.Crash)
+	w.after(50*time.Millisecond, 0, a.Vanish)
 	mustRun(t, w)
 	require.Equal(t, []string{"1"}, texts(received))
 }

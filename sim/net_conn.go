@@ -31,6 +31,10 @@ type conn struct {
 
 	lastDue [core.ClassCount]time.Duration // no packet of the class arrives before the one sent earlier
 	pending [core.ClassCount]int           // sent here and not yet received by the other side's Recv
+
+	// Only a realistic network uses these.
+	sender sender
+	keeper keeper
 }
 
 // peer is a remote endpoint in package internal/base/peers.
@@ -39,9 +43,9 @@ type peer = peers.Peer[*conn]
 // TakeTurn implements peers.Connection.
 func (e *conn) TakeTurn(turn uint64) { e.sequence = turn }
 
-// connect makes a connection between two endpoints, and returns the dialer's peer for the listener. Both ends
+// connect makes a connection between two endpoints, and returns the dialer's side. Both ends
 // of a loopback connection belong to one endpoint, which sends at the first.
-func (n *network) connect(dialer, listener *endpoint, dial uint64) *peer {
+func (n *network) connect(dialer, listener *endpoint, dial uint64) *conn {
 	a, b := &conn{endpoint: dialer}, &conn{endpoint: listener}
 	a.other, b.other = b, a
 	a.link = n.link(Link{dialer.node.name, listener.node.name})
@@ -60,7 +64,7 @@ func (n *network) connect(dialer, listener *endpoint, dial uint64) *peer {
 		b.accept()
 	}
 	n.traceLink(a.link.key, "connected")
-	return a.peer
+	return a
 }
 
 // accept attaches a connection that the peer has dialled and may already use: at once, or late if the node's
@@ -228,6 +232,10 @@ func (e *conn) notice() {
 // behind everything that was sent before. While that link is held or blocked the notice cannot pass, and this
 // side notices the break only after the keep-alive time.
 func (e *conn) sendBreakNotice() {
+	if e.endpoint.net.config.Realistic {
+		e.other.sendFrame(frameEnd)
+		return
+	}
 	link := e.other.link
 	e.endpoint.net.travel(link.drawLatency(core.Critical, nil), func() { e.noticeIfPassed(0) }, link)
 }
@@ -277,5 +285,13 @@ func (e *conn) halfOpen() {
 	}
 	e.breakConnection(loseAll, loseTail)
 	e.other.notice()
-	e.endpoint.net.after(e.endpoint.net.config.KeepAlive, e.notice)
+	e.blackHole()
+	e.noticeBySilence()
+}
+
+// noticeBySilence has this side notice a break of which it gets no notice. On a realistic network its keeper does that.
+func (e *conn) noticeBySilence() {
+	if net := e.endpoint.net; !net.config.Realistic {
+		net.after(net.config.KeepAlive, e.notice)
+	}
 }

@@ -38,7 +38,7 @@ func (n *network) peerName(node *Node) string {
 }
 
 // Partition blocks everything between the nodes of a and the nodes of b, in both directions, until Heal.
-// Datagrams are lost. Connections wait, and break after NetworkConfig.KeepAlive.
+// Datagrams are lost. Connections wait, and break after NetworkConfig.KeepAlive; see also NetworkConfig.Realistic.
 func (w *World) Partition(a, b []string) {
 	a, b = slices.Clone(a), slices.Clone(b)
 	w.partition(func(l Link) bool {
@@ -102,5 +102,15 @@ func (w *World) HalfOpen(a, b string) {
 	w.net.traceFault("half-open " + a + " " + b)
 	for _, side := range w.net.connections(Link{a, b}) {
 		side.halfOpen()
+	}
+}
+
+// BlackHole makes the present connections between two nodes drop everything for good, as when a firewall has forgotten
+// them. Neither side gets a notice, and new connections work. It needs a realistic network.
+func (w *World) BlackHole(a, b string) {
+	w.requireRealistic("BlackHole")
+	w.net.traceFault("black hole " + a + " " + b)
+	for _, side := range w.net.connections(Link{a, b}) {
+		side.blackHole()
 	}
 }

@@ -27,16 +27,7 @@ const dialInterval = time.Second
 
 // dialAndWait waits for a connection to an address, with a new dial or the one in progress.
 func (e *endpoint) dialAndWait(t *task, ctx context.Context, to core.Address) error {
-	d := e.dials[to]
-	if d == nil {
-		d = &dial{from: e, to: to, number: e.peers.NextDial()}
-		host := hostOf(to)
-		d.forward = e.net.link(Link{e.node.name, host})
-		d.backward = e.net.link(Link{host, e.node.name})
-		e.dials[to] = d
-		d.timeout = e.net.after(e.net.config.DialTimeout, d.expire)
-		d.request()
-	}
+	d := e.dial(to, nil)
 	answer := new(notifier)
 	d.waiters = append(d.waiters, answer)
 	for !d.done {
@@ -49,6 +40,30 @@ func (e *endpoint) dialAndWait(t *task, ctx context.Context, to core.Address) er
 		}
 	}
 	return d.err
+}
+
+// dial returns the dial of an address that is in progress, or begins one. A suggested host replaces the lookup.
+func (e *endpoint) dial(to core.Address, suggested *host) *dial {
+	if d := e.dials[to]; d != nil {
+		return d
+	}
+	if last := e.failed[to]; e.net.now() < last.retryAt {
+		return &dial{done: true, err: last.err}
+	}
+	d := &dial{from: e, to: to, timeout: new(ticket)}
+	e.dials[to] = d
+	switch name := hostOf(to); {
+	case !e.net.config.Realistic:
+		d.number = e.peers.NextDial()
+		d.forward, d.backward = e.net.link(Link{e.node.name, name}), e.net.link(Link{name, e.node.name})
+		d.timeout = e.net.after(e.net.config.DialTimeout, d.expire)
+		d.request()
+	case suggested != nil:
+		d.connect([]*host{suggested})
+	default:
+		e.lookUp(name, d.connect)
+	}
+	return d
 }
 
 // request requests the connection. The answer takes a round trip.
@@ -71,7 +86,7 @@ func (d *dial) answerDue() {
 	case d.forward.passes() && d.backward.passes() && listener == nil:
 		d.end(unreachable(d.to, "connection refused"))
 	case d.forward.passes() && d.backward.passes() && !listener.node.paused:
-		d.from.routes[d.to] = net.connect(d.from, listener, d.number)
+		d.from.routes[d.to] = net.connect(d.from, listener, d.number).peer
 		d.end(nil)
 	default:
 		net.after(dialInterval, d.request)

@@ -37,11 +37,11 @@ func (l *link) slowest() time.Duration {
 
 // hasten is called when the latency of links has become shorter.
 func (n *network) hasten() {
-	type sender struct {
+	type lane struct {
 		side  *conn
 		class core.Class
 	}
-	last := map[sender]time.Duration{} // no packet overtakes another packet of its connection and class
+	last := map[lane]time.Duration{} // no packet overtakes another packet of its connection and class
 	n.world.schedule.hasten(func(t *ticket, due time.Duration) time.Duration {
 		switch c := t.callback.(type) {
 		case *transit:
@@ -55,7 +55,7 @@ func (n *network) hasten() {
 				due = min(due, n.now()+c.link.slowest())
 			}
 			if c.to != nil {
-				from := sender{c.to.other, c.class}
+				from := lane{c.to.other, c.class}
 				due = max(due, last[from])
 				last[from], c.to.other.lastDue[c.class] = due, due
 			}

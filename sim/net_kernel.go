@@ -28,12 +28,13 @@ func (n *network) choose(s *choice.Stream, alternatives int, weights []uint32) i
 }
 
 // nodeDown is called when a node has crashed: nothing listens at its addresses any more, and packets not yet
-// transmitted are lost. Its peers notice the crash when a notice has arrived or, if the machine crashed too
-// (machineCrash), after their keep-alive.
+// transmitted are lost. Its peers notice the crash when a notice has arrived or, if the machine crashed too,
+// after their keep-alive.
 func (n *network) nodeDown(node *Node) {
 	for _, e := range n.endpointsOf(node) {
-		e.closeConnections(func(side *conn) { side.crash(n.machineCrash) })
+		e.closeConnections(func(side *conn) { side.crash(node.host.state != hostUp) })
 	}
+	node.runPostponed()
 }
 
 func (n *network) endpointsOf(node *Node) []*endpoint {
@@ -48,6 +49,9 @@ func (n *network) endpointsOf(node *Node) []*endpoint {
 
 // crash breaks the connection of a side whose process is gone.
 func (e *conn) crash(machineCrash bool) {
+	if machineCrash {
+		e.stopRetransmitting()
+	}
 	if e.broken {
 		e.notice()
 		return
@@ -55,9 +59,26 @@ func (e *conn) crash(machineCrash bool) {
 	e.loseQueued()
 	e.breakConnection(loseTail, loseAll)
 	if machineCrash {
-		e.endpoint.net.after(e.endpoint.net.config.KeepAlive, e.other.notice)
+		e.other.noticeBySilence()
 	} else {
 		e.other.sendBreakNotice()
 	}
 	e.notice()
+}
+
+// whenRunning calls f now, or when the node is no longer paused, which may be because it has crashed.
+func (n *Node) whenRunning(f func()) {
+	if n.paused {
+		n.postponed = append(n.postponed, f)
+	} else {
+		f()
+	}
+}
+
+func (n *Node) runPostponed() {
+	postponed := n.postponed
+	n.postponed = nil
+	for _, f := range postponed {
+		f()
+	}
 }

@@ -31,12 +31,15 @@ type Node struct {
 	steady      int64  // drift of the steady clock, in parts per million
 	disk        *Disk  // nil until it is used
 	identity    *core.Peer
+	host        *host
+	resolver    resolver
+	postponed   []func() // what its endpoints do when it is resumed
 }
 
 // AddNode creates a node and boots it. boot is the node's first task; nil if it has none. Names must be
 // unique, and are also the host part of the nodes' addresses.
 func (w *World) AddNode(name string, boot func(core.Env)) *Node {
-	n := &Node{world: w, name: name, boot: boot, lane: trace.NewLane(name), incarnation: -1}
+	n := &Node{world: w, name: name, boot: boot, lane: trace.NewLane(name), incarnation: -1, host: &host{node: name}}
 	n.Slow(false)
 	if w.Node(name) != nil || name == "" {
 		w.Fail(KeyConfig, fmt.Sprintf("sim: there are two nodes called %q, or a node without a name", name))
@@ -122,6 +125,7 @@ func (n *Node) kill() {
 func (n *Node) Restart() {
 	n.Crash()
 	n.incarnation++
+	n.host = n.host.restarted()
 	w := n.world
 	w.incarnations++
 	e := &env{
@@ -170,6 +174,7 @@ func (n *Node) Resume() {
 		t.held = false
 		n.world.wake(t, t.ticket.cause)
 	}
+	n.runPostponed()
 }
 
 // holdTask sets a ready task aside until the node resumes.

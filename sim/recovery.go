@@ -8,7 +8,7 @@ import "slices"
 func (w *World) AfterWorkload(f func()) { w.afterWorkload = append(w.afterWorkload, f) }
 
 // EndFaults ends the episodes of Inject early, and drops those that have not begun. It also ends InjectAtSites and
-// every partition, hold and pause, and removes the rules for packets.
+// every partition, hold and pause, repairs lookups, and removes the rules for packets.
 //
 // What the faults have done remains: delayed packets and tasks are still late, half-open connections stay so until
 // their nodes notice, and clocks that have jumped keep their time. A node that has crashed for good, or by Node.Crash,
@@ -31,6 +31,7 @@ func (w *World) EndFaults() {
 		}
 	}
 	for _, node := range w.nodes {
+		node.resolver = resolver{}
 		if node.paused {
 			node.Resume()
 		}

@@ -51,7 +51,7 @@ func importRules() []importRule {
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/abi/control",
 				"internal/process/group", "internal/base/peers", "internal/base/netdial", "internal/base/errno",
-				"internal/abi/handshake",
+				"internal/abi/handshake", "internal/base/tcptime",
 				"internal/db/...", "internal/base/eventtext", "internal/findings", "internal/findings/account",
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall",

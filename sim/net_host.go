@@ -1,0 +1,125 @@
+package sim
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/peers"
+)
+
+// host is a machine at one IP address. Only a realistic network tells the hosts of a node apart.
+type host struct {
+	node  string
+	moves int // of the node, before it came here; negative for an address that no machine ever had
+	boots int
+	state hostState
+}
+
+type hostState uint8
+
+const (
+	hostUp       hostState = iota // its kernel responds, with or without a process
+	hostOff                       // until its node restarts
+	hostVanished                  // for good
+)
+
+func (h *host) String() string { return h.node + "/" + strconv.Itoa(h.moves) }
+
+// restarted returns the host of the node's next process.
+func (h *host) restarted() *host {
+	switch h.state {
+	case hostVanished:
+		return &host{node: h.node, moves: h.moves + 1}
+	case hostOff:
+		h.state, h.boots = hostUp, h.boots+1
+	}
+	return h
+}
+
+// Vanish crashes the node with its machine: its peers get no notice. On a realistic network nothing responds at its
+// address any more, and after Restart its name leads to another address.
+func (n *Node) Vanish() {
+	n.crashMachine()
+	n.host.state = hostVanished
+}
+
+func (n *Node) crashMachine() {
+	n.host.state = max(n.host.state, hostOff)
+	n.Crash()
+}
+
+// SetAddresses makes a name lead to the machines of several nodes, as DNS or a load balancer does. An entry that names
+// no node is a dead address. Without entries, the name leads only to its own node again. It applies to "tcp", and needs
+// a realistic network.
+func (w *World) SetAddresses(name string, nodes ...string) {
+	w.requireRealistic("SetAddresses")
+	if w.net.records == nil {
+		w.net.records = map[string][]string{}
+	}
+	w.net.records[name] = slices.Clone(nodes)
+}
+
+// SetLookups makes the node's lookups of names take some time from now on, and then fail or succeed. A lookup times out
+// after 30 s. It needs a realistic network.
+func (n *Node) SetLookups(take time.Duration, fail bool) {
+	n.world.requireRealistic("SetLookups")
+	n.resolver.takes, n.resolver.fails = min(take, peers.LookupTimeout), fail || take >= peers.LookupTimeout
+}
+
+func (w *World) requireRealistic(function string) {
+	if !w.net.config.Realistic {
+		w.Fail(KeyConfig, "sim: "+function+" needs a realistic network: set Config.Network.Realistic")
+	}
+}
+
+// resolver is how the lookups of a node go.
+type resolver struct {
+	takes   time.Duration
+	fails   bool
+	dead    int // addresses that precede those of each name
+	lookups uint64
+}
+
+// lookUp passes the addresses of a name to found, or none if the lookup fails.
+func (e *endpoint) lookUp(name string, found func([]*host)) {
+	r := &e.node.resolver
+	r.lookups++
+	var hosts []*host
+	if !r.fails {
+		hosts = e.net.hostsOf(name, r.dead)
+	}
+	if r.takes <= 0 {
+		found(hosts)
+		return
+	}
+	e.net.after(r.takes, func() { found(hosts) })
+}
+
+// hostsOf returns the addresses of a name, after some dead ones. An unknown name has none.
+func (n *network) hostsOf(name string, dead int) (hosts []*host) {
+	nodes := n.records[name]
+	if len(nodes) == 0 && n.world.Node(name) != nil {
+		nodes = []string{name}
+	}
+	for _, entry := range append(make([]string, dead), nodes...) {
+		if node := n.world.Node(entry); node != nil {
+			hosts = append(hosts, node.host)
+		} else {
+			hosts = append(hosts, &host{node: name, moves: -1 - len(hosts), state: hostVanished})
+		}
+	}
+	return hosts
+}
+
+// Place implements peers.Placer. On a realistic network all machines are clones, with one host name and one address to
+// listen on.
+func (e *endpoint) Place() string {
+	if !e.net.config.Realistic {
+		return string(e.addr)
+	}
+	return peers.Place{
+		Stack: e.host.String() + "/" + strconv.Itoa(e.host.boots), Address: ":" + strconv.Itoa(portOf(e.addr)),
+		Host: "localhost", Node: e.name, Endpoint: e.id,
+	}.ID()
+}

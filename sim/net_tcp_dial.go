@@ -1,0 +1,181 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
+	"github.com/windtunnel/windtunnel/internal/base/tcptime"
+)
+
+// This file dials on a realistic network, in the stages of package transport: a lookup, connection requests to the
+// addresses of the name, and a handshake.
+
+// failedDials is the latest dials of an address, if they have failed.
+type failedDials struct {
+	count   int
+	err     error
+	retryAt time.Duration
+}
+
+// connect continues a dial after its lookup.
+func (d *dial) connect(hosts []*host) {
+	e := d.from
+	e.connectAny(hosts, portOf(d.to), e.net.now()+e.net.config.DialTimeout, func(listener *endpoint, reason string) {
+		switch {
+		case listener == nil:
+			d.fail(reason)
+		case e.node.identity != nil:
+			e.converse(listener, 2, d.greet) // TLS takes a round trip, too.
+		default:
+			e.converse(listener, 1, d.greet)
+		}
+	})
+}
+
+// greet ends a dial after its handshake.
+func (d *dial) greet(listener *endpoint, reason string) {
+	if listener == nil {
+		d.fail(reason)
+		return
+	}
+	e := d.from
+	side := e.net.connect(e, listener, e.peers.NextDial())
+	side.keeper.dialled, side.keeper.liveness.Dialled = d.to, true
+	e.routes[d.to] = side.peer
+	delete(e.failed, d.to)
+	d.end(nil)
+}
+
+func (d *dial) fail(reason string) {
+	e, err := d.from, unreachable(d.to, reason)
+	count := e.failed[d.to].count
+	wait := peers.Backoff(peers.BackoffMin, peers.BackoffMax, count, func(n int64) int64 {
+		return int64(e.net.link(Link{e.node.name, hostOf(d.to)}).drawTimer(0, time.Duration(n-1)))
+	})
+	e.failed[d.to] = failedDials{count + 1, err, e.net.now() + wait}
+	d.end(err)
+}
+
+// stage is a part of a dial or a probe. It ends once, with the endpoint that has responded or with a reason.
+type stage struct {
+	from    *endpoint
+	timeout *ticket
+	then    func(responder *endpoint, reason string) // nil when it has ended
+}
+
+func (e *endpoint) beginStage(deadline time.Duration, then func(*endpoint, string)) *stage {
+	s := &stage{from: e, then: then}
+	s.timeout = e.net.after(deadline-e.net.now(), func() { s.end(nil, "no response in time") })
+	return s
+}
+
+func (s *stage) hasEnded() bool { return s.then == nil || s.from.closed }
+
+func (s *stage) end(responder *endpoint, reason string) {
+	s.from.node.whenRunning(func() {
+		if s.hasEnded() {
+			return
+		}
+		if responder != nil && responder.closed {
+			responder, reason = nil, errReset.Error()
+		}
+		then := s.then
+		s.then = nil
+		s.from.net.world.cancel(s.timeout)
+		then(responder, reason)
+	})
+}
+
+func (s *stage) links(to *host) (forward, backward *link) {
+	return s.from.net.link(Link{s.from.node.name, to.node}), s.from.net.link(Link{to.node, s.from.node.name})
+}
+
+// exchange sends a segment to a host until a response returns. timeout returns the wait before each retransmission.
+func (s *stage) exchange(to *host, timeout func(retransmissions int) time.Duration, responded func()) {
+	net := s.from.net
+	forward, backward := s.links(to)
+	var send func(retransmissions int)
+	send = func(retransmissions int) {
+		sentAt := net.now()
+		cross := func(l *link, arrived func()) {
+			net.travel(l.drawLatency(core.Critical, nil), func() {
+				switch {
+				case s.hasEnded():
+				case to.state == hostUp && l.holds == 0 && l.carries():
+					arrived()
+				default:
+					net.after(sentAt+timeout(retransmissions)-net.now(), func() { send(retransmissions + 1) })
+				}
+			}, l)
+		}
+		cross(forward, func() { cross(backward, responded) })
+	}
+	send(0)
+}
+
+// connectAny requests connections from the addresses of a name, one after another, until one is accepted.
+func (e *endpoint) connectAny(hosts []*host, port int, deadline time.Duration, then func(*endpoint, string)) {
+	var resolved []string
+	for _, h := range hosts {
+		resolved = append(resolved, h.String())
+	}
+	order, tried, refused := e.order.Order(resolved, e.net.now()), 0, 0
+	s := e.beginStage(deadline, func(listener *endpoint, reason string) {
+		for _, address := range order[:tried] {
+			connected := listener != nil && listener.host.String() == address
+			e.order.Record(address, connected, e.net.now())
+			if connected {
+				break
+			}
+		}
+		then(listener, reason)
+	})
+	if len(hosts) == 0 {
+		s.end(nil, "the lookup of its name has failed")
+	}
+	var try func(i int)
+	try = func(i int) {
+		if s.hasEnded() || i != tried || i == len(order) {
+			return
+		}
+		tried++
+		to := hosts[slices.Index(resolved, order[i])]
+		s.exchange(to, func(n int) time.Duration { return tcptime.Backoff(tcptime.ConnectTimeout, n) }, func() {
+			if listener := e.net.addresses.find("tcp", joinAddress(to.node, port)); listener != nil {
+				s.end(listener, "")
+				return
+			}
+			refused++
+			if refused == len(order) {
+				s.end(nil, "connection refused")
+			}
+			try(tried)
+		})
+		if tried < len(order) {
+			e.net.after(peers.FallbackDelay, func() { try(i + 1) })
+		}
+	}
+	try(0)
+}
+
+// converse makes some round trips to the process behind a new connection. Its kernel cannot respond for it.
+func (e *endpoint) converse(listener *endpoint, trips int, then func(*endpoint, string)) {
+	s := e.beginStage(e.net.now()+e.net.config.DialTimeout, then)
+	forward, backward := s.links(listener.host)
+	timeout := func(retransmissions int) time.Duration {
+		first := forward.drawTimer(tcptime.FirstTimeout(forward.typicalLatency() + backward.typicalLatency()))
+		return tcptime.Backoff(first, max(retransmissions-1, 0)) // The first one is the loss probe.
+	}
+	var next func()
+	next = func() {
+		if trips == 0 || listener.closed {
+			s.end(listener, "")
+			return
+		}
+		trips--
+		listener.node.whenRunning(func() { s.exchange(listener.host, timeout, next) })
+	}
+	next()
+}

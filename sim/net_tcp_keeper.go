@@ -1,0 +1,137 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
+)
+
+// This file does on a realistic network what peers.Liveness decides, as transport/keeper.go does on a real one.
+
+// keeper watches one side of a connection for silence.
+type keeper struct {
+	liveness peers.Liveness
+	dialled  core.Address // empty if the peer has dialled
+	received peers.Traffic
+	sent     bool // since the last check
+	probing  bool // a probe has connected to the peer
+}
+
+// ticker checks the connections of an endpoint at an interval.
+type ticker struct {
+	ticket   ticket
+	endpoint *endpoint
+}
+
+func (t *ticker) start(e *endpoint) {
+	t.endpoint, t.ticket.callback = e, t
+	e.net.world.scheduleAt(&t.ticket, e.env.dueAfter(e.net.config.KeepAlive/peers.ChecksPerKeepAlive), netRank, 0)
+}
+
+func (t *ticker) fire() {
+	e := t.endpoint
+	if e.net.onlyPings() {
+		return // so that the run ends, or is reported as a deadlock
+	}
+	t.start(e)
+	if e.node.paused {
+		return
+	}
+	for _, side := range slices.Clone(e.inOrder) {
+		if side.other.endpoint != e && !side.noticed {
+			side.checkSilence()
+		}
+	}
+}
+
+// onlyPings reports whether nothing is scheduled that could wake a task.
+func (n *network) onlyPings() bool {
+	return len(n.world.readyQueue.ready) == 0 && !slices.ContainsFunc(n.world.schedule.items, func(it item) bool {
+		switch it.ticket.callback.(type) {
+		case *ticker, *frameInTransit:
+			return false
+		}
+		return it.gen == it.ticket.gen
+	})
+}
+
+func (e *conn) checkSilence() {
+	k := &e.keeper
+	action := k.liveness.Check(k.received, k.sent)
+	k.sent = false
+	switch action {
+	case peers.Wait:
+	case peers.Ping:
+		e.sendFrame(framePing)
+	case peers.Pong:
+		e.sendFrame(framePong)
+	case peers.Probe, peers.ProbeName:
+		e.probe(action == peers.ProbeName)
+	case peers.GiveUp:
+		e.giveUp("gives up a silent connection")
+	}
+}
+
+// giveUp closes the connection. Its kernel still retransmits what was sent.
+func (e *conn) giveUp(why string) {
+	e.endpoint.net.traceLink(e.link.key, why)
+	e.breakConnection(loseNone, loseNone)
+	e.sendFrame(frameEnd)
+	e.notice()
+}
+
+// probe tests whether the peer responds on a new connection.
+func (e *conn) probe(byName bool) {
+	k, from, pongs := &e.keeper, e.endpoint, e.keeper.received.Pongs
+	deadline := from.net.now() + peers.ProbeTimeout(from.net.config.KeepAlive)
+	connect := func(hosts []*host) {
+		from.connectAny(hosts, portOf(k.dialled), deadline, func(listener *endpoint, _ string) {
+			if listener != nil && !k.probing {
+				e.replaceIfStuck(listener, pongs)
+			}
+		})
+	}
+	switch {
+	case k.probing:
+	case byName:
+		from.lookUp(hostOf(k.dialled), connect)
+	default:
+		connect([]*host{e.other.endpoint.host})
+	}
+}
+
+// replaceIfStuck dials again if a listener responds to a probe, while the connection stays at a number of pongs.
+func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
+	k, from, connected := &e.keeper, e.endpoint, e.endpoint.net.now()
+	replace := func() {
+		k.probing = false
+		if !e.noticed && k.received.Pongs == pongs {
+			e.giveUp("replaces a silent connection")
+			if from.connectionTo(k.dialled) == nil {
+				from.dial(k.dialled, listener.host)
+			}
+		}
+	}
+	k.probing = true
+	from.converse(listener, 1, func(responder *endpoint, _ string) {
+		if responder == nil {
+			k.probing = false
+			return
+		}
+		grace := peers.ProbeGrace(from.net.config.KeepAlive, from.net.now()-connected)
+		from.net.after(grace, func() { from.node.whenRunning(replace) })
+	})
+}
+
+// Redial implements peers.Redialer. Only on a realistic network can the next dial reach another node.
+func (e *endpoint) Redial(to core.Address) {
+	e.env.checkAlive()
+	if !e.net.config.Realistic || e.peers == nil {
+		return
+	}
+	e.net.world.touch(touchedNetwork)
+	if side := e.connectionTo(to); side != nil {
+		side.giveUp("closes a connection to dial again")
+	}
+}
