@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -82,9 +81,8 @@ const (
 
 // aimedFault is a fault, and for how long it lasts.
 type aimedFault struct {
-	kind     aimedKind
-	lasts    time.Duration
-	recovery time.Duration // replaces the time to settle, for an incident
+	kind  aimedKind
+	lasts time.Duration
 }
 
 // aimer injects faults one after another, each at its moment.
@@ -206,36 +204,37 @@ func (a *aimer) inject(f aimedFault, near place) {
 	}
 	switch f.kind {
 	case crashGate, stopGate:
-		a.restart(gate, f.kind == stopGate, f.lasts, a.begin(f, ""))
+		a.restart(gate, f.kind == stopGate, f.lasts, a.begin(""))
 	case gateAway:
+		a.mayLose = true
 		for _, name := range a.audit.Shape.GateNames() {
-			a.restart(name, false, f.lasts, a.begin(f, ""))
+			a.restart(name, false, f.lasts, a.begin(""))
 		}
 	case diskFull:
-		a.fillDisk(f.lasts, a.begin(f, ""))
+		a.fillDisk(f.lasts, a.begin(""))
 	case crashManager, stopManager:
-		a.restart(manager, f.kind == stopManager, f.lasts, a.begin(f, ""))
+		a.restart(manager, f.kind == stopManager, f.lasts, a.begin(""))
 	case crashWorker, stopWorker:
-		a.restart(worker, f.kind == stopWorker, f.lasts, a.begin(f, worker))
+		a.restart(worker, f.kind == stopWorker, f.lasts, a.begin(worker))
 	case isolateWorker:
-		a.hold(f.lasts, a.begin(f, worker), sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker})
+		a.hold(f.lasts, a.begin(worker), sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker})
 	case crashSender:
 		a.crashPeer(f, a.link.From)
 	case crashReceiver:
 		a.crashPeer(f, a.link.To)
 	case loseMethod:
-		a.lose(a.link, a.method, f.lasts, a.begin(f, worker))
+		a.lose(a.link, a.method, f.lasts, a.begin(worker))
 	case isolateManager:
-		a.hold(f.lasts, a.begin(f, worker), sim.Link{From: gate, To: manager}, sim.Link{From: manager, To: gate})
+		a.hold(f.lasts, a.begin(worker), sim.Link{From: gate, To: manager}, sim.Link{From: manager, To: gate})
 	case rejectAll:
-		healed := a.begin(f, "")
+		healed := a.begin("")
 		a.generated.overloads++
 		a.World.After(f.lasts, "relief", func() {
 			a.generated.overloads--
 			healed()
 		})
 	case delayClass:
-		a.delay(f.lasts, a.begin(f, ""))
+		a.delay(f.lasts, a.begin(""))
 	case cutLink, holdLink:
 		link := check.Draw(a.Run, a.label()+" affects", sim.Link{From: gate, To: manager},
 			sim.Link{From: manager, To: gate}, sim.Link{From: manager, To: worker}, sim.Link{From: worker, To: manager},
@@ -244,7 +243,7 @@ func (a *aimer) inject(f aimedFault, near place) {
 			a.World.Cut(link.From, link.To)
 			f.lasts = 0
 		}
-		a.hold(f.lasts, a.begin(f, ""), link)
+		a.hold(f.lasts, a.begin(""), link)
 	case userActs:
 		a.generated.actNow(a.label(), cancelNow, setRate, pauseLoad)
 	case userCancels:
@@ -262,16 +261,16 @@ func (a *aimer) inject(f aimedFault, near place) {
 func (a *aimer) crashPeer(f aimedFault, name string) {
 	if name != topo.Client(0) {
 		a.mayLose = a.mayLose || name[0] == 'w'
-		a.restart(name, false, f.lasts, a.begin(f, ""))
+		a.restart(name, false, f.lasts, a.begin(""))
 	}
 }
 
 // begin tells the audit of a fault, by which a worker may fail. The caller calls healed when the fault is over.
-func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
+func (a *aimer) begin(worker string) (healed func()) {
 	a.open, a.unsettled = a.open+1, a.unsettled+1
-	a.mayLose = a.mayLose || worker != "" || f.kind == gateAway
+	a.mayLose = a.mayLose || worker != ""
 	a.audit.Disturbed = a.World.Now() + time.Hour
-	recovered := a.audit.Model.Disturb(worker)
+	a.audit.Model.Disturb(worker)
 	return func() {
 		a.open--
 		if a.open == 0 {
@@ -281,10 +280,9 @@ func (a *aimer) begin(f aimedFault, worker string) (healed func()) {
 		if a.mayLose {
 			settle += a.audit.LossTime()
 		}
-		a.World.After(cmp.Or(f.recovery, settle), "recovered", func() {
+		a.World.After(settle, "recovered", func() {
 			a.unsettled--
 			a.mayLose = a.mayLose && a.unsettled > 0
-			recovered()
 		})
 	}
 }

@@ -104,7 +104,7 @@ func (a *aimer) hinder(label string, long []time.Duration) sim.Verdict {
 // delayPacket delays a packet, or loses it if the delay is 0.
 func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
 	a.delayed = delay
-	a.World.After(delay, "delivered", a.begin(aimedFault{}, ""))
+	a.World.After(delay, "delivered", a.begin(""))
 	if delay == 0 {
 		return sim.DropPacket()
 	}

@@ -95,7 +95,7 @@ func mayDiffer() []string {
 		"gate.Config", "manager.Config", "worker.Config", "gate.counters", "manager.counters", "worker.counters",
 		"rpc.counters", "worker.requests", "store.Leader", "job.Manager", "job.ManagerProfile",
 		// What only the rules of a role need.
-		"gate.rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
+		"gate.rules", "queue.Rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
 		// Memory that is used again.
 		"core.Mailbox.items", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
 		"worker.Worker.encoded",

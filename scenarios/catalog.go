@@ -1,6 +1,10 @@
 package scenarios
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+)
 
 // All returns every scenario.
 func All() []*Scenario {
@@ -51,10 +55,8 @@ func All() []*Scenario {
 
 // InvariantNames lists all invariants by name.
 func InvariantNames() (names []string) {
-	for _, one := range Invariants(newStage(nil, Shape{}, nil)) {
-		if name := one.Name(); name != "truth" {
-			names = append(names, name)
-		}
+	for _, d := range slices.Concat(invariant.Definitions(), invariant.OfTheGate()) {
+		names = append(names, d.Name)
 	}
 	return names
 }

@@ -63,10 +63,11 @@ Every simulated run ends in the same way. The faults stop, and servers that are 
 the cluster must **settle**: its nodes hear from each other, each job has ended, its clients know that, and no load
 runs. Then a probe job on all cores, of up to eight workers in each datacenter, must complete.
 
-Invariants about time give the cluster four retries after its last fault. A retry is the timeout of a call and the
-longest wait before the next one. That gives 28 s by default, and 3.2 s in the generated scenarios about recovery.
-Several gates add one and a half leases, and a lost worker adds the time until it has certainly stopped. After mere
-crashes, the load of a cancelled job must stop sooner.
+No bound of time applies to the cluster while a fault lasts, and the reference model checks exact times only until the
+first interruption. After the last fault, whatever it was, invariants about time give the cluster four retries. A retry
+is the timeout of a call and the longest wait before the next one. That gives 28 s by default, and 3.2 s in the
+generated scenarios about recovery. Several gates add one and a half leases, and a lost worker adds the time until it
+has certainly stopped.
 
 Each family names the three invariants that it tests most, and each scenario the faults that are injected besides
 the faults of its script.
@@ -104,7 +105,7 @@ never taken.
 func Document(all []*Scenario, mutants func(id string) []string) string {
 	var b strings.Builder
 	b.WriteString(preface)
-	for _, d := range invariant.Definitions() {
+	for _, d := range slices.Concat(invariant.Definitions(), invariant.OfTheGate()) {
 		if d.Applies != "" {
 			d.Rule += " It applies " + d.Applies + "."
 		}

@@ -141,7 +141,7 @@ func (a *generatedClient) play() {
 		a.Run.Reached("a late worker ran load")
 	}
 	a.waitForRemoval(a.env)
-	for a.audit.Model.IsRecovering() || a.acting > 0 { // The checks at the end are about a cluster that has settled.
+	for a.World.Now() < a.audit.Disturbed || a.acting > 0 { // The ending would cut a fault or an action short.
 		a.sleep(a.env, time.Second)
 	}
 }

@@ -158,7 +158,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
-			b.World.After(siteDelay, "site", b.aimer.begin(aimedFault{}, ""))
+			b.World.After(siteDelay, "site", b.aimer.begin(""))
 		},
 	}
 	var waiting []func(core.Event) bool
@@ -187,7 +187,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 func (b *burst) slowDisk() {
 	b.audit.Disk.Faults.Latency = siteDelay
 	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
-	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(aimedFault{}, ""))
+	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(""))
 }
 
 // cause causes a change near a node.

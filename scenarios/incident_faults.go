@@ -64,15 +64,6 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	r.World.After(f.From+near, "aim", func() { r.release(a) })
 }
 
-// beginFault is aimer.begin, with the time that the script's cluster takes to recover.
-func (r *incidentRun) beginFault(worker string, kind aimedKind) (healed func()) {
-	recovery := incidentReconnect
-	if len(r.victims) > 0 || worker != "" { // a new manager waits for a lost worker anew
-		recovery += (r.script.Dead + r.script.Grace) * 11 / 10
-	}
-	return r.begin(aimedFault{kind: kind, recovery: recovery}, worker)
-}
-
 func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {
 	if f.Permanent {
 		lasts = forGood
@@ -91,20 +82,20 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 	case f.IsLevel():
 		r.raiseLevel(f.Kind, lasts)
 	case f.Kind == incident.LedgerFailed:
-		healed := r.beginFault("", crashGate)
+		healed := r.begin("")
 		r.Host.Workload(topo.Client(0), label, func(env core.Env) {
 			r.failLedger(env, lasts)
 			healed()
 		})
 	case f.Kind == incident.GateStalled:
-		r.pause(gate, lasts, r.beginFault("", crashGate))
+		r.pause(gate, lasts, r.begin(""))
 	case f.Kind == incident.GateReplaced && r.Shape.Gates > 0:
 		r.takeDownStandbys(f, gate, r.audit.Shape.GateNames(), lasts)
 		r.silence(f, label, gate, []string{topo.Ledger}, lasts)
 	case f.Kind == incident.GateReplaced, f.Kind == incident.GateLost:
-		r.takeDown(gate, f.Graceful, lasts, r.beginFault("", crashGate))
+		r.takeDown(gate, f.Graceful, lasts, r.begin(""))
 	case f.Kind == incident.ManagerRestarted:
-		r.takeDown(manager, f.Graceful, lasts, r.beginFault("", crashManager))
+		r.takeDown(manager, f.Graceful, lasts, r.begin(""))
 	default:
 		r.takeDownStandbys(f, manager, r.audit.Shape.ManagersOf(datacenter), lasts)
 		r.silence(f, label, manager, r.audit.Shape.GateNames(), lasts)
@@ -115,7 +106,7 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 // so the fault lasts until they do by themselves.
 func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter time.Duration) {
 	for _, node := range nodes {
-		healed := r.beginFault("", crashManager)
+		healed := r.begin("")
 		r.takeDown(node, f.Graceful, forGood, func() { r.World.After(stopsAfter, "load stopped", healed) })
 	}
 }
@@ -134,7 +125,7 @@ func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, hea
 // returns after that.
 func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []string, lasts time.Duration) {
 	const crash, pause, partition = "a crash", "a pause", "a partition"
-	healed, how := r.beginFault("", crashManager), crash
+	healed, how := r.begin(""), crash
 	switch {
 	case f.Graceful:
 	case f.Kind == incident.ManagerSilent:
@@ -166,7 +157,7 @@ func (r *incidentRun) pause(node string, lasts time.Duration, healed func()) {
 func (r *incidentRun) takeDownStandbys(f incidents.Fault, leader string, nodes []string, lasts time.Duration) {
 	for _, node := range nodes {
 		if f.Standbys && node != leader {
-			r.takeDown(node, false, lasts, r.beginFault("", crashManager))
+			r.takeDown(node, false, lasts, r.begin(""))
 		}
 	}
 }
@@ -183,7 +174,7 @@ func (r *incidentRun) separate(node string, peers []string, lasts time.Duration,
 // raiseLevel puts pressure on the first datacenter, whose manager looks at that once a heartbeat.
 func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	fill := map[incident.Kind]float64{incident.Throttle: 0.75, incident.Batch: 0.9, incident.Reject: 1}[level]
-	healed := r.beginFault("", rejectAll)
+	healed := r.begin("")
 	r.fills = append(r.fills, fill)
 	r.World.After(max(lasts, r.script.Heartbeat), "relief", func() {
 		i := slices.Index(r.fills, fill)

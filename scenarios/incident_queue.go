@@ -15,7 +15,7 @@ func (r *incidentRun) withholdCores() {
 		return
 	}
 	r.World.After(0, "no cores", func() {
-		healed := r.beginFault("", crashWorker)
+		healed := r.begin("")
 		for _, worker := range r.workersOf(0) {
 			r.World.Node(worker).Crash()
 		}

@@ -128,12 +128,11 @@ func remainderWaits() *Scenario {
 				spec.ResultWait = 20 * time.Second
 				session := s.mustSubmit(env, c, spec)
 				s.sleep(env, time.Second)
-				recovered := s.audit.Model.Disturb(worker.Name())
+				s.audit.Model.Disturb(worker.Name())
 				s.disturb(env, func() {
 					worker.Crash()
 					s.sleep(env, 3*time.Second)
 				})
-				recovered()
 				switch check.Draw(s.Run, "then", "it is cancelled", "nothing happens", "the worker returns") {
 				case "it is cancelled":
 					s.cancelUntilAnswered(env, c, session.Job())

@@ -83,6 +83,14 @@ func (r *nodeRules) Assert(holds bool, name string) {
 	}
 }
 
+// AssertAs is Assert for a rule of a role whose failures keep the key of a released invariant.
+func (r *nodeRules) AssertAs(key string, holds bool, name string) {
+	if !holds && r.ctx.Err() == nil {
+		r.env.world.Fail(key, fmt.Sprintf("sim: the rule %q does not hold in step %d, of %s: at %s",
+			name, r.env.world.step, r.env.lane().Name(), describeCalls(callers())))
+	}
+}
+
 func (r *nodeRules) Owe(o core.Obligation) {
 	if o.Name == "" || o.Done == nil {
 		r.env.world.Fail(KeyConfig, "sim: an obligation needs Name and Done"+inBrackets(callerOutside()))

@@ -126,6 +126,7 @@ func (t *term) create(plan *job.Plan) (*driver, error) {
 	t.accepted++
 	t.keys.add(store.KeyOf(d.ID, plan), t.env.Now())
 	t.add(d, j)
+	t.rules.accepted(d)
 	t.refreshLevels(t.env.Now())
 	return d, nil
 }

@@ -2,9 +2,11 @@ package gate
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
+	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
 	"github.com/windtunnel/windtunnel/core/internal/duty"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -14,16 +16,21 @@ import (
 // rules are the invariants of a term. They are nil in production.
 type rules struct {
 	core.Rules
+	duty.Keyed
 	t *term
 
-	granted protocol.NextAttempt // the latest request for which a successor was opened
+	config    Config               // as the term began
+	lastOrder uint64               // of the job that was accepted last
+	granted   protocol.NextAttempt // the latest request for which a successor was opened
 }
 
 func newRules(t *term) *rules {
-	r := &rules{Rules: core.NewRules(t.ctx, t.env, t.upkeep), t: t}
+	r := &rules{Rules: core.NewRules(t.ctx, t.env, t.upkeep), t: t, config: t.config}
 	if r.Rules == nil {
 		return nil
 	}
+	r.Keyed = r.Rules.(duty.Keyed)
+	t.queue.Rules = &queue.Rules{Keyed: r.Keyed}
 	t.node.Observe(&duty.Calls{Clock: t.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding})
 	r.AllowSpuriousWakeUps()
 	r.AfterStep(r.check)
@@ -40,6 +47,20 @@ func (r *rules) check() {
 	if at, expires := t.members.nextExpiry(t.env.Now()); expires {
 		r.Assert(r.WakesBy(at), "a timer expires the level of a silent manager")
 	}
+}
+
+// accepted checks the newest job. Restored jobs may exceed limits that were lowered.
+func (r *rules) accepted(d *driver) {
+	if r == nil {
+		return
+	}
+	t := r.t
+	r.AssertAs("bounded", t.budgets.active <= r.config.ActiveJobs && len(t.order) <= r.config.Jobs,
+		"a gate accepts no more jobs than its configuration allows")
+	isLater := func(other *driver) bool { return other != d && other.Order >= d.Order }
+	r.AssertAs("as submitted", d.Order > r.lastOrder && !slices.ContainsFunc(t.order, isLater),
+		"jobs are numbered in the order of their acceptance")
+	r.lastOrder = d.Order
 }
 
 func (r *rules) calling(c duty.Call) {

@@ -18,10 +18,9 @@ import (
 // invariants go by the gate's statements: that a job begins in its turn means little if the gate has forgotten whose
 // turn it is.
 //
-// A job has the priority, datacenters, limits and targets of its specification, and belongs to who submitted it. One
-// whose submission was answered before the submission of another was sent has a lower order. Workflows do not run for
-// longer than the job's deadline, with the extensions that the gate has granted. Time in which the job only waits in
-// the queue does not count.
+// A job has the priority, datacenters, limits and targets of its specification, and belongs to who submitted it.
+// Workflows do not run for longer than the job's deadline, with the extensions that the gate has granted. Time in which
+// the job only waits in the queue does not count.
 type asSubmitted struct {
 	timing
 	audit *Audit
@@ -33,22 +32,17 @@ type submittedJob struct {
 	job    string
 	client string
 	spec   protocol.JobSpec
-	// began is when the first submission under its key began, and answered when the first one was answered that made
-	// the job, or found it.
-	began, answered time.Duration
 }
 
 // statedJob is what the gate and the workers state of a job.
 type statedJob struct {
 	job        string
-	gate       life
 	planned    *fact.Planned
 	queued     *fact.StartQueued
 	shared     *bool     // it shares its targets; nil: it has taken none
 	running    int       // workflows
 	load       stopwatch // since the load of the last workflow began, while any is running
 	extensions uint32
-	ended      time.Duration
 	took       time.Duration // the longest time that load measured, without the delays of the gate
 	state      protocol.JobState
 }
@@ -62,8 +56,7 @@ func (c *asSubmitted) Name() string { return AsSubmitted }
 func (c *asSubmitted) Observe(o check.Observation) error {
 	switch f := o.Event.(type) {
 	case fact.Planned:
-		j := c.job(f.Job)
-		j.planned, j.gate = &f, life{o.Node, o.Incarnation}
+		c.job(f.Job).planned = &f
 	case fact.StartQueued:
 		c.job(f.Job).queued = &f
 	case fact.StartBegan:
@@ -82,7 +75,7 @@ func (c *asSubmitted) Observe(o check.Observation) error {
 		c.job(f.Job).extensions++
 	case fact.State:
 		if j := c.job(f.Job); f.To.Terminal() {
-			j.state, j.ended = f.To, o.At
+			j.state = f.To
 			c.stopLoad(j, o.At)
 		}
 	}
@@ -130,7 +123,7 @@ func (c *asSubmitted) End() error {
 			return err
 		}
 	}
-	return c.checkOrder(all)
+	return nil
 }
 
 func (c *asSubmitted) checkStated(s *submittedJob, j *statedJob) error {
@@ -179,68 +172,19 @@ func (c *asSubmitted) checkDeadline(spec *protocol.JobSpec, j *statedJob) error 
 // deadlineSlack is for the tasks of the gate to notice that a deadline has passed.
 const deadlineSlack = 2 * time.Second
 
-// checkOrder checks the order of jobs that the same gate accepted, or one that continues its jobs.
-func (c *asSubmitted) checkOrder(all []submittedJob) error {
-	if !c.measured() {
-		return nil
-	}
-	for _, a := range all {
-		for _, b := range all {
-			first, second := c.jobs.find(a.job), c.jobs.find(b.job)
-			if a.answered >= b.began || first == nil || second == nil || first.queued == nil || second.queued == nil ||
-				first.gate != second.gate && !c.audit.Shape.Durable() {
-				continue
-			}
-			if first.gate != second.gate && first.state.Terminal() && first.ended < b.answered {
-				continue // the next gate counts on from the jobs that it still has
-			}
-			if first.queued.Order >= second.queued.Order {
-				return fmt.Errorf("job %s has order %d, and its client had its answer before job %s was submitted, "+
-					"which has %d", a.job, first.queued.Order, b.job, second.queued.Order)
-			}
-		}
-	}
-	return nil
-}
-
-// submissions are those that were answered, and when the first one under each key began.
-type submissions struct {
-	began orderedMap[string, time.Duration]
-	all   []submittedJob
-}
-
-// elapsed returns the virtual time; 0 over TCP.
-func (a *Audit) elapsed() time.Duration {
-	if a.World == nil {
-		return 0
-	}
-	return a.World.Now()
-}
-
-// submitting records that a submission begins.
-func (a *Audit) submitting(key string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.submissions.began.find(key) == nil {
-		*a.submissions.began.get(key) = a.elapsed()
-	}
-}
-
 // submitted records the answer to a submission.
 func (a *Audit) submitted(by *client.Client, job string, spec protocol.JobSpec) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	node := a.clients[by]
-	if slices.ContainsFunc(a.submissions.all, func(other submittedJob) bool { return other.job == job }) {
+	if slices.ContainsFunc(a.submissions, func(other submittedJob) bool { return other.job == job }) {
 		return
 	}
-	a.submissions.all = append(a.submissions.all, submittedJob{
-		job: job, client: node, spec: spec, began: *a.submissions.began.get(spec.Name), answered: a.elapsed(),
-	})
+	a.submissions = append(a.submissions, submittedJob{job, node, spec})
 }
 
 func (a *Audit) allSubmissions() []submittedJob {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Clone(a.submissions.all)
+	return slices.Clone(a.submissions)
 }

@@ -53,14 +53,10 @@ func Definitions() []Definition {
 			"An accepted cancel stops the load and ends the job as CANCELLED, and all nodes agree on that."},
 		{DependenciesFirst, storedFacts, "",
 			"A workflow starts only after the workflows on which it depends have completed."},
-		{InTurn, leaderFacts, "",
-			"Waiting jobs start by priority, by their clients' turns and in the order of acceptance."},
 		{Together, leaderFacts, "",
 			"Workflows of a job that wait for the same workflows start at the same time."},
-		{Bounded, storedFacts, "",
-			"A gate accepts and keeps no more jobs than its configuration allows."},
 		{AsSubmitted, leaderFacts, "",
-			"A job has the owner, priority, datacenters and limits with which it was submitted."},
+			"A job has the owner, priority, order, datacenters and limits with which it was submitted."},
 		{JobRegistry, storedFacts, "unless a gate restarts without a ledger",
 			"Submissions, cancels and reads of a job's state are linearizable."},
 		{NoResidue, leaderFacts, "",
@@ -81,6 +77,14 @@ func Definitions() []Definition {
 			"A manager passes on a job's deadline as the same moment that it was given."},
 		{SameResult, storedFacts, "in mild runs",
 			"Each job completes and loses no worker, and each request is sent once and counted in its own window."},
+	}
+}
+
+// OfTheGate has the checks that are rules of the gate. Their failures have these names as keys.
+func OfTheGate() []Definition {
+	return []Definition{
+		{Name: InTurn, Rule: "Waiting jobs start by priority, by their clients' turns and in the order of acceptance."},
+		{Name: Bounded, Rule: "A gate accepts and keeps no more jobs than its configuration allows."},
 	}
 }
 

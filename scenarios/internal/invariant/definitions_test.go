@@ -2,7 +2,6 @@ package invariant
 
 import (
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -86,19 +85,12 @@ var violations = map[string]func(*plot){
 	OneKeyOneJob:      decides(accepted, fact.Accepted{Key: "k2", Job: "j1"}),
 	OneOutcome:        decides(accepted, fact.CancelTaken{Job: "j1", Accepted: true}),
 	DependenciesFirst: decides(fact.DependsOn{Job: "j1", Workflow: "wf", On: "a"}, fact.Opened{Stream: aStream}),
-	InTurn:            decides(fact.TargetTaken{Job: "j1", Target: "t"}, fact.TargetTaken{Job: "j2", Target: "t"}),
 	Together: func(p *plot) {
 		decides(fact.Opened{Stream: aStream})(p)
 		p.decide(fact.Opened{Stream: stats.Stream{Job: "j1", Workflow: "late", Attempt: 1}})
 	},
-	Bounded: func(p *plot) {
-		for n := range p.Gate.ActiveJobs + 1 {
-			job := strconv.Itoa(n)
-			p.note(p.gate, fact.Accepted{Job: job}, fact.Stored{Job: job}, fact.Saved{Job: job})
-		}
-	},
 	AsSubmitted: func(p *plot) {
-		p.submissions.all = append(p.submissions.all, submittedJob{"j1", "c1", protocol.JobSpec{Priority: 3}, 1, 2})
+		p.submissions = append(p.submissions, submittedJob{"j1", "c1", protocol.JobSpec{Priority: 3}})
 		p.decide(fact.StartQueued{Job: "j1"})
 	},
 	JobRegistry: func(p *plot) {
@@ -157,8 +149,8 @@ func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure 
 		gates := shape.GateNames()
 		p := &plot{Audit: NewAudit(r), gate: gates[len(gates)-1], envs: map[string]core.Env{}}
 		shape.Datacenters, shape.Workers = 1, 1
-		p.Shape, p.Mild, p.Gate.ActiveJobs = shape, true, 2
-		p.Watch(r.World(sim.Config{Stalls: sim.Quiet()}), nil)
+		p.Shape, p.Mild = shape, true
+		p.Watch(r.World(sim.Config{Stalls: sim.Quiet()}))
 		p.hold(slices.DeleteFunc(p.All(), func(i check.Invariant) bool { return i.Name() != name }))
 		for _, node := range append(shape.Servers(), "c1") {
 			p.World.AddNode(node, func(env core.Env) {

@@ -173,7 +173,6 @@ func (c *jobRegistry) End() error {
 // Register submits a job, with its name as the key, and records that in the key's history.
 func (a *Audit) Register(env core.Env, c *client.Client, spec protocol.JobSpec) (protocol.Submitted, error) {
 	defer a.registry.submitting(spec.Name)()
-	a.submitting(spec.Name)
 	op := a.registry.call(spec.Name, submit{})
 	job, err := a.Model.Submit(env.Context(), c, spec)
 	if err == nil {

@@ -188,8 +188,7 @@ func (c *noResidue) Scan() error {
 // awaitsWorkers reports whether a manager may still wait for workers since a given time: they may be silent until they
 // are considered dead. now is without the delays of the manager since then.
 func (c *noResidue) awaitsWorkers(since, now time.Duration) bool {
-	left := max(since, c.faultsEnd()) + drifted(c.givenUp()+c.retention+removalTime) - now
-	return left > 0 || left > -c.settle() && c.slowed()
+	return now < max(since, c.faultsEnd())+drifted(c.givenUp()+c.retention+removalTime)
 }
 
 // checkRemoved returns an error if a node still keeps something that it should have removed by now.
@@ -199,7 +198,7 @@ func (c *noResidue) checkRemoved(k *keeping, now time.Duration) error {
 		return nil
 	}
 	undelayed := now - (c.delayed(k.key.node) - k.since.delayed)
-	if k.key.node == topo.Gate && undelayed < c.writable()+drifted(c.retention+removalTime) {
+	if k.key.node == topo.Gate && undelayed < c.faultsEnd()+drifted(c.retention+removalTime) {
 		return nil // it keeps a job until the ledger has its end, and then its removal
 	}
 	if undelayed < k.due || k.workers && !k.forgotten && c.awaitsWorkers(k.since.at, undelayed) {

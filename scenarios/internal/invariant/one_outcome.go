@@ -9,7 +9,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -27,8 +26,6 @@ type oneOutcome struct {
 	jobs         orderedMap[string, outcome]
 	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
 	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
-	lost         uint64                         // messages that were sent on broken connections
-	lostAt       time.Duration                  // of the first release of load after the last of them
 }
 
 // outcome is what was decided about one job.
@@ -195,11 +192,6 @@ func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
 	return nil
 }
 
-const (
-	keepAlive         = 5 * time.Second // for which a connection stays half-open, by default
-	registrationRetry = 4 * time.Second // by default, a registration times out after 2 s and is repeated within 2 s
-)
-
 // release checks load of a job whose cancel was accepted. A worker that is separated from its manager, or whose
 // manager is separated from the gate, stops when it learns of the cancel. Other invariants check that case, until
 // the last fault has been over for long enough to notify every node.
@@ -207,22 +199,13 @@ func (c *oneOutcome) release(f *released, o check.Observation) error {
 	if !c.measured() {
 		return nil
 	}
-	if lost := c.audit.World.NetworkStats().Dropped[sim.DropBroken]; lost > c.lost {
-		c.lost, c.lostAt = lost, o.At
-	}
 	j := c.jobs.find(f.stream.Job)
 	if j == nil || !j.cancelled {
 		return nil
 	}
 	since := j.at
 	if lastFault := c.faultsEnd(); lastFault > 0 {
-		notified := lastFault + c.settle()
-		if c.audit.onlyCrashes { // No message is late then, so slow retries must not excuse load for that long.
-			lastLoss := min(c.lostAt, lastFault+keepAlive) // no fault explains a later one
-			noticed := lastFault + max(twoHeartbeats, 2*c.audit.managerHeartbeat())
-			notified = min(notified, max(noticed, lastLoss)+registrationRetry)
-		}
-		since = max(since, notified)
+		since = max(since, lastFault+c.settle())
 	}
 	bound := drifted(twoHeartbeats)
 	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {
@@ -245,7 +228,7 @@ func (c *oneOutcome) Scan() error {
 		if !j.cancelled || j.state.Terminal() || !c.isRunning(j.gate) {
 			continue
 		}
-		elapsed := now - max(j.at, c.writable()) - (c.delayed(j.gate.node) - j.delays[j.gate.node])
+		elapsed := now - max(j.at, c.faultsEnd()) - (c.delayed(j.gate.node) - j.delays[j.gate.node])
 		if elapsed > drifted(c.audit.Gate.CancelWait)+c.slack() {
 			return fmt.Errorf("job %s is %v, %v after its cancel was accepted", j.job, j.state, elapsed)
 		}

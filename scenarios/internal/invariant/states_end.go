@@ -96,7 +96,7 @@ func (c *statesEnd) findOverdue() error {
 			s.since = stopwatch{}
 		case s.since.at <= c.faultsEnd():
 			s.since = now
-		case took > drifted(s.within) && (took > drifted(s.within)+c.settle() || !c.slowed()):
+		case took > drifted(s.within):
 			return fmt.Errorf("%s: %s, for %v without a reason, and that must end within %v",
 				s.of.node, fmt.Sprintf(string(s.kind), s.subject), took, s.within)
 		}

@@ -14,14 +14,12 @@ func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
 		Priority: 3, Datacenters: []string{"dc-a"}, Deadline: 20 * time.Second, ResultWait: 5 * time.Second,
 		Extensions: 1, Extension: 4 * time.Second,
 	}
-	submitted := func(job, client string, began, answered time.Duration) history {
-		return history{func(s *Audit, _ func(check.Observation)) {
-			s.Shape.Certificates = true
-			s.submissions.all = append(s.submissions.all, submittedJob{job, client, spec, began, answered})
-		}}
-	}
-	queued := func(job string, order uint64, change func(*fact.StartQueued)) history {
-		f := fact.StartQueued{Job: job, Priority: 3, Order: order, Owner: "c1", Datacenters: []string{"dc-a"}}
+	first := history{func(s *Audit, _ func(check.Observation)) {
+		s.Shape.Certificates = true
+		s.submissions = append(s.submissions, submittedJob{"j1", "c1", spec})
+	}}
+	queued := func(change func(*fact.StartQueued)) history {
+		f := fact.StartQueued{Job: "j1", Priority: 3, Owner: "c1", Datacenters: []string{"dc-a"}}
 		change(&f)
 		return by("g1", 0, f)
 	}
@@ -36,25 +34,18 @@ func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
 		return by("g1", 2*time.Second+after, became(protocol.JobRunning, state))
 	}
 	extended := by("g1", 3*time.Second, fact.Extended{Job: "j1", By: time.Hour})
-	first, second := submitted("j1", "c1", 1, 2), submitted("j2", "c1", 3, 4)
 	historyTests{
-		{"all of it", []history{first, plans(20*time.Second, 5*time.Second), queued("j1", 1, same)}, ""},
-		{"another priority", []history{first, queued("j1", 1, func(f *fact.StartQueued) { f.Priority = 0 })},
+		{"all of it", []history{first, plans(20*time.Second, 5*time.Second), queued(same)}, ""},
+		{"another priority", []history{first, queued(func(f *fact.StartQueued) { f.Priority = 0 })},
 			"has priority 0, c1 submitted 3"},
-		{"another owner", []history{first, queued("j1", 1, func(f *fact.StartQueued) { f.Owner = "c2" })},
+		{"another owner", []history{first, queued(func(f *fact.StartQueued) { f.Owner = "c2" })},
 			`belongs to "c2", c1 submitted it`},
-		{"another place", []history{first, queued("j1", 1, func(f *fact.StartQueued) { f.Datacenters = nil })},
+		{"another place", []history{first, queued(func(f *fact.StartQueued) { f.Datacenters = nil })},
 			"runs in [], c1 submitted [dc-a]"},
 		{"a shared target", []history{first, by("g1", 0, fact.TargetTaken{Job: "j1", Target: "t", Shared: true})},
 			"shares its targets: true"},
 		{"more time", []history{first, plans(time.Hour, 5*time.Second)}, "a deadline of 1h0m0s, c1 submitted 20s"},
 		{"less patience", []history{first, plans(20*time.Second, 0)}, "waits 0s for results"},
-		{"in order", []history{first, second, queued("j1", 1, same), queued("j2", 2, same)}, ""},
-		{"out of order", []history{first, second, queued("j1", 2, same), queued("j2", 1, same)}, "job j1 has order 2"},
-		{"one order for two", []history{first, second, queued("j1", 2, same), queued("j2", 2, same)},
-			"job j1 has order 2"},
-		{"at the same time", []history{first, submitted("j2", "c1", 1, 4), queued("j1", 2, same),
-			queued("j2", 1, same)}, ""},
 		{"in time", []history{first, load, ends(20*time.Second, protocol.JobTimeout)}, ""},
 		{"too late", []history{first, load, ends(25*time.Second, protocol.JobTimeout)}, "was promised 20s"},
 		{"too late, with another workflow that waits", []history{first, load, by("g1", 27*time.Second, ran),

@@ -1,11 +1,9 @@
 package invariant
 
 import (
-	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
-	"github.com/windtunnel/windtunnel/sim"
 )
 
 // timing is what an invariant about durations needs to know about its World. Over TCP it is empty, and durations
@@ -18,8 +16,6 @@ type timing struct {
 	isRunning func(life) bool
 	faultsEnd func() time.Duration // when the last fault of the run ends
 	settle    func() time.Duration // see Audit.SettleTime
-	writable  func() time.Duration // since when the ledger can be written again, after outages by the script
-	slowed    func() bool          // whether links were slow: their last packets arrive long after the last fault
 }
 
 // timing returns the Audit's timing.
@@ -44,17 +40,6 @@ func (a *Audit) timing() timing {
 		now: a.World.Now, settle: a.SettleTime,
 		isRunning: func(l life) bool { return a.nodeOf(l) != nil },
 		faultsEnd: func() time.Duration { return max(a.World.FaultsEnd(), a.Disturbed) },
-		writable: func() time.Duration {
-			if !a.Model.LedgerFailed() {
-				return 0
-			}
-			return a.Disturbed
-		},
-		slowed: func() bool {
-			return slices.ContainsFunc(a.World.FaultCounts(), func(f sim.FaultCount) bool {
-				return f.Kind == sim.FaultSlowLink && f.Injected > 0
-			})
-		},
 	}
 }
 

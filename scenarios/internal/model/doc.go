@@ -3,7 +3,7 @@
 //
 // It knows nothing of how the roles work, and trusts no count that they note. Its inputs are what clients requested and
 // were told (calls.go), what the target received (target.go), what was written to the ledger (ledger.go), and the
-// faults (faults.go, episodes.go). At the end of a run, it compares them:
+// faults (faults.go). At the end of a run, it compares them:
 //
 //	requests.go   the target received what was submitted: content, numbers and times, also after a change
 //	result.go     every field of a result follows from the specification and from what the target received

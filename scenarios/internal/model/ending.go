@@ -61,7 +61,7 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 		return nil
 	}
 	wait := j.maxWait(false)
-	if !j.faults.losesNothing() || j.mayWaitForNodes() || j.faults.disturbed(0, never) >= j.maxWait(true) {
+	if !j.faults.isCalm() || j.mayWaitForNodes() {
 		wait = min(wait, j.maxWait(true))
 	}
 	return between("its wait", end.Waited, wait, never)

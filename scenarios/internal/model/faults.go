@@ -17,17 +17,17 @@ type faults struct {
 	world  *sim.World           // nil over TCP
 	settle func() time.Duration // how long after a fault the cluster is where it would be without it
 
-	declared   bool // the script does nothing to the cluster that the model is not told
-	aimed      bool // and tells it of these as episodes
-	episodes   []*episode
-	pressure   bool // a manager has an external source of backpressure
-	outages    int  // of the ledger
-	boots      []boot
-	epoch      stats.Time    // of the gate's wall clock when the run began
-	silence    time.Duration // for which a worker may run load without a response, at most
-	delays     []delay
-	inEpisodes time.Duration   // the part of all delays that is not in delays: no time counts twice
-	down       map[string]bool // nodes, at the last sample
+	declared  bool          // the script does nothing to the cluster that the model is not told
+	aimed     bool          // and calls Disturb for each fault
+	calmUntil time.Duration // the first such call, or never. No time counts after it.
+	failed    []string      // the workers of these calls
+	pressure  bool          // a manager has an external source of backpressure
+	outages   int           // of the ledger
+	boots     []boot
+	epoch     stats.Time    // of the gate's wall clock when the run began
+	silence   time.Duration // for which a worker may run load without a response, at most
+	delays    []delay
+	down      map[string]bool // nodes, at the last sample
 
 	joined                     []string // datacenters, as their first managers have registered
 	lastJoined                 time.Duration
@@ -47,8 +47,8 @@ const (
 	calm                          // no fault at all
 	workersCrashed                // and nothing else
 	gateAway                      // a gate could not write its ledger, or crashed with one, and nothing else
-	interrupted                   // only episodes that must be hidden completely
-	workersFailed                 // these, and episodes in which workers fail
+	interrupted                   // only interruptions, which must be hidden completely
+	workersFailed                 // these, and failures of workers
 )
 
 type boot struct {
@@ -62,21 +62,31 @@ type delay struct{ at, sum time.Duration }
 // Watch tells the model its World. declared means that the script injects no faults by itself.
 func (m *Model) Watch(world *sim.World, declared bool, settle func() time.Duration) {
 	m.faults.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
-	m.faults.settle, m.terms = settle, map[string]uint64{}
+	m.faults.settle, m.faults.calmUntil, m.terms = settle, never, map[string]uint64{}
 	world.Every(256, m.faults.sample)
 }
 
 // Declare promises that the script tells the model of every fault that it injects, other than crashes.
 func (m *Model) Declare() { m.faults.declared = true }
 
+// ExpectRecovery promises that the script tells the model of every fault, by Disturb.
+func (m *Model) ExpectRecovery() { m.faults.declared, m.faults.aimed = true, true }
+
+// Disturb records that a worker crashes, leaves, or is cut off. Without a worker it records an interruption, which
+// retries, the ledger and adoption must hide completely: it may only cost time.
+func (m *Model) Disturb(worker string) {
+	m.locked(func() {
+		if f := &m.faults; f.aimed {
+			f.calmUntil = min(f.calmUntil, f.now())
+			if worker != "" {
+				f.failed = append(f.failed, worker)
+			}
+		}
+	})
+}
+
 // LedgerFails records an outage of the ledger.
 func (m *Model) LedgerFails() { m.locked(func() { m.faults.outages++ }) }
-
-// LedgerFailed reports whether the ledger has had an outage.
-func (m *Model) LedgerFailed() (failed bool) {
-	m.locked(func() { failed = m.faults.outages > 0 })
-	return failed
-}
 
 // Booted records that a process of a gate, manager or worker begins.
 func (m *Model) Booted(node string, env core.Env) {
@@ -113,27 +123,23 @@ func (f *faults) sample() {
 		d.sum += node.Delayed()
 		f.down[node.Name()] = !node.Up() || f.aimed && !node.HasTasks()
 	}
-	if n := len(f.delays); n > 0 && f.isRecovering() {
-		f.inEpisodes = d.sum - f.delays[n-1].sum
-	}
-	d.sum -= f.inEpisodes
 	f.delays = append(f.delays, d)
 }
 
 // maxStall is how late a task may be. That is counted when it begins.
 const maxStall = 100 * time.Millisecond
 
-// took returns the time from one moment to another without the delays of all nodes, and without episodes. It errs on
-// the short side.
+// took returns the time from one moment to another without the delays of all nodes, as long as the run was calm. It
+// errs on the short side.
 func (f *faults) took(from, to time.Duration) time.Duration {
+	from, to = min(from, f.calmUntil), min(to, f.calmUntil)
 	all, before := f.delays, time.Duration(0)
 	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from-maxStall })
 	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > to })
 	if first > 0 {
 		before = all[first-1].sum
 	}
-	// A stall that an episode has counted may reach beyond it.
-	return to - from - max(all[last].sum-before, 0) - f.disturbed(from-maxStall, to+maxStall)
+	return to - from - max(all[last].sum-before, 0)
 }
 
 // settleFaults decides which kind of run it was.
@@ -160,9 +166,9 @@ func (m *Model) settleFaults() {
 	f.gateRestarted = f.gateRestarted || crashed['g']
 	away := crashed['g'] || f.outages > 0
 	switch {
-	case f.aimed && !other && (len(f.episodes) > 0 || m.shape.Gates+m.shape.Standbys > 0):
+	case f.aimed && !other && (f.calmUntil != never || m.shape.Gates+m.shape.Standbys > 0):
 		f.kind = interrupted
-		if slices.ContainsFunc(f.episodes, func(e *episode) bool { return e.worker != "" }) {
+		if len(f.failed) > 0 {
 			f.kind = workersFailed
 		}
 	case other || crashed['m'] || nodes != 1+m.shape.Datacenters*(1+m.shape.Workers):
@@ -193,6 +199,14 @@ const (
 )
 
 func (f *faults) isCalm() bool { return f.kind == calm }
+
+// losesNothing reports whether the run had no faults, or only interruptions.
+func (f *faults) losesNothing() bool { return f.isCalm() || f.kind == interrupted }
+
+// isUndisturbed reports whether no fault can have affected a call.
+func (f *faults) isUndisturbed(c *call) bool {
+	return f.isCalm() || f.losesNothing() && c.ended < f.calmUntil
+}
 
 // hasSteadyClock reports whether the clock of every job has followed the time, but for its drift. After a restart, it
 // continues by the gate's wall clock.

@@ -91,9 +91,9 @@ func checkLostAll(r *protocol.JobResult, w *protocol.WorkflowResult) error {
 // firstBoot is by when all nodes have booted; faults come later.
 const firstBoot = 400 * time.Millisecond
 
-// hasCrashed reports whether the process of a node that ran at some time has ended.
-func (f *faults) hasCrashed(node string, at time.Duration) bool {
-	return f.down[node] || f.bootedIn(node, at, never)
+// hasFailed reports whether anything has happened to a worker since a time.
+func (f *faults) hasFailed(node string, since time.Duration) bool {
+	return f.down[node] || f.bootedIn(node, since, never) || slices.Contains(f.failed, node)
 }
 
 // closedAt returns when an attempt was closed, by its job's clock.
@@ -139,7 +139,7 @@ func (j *job) checkBound(l *protocol.LostStream) error {
 
 // before returns the latest time from which d, and the delays of nodes, have passed until a given one.
 func (f *faults) before(at, d time.Duration) time.Duration {
-	from := at - d
+	from := min(at, f.calmUntil) - d
 	for from > 0 && f.took(from, at) < d {
 		from -= engineStep
 	}
@@ -150,8 +150,8 @@ func (f *faults) before(at, d time.Duration) time.Duration {
 func (j *job) checkSuccessor(r *protocol.JobResult, l *protocol.LostStream) error {
 	a := j.model.running[l.Stream]
 	mustContinue := r.State == protocol.JobCompleted
-	if !j.faults.onlyWorkersFail() || a == nil || j.spec.LostWorkers != protocol.LostRedispatch || !mustContinue ||
-		len(j.changes) > 0 || a.Plan.Closed || errors.Is(a.err, load.ErrBroken) {
+	if j.faults.kind != workersCrashed || a == nil || j.spec.LostWorkers != protocol.LostRedispatch ||
+		!mustContinue || len(j.changes) > 0 || a.Plan.Closed || errors.Is(a.err, load.ErrBroken) {
 		return nil
 	}
 	dc := slices.Index(j.model.datacenters(), l.Stream.Datacenter)
@@ -161,10 +161,7 @@ func (j *job) checkSuccessor(r *protocol.JobResult, l *protocol.LostStream) erro
 	}
 	next := l.Stream
 	next.Attempt++
-	mayStart := j.faults.closedAt(l)
-	if !j.faults.recovers() { // otherwise the episode has that time
-		mayStart += j.faults.silence + j.faults.silence/10
-	}
+	mayStart := j.faults.closedAt(l) + j.faults.silence + j.faults.silence/10
 	if b := j.model.running[next]; b != nil && spare && j.faults.took(mayStart, b.began) > reaction {
 		return b.beganIn.blame(
 			fmt.Errorf("it was closed at +%v, and its successor began at +%v", j.faults.closedAt(l), b.began))

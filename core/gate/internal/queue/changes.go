@@ -112,6 +112,7 @@ func (q *Queue) missing(s *Start, datacenter string) string {
 // Update decides whose turn it is, and wakes the starts that are affected. Call it when a datacenter has changed.
 func (q *Queue) Update() {
 	changed, taken := q.updateTurns()
+	q.Rules.check(q)
 	slices.SortStableFunc(changed, func(a, b *Start) int { // a turn is noted as lost before another start has it
 		return cmp.Compare(min(b.place, 1), min(a.place, 1))
 	})

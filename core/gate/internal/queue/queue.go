@@ -24,8 +24,9 @@ import (
 
 // Queue is the starts that wait or are being dispatched, and the targets that jobs have.
 type Queue struct {
-	Room func(datacenter string) Room // what a datacenter has now
-	Note func(core.Event)
+	Room  func(datacenter string) Room // what a datacenter has now
+	Note  func(core.Event)
+	Rules *Rules // may be nil
 
 	starts []*Start
 	holds  []hold
