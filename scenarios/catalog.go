@@ -31,7 +31,7 @@ func All() []*Scenario {
 		clientsWithCertificates(),
 		workerDeath(),
 		managerFailover(),
-		[]*Scenario{managersCutOff()},
+		[]*Scenario{managersCutOff(), clonedManagers()},
 		controlPlaneAway(),
 		gateLoss(),
 		gateRestarts(),

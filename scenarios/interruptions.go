@@ -49,7 +49,7 @@ func responsesAreLost() *Scenario {
 }
 
 func (s *Stage) changeWithoutResponses(env core.Env, c *client.Client) {
-	session, err := s.submit(env, c, s.job("j", 4, 30*time.Second))
+	session, err := s.submit(env, c, s.job("j", 4, 40*time.Second)) // A change may take three tries of 5 s.
 	if err != nil {
 		s.Run.Errorf("not submitted: %v", err)
 		return

@@ -124,7 +124,7 @@ func oldManagerReturns() *Scenario {
 		ID: "old-manager-returns", Family: failoverFamily,
 		Line: "a second process registers as the manager of a datacenter, and the first one returns: " +
 			"only one of them remains, and no load is sent twice",
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Worker: knowsOtherManager},
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 8 * time.Second,
 		Aim: func(f *sim.Faults) {
@@ -140,7 +140,7 @@ func oldManagerReturns() *Scenario {
 					return
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, 4*time.Second))
-				s.Host.Boot("m-other", func(env core.Env) { s.cluster.RunManager(env, 0, "m-other") })
+				s.Host.Boot(otherManager, func(env core.Env) { s.cluster.RunManager(env, 0, otherManager) })
 				s.await(env, session, longEnough)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("j-2", 20, time.Second)})
 				s.waitForRemoval(env)

@@ -24,29 +24,54 @@ const (
 
 func generatedMild() *Scenario {
 	return &Scenario{
-		ID: "generated-mild", Family: "mild faults", InWorld: true, splitsAdoptions: true,
+		ID: "generated-mild", Family: "mild faults", InWorld: true, splitsAdoptions: true, realistic: true,
 		Usual: true, // Rare branches shrink buffers.
 		Line: "outages, failovers and backpressure end just before a limit, and then change no result, " +
 			"or just after it",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1},
 		Invariants: []string{invariant.SameResult, invariant.Conservation},
 		Sometimes:  []string{wasMild, exceededLimit, "a restarted gate continued a job", "the level rose to REJECT"},
-		Vary:       func(s *Stage) { s.mild = drawMild(s) },
-		Body:       func(s *Stage) { s.Client(0, s.mild.play) },
+		Vary: func(s *Stage) {
+			usual := slices.Repeat(append(limits()[:2], maximumAge()), 4) // Every user depends on these.
+			s.mild = drawMild(s, slices.Concat(usual, limits()), (*mildRun).faults)
+		},
+		Body: playMild,
 	}
+}
+
+func silentDrops() *Scenario {
+	return &Scenario{
+		ID: "silent-drops", Family: "mild faults", InWorld: true, Usual: true, realistic: true,
+		Line: "links, connections and hosts drop packets for as long as the default timeouts allow, at round trips " +
+			"up to 300 ms: that changes no result",
+		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1},
+		Invariants: []string{invariant.SameResult, invariant.Conservation},
+		Sometimes:  []string{wasMild, exceededLimit},
+		Vary: func(s *Stage) {
+			s.mild = drawMild(s, append(slices.Repeat(limits()[1:2], 3), limits()[:3]...), (*mildRun).networkFaults)
+		},
+		Body: playMild,
+	}
+}
+
+func playMild(s *Stage) {
+	s.mild.drawNetwork()
+	s.Client(0, s.mild.play)
 }
 
 // mildRun is a run of generatedMild.
 type mildRun struct {
 	*Stage
 	settings settings
-	near     limit   // which the faults approach
-	inForce  []limit // those that are not wide
+	near     limit                      // which the faults approach
+	inForce  []limit                    // those that are not wide
+	possible func(*mildRun, *faultList) // lists its faults
+	link     sim.LinkConfig             // of managers
 	outages
 }
 
 // drawMild draws a cluster with the default times, the limit that its faults approach, and whether they exceed it.
-func drawMild(s *Stage) *mildRun {
+func drawMild(s *Stage, near []limit, possible func(*mildRun, *faultList)) *mildRun {
 	m, shape := &mildRun{Stage: s, outages: outages{holds: map[sim.Link]int{}}}, &s.Shape
 	shape.Datacenters, shape.Workers = check.Draw(s.Run, "datacenters", 1, 1, 2), check.Draw(s.Run, "workers", 1, 2)
 	shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
@@ -57,8 +82,7 @@ func drawMild(s *Stage) *mildRun {
 	case threeOfThem:
 		shape.Gates = 3
 	}
-	usual := slices.Repeat(append(limits()[:2], maximumAge()), 4) // Every user depends on these.
-	m.near = check.Draw(s.Run, "faults approach", slices.Concat(usual, limits())...)
+	m.possible, m.near = possible, check.Draw(s.Run, "faults approach", near...)
 	s.audit.Mild = m.near.margin == 0 || !check.Draw(s.Run, "they exceed it", false, false, false, false, true)
 	if m.near.reachedBy == oneWorker {
 		shape.Workers = 2
@@ -111,6 +135,7 @@ func (m *mildRun) play(env core.Env, c *client.Client) {
 		state = wasMild
 	}
 	m.Run.Reached(state)
+	m.sleep(env, 20*m.link.Latency.Least) // Nodes that are far apart register later.
 	spec := m.drawJob()
 	session := m.mustSubmit(env, c, spec)
 	begin := check.Draw(m.Run, "faults begin at percent", 10, 10, 0, 50, 90, 100)
@@ -157,7 +182,7 @@ func (m *mildRun) drawRound(env core.Env, label string) (faults []func()) {
 	}
 	for i := range check.Draw(m.Run, label+" has", 1, 1, 2, 3) {
 		label := label + "." + number(i)
-		possible := slices.DeleteFunc(m.faults(env, label), func(f mildFault) bool {
+		possible := slices.DeleteFunc(m.listFaults(env, label), func(f mildFault) bool {
 			return i == 0 && f.interrupts&aim == 0 || m.audit.Mild && tolerance(m.inForce, f.interrupts) < length
 		})
 		if len(possible) == 0 {

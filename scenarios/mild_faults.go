@@ -25,7 +25,7 @@ func (f mildFault) String() string { return f.name }
 type outages struct {
 	fill       [2]float64       // of the managers of each datacenter
 	partitions int              // that have not ended
-	holds      map[sim.Link]int // by straggle
+	holds      map[sim.Link]int // by hold
 	entries    int              // that the gate has applied
 }
 
@@ -35,30 +35,58 @@ func (o *outages) countEntries(noted sim.Observation) {
 	}
 }
 
-// faults lists what may happen near a drawn worker.
-func (m *mildRun) faults(env core.Env, label string) (all []mildFault) {
-	dc := check.Draw(m.Run, label+" is in", 0, m.Shape.Datacenters-1)
-	gate, manager := cmp.Or(m.audit.Leader().Node, topo.Gate), topo.Manager(dc)
-	worker := topo.Worker(dc, check.Draw(m.Run, label+" is near", 0, m.Shape.Workers-1))
-	add := func(name string, interrupts interruption, begin, end func()) {
-		all = append(all, mildFault{name, interrupts, func(lasts time.Duration) {
-			begin()
-			m.sleep(env, lasts)
-			end()
-		}})
+// faultList collects what may happen near a worker.
+type faultList struct {
+	env                   core.Env
+	label                 string
+	dc                    int
+	gate, manager, worker string
+	links                 []mildLink
+	all                   []mildFault
+}
+
+type mildLink struct {
+	sim.Link
+	interrupts interruption
+}
+
+func (f *faultList) add(name string, interrupts interruption, begin, end func()) {
+	f.all = append(f.all, mildFault{name, interrupts, func(lasts time.Duration) {
+		begin()
+		_ = f.env.Sleep(f.env.Context(), lasts)
+		end()
+	}})
+}
+
+// listFaults lists what may happen near a drawn worker.
+func (m *mildRun) listFaults(env core.Env, label string) []mildFault {
+	f := &faultList{env: env, label: label, dc: check.Draw(m.Run, label+" is in", 0, m.Shape.Datacenters-1)}
+	f.gate, f.manager = cmp.Or(m.audit.Leader().Node, topo.Gate), topo.Manager(f.dc)
+	f.worker = topo.Worker(f.dc, check.Draw(m.Run, label+" is near", 0, m.Shape.Workers-1))
+	link := func(a, b string) sim.Link {
+		return check.Draw(m.Run, label+" goes "+a+" or "+b, sim.Link{From: a, To: b}, sim.Link{From: b, To: a})
 	}
-	link := func(a, b string, interrupts interruption) {
-		l := check.Draw(m.Run, label+" goes "+a+" or "+b, sim.Link{From: a, To: b}, sim.Link{From: b, To: a})
-		add("stall "+l.String(), interrupts, func() { m.World.Hold(l) }, func() { m.World.Release(l) })
-		add("lose "+l.String(), interrupts, func() { m.World.Hold(l) }, func() {
+	f.links = []mildLink{
+		{link(f.gate, f.manager), gateLink}, {link(f.gate, topo.Client(0)), clientLink},
+		{link(f.manager, f.worker), workerLink | oneWorker},
+	}
+	m.possible(m, f)
+	return f.all
+}
+
+// faults adds all kinds.
+func (m *mildRun) faults(f *faultList) {
+	env, label, dc, gate, manager, worker, add := f.env, f.label, f.dc, f.gate, f.manager, f.worker, f.add
+	if check.Draw(m.Run, label+" may drop packets", false, true) {
+		m.networkFaults(f)
+	}
+	for _, l := range f.links {
+		add("stall "+l.String(), l.interrupts, func() { m.World.Hold(l.Link) }, func() { m.World.Release(l.Link) })
+		add("lose "+l.String(), l.interrupts, func() { m.World.Hold(l.Link) }, func() {
 			m.World.Cut(l.To, l.From)
-			m.World.Release(l)
+			m.World.Release(l.Link)
 		})
-		add("partition "+a+" "+b, interrupts, func() { m.partition([]string{a}, []string{b}) }, m.heal)
 	}
-	link(gate, manager, gateLink)
-	link(gate, topo.Client(0), clientLink)
-	link(manager, worker, workerLink|oneWorker)
 	g, mgr, w := m.World.Node(gate), m.World.Node(manager), m.World.Node(worker)
 	add("pause "+gate, gateLink|clientLink, g.Pause, g.Resume)
 	add("pause "+manager, gateLink|workerLink, mgr.Pause, mgr.Resume)
@@ -71,42 +99,32 @@ func (m *mildRun) faults(env core.Env, label string) (all []mildFault) {
 	if m.audit.Shape.Durable() {
 		add("restart "+gate, gateLink|clientLink, g.Crash, g.Restart)
 		add("shut down "+gate, gateLink|clientLink, g.Stop, g.Restart)
-		all = append(all, mildFault{"the ledger fails", gateLink | clientLink, func(lasts time.Duration) {
+		f.all = append(f.all, mildFault{"the ledger fails", gateLink | clientLink, func(lasts time.Duration) {
 			m.failLedger(env, lasts)
 		}})
 	}
-	return append(all, mildFault{worker + " returns last", gateLink | workerLink | straggling, func(d time.Duration) {
-		m.straggle(sim.Link{From: worker, To: manager}, d)
-		m.partition(m.audit.Shape.GateNames(), m.audit.Shape.ManagersOf(topo.Datacenter(dc)))
-		m.sleep(env, d)
-		m.heal()
+	last := gateLink | workerLink | straggling
+	f.all = append(f.all, mildFault{worker + " returns last", last, func(silence time.Duration) {
+		if silence > m.audit.Gate.Windows.LiveWithin {
+			m.hold(sim.Link{From: worker, To: manager}, silence+time.Second)
+		}
+		for _, g := range m.audit.Shape.GateNames() {
+			for _, mgr := range m.audit.Shape.ManagersOf(topo.Datacenter(dc)) {
+				m.hold(sim.Link{From: mgr, To: g}, silence)
+			}
+		}
+		m.sleep(env, silence)
 	}})
 }
 
-// straggle holds a worker's link while its datacenter is silent, and for a second more.
-func (m *mildRun) straggle(l sim.Link, silence time.Duration) {
-	if silence <= m.audit.Gate.Windows.LiveWithin {
-		return
-	}
+// hold holds a link for some time.
+func (m *mildRun) hold(l sim.Link, d time.Duration) {
 	m.World.Hold(l)
 	m.holds[l]++
-	m.World.After(silence+time.Second, "release", func() {
+	m.World.After(d, "release", func() {
 		m.holds[l]--
 		if m.holds[l] == 0 {
 			m.World.Release(l)
 		}
 	})
-}
-
-func (m *mildRun) partition(a, b []string) {
-	m.partitions++
-	m.World.Partition(a, b)
-}
-
-// heal ends the partitions together, because a World cannot end one alone.
-func (m *mildRun) heal() {
-	m.partitions--
-	if m.partitions == 0 {
-		m.World.Heal()
-	}
 }

@@ -18,15 +18,19 @@ import (
 // heartbeat, a few calls without an answer, and its shutdown.
 const endsWhenReplaced = 15 * time.Second
 
+// otherManager is the node of a manager that a script starts beside the first one.
+const otherManager = "m-other"
+
+// knowsOtherManager gives a worker both addresses, because either manager may lead in the end.
+func knowsOtherManager(s *Stage, c *worker.Config) {
+	c.Standbys = []core.Address{core.Address(s.Host.Address(otherManager))}
+}
+
 // sameName starts a worker or a manager a second time while nothing runs. Both processes use the same name, like
 // two processes with one configuration: an answer that is addressed by name would reach only one of them.
 func sameName() *Scenario {
-	const otherManager = "m-other"
 	shape := shortTimeoutShape(2, 2)
-	shape.Worker = func(s *Stage, c *worker.Config) {
-		shortWorkerTimeouts(s, c)
-		c.Standbys = []core.Address{core.Address(s.Host.Address(otherManager))} // either manager may lead in the end
-	}
+	shape.Worker = afterWorker(shortWorkerTimeouts, knowsOtherManager)
 	return &Scenario{
 		ID: "same-name-idle", Family: "fencing and zombies",
 		Line: "a second worker or manager registers under a name in use while no job runs: " +

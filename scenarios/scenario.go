@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
@@ -31,6 +32,7 @@ type Scenario struct {
 	Sometimes               []string            // coverage states that a suite must reach in it
 	Body                    func(s *Stage)
 
+	realistic       bool    // it cannot run without a realistic network
 	noSwarm         bool    // every run enables all kinds of Faults; otherwise each is enabled in half the runs
 	watchesValues   bool    // a quarter of the runs check that published values do not change, which is slow
 	splitsAdoptions bool    // in half of the runs, a manager adopts a job in one message for each workflow
@@ -80,6 +82,9 @@ func (sc *Scenario) Play(r *check.Run) {
 	config.CheckPublished = sc.watchesValues && check.Draw(r, "published values are checked", false, false, false, true)
 	config.SpuriousWakeUps = isGenerated && check.Draw(r, "loops are woken for no reason", false, false, true)
 	config.IgnoreRules = sc.ignoresRules
+	// The default is the network of released versions, so that their failure files keep their runs.
+	config.Network.Realistic = sc.realistic ||
+		check.Draw(r, "the network is realistic", append([]bool{false}, slices.Repeat([]bool{true}, 31)...)...)
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
 	s.drawSavings(sc)
@@ -118,7 +123,7 @@ func (sc *Scenario) faults(s *Stage) sim.Faults {
 	f := sim.Faults{
 		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil, NoSwarm: sc.noSwarm,
 		Nodes: map[sim.FaultKind][]string{
-			sim.FaultCrash: workers, sim.FaultCrashForGood: workers, sim.FaultStop: workers,
+			sim.FaultCrash: workers, sim.FaultCrashForGood: workers, sim.FaultStop: workers, sim.FaultVanish: workers,
 		},
 	}
 	if f.Until == 0 {

@@ -48,7 +48,8 @@ var moreSeeds = map[string]int{
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 100, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64, "idle-worker-leaves": 100,
 	"gate-back-in-the-last-moment": 100, "waits-a-moment": 24, "successor-adopted": 12,
-	"worker-leaves-with-entries": 100, "servers-drain": 100, "client-drains": 50,
+	"worker-leaves-with-entries": 100, "servers-drain": 100, "client-drains": 50, "silent-drops": 120,
+	"cloned-managers": 12,
 }
 
 func TestMoreSeeds(t *testing.T) {

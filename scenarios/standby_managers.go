@@ -1,13 +1,18 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 const standbyFamily = "standby managers"
@@ -66,5 +71,46 @@ func managersCutOff() *Scenario {
 		},
 		Sometimes: []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
 		Body:      oneJob(20, 33*time.Second, nil),
+	}
+}
+
+func clonedManagers() *Scenario {
+	return &Scenario{
+		ID: "cloned-managers", Family: standbyFamily, InWorld: true, Usual: true, realistic: true,
+		Line: "two managers have one host name, address and name, and the leader is cut off with a worker " +
+			"or vanishes: no request is sent twice",
+		Shape:      withShortStandbys(2),
+		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation},
+		Sometimes:  []string{"a manager took over", "a successor was opened"},
+		Vary: func(s *Stage) {
+			s.Shape.Manager = after(s.Shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
+				c.GateTimeout = 6 * time.Second
+			})
+		},
+		Body: func(s *Stage) {
+			s.World.SetPeerName(s.World.Node(topo.Standby(0, 0)), topo.Manager(0))
+			leader := ""
+			s.watch(func(o sim.Observation) {
+				if f, is := o.Event.(fact.Leads); is && f.Term > 0 {
+					leader = o.Node
+				}
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				s.sleep(env, time.Second)
+				session := s.mustSubmit(env, c, s.job("j", 10, 14*time.Second))
+				s.sleep(env, 2*time.Second)
+				s.disturb(env, func() {
+					if check.Draw(s.Run, "the leader vanishes", false, false, true) {
+						s.World.Node(leader).Vanish()
+					}
+					away := []string{leader, topo.Worker(0, 0)}
+					isAway := func(name string) bool { return slices.Contains(away, name) }
+					s.World.Partition(away, slices.DeleteFunc(s.audit.Shape.Servers(), isAway))
+					s.sleep(env, check.Draw(s.Run, "the partition lasts", 10*time.Second, 2*time.Second))
+					s.World.Heal()
+				})
+				s.await(env, session, longEnough)
+			})
+		},
 	}
 }
