@@ -105,7 +105,6 @@ func (e *conn) probe(byName bool) {
 func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 	k, from, connected := &e.keeper, e.endpoint, e.endpoint.net.now()
 	replace := func() {
-		k.probing = false
 		if !e.noticed && k.received.Pongs == pongs {
 			e.giveUp("replaces a silent connection")
 			if from.connectionTo(k.dialled) == nil {
@@ -115,8 +114,8 @@ func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 	}
 	k.probing = true
 	s := from.beginStage(connected+from.net.config.DialTimeout, func(responder *endpoint, _ string) {
+		k.probing = false
 		if responder == nil {
-			k.probing = false
 			return
 		}
 		grace := peers.ProbeGrace(from.net.config.KeepAlive, from.net.now()-connected)

@@ -75,9 +75,10 @@ func (c *conn) replaceIfStuck(address string, pongs uint64) {
 		_ = socket.Close()
 		return
 	}
-	defer c.probing.Store(false)
 	connected := time.Now()
-	if !e.probe(socket) {
+	responded := e.probe(socket)
+	c.probing.Store(false)
+	if !responded {
 		return
 	}
 	select {

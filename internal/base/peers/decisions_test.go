@@ -14,12 +14,13 @@ func TestSilenceLeadsToAPingAProbeAndTheEnd(t *testing.T) {
 		for n := range uint64(2) {
 			var actions []Action
 			for range 40 {
-				actions = append(actions, l.Check(Traffic{n, n}, true))
+				actions = append(actions, l.Check(Traffic{2 * n, 2 * n}, true))
 			}
 			require.Equal(t, 3, slices.Index(actions, Ping)+1)
 			require.Equal(t, probe, slices.Index(actions, Probe)+1)
 			require.Equal(t, 40, slices.Index(actions, GiveUp)+1)
-			require.Equal(t, Wait, l.Check(Traffic{n + 1, n + 1}, true))
+			l.Check(Traffic{2*n + 1, 2*n + 1}, true)
+			require.Equal(t, Wait, l.Check(Traffic{2*n + 2, 2*n + 2}, true))
 		}
 	}
 }
@@ -37,13 +38,15 @@ func TestALongTransferOverASlowLinkIsNotProbed(t *testing.T) {
 	}
 }
 
-func TestAfterAnOutageOnlyAPongEndsTheProbes(t *testing.T) {
+func TestAfterAnOutageOnlyANewPongEndsTheProbes(t *testing.T) {
 	l := Liveness{Dialled: true}
 	for range ChecksPerKeepAlive {
 		l.Check(Traffic{}, true)
 	}
 	require.Equal(t, Probe, l.Check(Traffic{Reads: 1}, true))
-	require.Equal(t, Wait, l.Check(Traffic{Reads: 2, Pongs: 1}, true))
+	require.Equal(t, Ping, l.Check(Traffic{Reads: 2, Pongs: 1}, true))
+	require.Equal(t, Probe, l.Check(Traffic{Reads: 3, Pongs: 1}, true))
+	require.Equal(t, Wait, l.Check(Traffic{Reads: 4, Pongs: 2}, true))
 }
 
 func TestABusyPeerGetsALongerGrace(t *testing.T) {

@@ -40,7 +40,7 @@ const (
 	// Probe tests whether the peer responds on a new connection to its known address. If it does, and no pong comes
 	// within ProbeGrace, the connection is replaced: a firewall has forgotten it, or TCP is backing off after an
 	// outage. Silence alone does not show that, because a paused peer is silent, too. TCP also backs off its connection
-	// requests, so each check asks for a new one. Only one probe at a time stays connected.
+	// requests, so each check asks for a new one. Only one probe at a time waits for a response.
 	Probe
 	// ProbeName is Probe after a lookup, which finds a peer that has moved. Few probes do that, because the name server
 	// may be unreachable as well.
@@ -53,9 +53,10 @@ type Liveness struct {
 	Dialled bool // by this side; the other side cannot dial again
 
 	checked    Traffic
-	doubted    int // checks since the connection was last known to work in both directions
-	silent     int // consecutive checks without received data
-	unanswered int // checks with received data since data was last sent
+	doubted    int  // checks since the connection was last known to work in both directions
+	ponged     bool // once since then
+	silent     int  // consecutive checks without received data
+	unanswered int  // checks with received data since data was last sent
 }
 
 // Traffic counts what a connection has received.
@@ -72,8 +73,13 @@ func (l *Liveness) Check(now Traffic, sent bool) Action {
 		l.silent, l.unanswered = 0, l.unanswered+1
 	}
 	// Each direction backs off on its own. So after an outage, only a pong shows that the peer receives again, too.
-	if ponged || received && l.doubted <= doubtChecks {
-		l.doubted = 0
+	// The first one may be from before the outage.
+	switch {
+	case received && l.doubted <= doubtChecks, ponged && l.ponged:
+		l.doubted, l.ponged = 0, false
+	case ponged:
+		l.ponged = true
+		return Ping
 	}
 	switch {
 	case l.silent >= GiveUpChecks:
