@@ -84,9 +84,11 @@ func drawMild(s *Stage, near []limit, possible func(*mildRun, *faultList)) *mild
 	}
 	m.possible, m.near = possible, check.Draw(s.Run, "faults approach", near...)
 	s.audit.Mild = m.near.margin == 0 || !check.Draw(s.Run, "they exceed it", false, false, false, false, true)
+	s.audit.Unattended = !s.audit.Mild && m.near.fields == "client.CancelUnattended"
 	if m.near.reachedBy == oneWorker {
 		shape.Workers = 2
 	}
+	m.near = m.near.in(shape)
 	m.drawSettings()
 	s.watch(m.countEntries)
 	return m
@@ -102,7 +104,7 @@ func (m *mildRun) drawSettings() {
 	}
 	for _, l := range limits() {
 		if l.set == nil {
-			m.inForce = append(m.inForce, l)
+			m.inForce = append(m.inForce, l.in(&m.Shape))
 		} else {
 			l.set(s, seconds(wide))
 		}
@@ -207,6 +209,9 @@ func (m *mildRun) injectInPieces(env core.Env, label string, f mildFault, length
 	ends := check.Draw(m.Run, label+" has pieces until", []float64{1}, []float64{0.6, 1}, []float64{0.4, 1},
 		[]float64{0.1, 0.5, 0.8, 1})
 	gap := seconds(check.Draw(m.Run, label+" pauses for", 0, 0, 0.004, 0.2, 1)) // 0: until the recovery has begun
+	if f.drops && len(ends) > 1 {
+		length -= detour
+	}
 	began := m.World.Now()
 	for i, end := range ends {
 		left := func() time.Duration { return max(began+seconds(end*length)-m.World.Now(), 0) }

@@ -17,6 +17,7 @@ type mildFault struct {
 	name       string
 	interrupts interruption
 	inject     func(lasts time.Duration)
+	drops      bool // packets, so that TCP backs off
 }
 
 func (f mildFault) String() string { return f.name }
@@ -50,12 +51,16 @@ type mildLink struct {
 	interrupts interruption
 }
 
+func (f *faultList) addTimed(name string, interrupts interruption, inject func(lasts time.Duration)) {
+	f.all = append(f.all, mildFault{name: name, interrupts: interrupts, inject: inject})
+}
+
 func (f *faultList) add(name string, interrupts interruption, begin, end func()) {
-	f.all = append(f.all, mildFault{name, interrupts, func(lasts time.Duration) {
+	f.addTimed(name, interrupts, func(lasts time.Duration) {
 		begin()
 		_ = f.env.Sleep(f.env.Context(), lasts)
 		end()
-	}})
+	})
 }
 
 // listFaults lists what may happen near a drawn worker.
@@ -99,12 +104,12 @@ func (m *mildRun) faults(f *faultList) {
 	if m.audit.Shape.Durable() {
 		add("restart "+gate, gateLink|clientLink, g.Crash, g.Restart)
 		add("shut down "+gate, gateLink|clientLink, g.Stop, g.Restart)
-		f.all = append(f.all, mildFault{"the ledger fails", gateLink | clientLink, func(lasts time.Duration) {
+		f.addTimed("the ledger fails", gateLink|clientLink, func(lasts time.Duration) {
 			m.failLedger(env, lasts)
-		}})
+		})
 	}
 	last := gateLink | workerLink | straggling
-	f.all = append(f.all, mildFault{worker + " returns last", last, func(silence time.Duration) {
+	f.addTimed(worker+" returns last", last, func(silence time.Duration) {
 		if silence > m.audit.Gate.Windows.LiveWithin {
 			m.hold(sim.Link{From: worker, To: manager}, silence+time.Second)
 		}
@@ -114,7 +119,7 @@ func (m *mildRun) faults(f *faultList) {
 			}
 		}
 		m.sleep(env, silence)
-	}})
+	})
 }
 
 // hold holds a link for some time.

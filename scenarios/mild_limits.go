@@ -51,6 +51,19 @@ func (l limit) String() string { return l.fields }
 // The margins: a node finds its peer again, or the measurements also reach the gate.
 const reconnect, redeliver = 5, 15
 
+// detour is what a node needs in addition if it tries several peers, or if packets are dropped again while it
+// reconnects.
+const detour = 3
+
+// in returns the limit with its margin in a cluster.
+func (l limit) in(shape *Shape) limit {
+	several := l.reachedBy == workerLink && shape.Standbys > 0 || l.reachedBy == gateLink && shape.Gates > 0
+	if several && l.margin == reconnect {
+		l.margin += detour
+	}
+	return l
+}
+
 // wide is the value of a limit that no fault approaches.
 const wide = 600
 

@@ -38,7 +38,7 @@ func (m *mildRun) setLoss(l sim.Link, perMille int) {
 	}
 }
 
-// networkFaults adds the faults by which packets vanish without a notice.
+// networkFaults adds the faults by which packets vanish without a notice. They are the first of the list.
 func (m *mildRun) networkFaults(f *faultList) {
 	for _, l := range f.links {
 		drop := func(partition func(from, to []string)) func() {
@@ -51,6 +51,9 @@ func (m *mildRun) networkFaults(f *faultList) {
 		f.add("drop "+l.String(), l.interrupts, drop(m.World.PartitionOneWay), m.heal)
 		f.add("10 % loss "+l.String(), l.interrupts, func() { m.setLoss(l.Link, 100) }, func() { m.setLoss(l.Link, 0) })
 		f.addLasting("black hole "+l.String(), l.interrupts, func(time.Duration) { m.World.BlackHole(l.From, l.To) })
+	}
+	for i := range f.all {
+		f.all[i].drops = true
 	}
 	vanish := func(name string, interrupts interruption) {
 		f.addLasting(name+" moves", interrupts, func(lasts time.Duration) {
@@ -71,12 +74,12 @@ func (m *mildRun) networkFaults(f *faultList) {
 
 // addLasting adds a fault that leaves dead connections. It is left out where it would outlast its time.
 func (f *faultList) addLasting(name string, interrupts interruption, begin func(lasts time.Duration)) {
-	f.all = append(f.all, mildFault{name, interrupts, func(lasts time.Duration) {
+	f.addTimed(name, interrupts, func(lasts time.Duration) {
 		if lasts >= deadConnection {
 			begin(lasts)
 		}
 		_ = f.env.Sleep(f.env.Context(), lasts)
-	}})
+	})
 }
 
 // heal ends the partitions together, because a World cannot end one alone.
