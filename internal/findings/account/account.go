@@ -30,6 +30,14 @@ const (
 	LoopArtifact Reason = "failed because of the loop"
 	TooSlow      Reason = "too slow for the loop"
 	NotRun       Reason = "did not reach the test"
+	OutOfTime    Reason = "exceeded a first time limit"
+	Inconclusive Reason = "could not be judged"
+	NoOrder      Reason = "had no sequential order to compare with"
+	Probed       Reason = "only showed which lines are reached"
+	Unsearchable Reason = "failed in a test that never passed"
+	OnlyTogether Reason = "failed only beside other tests"
+	// Environment means that a control run with another date, clock, start, or kind of sockets or process has passed.
+	Environment Reason = "failed only in another environment"
 )
 
 // For these reasons, the run may be a failure of the test, so no number of passes makes up for it.
@@ -38,12 +46,15 @@ const (
 	TimedOut    Reason = "timed out"
 	NotRepeated Reason = "failed but did not fail again"
 	NeverPassed Reason = "failed in a loop that never passed"
+	Diverged    Reason = "differed when repeated"
+	NearReplay  Reason = "failed beside a replay that passed"
 )
 
 // isExplained reports whether other runs can make up for a run. That is false for a reason that is not listed.
 func (r Reason) isExplained() bool {
 	return slices.Contains([]Reason{
 		Skipped, Throttled, Interrupted, LongDelay, OnlyAlone, OtherMessage, LoopArtifact, TooSlow, NotRun,
+		OutOfTime, Inconclusive, NoOrder, Probed, Unsearchable, OnlyTogether, Environment,
 	}, r)
 }
 
@@ -66,6 +77,13 @@ type Aside struct {
 type Gap struct {
 	What   string `json:"what"`
 	Remedy string `json:"remedy"`
+}
+
+// OfAside returns the account of some runs that were all set aside for one reason.
+func OfAside(reason Reason, runs int) Account {
+	a := Account{Started: runs}
+	a.SetAside(reason, runs)
+	return a
 }
 
 // SetAside counts started runs that are neither passes nor failures.
@@ -103,6 +121,13 @@ func (a Account) Plus(more Account) Account {
 	for _, gap := range more.NotReached {
 		a.AddGap(gap.What, gap.Remedy)
 	}
+	return a
+}
+
+// Confirm returns the account with the runs of a reason counted as failed.
+func (a Account) Confirm(reason Reason) Account {
+	a.Failed += a.Count(reason)
+	a.Aside = slices.DeleteFunc(slices.Clone(a.Aside), func(s Aside) bool { return s.Reason == reason })
 	return a
 }
 
@@ -146,13 +171,52 @@ func (a Account) Verdict() (_ Verdict, cause string) {
 	return Passes, ""
 }
 
-// Lines returns a line for the runs that were set aside, if there are any, and one for each gap.
+// Objection says why a command that reports no failure must not claim a success. It is empty if the command may.
+// accepted says that the command has failures which the user has accepted.
+func (a Account) Objection(accepted bool) string {
+	verdict, cause := a.Verdict()
+	if verdict == Fails && !accepted {
+		return textfmt.Plural(a.Failed, "run") + " failed without a report"
+	}
+	return cmp.Or(cause, a.Doubts())
+}
+
+// IsVacuous reports whether no run has passed, and none has failed or may have. The verdict is then CannotTell.
+func (a Account) IsVacuous() bool { return a.Passed+a.Failed == 0 && a.Doubts() == "" }
+
+// Conclusion returns the verdict of a command that reports no failure, in words. See Objection for accepted.
+func (a Account) Conclusion(accepted bool) string {
+	switch objection := a.Objection(accepted); {
+	case a.IsVacuous():
+		return "nothing was checked"
+	case objection != "":
+		return "cannot tell: " + objection
+	}
+	return "no failures"
+}
+
+// maxNamed is the number of gaps that a line names.
+const maxNamed = 3
+
+// Lines returns a line for the runs that were set aside, if there are any, and one for the gaps of each remedy.
 func (a Account) Lines() (lines []string) {
 	if len(a.Aside) > 0 {
 		lines = append(lines, "set aside: "+strings.Join(describe(a.Aside), ", "))
 	}
+	var remedies []string
+	gaps := map[string][]string{}
 	for _, gap := range a.NotReached {
-		lines = append(lines, fmt.Sprintf("not checked: %s (%s)", gap.What, gap.Remedy))
+		if gaps[gap.Remedy] == nil {
+			remedies = append(remedies, gap.Remedy)
+		}
+		gaps[gap.Remedy] = append(gaps[gap.Remedy], gap.What)
+	}
+	for _, remedy := range remedies {
+		named := gaps[remedy]
+		if more := len(named) - maxNamed; more > 0 {
+			named = append(named[:maxNamed], fmt.Sprintf("and %d more", more))
+		}
+		lines = append(lines, fmt.Sprintf("not checked: %s (%s)", strings.Join(named, "; "), remedy))
 	}
 	return lines
 }

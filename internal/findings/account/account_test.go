@@ -36,6 +36,7 @@ func TestOnlyABalancedAccountWithoutDoubtsPasses(t *testing.T) {
 		spoiled := had["fail"] || had["lost"] || had[TimedOut] || had["a new reason"]
 		require.Equal(t, had["pass"] && !spoiled, got == Passes)
 		require.Equal(t, got == CannotTell, cause != "")
+		require.Equal(t, got == Passes, sum.Conclusion(false) == "no failures")
 	})
 }
 
@@ -47,4 +48,12 @@ func TestEqualLinesAreMerged(t *testing.T) {
 	a.AddGap("data races", "add --race")
 	require.Equal(t, []string{"set aside: 4 runs skipped, 2 runs timed out", "not checked: data races (add --race)"},
 		a.Plus(a).Lines())
+}
+
+func TestGapsWithOneRemedyShareALine(t *testing.T) {
+	var a Account
+	for _, what := range "abcde" {
+		a.AddGap(string(what), "set Faults")
+	}
+	require.Equal(t, []string{"not checked: a; b; c; and 2 more (set Faults)"}, a.Lines())
 }
