@@ -3,6 +3,7 @@ package ops
 import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 // budgetSteps is about a second of CPU time.
@@ -31,15 +32,24 @@ func (c *checker) allowsRun() bool {
 	return !c.budget.spent
 }
 
-// judgeInBudget judges an outcome with a budget of its own for further sequential runs. If that ends first, only a hung
-// call is a finding: it has returned in every sequential order, and what polls beside it has used up the budget.
-func (s *specification) judgeInBudget(o outcome) program.Kind {
+// judgeAndCount judges a concurrent run, and adds its end to the account. It has a budget of its own for further
+// sequential runs. If that ends first, only a hung call is a finding: it has returned in every sequential order, and
+// what polls beside it has used up the budget.
+func (s *specification) judgeAndCount(o outcome) program.Kind {
 	c, outer := s.c, s.c.budget
 	defer func() { c.budget = outer }()
 	c.budget = c.newBudget()
 	kind := s.judge(o)
-	if c.budget.spent && kind != program.Hang {
-		return ""
+	switch {
+	case kind == program.Hang, kind != "" && !c.budget.spent:
+		c.runs.Failed++
+		return kind
+	case o.end == endless:
+		c.runs.SetAside(account.TimedOut, 1)
+	case c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running):
+		c.runs.SetAside(account.Inconclusive, 1)
+	default:
+		c.runs.Passed++
 	}
-	return kind
+	return ""
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 // Operation is an operation with a rule for its calls. A function without a rule can be passed to Check as it is.
@@ -106,6 +107,7 @@ type checker struct {
 	spoiled bool
 	seeded  bool // the process runs under the seeded scheduler of `windtunnel test`
 	budget  stepBudget
+	runs    account.Account // of the latest call of play
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
@@ -119,6 +121,8 @@ const defaultPatience = 20 * time.Second
 // Check fails the test if concurrent calls of the operations do what they do in no sequential order. The function
 // construct takes no argument and returns a fresh value of the type. An operation is a function, as a rule a method
 // expression such as (*Pool).Close, or an Operation; Settings may stand among them.
+//
+// If a run has not ended or has no result, and no other one is a finding, the test is marked as skipped when it ends.
 //
 // Call Check once in a test: the test's name is part of the command that repeats a program.
 func Check(t *testing.T, construct any, operations ...any) {
@@ -136,8 +140,19 @@ func Check(t *testing.T, construct any, operations ...any) {
 	}
 	if failure := c.failure(found, done, err); failure != "" {
 		t.Errorf("%s", failure)
-	} else {
-		t.Log(done)
+		return
+	}
+	c.conclude(done)
+}
+
+// conclude gives a test without a finding the verdict of its runs.
+func (c *checker) conclude(done progress) {
+	t := c.t
+	t.Helper()
+	t.Log(done)
+	// The cause of a doubt may be a busy machine, so it is no failure. The rest of the test still runs.
+	if !c.seeded && done.runs.Objection(false) != "" {
+		t.Cleanup(func() { t.Skipf("ops.Check: %s; use `windtunnel test`", done.runs.Conclusion(false)) })
 	}
 }
 

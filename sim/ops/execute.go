@@ -247,6 +247,7 @@ func (r *run) await(caller *caller, i int) {
 
 // concurrent runs the program as it is.
 func (c *checker) concurrent(p program.Program) outcome {
+	c.runs.Started++
 	r := c.newRun(p)
 	r.concurrent = true
 	return r.play(func() {

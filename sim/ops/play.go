@@ -3,9 +3,11 @@ package ops
 import (
 	"fmt"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 // progress is the number of programs and of their concurrent runs.
@@ -16,15 +18,13 @@ type progress struct {
 	RealTime       bool   `json:",omitempty"` // Work.RealTime was set
 	// Undecided is the number of programs of which a run has not ended, so that the process was given up.
 	Undecided int `json:",omitempty"`
+
+	runs account.Account // A program that gets no concurrent run counts as one run.
 }
 
 // String says what a test without a finding has done.
 func (p progress) String() string {
-	if p.Runs > 0 && p.Undecided > 0 {
-		return fmt.Sprintf("%s; %d of the programs were set aside, because a run of each has not ended",
-			p.describeRuns(), p.Undecided)
-	}
-	return p.describeRuns()
+	return strings.Join(append([]string{p.describeRuns()}, p.runs.Lines()...), "\n")
 }
 
 func (p progress) describeRuns() string {
@@ -52,6 +52,7 @@ const (
 func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
+	c.runs = account.Account{}
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {
 		limit = maxSeededGoroutines
@@ -80,7 +81,10 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 			this.Each = max(left, 1)
 		}
 		found, runs := c.playProgram(p, this, out)
-		done.Runs += runs
+		done.Runs, done.runs = done.Runs+runs, c.runs
+		if !w.Seeded { // The next program may end the process.
+			out.Report(program.AccountWord, c.runs)
+		}
 		if found != nil && (w.Only == "" || found.Kind == w.Only) {
 			out.Report(program.FindingWord, found)
 			out.Report(program.DoneWord, done)
@@ -138,12 +142,14 @@ func (c *checker) playProgram(
 	}
 	s, ok := c.specify(p)
 	if !ok {
+		c.runs.Started++
+		c.runs.SetAside(account.NoOrder, 1+len(first))
 		return nil, 0
 	}
 	out.Report(program.ConcurrentWord, true)
 	concurrent := time.Now()
 	judge := func(o outcome) *program.Finding {
-		kind := s.judgeInBudget(o)
+		kind := s.judgeAndCount(o)
 		if kind == "" {
 			return nil
 		}
@@ -151,8 +157,9 @@ func (c *checker) playProgram(
 		f.Text = c.describe(p, f, s, o)
 		return f
 	}
-	for _, o := range first {
+	for i, o := range first {
 		if f := judge(o); f != nil {
+			c.runs.SetAside(account.Interrupted, len(first)-i-1)
 			return f, runs
 		}
 	}

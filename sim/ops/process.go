@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 // played is what a process has done.
@@ -53,6 +54,8 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 	}
 	p, err := readPlayed(untilCrash(output.Bytes()), err)
 	if ctx.Err() != nil { // it was ended from outside, so that is no crash
+		p.runs.SetAside(account.TimedOut, p.runs.Failed)
+		p.runs.Failed = 0
 		return played{progress: p.progress}, context.Cause(parent)
 	}
 	return p, err
@@ -97,6 +100,9 @@ func readPlayed(output []byte, ended error) (played, error) {
 			return json.Unmarshal(value, &last)
 		case program.ConcurrentWord:
 			concurrent = true
+		case program.AccountWord:
+			p.runs = account.Account{}
+			return json.Unmarshal(value, &p.runs)
 		case program.FindingWord:
 			return json.Unmarshal(value, &p.found)
 		case program.DoneWord:
@@ -115,20 +121,28 @@ func readPlayed(output []byte, ended error) (played, error) {
 	case done:
 		return p, nil
 	}
+	p.runs.Started++ // The process has ended during this run.
 	message := crashMessage(string(rest))
 	text := last.Calls + message + "\n"
 	switch {
 	case last.Program == "":
+		p.runs.SetAside(account.NotRun, 1)
 		why := "it passed"
 		if ended != nil {
 			why = ended.Error()
 		}
 		return p, fmt.Errorf("the test ended before Check ran a program (%s):\n%s", why, clip(string(rest), 4000))
 	case strings.Contains(message, "WARNING: DATA RACE"):
+		p.runs.Failed++
 		p.found = &program.Finding{Kind: program.Race, Test: last.Test, Program: last.Program, Text: text}
 	case concurrent:
+		p.runs.Failed++
 		p.found = &program.Finding{Kind: program.Crash, Test: last.Test, Program: last.Program, Text: text}
+	case crashBegins.MatchString(message):
+		p.runs.SetAside(account.NoOrder, 1)
+		p.misuse = text
 	default:
+		p.runs.SetAside(account.NoResult, 1)
 		p.misuse = text
 	}
 	return p, nil

@@ -13,6 +13,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 const (
@@ -27,9 +29,12 @@ const (
 type reduction struct {
 	total          time.Duration
 	minTry, maxTry time.Duration // for one simpler program
+	minRounds      int           // are made even after total, so that a busy machine gets as simple a program
 }
 
-var defaultReduction = reduction{total: 10 * time.Second, minTry: 20 * time.Millisecond, maxTry: 300 * time.Millisecond}
+var defaultReduction = reduction{
+	total: 10 * time.Second, minTry: 20 * time.Millisecond, maxTry: 300 * time.Millisecond, minRounds: 8,
+}
 
 // search plays programs as they run on this machine, and returns the simplest one that is a finding. A process that
 // was started to play programs ends the test here.
@@ -66,9 +71,15 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 	found, total, misuse, err := c.searchFor(ctx, w)
 	if err == nil && needsRealTime(found, total, misuse) {
 		w.RealTime = true
+		virtual := total.runs
+		virtual.SetAside(account.Environment, virtual.Failed)
+		virtual.Failed = 0
 		// What crashes when calls follow each other may only need more time between them.
 		found, total, _, err = c.searchFor(ctx, w)
-		total.RealTime, misuse = true, ""
+		total.RealTime, total.runs, misuse = true, total.runs.Plus(virtual), ""
+	}
+	if !raceDetector {
+		total.runs.AddGap("data races", "run go test -race")
 	}
 	switch {
 	case err != nil || found == nil && misuse == "":
@@ -116,6 +127,7 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 		total.Programs += max(p.Programs, w.Count)
 		total.Runs += p.Runs
 		total.Undecided += p.Undecided
+		total.runs = total.runs.Plus(p.runs)
 		if p.found != nil || w.Programs != nil {
 			return p.found, total, p.misuse, nil
 		}
@@ -148,6 +160,9 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 		return nil, progress{}, nil
 	}
 	found, total := c.play(w)
+	if found == nil && !w.Specify && (total.runs.Passed == 0 || total.runs.Missing() != 0) {
+		records.Unjudged.Send(c.t.Name(), "no program could be judged")
+	}
 	return found, total, nil
 }
 
@@ -190,7 +205,8 @@ func (c *checker) validateProgram(text string) error {
 // reduce looks for the simplest program with the same kind of finding.
 func (c *checker) reduce(ctx context.Context, found program.Finding, realTime bool) program.Finding {
 	try := min(max(4*found.Took, c.reduction.minTry), c.reduction.maxTry)
-	for started := time.Now(); time.Since(started) < c.reduction.total; {
+	started := time.Now()
+	for round := 0; round < c.reduction.minRounds || time.Since(started) < c.reduction.total; round++ {
 		p, err := program.Parse(found.Program)
 		if err != nil {
 			panic(err)

@@ -28,7 +28,3 @@ func TestContextsAreGeneratedForATypeThatIsOne(t *testing.T) {
 	require.True(t, c.isSubject(c.operations[0], c.subject))
 	require.True(t, c.isSubject(c.operations[1], contextType), "it is the receiver")
 }
-
-func TestProgramsWithoutAnEndAreNamed(t *testing.T) {
-	require.Contains(t, progress{Programs: 9, Runs: 50, Undecided: 2}.String(), "2 of the programs were set aside")
-}

@@ -91,6 +91,7 @@ const (
 	FindingWord    = "finding"    // a Finding
 	SpecifiedWord  = "specified"  // a Specification
 	CheckWord      = "check"      // the name of a test that plays programs, if it has no work
+	AccountWord    = "account"    // the runs so far; a seeded process does not report them
 	DoneWord       = "done"
 )
 

@@ -1,0 +1,92 @@
+package ops
+
+import (
+	"os"
+	"runtime"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+)
+
+// ending calls a function when some calls overlap.
+type ending struct {
+	calls   atomic.Int32
+	overlap int32
+	end     func()
+}
+
+func (e *ending) Do() {
+	defer e.calls.Add(-1)
+	if e.calls.Add(1) == e.overlap {
+		e.end()
+	}
+	time.Sleep(time.Millisecond)
+}
+
+func TestEveryEndOfARunIsCounted(t *testing.T) {
+	kill := func() {
+		self, _ := os.FindProcess(os.Getpid())
+		_ = self.Kill()
+	}
+	spin := func() {
+		for {
+			runtime.Gosched()
+		}
+	}
+	for name, way := range map[string]struct {
+		overlap int32 // 1: also in a sequential run
+		end     func()
+		aside   account.Reason // none: the run fails
+	}{
+		"signal":            {2, kill, ""},
+		"exit":              {2, func() { syscall.Exit(0) }, ""},
+		"panic":             {2, func() { panic("no") }, ""},
+		"crash":             {2, func() { go panic("no") }, ""},
+		"hang":              {2, func() { select {} }, ""},
+		"timeout":           {2, spin, account.TimedOut},
+		"sequential_signal": {1, kill, account.NoResult},
+		"sequential_crash":  {1, func() { go panic("no") }, account.NoOrder},
+		"refusal":           {1, func() { panic("not now") }, account.NoOrder},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newChecker(t, func() *ending { return &ending{overlap: way.overlap, end: way.end} },
+				[]any{(*ending).Do})
+			require.NoError(t, c.validate("", 0))
+			if _, assigned := program.AssignedWork(); assigned {
+				_, _, _ = c.search(t.Context()) // It ends the test.
+			}
+			if way.aside == account.TimedOut {
+				need.Long(t)
+			}
+			work := program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute}
+			found, total, _, err := c.searchFor(t.Context(), work)
+			require.NoError(t, err)
+			want := account.OfAside(way.aside, 1)
+			if way.aside == "" {
+				want = account.Account{Started: 1, Failed: 1}
+			}
+			require.Equal(t, want, total.runs)
+			require.Equal(t, way.aside == "", found != nil)
+			require.Contains(t, total.String(), string(way.aside))
+		})
+	}
+}
+
+func TestACheckWithADoubtIsNoPass(t *testing.T) {
+	var inner *testing.T
+	t.Run("check", func(t *testing.T) {
+		inner = t
+		var done progress
+		done.runs = account.OfAside(account.TimedOut, 1).Plus(account.Account{Started: 9, Passed: 9})
+		(&checker{t: t}).conclude(done)
+		require.False(t, t.Skipped(), "the rest of the test runs")
+	})
+	require.True(t, inner.Skipped())
+}
