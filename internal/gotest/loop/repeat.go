@@ -3,6 +3,7 @@ package loop
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -138,13 +139,15 @@ func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func
 	if m.Spins {
 		defer spin(ctx)()
 	}
-	var mu sync.Mutex // guards stopped, failed and more
+	var mu sync.Mutex // guards stopped, unfinished, failed and more
 	var workers sync.WaitGroup
-	stopped := false
+	stopped, unfinished := false, 0
 	goesOn := func(e Ended, err error) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		failed = cmp.Or(failed, err)
+		if err != nil {
+			failed, unfinished = cmp.Or(failed, err), unfinished+1
+		}
 		stopped = err != nil || !more(e) || stopped
 		return !stopped
 	}
@@ -161,7 +164,27 @@ func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func
 		})
 	}
 	workers.Wait()
-	return failed
+	switch {
+	case failed == nil:
+		return nil
+	case ctx.Err() != nil:
+		return unfinishedError{failed, account.OfAside(account.Interrupted, unfinished)}
+	}
+	return unfinishedError{failed, account.OfAside(account.NotRun, unfinished)}
+}
+
+// unfinishedError is an error of Repeat, with the processes that have had one.
+type unfinishedError struct {
+	error
+	processes account.Account
+}
+
+func (e unfinishedError) Unwrap() error { return e.error }
+
+// Unfinished returns the processes that Repeat has started but not passed on, given its error, which may be nil.
+func Unfinished(err error) account.Account {
+	e, _ := errors.AsType[unfinishedError](err)
+	return e.processes
 }
 
 // spin keeps all CPUs busy until stop is called.

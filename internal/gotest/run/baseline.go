@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -43,6 +44,8 @@ type Baseline struct {
 	// Found is a failure that needs no delay. Either another schedule passes, or plain go test does not report it: a
 	// data race, whose order it may never have, a broken assertion, which it ignores, or any failure of a cluster.
 	Found *explore.Found `json:"-"`
+	// Aside has the runs that have not passed, unless Found stands for them.
+	Aside account.Account `json:"-"`
 
 	Notes    []string      `json:"notes,omitempty"`    // Notes say what it wanted from outside.
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
@@ -84,6 +87,7 @@ type Baseline struct {
 
 	timed   *explore.Failure // the failure of its first run, if that has read the clock
 	sockets bool             // it listens or dials, and could do so with real sockets
+	ignored bool             // Test.Ignore has removed Found.
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -95,7 +99,14 @@ const otherSchedules = 40
 // Examine runs the test twice without delays, each time for at most limit. If the simulated date or the sockets in
 // memory may keep it from passing, it is also examined with the real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
-	t.Timeout = limit
+	t.Timeout, t.failing, t.isBaseline = limit, &account.Account{}, true
+	b := t.examineDates(ctx, limit)
+	b.Aside = b.settle(*t.failing)
+	return b
+}
+
+// examineDates returns the baseline with the better date.
+func (t Test) examineDates(ctx context.Context, limit time.Duration) Baseline {
 	b := t.examineSockets(ctx, limit)
 	if b.Obstacle != AlwaysFails || b.timed == nil {
 		return b
@@ -158,7 +169,7 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 		b = b.measured(passed)
 		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
 		if t.Ignores(first.Failure) {
-			b.Found = nil
+			b.Found, b.ignored = nil, true
 		}
 		return b
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -39,8 +40,10 @@ func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Res
 		control.DelaySeed, control.Delays, control.Targets, control.Describe = 0, delays, nil, false
 		c, err := t.runProcess(ctx, control, o)
 		if err != nil {
+			o.replace(r, c, account.LongDelay)
 			return c, err
 		}
+		o.replace(c, r, account.LongDelay)
 		if c.Failure == nil && deadline.Taken(c.Result) {
 			ruling = deadline.Count
 		}
@@ -54,7 +57,7 @@ func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Res
 	}
 	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), isDeadline)
 	p.Targets = slices.DeleteFunc(slices.Clone(p.Targets), drawsDeadline)
-	return t.runProcess(ctx, p, o)
+	return t.rerun(ctx, p, o, r, account.LongDelay)
 }
 
 // classOf classifies the failure of a run.

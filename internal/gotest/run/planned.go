@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -25,6 +26,8 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 	body := p.Test.body(ctx, p, func(made Result) {
 		if r.Took == 0 {
 			r = made
+		} else if made.Failure != nil && r.Failure == nil {
+			r.Replaced = r.Replaced.Plus(account.OfAside(account.NotRepeated, 1))
 		}
 	})
 	if p.Index%twinEvery == 0 && !p.Test.Inexact {

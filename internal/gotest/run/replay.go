@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -31,6 +32,13 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
 		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
+		t.probed = probe.Replaced
+		if probe.Failure != nil {
+			t.probed.Started++
+		}
+		if !t.begins.Equal(config.Begins) {
+			t.probed.SetAside(account.Environment, t.probed.Missing())
+		}
 	}
 	if t.Programs {
 		t.MaxSteps = maxProgramSteps

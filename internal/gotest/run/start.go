@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -151,8 +152,18 @@ func (t Test) checkServed(ctx context.Context, p overlay.Run, o Options, served 
 	if !served.Sharing.Served || !t.RunServers.NeedsRepeat(test, key) {
 		return served, nil
 	}
-	p.Sharing.NewProcess = true
-	r, err := t.runProcess(ctx, p, o)
+	fresh, why := p, t.whyUnrepeated(served)
+	fresh.Sharing.NewProcess = true
+	r, err := t.runOnce(ctx, fresh, o)
+	if err == nil && served.Failure != nil && !served.TimedOut && !served.Failure.Same(r.Failure) {
+		// The server is the cause only if the failure comes again there. Another run may have excluded it meanwhile.
+		control, failed := t.runOnce(ctx, p, o)
+		if failed == nil && (control.Failure.Same(served.Failure) || !control.Sharing.Served) {
+			why = account.Environment
+		}
+		o.replace(control, served, why)
+	}
+	o.replace(served, r, why)
 	switch {
 	case err != nil:
 	case r.Hash == served.Hash && r.Points == served.Points && r.Failure.Same(served.Failure):

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
@@ -40,6 +41,10 @@ type Test struct {
 
 	RunServers   *runserver.Pool // If it is nil, each run is a new process.
 	CommonStarts bool            // most seeds draw the common start
+
+	failing    *account.Account // gets each run that fails, as started; nil if runs may be concurrent
+	probed     account.Account  // the same for the first run of ForReplay
+	isBaseline bool
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
