@@ -65,14 +65,16 @@ func TestABisectionSaysHowSureItIs(t *testing.T) {
 	const other = `echo '{"Failures": [{"key": "a.go:1"}]}' > "$1/caveats.json"; `
 	scripts := map[rune]string{
 		'-': "exit 0", 'X': `echo {} > "$1/caveats.json"; exit 1`, '?': "exit 125",
-		'l': `[ "$2" != 3 ]`, // git bisect misses it, and one of the later searches finds it
-		'r': `[ "$2" != 0 ]`, // only the replay fails
+		'l': `[ "$2" != 3 ]`,             // git bisect misses it, and one of the later searches finds it
+		'r': `[ "$2" != 0 ]`,             // only the replay fails
+		'u': `[ "$2" != 3 ] || exit 125`, // one of the later searches has no verdict
 		'o': other + "exit 0", 'O': other + "exit 1",
 	}
 	for history, want := range map[string]string{
 		"---XX": "first bad commit: \\w+ 3\nsure: 5 of 5 new searches fail there, and 0 of 5 before it; .* 0.4%\n",
 		"-lX":   "first bad commit: \\w+ 1\nnot sure: 0 of 5 ",
 		"-r":    "not sure: 0 of 5 .* 100.0%; use more --seeds",
+		"uX":    "not sure: 5 of 5 .* 1 more before it had no verdict",
 		"-?X":   "one of these introduced the failure:\n  \\w+ 2\n  \\w+ 1\n$",
 		"-oX":   "first bad commit: \\w+ 2\nnot sure: before it, it fails in another way \\(a.go:1\\)",
 		"ooO":   "first bad commit: \\w+ 2\nsure: ",

@@ -39,7 +39,7 @@ func searchWorkloads(t *testing.T, flags ...string) (out string, failures map[st
 }
 
 func TestClustersHaveReadyWorkloads(t *testing.T) {
-	out, failures, runs := searchWorkloads(t, "--skip", "^Test(FirstStart|Recovery)", "--seeds", "8")
+	out, failures, runs := searchWorkloads(t, "--skip", "^Test(FirstStart|Recovery|Ends)", "--seeds", "8")
 	for _, name := range []string{
 		"Set", "Counter", "Queue", "EventualSet", "EventualCounter", "Histories", "ExitAtFirstStart",
 	} {

@@ -122,6 +122,10 @@ func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
 			{"sleep", fix("time.Sleep(15 * time.Millisecond)"), exitcode.Failed, broken + `20ms(?s).*replay: `},
 			{"long sleep", fix("time.Sleep(3 * time.Second)"), exitcode.Failed, broken + `5.12s at a_test`},
 			{"retries", poll("5"), exitcode.Failed, broken + `80ms at a_test.go:1\d\n`},
+			{
+				"tight timeout", fix(`select { case <-done: case <-time.After(time.Second / 30): t.Fatal("timeout") }`),
+				exitcode.Incomplete, `cannot tell\n.* another line .* 40ms`,
+			},
 			{"generous polling", poll("100"), exitcode.OK, fixed + `only a delay of 1.28s at a_test`},
 			wait,
 		}},

@@ -32,6 +32,10 @@ type Pipeline struct {
 	causes ByCause[Cause]
 }
 
+// MinShrinkRuns is Pipeline.MinRuns unless the user has set a time. An idle machine makes about as many runs of a
+// cluster in the default time.
+const MinShrinkRuns = 1000
+
 // Cause is one cause of failure of a scenario, with its smallest run.
 type Cause struct {
 	Failure

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/junit"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -17,6 +18,7 @@ type Report struct {
 	Took       time.Duration
 	Properties []junit.Property
 	Cases      []Case
+	Account    account.Account // decides the verdict if no case fails
 	// Before and After are the Markdown around the failures.
 	Before, After string
 }
@@ -81,7 +83,7 @@ func (r Report) JUnit(out io.Writer) error {
 
 // Markdown writes a summary for a CI job: each failure with its report, and what was not searched.
 func (r Report) Markdown(out io.Writer) error {
-	verdict := "no failures"
+	verdict := r.Account.Conclusion(slices.ContainsFunc(r.Cases, func(c Case) bool { return c.Verdict == Accepted }))
 	if slices.ContainsFunc(r.Cases, Case.fails) {
 		verdict = "FAILED"
 	}
@@ -101,7 +103,8 @@ func (r Report) Markdown(out io.Writer) error {
 		}
 	}
 	_, err := fmt.Fprintf(out, "# %s: %s\n\n%s%s%s%s", r.Command, verdict, r.Before,
-		section("Failures\n", failures.String()), section("Not searched\n\n", skipped.String()), r.After)
+		section("Failures\n", failures.String()), section("Not searched\n\n", skipped.String()),
+		List("Limits of the verdict", r.Account.Lines())+r.After)
 	if err != nil {
 		return fmt.Errorf("summary: %w", err)
 	}

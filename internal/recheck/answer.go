@@ -83,10 +83,12 @@ func (a Answer) Verdict() (Verdict, string) {
 		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
 	case a.Account.Doubts() != "":
 		return CannotTell, a.Account.Doubts()
+	case a.Account.Failed > 0 && a.Failed == 0:
+		return CannotTell, a.Account.Objection(false)
 	case a.Orders > 0 && a.Caveats.None():
 		return Passes, "passes in all orders"
 	case a.runs() == 0:
-		return CannotTell, "the test has had no run"
+		return CannotTell, "the test has had " + runs
 	case a.Account.Passed <= a.Failed:
 		return CannotTell, a.Caveats.String()
 	case !a.Caveats.None():

@@ -24,9 +24,10 @@ type challenged struct {
 	provoke.Outlasted
 	account account.Account // A failure is set aside, unless it breaks the fix.
 	keys    []string        // of the failures
-	// reworded is set if the failure that breaks the fix has the recorded line, but another message. It may be the old
-	// bug, or a tight timeout that the test has always had.
-	reworded *explore.Failure
+	// other is the failure that breaks the fix, if that has another line or message than the recorded one. It may be
+	// the old bug, or a tight timeout that the test has always had.
+	other    *explore.Failure
+	sameLine bool // Only the message of other differs.
 }
 
 // maxKeys bounds challenged.keys.
@@ -34,7 +35,7 @@ const maxKeys = 5
 
 // count adds a run that does not break the fix by itself.
 func (o *challenged) count(r run.Result, hasResult bool) {
-	o.account.Started++
+	o.account = o.account.Plus(r.Replaced)
 	switch {
 	case !hasResult:
 		o.account.SetAside(account.NoResult, 1)
@@ -61,9 +62,11 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 		if time.Now().After(until) {
 			return provoke.Trial{}, false
 		}
+		o.account.Started++
 		ran, r := makeRun(plan)
 		o.count(r, len(ran.Outcome.Unknown) == 0)
 		trial := provoke.Trial{Fails: r.Failure != nil, Took: verdict.Duration(r.Result)}
+		trial.Crashes = trial.Fails && run.IsFault(r.Failure) && !verdict.InTestCode(r.Failure)
 		if trial.Fails && s.isWanted(fileFailureOf(r.Failure)) {
 			trial.Recurs = anyMessage || s.hasMessage(r.Failure)
 			sawOther = sawOther || !trial.Recurs
@@ -78,6 +81,9 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 		if second := c.Run(); second.Broken || second.Incomplete || first.Needed == 0 {
 			o.Outlasted = second
 		}
+	}
+	if !o.Broken && first.Other != nil {
+		o.Outlasted = *first.Other
 	}
 	o.Runs = o.account.Started
 	return o
@@ -94,6 +100,9 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	usual, err := test.Run(ctx, run.Options{Describe: true, Operations: true})
 	if err != nil {
 		return o, Answer{Problem: err}
+	}
+	if usual.Failure != nil { // The same run has passed as the baseline of the search.
+		return o, Answer{Account: account.OfAside(account.NotRepeated, 1)}
 	}
 	c := provoke.Challenge{Planner: p, Package: test.Package, Usual: usual.Result, Seed: s.Seed}
 	if verdict.SymptomOf(cause) != verdict.Leak { // A goroutine that sleeps long after its test looks like a leak.
@@ -117,13 +126,15 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	}
 	ran, r := makeRun(o.Plan)
 	if r.Failure == nil {
+		o.account = o.account.Plus(account.Account{Started: 1, Passed: 1})
 		return o, Answer{Problem: fmt.Errorf("a run with a delay of %v has failed only once", o.Needed)}
 	}
 	o.account = o.account.Plus(account.Account{Started: 1, Failed: 1})
-	if s.hasMessage(r.Failure) {
+	o.sameLine = s.isWanted(fileFailureOf(r.Failure))
+	if o.sameLine && s.hasMessage(r.Failure) {
 		a.add(fileFailureOf(r.Failure), true, 0, "")
 	} else {
-		o.reworded = r.Failure
+		o.other = r.Failure
 	}
 	if !o.Replayable() {
 		return o, a
@@ -158,9 +169,9 @@ func describeLimit(o challenged) string {
 		return "only a delay of " + o.Delay() + " brings the failure back, which is more than a busy machine has"
 	}
 	text := fmt.Sprintf("%s with delays of up to %v do not bring the failure back",
-		textfmt.Plural(o.Runs, "more run"), o.Longest)
+		textfmt.Plural(o.account.Passed, "more run"), o.Longest)
 	if len(o.keys) > 0 {
-		text += ", but some fail at other places, as tests with a timeout do: " + strings.Join(o.keys, ", ")
+		text += ", but others fail at other places, as tests with a timeout do: " + strings.Join(o.keys, ", ")
 	}
 	if o.Slower > 0 {
 		text += fmt.Sprintf("; the test waits %v longer than its failing run: if your fix has added a sleep, "+

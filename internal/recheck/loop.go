@@ -76,7 +76,7 @@ func (l *looped) search(ctx context.Context, r round) Answer {
 	hasReached := func() bool { return !slices.Contains(l.reached(), false) }
 	if a.Found == nil && a.Problem == nil && !hasReached() {
 		watched := l.repeat(ctx, l.watched, isWanted, func(a Answer) bool { return isOver(a) || hasReached() })
-		watched.Account.Started -= watched.Account.Passed
+		watched.Account.SetAside(account.Probed, watched.Account.Passed)
 		watched.Account.Passed = 0
 		a = a.plus(watched)
 	}
@@ -91,8 +91,7 @@ func (l *looped) repeat(
 		a = a.plus(answerOfProcess(test.Name, e, isWanted))
 		return a.Problem == nil && !isDone(a)
 	})
-	a.Problem = cmp.Or(a.Problem, err)
-	return a
+	return a.plus(Answer{Account: loop.Unfinished(err), Problem: err})
 }
 
 // answerOfProcess returns the answer of one process of a test.

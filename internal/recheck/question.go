@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -95,7 +96,11 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 	if q.Package == "" {
 		r.limit = q.For
 	}
-	return s.withLineCaveats(a.plus(s.search(ctx, r)))
+	a = a.plus(s.search(ctx, r))
+	if a.Failed > 0 { // The caveats name what else fails.
+		a.Account = a.Account.Confirm(account.NearReplay)
+	}
+	return s.withLineCaveats(a)
 }
 
 // replayFile replays the failure with the key that it has in this version of the code.

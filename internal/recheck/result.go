@@ -125,10 +125,13 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 		r.Status, r.Failures = FailsOtherwise, failuresOf(o.race.Caveats.Failures...)
 		r.Reason = passed + ", but the test fails with the race detector"
 		r.Advice = "if that failure is older than your fix, --no-race leaves out these runs"
-	case o.long.reworded != nil:
-		r.Failures = failuresOf(fileFailureOf(o.long.reworded))
-		r.Reason = passed + ", but the same line fails with another message when a goroutine is delayed for " +
-			o.long.Delay()
+	case o.long.other != nil:
+		how := "the test fails at another line"
+		if o.long.sameLine {
+			how = "the same line fails with another message"
+		}
+		r.Failures = failuresOf(fileFailureOf(o.long.other))
+		r.Reason = fmt.Sprintf("%s, but %s when a goroutine is delayed for %s", passed, how, o.long.Delay())
 		r.Advice = "wait for that goroutine; if this is a timeout of the test, make it longer"
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
@@ -137,8 +140,8 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 		if len(all.Caveats.Removed) > 0 {
 			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
 		}
-	case r.Account.Doubts() != "" || r.Account.Failed > 0:
-		r.Reason = passed + ", but " + cmp.Or(r.Account.Doubts(), "others have failed")
+	case !r.Account.IsVacuous() && r.Account.Objection(false) != "":
+		r.Reason = passed + ", but " + r.Account.Objection(false)
 	case all.Orders > 0:
 		r.Status, r.Orders, r.Needed = Fixed, all.Orders, 0
 		r.Reason = fmt.Sprintf("all %d distinct orders of the statements pass; %s", all.Orders, passed)

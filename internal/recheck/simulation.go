@@ -145,6 +145,8 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 		return Answer{Problem: cmp.Or(failed, fmt.Errorf("the test of %s is missing or skips itself", scenario))}
 	case checked.Key == "" && checked.Runs == 0:
 		return Answer{Problem: fmt.Errorf("%s has had no run", scenario)}
+	case checked.Key == "" && checked.Account.Started > 0:
+		return Answer{Account: checked.Account, Problem: failed}
 	case checked.Key == "": // The test may have failed outside of its runs.
 		return Answer{Account: account.Account{Started: checked.Runs, Passed: checked.Runs}, Problem: failed}
 	}
@@ -165,6 +167,7 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 type reportLine struct {
 	Scenario, Key string
 	Runs          int
+	Account       account.Account // Released versions report none.
 	Replayed      *explore.FileFailure
 }
 

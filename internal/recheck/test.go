@@ -60,7 +60,7 @@ func (t goTest) reached() []bool { return t.engine.Reached() }
 
 func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
 	result, err := t.engine.Replay(kept, nil)
-	a := Answer{Problem: err}
+	a := Answer{Problem: err, Account: result.Other}
 	for _, f := range result.Findings {
 		a.add(failureOf(f), t.isWanted(f), 0, "")
 	}

@@ -115,7 +115,8 @@ func (w *workload) reportOrWarn(r recovery, found anomaly, summary string) {
 	if r.everyServer {
 		w.report(found)
 	} else if found.rule != "" {
-		w.c.undecided(summary+" after the faults", found.text)
+		// The test has not asked for this check, so the run still counts as a pass.
+		w.c.t.Logf("cluster: %s after the faults: %s", summary, found.text)
 		records.Gap.Send(fmt.Sprintf("recovery in %s, where in some runs %s after the faults", w.c.t.Name(), summary),
 			"set EveryServer to make that a failure")
 	}

@@ -102,6 +102,9 @@ type Report struct {
 	// Diverged describes a seed that had two different traces. If it is set, nothing else in the report can be
 	// trusted.
 	Diverged *Divergence
+	// Started counts all runs, also those that began before an earlier failure was known. Each should end as one of the
+	// others: Unrepeated if it had another trace when it was run again, and Undecided if it has Outcome.Unknown.
+	Started, Passed, Failed, Unrepeated, Undecided int
 }
 
 // Found is a failure whose seed was run again and recorded.
@@ -175,6 +178,7 @@ func (c Campaign) report(s Scenario, strategy Strategy, t *tally) Report {
 		Eventually: byName(t.eventually), Diverged: t.diverged, Watermarks: highest(t.highest),
 		Rare: byName(t.rare), Unknown: names(t.unjudged), Unjudged: byName(t.unjudged),
 		SiteFaults: byName(t.siteFaults),
+		Started:    t.started, Passed: t.passed, Failed: t.failed, Unrepeated: t.unrepeated, Undecided: t.undecided,
 	}
 	failures := t.failures
 	slices.SortFunc(failures, func(a, b failing) int { return a.Index - b.Index })

@@ -69,6 +69,8 @@ func (f Fault) text() string {
 // are appended.
 func (r Report) And(more Report) Report {
 	r.Runs, r.Steps, r.Virtual = r.Runs+more.Runs, r.Steps+more.Steps, r.Virtual+more.Virtual
+	r.Started, r.Passed, r.Failed = r.Started+more.Started, r.Passed+more.Passed, r.Failed+more.Failed
+	r.Unrepeated, r.Undecided = r.Unrepeated+more.Unrepeated, r.Undecided+more.Undecided
 	reached, faults := map[string]uint64{}, map[string]Fault{}
 	for _, c := range slices.Concat(r.Reached, more.Reached) {
 		reached[c.Name] += c.Times

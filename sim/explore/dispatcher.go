@@ -44,6 +44,8 @@ type tally struct {
 	failures      []failing
 	diverged      *Divergence
 	guide         *guide // nil if the campaign is not guided
+
+	passed, failed, unrepeated, undecided int // see Report
 }
 
 // failing is the earliest run that failed with a key, and the number of runs that did.
@@ -215,6 +217,16 @@ func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence, chooser
 func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool) {
 	o := ran.Outcome
 	t.runs++
+	switch {
+	case o.Failure != nil:
+		t.failed++
+	case diverged != nil:
+		t.unrepeated++
+	case len(o.Unknown) > 0:
+		t.undecided++
+	default:
+		t.passed++
+	}
 	t.steps += o.Steps
 	t.virtual += o.Virtual
 	for _, c := range o.Reached {

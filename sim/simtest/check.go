@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -112,8 +112,15 @@ func (f finding) reportTo(t *testing.T) {
 	if g := f.report.Guidance; g != nil {
 		t.Log("guided: " + g.Describe())
 	}
-	for _, line := range notReached(f.report) {
+	runs := findings.AccountOf(f.report)
+	for _, line := range runs.Lines() {
 		t.Log(line)
+	}
+	for _, gap := range runs.NotReached { // for windtunnel test, which shows no log of a test that passes
+		records.Gap.Send(gap.What, gap.Remedy)
+	}
+	if len(f.failures) == 0 && runs.IsVacuous() {
+		t.Log(runs.Conclusion(false))
 	}
 	for _, text := range f.failures {
 		fmt.Fprint(t.Output(), text)
@@ -122,18 +129,6 @@ func (f finding) reportTo(t *testing.T) {
 	if t.Failed() || testing.Verbose() {
 		hint(t)
 	}
-}
-
-// notReached returns a line for each kind of fault that a scenario has selected, and that can affect no node.
-func notReached(r explore.Report) []string {
-	var runs account.Account
-	for _, fault := range r.Faults {
-		if fault.Injected == 0 {
-			runs.AddGap(fmt.Sprintf("the fault %q can affect no node", fault.Kind),
-				"call Inject after AddNode, and name its nodes in Faults.Nodes")
-		}
-	}
-	return runs.Lines()
 }
 
 // search replays the kept failures of every scenario, and then searches the scenarios in which none has
@@ -146,7 +141,7 @@ func (s *suite) search(t *testing.T) {
 	o, searched := s.options, s.where((*member).holds)
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	c := explore.Campaign{Base: o.Base, Seeds: o.Seeds, For: o.For, AtLeast: o.AtLeast, TwinEvery: o.TwinEvery}
+	c := explore.Campaign{Base: o.Base, Seeds: o.Seeds, For: o.For, AtLeast: max(o.AtLeast, 1), TwinEvery: o.TwinEvery}
 	s.explore(ctx, t, searched, c)
 	for _, m := range searched {
 		m.failures = append(m.failures, s.confirmElsewhere(t, m)...)
@@ -184,17 +179,21 @@ func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c 
 	}
 	for i, m := range members {
 		s.addFailures(t, m, reports[i])
-		if m.report.Runs > 0 {
+		if m.report.Started > 0 {
 			reports[i] = m.report.And(reports[i])
 		}
 		m.report = reports[i]
 	}
 }
 
-// conclude adds the goroutines that the runs have left behind, and writes the line of -sim.report.
+// conclude adds the goroutines that the runs have left behind, checks the account, and writes the line of -sim.report.
 func (f *finding) conclude(t *testing.T) {
 	t.Helper()
 	f.failures = append(f.failures, f.leaks()...)
+	// Only options such as AllowUnjudged let a test get here without a run that has passed.
+	if runs := findings.AccountOf(f.report); len(f.failures) == 0 && !runs.IsVacuous() && runs.Objection(false) != "" {
+		f.failures = []string{runs.Conclusion(false) + "\n"}
+	}
 	if err := appendReport(*f); err != nil {
 		t.Error(err)
 	}

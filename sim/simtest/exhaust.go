@@ -74,6 +74,11 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 		t.Fatal(err)
 	}
 	m.report.Runs = done.Schedules + done.Twins
+	m.report.Started, m.report.Undecided = done.Schedules, done.Unjudged
+	if done.Found != nil {
+		m.report.Failed = 1
+	}
+	m.report.Passed = max(done.Schedules-done.Unjudged-m.report.Failed, 0)
 	t.Log(done)
 	switch {
 	case done.Found != nil:

@@ -29,7 +29,7 @@ func newSuite(o Options) *suite {
 	if fuzzing() {
 		s.pipeline.Shrink = min(*simFlags.shrink, maxShrinkWhileFuzzing)
 	} else if !isLimited {
-		s.pipeline.MinRuns = minShrinkRuns
+		s.pipeline.MinRuns = findings.MinShrinkRuns
 	}
 	return s
 }
@@ -82,9 +82,6 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	}
 	m.failures = append(m.failures, text)
 }
-
-// minShrinkRuns is about what an idle machine makes of a cluster in the default time for shrinking.
-const minShrinkRuns = 1000
 
 // maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
 const maxShrinkWhileFuzzing = 3 * time.Second

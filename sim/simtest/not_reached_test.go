@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -20,7 +21,7 @@ func TestAFaultWithoutATargetPassesAndIsNamed(t *testing.T) {
 	reports, err := explore.Campaign{Scenarios: []explore.Scenario{scenario}, Base: 1, Seeds: 3}.Explore(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, reports[0].Found)
-	lines := notReached(reports[0])
+	lines := findings.AccountOf(reports[0]).Lines()
 	require.Len(t, lines, 1)
 	require.Contains(t, lines[0], `not checked: the fault "crash" can affect no node`)
 }

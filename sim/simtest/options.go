@@ -20,7 +20,7 @@ type Options struct {
 	Seeds int
 	// For limits the real time of all schedules together. Zero means no limit.
 	For time.Duration
-	// AtLeast is the number of schedules that each scenario gets even when the time is over.
+	// AtLeast is the number of schedules that each scenario gets even when the time is over. Zero means one.
 	AtLeast int
 	// Parallel is the number of concurrent runs. Zero means one per core.
 	Parallel int

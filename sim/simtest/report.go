@@ -6,6 +6,8 @@ import (
 	"os"
 	"sync"
 
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -17,6 +19,7 @@ type reportLine struct {
 	FailedAt int    `json:"failed_at"` // index of the failing run, from 1; a kept failure counts as run 1; 0: none
 	Key      string `json:"key"`       // of the failure; empty if there is none
 
+	Account   account.Account `json:"account,omitzero"`
 	Shrinking reportShrinking `json:"shrinking,omitzero"` // missing if no failure was shrunk
 	// Replayed is the failure of -sim.replay, which writes no file.
 	Replayed *explore.FileFailure `json:"replayed,omitempty"`
@@ -38,6 +41,7 @@ var reportMutex sync.Mutex
 func appendReport(f finding) error {
 	line := reportLine{
 		Scenario: f.report.Scenario, BaseSeed: f.report.Base, Runs: f.report.Runs, Shrinking: f.shrinking,
+		Account: findings.AccountOf(f.report),
 	}
 	switch r := f.report; {
 	case len(r.Found) > 0:

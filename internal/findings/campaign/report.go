@@ -16,7 +16,7 @@ const class = "windtunnel.sim"
 // Report returns the campaign for CI systems: the runs, each failure, and missing coverage.
 func (r Result) Report() findings.Report {
 	report := findings.Report{
-		Command: "windtunnel sim", Took: r.Took, Before: markdownTable(r), After: notCovered(r),
+		Command: "windtunnel sim", Took: r.Took, Before: markdownTable(r), After: notCovered(r), Account: r.Account(),
 		Properties: []junit.Property{
 			{Name: "base seed", Value: fmt.Sprint(r.Base)}, {Name: "strategy", Value: r.Strategy},
 		},
@@ -46,6 +46,11 @@ func (s Scenario) cases() []findings.Case {
 	}
 	for _, f := range s.Failures {
 		all = append(all, f.Case(s.Scenario))
+	}
+	if len(all) == 0 && s.Runs == 0 {
+		return []findings.Case{
+			{Class: class, Name: s.Scenario, Title: s.Scenario, Verdict: findings.Skipped, Message: "it had no run"},
+		}
 	}
 	if len(all) == 0 {
 		all = append(all, findings.Case{Class: class, Name: s.Scenario, Text: fmt.Sprintf("%d runs", s.Runs)})

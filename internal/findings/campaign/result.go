@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -26,6 +28,17 @@ func (r Result) reports() []explore.Report {
 		all = append(all, s.Report)
 	}
 	return all
+}
+
+// Account returns how the runs of all scenarios have ended.
+func (r Result) Account() (sum account.Account) {
+	for _, s := range r.Scenarios {
+		sum = sum.Plus(findings.AccountOf(s.Report))
+		if s.Runs == 0 {
+			sum.AddGap("the scenario "+s.Scenario, "use a longer --for")
+		}
+	}
+	return sum
 }
 
 // Scenario is the result of one scenario.

@@ -36,8 +36,20 @@ func Summary(out io.Writer, r Result) {
 		}
 		fmt.Fprintf(out, "  %s\n", gap)
 	}
+	conclude(out, r)
+}
+
+// conclude prints the account, the failures and the totals, and then the verdict unless the totals show it.
+func conclude(out io.Writer, r Result) {
+	a := r.Account()
+	for _, line := range a.Lines() {
+		fmt.Fprintln(out, line)
+	}
 	failed(out, r)
 	fmt.Fprintln(out, totals(r))
+	if !r.Failed() && a.Objection(false) != "" {
+		fmt.Fprintln(out, a.Conclusion(false))
+	}
 }
 
 // failed prints everything that the totals count as a failure, each once: the report of one may be pages above.

@@ -49,8 +49,7 @@ func Table(out io.Writer, r Result) {
 			fmt.Fprintf(out, "%s: guided: %s\n", s.Scenario, s.Guidance.Describe())
 		}
 	}
-	failed(out, r)
-	fmt.Fprintln(out, totals(r))
+	conclude(out, r)
 }
 
 // highest returns a line for each watermark with its highest value and the first scenario that reached it.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
 
@@ -17,10 +18,11 @@ type Merged struct {
 	Number         int    `json:"number"` // counts the merges of a folder; a repeated one keeps its number
 	Calls          []Call `json:"calls"`
 	// Missing describes the shards that have not finished, and the folders that could not be read.
-	Missing  []string  `json:"missing,omitempty"`
-	Findings []Finding `json:"findings,omitempty"`
-	Tally    Tally     `json:"tally"`
-	Earlier  Tally     `json:"earlier"` // of the merges before
+	Missing  []string        `json:"missing,omitempty"`
+	Findings []Finding       `json:"findings,omitempty"`
+	Tally    Tally           `json:"tally"`
+	Earlier  Tally           `json:"earlier"`          // of the merges before
+	Account  account.Account `json:"account,omitzero"` // the sum of the shards
 	// Nights sums up each merge of the folder. The last one is this.
 	Nights []triage.Night `json:"nights,omitempty"`
 	// Code is the code coverage of each package, the lowest first.
@@ -83,6 +85,20 @@ type shard struct {
 	folder string
 }
 
+// runs returns the account of a shard. Without a recorded one, only its runs and their failures are known.
+func (s shard) runs() account.Account {
+	a := s.Account
+	if a.Started > 0 {
+		return a
+	}
+	a.Started = s.Tally.Runs()
+	for _, f := range s.Failures {
+		a.Failed = min(a.Failed+f.Runs, a.Started)
+	}
+	a.Passed = a.Started - a.Failed
+	return a
+}
+
 // candidate is a failure of a shard.
 type candidate struct {
 	Failure
@@ -103,6 +119,7 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		m.Calls = append(m.Calls, s.Call)
 		if i == 0 || s.Search != shards[i-1].Search || s.Shard != shards[i-1].Shard { // else it has the same runs
 			m.Tally.add(s.Tally)
+			m.Account = m.Account.Plus(s.runs())
 		}
 		for _, file := range s.Passed {
 			passed[file] = cmp.Or(passed[file], s.ID)
@@ -335,8 +352,11 @@ func (m *Merged) problems() (undecided, notStarted []string) {
 		}
 	}
 	needsRuns := len(m.Tally.Scenarios) > 0 && slices.ContainsFunc(m.Calls, func(c Call) bool { return !c.OnlySkips })
-	if len(m.Missing)+len(m.Findings)+len(notStarted) == 0 && m.Tally.Runs() == 0 && needsRuns {
+	if len(m.Missing)+len(m.Findings)+len(notStarted) == 0 && m.Account.IsVacuous() && needsRuns {
 		notStarted = append(notStarted, "none of these tests could be searched")
+	}
+	if doubts := m.Account.Doubts(); doubts != "" && len(undecided)+len(notStarted)+len(m.Missing) == 0 {
+		notStarted = append(notStarted, "cannot tell: "+doubts)
 	}
 	return undecided, notStarted
 }

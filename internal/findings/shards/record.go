@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
 
@@ -19,9 +20,9 @@ import (
 const format = 1
 
 // revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
-// the history of a folder, revision 3 the rates of earlier nights, and revision 4 ranks. A record without a revision is
-// of the first.
-const revision = 4
+// the history of a folder, revision 3 the rates of earlier nights, revision 4 ranks, and revision 5 accounts. A record
+// without a revision is of the first.
+const revision = 5
 
 // The records within a folder. They are not at its top, where every .json file is a failure.
 const (
@@ -62,6 +63,8 @@ type Call struct {
 	LateFeatures *int `json:"late_features,omitempty"`
 	// OnlySkips reports that the call has searched a change, and that all of its tests have skipped themselves.
 	OnlySkips bool `json:"only_skips,omitempty"`
+	// Account says how its runs have ended. It is missing if the call was killed, or is of an earlier revision.
+	Account account.Account `json:"account,omitzero"`
 }
 
 // Failure is a failure that a shard has found, or whose file it has replayed.

@@ -259,7 +259,7 @@ func (r *Recorder) Finish(report findings.Report, done bool, failed error) (Tall
 	}
 	close(r.stop)
 	r.saving.Wait()
-	r.record.Done = done
+	r.record.Done, r.record.Account = done, report.Account
 	if failed != nil && done {
 		r.record.Error = failed.Error()
 	}

@@ -128,6 +128,9 @@ func (m *Merged) Text(out io.Writer) {
 	for _, gap := range first(m.gaps(), maxGaps) {
 		fmt.Fprintf(out, "not covered: %s\n", gap)
 	}
+	for _, line := range m.Account.Lines() {
+		fmt.Fprintln(out, line)
+	}
 	for _, f := range m.Findings {
 		fmt.Fprintf(out, "--- %s: %s\n  %s\n", f.note(), f.title(), strings.Join(m.summary(f), "\n  "))
 	}
@@ -150,7 +153,7 @@ func (m *Merged) JSON(out io.Writer) error {
 func (m *Merged) Report() findings.Report {
 	const class = "windtunnel.merge"
 	report := findings.Report{
-		Command: "windtunnel merge", Before: findings.List("", m.totals()),
+		Command: "windtunnel merge", Before: findings.List("", m.totals()), Account: m.Account,
 		After: findings.List("Not covered", first(m.gaps(), 10*maxGaps)),
 	}
 	for _, c := range m.Calls {

@@ -19,7 +19,12 @@ type Explainer struct {
 	Parallel int
 	// Share is the time that a failure may take. It shortens its confirmation, within bounds. Zero does not.
 	Share time.Duration
+	// Overtime lets shrinking exceed its time until it has had MinShrinkRuns.
+	Overtime bool
 }
+
+// MinShrinkRuns is explore.Shrinking.MinRuns for a test, each of whose runs is a process.
+const MinShrinkRuns = 100
 
 // Explanation is a failure that was reduced.
 type Explanation struct {
@@ -32,6 +37,7 @@ type Explanation struct {
 	NotTried error
 	// OutOfTime reports that shrinking has ended before it had tried the run without each of its delays.
 	OutOfTime bool
+	Overtime  time.Duration // by which shrinking has exceeded its time to get its runs
 }
 
 // maxExplained is how many failing runs of a cause are reduced until one has a clear explanation.
@@ -55,6 +61,7 @@ func (x Explainer) Explain(
 	if best.Narrative.Program != nil {
 		others = nil
 	}
+	x.Overtime = false // The other runs are optional.
 	for i, planned := range others {
 		left := time.Until(until)
 		if best.clear() || i+1 == maxExplained || left < limit/10 || ctx.Err() != nil {
@@ -86,12 +93,19 @@ func (x Explainer) reduce(
 	if endless && t.MaxSteps >= run.SpareSteps && !t.Programs {
 		t.MaxSteps -= run.SpareSteps - endlessSteps
 	}
-	shrunk, err := explore.Shrinking{For: limit, Parallel: x.Parallel}.Shrink(ctx, t.Scenario(ctx).Body, found.File)
+	shrinking, began := explore.Shrinking{For: limit, Parallel: x.Parallel}, time.Now()
+	if x.Overtime {
+		shrinking.MinRuns = MinShrinkRuns
+	}
+	shrunk, err := shrinking.Shrink(ctx, t.Scenario(ctx).Body, found.File)
 	if err != nil {
 		return Explanation{}, err
 	}
 	e := Explanation{Test: full, Cause: shrunk.Outcome.Failure}
-	s := shrinker{t, e.Cause, time.Now().Add(limit / 2)}
+	if x.Overtime {
+		e.Overtime = max(time.Since(began)-limit, 0)
+	}
+	s := shrinker{t, e.Cause, time.Now().Add((limit + e.Overtime) / 2)}
 	e.File = s.pinpoint(ctx, s.simplify(ctx, shrunk.File))
 	if t.MaxSteps != full.MaxSteps {
 		s.test = full

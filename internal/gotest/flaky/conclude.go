@@ -1,7 +1,6 @@
 package flaky
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,7 +46,7 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	case ts.doubts() != "":
 		o.Outcome, text = search.Undecided, "cannot tell: "+ts.doubts()+","
 	default:
-		o.Outcome, text = search.NoFailure, "no failures"
+		o.Outcome, text = search.NoFailure, o.Account.Conclusion(ts.hasAccepted())
 	}
 	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for"})
 	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
@@ -72,20 +71,32 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 }
 
 // account returns how the runs of the simulation and of the loop have ended.
-func (ts *targetSearch) account() account.Account { return ts.result.Account().Plus(ts.loop.account()) }
+func (ts *targetSearch) account() account.Account { return ts.result.Account().Plus(ts.otherRuns()) }
+
+// otherRuns returns the runs of the loop, and what neither they nor the simulation have checked.
+func (ts *targetSearch) otherRuns() account.Account {
+	a := ts.loop.account()
+	hadRace := func(v *variant) bool { return v.binary.race && v.passed > 0 }
+	if !ts.hadRace && !slices.ContainsFunc(ts.loop.variants, hadRace) && len(ts.result.Findings) == 0 {
+		a.AddGap("data races", "run go test -race")
+	}
+	return a
+}
+
+// hasAccepted reports whether a search in which no failure counts knows of accepted ones.
+func (ts *targetSearch) hasAccepted() bool { return len(ts.result.Findings)+len(ts.loop.known) > 0 }
 
 // doubts says why a search without findings, except accepted ones, is no success. It is empty if it is one.
 func (ts *targetSearch) doubts() string {
 	if f := ts.ignored; f != nil && len(ts.result.Findings) == 0 && !slices.Contains(ts.timeouts, f.key) {
 		return "a failure with another message has not come again"
 	}
-	_, cause := ts.account().Verdict()
-	return cmp.Or(cause, ts.account().Doubts())
+	return ts.account().Objection(ts.hasAccepted())
 }
 
 // add adds the result of a search to those before it, whose failures it may have replayed.
 func add(total *search.Result, r search.Result) {
-	total.Took += r.Took
+	total.Took, total.Other = total.Took+r.Took, total.Other.Plus(r.Other)
 	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
 	for _, f := range r.Findings {
 		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {

@@ -148,11 +148,14 @@ func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duratio
 		return found == nil && !isProbe && v.ended == "" && v.runs < l.config.Seeds && spent() < length
 	})
 	took := spent()
+	l.rounds = l.rounds.Plus(loop.Unfinished(err))
 	if err != nil && running.Err() == nil {
 		v.ended = err.Error()
 	}
 	l.judgeAll(v, found, func(m loop.Mode, more func(loop.Ended) bool) {
-		if err := b.Repeat(ctx, m, limit, more); err != nil && ctx.Err() == nil {
+		err := b.Repeat(ctx, m, limit, more)
+		l.rounds = l.rounds.Plus(loop.Unfinished(err))
+		if err != nil && ctx.Err() == nil {
 			l.config.Warn(fmt.Errorf("a control run of %s: %w", b.Name, err))
 		}
 	})

@@ -7,14 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
-	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
 // Options are the settings that no other search has.
@@ -38,7 +35,7 @@ func Search(ctx context.Context, c search.Config, o Options, targets []Target) (
 			return engine.SearchWith(c)
 		}
 		engine := search.New(ctx, c)
-		r, err := engine.Search()
+		r, err := engine.Find()
 		if err != nil {
 			engine.Close()
 		} else {
@@ -53,8 +50,7 @@ type searcher func(search.Config) (search.Result, error)
 func searchWith(
 	ctx context.Context, c search.Config, o Options, targets []Target, do searcher,
 ) (total search.Result, failed error) {
-	total.Base = c.Base
-	c.Exhaustive, c.KnownToFail, c.CallerPrints, c.MeasureRate, c.MinShrink = true, true, true, true, 2*c.Shrink
+	total.Base, c.Exhaustive = c.Base, true
 	var conclusions []string
 	for i, t := range targets {
 		own := c
@@ -75,6 +71,7 @@ func searchWith(
 				fmt.Errorf("cannot tell whether %s fails: %s%s", t.Test, ts.doubts(), ts.loop.describeDoubt()))
 		}
 		add(&total, ts.result)
+		total.Other = total.Other.Plus(ts.otherRuns())
 		total.Flaky, conclusions = append(total.Flaky, outcome), append(conclusions, t.Test+": "+text)
 	}
 	fmt.Fprintf(c.Out, "%s\n%s\n", explain.Report(total.Findings), strings.Join(conclusions, "\n"))
@@ -102,16 +99,16 @@ type targetSearch struct {
 	tried    []string // the stages that have run
 	untried  []string // the others, with the reason
 	err      error    // of the first of those
-	timeouts []string // see dismiss
-
-	mu      sync.Mutex // guards ignored, because runs end concurrently
-	ignored *ignoredFailure
+	timeouts []string // the keys of the failures that are a search.Timeout
+	hadRace  bool     // A simulated run has passed with the race detector.
+	ignored  *ignoredFailure
 }
 
 // ignoredFailure is the first failure at a line of the log with another message, and the search that has had it.
 type ignoredFailure struct {
 	key, message string
 	config       search.Config
+	goal         goal
 }
 
 // run takes the steps that the plan chooses.
@@ -156,30 +153,29 @@ func (ts *targetSearch) followLoop() {
 	}
 }
 
-// ignoring returns a search in which a failure at a line of the log passes if it has another message. Such a failure
-// has the key of the wanted one, so it would take the place of that in the search and during shrinking.
-func (ts *targetSearch) ignoring(c search.Config) search.Config {
-	original := c
-	c.Ignore = func(f explain.Finding) bool {
-		if !ts.hasOtherMessage(f) {
-			return false
+// find makes a search with a goal, and notes the failures that do not count.
+func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Result, error) {
+	c.Goal = g.relevance
+	r, err := do(c)
+	for _, u := range r.Uncounted {
+		if u.Relevance == search.Timeout {
+			ts.timeouts = withOnce(ts.timeouts, u.Key)
+		} else if g.phase != raceCheck {
+			ts.ignored = cmp.Or(ts.ignored, &ignoredFailure{u.Key, u.Message, c, g})
 		}
-		ts.mu.Lock()
-		defer ts.mu.Unlock()
-		ts.ignored = cmp.Or(ts.ignored, &ignoredFailure{f.Key, f.Message, original})
-		return true
 	}
-	return c
+	return r, err
 }
 
 // reportIgnored repeats the search that has ignored a failure, so that the failure is explained like any other.
 func (ts *targetSearch) reportIgnored(do searcher) {
-	c := ts.ignored.config
-	if c.Dismiss != nil && c.Dismiss(explain.Finding{Key: ts.ignored.key, Message: ts.ignored.message}) {
+	f, g := ts.ignored, ts.ignored.goal
+	g.Target, g.phase = ts.Target, otherMessage
+	if g.relevance(explain.Finding{Key: f.key, Message: f.message}, true) == search.Timeout {
+		ts.timeouts = withOnce(ts.timeouts, f.key)
 		return
 	}
-	c.StopAt = ts.hasOtherMessage
-	r, err := do(c)
+	r, err := ts.find(f.config, g, do)
 	if err != nil {
 		r.Problems = append(r.Problems, err)
 	}
@@ -190,12 +186,10 @@ func (ts *targetSearch) reportIgnored(do searcher) {
 func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 	fmt.Fprintf(c.Out, "searching %s with %v\n", ts.Test, s.stage)
 	c.For, c.Seeds, c.Base = s.limit, s.seeds, s.base
-	c = ts.ignoring(ts.configOf(s.stage, c))
-	if s.phase == raceCheck {
-		c.StopAt = needsNoTiming
-		c.Ignore = func(f explain.Finding) bool { return verdict.SymptomOf(causeOf(f)) != verdict.DataRace }
-	}
-	r, err := do(c)
+	g := goal{Target: ts.Target, phase: s.phase, excusesTimeouts: s.stage.delays == long && !c.LongDelays}
+	c = ts.configOf(s.stage, c)
+	r, err := ts.find(c, g, do)
+	ts.hadRace = ts.hadRace || c.Race && r.Account().Passed > 0
 	for i, f := range r.Findings {
 		if f.File == "" && c.Features != 0 { // A search by its seed would not have these features.
 			r.Findings[i].Replay = ""
@@ -212,10 +206,7 @@ func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 
 // configOf returns the search of a stage.
 func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
-	if s.delays == long && !c.LongDelays {
-		c.Dismiss = ts.dismiss
-	}
-	c.Pattern, c.WholeSuites, c.Race, c.StopAt = ts.pattern(s.whole), s.whole, s.race, ts.isWanted
+	c.Pattern, c.WholeSuites, c.Race = ts.pattern(s.whole), s.whole, s.race
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
 	if s.delays != short {
 		c.Features = settings.BusyFeatures
@@ -228,16 +219,6 @@ func withOnce(list []string, s string) []string {
 		return list
 	}
 	return append(list, s)
-}
-
-// dismiss notes a failure that needs longer delays than a busy machine has. Any test with a timeout has such failures,
-// so it counts only if the log shows it, or if Go itself reports a fault.
-func (ts *targetSearch) dismiss(f explain.Finding) bool {
-	if ts.matches(f) || ts.resembles(f) || run.IsFault(causeOf(f)) {
-		return false
-	}
-	ts.timeouts = withOnce(ts.timeouts, f.Key)
-	return true
 }
 
 // hasSubtest reports whether a search has run the subtest that it was asked for.

@@ -56,7 +56,9 @@ func TestOtherMessageAtTheLineOfTheLogDoesNotEndTheSearch(t *testing.T) {
 			if c.Race {
 				f = withRace
 			}
-			if c.Ignore == nil || !c.Ignore(f) {
+			if c.Goal(f, false) == search.Masking {
+				r.Uncounted = []search.Uncounted{{Relevance: search.Masking, Key: f.Key, Message: f.Message}}
+			} else {
 				r.Findings = []explain.Finding{f}
 			}
 			return r, nil
@@ -111,12 +113,13 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 }
 
 func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {
-	var ts targetSearch
-	require.True(t, ts.dismiss(explain.Finding{Key: "a_test.go:3", Message: "timeout"}))
-	require.True(t, ts.dismiss(explain.Finding{Key: "panic at a.go:3", Message: "panic: timeout"}))
-	require.False(t, ts.dismiss(explain.Finding{Key: "panic at a.go:4", Message: "panic: send on closed channel"}))
-	require.False(t, ts.dismiss(explain.Finding{Key: "data race at a.go:5"}))
-	require.Equal(t, []string{"a_test.go:3", "panic at a.go:3"}, ts.timeouts)
+	of := func(key, message string) search.Relevance {
+		return goal{excusesTimeouts: true}.relevance(explain.Finding{Key: key, Message: message}, true)
+	}
+	require.Equal(t, search.Timeout, of("a_test.go:3", "timeout"))
+	require.Equal(t, search.Timeout, of("panic at a.go:3", "panic: timeout"))
+	require.Equal(t, search.Wanted, of("panic at a.go:4", "panic: send on closed channel"))
+	require.Equal(t, search.Wanted, of("data race at a.go:5", ""))
 }
 
 func TestTightTimeoutDoesNotHideADataRace(t *testing.T) {

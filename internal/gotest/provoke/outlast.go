@@ -35,6 +35,7 @@ type Challenge struct {
 // A Trial is how a run of a Challenge has ended.
 type Trial struct {
 	Fails, Recurs bool          // whether the run has a failure, and whether that is the recorded one
+	Crashes       bool          // The runtime has rejected an operation of the program, which no timeout excuses.
 	Took          time.Duration // virtual time until the test has ended
 }
 
@@ -54,6 +55,9 @@ type Outlasted struct {
 	BeforeLock bool       `json:"-"`                    // Place takes a lock that covers too little.
 	Incomplete bool       `json:"incomplete,omitempty"` // Try has ended the challenge.
 	Plan       guide.Plan `json:"-"`                    // the run with that delay
+	// Other describes a run with another failure that may be the same bug: a crash, or any failure after a delay that a
+	// busy machine has at a line of the recorded failure. It is nil if there is none.
+	Other *Outlasted `json:"-"`
 }
 
 const (
@@ -95,7 +99,7 @@ func (a Challenge) Run() (o Outlasted) {
 		if !ok {
 			break
 		}
-		if needed := a.descend(&o, attempt{Plan: plan, long: 1}, kinds); needed >= 0 {
+		if needed := a.descend(&o, attempt{Plan: plan, long: 1, place: place}, kinds); needed >= 0 {
 			o.Place, kinds = place, kinds[:needed] // Longer delays would only show the same limit.
 		}
 	}
@@ -108,9 +112,9 @@ func (a Challenge) Run() (o Outlasted) {
 	}
 	a.delayBeforeLocks(&o, lines)
 	for i := 0; i < jointAttempts && o.Needed == 0 && !o.Incomplete && len(lines) > 0; i++ {
-		joint, place := a.jointAttempt(i, lines)
+		joint := a.jointAttempt(i, lines)
 		if a.descend(&o, joint, kinds) >= 0 {
-			o.Place = place
+			o.Place = joint.place
 		}
 	}
 	return o
@@ -146,8 +150,9 @@ func (a Challenge) delayBeforeLocks(o *Outlasted, lines []line) {
 // An attempt is a run whose first targets each have one long delay.
 type attempt struct {
 	guide.Plan
-	long int // the number of those targets
-	skip int // the passes through the lines of the first target that come before its delay
+	long  int    // the number of those targets
+	skip  int    // the passes through the lines of the first target that come before its delay
+	place string // of the first target
 }
 
 // lateAttempts delay each of the last passes through a line of the failure. A target that draws its single delay seldom
@@ -157,13 +162,13 @@ func (a Challenge) lateAttempts(t target) (late []attempt) {
 	t.Every = 1
 	for skip := t.points; t.Ranks == 0 && skip >= max(early, t.points-last); skip-- {
 		plan := guide.Plan{Seed: a.Seed, Quiet: true, Conditions: a.Planner.choices, Targets: []shm.Target{t.Target}}
-		late = append(late, attempt{plan, 1, skip})
+		late = append(late, attempt{plan, 1, skip, t.place})
 	}
 	return late
 }
 
 // descend shortens the long delays of an attempt until the test passes. It returns the index of the shortest kind
-// with the recorded failure, or -1. Other failures do not count: any test with a timeout has some.
+// with the recorded failure, or -1. Any test with a timeout has other failures, so only some become o.Other.
 func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (needed int) {
 	try := func(kind overlay.Kind) Trial {
 		trial, ok := a.Try(tried.with(kind))
@@ -182,6 +187,11 @@ func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (n
 		}
 		if passing.Recurs {
 			needed = at
+		} else if length := lengthOf(kinds[at]); passing.Crashes || a.isLikeRecorded(tried, length) {
+			o.Other = &Outlasted{
+				Longest: o.Longest, Needed: length, Place: tried.place, Others: tried.long - 1, Broken: true,
+				Plan: tried.with(kinds[at]),
+			}
 		}
 	}
 	if needed < 0 {
@@ -198,6 +208,15 @@ func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (n
 		o.Broken = sleeps && (a.Before == 0 || (control.Took-a.Before).Abs() >= margin)
 	}
 	return needed
+}
+
+// isLikeRecorded reports whether an attempt has one delay, of a length that a busy machine has, at a line of the
+// recorded failure. If no such line is known, each may be one.
+func (a Challenge) isLikeRecorded(tried attempt, length time.Duration) bool {
+	isAimed := func(t target) bool { return t.Ranks == 0 }
+	isTried := func(t target) bool { return t.place == tried.place }
+	return tried.long == 1 && length <= guide.MaxBusyStall.Stall() &&
+		(slices.ContainsFunc(a.Planner.targets, isTried) || !slices.ContainsFunc(a.Planner.targets, isAimed))
 }
 
 // with returns the plan whose long delays have a kind.
@@ -267,9 +286,9 @@ func (a Challenge) plan(attempt int, lines []line) (plan guide.Plan, place strin
 	return plan, a.placeOf(l), true
 }
 
-// jointAttempt returns an attempt with long delays at one of the lines, whose place it returns, and at the lines of the
-// failure. In some attempts a second line replaces these, because a fix may have moved the race.
-func (a Challenge) jointAttempt(number int, lines []line) (_ attempt, place string) {
+// jointAttempt returns an attempt with long delays at one of the lines, and at the lines of the failure.
+// In some attempts a second line replaces these, because a fix may have moved the race.
+func (a Challenge) jointAttempt(number int, lines []line) attempt {
 	seed := explore.SeedAt(^a.Seed, number+1)
 	random := rand.New(rand.NewPCG(seed, 1))
 	plan, l := a.Planner.Plan(seed), lines[number%len(lines)]
@@ -278,7 +297,7 @@ func (a Challenge) jointAttempt(number int, lines []line) (_ attempt, place stri
 		others = []shm.Target{lines[random.IntN(len(lines))].target(random)}
 	}
 	plan.Quiet, plan.Targets = true, slices.Insert(others[:min(len(others), shm.MaxTargets-1)], 0, l.target(random))
-	return attempt{Plan: plan, long: len(plan.Targets)}, a.placeOf(l)
+	return attempt{Plan: plan, long: len(plan.Targets), place: a.placeOf(l)}
 }
 
 // target returns a target for a random pass through the line.

@@ -2,9 +2,13 @@ package search
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -13,6 +17,7 @@ import (
 // countEnd adds the end of a run to an account, unless the run has failed. countFailures does that later, when it is
 // known whether the failure counts.
 func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted bool) {
+	*a = a.Plus(r.Replaced)
 	switch {
 	case o.Failure != nil:
 	case len(o.Unknown) > 0 && interrupted:
@@ -25,12 +30,38 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.Throttled, 1)
 	case r.SkipsAll():
 		a.SetAside(account.Skipped, 1)
+	case isInconclusive(r):
+		a.SetAside(account.Inconclusive, 1)
 	default:
 		a.Passed++
 		for _, gap := range r.Records.All(records.Gap) {
 			a.AddGap(gap.Name, gap.Text)
 		}
 	}
+}
+
+// isInconclusive reports whether a check of a run, such as a workload or ops.Check, has neither passed nor failed.
+func isInconclusive(r run.Result) bool {
+	var tally assertions.Tally
+	tally.Add(assertions.OfRun(r.Result, false))
+	return r.Records.Has(records.Unjudged) || slices.ContainsFunc(tally.Counts(nil), func(c assertions.Count) bool {
+		_, undecided := c.Undecided()
+		return undecided && c.Held > 0
+	})
+}
+
+// accountOf returns the runs of a test: of its baseline, its enumeration and its campaign. unseeded is the number of
+// failures that the first two have had.
+func (r *roster) accountOf(report *Report, unseeded int) account.Account {
+	test, passed := r.tests[report.Scenario], r.passed[report.Scenario]
+	a := report.account.Plus(r.examined[report.Scenario].Aside)
+	a = a.Plus(account.Account{Started: passed + unseeded, Passed: passed, Failed: unseeded})
+	injected := slices.ContainsFunc(report.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
+	// A workload without faults has said so itself.
+	if test.Cluster && r.env.traits.NeedsClusters && !injected && len(a.NotReached) == 0 {
+		a.AddGap(test.Name+" under injected faults", "disturb its nodes, or allow more runs")
+	}
+	return a
 }
 
 // countFailures adds the failing runs of a campaign to the account of its report.
@@ -55,16 +86,72 @@ func (r Result) Account() (sum account.Account) {
 	for _, t := range slices.Concat(r.Tests, r.subtests()) {
 		sum = sum.Plus(t.Account)
 	}
-	return sum
+	return sum.Plus(r.Other)
 }
 
 // inDoubt reports whether the test has no failure that counts, but runs that may be failures.
 func (s Searchable) inDoubt() bool { return s.Account.Failed == 0 && s.Account.Doubts() != "" }
 
+// evidence returns the account on which the verdict rests: the orders of an enumeration are runs, too.
+func (r Result) evidence() account.Account {
+	a := r.Account()
+	for _, t := range r.Tests {
+		if t.Account.Passed+t.Account.Failed == 0 {
+			a = a.Plus(account.Account{Started: t.Orders.Count, Passed: t.Orders.Count})
+		}
+	}
+	return a
+}
+
 // conclusion returns the last line of a search without findings.
 func (r Result) conclusion(noun string) string {
-	if doubts := r.Account().Doubts(); doubts != "" {
-		return "cannot tell: " + doubts
+	a := r.evidence()
+	if a.Objection(false) != "" {
+		return a.Conclusion(false)
 	}
-	return "no failures" + cmp.Or(r.Coverage().caveat(noun), r.subtestCoverage().caveat("subtest"))
+	return a.Conclusion(false) + cmp.Or(r.Coverage().caveat(noun), r.subtestCoverage().caveat("subtest"))
+}
+
+// printVerdict ends the output of a search whose findings, if it has any, are accepted. It returns an error unless the
+// account supports a success.
+func (e *Engine) printVerdict() error {
+	a, accepted := e.result.evidence(), len(e.result.Findings) > 0
+	if e.env.traits.SuggestsFlags {
+		for _, line := range a.Lines() {
+			e.env.printf("%s\n", line)
+		}
+		e.env.printf("%s", e.env.untried())
+	}
+	if !accepted {
+		e.env.printf("%s\n", e.result.conclusion(e.env.traits.Noun))
+	}
+	// A merge judges the sum of its shards, and an accepted failure may have had only its replay.
+	mayBeVacuous := e.env.Shard.Count() > 1 || e.roster.onlySkips() || accepted
+	if objection := a.Objection(accepted); objection != "" && (!a.IsVacuous() || !mayBeVacuous) {
+		return fmt.Errorf("the search has no verdict: %s", objection)
+	}
+	return nil
+}
+
+// gaps returns what a search with these flags cannot find.
+func (c Config) gaps() (a account.Account) {
+	if !c.Race {
+		a.AddGap("races on plain variables", "--race")
+	}
+	if !c.LongDelays {
+		a.AddGap("timeouts and tests that sleep", "--long-delays")
+	}
+	return a
+}
+
+// untried returns a line with the flags that might find more, or nothing.
+func (c Config) untried() string {
+	var flags []string
+	for _, gap := range c.gaps().NotReached {
+		flags = append(flags, gap.Remedy+", for "+gap.What)
+	}
+	if len(flags) == 0 {
+		return ""
+	}
+	return "not tried: " + strings.Join(flags, ", and ") + "; --flaky TEST tries everything\n"
 }

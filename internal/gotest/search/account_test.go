@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -36,6 +37,11 @@ func fakeRun(end string) (r run.Result, _ error) {
 		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Skipped, Name: "TestX"}}
 	case "throttle":
 		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Throttled}}
+	case "unjudged":
+		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Unjudged}}
+	case "undecided":
+		c := assertions.CountUndecided("it is linearizable")
+		r.Passed, r.Assertions = true, []overlay.Assertion{{Kind: c.Kind, Name: c.Name, Held: true}}
 	case "crash":
 		r.Records.Dump = "panic: no"
 	case "no start":
@@ -46,7 +52,7 @@ func fakeRun(end string) (r run.Result, _ error) {
 
 func TestEveryRunOfASearchIsCounted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		ways := []string{"pass", "pass", "skip", "throttle", "crash", "signal", "no start"}
+		ways := []string{"pass", "pass", "skip", "throttle", "crash", "signal", "no start", "unjudged", "undecided"}
 		ends := rapid.SliceOfN(rapid.SampledFrom(ways), 1, 6).Draw(t, "ends")
 		repeated, left := rapid.SampledFrom(ways).Draw(t, "end of a repetition"), ends
 		test := run.Test{Name: "TestX", Profile: run.Profile{Inexact: true}}
@@ -73,7 +79,7 @@ func TestEveryRunOfASearchIsCounted(t *testing.T) {
 		require.Equal(t, had["pass"], a.Passed)
 		require.Equal(t, had["skip"], a.Count(account.Skipped))
 		if a.Failed == 0 {
-			require.Equal(t, had["crash"]+had["signal"]+had["no start"] == 0,
+			require.Equal(t, had["crash"]+had["signal"]+had["no start"] == 0 && had["pass"] > 0,
 				strings.HasPrefix(result.conclusion("test"), "no failures"))
 		}
 	})

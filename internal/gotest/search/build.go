@@ -195,8 +195,8 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
 	test.Features = b.env.Features
-	if ignore := b.env.Ignore; ignore != nil {
-		test.Ignore = func(f *explore.Failure) bool { return ignore(findingOf(test, f, nil)) }
+	if b.env.Goal != nil {
+		test.Ignore = func(f *explore.Failure) bool { return b.env.classify(findingOf(test, f, nil), false) == Masking }
 	}
 	if b.env.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+b.env.Without)
@@ -236,7 +236,9 @@ func (b *Build) programsErr() error {
 }
 
 func (b *Build) explainer() explain.Explainer {
-	return explain.Explainer{Overlay: b.Overlay, Flags: b.env.flags(), Parallel: b.env.Parallel}
+	return explain.Explainer{
+		Overlay: b.Overlay, Flags: b.env.flags(), Parallel: b.env.Parallel, Overtime: b.env.Overtime,
+	}
 }
 
 // countAssertions returns how often each assertion of a search has held, with those in the source that never ran.

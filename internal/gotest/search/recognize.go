@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -46,12 +47,13 @@ func (p *replayer) noteLost(scenario string, stored verdict.Stored, r findings.R
 }
 
 // addUnaccepted adds the other failures that accepted files have met to the report of their test, unless it has them.
-func (p *replayer) addUnaccepted(report *explore.Report) {
+func (p *replayer) addUnaccepted(report *Report) {
 	for _, found := range p.unaccepted.Of(report.Scenario) {
 		same := func(f explore.Found) bool { return f.Outcome.Failure.Same(found.Outcome.Failure) }
 		if !slices.ContainsFunc(report.Found, same) {
 			report.Found = append(report.Found, *found)
 			report.Runs++
+			report.account = report.account.Plus(account.Account{Started: 1, Failed: 1})
 		}
 	}
 }

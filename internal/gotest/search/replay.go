@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
@@ -22,15 +23,25 @@ type replayer struct {
 	known      findings.ByCause[knownFailure]
 	lost       []lostFailure
 	unaccepted findings.ByCause[explore.Found] // other failures that the replays of accepted files have met
+	aside      account.Account                 // the runs that have failed beside the replays that have passed
 }
 
 // replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
-func replayFile(env *env, test run.Test, kept findings.Kept, similar int) (findings.Replayed, error) {
+func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (findings.Replayed, error) {
 	const maxSimilarOrders = 3 // A search, or verify, runs all orders in the time of a few starts.
-	if env.Suite.IsEnumerated(kept.File.Choices) {
+	if p.env.Suite.IsEnumerated(kept.File.Choices) {
 		similar = maxSimilarOrders
 	}
-	replayed, err := kept.Replay(env.ctx, test.Scenario(env.ctx).Body, similar, nil)
+	body, failed := test.ReplayBody(p.env.ctx)
+	replayed, err := kept.Replay(p.env.ctx, body, similar, nil)
+	if replayed.Verdict == explore.Gone {
+		reason := account.NearReplay
+		if explain.NeedsLongDelays(verdict.CauseOf(kept.File), kept.File.Choices) { // They have moved to other lines.
+			reason = account.LongDelay
+		}
+		failed.SetAside(reason, failed.Missing())
+		p.aside = p.aside.Plus(*failed)
+	}
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
 	}
@@ -83,7 +94,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	}
 	stored := run.StoredIn(kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
-	replayed, err := replayFile(p.env, test, kept, maxSimilarTests/5)
+	replayed, err := p.replayFile(test, kept, maxSimilarTests/5)
 	if err != nil {
 		if p.env.ctx.Err() == nil {
 			p.env.problem(err)

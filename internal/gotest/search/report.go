@@ -36,6 +36,7 @@ type reducer struct {
 	tests    map[string]run.Test // by scenario
 	failing  failingRuns
 	delays   []overlay.Taken // those that explain a failure by themselves
+	overtime time.Duration   // see explain.Explanation; later failures do not pay for it
 }
 
 // foundFailure is a failure of the search before it is reduced.
@@ -126,13 +127,16 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	slices.SortFunc(all, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
-	began, total := time.Now(), max(r.env.For*2/3, r.env.MinShrink)
+	began, total := time.Now(), r.env.For*2/3
+	if r.env.Goal != nil { // That failure is all that the search is for.
+		total = max(total, 2*r.env.Shrink)
+	}
 	var reduced []explain.Finding
 	for i, f := range found {
 		if len(found) > 1 && r.env.ctx.Err() == nil {
 			fmt.Fprintf(r.env.Err, "shrinking failure %d of %d\n", i+1, len(found))
 		}
-		reduced = r.addReduced(reduced, r.report(f, shareOf(total, time.Since(began), i, len(found))))
+		reduced = r.addReduced(reduced, r.report(f, shareOf(total, time.Since(began)-r.overtime, i, len(found))))
 	}
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
@@ -196,6 +200,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 		var err error
 		others := r.failing.others(found.scenario, found.Found)
 		e, err = explainer.Explain(r.env.ctx, test, found.Found, others, limit)
+		r.overtime += e.Overtime
 		if err != nil && r.env.ctx.Err() == nil && !test.Inexact {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f

@@ -38,6 +38,10 @@ type Result struct {
 	Novelty guide.Novelty
 	Cover   *cover.Summary // nil if code coverage was not measured
 	Flaky   []Reproduction // set by package flaky
+	// Other has the runs and the gaps that are in the account of no test.
+	Other account.Account
+	// Uncounted has the first failure of each key that Config.Goal has set aside.
+	Uncounted []Uncounted
 }
 
 // Reproduction is the result of --flaky for one test.
@@ -92,7 +96,7 @@ type Searchable struct {
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
 	Notes   []string `json:"notes,omitempty"`        // Notes say what it wanted from outside.
 	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
-	// Account says how the runs of Runs have ended.
+	// Account says how the runs of Runs have ended. It also has the failing runs that others have replaced.
 	Account account.Account `json:"account,omitzero"`
 	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves its sockets.
 	Inexact     bool `json:"inexact,omitempty"`
@@ -116,7 +120,7 @@ type Searchable struct {
 	InSuite bool `json:"in_suite,omitempty"`
 	Missing bool `json:"-"` // the test has not started, or has no such subtest
 
-	skippedRuns    int  // the runs of Runs and Earlier in which it has skipped itself
+	skippedRuns    int  // the runs of Runs and Earlier in which it has skipped itself, or was not judged
 	lacksAloneRuns bool // it has one schedule, and the time has ended before enoughAloneRuns
 }
 
@@ -189,9 +193,10 @@ func (r Result) nameSubtests() {
 
 // Failed reports whether anything failed, known failures included, but not those that are accepted.
 func (r Result) Failed() bool {
-	counts := func(f explain.Finding) bool { return f.Accepted == "" }
 	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, counts)
 }
+
+func counts(f explain.Finding) bool { return f.Accepted == "" }
 
 // Runs returns the number of runs of all tests and subtests.
 func (r Result) Runs() (runs int) {
@@ -303,7 +308,7 @@ func JSON(out io.Writer, r Result) (err error) {
 // Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.
 func (r Result) Report() findings.Report {
 	report := findings.Report{
-		Command: "windtunnel test", Took: r.Took,
+		Command: "windtunnel test", Took: r.Took, Account: r.evidence(),
 		Properties: []junit.Property{{Name: "base seed", Value: fmt.Sprint(r.Base)}},
 		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n%s",
 			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base, r.describeInexact()),

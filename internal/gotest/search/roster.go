@@ -87,7 +87,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		}
 		test = b.Configure(test)
 		// A test that is known to fail under go test does not do so because of a goroutine that it leaves behind.
-		test.EndsAll = b.EndsAll && (!r.env.KnownToFail || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
+		test.EndsAll = b.EndsAll && (r.env.Goal == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
 		r.tests[name], r.examined[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
@@ -186,7 +186,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	remark, fails := r.plainly(test, b)
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
-	if fails && r.env.KnownToFail && test.Name == topOf(test.Name) && !b.Divisible {
+	if fails && r.env.Goal != nil && test.Name == topOf(test.Name) && !b.Divisible {
 		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
 		if b.Found != nil {
 			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
@@ -237,7 +237,7 @@ func (r *roster) exclude(excluded Searchable) {
 func searchableOf(test run.Test, e run.Baseline) Searchable {
 	return Searchable{
 		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
-		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets,
+		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets, Account: e.Aside,
 	}
 }
 
@@ -297,13 +297,17 @@ func (r *roster) reportSkipped() {
 // excuseSkips reports whether the search is of a change whose tests all skip themselves, and says so. Such a change
 // passes, as one does that affects no test.
 func (r *roster) excuseSkips() bool {
-	if r.env.Changed == "" || slices.ContainsFunc(r.accounted, func(s Searchable) bool { return !s.Skipped }) {
+	if !r.onlySkips() {
 		return false
 	}
 	r.env.printf("nothing was searched: all selected tests that can differ since %s skip themselves; "+
 		"--min-searched makes that an error\n", r.env.Changed)
 	r.env.Recorder.SetOnlySkips()
 	return true
+}
+
+func (r *roster) onlySkips() bool {
+	return r.env.Changed != "" && !slices.ContainsFunc(r.accounted, func(s Searchable) bool { return !s.Skipped })
 }
 
 // unexamined accounts for a test whose first runs have not ended.
@@ -313,6 +317,9 @@ func (r *roster) unexamined(c *candidate) {
 		return
 	}
 	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
+	if c.baseline != nil {
+		test.Account = c.baseline.Aside
+	}
 	if r.env.ctx.Err() != nil {
 		test.Reason = "the search was interrupted"
 	} else if c.slow() && c.limit >= max(r.env.traits.MinLimit, minFirstLimit) {
@@ -343,8 +350,7 @@ func (r *roster) account(report *Report) {
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
-	passed, failed := r.passed[report.Scenario], len(unseeded)
-	searched.Account = report.account.Plus(account.Account{Started: passed + failed, Passed: passed, Failed: failed})
+	searched.Account = r.accountOf(report, len(unseeded))
 	searched.skippedRuns = report.Progress.Unchecked
 	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
 		searched.checkedRuns() < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
@@ -366,6 +372,10 @@ func (r *roster) account(report *Report) {
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case searched.inDoubt() && len(report.Unknown) == 0:
 		searched.Reason = searched.Account.Doubts()
+		r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+	case report.Runs > 0 && searched.Orders.Count == 0 && searched.Account.Count(account.Inconclusive) == report.Runs:
+		searched.Reason = "each of its runs has a check that is undecided"
+		r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case report.Runs+searched.Orders.Count == 0 && !searched.Alone:
 		searched.Reason = noTime
 	default:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -239,6 +240,9 @@ func (s *scheduler) examine(tests []*candidate, first bool) {
 			c := tests[order[i]]
 			if limit := c.nextLimit(share, longest()); limit > 0 && left() > 0 && s.env.ctx.Err() == nil {
 				b := c.test.Examine(s.env.ctx, limit)
+				if c.baseline != nil {
+					b.Aside = b.Aside.Plus(c.baseline.Aside)
+				}
 				c.baseline, c.limit = &b, limit
 				ran.Store(true)
 				s.watch.sawBaseline(c.test, b)
@@ -265,6 +269,7 @@ func shuffle(tests []*candidate, seed uint64) []int {
 // examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
 // or if a test has written a file in the folder of the package, the tests run one at a time from now on.
 func (s *scheduler) examineAlone(p gotest.Package, written string, tests []*candidate) {
+	hadCompany := len(tests) > 1
 	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
 	if len(tests) == 0 || tests[0].test.Package.OneAtATime != nil {
 		return
@@ -278,9 +283,19 @@ func (s *scheduler) examineAlone(p gotest.Package, written string, tests []*cand
 		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
 			continue
 		}
-		if again := c.test.Examine(s.env.ctx, c.limit); isUndisturbed(again) {
+		again, before := c.test.Examine(s.env.ctx, c.limit), c.baseline.Aside
+		if isUndisturbed(again) {
+			failed := before.Started
+			if c.baseline.Found != nil {
+				failed++
+			}
+			before = account.OfAside(account.NotRepeated, failed)
+			if hadCompany {
+				before = account.OfAside(account.OnlyTogether, failed)
+			}
 			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
 		}
+		c.baseline.Aside = before.Plus(again.Aside)
 	}
 	if reason == "" {
 		return

@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
@@ -38,6 +39,7 @@ type part struct {
 	test        run.Test
 	inSuite     bool // see Searchable
 	failed      bool
+	failedAlone int      // the failing runs of its baseline
 	unconfirmed []string // the keys of failures that it has had only alone
 }
 
@@ -145,6 +147,10 @@ func (s *splitter) needsSuite(c *candidate) bool {
 		p.Broken = stopped && !p.suite.healthy()
 	}
 	p.inSuite = unconfirmed || stopped && !p.Broken
+	p.failedAlone = b.Aside.Started - b.Aside.Count(account.Skipped) - b.Aside.Count(account.NotRun)
+	if unconfirmed {
+		p.failedAlone++
+	}
 	return p.inSuite
 }
 
@@ -236,6 +242,7 @@ func (p *part) account(suite, own Searchable) Searchable {
 	switch {
 	case p.inSuite:
 		own = Searchable{InSuite: true, Runs: suite.Runs, Earlier: suite.Earlier}
+		own.Account = account.OfAside(account.OnlyAlone, p.failedAlone)
 		if suite.Reason != "" {
 			own.Reason = "it needs other subtests, and its suite was not searched"
 		}

@@ -29,7 +29,7 @@ type searchWatch struct {
 	noticed          map[string]bool // by package and key, because many tests may fail in one place
 	mu               sync.Mutex      // serializes sawBaseline
 	baselines        int
-	settled          sync.Map // the scenarios that have had a failure for which Config.StopAt is true
+	settled          sync.Map // the scenarios that have had a Wanted failure
 }
 
 // progress prints a line, but at most one in five seconds.
@@ -102,7 +102,7 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 		w.noticed[place] = true
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n", w.elapsed(), scenario, cause.Key, message)
-		if !w.env.CallerPrints { // No single command makes such a search.
+		if w.env.Goal == nil { // No single command makes such a search.
 			fmt.Fprintf(w.env.Err, "  repeat it: %s\n", repeat)
 		}
 	}
@@ -110,7 +110,7 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 
 // settle ends the search of a test, and of its subtests, if it has the failure that is wanted.
 func (w *searchWatch) settle(scenario string, f explain.Finding) {
-	if w.env.StopAt != nil && w.env.StopAt(f) {
+	if w.env.classify(f, false) == Wanted {
 		w.settled.Store(scenario, true)
 	}
 }

@@ -52,9 +52,10 @@ func (r Result) Chance() float64 {
 	return chance
 }
 
-// Sure reports whether the result is a single commit, without caveats, and unlikely to be a coincidence.
+// Sure reports whether the result is a single commit, without caveats, and unlikely to be a coincidence. A
+// search of a parent that has no verdict may have had the failure.
 func (r Result) Sure() bool {
-	return len(r.Commits) == 1 && r.Caveats.None() && r.Chance() <= maxChance
+	return len(r.Commits) == 1 && r.Caveats.None() && r.Clean == confirmations && r.Chance() <= maxChance
 }
 
 func (r Result) String() string {
@@ -67,7 +68,9 @@ func (r Result) String() string {
 			"an older bug shows\n", r.Commits[0], r.Caveats)
 	}
 	verdict, advice := "sure", ""
-	if !r.Sure() {
+	if r.Clean < confirmations {
+		verdict, advice = "not sure", fmt.Sprintf("; %d more before it had no verdict", confirmations-r.Clean)
+	} else if !r.Sure() {
 		verdict, advice = "not sure", "; use more --seeds"
 	}
 	return fmt.Sprintf("first bad commit: %s\n%s: %d of %d new searches fail there, and 0 of %d before it; if the bug "+

@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
@@ -44,7 +45,8 @@ type SimCommand struct {
 	simMeasures
 	simReports
 
-	around *incidentSearch
+	around        *incidentSearch
+	minShrinkRuns int // see findings.Pipeline
 }
 
 // Help returns what --help prints besides the flags.
@@ -197,11 +199,14 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	recorder.SetNovelty(quiet.Novelty())
 	_, unwritten := recorder.Finish(result.Report(), c.Ctx.Err() == nil, nil)
 	unwritten = errors.Join(s.report(c, result), s.reportMeasures(c, quiet, coverage), unwritten)
-	switch {
+	switch objection := result.Account().Objection(false); {
 	case c.Ctx.Err() != nil:
 		return exitcode.With(exitcode.Cancelled, unwritten)
 	case result.Failed():
 		return exitcode.With(exitcode.Failed, unwritten)
+	case objection != "":
+		return exitcode.With(exitcode.NotStarted,
+			errors.Join(fmt.Errorf("the search has no verdict: %s", objection), unwritten))
 	case unwritten != nil:
 		return exitcode.With(exitcode.NotWritten, unwritten)
 	}
@@ -323,9 +328,13 @@ func printRun(c *console.Console, ran explore.Ran) {
 
 		States map[string]uint64       `json:"states,omitempty"`
 		Faults map[string]shards.Fault `json:"faults,omitempty"`
+
+		Undecided  []string      `json:"undecided,omitempty"` // checks for which the run is no pass
+		NotReached []account.Gap `json:"not_reached,omitempty"`
 	}{
 		ran.Scenario, ran.Seed, ran.Mutated(), fmt.Sprintf("%016x", ran.Outcome.Hash), ran.Outcome.Steps,
 		ran.Outcome.Virtual.Milliseconds(), "", "", counts.States, counts.Faults,
+		ran.Outcome.Unknown, findings.GapsOf(ran.Outcome.Faults),
 	}
 	if ran.Outcome.Failure != nil {
 		line.Failure, line.Message = ran.Outcome.Failure.Key, ran.Outcome.Failure.Message

@@ -49,7 +49,8 @@ type TestCommand struct {
 	testGuidance
 	simReports
 
-	suite search.Suite // set by RacesCommand; Go tests otherwise
+	suite    search.Suite // set by RacesCommand; Go tests otherwise
+	overtime bool         // see search.Config
 }
 
 // Help returns what --help prints besides the flags.
@@ -61,7 +62,7 @@ func (*TestCommand) Help() string {
 		"Tests need Linux, and no -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
-		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run (all tests, or a cluster), " +
+		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run or cannot tell, " +
 		"4 fewer tests were searched than --min-searched asks for, 5 a report was not written, " +
 		"130 interrupted.\n"
 }
@@ -134,7 +135,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
-		Failures: t.Failures,
+		Failures: t.Failures, Overtime: t.overtime,
 	}, c)
 	if t.JSON {
 		config.Out = config.Err

@@ -3,24 +3,11 @@ package searchcmd
 import (
 	"errors"
 	"fmt"
-	"math"
-	"slices"
-
-	"github.com/alecthomas/kong"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/gotest/flaky"
 )
-
-// AfterApply lets only --for limit the runs of --flaky, unless --seeds is given.
-func (t *TestCommand) AfterApply(parsed *kong.Context) error {
-	isSeeds := func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "seeds" }
-	if t.Flaky != "" && !slices.ContainsFunc(parsed.Path, isSeeds) {
-		t.Seeds = math.MaxInt32
-	}
-	return nil
-}
 
 // searchFlaky reproduces the failures of the tests that --flaky names.
 func (t *TestCommand) searchFlaky(c *console.Console, base uint64) error {

@@ -1,0 +1,38 @@
+package searchcmd
+
+import (
+	"math"
+	"slices"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/windtunnel/windtunnel/internal/findings"
+)
+
+// isGiven reports whether the command line has a flag. A limit that the user has set is strict, unlike its default.
+func isGiven(parsed *kong.Context, flag string) bool {
+	return slices.ContainsFunc(parsed.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == flag })
+}
+
+// AfterApply relaxes the default limits: shrinking gets its runs, and only --for limits the runs of --flaky.
+func (t *TestCommand) AfterApply(parsed *kong.Context) error {
+	t.overtime = !isGiven(parsed, "shrink")
+	if t.Flaky != "" && !isGiven(parsed, "seeds") {
+		t.Seeds = math.MaxInt32
+	}
+	return nil
+}
+
+// AfterApply gives shrinking its runs, unless --shrink is given.
+func (r *RacesCommand) AfterApply(parsed *kong.Context) error {
+	r.overtime = !isGiven(parsed, "shrink")
+	return nil
+}
+
+// AfterApply gives shrinking its runs, unless --shrink is given.
+func (s *SimCommand) AfterApply(parsed *kong.Context) error {
+	if !isGiven(parsed, "shrink") {
+		s.minShrinkRuns = findings.MinShrinkRuns
+	}
+	return nil
+}

@@ -1,0 +1,81 @@
+package searchcmd
+
+import (
+	"bytes"
+	"runtime"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/alecthomas/kong"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestSimAndItsMergeAccountForEveryEnd(t *testing.T) {
+	fail := func(o *explore.Outcome) { o.Failure = &explore.Failure{Key: "a.go:1"} }
+	block := func(o *explore.Outcome) { o.Failure = &explore.Failure{Key: "a.go:1", Blocked: true} }
+	idle := func(o *explore.Outcome) { o.Faults = []explore.Fault{{Kind: "crash"}} }
+	for says, way := range map[string]struct {
+		code int
+		end  func(*explore.Outcome) // of the third call
+	}{
+		"failures: 0":                 {exitcode.OK, func(*explore.Outcome) {}},
+		"failed: s: a.go:1":           {exitcode.Failed, fail},
+		"a.go:1, in 1 run":            {exitcode.Failed, block},
+		"1 run could not be judged":   {exitcode.Failed, func(o *explore.Outcome) { o.Unknown = []string{"h"} }},
+		"1 run differed when":         {exitcode.Failed, func(o *explore.Outcome) { o.Hash = 1 }},
+		"can affect no node":          {exitcode.OK, idle},
+		"started, but 1 were counted": {exitcode.NotStarted, func(*explore.Outcome) { runtime.Goexit() }},
+	} {
+		calls, s := 0, &SimCommand{Out: t.TempDir()}
+		body := func(choice.Chooser, bool) (o explore.Outcome) {
+			calls++
+			if calls == 3 {
+				way.end(&o)
+			}
+			return o
+		}
+		var out bytes.Buffer
+		c := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}
+		code := c.ExitCode(s.play(c, explore.Campaign{
+			Scenarios: []explore.Scenario{{Name: "s", Body: body}}, Base: 1, Seeds: 4, Parallel: 1, TwinEvery: 1,
+		}, nil))
+		require.Contains(t, out.String(), says)
+		require.Equal(t, way.code, code, says)
+		merge := shards.Merge{Folders: []string{s.Out}, Out: t.TempDir()}
+		merged, err := merge.Read()
+		require.NoError(t, err)
+		require.Equal(t, way.code, merged.ExitCode(), says)
+		require.Equal(t, way.code == exitcode.NotStarted, merged.Account.Missing() != 0, says)
+		require.Equal(t, way.code == exitcode.OK, merged.Account.Passed == merged.Account.Started, says)
+	}
+}
+
+func TestSimWithoutARunIsNoSuccess(t *testing.T) {
+	var out bytes.Buffer
+	c, s := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}, &SimCommand{Out: t.TempDir()}
+	search := explore.Campaign{
+		Scenarios: []explore.Scenario{lateBy("s", holds)}, For: time.Hour, Choose: func([]int) int { return -1 },
+	}
+	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.play(c, search, nil)))
+	require.Contains(t, out.String(), "nothing was checked")
+}
+
+func TestShrinkingGetsItsRunsUnlessItsTimeIsGiven(t *testing.T) {
+	for _, flags := range [][]string{nil, {"--shrink=10s"}} {
+		var sim SimCommand
+		var test TestCommand
+		for _, command := range []any{&sim, &test} {
+			_, err := kong.Must(command).Parse(slices.Clone(flags))
+			require.NoError(t, err)
+		}
+		require.Equal(t, flags == nil, sim.newFailures(&console.Console{}, nil).pipeline.MinRuns > 0)
+		require.Equal(t, flags == nil, test.config(&console.Console{}, 1).Overtime)
+	}
+}

@@ -1,0 +1,44 @@
+package repolint
+
+import (
+	"go/ast"
+	"go/token"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Only the code that derives a verdict from an account may have the words of a success.
+func TestOnlyVerdictsClaimASuccess(t *testing.T) {
+	for words, owners := range map[string][]string{
+		`(^.|: |\\n)no failures\b`:   {"internal/findings/account/"},
+		`(^.|: |\\n)searched %`:      {"internal/gotest/search/coverage.go"},
+		`(^.|: |\\n)fixed(,|\\n|.$)`: {"internal/recheck/result.go"},
+		`\ball (%\w )?(distinct )?(orders|runs pass|tests pass)`: {
+			"internal/recheck/result.go", "internal/recheck/answer.go", "internal/races/",
+		},
+	} {
+		claim, isUsed := regexp.MustCompile(words), false
+		for _, s := range ours(t) {
+			if s.test || !matchesAny([]string{"cmd/...", "internal/...", "sim/..."}, s.folder()) {
+				continue
+			}
+			isOwner := slices.ContainsFunc(owners, func(owner string) bool { return strings.HasPrefix(s.name, owner) })
+			for node := range ast.Preorder(s.syntax) {
+				text, ok := node.(*ast.BasicLit)
+				if !ok || text.Kind != token.STRING || !claim.MatchString(text.Value) {
+					continue
+				}
+				isUsed = true
+				if !isOwner {
+					t.Errorf("%s:%d: %s claims a success: leave that to %v", s.name, s.line(text.Pos()), text.Value,
+						owners)
+				}
+			}
+		}
+		if !isUsed {
+			t.Errorf("no verdict has the words %s any more: update this rule", words)
+		}
+	}
+}
