@@ -153,9 +153,11 @@ func TestReportHasALineACheck(t *testing.T) {
 	require.NoError(t, err)
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	require.Len(t, lines, 2)
-	assert.Equal(t, `{"scenario":"TestFixtureRace","base_seed":7,"runs":5,"failed_at":0,"key":""}`, lines[0])
+	assert.Equal(t, `{"scenario":"TestFixtureRace","base_seed":7,"runs":5,"failed_at":0,"key":"",`+
+		`"account":{"started":5,"passed":5,"failed":0}}`, lines[0])
 	assert.Regexp(t, `^{"scenario":"TestFixtureRace","base_seed":7,"runs":\d,"failed_at":\d,`+
 		`"key":"sim/simtest/fixture_test.go:\d+",`+
+		`"account":{[^}]+},`+
 		`"shrinking":{"before":\d+,"after":0,"unverified":0,"runs":\d+,"ms":\d+}}$`, lines[1])
 }
 
