@@ -86,7 +86,7 @@ func TestACheckWithADoubtIsNoPass(t *testing.T) {
 		var done progress
 		done.runs = account.OfAside(account.TimedOut, 1).Plus(account.Account{Started: 9, Passed: 9})
 		(&checker{t: t}).conclude(done)
-		require.False(t, t.Skipped(), "the rest of the test runs")
+		require.False(t, inner.Skipped(), "the rest of the test runs")
 	})
 	require.True(t, inner.Skipped())
 }
