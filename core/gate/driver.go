@@ -54,7 +54,7 @@ type checkpoint struct {
 	written  atomic.Bool
 }
 
-// run drives the job until the term ends, or returns true when the job is to be forgotten. Events come in a fixed
+// run drives the job until the term ends, or returns true when the job has expired. Events come in a fixed
 // order: requests, entries, new managers, and a tick when nothing else waits.
 func (d *driver) run() (expired bool) {
 	for d.ctx.Err() == nil {
@@ -168,7 +168,7 @@ func (d *driver) hold(p promise) {
 
 // fulfill does what a step has promised.
 func (d *driver) fulfill(p promise) {
-	d.rules.keeps(p)
+	d.rules.fulfilled(p)
 	if p.Ended {
 		d.locked(func() {
 			d.budgets.endJob(d.specBytes)

@@ -146,8 +146,8 @@ func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 	}
 }
 
-// keeps is called when a promise is kept.
-func (r *driverRules) keeps(p promise) {
+// fulfilled is called when a promise is fulfilled.
+func (r *driverRules) fulfilled(p promise) {
 	if r != nil {
 		r.askers = slices.DeleteFunc(r.askers, func(to asker) bool { return to == p.to })
 	}
@@ -200,7 +200,7 @@ func (r *driverRules) confirmed(c duty.Call) {
 	}
 }
 
-// subscribed is called when a client that has the pushes up to a number subscribes, also if it does so again.
+// subscribed is called when a client that has the pushes up to a number subscribes, or subscribes again.
 func (r *driverRules) subscribed(s *subscription, has uint64) {
 	if r == nil {
 		return

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// election is how a gate takes part in the choice of the one that leads. Its task owns it, except for what is atomic.
+// election is how a gate takes part in the choice of the leader. Its task owns it, except for what is atomic.
 type election struct {
 	env      core.Env
 	ledger   ledger.Shared

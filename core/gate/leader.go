@@ -45,9 +45,9 @@ func (m *members) wasDisplaced(hello *protocol.ManagerHello) bool {
 	return x != nil && hello.Place == "" && slices.Contains(x.Displaced, hello.Boot)
 }
 
-// standsBy reports whether the sender of hello must wait because another manager leads its datacenter. It leads itself
-// as soon as that one leaves or is lost. A new process in the other one's place replaces it at once, and so does any
-// manager an older one, whose place is not known.
+// standsBy reports whether the sender of hello must wait because another manager leads its datacenter. The sender takes
+// over as soon as the leader leaves or is lost. A new process in the leader's place takes over at once. A leader of an
+// older version, whose place is not known, is replaced at once, too.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
 	x := m.known(hello.Datacenter)
 	if x == nil || x.Boot == hello.Boot || hello.Place == "" || x.Place == "" || x.leaving || now > m.lostAfter(x) {

@@ -57,7 +57,7 @@ func (t *term) startsIn() map[string]time.Duration {
 	})
 }
 
-// bookingOf returns what a job has, or is to get, for the rest of its plan.
+// bookingOf returns the cores and targets that a job needs for the rest of its plan.
 func bookingOf(h *handle) queue.Booking {
 	view := h.view.Load()
 	left := jobspec.LoadDuration(view.Spec.Workflows)

@@ -14,12 +14,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// members is the gate's table of managers: the one that leads in each datacenter, ordered by the datacenter's name. It
+// members is the gate's table of managers: the leader of each datacenter, ordered by the datacenter's name. It
 // is guarded by the term's lock.
 type members struct {
 	silence         time.Duration // minimum time without a message after which a manager counts as absent
 	managers        []*manager
-	leaders         map[string]job.Manager // what jobs know of them; never changed, only replaced
+	leaders         map[string]job.Manager // what jobs know of the managers; never changed, only replaced
 	lastIncarnation uint64                 // incarnations given so far
 	earlierTerms    uint64                 // no term of an earlier process of the gate is greater
 	stored          map[string]*manager    // by datacenter: managers in the ledger that have not registered here

@@ -100,7 +100,7 @@ func (t *term) stopUnreadable(id string, r rpc.Responder) {
 		detailOf(t.unreadable[id].refusal)))
 }
 
-// forward passes a manager's request to its job. If another gate may know the job, the manager is to repeat it.
+// forward passes a manager's request to its job. If another gate may know the job, the manager must retry.
 func (t *term) forward(id string, in wire.Message, r rpc.Responder) {
 	if d := t.find(id); d != nil {
 		d.request(job.Request{Message: in}, r)

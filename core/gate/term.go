@@ -132,7 +132,7 @@ func (t *term) add(d *driver, j *job.Job) {
 	t.jobs[d.ID], t.order = d, append(t.order, d)
 }
 
-// drive starts the task of a job. When that has expired, the term drops all that it holds of it, but for its key.
+// drive starts the task of a job. When the job has expired, the term keeps only its key.
 func (t *term) drive(d *driver) {
 	t.env.Go("job/"+d.ID, func() {
 		if d.run() {

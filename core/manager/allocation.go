@@ -9,7 +9,7 @@ import (
 // place chooses workers for a workflow of a job, which is nil if the manager does not know the job yet. It returns nil
 // if there is no room.
 //
-// Cores keep jobs apart, not the workflows of one job, which are to run at the same time. A workflow with one core gets
+// Cores keep jobs apart, not the workflows of one job, which must run at the same time. A workflow with one core gets
 // a free one or, if there is none, shares those that its job has. When a workflow that needs cores of its own starts
 // later, the others yield theirs to it.
 func (m *Manager) place(j *job, w *protocol.WorkflowSpec, edition uint32) []protocol.Shard {
@@ -95,7 +95,8 @@ func (j *job) hasCoresBeside(a *attempt) bool {
 	return false
 }
 
-// planShards gives each shard its part of the plan, in proportion to its cores. One that shares cores has all of it.
+// planShards gives each shard its part of the plan, in proportion to its cores. A shard that shares cores gets the
+// whole plan.
 func planShards(w protocol.WorkflowSpec, shards []protocol.Shard) error {
 	weights := make([]uint32, len(shards))
 	for i, shard := range shards {

@@ -130,7 +130,7 @@ type attempt struct {
 
 	reported reported
 	through  int64 // the newest window of the entries that were reported
-	applied  bool  // the gate has all of it, or wants no more; that may be known in any state
+	applied  bool  // the gate has all its entries, or wants no more; that may be known in any state
 }
 
 // assignedTo reports whether the attempt is assigned to worker x in its current incarnation.

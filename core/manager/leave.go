@@ -17,7 +17,7 @@ func (m *Manager) awaitLeave() {
 	})
 }
 
-// stopReplaced stops a manager that another one has replaced in its datacenter: that one has its jobs.
+// stopReplaced stops a manager that was replaced in its datacenter: the new leader has its jobs.
 func (m *Manager) stopReplaced() {
 	m.standing = m.standing.after(toldReplaced)
 	m.env.Log().Error("manager ends: another of its datacenter has registered", "datacenter",

@@ -18,7 +18,7 @@ func (m *Manager) gateStandby(gate *gateLink, sent core.Instant) {
 	gate.standing, gate.answeredAt, gate.failed = gate.after(toldToStandBy), sent, 0
 }
 
-// standBy makes the manager wait until the gate has it lead. Its workers are refused, and go to the one that leads.
+// standBy makes the manager wait until the gate makes it the leader. Its workers are refused, and go to the leader.
 func (m *Manager) standBy() {
 	m.env.Log().Info("another manager leads: this one stands by", "datacenter", m.config.Datacenter)
 	m.env.Note(fact.Leads{Datacenter: m.config.Datacenter})
