@@ -56,8 +56,11 @@ A run is of one of three kinds, by the faults that it draws.
 | mild | [outages that cost nothing](docs/operating/outages.md) | the same result as without them |
 | harsh | any | all invariants but "same result" |
 
-Most runs of generated-mild are mild. So are servers-drain, client-drains, and the scripts in testdata/scripts that do
-not say "harsh".
+Most runs of generated-mild and silent-drops are mild. So are servers-drain, client-drains, and the scripts in
+testdata/scripts that do not say "harsh".
+
+The network is [realistic](docs/simulation/network.md), with the timeouts of production. One run in 32, the scripts and
+the failure files of released versions have the plain network, so a shrunk failure says whether it needs the other.
 
 Every simulated run ends in the same way. The faults stop, and servers that are down start again. Within two minutes
 the cluster must **settle**: its nodes hear from each other, each job has ended, its clients know that, and no load

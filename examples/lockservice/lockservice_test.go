@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/examples/lockservice"
 	"github.com/windtunnel/windtunnel/sim"
@@ -51,7 +52,7 @@ func counting(fencing bool, faults ...sim.FaultKind) func(r *check.Run) {
 	return func(r *check.Run) {
 		r.Hold(&noLostUpdate{run: r})
 		between := sim.UniformLatency(5*time.Millisecond, 20*time.Millisecond)
-		w := r.World(sim.Config{Network: sim.NetworkConfig{Link: sim.LinkConfig{Latency: between}}})
+		w := r.World(sim.Config{Network: sim.NetworkConfig{Realistic: true, Link: sim.LinkConfig{Latency: between}}})
 		w.AddNode("locks", func(env core.Env) {
 			require.NoError(r, lockservice.ServeLocks(env, "locks:1"))
 		})

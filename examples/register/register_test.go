@@ -132,6 +132,7 @@ func readsAndWrites(faults sim.Faults) func(r *check.Run) {
 		between := sim.UniformLatency(time.Millisecond, 20*time.Millisecond)
 		w := r.World(sim.Config{Network: sim.NetworkConfig{
 			Link: sim.LinkConfig{Latency: between, Loss: loss}, Describe: describe,
+			Realistic: loss == 0, // With so much loss, real TCP would hardly get a call through.
 		}})
 		var members []register.Member
 		for _, name := range names {
