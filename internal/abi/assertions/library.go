@@ -21,6 +21,11 @@ const (
 // Broken reports whether a report fails its run.
 func Broken(a overlay.Assertion) bool { return !a.Held && CanFail(a.Kind) }
 
+// Reached returns the report of a run that has reached a state.
+func Reached(state string) overlay.Assertion {
+	return overlay.Assertion{Kind: reachable, Name: state, Held: true}
+}
+
 // CanFail reports whether an assertion of a kind fails a run in which it is false.
 func CanFail(kind string) bool { return kind != sometimes && kind != reachable }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -22,6 +21,8 @@ type Count struct {
 	Held int    `json:"held"` // runs
 	// Failed is the number of runs that it has failed. A run is reported under its first failure only.
 	Failed int `json:"failed,omitempty"`
+
+	undecided string // see Undecided
 }
 
 // Demanded reports whether the assertion must hold in some run.
@@ -30,23 +31,9 @@ func (c Count) Demanded() bool { return demanded(c.Kind) }
 // Forbidden reports whether no run may come to the assertion.
 func (c Count) Forbidden() bool { return c.Kind == unreachable }
 
-// Undecided returns the name of a check if c counts the runs in which that had no verdict.
-func (c Count) Undecided() (check string, ok bool) {
-	check, ok = strings.CutPrefix(c.Name, undecidedPrefix)
-	return check, ok && c.Kind == reachable
-}
-
-// undecidedPrefix begins the name of the state that package sim/cluster reaches when a check has no verdict.
-const undecidedPrefix = "undecided: "
-
-// CountUndecided returns the count of one run in which a check had no verdict.
-func CountUndecided(check string) Count {
-	return Count{Kind: reachable, Name: undecidedPrefix + check, Ran: true, Held: 1}
-}
-
-// StandsFor reports whether c has not run, and one of the others has at its position. The name of c is then the
-// expression from which that of the other was computed.
-func (c Count) StandsFor(others []Count) bool {
+// IsPlaceholder reports whether c has not run, while one of the others has run at the same position. The name of c is
+// then only the source expression that computes the name of the other count.
+func (c Count) IsPlaceholder(others []Count) bool {
 	return !c.Ran && c.File != "" && slices.ContainsFunc(others, func(other Count) bool {
 		return other.Ran && other.Kind == c.Kind && other.File == c.File && other.Line == c.Line
 	})
@@ -87,6 +74,7 @@ func (t *Tally) Add(reports []overlay.Assertion) {
 		}
 		if t.counts[id] == nil {
 			t.counts[id] = &Count{Kind: a.Kind, Name: a.Name, File: a.File, Line: a.Line, Ran: true}
+			t.counts[id].decodeName()
 		}
 		if a.Held && !held[id] {
 			held[id] = true

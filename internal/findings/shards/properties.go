@@ -21,7 +21,7 @@ func (m *Merged) properties() []triage.Property {
 	for _, c := range counts {
 		if name, ok := c.Undecided(); ok {
 			undecided[name] += c.Held
-		} else if !c.BrokenCheck() && !c.StandsFor(counts) {
+		} else if !c.BrokenCheck() && !c.IsPlaceholder(counts) {
 			all = append(all, judgeAssertion(c, m.Tally.Runs()))
 		}
 	}

@@ -1,0 +1,32 @@
+package assertions
+
+import (
+	"encoding/json"
+	"strings"
+)
+
+// undecidedPrefix is part of two released formats. Package sim/cluster reports a check without a verdict as a reached
+// state with this prefix, and the records of searches store that name. Both are decoded when they are read.
+const undecidedPrefix = "undecided: "
+
+// CountUndecided returns the count of one run in which a check had no verdict.
+func CountUndecided(check string) Count {
+	return Count{Kind: reachable, Name: undecidedPrefix + check, Ran: true, Held: 1, undecided: check}
+}
+
+// Undecided returns the name of a check if c counts the runs in which the check had no verdict.
+func (c Count) Undecided() (check string, ok bool) { return c.undecided, c.undecided != "" }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (c *Count) UnmarshalJSON(text []byte) error {
+	type stored Count
+	err := json.Unmarshal(text, (*stored)(c))
+	c.decodeName()
+	return err
+}
+
+func (c *Count) decodeName() {
+	if check, ok := strings.CutPrefix(c.Name, undecidedPrefix); ok && c.Kind == reachable {
+		c.undecided = check
+	}
+}
