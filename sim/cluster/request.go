@@ -9,6 +9,7 @@ import (
 	"net/http"
 	neturl "net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -93,7 +94,8 @@ func responseOf(text string, err error) equivalence.Response {
 	var status statusError
 	switch {
 	case err == nil && rejected.MatchString(text):
-		return equivalence.Response{Outcome: equivalence.Rejected, Text: text}
+		code, _ := strconv.Atoi(text[:3]) // Request.Send returns only text, and the pattern has matched digits.
+		return equivalence.Response{Outcome: equivalence.Rejected, Text: text, Status: code}
 	case err == nil:
 		return equivalence.Response{Outcome: equivalence.Responded, Text: text}
 	case isUnanswered(err):
@@ -101,7 +103,7 @@ func responseOf(text string, err error) equivalence.Response {
 	case !errors.As(err, &status):
 		return equivalence.Response{Outcome: equivalence.Unknown, Text: err.Error()}
 	case status.code < http.StatusInternalServerError:
-		return equivalence.Response{Outcome: equivalence.Declined, Text: err.Error()}
+		return equivalence.Response{Outcome: equivalence.Declined, Text: err.Error(), Status: status.code}
 	}
-	return equivalence.Response{Outcome: equivalence.Errored, Text: err.Error()}
+	return equivalence.Response{Outcome: equivalence.Errored, Text: err.Error(), Status: status.code}
 }

@@ -2,6 +2,7 @@ package equivalence
 
 import (
 	"encoding/json"
+	"net/http"
 	"slices"
 	"strings"
 )
@@ -23,7 +24,7 @@ func (r Response) refuses() bool {
 
 // isConflict reports whether a refusal has a status that blames another request: Precondition Failed, or Locked.
 func (r Response) isConflict() bool {
-	return strings.HasPrefix(r.Text, "412") || strings.HasPrefix(r.Text, "423")
+	return r.Status == http.StatusPreconditionFailed || r.Status == http.StatusLocked
 }
 
 // withoutRefused revises the verdict NoOrder if the run equals an order without some of the refused requests. The data

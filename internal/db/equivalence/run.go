@@ -3,6 +3,7 @@ package equivalence
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,16 +92,17 @@ const (
 type Response struct {
 	Outcome Outcome
 	Text    string // Text is the response, or the error.
+	Status  int    // Status is the status code of HTTP, or 0.
 }
 
 // MarshalText is like Value.MarshalText.
 func (r Response) MarshalText() ([]byte, error) {
-	return fmt.Appendf(nil, "%d %q", r.Outcome, r.Text), nil
+	return fmt.Appendf(nil, "%d %d %q", r.Outcome, r.Status, r.Text), nil
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (r *Response) UnmarshalText(text []byte) error {
-	_, err := fmt.Sscanf(string(text), "%d %q", &r.Outcome, &r.Text)
+	_, err := fmt.Sscanf(string(text), "%d %d %q", &r.Outcome, &r.Status, &r.Text)
 	return err
 }
 
@@ -111,8 +113,8 @@ func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome ==
 // Throttled reports whether the response comes from a rate limiter, or a limit on concurrent requests. A conflict,
 // which has the status 409, is not: the service has seen both requests.
 func (r Response) Throttled() bool {
-	return r.Outcome == Declined && strings.HasPrefix(r.Text, "status 429") ||
-		r.Outcome == Errored && strings.HasPrefix(r.Text, "status 503")
+	return r.Status == http.StatusTooManyRequests && r.Outcome == Declined ||
+		r.Status == http.StatusServiceUnavailable && r.Outcome == Errored
 }
 
 // identity returns a text that only equal rows share.

@@ -2,6 +2,7 @@ package servicecheck
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -14,7 +15,8 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	const ms = time.Millisecond
 	ok := equivalence.Response{Outcome: equivalence.Responded}
 	failed := func(text string) equivalence.Response {
-		return equivalence.Response{Outcome: equivalence.Errored, Text: "status " + text}
+		status, _ := strconv.Atoi(text[:3])
+		return equivalence.Response{Outcome: equivalence.Errored, Text: "status " + text, Status: status}
 	}
 	never := func(Plan) bool { return false }
 	timeout := func(p Plan) bool { return 2*p.Latency >= 100*ms }

@@ -73,13 +73,13 @@ func (u *user) sendInGroup(request load.Target, route string) equivalence.Respon
 	case err != nil:
 		return equivalence.Response{Outcome: equivalence.Unknown, Text: u.mask(err.Error())}
 	case code >= http.StatusInternalServerError:
-		return equivalence.Response{Outcome: equivalence.Errored, Text: "status " + u.errorText(answer)}
+		return equivalence.Response{Outcome: equivalence.Errored, Text: "status " + u.errorText(answer), Status: code}
 	case code == http.StatusConflict, code == http.StatusTooManyRequests:
-		return equivalence.Response{Outcome: equivalence.Declined, Text: "status " + u.errorText(answer)}
+		return equivalence.Response{Outcome: equivalence.Declined, Text: "status " + u.errorText(answer), Status: code}
 	case code >= http.StatusBadRequest:
-		return equivalence.Response{Outcome: equivalence.Rejected, Text: u.mask(textOf(answer))}
+		return equivalence.Response{Outcome: equivalence.Rejected, Text: u.mask(textOf(answer)), Status: code}
 	}
-	return equivalence.Response{Outcome: equivalence.Responded, Text: u.mask(textOf(answer))}
+	return equivalence.Response{Outcome: equivalence.Responded, Text: u.mask(textOf(answer)), Status: answer.Status}
 }
 
 func (u *user) errorText(a loadhttp.Answer) string {
