@@ -182,6 +182,7 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 		}
 		v.Mismatches = append(v.Mismatches, Mismatch{order, comparison.Differences})
 	}
+	v = c.withoutRandomRows(v)
 	slices.SortStableFunc(v.Mismatches, func(a, b Mismatch) int {
 		return cmp.Compare(len(a.Differences), len(b.Differences))
 	})

@@ -122,13 +122,33 @@ func (m *matcher) matchText(p *pattern, text string) bool {
 		}
 		return m.reference.tokensRepeat || m.bind(name{text: p.text}, name{text: text})
 	case random:
-		const minUnlikely = 6 // A shorter value may equal an old one by chance.
 		m.sawRandom = true
-		return p.text == text || m.phase == after && (len(text) < minUnlikely || !m.isBack(p.text, text))
+		if m.phase == before {
+			return p.text == text || m.areStoredCredentials(p.text, text)
+		}
+		return p.text == text || len(text) < minUnlikely || !m.isBack(p.text, text)
 	default:
 		parts, ok := p.split(text)
 		return ok && slices.EqualFunc(p.parts, parts, m.matchText)
 	}
+}
+
+// minUnlikely is the length below which two random values may be equal by chance.
+const minUnlikely = 6
+
+// areStoredCredentials reports whether two random values of the starting states look like signed tokens or one-time
+// codes. The serial runs have started with different ones, too, so whatever depends on them is known to be random.
+// A value with few possibilities may select a behavior that no serial run has had, and so may a number in a table that
+// the requests change.
+func (m *matcher) areStoredCredentials(own, other string) bool {
+	const minWithoutDigits = 16
+	isCredential := func(text string) bool {
+		if quantity.MatchString(text) && (m.reference.run.changes(m.table) || m.other.changes(m.table)) {
+			return false
+		}
+		return len(text) >= minWithoutDigits || len(text) >= minUnlikely && digits.MatchString(text)
+	}
+	return isCredential(own) && isCredential(other) && similarLength(own, other)
 }
 
 // matchTimes reports whether two texts differ only in times that correspond.

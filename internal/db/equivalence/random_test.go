@@ -3,6 +3,7 @@ package equivalence
 import (
 	"encoding/base64"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -75,4 +76,36 @@ func TestObjectsWithOtherKeysAreShownWhole(t *testing.T) {
 	differences := NewReference(run(`{"message":"used"}`)).Compare(run(`{"data":100}`)).Differences
 	require.Equal(t, `the response to request 1 is {"data":100} here, but {"message":"used"} there`,
 		sentences(differences))
+}
+
+func TestARowThatIsPickedAtRandomIsNoFinding(t *testing.T) {
+	run := func(first, second int) Run {
+		var before, after []string
+		for shard := range 16 {
+			likes := map[int]int{first: 1}
+			likes[second]++
+			before, after = append(before, fmt.Sprint(shard, "|0")), append(after, fmt.Sprint(shard, "|", likes[shard]))
+		}
+		return runOf(0, strings.Join(before, "; "), strings.Join(after, "; "), ok, ok)
+	}
+	for first := range 16 {
+		for second := range 16 {
+			v := judgeAgainst(t, run(first, second), func(n int) Run { return run(2*n, 2*n+1) })
+			require.Contains(t, []Finding{Equivalent, Unstable}, v.Finding, "%d %d", first, second)
+		}
+	}
+	require.Equal(t, NoOrder, judgeAgainst(t, run(1, 1), func(int) Run { return run(1, 2) }).Finding)
+}
+
+func TestAStoredCredentialDoesNotStopTheCheck(t *testing.T) {
+	for format, want := range map[string]Finding{
+		"/confirm?token=eyJub25jZSI6%dIn0=--5f": NoOrder, "c2lnbmVkOjE3NzMxO%d": NoOrder, "K7-%dQ2X": NoOrder,
+		"plan%d": UnequalStarts, "10000%d": UnequalStarts,
+	} {
+		run := func(n int, count string) Run {
+			stored := "link|" + fmt.Sprintf(format, n)
+			return runOf(0, stored+"; n|0", stored+"; n|"+count, ok, ok)
+		}
+		require.Equal(t, want, judgeAgainst(t, run(9, "1"), func(n int) Run { return run(n, "2") }).Finding, format)
+	}
 }

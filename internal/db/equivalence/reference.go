@@ -16,6 +16,7 @@ type Reference struct {
 	// tokensRepeat says that serial runs do not agree on which tokens are equal, so they are not renamed.
 	tokensRepeat bool
 	unstable     []Difference // unstable has the differences between serial runs that no fresh value explains.
+	randomRows   []Difference // see learnRandomRows
 }
 
 // NewReference returns a reference that takes no value for fresh, except for times and the IDs of the starting state.
@@ -150,6 +151,9 @@ func (r *Reference) Learn(repeated Run, kind Repetition) (needsAnother bool) {
 	l.behavesAlike = sameOutcomes && !slices.ContainsFunc(sections, (*section).differsInSize)
 	if kind == Slow && !l.behavesAlike {
 		return true
+	}
+	if kind == Plain {
+		r.learnRandomRows(&repeated)
 	}
 	if kind == Plain && !l.behavesAlike {
 		r.unstable = r.Compare(repeated).Differences
