@@ -58,7 +58,7 @@ func (g *groupSearch) isolate(position int) {
 	if position == 0 {
 		g.isolation = alone
 	}
-	g.Search, g.problem = &orders.Search{Requests: g.Requests, Limit: g.Limit}, ""
+	g.Search, g.problem = &orders.Search{Requests: g.Requests, Limit: g.Limit, FillsCache: g.FillsCache}, ""
 }
 
 // maxBatch keeps the unlikely groups of one step from taking the time of another step's likely ones.

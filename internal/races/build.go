@@ -210,6 +210,7 @@ const maxJourneyTime = 10 * time.Minute
 type observation struct {
 	baseline   run.Baseline // of the whole journey
 	statements []dbwire.Statement
+	fillsCache bool // see journey.Effect.Cached
 }
 
 // observe sends a journey once, and returns what each step has done.
@@ -259,7 +260,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 		effects[i].NoteRepetition(reads)
 	}
 	for i, step := range j.Steps {
-		s.observed[step.ID] = observation{baseline, effects[i].Statements}
+		s.observed[step.ID] = observation{baseline, effects[i].Statements, effects[i].Cached}
 	}
 	return effects, nil
 }

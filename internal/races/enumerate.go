@@ -35,7 +35,9 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 	for _, t := range tests {
 		if g, _ := s.group(t.Name); s.hasOrders(g) {
 			t = s.observed[g.Steps[0]].baseline.Configure(t)
-			s.searches = append(s.searches, newGroupSearch(g, t, s.spec.Settings))
+			next := newGroupSearch(g, t, s.spec.Settings)
+			next.FillsCache = slices.ContainsFunc(g.Steps, func(id string) bool { return s.observed[id].fillsCache })
+			s.searches = append(s.searches, next)
 		}
 	}
 	e := &enumerator{suite: s, Enumeration: config, most: firstRound}

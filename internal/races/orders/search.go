@@ -28,6 +28,8 @@ const (
 type Search struct {
 	Requests int
 	Limit    int // the most orders that it runs
+	// FillsCache says that a request is known to leave data in the memory of the service, which later orders find.
+	FillsCache bool
 	// Continues is asked before each order, with the number of those that this cluster has run.
 	Continues func(runs int) bool
 	Suspects  []Suspect
@@ -42,6 +44,7 @@ type Search struct {
 	stopped        bool
 	runs, restarts int
 	touched        footprint.Footprint
+	histories      histories
 	deferred       []string // the labels of the statements whose commits are steps
 	clock          bool     // the requests share data and store times, so it may matter who reads the clock first
 	undeferrable   bool     // another request may come between an Undeferrable statement and its commit
@@ -108,6 +111,8 @@ func (s *Search) Bound() Bound {
 		return Background
 	case s.Unjudged != "":
 		return Unchecked
+	case s.FillsCache, s.histories.dependOnMemory():
+		return Memory
 	case s.undeferrable:
 		return Autocommit
 	}
@@ -196,6 +201,7 @@ func (s *Search) refine(steps []Step, storesTime bool) {
 // Judge implements Director.
 func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.noteBounds(t, j)
+	s.histories.add(t.Steps, s.Requests)
 	s.Unjudged = cmp.Or(s.Unjudged, j.Unjudged)
 	s.Random = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Random, j.Random))))
 	onlyResponses := !j.Equal && !j.Unchecked && j.Key == ""
@@ -205,6 +211,9 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	switch {
 	case s.phase == exploring:
 		s.explore(t, j)
+	case !j.Equal && j.Unjudged != "": // The control says nothing about the memory.
+		s.phase = closed
+		s.Stop(Unchecked)
 	case !j.Equal && !onlyResponses, s.phase == closing && t.Lacking,
 		s.phase == closing && s.bound == "" && !slices.Equal(s.labels(s.opening), s.labels(t.Steps)):
 		s.phase = closed

@@ -191,3 +191,15 @@ func TestACommitThatCannotBeAStepRulesOutAllOrdersButEndsNoSearch(t *testing.T) 
 		require.Equal(t, 70, s.Distinct())
 	}
 }
+
+// The second request reads through a cache, which is warm unless the first request has ended and cleared it.
+func TestAWarmCacheRulesOutAllOrders(t *testing.T) {
+	s := exhaust(2, 100, func(pick Picker) (Trace, control.Judgement) {
+		steps, _ := program{"Ab", "a"}.run(pick)
+		if read := slices.IndexFunc(steps, func(s Step) bool { return s.Request == 1 }); read < 2 {
+			steps[read].Label, steps[read].Footprint = "", nil
+		}
+		return Trace{Steps: steps}, control.Judgement{Equal: true}
+	})
+	require.Equal(t, Memory, s.Bound())
+}
