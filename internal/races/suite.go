@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
@@ -142,6 +143,9 @@ func (s *suite) start(
 	r, err := t.StartService(ctx, p, o, service)
 	causes.Apply(r.Records, r.Guests)
 	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
+	for _, e := range r.Records.All(records.Counted) {
+		r.Assertions = append(r.Assertions, assertions.Reached(e.Name))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range r.Records.All(records.Uncompared) {

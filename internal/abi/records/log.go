@@ -44,6 +44,10 @@ const (
 	Resumed Kind = Held + 18
 	// Uncompared has the name of a stand-in whose calls could not all be read.
 	Uncompared Kind = Held + 19
+	// Compared has the name of a stand-in that has had a call with an effect.
+	Compared Kind = Held + 32
+	// Counted has the name of a state of a group. The search counts the runs that reach the state.
+	Counted Kind = Held + 33
 	// Request has as its name the number, from 1, of the request of a group that its goroutine sends.
 	Request Kind = Held + 20
 	// Random has the name of a column that differs between serial runs of new clusters.

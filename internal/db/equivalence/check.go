@@ -42,6 +42,8 @@ type Verdict struct {
 	Throttled bool
 	// MayBeTimeout says that an Equivalent run has a server error that the delays of the search may have caused.
 	MayBeTimeout bool
+	// Disclosed is the result of Check.DisclosedTwice for a run in which only responses differ. The caller sets it.
+	Disclosed string
 }
 
 // DiffersIn reports whether the run differs from each serial order in one of some tables.

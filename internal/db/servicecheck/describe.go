@@ -30,6 +30,10 @@ func Explain(v equivalence.Verdict, how string) string {
 	case equivalence.Equivalent:
 		return Doubt(v)
 	case equivalence.NoOrder:
+		if v.Disclosed != "" {
+			return "several responses contain a value from " + v.Disclosed + ", which each serial order hands out " +
+				"once\n" + describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
+		}
 		return describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
 	case equivalence.ServerError:
 		return fmt.Sprintf("request %d has a server error %s, but in no serial order, and no fault was injected\n"+

@@ -43,7 +43,7 @@ func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
 			v, t.how = other, how
 		}
 	}
-	return t.revise(v, t.Serial(servicecheck.Shared))
+	return t.revise(*run, v, t.Serial(servicecheck.Shared))
 }
 
 func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how string, err error) {
@@ -68,15 +68,21 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 }
 
 // revise lets a run count in which a quota has refused a request. It withdraws wrong data that SKIP LOCKED may explain:
-// a worker that finds a row locked takes the next one, which it takes in no serial order.
-func (t *groupTest) revise(v equivalence.Verdict, serial *servicecheck.Serial) (equivalence.Verdict, error) {
+// a worker that finds a row locked takes the next one, which it takes in no serial order. If only responses differ, it
+// looks for a secret in them. A deletion may respond with what it has deleted, which is no secret.
+func (t *groupTest) revise(
+	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
+) (_ equivalence.Verdict, err error) {
 	if v.Throttled {
 		isQuota, err := serial.HasQuota()
 		v.Throttled = !isQuota
 		return v, err
 	}
+	if v.OnlyResponses() && !slices.ContainsFunc(t.script.Steps, journey.Step.IsDeletion) {
+		v.Disclosed, err = serial.DisclosedTwice(run, t.user.asClientOf(t.filled))
+	}
 	if v.Finding != equivalence.NoOrder || v.OnlyResponses() {
-		return v, nil
+		return v, err
 	}
 	skipped := t.Host.Do(control.Request{Action: control.Skipped}).Order.Skipped
 	if v.DiffersIn(func(table string) bool {

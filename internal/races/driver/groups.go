@@ -141,12 +141,15 @@ func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
 	}
 	v, err := r.serial.Compare(run)
 	if err == nil {
-		v, err = r.revise(v, r.serial)
+		v, err = r.revise(run, v, r.serial)
 	}
 	if err != nil {
 		return control.Judgement{}, err
 	}
-	j := r.judgementOf(v, r.serial.RandomPlaces())
+	j, _ := r.judgementOf(v)
+	j.Random = slices.DeleteFunc(r.serial.RandomPlaces(), func(place string) bool {
+		return place == equivalence.ResponsePlace && !r.spec.Settings.Responses
+	})
 	j.StoresTime = run.StoresTime()
 	return j, nil
 }

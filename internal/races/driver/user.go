@@ -19,6 +19,7 @@ import (
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/db/standin"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
@@ -27,13 +28,36 @@ type user struct {
 	*journey.Scope
 	cookies jar
 	secrets []load.Value
+	// sent and received have the bodies of its steps so far, and the responses.
+	sent     [][]byte
+	received []loadhttp.Answer
 }
 
 func newUser(j journey.Journey, shared map[string]load.Value) *user {
 	return &user{Scope: journey.NewScope(j, shared), secrets: j.Secrets}
 }
 
-func (u *user) clone() *user { return &user{u.Clone(), slices.Clone(u.cookies), u.secrets} }
+func (u *user) clone() *user {
+	return &user{u.Clone(), slices.Clone(u.cookies), u.secrets, slices.Clip(u.sent), slices.Clip(u.received)}
+}
+
+// asClientOf returns what the user knows when it sends some requests.
+func (u *user) asClientOf(requests []load.Target) equivalence.Client {
+	c := equivalence.Client{OnlyReads: true}
+	for i, body := range u.sent {
+		c.Sent, c.Received = append(c.Sent, u.mask(string(body))), append(c.Received, u.mask(textOf(u.received[i])))
+		if form, err := url.ParseQuery(string(body)); err == nil {
+			for name := range form {
+				c.Sent = append(c.Sent, u.mask(form.Get(name)))
+			}
+		}
+	}
+	for _, r := range requests {
+		c.Requests = append(c.Requests, r.URL, string(r.Body))
+		c.OnlyReads = c.OnlyReads && standin.IsSafe(r.Method)
+	}
+	return c
+}
 
 func (u *user) mask(text string) string { return load.Target{Secrets: u.secrets}.Mask(text) }
 
@@ -51,6 +75,7 @@ func (u *user) take(step journey.Step, route string) error {
 		return errors.New(strings.TrimSuffix(fmt.Sprintf("%.300s, %s", u.errorText(answer), answer.Cause), ", "))
 	}
 	u.NoteStatus(step, answer.Status)
+	u.sent, u.received = append(u.sent, request.Body), append(u.received, answer)
 	extractor, err := loadhttp.NewExtractor(request.Provide)
 	if err != nil {
 		return err

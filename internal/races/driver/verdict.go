@@ -11,60 +11,59 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
 	"github.com/windtunnel/windtunnel/internal/db/standin"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
-	"github.com/windtunnel/windtunnel/sim/assert"
 )
 
-// report ends a run that has a cluster of its own.
+// judgementOf decides what a comparison means for the group. found is set if the judgement has a key.
+func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, found journey.Verdict) {
+	j.Unjudged, found.Rank = whyUnjudged(v), journey.Unranked
+	switch {
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows, // Other runs may find a race.
+		v.Finding == equivalence.NoEffect && t.mayCancelOut():
+		j.Equal, j.Throttled, j.Unchecked = true, v.Throttled, v.Throttled || v.MayBeTimeout
+	case v.OnlyResponses() && t.spec.Settings.Responses: // Stored failures have this key for a secret, too.
+		found.Rank = journey.ResponsesDiffer
+	case v.Disclosed != "":
+		found.Rank = journey.Disclosure
+	case v.OnlyResponses():
+	case v.Finding == equivalence.NoOrder:
+		found.Rank = journey.WrongData
+		found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
+	case v.Finding == equivalence.ServerError:
+		found.Rank = journey.ServerError
+	case v.Finding == equivalence.NoRecovery:
+		found.Rank = journey.NoRecovery
+	default:
+		j.Unchecked = true
+	}
+	if found.Rank != journey.Unranked {
+		j.Key = t.group.Key(found.Rank, found.Places...)
+	}
+	return j, found
+}
+
+// report records the judgement of a run that has a cluster of its own, and ends the run.
 func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
-	rank, isFinding := rankOf(v)
-	if reason := whyUnjudged(v); reason != "" {
-		records.Unjudged.Send(t.group.Name(), reason)
+	j, found := t.judgementOf(v)
+	if j.Unjudged != "" {
+		records.Unjudged.Send(t.group.Name(), j.Unjudged)
 	}
 	switch {
-	case v.Throttled:
-		count(t.group.ThrottledKey())
-	case v.MayBeTimeout:
-		count(t.group.UncheckedKey())
-	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows: // Other runs may find a race.
-	case v.Finding == equivalence.NoEffect && t.mayCancelOut():
-	case !isFinding:
-		t.skip(t.whyUnchecked(v))
-	case rank == journey.ResponsesDiffer && !t.spec.Settings.Responses:
-		count(t.group.Key(rank))
-	default:
-		found := findingOf(rank, v)
+	case j.Key != "":
 		found.How, found.Responses, found.Mismatches = t.how, run.Responses, v.Mismatches
 		for i, r := range found.Responses { // A page of HTML would leave no room for the rows.
 			found.Responses[i].Text = fmt.Sprintf("%.2000s", r.Text)
 		}
 		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.how)))
 		t.test.FailNow()
+	case j.Throttled:
+		records.Counted.Send(t.group.ThrottledKey(), "")
+	case j.Unchecked && j.Equal:
+		records.Counted.Send(t.group.UncheckedKey(), "")
+	case j.Unchecked:
+		t.skip(t.whyUnchecked(v))
+	case !j.Equal:
+		records.Counted.Send(t.group.Key(journey.ResponsesDiffer), "")
 	}
-}
-
-// judgementOf takes the place of report if a cluster has many runs. random is equivalence.Check.RandomPlaces.
-func (t *groupTest) judgementOf(v equivalence.Verdict, random []string) (j control.Judgement) {
-	responses := t.spec.Settings.Responses
-	j.Random = slices.DeleteFunc(random, func(s string) bool { return s == equivalence.ResponsePlace && !responses })
-	j.Unjudged = whyUnjudged(v)
-	switch rank, isFinding := rankOf(v); {
-	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows,
-		v.Finding == equivalence.NoEffect && t.mayCancelOut():
-		j.Equal, j.Unchecked = true, v.Throttled || v.MayBeTimeout
-	case !isFinding:
-		j.Unchecked = true
-	case rank != journey.ResponsesDiffer || responses:
-		j.Key = t.group.Key(rank, findingOf(rank, v).Places...)
-	}
-	return j
-}
-
-func findingOf(rank journey.Rank, v equivalence.Verdict) journey.Verdict {
-	found := journey.Verdict{Rank: rank}
-	if rank == journey.WrongData {
-		found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
-	}
-	return found
 }
 
 // mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them
@@ -75,27 +74,9 @@ func (t *groupTest) mayCancelOut() bool {
 
 // skip ends a run that has checked nothing. If that is the run without delays, the group counts as not searched.
 func (t *groupTest) skip(reason string) {
-	count(t.group.UncheckedKey())
+	records.Counted.Send(t.group.UncheckedKey(), "")
 	records.Skipped.Send(t.test.Name(), reason)
 	t.test.SkipNow()
-}
-
-// count lets the search count the runs that reach a state. A direct call would be listed as one that runs should reach.
-var count = assert.Reachable
-
-// rankOf returns the rank of a verdict that is a fault of the service.
-func rankOf(v equivalence.Verdict) (_ journey.Rank, isFinding bool) {
-	switch {
-	case v.OnlyResponses():
-		return journey.ResponsesDiffer, true
-	case v.Finding == equivalence.NoOrder:
-		return journey.WrongData, true
-	case v.Finding == equivalence.ServerError:
-		return journey.ServerError, true
-	case v.Finding == equivalence.NoRecovery:
-		return journey.NoRecovery, true
-	}
-	return journey.Unranked, false
 }
 
 // dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column,

@@ -138,10 +138,14 @@ const (
 	NoRecovery
 	ResponsesDiffer
 	Unranked // The failure is not one of a comparison. The service may have crashed, for example.
+	// Disclosure is as serious as WrongData. It comes last, so that the other ranks keep their numbers.
+	Disclosure
 )
 
 func (r Rank) String() string {
-	return [...]string{"wrong data", "server error", "no recovery", "only responses differ", "failure"}[r]
+	return [...]string{
+		"wrong data", "server error", "no recovery", "only responses differ", "failure", "secret handed out twice",
+	}[r]
 }
 
 // Key returns the name of the invariant that a finding of the group breaks. places has the tables and columns with

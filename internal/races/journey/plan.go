@@ -362,6 +362,14 @@ var loginRoute = regexp.MustCompile(`(?i)^POST .*\b((log|sign)[-_]?in|sessions?)
 // IsLogin reports whether the route of the step is named like one that begins a session.
 func (s Step) IsLogin() bool { return loginRoute.MatchString(s.route()) }
 
+// IsDeletion reports whether the method, the name, the URL or the body of the step asks to remove something.
+func (s Step) IsDeletion() bool {
+	text := strings.ToLower(s.String())
+	return slices.ContainsFunc([]string{"delete", "remove", "destroy", "cancel", "revoke"}, func(verb string) bool {
+		return strings.Contains(text, verb)
+	})
+}
+
 func (s Step) withoutQuery() string {
 	path, _, _ := strings.Cut(s.Path(), "?")
 	return path

@@ -1,0 +1,46 @@
+package equivalence
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
+	const body = `{"text":"swordfish"}`
+	shown, known := Response{Responded, "200 " + body, 200}, []string{body}
+	for name, test := range map[string]struct {
+		before, after, column string
+		client                Client
+		always                bool // Serial orders show it twice, too.
+		want                  string
+	}{
+		"a deleted row":      {before: "a|swordfish", want: "t."},
+		"an erased cell":     {before: "a|swordfish", after: "a|NULL", want: "t."},
+		"encrypted text":     {before: "a|Zk39aQ", client: Client{Sent: known}, want: sentPlace},
+		"a key that stays":   {before: "new|swordfish", after: "seen|swordfish", column: "api_key", want: "t.api_key"},
+		"known, but read":    {before: "a|swordfish", client: Client{Received: known, OnlyReads: true}, want: "t."},
+		"an echo of the row": {before: "a|swordfish", client: Client{Received: known}},
+		"an echo of the URL": {before: "a|swordfish", client: Client{Requests: []string{"/swordfish"}}},
+		"a title that stays": {before: "new|swordfish", after: "seen|swordfish"},
+		"a former state":     {before: "a|swordfish", after: "a|tuna"},
+		"a constant message": {before: "a|other text"},
+		"two allowed views":  {before: "a|swordfish", always: true},
+	} {
+		run := func() Run {
+			r := runOf(0, test.before, test.after, shown, shown)
+			r.Before.Tables["t"].Columns[1].Name = test.column
+			return r
+		}
+		check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
+			r := run()
+			if !test.always {
+				r.Responses[order[1]] = Response{Rejected, "404", 404}
+			}
+			return r, nil
+		}}
+		place, err := check.DisclosedTwice(run(), test.client)
+		require.NoError(t, err)
+		require.Equal(t, test.want, place, name)
+	}
+}
