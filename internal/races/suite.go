@@ -57,6 +57,7 @@ type suite struct {
 
 // New returns the suite for the arguments of windtunnel races.
 func New(settings journey.Settings) search.Suite {
+	settings.MailTLS = slices.ContainsFunc(settings.Hosts(), settings.IsBuiltIn)
 	return &suite{
 		spec: journey.Spec{Settings: settings}, verdicts: map[string]journey.Verdict{},
 		observed: map[string]observation{}, unjudged: map[string]string{},

@@ -1,6 +1,8 @@
 package dbstate
 
 import (
+	"slices"
+
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
@@ -11,6 +13,9 @@ import (
 func (r *Reader) ForgetCalls() {
 	for _, s := range r.Service.StandIns {
 		r.host.Do(control.Request{Action: control.ForgetCalls, Node: s.Node})
+		if s.HasMailbox {
+			r.accessMailbox(s, control.WriteFile)
+		}
 	}
 }
 
@@ -18,10 +23,24 @@ func (r *Reader) ForgetCalls() {
 func (r *Reader) readCalls(state *equivalence.State) {
 	for _, s := range r.Service.StandIns {
 		reply, filter := r.host.Do(control.Request{Action: control.Calls, Node: s.Node}), newNameFilter(s.Ignored)
-		table, complete := standin.Table(reply.Streams, func(path string) bool { return filter.matches(s.Node + path) })
+		received := standin.Received{Streams: reply.Streams, Decrypts: s.HasMailbox}
+		if s.HasMailbox {
+			received.Mailbox = r.accessMailbox(s, control.ReadFile)
+		}
+		table, complete := standin.Table(received, func(path string) bool { return filter.matches(s.Node + path) })
 		state.Tables[s.Node+standin.TableSuffix] = table
+		if len(table.Rows) > 0 && !slices.Contains(r.called, s.Node) {
+			r.called = append(r.called, s.Node)
+			records.Compared.Send(s.Node, "")
+		}
 		if !complete || reply.Absent {
 			records.Uncompared.Send(s.Node, "")
 		}
 	}
+}
+
+// accessMailbox reads the mailbox of a stand-in, or empties it.
+func (r *Reader) accessMailbox(s Server, action control.Action) []byte {
+	file := control.Disk{Name: standin.MailboxFile}
+	return r.host.Do(control.Request{Action: action, Node: s.Node, Disk: file}).Output
 }

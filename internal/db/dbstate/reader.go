@@ -55,7 +55,8 @@ type Reader struct {
 	// unread has the large tables that no request has changed so far. The first read of a state finds them.
 	unread   []string
 	measured bool
-	saves    int // saves counts the calls of Save. The session has their copies, and so stays open.
+	saves    int      // saves counts the calls of Save. The session has their copies, and so stays open.
+	called   []string // the stand-ins for which records.Compared was sent
 
 	// The other fields belong to the current cluster.
 	Service Service

@@ -23,11 +23,12 @@ type Service struct {
 
 // Server is a node whose data is compared.
 type Server struct {
-	Node     string
-	Kind     control.GuestKind
-	Database string
-	Args     []string // of Redis
-	Ignored  []string // patterns of tables, columns or keys
+	Node       string
+	Kind       control.GuestKind
+	Database   string
+	Args       []string // of Redis
+	Ignored    []string // patterns of tables, columns or keys
+	HasMailbox bool     // it is a stand-in with a standin.MailboxFile
 }
 
 func (s Server) address(port int) string { return net.JoinHostPort(s.Node, strconv.Itoa(port)) }

@@ -1,5 +1,5 @@
 // Package standin reads the calls that a service has sent to the stand-in for another service, so that they can be
-// compared like the rows of a table. It understands HTTP/1 and SMTP without TLS.
+// compared like the rows of a table. It understands HTTP/1 and SMTP, and mails that the stand-in has decrypted.
 //
 // Only calls with an effect count. A GET has none. An equal PUT or DELETE has no second one, and neither has an equal
 // call with the same idempotency key.
@@ -13,7 +13,6 @@ import (
 	"cmp"
 	"io"
 	"net/http"
-	"net/mail"
 	"net/textproto"
 	"regexp"
 	"slices"
@@ -29,26 +28,37 @@ type call struct{ method, target, content, key string }
 
 var smtpCommand = regexp.MustCompile(`(?i)^(EHLO|HELO|MAIL|RSET|NOOP|QUIT)\b`)
 
-// Table returns the calls in the bytes of some connections, without those whose path is ignored. It is not complete if
-// some bytes could not be read.
-func Table(streams [][]byte, isIgnored func(path string) bool) (table equivalence.Table, complete bool) {
-	table.Columns, complete = []equivalence.Column{{Name: "call"}, {Name: "content"}}, true
-	seen := map[call]bool{}
-	for _, stream := range streams {
+// Received is what a stand-in has received.
+type Received struct {
+	Streams [][]byte // the bytes of each connection
+	// Decrypts says that Mailbox, the content of the MailboxFile, has what the streams have carried by TLS.
+	Decrypts bool
+	Mailbox  []byte
+}
+
+// Table returns the calls, without those whose path is ignored. It is not complete if some could not be read.
+func Table(r Received, isIgnored func(path string) bool) (table equivalence.Table, complete bool) {
+	calls, complete := readMailbox(r.Mailbox)
+	for _, stream := range r.Streams {
+		if r.Decrypts {
+			stream = withoutTLS(stream)
+		}
 		read := readHTTP
 		if smtpCommand.Match(stream) {
 			read = readSMTP
 		}
-		calls, ok := read(bufio.NewReader(bytes.NewReader(stream)))
-		complete = complete && ok
-		for _, c := range calls {
-			path, _, _ := strings.Cut(c.target, "?")
-			if !seen[c] && !isIgnored(path) {
-				values := []equivalence.Value{{Text: c.method + " " + c.target}, {Text: c.content}}
-				table.Rows = append(table.Rows, equivalence.Row{Values: values})
-			}
-			seen[c] = c.key != "" || c.method == http.MethodPut || c.method == http.MethodDelete
+		more, ok := read(bufio.NewReader(bytes.NewReader(stream)))
+		calls, complete = append(calls, more...), complete && ok
+	}
+	table.Columns = []equivalence.Column{{Name: "call"}, {Name: "content"}}
+	seen := map[call]bool{}
+	for _, c := range calls {
+		path, _, _ := strings.Cut(c.target, "?")
+		if !seen[c] && !isIgnored(path) {
+			values := []equivalence.Value{{Text: c.method + " " + c.target}, {Text: c.content}}
+			table.Rows = append(table.Rows, equivalence.Row{Values: values})
 		}
+		seen[c] = c.key != "" || c.method == http.MethodPut || c.method == http.MethodDelete
 	}
 	return table, complete
 }
@@ -78,7 +88,6 @@ func readHTTP(stream *bufio.Reader) (calls []call, complete bool) {
 	}
 }
 
-// readSMTP returns the recipients and the subject of each mail. Its encoded body would hide which parts are fresh.
 func readSMTP(stream *bufio.Reader) (calls []call, complete bool) {
 	var recipients []string
 	for lines := textproto.NewReader(stream); ; {
@@ -98,11 +107,7 @@ func readSMTP(stream *bufio.Reader) (calls []call, complete bool) {
 			if err != nil {
 				return calls, false
 			}
-			c := call{method: "MAIL", target: strings.Join(slices.Sorted(slices.Values(recipients)), " ")}
-			if message, err := mail.ReadMessage(bytes.NewReader(text)); err == nil {
-				c.content = message.Header.Get("Subject")
-			}
-			calls = append(calls, c)
+			calls = append(calls, NewMail(recipients, text).call())
 		}
 	}
 }

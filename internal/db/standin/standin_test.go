@@ -24,7 +24,7 @@ func TestOnlyCallsWithAnEffectCount(t *testing.T) {
 		"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n":                  {"", false},
 		"\x16\x03\x01":                                      {"", false},
 	} {
-		table, complete := Table([][]byte{[]byte(stream), []byte(stream)}, func(path string) bool {
+		table, complete := Table(Received{Streams: [][]byte{[]byte(stream), []byte(stream)}}, func(path string) bool {
 			return path == "/ignored"
 		})
 		rows := ""

@@ -38,7 +38,7 @@ type groupTest struct {
 
 // check runs groups once.
 func check(test *testing.T, spec journey.Spec, groups []journey.Group) {
-	c, mode := cluster.New(test), servicecheck.Concurrent
+	c, mode := newCluster(test, spec.Settings), servicecheck.Concurrent
 	if groups[0].Retries() {
 		mode = servicecheck.Retried
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
-	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
 // idleTime is how long the service is watched without requests, to learn the statements of its background workers.
@@ -22,7 +21,7 @@ const idleTime = 15 * time.Second
 // observe sends a journey once, and records a journey.Mark after each step. The command reads the statements between
 // the marks from the traffic of the databases.
 func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
-	s := startService(t, cluster.New(t), spec, 0)
+	s := startService(t, newCluster(t, spec.Settings), spec, 0)
 	latest, output := "", ""
 	var writer *journey.Step // the latest step that has written
 	mark := func(m journey.Mark) (wrote bool) {

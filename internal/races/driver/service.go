@@ -30,6 +30,15 @@ type service struct {
 	routes []string
 }
 
+// newCluster returns an empty cluster, whose machines will trust the certificates of the stand-ins.
+func newCluster(t *testing.T, settings journey.Settings) *cluster.Cluster {
+	c := cluster.New(t)
+	if settings.MailTLS {
+		c.UseTLS()
+	}
+	return c
+}
+
 // startService starts the instances one after the other, because each may run migrations. With only, it starts just the
 // instance with that number, from 1.
 func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int) *service {
@@ -37,6 +46,9 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 	nodes := append(s.startServers(c, spec), settings.Hosts()...)
 	start := func(name, program string, args ...string) *cluster.Node {
 		node := c.Add(name)
+		if settings.MailTLS { // Node.js does not read SSL_CERT_FILE.
+			node.Setenv("NODE_EXTRA_CA_CERTS", cluster.CAFile)
+		}
 		for _, variable := range spec.Env {
 			name, value, _ := strings.Cut(variable, "=")
 			node.Setenv(name, value)
@@ -87,7 +99,9 @@ func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []s
 		}
 	}
 	for _, host := range spec.Settings.ComparedHosts() {
-		s.StandIns = append(s.StandIns, dbstate.Server{Node: host, Ignored: calls})
+		s.StandIns = append(s.StandIns, dbstate.Server{
+			Node: host, Ignored: calls, HasMailbox: spec.Settings.MailTLS && spec.Settings.IsBuiltIn(host),
+		})
 	}
 	for _, server := range spec.Servers {
 		nodes = append(nodes, server.Node)

@@ -1,28 +1,33 @@
 package main
 
 import (
+	"crypto/tls"
 	"fmt"
 	"io"
 	"log"
 	"net"
 	"net/http"
-	"net/textproto"
-	"strings"
+	"os"
+
+	"github.com/windtunnel/windtunnel/internal/db/standin"
+	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
 // respondOK is the stand-in that has no program.
 func respondOK() {
-	for _, port := range []string{"25", "587", "1025", "2525"} {
-		listener, err := net.Listen("tcp", ":"+port)
+	server := mailServer{store: appendToMailbox}
+	if os.Getenv("SSL_CERT_FILE") == cluster.CAFile {
+		certificate, err := tls.LoadX509KeyPair(cluster.CertFile, cluster.KeyFile)
 		if err != nil {
 			log.Fatal(err)
 		}
-		go func() {
-			for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-				go acceptMail(conn)
-			}
-		}()
+		server.tls = &tls.Config{Certificates: []tls.Certificate{certificate}}
+		listen("465", server.serveTLS)
 	}
+	listen("25", server.serve)
+	listen("587", server.serve)
+	listen("1025", mailServer{}.serve) // for clients that use any TLS on offer, and trust only their own authorities
+	listen("2525", server.serve)
 	log.Fatal(http.ListenAndServe(":80", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // A client that has left needs no response.
 		w.Header().Set("Content-Type", "application/json")
@@ -30,35 +35,25 @@ func respondOK() {
 	})))
 }
 
-// acceptMail serves a client of SMTP (RFC 5321). It accepts every login and every mail, and offers no TLS.
-func acceptMail(client net.Conn) {
-	defer client.Close()
-	conn := textproto.NewConn(client)
-	// After an error, the next command is empty.
-	ask := func(reply string) string {
-		_ = conn.PrintfLine("%s", reply)
-		line, _ := conn.ReadLine()
-		return line
+func listen(port string, serve func(net.Conn)) {
+	listener, err := net.Listen("tcp", ":"+port)
+	if err != nil {
+		log.Fatal(err)
 	}
-	for reply := "220 stand-in ESMTP"; ; {
-		words := strings.Fields(strings.ToUpper(ask(reply)))
-		reply = "250 OK"
-		switch append(words, "QUIT")[0] {
-		case "EHLO":
-			reply = "250-stand-in\r\n250-8BITMIME\r\n250 AUTH PLAIN"
-		case "AUTH":
-			reply = "235 OK"
-			if len(words) < 3 {
-				ask("334 ")
-			}
-		case "DATA":
-			_ = conn.PrintfLine("354 continue")
-			_, _ = io.Copy(io.Discard, conn.DotReader())
-		case "STARTTLS":
-			reply = "454 the stand-in has no TLS"
-		case "QUIT":
-			_ = conn.PrintfLine("221 OK")
-			return
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			go serve(conn)
 		}
+	}()
+}
+
+func appendToMailbox(m standin.Mail) {
+	file, err := os.OpenFile(standin.MailboxFile, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	if err == nil {
+		_, err = file.Write(m.Encode())
+		file.Close()
+	}
+	if err != nil {
+		log.Fatal(err)
 	}
 }

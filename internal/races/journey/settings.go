@@ -35,6 +35,8 @@ type Settings struct {
 	Ignore    []string      `json:"ignore,omitempty"`
 	Quiet     time.Duration `json:"quiet_ns,omitempty"`  // Quiet is the argument of cluster.QuietPeriod, or 0.
 	Responses bool          `json:"responses,omitempty"` // Responses says that a difference in them alone fails.
+	// MailTLS says that the built-in stand-ins offer TLS. Failure files without it were recorded when they did not.
+	MailTLS bool `json:"mail_tls,omitempty"`
 
 	// These decide only which groups and runs there are.
 	Orders     int      `json:"-"` // A group gets at most so many orders of its statements.
@@ -114,6 +116,9 @@ func (s Settings) Hosts() (hosts []string) {
 	}
 	return hosts
 }
+
+// IsBuiltIn reports whether a host is a node without a program.
+func (s Settings) IsBuiltIn(host string) bool { return slices.Contains(s.Nodes, host) }
 
 // ComparedHosts returns the hosts that are not ignored as a whole.
 func (s Settings) ComparedHosts() []string {

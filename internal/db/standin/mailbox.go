@@ -1,0 +1,69 @@
+package standin
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/mail"
+	"slices"
+	"strings"
+)
+
+// MailboxFile is where the built-in stand-in keeps the mails that have arrived by TLS. Each line is an encoded Mail.
+const MailboxFile = "/mailbox"
+
+// Mail is what is compared of a mail. Its encoded body would hide which parts are fresh.
+type Mail struct {
+	Recipients, Subject string
+	Refused             bool // The handshake has failed, so the client could send nothing.
+}
+
+// NewMail returns the mail for the arguments of the RCPT commands, and the text after DATA.
+func NewMail(recipients []string, text []byte) Mail {
+	m := Mail{Recipients: strings.Join(slices.Sorted(slices.Values(recipients)), " ")}
+	if message, err := mail.ReadMessage(bytes.NewReader(text)); err == nil {
+		m.Subject = message.Header.Get("Subject")
+	}
+	return m
+}
+
+// Encode returns the mail as a line of the MailboxFile.
+func (m Mail) Encode() []byte {
+	line, _ := json.Marshal(m) // Strings cannot fail.
+	return append(line, '\n')
+}
+
+func (m Mail) call() call { return call{method: "MAIL", target: m.Recipients, content: m.Subject} }
+
+func readMailbox(file []byte) (calls []call, complete bool) {
+	complete = true
+	for line := range bytes.Lines(file) {
+		var m Mail
+		if json.Unmarshal(line, &m) != nil || m.Refused {
+			complete = false
+			continue
+		}
+		calls = append(calls, m.call())
+	}
+	return calls, complete
+}
+
+// isTLS reports whether some bytes begin with a record of TLS.
+func isTLS(data []byte) bool {
+	const firstType, lastType, majorVersion = 20, 23, 3
+	return len(data) > 1 && firstType <= data[0] && data[0] <= lastType && data[1] == majorVersion
+}
+
+// withoutTLS returns the plain beginning of a stream. It keeps a STARTTLS command that no handshake follows.
+func withoutTLS(stream []byte) []byte {
+	if isTLS(stream) {
+		return nil
+	}
+	length := 0
+	for line := range bytes.Lines(stream) {
+		if bytes.EqualFold(line, []byte("STARTTLS\r\n")) && isTLS(stream[length+len(line):]) {
+			break
+		}
+		length += len(line)
+	}
+	return stream[:length]
+}
