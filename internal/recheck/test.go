@@ -140,6 +140,8 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 		a.add(failureOf(f), isWanted(f), f.Times, f.File)
 	}
 	for _, test := range result.Tests {
+		a.Account.Started -= test.Orders.Passed // Only random runs add to the confidence.
+		a.Account.Passed -= test.Orders.Passed
 		if test.Orders.Suffice() {
 			a.Orders = test.Orders.Count
 		}

@@ -52,7 +52,7 @@ const (
 
 // isExplained reports whether other runs can make up for a run. That is false for a reason that is not listed.
 func (r Reason) isExplained() bool {
-	return slices.Contains([]Reason{
+	return r.isExplainedByReuse() || slices.Contains([]Reason{
 		Skipped, Throttled, Interrupted, LongDelay, OnlyAlone, OtherMessage, LoopArtifact, TooSlow, NotRun,
 		OutOfTime, Inconclusive, NoOrder, Probed, Unsearchable, OnlyTogether, Environment,
 	}, r)

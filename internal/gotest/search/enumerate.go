@@ -42,6 +42,8 @@ type Orders struct {
 	Suspected bool `json:"suspected,omitempty"`
 	// Unjudged says why an order or a random run could not be judged, so that no number of runs is enough.
 	Unjudged string `json:"unjudged,omitempty"`
+	// Passed is the number of passes in the account of the test that are no random runs.
+	Passed int `json:"-"`
 	// RunsLeft is how many random runs follow if these are all, for the races that no order has.
 	RunsLeft int `json:"-"`
 }

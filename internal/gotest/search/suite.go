@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -46,6 +47,8 @@ type Traits struct {
 	Name          func(Searchable) string          // the name of a test in messages
 	Skipped       func(tests, subtests int) string // the heading of those that are skipped
 	Unjudged      func(test string) string         // see Orders.Unjudged; may be nil
+	// Accounts returns for each test its gaps, and its runs that no Enumerated has reported. It may be nil.
+	Accounts func([]Searchable) []account.Account
 
 	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
 	Ordered        bool          // tests are examined in the order of their list, not in a random one

@@ -1,0 +1,25 @@
+package search
+
+import "github.com/windtunnel/windtunnel/internal/findings/account"
+
+// addSuiteAccounts adds the runs and the gaps that only the suite knows to each test, and prints what the account of
+// the search has besides passes and failures.
+func (r *roster) addSuiteAccounts() {
+	if r.env.traits.Accounts == nil {
+		return
+	}
+	for i, more := range r.env.traits.Accounts(r.accounted) {
+		t := &r.accounted[i]
+		if passed := r.passed[t.Name()]; t.Runs == 0 { // Its baseline has excluded it after its enumeration.
+			more = more.Plus(account.Account{Started: passed, Passed: passed})
+		}
+		t.Account, t.Orders.Passed = t.Account.Plus(more), more.Passed
+		if t.inDoubt() && t.Reason == "" {
+			t.Reason = t.Account.Doubts()
+			r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(*t), t.Reason)
+		}
+	}
+	for _, line := range (Result{Tests: r.accounted}).Account().Lines() {
+		r.env.printf("%s\n", line)
+	}
+}
