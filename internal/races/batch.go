@@ -29,6 +29,8 @@ type groupSearch struct {
 	isolation isolation
 	confirmed map[string]explore.Found // its findings, by key
 	problem   string                   // why its cluster has ended early
+	runs      groupRuns
+	earlier   []orders.Suspect // from before it was isolated
 
 	// These belong to its random runs in a shared cluster.
 	passed    int
@@ -58,7 +60,18 @@ func (g *groupSearch) isolate(position int) {
 	if position == 0 {
 		g.isolation = alone
 	}
+	g.runs.discard()
+	g.earlier = append(g.earlier, g.Suspects...)
 	g.Search, g.problem = &orders.Search{Requests: g.Requests, Limit: g.Limit, FillsCache: g.FillsCache}, ""
+}
+
+// claim returns why the group must not claim all orders. It is empty only if no order is left, and the account has the
+// end of each run. A failing random run is no order, and is reported as search.Orders.Suspected.
+func (g *groupSearch) claim() orders.Bound {
+	if a := g.runs.final(g.suspected || len(g.confirmed) > 0); a.Doubts() != "" {
+		return cmp.Or(g.Bound(), orders.Irregular)
+	}
+	return g.Bound()
 }
 
 // maxBatch keeps the unlikely groups of one step from taking the time of another step's likely ones.

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/internal/races/sequencer"
@@ -38,6 +40,25 @@ func (c *reusedCluster) run(ctx context.Context, o run.Options) (run.Result, err
 	t := c.members[0].test
 	t.Harness, t.MaxSteps, t.Timeout = c, 0, t.Timeout+maxClusterTime
 	r, err := t.Run(ctx, o)
+	return r, c.finish(r, err, ctx.Err() != nil)
+}
+
+// finish accounts for the run during which the cluster has ended, and returns why it has ended early.
+func (c *reusedCluster) finish(r run.Result, err error, interrupted bool) error {
+	switch runs := &c.members[c.current].runs; {
+	case interrupted:
+		runs.abandon(account.Interrupted)
+	case err != nil:
+		runs.abandon(account.NoResult)
+	case r.Records.Has(records.Unreusable):
+		runs.abandon(account.Discarded)
+	case r.Failure != nil, r.TimedOut:
+		runs.crash()
+	case len(r.Skipped) > 0:
+		runs.abandon(account.Skipped)
+	default:
+		runs.abandon(account.NoResult)
+	}
 	switch {
 	case err != nil:
 	case r.Failure != nil:
@@ -47,7 +68,7 @@ func (c *reusedCluster) run(ctx context.Context, o run.Options) (run.Result, err
 	case len(r.Skipped) > 0:
 		err = errors.New(r.Skipped[0].Reason)
 	}
-	return r, err
+	return err
 }
 
 // Start implements run.Harness.
@@ -57,7 +78,7 @@ func (c *reusedCluster) Start(ctx context.Context, _ run.Test, p overlay.Run, o 
 		groups = append(groups, g.group)
 	}
 	p.Env, p.Strategy.Deadline = append(p.Env, journey.Variable(groups...)), 0 // A timeout would need a second run.
-	return c.start(ctx, c.members[0].test, p, o, c.how, c.tap)
+	return c.start(ctx, c.members[0].test, p, o, c.how, runCounter{c.tap, c})
 }
 
 // sequence returns the members as groups of a sequencer.

@@ -3,6 +3,7 @@ package races
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
@@ -28,33 +29,38 @@ func (p prober) Start(ctx context.Context, t run.Test, r overlay.Run, o run.Opti
 // withDerived puts the derived groups that the service accepts after the copies of their steps. That takes a start for
 // each step, so it leaves out the groups that the search does not select.
 func (s *suite) withDerived(ctx context.Context, b *search.Build, plan journey.Plan) []journey.Group {
-	selects := func(pattern string, g journey.Group) bool { return gotest.Select(pattern, []string{g.Name()}) != nil }
+	selects := func(pattern, name string) bool { return gotest.Select(pattern, []string{name}) != nil }
+	isLeftOut := func(name string) bool {
+		return !selects(b.Config().Pattern, name) || b.Config().Without != "" && selects(b.Config().Without, name)
+	}
 	for _, d := range plan.Derivations {
-		d.Candidates = slices.DeleteFunc(d.Candidates, func(g journey.Group) bool {
-			return !selects(b.Config().Pattern, g) || b.Config().Without != "" && selects(b.Config().Without, g)
-		})
-		if len(d.Candidates) == 0 {
-			continue
-		}
-		first := d.Candidates[0]
-		test := b.Test(b.Packages[0], first.Name())
-		test.Harness, test.Timeout, test.Args = prober{s, d.Candidates}, maxJourneyTime, nil
-		r, _ := test.Run(ctx, run.Options{}) // A variant that ends the run is not accepted.
-		at := slices.IndexFunc(plan.Groups, func(g journey.Group) bool {
-			return g.AreCopies() && g.Steps[0] == first.Steps[0]
-		})
-		for _, entry := range r.Records.All(records.Mark) {
-			var g journey.Group
-			if json.Unmarshal([]byte(entry.Text), &g) == nil {
-				plan.Groups = slices.Insert(plan.Groups, at+1, g)
-				delete(d.Advice, g.Name())
-			}
-		}
-		for _, g := range d.Candidates {
-			if advice, ok := d.Advice[g.Name()]; ok {
-				s.advice = appendNew(s.advice, []string{"note: " + advice + "\n"})
-			}
+		d.Candidates = slices.DeleteFunc(d.Candidates, func(g journey.Group) bool { return isLeftOut(g.Name()) })
+		maps.DeleteFunc(d.Gaps, func(name string, _ journey.Gap) bool { return isLeftOut(name) })
+		groups, gaps := d.Resolve(s.probe(ctx, b, d.Candidates))
+		s.underived = append(s.underived, gaps...)
+		for _, derived := range groups {
+			at := slices.IndexFunc(plan.Groups, func(g journey.Group) bool {
+				return g.AreCopies() && g.Steps[0] == derived.Steps[0]
+			})
+			plan.Groups = slices.Insert(plan.Groups, at+1, derived)
 		}
 	}
 	return plan.Groups
+}
+
+// probe sends candidates to the service. If one ends the run, it and the later ones have no result, and leave gaps.
+func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey.Group) (probes []journey.Probe) {
+	if len(candidates) == 0 {
+		return nil
+	}
+	test := b.Test(b.Packages[0], candidates[0].Name())
+	test.Harness, test.Timeout, test.Args = prober{s, candidates}, maxJourneyTime, nil
+	r, _ := test.Run(ctx, run.Options{})
+	for _, entry := range r.Records.All(records.Mark) {
+		var p journey.Probe
+		if json.Unmarshal([]byte(entry.Text), &p) == nil {
+			probes = append(probes, p)
+		}
+	}
+	return probes
 }

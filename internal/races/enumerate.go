@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -84,7 +85,7 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	for i, g := range b[:c.current+1] {
 		part := search.Enumerated{Test: g.test}
 		if e.trusts(g) {
-			part.Found = g.confirm(ctx)
+			part.Found = g.confirm(func(c explore.Choices) (*explore.Found, bool) { return g.test.Confirm(ctx, c) })
 		}
 		if !e.trusts(g) {
 			g.isolate(i)
@@ -104,7 +105,7 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 
 func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	return search.Orders{
-		Count: g.Distinct(), All: g.Bound() == "", Bound: string(g.Bound()), Suspected: g.suspected,
+		Count: g.Distinct(), All: g.claim() == "", Bound: string(g.claim()), Suspected: g.suspected,
 		NeverMet: g.Bound() == orders.Sequential && e.oneAtATime, RunsLeft: g.runsLeft(e.Seeds),
 	}
 }
@@ -119,17 +120,32 @@ func (e *enumerator) trusts(g *groupSearch) bool {
 	return g.isTrusted(e.random)
 }
 
-// confirm runs each new suspect in a new cluster.
-func (g *groupSearch) confirm(ctx context.Context) (all []explore.Found) {
-	for _, suspect := range g.Suspects {
-		if _, known := g.confirmed[suspect.Key]; known {
+// confirm decides the failures of a group by control runs in new clusters, and returns the new findings. try is
+// run.Test.Confirm. Each suspect is run with its order, and any other failure was in a serial order.
+func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) (all []explore.Found) {
+	suspects := slices.Concat(g.Suspects, g.earlier)
+	for _, key := range g.runs.failingKeys() {
+		at := slices.IndexFunc(suspects, func(s orders.Suspect) bool { return s.Key == key })
+		if _, known := g.confirmed[key]; known {
+			g.runs.account.Failed += g.runs.take(key)
 			continue
 		}
-		found := g.test.Try(ctx, suspect.Choices)
-		if found != nil {
-			all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
+		choices := orders.SerialChoices()
+		if at >= 0 {
+			choices = suspects[at].Choices
 		}
-		if found == nil || found.Outcome.Failure.Key != suspect.Key {
+		found, passed := try(choices)
+		switch {
+		case found != nil: // The engine counts the control run.
+			all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
+			g.runs.account.Failed += g.runs.take(key)
+		case passed:
+			g.runs.account = g.runs.account.Plus(account.Account{Started: 1, Passed: 1})
+			g.runs.account.SetAside(account.OnlyReused, g.runs.take(key))
+		default:
+			g.runs.account = g.runs.account.Plus(account.OfAside(account.Inconclusive, 1))
+		}
+		if 0 <= at && at < len(g.Suspects) && (found == nil || found.Outcome.Failure.Key != key) {
 			g.Stop(orders.Irregular)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -210,17 +209,7 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 	list("in these groups only responses differ from a serial order, which fails with --responses:\n",
 		func(g journey.Group) string { return g.Key(journey.ResponsesDiffer) })
 	list("in these groups some runs could check nothing:\n", journey.Group.UncheckedKey)
-	for _, host := range slices.Sorted(slices.Values(s.uncompared)) {
-		text += fmt.Sprintf("not compared: calls of %s that are neither plain HTTP/1 nor SMTP, or exceed %d MiB\n",
-			host, maxCallBytes>>20)
-	}
-	random := slices.DeleteFunc(slices.Sorted(slices.Values(s.random)), func(place string) bool {
-		return place == equivalence.ResponsePlace && !s.spec.Settings.Responses
-	})
-	if len(random) > 0 {
-		text += "not compared: the values that differ between serial runs, in " + strings.Join(random, ", ") + "\n"
-	}
-	return text + strings.Join(s.advice, "") + s.describeOrders(searched), others
+	return text + s.describeOrders(searched), others
 }
 
 // withDifferingOrders adds the orders in which only responses differ to the counts of the random runs.
@@ -245,7 +234,7 @@ func (s *suite) describeOrders(searched map[string]bool) (text string) {
 		if !searched[e.test.Name] {
 			continue
 		}
-		reason := string(e.Bound())
+		reason := string(e.claim())
 		switch problem, _, _ := strings.Cut(strings.TrimSpace(e.problem), "\n"); {
 		case e.Bound() == orders.Sequential:
 			reason += "; start the service with more workers, or use --instances 2"

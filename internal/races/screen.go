@@ -22,7 +22,7 @@ import (
 const maxScreened = 20
 
 func (e *enumerator) needsScreening(g *groupSearch) bool {
-	return g.Bound() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
+	return g.claim() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
 }
 
 // screen gives the first groups of a batch their random runs.
@@ -35,6 +35,7 @@ func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
 	}
 	for _, g := range b[:c.current+1] {
 		g.suspected = g.suspected || !e.trusts(g)
+		g.handOverScreened()
 		e.Report(search.Enumerated{
 			Test: g.test, Orders: e.ordersOf(g), Passed: g.passed, Found: g.repeated,
 			Seen: run.Baseline{Assertions: r.Assertions},
@@ -88,6 +89,14 @@ func (g *groupSearch) noteScreened(j control.Judgement) {
 	default:
 		g.suspected = true
 	}
+}
+
+// handOverScreened takes the random runs that are reported to the engine out of the group's account.
+func (g *groupSearch) handOverScreened() {
+	for key := range g.confirmed {
+		g.runs.account.Failed += g.runs.take(key)
+	}
+	g.runs.handOver(g.passed, len(g.repeated))
 }
 
 // runsLeft returns how many random runs a group still gets if all its orders have run.

@@ -45,12 +45,13 @@ type suite struct {
 	oneAtATime  bool
 	skipsLocked bool           // the service has sent a statement with SKIP LOCKED
 	incidental  []string       // see journey.Plan
-	advice      []string       // lines about the groups that could not be derived
+	underived   []journey.Gap  // the groups that could not be derived
 	searches    []*groupSearch // the searches of the latest call of Enumerate
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
 	unjudged   map[string]string          // why a random run could not be judged, by the name of its group
+	compared   []string                   // stand-ins with calls that were compared
 	uncompared []string                   // stand-ins with calls that could not be read
 	random     []string                   // the columns in which serial runs of new clusters have differed
 }
@@ -79,7 +80,7 @@ func (s *suite) Traits() search.Traits {
 		MinLimit: 30 * time.Second, // Groups take about equally long, so a shorter round would be lost for all.
 		Name:     func(group search.Searchable) string { return cmp.Or(group.Test, group.Package) },
 		Skipped:  func(groups, _ int) string { return textfmt.Plural(groups, "group") + " could check nothing" },
-		Unjudged: s.whyUnjudged,
+		Unjudged: s.whyUnjudged, Accounts: s.accounts,
 	}
 }
 
@@ -149,6 +150,11 @@ func (s *suite) start(
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for _, e := range r.Records.All(records.Compared) {
+		if how != journey.Probing { // A probe compares nothing.
+			s.compared = appendNew(s.compared, []string{e.Name})
+		}
+	}
 	for _, e := range r.Records.All(records.Uncompared) {
 		s.uncompared = appendNew(s.uncompared, []string{e.Name})
 	}

@@ -48,6 +48,8 @@ const (
 	Compared Kind = Held + 32
 	// Counted has the name of a state of a group. The search counts the runs that reach the state.
 	Counted Kind = Held + 33
+	// Unreusable says that a cluster ends because its data cannot be restored, or a serial run is not available.
+	Unreusable Kind = Held + 34
 	// Request has as its name the number, from 1, of the request of a group that its goroutine sends.
 	Request Kind = Held + 20
 	// Random has the name of a column that differs between serial runs of new clusters.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
@@ -43,6 +44,7 @@ func (t *groupTest) runGroups() {
 		err = r.runCluster()
 	}
 	if err != nil {
+		records.Unreusable.Send(t.test.Name(), "")
 		t.test.Fatal(err)
 	}
 }

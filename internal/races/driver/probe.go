@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
-// probe sends the variant of each candidate in place of its first step, from the same data. It records the first
-// group of each name that fits what the service accepts.
+// probe sends the variant of each candidate in place of its first step, from the same data. It records a
+// journey.Probe for each, until a candidate of its name fits.
 func (t *groupTest) probe() {
 	first := t.Start()
 	t.Data.KeepSession()
@@ -21,10 +21,8 @@ func (t *groupTest) probe() {
 		accepted := t.countAccepted(candidate)
 		g, fits := candidate.Fit(accepted)
 		decided[g.Name()] = fits || accepted == candidate.Variant.Tries
-		if fits {
-			text, _ := json.Marshal(g) // Strings and numbers cannot fail.
-			records.Mark.Send(g.Name(), string(text))
-		}
+		text, _ := json.Marshal(journey.Probe{Candidate: candidate, Accepted: accepted}) // Plain data cannot fail.
+		records.Mark.Send(g.Name(), string(text))
 	}
 }
 

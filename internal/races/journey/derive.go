@@ -17,10 +17,11 @@ import (
 
 // The suffixes of the IDs of derived steps.
 const (
-	fieldSuffix = ":field" // The variant changes a field that the step only writes back.
-	valueSuffix = ":value" // The variant has other values for the same fields.
-	limitSuffix = ":limit" // The step is repeated until the service accepts only one more.
-	againSuffix = ":again" // The step that has created the thing of a later step creates another one.
+	fieldSuffix = ":field"    // The variant changes a field that the step only writes back.
+	valueSuffix = ":value"    // The variant has other values for the same fields.
+	idSuffix    = ":value-id" // The variant has another one of the IDs that a response has listed.
+	limitSuffix = ":limit"    // The step is repeated until the service accepts only one more.
+	againSuffix = ":again"    // The step that has created the thing of a later step creates another one.
 )
 
 const (
@@ -33,7 +34,7 @@ const (
 type Derivation struct {
 	// Candidates with the same name are alternatives, the best first. The service decides: see Group.Fit.
 	Candidates []Group
-	Advice     map[string]string // what to add to the journey if no candidate with a name fits
+	Gaps       map[string]Gap // what stays unchecked if no candidate with a name fits
 
 	route string
 }
@@ -52,6 +53,7 @@ func (g Group) Fit(accepted int) (_ Group, ok bool) {
 type suspicion struct {
 	rereads   bool             // The step writes a table that it has read without a lock.
 	adds      bool             // That write inserts a row, or changes a value relatively.
+	replaces  bool             // The step inserts into a table in which it has deleted or changed rows.
 	counts    bool             // That read has count or sum.
 	overwrite dbwire.Statement // the widest such write that sets constants
 	stored    string           // the constants of all writes
@@ -64,6 +66,10 @@ func suspect(statements []dbwire.Statement) (s suspicion) {
 			continue
 		}
 		s.stored += constantsOf(w)
+		s.replaces = s.replaces || sqltext.Verb(w.Text) == "insert" &&
+			slices.ContainsFunc(statements[:i], func(earlier dbwire.Statement) bool {
+				return sqltext.Verb(earlier.Text) != "insert" && slices.Contains(earlier.Written, w.Written[0])
+			})
 		for _, r := range statements[:i+1] {
 			if r.Locks || !(dbwire.Access{Read: r.Read}).Conflicts(dbwire.Access{Written: w.Written}) {
 				continue
@@ -102,7 +108,8 @@ func hasValue(constants, value string) bool {
 func (j Journey) appendDerivation(known []Derivation, copies Group, all []footprint) []Derivation {
 	id := copies.Steps[0]
 	f, fields := all[j.index(id)], j.Steps[j.index(id)].fields()
-	s, d := suspect(f.statements), Derivation{Advice: map[string]string{}, route: f.route}
+	family := copies.Name()
+	s, d := suspect(f.statements), Derivation{Gaps: map[string]Gap{}, route: f.route}
 	add := func(second string, tries int, variants []Variant) (name string) {
 		copies.Steps = []string{id, second}
 		for _, v := range variants[:min(len(variants), maxCandidates)] {
@@ -111,7 +118,7 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 		}
 		return copies.Name()
 	}
-	if slices.ContainsFunc(known, func(d Derivation) bool { return d.route == f.route }) {
+	if slices.ContainsFunc(known, func(d Derivation) bool { return d.route == f.route && d.Candidates != nil }) {
 		return known
 	}
 	if i := j.rivalCreator(j.index(id), all); i >= 0 {
@@ -120,12 +127,11 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 		add(j.Steps[i].ID+againSuffix, 1, append([]Variant{{}}, variants...))
 	}
 	var own []string
-	if s.rereads {
+	if s.rereads || s.replaces {
 		own = s.storedFields(fields)
 	}
 	if variants := j.otherFields(s, fields, own); variants != nil {
-		d.Advice[add(id+fieldSuffix, 1, variants)] = fmt.Sprintf("%q writes back what it has read from %s, but "+
-			"no variant of it changes another field; make sure that a step does", id, s.overwrite.Written[0])
+		d.Gaps[add(id+fieldSuffix, 1, variants)] = Gap{family, fmt.Sprintf("%q with another field", id), addVariant}
 	}
 	if len(own) == 0 && s.overwrite.Text != "" { // The service may encode what it stores.
 		own = slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(name string) bool {
@@ -133,15 +139,21 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 		})
 	}
 	values := j.otherValues(fields, own)
-	add(id+valueSuffix, 1, values)
-	values = append([]Variant{{}}, values...)
-	if s.counts {
-		d.Advice[add(id+limitSuffix, maxCounted, values)] = fmt.Sprintf("%q counts before it writes, but repeating "+
-			"it reaches no limit; if it has one, add steps that leave room for one more, and two that take it", id)
-	} else if s.adds {
-		add(id+limitSuffix, maxUncounted, values)
+	otherValue := Gap{family, fmt.Sprintf("%q with another value", id), addVariant}
+	if values != nil {
+		d.Gaps[add(id+valueSuffix, 1, values)] = otherValue
 	}
-	if d.Candidates == nil {
+	if variants, chooses := j.otherIDs(j.index(id)); chooses && (s.rereads || s.replaces) {
+		d.Gaps[add(id+idSuffix, 1, variants)] = otherValue
+	}
+	if tries := maxUncounted; s.adds {
+		if s.counts {
+			tries = maxCounted
+		}
+		name := add(id+limitSuffix, tries, append([]Variant{{}}, values...))
+		d.Gaps[name] = Gap{family, fmt.Sprintf("%q near a limit", id), approachLimit}
+	}
+	if len(d.Candidates)+len(d.Gaps) == 0 {
 		return known
 	}
 	return append(known, d)

@@ -59,7 +59,7 @@ func TestAStepThatCountsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
 	all := journeysOf(t, step("add", "/add?owner=ann&name=p1"))
 	counting := sent("SELECT count(*) FROM p WHERE owner = 'ann'", "INSERT INTO p (owner, name) VALUES ('ann', 'p1')")
 	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}).Derivations[0]
-	require.Contains(t, d.Advice["add,add:limit"], "room for one more")
+	require.Contains(t, d.Gaps["add,add:limit"].Remedy, "room for only one more")
 	varied := d.Candidates[len(d.Candidates)-1]
 	for _, accepted := range []int{0, 1, maxCounted} {
 		_, fits := varied.Fit(accepted)
@@ -120,4 +120,29 @@ func TestAValueThatIsStoredEncodedIsVariedToo(t *testing.T) {
 	encoded := sent("SELECT * FROM lists WHERE id = 7", "UPDATE lists SET content = 'eJwDAA' WHERE id = 7")
 	require.Equal(t, map[string]string{"set:value": `/lists/7 {"bits":[{"index":2,"to":"on"}]}`},
 		firstCandidates(t, steps, encoded))
+}
+
+func TestALimitThatRepetitionsDoNotReachIsAGap(t *testing.T) {
+	withdrawal := sent("SELECT balance FROM accounts", "UPDATE accounts SET balance = balance - 25")
+	d := journeysOf(t, step("take", "/take"))[0].Plan([]Effect{withdrawal}, Settings{Copies: 2}).Derivations[0]
+	unreached := []Gap{{"take,take", `"take" near a limit`, approachLimit}}
+	for accepted, want := range map[int][]Gap{0: unreached, 1: nil, 4: nil, maxUncounted: unreached} {
+		groups, gaps := d.Resolve([]Probe{{d.Candidates[0], accepted}})
+		require.Equal(t, want, gaps, accepted)
+		require.Equal(t, accepted == 4, len(groups) == 1, accepted)
+	}
+	_, gaps := d.Resolve(nil)
+	require.Equal(t, unreached, gaps, "the probe has crashed")
+}
+
+func TestAChoiceAmongProvidedIDsIsVariedOrIsAGap(t *testing.T) {
+	steps := []load.Step{step("list", "/options"), withBody(step("vote", "/votes"), `{"option":"${a}"}`)}
+	steps[0].Target.Provide = []load.Provide{{Name: "a", Pointer: "/0/id"}, {Name: "title", Pointer: "/1/title"}}
+	vote := sent("DELETE FROM votes WHERE voter = 'ann'", "INSERT INTO votes VALUES (1, 'ann')")
+	_, gaps := journeysOf(t, steps...)[0].Plan([]Effect{{}, vote}, Settings{Copies: 2}).Derivations[0].Resolve(nil)
+	require.Equal(t, []Gap{{"vote,vote", `"vote" with another value`, addVariant}}, gaps)
+
+	steps[0].Target.Provide[1] = load.Provide{Name: "b", Pointer: "/1/id"}
+	require.Equal(t, map[string]string{"vote:value-id": `/votes {"option":"${b}"}`},
+		firstCandidates(t, steps, Effect{}, vote))
 }

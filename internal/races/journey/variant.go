@@ -19,6 +19,8 @@ import (
 type Variant struct {
 	Set  map[string]string `json:"set,omitempty"`  // An empty value removes the field.
 	Vary []string          `json:"vary,omitempty"` // These fields then get another value in each repetition.
+	// Replace has the name of a placeholder, and the name that takes its place in the URL and the body.
+	Replace [2]string `json:"replace,omitzero"`
 	// Tries is how often a candidate is sent to see what the service accepts.
 	Tries int `json:"tries,omitempty"`
 }
@@ -27,6 +29,10 @@ type Variant struct {
 func (v Variant) Of(s Step, n int) Step {
 	for _, name := range slices.Sorted(maps.Keys(v.Set)) {
 		s = s.with(name, v.Set[name])
+	}
+	if from, to := "${"+v.Replace[0], "${"+v.Replace[1]; from != to {
+		rename := strings.NewReplacer(from+"}", to+"}", from+"|", to+"|").Replace
+		s.Request.URL, s.Request.Body = rename(s.Request.URL), []byte(rename(string(s.Request.Body)))
 	}
 	fields := s.fields()
 	for _, name := range v.Vary {

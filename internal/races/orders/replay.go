@@ -26,6 +26,9 @@ func clock() choice.Choice {
 // IsOrder reports whether the choices of a run describe an order.
 func IsOrder(choices map[string]int) bool { return choices[enabling().Key()] != 0 }
 
+// SerialChoices returns the choices of the order in which each request ends before the next one begins.
+func SerialChoices() map[string]int { return choicesOf(nil) }
+
 // questions counts the questions of one order by their labels.
 type questions map[string]uint64
 

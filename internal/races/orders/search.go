@@ -292,7 +292,8 @@ func (s *Search) explore(t Trace, j control.Judgement) {
 func (s *Search) suspect(key string, steps []Step) {
 	found := Suspect{key, choicesOf(steps)}
 	switch i := slices.IndexFunc(s.Suspects, func(known Suspect) bool { return known.Key == key }); {
-	case i < 0 && len(s.Suspects) == maxSuspects:
+	case i < 0 && len(s.Suspects) >= maxSuspects:
+		s.Suspects = append(s.Suspects, found)
 		s.Stop(Irregular)
 	case i < 0:
 		s.Suspects = append(s.Suspects, found)

@@ -137,7 +137,7 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
 	require.Contains(t, printed, "because the service keeps state outside its databases\n  join,join\n")
 	require.Regexp(t, `service \(request 2\) → postgres .* SELECT FROM available`, printed)
-	require.Contains(t, printed, "not compared: the values that differ between serial runs, in visits.")
+	require.Contains(t, printed, "not checked: the values that differ between serial runs, in visits.")
 
 	printed = windtunnel(1, "races", "memory.yaml", "--run=buy,close|buy,double|print-1,print-2", "--seeds=1",
 		"--shrink=0", "--", ".")
@@ -211,7 +211,7 @@ func TestTheShopRunsTheDerivedGroupsOfALibrary(t *testing.T) {
 	require.Contains(t, printed, `"borrow" twice, after 3 repetitions: wrong data`)
 	require.Contains(t, printed, "cache-restock,cache-stock: wrong data in (later reads)")
 	require.Equal(t, 3, strings.Count(printed, "--- FAIL"), printed)
-	require.Contains(t, printed, `note: "hoard" counts before it writes`)
+	require.Contains(t, printed, `"hoard" near a limit`)
 
 	files, err := filepath.Glob(filepath.Join(folder, "testdata", "failures", "*edit*.json"))
 	require.NoError(t, err)

@@ -1,0 +1,136 @@
+package races
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+)
+
+// This file accounts for the runs in reused clusters, and for the runs that confirm their failures. The engine counts
+// the random runs that have clusters of their own.
+
+// runCounter is a nodes.Tap around the tap that decides what a cluster runs. It sees each run begin and end, whatever
+// the inner tap makes of the run.
+type runCounter struct {
+	nodes.Tap
+	cluster *reusedCluster
+}
+
+func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
+	runs := &c.cluster.members[c.cluster.current].runs
+	switch r.Action {
+	case control.JudgeOrder:
+		runs.end(r.Judgement)
+	case control.Clear: // The driver starts again if a run changes a large table that it has not read.
+		runs.abandon(account.Discarded)
+	default:
+	}
+	return c.Tap.Serve(clock, r, func(reply control.Reply) {
+		if r.Action == control.BeginOrder && !reply.Absent {
+			runs.begin()
+		}
+		respond(reply)
+	})
+}
+
+// groupRuns counts the runs of a group. A started run is running, or in failing, or has its end in the account.
+type groupRuns struct {
+	account account.Account
+	running bool
+	failing []string // the key of each failure that no control run has decided yet; empty for a crash
+}
+
+func (r *groupRuns) begin() {
+	r.account.Started++
+	r.running = true
+}
+
+func (r *groupRuns) end(j control.Judgement) {
+	r.running = false
+	switch {
+	case j.Key != "":
+		r.failing = append(r.failing, j.Key)
+	case j.Throttled:
+		r.account.SetAside(account.Throttled, 1)
+	case j.Unchecked, j.Unjudged != "":
+		r.account.SetAside(account.Inconclusive, 1)
+	default:
+		r.account.Passed++
+	}
+}
+
+// abandon ends the current run, if there is one, without a judgement.
+func (r *groupRuns) abandon(reason account.Reason) {
+	if r.running {
+		r.account.SetAside(reason, 1)
+	}
+	r.running = false
+}
+
+// crash notes that the cluster has failed or hung. Between two runs, that counts as a run of its own.
+func (r *groupRuns) crash() {
+	if !r.running {
+		r.account.Started++
+	}
+	r.running, r.failing = false, append(r.failing, "")
+}
+
+// failingKeys returns the distinct keys of the failing runs, in the order of their first runs.
+func (r *groupRuns) failingKeys() (keys []string) {
+	for _, key := range r.failing {
+		keys = appendNew(keys, []string{key})
+	}
+	return keys
+}
+
+// take removes the failing runs with a key, and returns their number.
+func (r *groupRuns) take(key string) int {
+	before := len(r.failing)
+	r.failing = slices.DeleteFunc(r.failing, func(k string) bool { return k == key })
+	return before - len(r.failing)
+}
+
+// discard sets the passes aside, because their group begins again. The failures stay until a control decides them.
+func (r *groupRuns) discard() {
+	r.account.SetAside(account.Discarded, r.account.Passed)
+	r.account.Passed = 0
+}
+
+// handOver removes runs that the engine counts from now on.
+func (r *groupRuns) handOver(passed, failed int) {
+	r.account = r.account.Plus(account.Account{Started: -passed - failed, Passed: -passed, Failed: -failed})
+}
+
+// final returns the account at the end of the search. Unless the group has a finding, an undecided failure is a doubt.
+func (r groupRuns) final(hasFinding bool) account.Account {
+	if hasFinding {
+		r.account.Failed += len(r.failing)
+	} else {
+		r.account.SetAside(account.Unconfirmed, len(r.failing))
+	}
+	return r.account
+}
+
+// accounts implements search.Traits.Accounts. A gap that belongs to no searched group goes to the first one.
+func (s *suite) accounts(tests []search.Searchable) []account.Account {
+	all := make([]account.Account, len(tests))
+	if len(tests) == 0 {
+		return all
+	}
+	indexOf := func(name string) int {
+		return slices.IndexFunc(tests, func(t search.Searchable) bool { return t.Test == name })
+	}
+	for _, g := range s.searches {
+		if i := indexOf(g.test.Name); i >= 0 {
+			all[i] = g.runs.final(tests[i].Account.Failed > 0)
+		}
+	}
+	for _, gap := range slices.Concat(s.underived, s.comparisonGaps()) {
+		all[max(0, indexOf(gap.Group))].AddGap(gap.What, gap.Remedy)
+	}
+	return all
+}

@@ -1,0 +1,58 @@
+package journey
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// A value from a response cannot be varied like a constant. But if it is an element of a list, such as an option of a
+// poll, the journey may provide another element.
+
+// otherIDs returns the variants in which a step uses such an element. chooses reports whether the step sends an ID of
+// its choice, and no other step with its route takes another one.
+func (j Journey) otherIDs(at int) (variants []Variant, chooses bool) {
+	step := j.Steps[at]
+	used := step.Request.IterationPlaceholders()
+	for _, name := range used {
+		source := j.provider(at, name)
+		if source < 0 || slices.ContainsFunc(j.Steps, func(other Step) bool {
+			return other.route() == step.route() && !slices.Contains(other.Request.IterationPlaceholders(), name)
+		}) {
+			continue
+		}
+		provider := j.Steps[source]
+		own := provider.Request.Provide[slices.IndexFunc(provider.Request.Provide, func(p load.Provide) bool {
+			return name == p.Name || name == provider.Name+"."+p.Name
+		})]
+		isInPath := strings.Contains(step.withoutQuery(), "${"+name)
+		isListed := locationOf(own) != own.Pointer+own.Path
+		isInBody := strings.Contains(step.Path()+string(step.Request.Body), "${"+name) && !isInPath
+		if locationOf(own) == "" || !isInBody && !(isInPath && isListed) {
+			continue // It is a credential, or names the thing that the requests must share.
+		}
+		chooses = true
+		for _, other := range j.siblings(at, provider, own) {
+			if !slices.Contains(used, other) {
+				variants = append(variants, Variant{Replace: [2]string{name, other}})
+			}
+		}
+	}
+	return variants, chooses
+}
+
+// siblings returns the names of the other values that steps before a position take from the same list or route.
+func (j Journey) siblings(before int, provider Step, own load.Provide) (names []string) {
+	for _, step := range j.Steps[:before] {
+		for _, p := range step.Request.Provide {
+			if step.route() == provider.route() && p.Name != own.Name && locationOf(p) == locationOf(own) {
+				names = append(names, p.Name)
+			}
+		}
+	}
+	return names
+}
+
+// locationOf returns where a value is in a JSON response, without the indexes of arrays. It is empty for other sources.
+func locationOf(p load.Provide) string { return Shape(p.Pointer + p.Path) }
