@@ -119,7 +119,7 @@ func (t *table) row(run string, cells []string) *row {
 
 // Write writes the page, which needs no script and no other file.
 func (p Page) Write(out io.Writer) error {
-	t, err := template.New("race").Parse(source)
+	t, err := template.New("race").Funcs(template.FuncMap{"fold": foldEvents, "abbreviate": abbreviate}).Parse(source)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package racepage
 
 import (
+	"html"
 	"strings"
 	"testing"
 
@@ -31,4 +32,19 @@ func TestThePageHasWholeStatementsAndRowsAsText(t *testing.T) {
 <tr><th>in the order 2, 1</th><td>7</td><td class="differs">3</td></tr>`)
 	require.Contains(t, page.String(), "</time><div><code>SELECT n FROM t</code>")
 	require.Regexp(t, `</time><div></div><div class="races">.*&lt;script&gt;x{500}`, page.String())
+}
+
+func TestTheStatementsOfAnORMAreFoldedAroundTheRace(t *testing.T) {
+	query := "SELECT " + strings.Repeat(`"users"."name", `, 60) + `"users"."id" FROM "users" WHERE "id" = 7`
+	statements := make([]narrative.Statement, 30)
+	for i := range statements {
+		statements[i] = narrative.Statement{Request: 1 + i%2, Text: query, Races: i == 20 || i == 23}
+	}
+	f := explain.Finding{Statements: &narrative.Statements{OfRequests: statements}}
+	var written strings.Builder
+	require.NoError(t, New(f, journey.Script{Steps: make([]journey.Step, 2)}, journey.Verdict{}).Write(&written))
+	page := html.UnescapeString(written.String())
+	require.Regexp(t, `(?s)<summary>20 statements<.*likely race.*likely race.*<summary>6 statements<`, page)
+	require.Contains(t, page, `likely race</b><details><summary><code>SELECT … FROM "users" WHERE "id" = 7</code>`)
+	require.Equal(t, len(statements), strings.Count(page, query))
 }

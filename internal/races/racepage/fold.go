@@ -1,0 +1,49 @@
+package racepage
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// An ORM sends many statements, and names every column in each. The page folds them, so that the racing pair is on the
+// first screen. Nothing is left out: a click opens a fold.
+
+// section is some consecutive statements.
+type section struct {
+	Events   []event
+	IsFolded bool
+}
+
+// foldEvents folds the stretches before, between and after the racing statements, unless they are short.
+func foldEvents(events []event) (sections []section) {
+	const maxOpen = 2
+	races := func(e event) bool { return e.Races }
+	if !slices.ContainsFunc(events, races) {
+		return []section{{Events: events}}
+	}
+	for len(events) > 0 {
+		length := slices.IndexFunc(events, races)
+		if length < 0 {
+			length = len(events)
+		}
+		length = max(length, 1)
+		sections, events = append(sections, section{events[:length], length > maxOpen}), events[length:]
+	}
+	return sections
+}
+
+var columnList = regexp.MustCompile(`(?i)^(SELECT) .{40,}? (FROM) `)
+
+// abbreviate returns a long text without its list of columns and its middle. It is empty if the text is short.
+func abbreviate(text string) string {
+	const head, tail, maxLines = 70, 60, 3
+	if len([]rune(text)) <= head+tail && strings.Count(text, "\n") < maxLines {
+		return ""
+	}
+	short := []rune(columnList.ReplaceAllString(strings.Join(strings.Fields(text), " "), "$1 … $2 "))
+	if len(short) <= head+tail {
+		return string(short)
+	}
+	return string(short[:head]) + " … " + string(short[len(short)-tail:])
+}
