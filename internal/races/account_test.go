@@ -1,0 +1,165 @@
+package races
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// willingTap lets every run begin.
+type willingTap struct{ nodes.Tap }
+
+func (willingTap) Serve(_ *eventqueue.Queue, _ control.Request, respond func(control.Reply)) bool {
+	respond(control.Reply{})
+	return true
+}
+
+func clusterOf(g *groupSearch) *reusedCluster {
+	e := &enumerator{suite: &suite{}, Enumeration: search.Enumeration{Seeds: 1000}}
+	return &reusedCluster{enumerator: e, members: batch{g}, tap: willingTap{}, until: time.Now().Add(time.Hour)}
+}
+
+func (c *reusedCluster) ask(action control.Action, j control.Judgement) {
+	runCounter{c.tap, c}.Serve(nil, control.Request{Action: action, Judgement: j}, func(control.Reply) {})
+}
+
+// These stand for the ends that are no reasons.
+const passes, fails account.Reason = "passes", "fails"
+
+type runEnd struct {
+	end  func(*reusedCluster)
+	want account.Reason
+}
+
+// runEnds returns every way in which a run in a reused cluster can end.
+func runEnds() map[string]runEnd {
+	judged := func(j control.Judgement) func(*reusedCluster) {
+		return func(c *reusedCluster) { c.ask(control.JudgeOrder, j) }
+	}
+	finished := func(r run.Result, err error, interrupted bool) func(*reusedCluster) {
+		return func(c *reusedCluster) { c.finish(r, err, interrupted) }
+	}
+	var crashed, hung, skipped, unreusable run.Result
+	crashed.Failure, hung.TimedOut, skipped.Skipped = &explore.Failure{}, true, []verdict.Skip{{}}
+	unreusable.Failure, unreusable.Records.Entries = &explore.Failure{}, []records.Entry{{Kind: records.Unreusable}}
+	return map[string]runEnd{
+		"equal":       {judged(control.Judgement{Equal: true}), passes},
+		"responses":   {judged(control.Judgement{}), passes},
+		"finding":     {judged(control.Judgement{Key: "wrong"}), fails},
+		"throttled":   {judged(control.Judgement{Equal: true, Unchecked: true, Throttled: true}), account.Throttled},
+		"no effect":   {judged(control.Judgement{Unchecked: true}), account.Inconclusive},
+		"uncompared":  {judged(control.Judgement{Equal: true, Unjudged: "random"}), account.Inconclusive},
+		"restart":     {func(c *reusedCluster) { c.ask(control.Clear, control.Judgement{}) }, account.Discarded},
+		"crash":       {finished(crashed, nil, false), fails},
+		"hang":        {finished(hung, nil, false), fails},
+		"skip":        {finished(skipped, nil, false), account.Skipped},
+		"unreusable":  {finished(unreusable, nil, false), account.Discarded},
+		"host error":  {finished(run.Result{}, errors.New("no memory"), false), account.NoResult},
+		"silent exit": {finished(run.Result{}, nil, false), account.NoResult},
+		"interrupt":   {finished(crashed, nil, true), account.Interrupted},
+	}
+}
+
+func TestTheAccountNamesEachEndOfARun(t *testing.T) {
+	for first, a := range runEnds() {
+		for second, b := range runEnds() {
+			for _, decided := range []account.Reason{fails, account.OnlyReused, account.Unconfirmed} {
+				for _, isolated := range []bool{false, true} {
+					want, got := playRuns([]runEnd{a, b}, isolated, decided)
+					require.Equal(t, want, got, "%s, %s, %s, isolated: %v", first, second, decided, isolated)
+					require.Zero(t, got.Missing())
+				}
+			}
+		}
+	}
+}
+
+// playRuns returns the expected and the actual account of a group. decided is what control runs make of its failures.
+func playRuns(ends []runEnd, isolated bool, decided account.Reason) (want, got account.Account) {
+	g := searchOf("a,a")
+	expect := func(end account.Reason) {
+		want.Started++
+		switch end {
+		case passes:
+			want.Passed++
+		case fails:
+			want.Failed++
+		default:
+			want.SetAside(end, 1)
+		}
+	}
+	for _, e := range ends {
+		c := clusterOf(g)
+		c.ask(control.BeginOrder, control.Judgement{})
+		e.end(c)
+		switch {
+		case e.want == fails:
+			expect(decided)
+		case e.want == passes && isolated:
+			expect(account.Discarded)
+		default:
+			expect(e.want)
+		}
+	}
+	if isolated {
+		g.isolate(0)
+	}
+	g.confirm(func(explore.Choices) (*explore.Found, bool) {
+		switch decided {
+		case fails:
+			return &explore.Found{Outcome: explore.Outcome{Failure: &explore.Failure{Key: "wrong"}}}, false
+		case account.OnlyReused:
+			expect(passes)
+			return nil, true
+		}
+		expect(account.Inconclusive)
+		return nil, false
+	})
+	return want, (&suite{searches: batch{g}}).accounts([]search.Searchable{{}})[0]
+}
+
+func TestARandomRunThatCannotBeRepeatedLeavesADoubt(t *testing.T) {
+	g := searchOf("a,a")
+	g.confirmed["known"] = explore.Found{}
+	c := clusterOf(g)
+	c.tap = &screener{reusedCluster: c}
+	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Key: "new"}} {
+		c.ask(control.BeginOrder, control.Judgement{})
+		c.ask(control.JudgeOrder, j)
+	}
+	c.ask(control.BeginOrder, control.Judgement{}) // It is refused.
+	c.finish(run.Result{}, nil, false)
+	g.handOverScreened()
+	require.Equal(t, "1 run failed and could not be repeated", g.runs.final(false).Doubts())
+	require.Equal(t, account.Account{Started: 1, Failed: 1}, g.runs.final(true))
+}
+
+func TestACrashBetweenTwoRunsIsCounted(t *testing.T) {
+	g := searchOf("a,a")
+	runEnds()["crash"].end(clusterOf(g))
+	require.Equal(t, account.OfAside(account.Unconfirmed, 1), g.runs.final(false))
+}
+
+func TestAStandInWithoutComparedCallsIsAGap(t *testing.T) {
+	s := &suite{compared: []string{"a.test", "b.test"}, uncompared: []string{"b.test"}}
+	s.spec.Settings = journey.Settings{Nodes: []string{"a.test", "b.test", "c.test", "d.test"}}
+	s.spec.Settings.Ignore = []string{"d.test"}
+	var gaps []string
+	for _, gap := range s.accounts([]search.Searchable{{Test: "a,a"}})[0].NotReached {
+		gaps = append(gaps, gap.What)
+	}
+	require.Equal(t, []string{"unreadable calls or mail to b.test", "calls or mail to c.test"}, gaps)
+}
