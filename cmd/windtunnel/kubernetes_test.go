@@ -102,14 +102,17 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 }
 
 func TestPodsAreRestrictedAndReachableAtOnce(t *testing.T) {
-	needs := map[string][]string{
-		"Service": {"publishNotReadyAddresses: true"},
-		"Deployment": {
-			"allowPrivilegeEscalation: false", "runAsNonRoot: true", "capabilities: {drop: [ALL]}",
-			"seccompProfile: {type: RuntimeDefault}",
-		},
+	restricted := []string{
+		"allowPrivilegeEscalation: false", "runAsNonRoot: true", "capabilities: {drop: [ALL]}",
+		"seccompProfile: {type: RuntimeDefault}",
 	}
-	for _, m := range readManifests(t, "windtunnel.yaml") {
+	needs := map[string][]string{
+		"Service": {"publishNotReadyAddresses: true"}, "Deployment": restricted, "Job": restricted,
+	}
+	for _, m := range readManifests(t, "*.yaml") {
+		if strings.Contains(m.text, "persistentVolumeClaim:") {
+			require.Contains(t, m.text, "fsGroup: 65532", "%s cannot write to its volume", m.Metadata.Name)
+		}
 		for _, setting := range needs[m.Kind] {
 			require.Contains(t, m.text, setting, m.Metadata.Name)
 		}

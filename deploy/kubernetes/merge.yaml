@@ -11,6 +11,7 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
+      securityContext: {fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch} # makes the volume writable
       containers:
         - name: merge
           image: my-module:latest
@@ -33,6 +34,10 @@ spec:
             limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
+            runAsNonRoot: true
+            runAsUser: 65532
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
           volumeMounts: [{name: data, mountPath: /data}]
       volumes:
         - name: data

@@ -9,10 +9,16 @@
 # Replace the image, in both files, by one with Go, windtunnel and your module as its working directory:
 #
 #     FROM golang:1.26
+#     RUN useradd --create-home --uid 65532 search
+#     USER 65532
 #     RUN go install github.com/windtunnel/windtunnel/cmd/windtunnel@e6bd2031
+#     COPY --chown=65532 . /src
 #     WORKDIR /src
-#     COPY . .
 #     RUN go mod download
+#
+# The pods meet the security standard "restricted". A search with MySQL or other installed programs needs fixed
+# addresses, which the default seccomp profile forbids: give its shards the profile Unconfined. If your storage ignores
+# fsGroup, as NFS may, make the volume writable for the user 65532.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -35,6 +41,7 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
+      securityContext: {fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch} # makes the volume writable
       containers:
         - name: shard
           image: my-module:latest
@@ -60,6 +67,10 @@ spec:
             limits: {memory: 4Gi}
           securityContext:
             allowPrivilegeEscalation: false
+            runAsNonRoot: true
+            runAsUser: 65532
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
           volumeMounts: [{name: data, mountPath: /data}]
       volumes:
         - name: data
