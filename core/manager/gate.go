@@ -31,7 +31,11 @@ func (m *Manager) gateLoop() {
 		if !gate.registered() {
 			m.commands.MustDo(func() { m.standing = m.standing.after(registrationDue) })
 		}
+		announces := gate.registered() && m.draining.Load()
 		hello, err := m.callGate(&gate)
+		if announces { // also after an error: a gate that is gone must not delay the shutdown
+			m.commands.MustDo(func() { m.announced = true })
+		}
 		interval := m.config.Heartbeat
 		if m.env.Rare("manager/short-heartbeat") {
 			interval /= frequentHeartbeats

@@ -37,8 +37,8 @@ func (m *Manager) leave(now core.Instant) {
 	}
 }
 
-// waitsFor describes what the shutdown waits for: shares whose result the gate lacks, and then reports. It is empty
-// when there is nothing.
+// waitsFor describes what the shutdown waits for: shares whose result the gate lacks, then reports, and then the
+// heartbeat by which the gate tells a shutdown from a crash. It is empty when there is nothing.
 func (m *Manager) waitsFor(now core.Instant) string {
 	shares := 0
 	for _, j := range m.jobs {
@@ -54,6 +54,8 @@ func (m *Manager) waitsFor(now core.Instant) string {
 	case len(m.relay.reports) > 0 || m.relay.sending:
 		m.relay.urgent = true
 		return "reports"
+	case m.standing.registered() && !m.announced:
+		return "the gate"
 	}
 	return ""
 }

@@ -240,6 +240,15 @@ func TestAnExtendedDeadlineReachesWorkers(t *testing.T) {
 	})
 }
 
+func TestAnIdleManagerAnnouncesItsShutdown(t *testing.T) {
+	playAll(t, stage{}, func(r *check.Run, s *stage) {
+		s.manager.Stop()
+		s.sleep(time.Second)
+		require.True(r, s.beatIn.Leaving)
+		require.Empty(r, s.manager.Tasks())
+	})
+}
+
 func TestAManagerThatLeavesWaitsForWhatItHas(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)

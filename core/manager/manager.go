@@ -67,6 +67,7 @@ type Manager struct {
 	awaited     []*attempt // adopted attempts, until the time for their workers to register is over
 	expected    []string   // jobs that the gate has named, and that have not arrived yet
 	leaving     role.Shutdown
+	announced   bool // a heartbeat that announces the shutdown has returned
 	relay       buffer
 	encoded     []byte // the last measured report; kept to reuse its memory
 	gauge       backpressure.Gauge

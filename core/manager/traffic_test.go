@@ -282,7 +282,7 @@ func TestAManagerThatLeavesRelaysWhatItHasAndWaitsForNoShareThatHasEnded(t *test
 		s.manager.Stop()
 		s.sleep(moment)
 		require.Len(r, s.relays, 1)
-		require.Equal(r, []string{"reports", ""}, s.waits)
+		require.Contains(r, [][]string{{"reports", ""}, {"reports", "the gate", ""}}, s.waits)
 	})
 }
 
