@@ -107,7 +107,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	}
 	s.Shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.GateTimeout = script.Heartbeat, script.Dead, script.Grace, script.GateTimeout
-		c.Suspected = min(c.Suspected, c.Dead)
+		c.Suspected = 0 // derived, as in the command
 		if dc == 0 && slices.ContainsFunc(script.Faults, incidents.Fault.IsLevel) {
 			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.fills...)) }
 		}

@@ -24,7 +24,7 @@ type Config struct {
 	WorkersEnded bool
 
 	Heartbeat time.Duration // interval, to the gate and from workers: 10 ms to 1 min
-	Suspected time.Duration // after this time without a heartbeat, a worker gets no new work: from 1 heartbeat
+	Suspected time.Duration // a worker that is silent for this long gets no new work: from 1 heartbeat; 0: derived
 	Dead      time.Duration // after this time without a heartbeat, a worker is dead: from Suspected
 	Grace     time.Duration // added to Dead before a worker's attempts are given up: 0 to 10 min
 	Margin    int           // percent added for clock drift: 0 to 100
@@ -53,6 +53,7 @@ type Config struct {
 
 const (
 	minRetention       = 2 * time.Second
+	defaultSuspected   = 3 * time.Second
 	defaultGateTimeout = 30 * time.Second
 	defaultRelayBytes  = 16 << 20
 )
@@ -71,7 +72,7 @@ func DefaultConfig() Config {
 	return Config{
 		Listen:      "127.0.0.1:0",
 		Heartbeat:   time.Second,
-		Suspected:   3 * time.Second,
+		Suspected:   defaultSuspected,
 		Dead:        10 * time.Second,
 		Grace:       5 * time.Second,
 		Margin:      10,
@@ -99,8 +100,8 @@ func (c Config) Validate() error {
 		value, min, max time.Duration
 	}{
 		{"heartbeat", c.Heartbeat, 10 * time.Millisecond, time.Minute},
-		{"suspected", c.Suspected, c.Heartbeat, 10 * time.Minute},
-		{"dead", c.Dead, c.Suspected, 10 * time.Minute},
+		{"suspected", c.suspected(), c.Heartbeat, 10 * time.Minute},
+		{"dead", c.Dead, c.suspected(), 10 * time.Minute},
 		{"grace", c.Grace, 0, 10 * time.Minute},
 		{"gate timeout", cmp.Or(c.GateTimeout, defaultGateTimeout), time.Second, 24 * time.Hour},
 		{"relay every", c.RelayEvery, 0, maxRelayInterval},
@@ -143,6 +144,16 @@ func (c Config) certainStop(silence time.Duration) time.Duration {
 
 // giveUp returns the time after the last acknowledged heartbeat at which a worker's attempts are given up.
 func (c Config) giveUp() time.Duration { return c.certainStop(c.silence()) }
+
+// suspected returns Suspected. For 0 it returns the default, or three heartbeats if one is longer than that, but at
+// most Dead.
+func (c Config) suspected() time.Duration {
+	derived := defaultSuspected
+	if c.Heartbeat > derived {
+		derived = 3 * c.Heartbeat
+	}
+	return cmp.Or(c.Suspected, max(c.Heartbeat, min(derived, c.Dead)))
+}
 
 // gateTimeout returns GateTimeout or its default, and at least three heartbeats.
 func (c Config) gateTimeout() time.Duration {

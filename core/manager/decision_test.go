@@ -286,3 +286,13 @@ func TestWorkGoesToWorkersThatUnderstandIt(t *testing.T) {
 	require.Equal(t, "a", all.tooOld(5, 1).name)
 	require.Nil(t, all.tooOld(8, 0))
 }
+
+func TestSuspectedFitsTheOtherTimesUnlessItIsSet(t *testing.T) {
+	for _, seconds := range [][3]time.Duration{{1, 10, 3}, {1, 2, 2}, {5, 30, 15}, {5, 12, 12}} {
+		c := DefaultConfig()
+		c.Datacenter, c.Gate, c.GateTimeout = "a", "gate:1", time.Minute
+		c.Heartbeat, c.Dead, c.Suspected = seconds[0]*time.Second, seconds[1]*time.Second, 0
+		require.NoError(t, c.Validate())
+		require.Equal(t, seconds[2]*time.Second, c.suspected())
+	}
+}

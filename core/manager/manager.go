@@ -87,6 +87,7 @@ func New(env core.Env, config Config) (*Manager, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
+	config.Suspected = config.suspected()
 	if env.Rare("manager/short-command-queue") {
 		config.Commands = minCommands
 	}

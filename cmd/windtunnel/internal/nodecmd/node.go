@@ -192,7 +192,7 @@ func (m *ManagerCommand) Run(c *remote.Process) error {
 	config.Datacenter, config.Listen = m.Datacenter, m.Listen
 	config.Gate = core.Address(m.Gate)
 	config.Heartbeat, config.Dead, config.Grace, config.GateTimeout = m.Heartbeat, m.Dead, m.Grace, m.GateTimeout
-	config.Suspected, config.StopWithin = min(config.Suspected, m.Dead), m.StopWithin
+	config.Suspected, config.StopWithin = 0, m.StopWithin
 	if err := config.Validate(); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
