@@ -78,5 +78,5 @@ func TestTheErrorNamesEachNodeThatHasNotResponded(t *testing.T) {
 
 func TestAHandshakeThatTimesOutDoesNotBlameCertificates(t *testing.T) {
 	require.ErrorContains(t, handshakeError("m:1", io.EOF, 5*time.Second), "the TLS handshake has timed out after 5s")
-	require.ErrorContains(t, handshakeError("m:1", io.EOF, time.Second), "it may run without a certificate")
+	require.ErrorContains(t, handshakeError("m:1", io.EOF, time.Second), "closed the connection during the TLS")
 }

@@ -193,8 +193,10 @@ func handshakeError(to string, err error, after time.Duration) error {
 		return &RefusedError{fmt.Sprintf("the node at %s issues no certificates: its gate needs --authority", to)}
 	case errors.Is(err, context.DeadlineExceeded), closed && peers.HandshakeTimedOut(after, peers.HandshakeTimeout):
 		return joinError(to, fmt.Errorf("the TLS handshake has timed out after %v: %w", after.Round(time.Second), err))
-	case errors.As(err, &plain), closed:
-		return fmt.Errorf("the node at %s does not respond with TLS: it may run without a certificate", to)
+	case errors.As(err, &plain):
+		return fmt.Errorf("the node at %s does not respond with TLS", to)
+	case closed: // by a node without a certificate, one that is full, or a load balancer
+		return joinError(to, errors.New("the other side has closed the connection during the TLS handshake"))
 	}
 	return joinError(to, err)
 }
