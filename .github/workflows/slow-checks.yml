@@ -1,5 +1,6 @@
 # Every night: the steps of `.ci/run` at full effort, and fuzzing. Step programs then runs the overlay's tests with each
 # supported release of Go, step mutants all mutants, and step clusters the nodes of all released versions.
+# Step realtime runs a cluster between network namespaces, for which it needs user namespaces, /dev/net/tun and etcd.
 # A real arm64 machine runs the tests, and replays failures from amd64.
 name: slow-checks
 on:

@@ -26,6 +26,7 @@ var builds = map[string][]string{
 	"./cmd/windtunnel":             libraries,
 	"./internal/clusterhost/nodes": {"./cmd/windtunnel", "./sim/cluster", "./internal/dev/e2e/deployed"},
 	"./internal/demo":              {"./scenarios/internal/player"},
+	"./internal/dev/e2e/hosts":     {"./cmd/windtunnel"},
 	"./internal/dev/e2e/manual":    append([]string{"./cmd/windtunnel", "./load"}, libraries...),
 	"./internal/dev/e2e/upgrade":   append([]string{"./cmd/windtunnel"}, libraries...),
 	"./internal/gotest/run":        libraries,

@@ -1,0 +1,114 @@
+package hosts
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// trial is a check in a fleet of its own.
+type trial struct {
+	name  string
+	shape shape
+	check func(*fleet)
+}
+
+// maxFleets is how many trials run at once. They mostly wait, so the flag -parallel would allow too few.
+const maxFleets = 12
+
+func TestFailuresBetweenHosts(t *testing.T) {
+	need.Full(t)
+	need.RealTime(t)
+	need.Program(t, "etcd")
+	program := flag.Arg(0)
+	if program == "" {
+		rerunInUserNamespace(t)
+		return
+	}
+	var running sync.WaitGroup
+	var starting sync.Mutex // spreads the starts, which need most of the CPU time
+	slots := make(chan struct{}, maxFleets)
+	for _, c := range allTrials() {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			t.Run(c.name, func(t *testing.T) {
+				starting.Lock()
+				time.AfterFunc(2*time.Second, starting.Unlock)
+				c.check(startFleet(t, program, c.shape))
+			})
+		})
+	}
+	running.Wait()
+	t.Run("no fault", func(t *testing.T) {
+		f := startFleet(t, program, shape{etcdMembers: 3, standbyGates: 2, standbyManagers: 1, secondDatacenter: true})
+		j := f.run(10 * time.Second)
+		require.Zero(t, j.losesNothing().Unwindowed)
+		require.Len(t, j.sentBy(worker), int(j.planned/2))
+	})
+}
+
+func allTrials() []trial {
+	trials := slices.Clone(networkTrials)
+	for _, o := range outages {
+		trials = append(trials, o.trial(outbound), o.trial(inbound), o.trial(bothWays))
+	}
+	for _, r := range rows {
+		trials = append(trials, r.trials...)
+	}
+	return trials
+}
+
+// rerunInUserNamespace builds windtunnel, and passes it to this test in a process that may create hosts.
+func rerunInUserNamespace(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "windtunnel")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../../../../cmd/windtunnel")
+	output, err := build.CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	_, subtests, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
+	c := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$/"+subtests, program)
+	c.Stdout = t.Output()
+	c.Stderr = c.Stdout
+	c.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL,
+		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
+	}
+	require.NoError(t, c.Start(), "the test needs user namespaces")
+	require.NoError(t, c.Wait())
+}
+
+func TestEachRowOfTheManualHasTrials(t *testing.T) {
+	var failures, links []string
+	for _, r := range rows {
+		require.NotEmpty(t, r.trials, r.fails)
+		failures = append(failures, fmt.Sprintf("| %s | %s |", r.fails, r.happens))
+	}
+	require.Equal(t, readTable(t, "cluster.md", "| what fails | what happens |"), failures)
+	for _, o := range outages {
+		links = append(links, fmt.Sprintf("| %s | %v s |", o.link, o.lasts.Seconds()))
+	}
+	require.Equal(t, readTable(t, "outages.md", "| link | outage |"), links)
+}
+
+// readTable returns the rows under a header in a page of the manual.
+func readTable(t *testing.T, page, header string) []string {
+	text, err := os.ReadFile("../../../../docs/operating/" + page)
+	require.NoError(t, err)
+	_, rest, found := strings.Cut(string(text), header+"\n")
+	require.True(t, found, "%s has no table %s", page, header)
+	table, _, _ := strings.Cut(rest, "\n\n")
+	return strings.Split(strings.TrimSpace(table), "\n")[1:]
+}

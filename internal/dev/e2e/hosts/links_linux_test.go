@@ -1,0 +1,120 @@
+package hosts
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// outage is a row of the table "On a real network": the longest outage of a link that costs nothing.
+type outage struct {
+	link  string
+	lasts time.Duration
+	node  string
+	peers []string
+}
+
+var outages = []outage{
+	{"a worker to its only manager", 10 * time.Second, worker, []string{manager}},
+	{"a worker to its two managers, which it tries in turn", 7 * time.Second, worker, numbered("a-manager", 2)},
+	{"a manager to its only gate", 24 * time.Second, manager, []string{gate}},
+}
+
+// trial has two outages, which begin at different phases of the heartbeats.
+func (o outage) trial(way direction) trial {
+	const recovery = 15500 * time.Millisecond
+	s := shape{standbyManagers: len(o.peers) - 1, roundTrip: 300 * time.Millisecond}
+	return trial{fmt.Sprintf("outage of %v %s", o.lasts, way), s, func(f *fleet) {
+		j := f.run(2 * (o.lasts + recovery))
+		f.dropFor(o.lasts, f.between(o.node, way, o.peers...))
+		time.Sleep(recovery)
+		f.dropFor(o.lasts, f.between(o.node, way, o.peers...))
+		j.losesNothing()
+	}}
+}
+
+// networkTrials check what the manual says about networks outside of its tables.
+var networkTrials = []trial{
+	{"packet loss", shape{roundTrip: 20 * time.Millisecond}, lossCostsNothing},
+	{"forgotten connections", shape{}, forgottenConnectionsCostNothing},
+	{"etcd members isolated in turn", shape{etcdMembers: 3}, etcdMinorityCostsNothing},
+	{"dead address of the target", shape{}, deadAddressIsNamed},
+	{"listed gates, leader isolated", threeGates(nil), leaderIsFound(isolate)},
+	{"one name, leader killed", threeGates(behindOneName), leaderIsFound(kill)},
+	{"one name, leader isolated", threeGates(behindOneName), leaderIsFound(isolate)},
+	{"balancer, leader killed", threeGates(behindBalancer), leaderIsFound(kill)},
+	{"balancer, leader isolated", threeGates(behindBalancer), leaderIsFound(isolate)},
+}
+
+func lossCostsNothing(f *fleet) {
+	random, ofNodes := rand.New(rand.NewPCG(1, 1)), f.touching(gate, manager)
+	j := f.run(time.Minute)
+	f.drop(func(p packet) bool { return ofNodes(p) && random.IntN(10) == 0 })
+	j.losesNothing()
+	require.NotContains(f.t, f.nodes[manager].output(), "connection lost")
+}
+
+func forgottenConnectionsCostNothing(f *fleet) {
+	j := f.run(outlastsTimeouts)
+	f.drop(established(f.touching(gate, manager)))
+	j.losesNothing()
+}
+
+func etcdMinorityCostsNothing(f *fleet) {
+	j := f.run(70 * time.Second)
+	for _, member := range numbered("etcd", 3) {
+		f.interrupt(isolate, 12*time.Second, member)
+		time.Sleep(10 * time.Second)
+	}
+	j.losesNothing()
+}
+
+func deadAddressIsNamed(f *fleet) {
+	dead := f.host("dead")
+	isolate(f, "dead")
+	f.setName("target", dead, f.host("target"))
+	time.Sleep(6 * time.Second) // The worker has cached the names.
+	j := f.run(15 * time.Second)
+	r := j.losesNothing()
+	require.Less(f.t, *r.Latency.P50, 300.0, "most requests have waited for the dead address")
+	require.Contains(f.t, f.nodes[worker].output(), dead.address.String())
+}
+
+func threeGates(shareAddress func(*fleet)) shape {
+	return shape{etcdMembers: 1, standbyGates: 2, shareAddress: shareAddress}
+}
+
+// behindOneName puts three dead addresses first, and the leader last.
+func behindOneName(f *fleet) {
+	dead := numbered("dead", 3)
+	f.drop(f.touching(dead...))
+	var hosts []*host
+	for _, name := range slices.Backward(slices.Concat(f.gates, dead)) {
+		hosts = append(hosts, f.host(name))
+	}
+	f.setName("gates", hosts...)
+}
+
+func behindBalancer(f *fleet) {
+	self, err := os.Executable()
+	require.NoError(f.t, err)
+	backends := strings.Split(f.gateAddress, ",")
+	f.start("gates", append([]string{self, "-test.run=^TestBalancer$"}, backends...)...)
+}
+
+// leaderIsFound checks that commands find the leading gate, and that a job survives its failure.
+func leaderIsFound(fail fault) func(*fleet) {
+	return func(f *fleet) {
+		id := f.run(4 * time.Second).losesNothing().Job
+		for range 5 {
+			require.Zero(f.t, f.launch("status", id).wait())
+		}
+		standbyLeads(fail, gate)(f)
+		require.Zero(f.t, f.launch("status", id).wait())
+	}
+}
