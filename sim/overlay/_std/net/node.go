@@ -116,7 +116,10 @@ var nodeNames struct {
 func nodeRemember(name string) {
 	if address := shm.AddressOf(name); nodeNames.count < len(nodeNames.all) && nodeNameOf(address) == "" {
 		known := &nodeNames.all[nodeNames.count]
-		known.address, known.size = address, copy(known.name[:], name)
+		known.address, known.size = address, min(len(name), len(known.name))
+		for i := range known.size { // copy reports to the race detector even from a function with go:norace
+			known.name[i] = name[i]
+		}
 		nodeNames.count++
 	}
 }
