@@ -33,8 +33,9 @@ type conn struct {
 	pending [core.ClassCount]int           // sent here and not yet received by the other side's Recv
 
 	// Only a realistic network uses these.
-	sender sender
-	keeper keeper
+	path      *tcpPath
+	keeper    keeper
+	handshake *stage // set while the dialer waits for the hello of its peer
 }
 
 // peer is a remote endpoint in package internal/base/peers.
@@ -46,6 +47,19 @@ func (e *conn) TakeTurn(turn uint64) { e.sequence = turn }
 // connect makes a connection between two endpoints, and returns the dialer's side. Both ends
 // of a loopback connection belong to one endpoint, which sends at the first.
 func (n *network) connect(dialer, listener *endpoint, dial uint64) *conn {
+	a := n.greet(dialer, listener, dial)
+	a.finishAccepting()
+	if listener == dialer {
+		a.other.peer = a.peer
+	} else {
+		a.other.accept()
+	}
+	n.traceLink(a.link.key, "connected")
+	return a
+}
+
+// greet makes a connection that neither side has attached yet, and returns the dialer's side.
+func (n *network) greet(dialer, listener *endpoint, dial uint64) *conn {
 	a, b := &conn{endpoint: dialer}, &conn{endpoint: listener}
 	a.other, b.other = b, a
 	a.link = n.link(Link{dialer.node.name, listener.node.name})
@@ -57,33 +71,28 @@ func (n *network) connect(dialer, listener *endpoint, dial uint64) *conn {
 		listener.inOrder = append(listener.inOrder, b)
 	}
 	greeting := dialer.peers.GreetDialled(listener.id, listener.name, dial)
-	a.attach(greeting)
-	if listener == dialer {
-		b.peer = a.peer
-	} else {
-		b.accept()
-	}
-	n.traceLink(a.link.key, "connected")
+	a.peer, a.accepting = greeting.Peer, &greeting
 	return a
 }
 
 // accept attaches a connection that the peer has dialled and may already use: at once, or late if the node's
 // tasks are late. By then the peer may have lost the connection, and dialled again.
 func (e *conn) accept() {
-	attach := func() {
-		if e.accepting == nil {
-			return // the connection has ended
-		}
-		greeting := *e.accepting
-		e.accepting = nil
-		if e.attach(greeting) {
-			e.deliverEarly()
-		}
-	}
 	if late := e.other.link.drawAccept(e.endpoint.node); late > 0 {
-		e.endpoint.net.after(late, attach)
+		e.endpoint.net.after(late, e.finishAccepting)
 	} else {
-		attach()
+		e.finishAccepting()
+	}
+}
+
+func (e *conn) finishAccepting() {
+	if e.accepting == nil {
+		return // the connection has ended
+	}
+	greeting := *e.accepting
+	e.accepting = nil
+	if e.attach(greeting) {
+		e.deliverEarly()
 	}
 }
 
@@ -223,6 +232,9 @@ func (e *conn) notice() {
 	}
 	e.noticed = true
 	e.endpoint.removeConnection(e)
+	if s := e.handshake; s != nil {
+		e.endpoint.net.after(0, func() { s.end(nil, errReset.Error()) })
+	}
 	if e.other.endpoint == e.endpoint { // both ends of a loopback connection belong to one endpoint
 		e.other.noticed = true
 	}

@@ -62,15 +62,15 @@ func TestWhatAFaultCostsARealisticConnection(t *testing.T) {
 		shortest, longest float64
 		loses             bool
 	}{
-		"backoff doubles a short outage":         {partition, (*World).Heal, 2, 3, 4, false},
+		"backoff extends a short outage":         {partition, (*World).Heal, 1, 1.1, 2.3, false},
 		"nothing flows without acknowledgements": {noAcknowledgements, (*World).Heal, 2, 1.5, 4, false},
-		"a probe ends a long outage":             {partition, (*World).Heal, 8, 8, 9, true},
+		"a probe ends a long outage":             {partition, (*World).Heal, 10, 10, 11, true},
 		"a dial ends a longer one":               {partition, (*World).Heal, 23, 23, 26, true},
-		"a black hole is replaced":               {blackHole, (*World).Heal, 0, 4, 6, true},
+		"a black hole is replaced":               {blackHole, (*World).Heal, 0, 3.5, 6, true},
 		"a paused peer keeps its connection":     {b((*Node).Pause), b((*Node).Resume), 12, 12, 12.2, false},
 		"loss breaks nothing":                    {loss, (*World).Heal, 0, 0.15, 4, false},
 		"a rebooted machine sends a reset":       {b((*Node).crashMachine), b((*Node).Restart), 1, 1, 2.2, true},
-		"a lookup finds a host that has moved":   {b((*Node).Vanish), b((*Node).Restart), 1, 5, 7, true},
+		"a lookup finds a host that has moved":   {b((*Node).Vanish), b((*Node).Restart), 1, 4.5, 7, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(4) {

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/tcptime"
@@ -24,24 +22,63 @@ type frame uint8
 const (
 	framePing frame = iota
 	framePong
-	frameLost // in place of a message that is sent after a break
-	frameEnd  // FIN
+	frameHello // of the side that has accepted
+	frameLost  // in place of a message that is sent after a break
+	frameTurn  // the first frame of the dialer after the handshake
+	frameEnd   // FIN
 )
 
-// The retransmissions after which Linux gives up a connection, and one that its process has closed.
-const maxRetransmissions, maxOrphanRetransmissions = 15, 8
-
-// sender is the sending half of one side of a connection.
-type sender struct {
+// tcpPath is the sending half of one side of a connection, and the tcptime.Path of its sender.
+type tcpPath struct {
+	side       *conn
+	sender     tcptime.Sender[segment]
 	blackHoled bool
-	timer      *ticket       // nil while all is acknowledged
-	timeout    time.Duration // the first one
-	expiries   int           // of the timer: one for the loss probe, and one for each retransmission
-	missing    []segment     // dropped, or behind one that was
-	unsent     []segment     // After a timeout, new data waits for an acknowledgement.
 }
 
-func (e *conn) blackHole() { e.sender.blackHoled, e.other.sender.blackHoled = true, true }
+// outgoing returns the path of this side. It makes both on first use: other networks need none.
+func (e *conn) outgoing() *tcpPath {
+	if e.path == nil {
+		a, b := &tcpPath{side: e}, &tcpPath{side: e.other}
+		a.sender.Path, a.sender.Peer, b.sender.Path, b.sender.Peer = a, &b.sender, b, &a.sender
+		e.path, e.other.path = a, b
+	}
+	return e.path
+}
+
+func (e *conn) blackHole() { e.outgoing().blackHoled, e.other.outgoing().blackHoled = true, true }
+
+func (s *tcpPath) Now() time.Duration     { return s.side.endpoint.net.now() }
+func (s *tcpPath) Draw(n int) int         { return s.side.link.drawTiming(n) }
+func (s *tcpPath) Latency() time.Duration { return s.side.link.typicalLatency() }
+func (s *tcpPath) Deliver(next segment)   { s.side.other.receive(next) }
+
+func (s *tcpPath) After(d time.Duration, f func()) (cancel func()) {
+	net := s.side.endpoint.net
+	timer := net.after(d, f)
+	return func() { net.world.cancel(timer) }
+}
+
+func (s *tcpPath) Carries() bool {
+	return !s.blackHoled && s.side.other.endpoint.host.state == hostUp && s.side.link.carries()
+}
+
+func (s *tcpPath) Responded() {
+	if e := s.side; e.other.noticed && !e.noticed {
+		e.endpoint.net.after(e.other.link.typicalLatency(), e.receiveEnd) // a reset
+	}
+}
+
+func (s *tcpPath) TimedOut(retransmissions int) {
+	e := s.side
+	isOrphan := e.noticed && (e.other.noticed || retransmissions >= tcptime.MaxOrphanRetransmissions)
+	if !isOrphan && retransmissions < tcptime.MaxRetransmissions && e.endpoint.host.state == hostUp {
+		e.endpoint.net.traceLink(e.link.key, "retransmits")
+		return
+	}
+	e.stopRetransmitting()
+	e.breakConnection(loseAll, loseNone)
+	e.notice()
+}
 
 // carries draws whether a link takes one segment to its far end.
 func (l *link) carries() bool {
@@ -56,30 +93,22 @@ func (l *link) carries() bool {
 	return true
 }
 
-// reachesPeer draws whether one segment of this side reaches the kernel of the other.
-func (e *conn) reachesPeer() bool {
-	return !e.sender.blackHoled && e.other.endpoint.host.state == hostUp && e.link.carries()
-}
-
 // typicalLatency is the median.
 func (l *link) typicalLatency() time.Duration { return l.current.Latency.at(latencyLevels / 2) }
 
-func (e *conn) roundTrip() time.Duration {
-	return e.link.typicalLatency() + e.other.link.typicalLatency()
-}
-
 // drawTimer chooses a time within a range.
 func (l *link) drawTimer(shortest, longest time.Duration) time.Duration {
-	const levels = 32
+	return tcptime.Between(shortest, longest, l.drawTiming)
+}
+
+// drawTiming chooses one of n values that decide when something is sent again.
+func (l *link) drawTiming(n int) int {
 	if l.streams.timer == nil {
 		l.streams.timer = choice.NewStream(choice.Delay, l.key.String()+"/timer")
 	}
-	level := l.net.choose(l.streams.timer, levels, nil)
-	extra := (longest - shortest) * time.Duration(level) / (levels - 1)
-	if l.net.world.Keeping() {
-		l.describeChoice(l.streams.timer, level, fmt.Sprintf("retries %v later", extra), nil)
-	}
-	return shortest + extra
+	level := l.net.choose(l.streams.timer, n, nil)
+	l.describeChoice(l.streams.timer, level, "retries at other times", nil)
+	return level
 }
 
 // frameInTransit is a frame on its link.
@@ -98,117 +127,14 @@ func (e *conn) sendFrame(kind frame) {
 }
 
 // segmentDue is called when a new segment of this side is due at the other.
-func (e *conn) segmentDue(next segment) {
-	switch s := &e.sender; {
-	case s.expiries > 1:
-		s.unsent = append(s.unsent, next)
-	case !e.reachesPeer():
-		s.missing = append(s.missing, next)
-		e.awaitAcknowledgement()
-	case len(s.missing) > 0:
-		s.missing = append(s.missing, next)
-		if timer := s.timer; e.other.reachesPeer() { // Its selective acknowledgement shows the gap.
-			e.endpoint.net.after(e.roundTrip(), func() {
-				if s.timer == timer {
-					e.retransmit()
-				}
-			})
-		}
-	default:
-		e.other.receive(next)
-		e.acknowledge()
-	}
-}
-
-// awaitAcknowledgement starts the timer, unless it runs.
-func (e *conn) awaitAcknowledgement() {
-	if s := &e.sender; s.timer == nil {
-		s.timeout = e.link.drawTimer(tcptime.FirstTimeout(e.roundTrip()))
-		s.timer = e.endpoint.net.after(e.link.drawTimer(min(2*e.roundTrip(), s.timeout), s.timeout), e.expire)
-	}
-}
-
-// expire is called when no acknowledgement has come in time.
-func (e *conn) expire() {
-	s, net := &e.sender, e.endpoint.net
-	isOrphan := e.noticed && (e.other.noticed || s.expiries > maxOrphanRetransmissions)
-	if isOrphan || s.expiries > maxRetransmissions || e.endpoint.host.state != hostUp {
-		e.stopRetransmitting()
-		e.breakConnection(loseAll, loseNone)
-		e.notice()
-		return
-	}
-	wait := tcptime.Backoff(s.timeout, s.expiries)
-	s.expiries++
-	s.timer = net.after(wait, e.expire)
-	net.traceLink(e.link.key, "retransmits")
-	e.retransmit()
-}
-
-func (e *conn) retransmit() {
-	if !e.reachesPeer() {
-		return
-	}
-	missing := e.sender.missing
-	e.sender.missing = nil
-	for _, next := range missing {
-		e.other.receive(next)
-	}
-	e.acknowledge()
-}
-
-// acknowledge is called when all that this side has sent has arrived. It has also acknowledged the other side's data.
-func (e *conn) acknowledge() {
-	if len(e.other.sender.missing) == 0 {
-		e.other.resume(e.other.link.typicalLatency())
-	}
-	if !e.other.reachesPeer() {
-		e.awaitAcknowledgement()
-		return
-	}
-	if e.other.noticed && !e.noticed {
-		e.endpoint.net.after(e.other.link.typicalLatency(), e.receiveEnd) // a reset
-	}
-	e.resume(e.roundTrip())
-}
-
-// resume ends the backoff. What has waited for that is due after some time.
-func (e *conn) resume(after time.Duration) {
-	s, net := &e.sender, e.endpoint.net
-	if s.timer == nil {
-		return
-	}
-	net.world.cancel(s.timer)
-	s.timer = nil
-	if s.expiries <= 1 {
-		s.expiries = 0
-		return
-	}
-	net.after(after, func() {
-		unsent := s.unsent
-		s.expiries, s.unsent = 0, nil
-		if len(unsent) > 0 {
-			s.missing = append(s.missing, unsent...)
-			e.retransmit()
-		}
-		if len(s.missing) > 0 {
-			e.awaitAcknowledgement()
-		}
-	})
-}
+func (e *conn) segmentDue(next segment) { e.outgoing().sender.Send(next) }
 
 // stopRetransmitting drops all that has not arrived. Nothing may follow that gap.
 func (e *conn) stopRetransmitting() {
-	s, net := &e.sender, e.endpoint.net
-	if s.timer != nil {
-		net.world.cancel(s.timer)
-	}
-	rest := slices.Concat(s.missing, s.unsent)
-	*s = sender{blackHoled: s.blackHoled}
-	for _, next := range rest {
+	for _, next := range e.outgoing().sender.Stop() {
 		if next.message != nil {
 			e.loseTail(loseAll)
-			net.drop(next.message, DropTail)
+			e.endpoint.net.drop(next.message, DropTail)
 		}
 	}
 }
@@ -223,6 +149,8 @@ func (e *conn) receive(next segment) {
 		e.endpoint.net.deliver(p)
 	case next.frame == framePong:
 		e.keeper.received.Pongs++
+	case next.frame == frameHello && e.handshake != nil:
+		e.handshake.end(e.other.endpoint, "")
 	case next.frame == frameEnd:
 		e.receiveEnd()
 	case next.frame == framePing:

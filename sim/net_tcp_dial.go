@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -26,22 +27,52 @@ func (d *dial) connect(hosts []*host) {
 		switch {
 		case listener == nil:
 			d.fail(reason)
-		case e.node.identity != nil:
-			e.converse(listener, 2, d.greet) // TLS takes a round trip, too.
+		case listener == e:
+			d.succeed(e.net.connect(e, e, e.peers.NextDial()))
 		default:
-			e.converse(listener, 1, d.greet)
+			d.shakeHands(listener)
 		}
 	})
 }
 
-// greet ends a dial after its handshake.
-func (d *dial) greet(listener *endpoint, reason string) {
-	if listener == nil {
-		d.fail(reason)
-		return
+// shakeHands exchanges hellos. The listener uses the connection as soon as it has the dialer's hello, even if its own
+// never arrives.
+func (d *dial) shakeHands(listener *endpoint) {
+	var side *conn
+	e, number := d.from, d.from.peers.NextDial()
+	s := e.beginStage(e.net.now()+e.net.config.DialTimeout, func(responder *endpoint, reason string) {
+		if side == nil {
+			d.fail(reason)
+			return
+		}
+		side.handshake = nil
+		if responder == nil || side.noticed {
+			side.close()
+			d.fail(cmp.Or(reason, errReset.Error()))
+			return
+		}
+		side.sendFrame(frameTurn)
+		side.finishAccepting()
+		e.net.traceLink(side.link.key, "connected")
+		d.succeed(side)
+	})
+	sendHello := func() {
+		s.converse(listener, false, func() {
+			side = e.net.greet(e, listener, number)
+			side.handshake = s
+			side.other.sendFrame(frameHello)
+			side.other.accept()
+		})
 	}
+	if e.node.identity != nil {
+		s.converse(listener, true, sendHello) // TLS
+	} else {
+		sendHello()
+	}
+}
+
+func (d *dial) succeed(side *conn) {
 	e := d.from
-	side := e.net.connect(e, listener, e.peers.NextDial())
 	side.keeper.dialled, side.keeper.liveness.Dialled = d.to, true
 	e.routes[d.to] = side.peer
 	delete(e.failed, d.to)
@@ -92,8 +123,9 @@ func (s *stage) links(to *host) (forward, backward *link) {
 	return s.from.net.link(Link{s.from.node.name, to.node}), s.from.net.link(Link{to.node, s.from.node.name})
 }
 
-// exchange sends a segment to a host until a response returns. timeout returns the wait before each retransmission.
-func (s *stage) exchange(to *host, timeout func(retransmissions int) time.Duration, responded func()) {
+// exchange sends a segment to a host until it arrives, or until a response returns. timeout is the wait before each
+// retransmission.
+func (s *stage) exchange(to *host, returns bool, timeout func(retransmissions int) time.Duration, then func()) {
 	net := s.from.net
 	forward, backward := s.links(to)
 	var send func(retransmissions int)
@@ -110,7 +142,11 @@ func (s *stage) exchange(to *host, timeout func(retransmissions int) time.Durati
 				}
 			}, l)
 		}
-		cross(forward, func() { cross(backward, responded) })
+		if returns {
+			cross(forward, func() { cross(backward, then) })
+		} else {
+			cross(forward, then)
+		}
 	}
 	send(0)
 }
@@ -142,7 +178,9 @@ func (e *endpoint) connectAny(hosts []*host, port int, deadline time.Duration, t
 		}
 		tried++
 		to := hosts[slices.Index(resolved, order[i])]
-		s.exchange(to, func(n int) time.Duration { return tcptime.Backoff(tcptime.ConnectTimeout, n) }, func() {
+		forward, _ := s.links(to)
+		timeout := func(n int) time.Duration { return forward.drawTimer(tcptime.ConnectBackoff(n)) }
+		s.exchange(to, true, timeout, func() {
 			if listener := e.net.addresses.find("tcp", joinAddress(to.node, port)); listener != nil {
 				s.end(listener, "")
 				return
@@ -160,22 +198,20 @@ func (e *endpoint) connectAny(hosts []*host, port int, deadline time.Duration, t
 	try(0)
 }
 
-// converse makes some round trips to the process behind a new connection. Its kernel cannot respond for it.
-func (e *endpoint) converse(listener *endpoint, trips int, then func(*endpoint, string)) {
-	s := e.beginStage(e.net.now()+e.net.config.DialTimeout, then)
+// converse is exchange with the process behind a new connection. Its kernel cannot respond for it.
+func (s *stage) converse(listener *endpoint, returns bool, then func()) {
 	forward, backward := s.links(listener.host)
 	timeout := func(retransmissions int) time.Duration {
 		first := forward.drawTimer(tcptime.FirstTimeout(forward.typicalLatency() + backward.typicalLatency()))
 		return tcptime.Backoff(first, max(retransmissions-1, 0)) // The first one is the loss probe.
 	}
-	var next func()
-	next = func() {
-		if trips == 0 || listener.closed {
-			s.end(listener, "")
-			return
-		}
-		trips--
-		listener.node.whenRunning(func() { s.exchange(listener.host, timeout, next) })
-	}
-	next()
+	s.exchange(listener.host, returns, timeout, func() {
+		listener.node.whenRunning(func() {
+			if listener.closed {
+				s.end(nil, errReset.Error())
+			} else if !s.hasEnded() {
+				then()
+			}
+		})
+	})
 }

@@ -39,7 +39,7 @@ func (t *ticker) fire() {
 		return
 	}
 	for _, side := range slices.Clone(e.inOrder) {
-		if side.other.endpoint != e && !side.noticed {
+		if side.other.endpoint != e && !side.noticed && side.handshake == nil {
 			side.checkSilence()
 		}
 	}
@@ -114,7 +114,7 @@ func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 		}
 	}
 	k.probing = true
-	from.converse(listener, 1, func(responder *endpoint, _ string) {
+	s := from.beginStage(connected+from.net.config.DialTimeout, func(responder *endpoint, _ string) {
 		if responder == nil {
 			k.probing = false
 			return
@@ -122,6 +122,7 @@ func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 		grace := peers.ProbeGrace(from.net.config.KeepAlive, from.net.now()-connected)
 		from.net.after(grace, func() { from.node.whenRunning(replace) })
 	})
+	s.converse(listener, true, func() { s.end(listener, "") })
 }
 
 // Redial implements peers.Redialer. Only on a realistic network can the next dial reach another node.

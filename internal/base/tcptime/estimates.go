@@ -1,0 +1,62 @@
+package tcptime
+
+import "time"
+
+// estimates are what the kernel derives from all earlier packets of a connection. The model draws them.
+type estimates struct {
+	timeout        time.Duration // before the first retransmission
+	probeTimeout   time.Duration // before a tail loss probe
+	window         int           // the congestion window, in segments
+	collapses      bool          // whether all segments fit into one retransmission
+	recoversSlowly bool          // whether new data waits until a gap is filled
+}
+
+// history widens the ranges of the estimates.
+type history struct {
+	hadLoss bool // The congestion window may have shrunk.
+	// lateBy is how late an acknowledgement has come recently. The kernel may have taken that for a round trip.
+	lateBy    time.Duration
+	stalled   bool // An acknowledgement is missing since stalledAt.
+	stalledAt time.Duration
+}
+
+func (h *history) stall(now time.Duration) {
+	if !h.stalled {
+		h.stalled, h.stalledAt = true, now
+	}
+}
+
+func (h *history) recover(now time.Duration) {
+	if h.stalled {
+		h.stalled, h.lateBy = false, max(h.lateBy, now-h.stalledAt)
+	}
+}
+
+// fade is called for each normal round trip.
+func (h *history) fade() { h.lateBy -= h.lateBy / 8 }
+
+func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estimates {
+	const initialWindow, minWindow = 10, 2
+	shortest, longest := FirstTimeout(roundTrip)
+	e := estimates{
+		timeout:        Between(shortest, longest, draw),
+		probeTimeout:   2 * Between(roundTrip, roundTrip+roundTrip/8+delayedAck, draw),
+		window:         initialWindow,
+		collapses:      draw(2) == 0,
+		recoversSlowly: draw(2) == 1,
+	}
+	if h.hadLoss {
+		e.window -= draw(initialWindow - minWindow + 1)
+	}
+	if h.lateBy > minTimeout && draw(2) == 1 {
+		late := Between(0, h.lateBy, draw)
+		e.timeout, e.probeTimeout = min(e.timeout+late*3/2, maxTimeout), e.probeTimeout+late/4
+	}
+	return e
+}
+
+// Between draws a time within a range. draw returns a number below n, and 0 selects the shortest time.
+func Between(shortest, longest time.Duration, draw func(n int) int) time.Duration {
+	const levels = 32
+	return shortest + (longest-shortest)*time.Duration(draw(levels))/(levels-1)
+}

@@ -1,0 +1,244 @@
+package tcptime
+
+import (
+	"iter"
+	"slices"
+	"time"
+)
+
+// Path is one direction of a simulated connection. Its clock may be that of either end of the link.
+type Path[T any] interface {
+	Now() time.Duration
+	After(d time.Duration, f func()) (cancel func())
+	// Draw chooses a number below n. The default is 0.
+	Draw(n int) int
+	Latency() time.Duration
+	// Carries draws whether one packet reaches the kernel of the peer.
+	Carries() bool
+	// Deliver gets each segment once, in order.
+	Deliver(T)
+	// Responded says that the response to a packet passes. It is a reset if the peer has no socket any more.
+	Responded()
+	// TimedOut precedes each retransmission by the timer. It may call Sender.Stop to give up.
+	TimedOut(retransmissions int)
+}
+
+// Sender is the sending half of one side of a connection. While no packet is lost, it keeps nothing, draws nothing and
+// sets no timer. A packet and its acknowledgement meet the faults of one moment.
+type Sender[T any] struct {
+	Path Path[T]
+	Peer *Sender[T] // the other direction
+
+	queue           []segment[T] // not acknowledged; the flow control of the caller bounds it
+	delivered, sent int          // lengths of prefixes of queue
+	acknowledged    int          // number of segments that have left queue
+	packets         int          // number of transmissions from queue
+
+	state           state
+	retransmissions int // by the timer, since the last progress
+	cancelTimer     func()
+	estimates       estimates // drawn when queue gets its first segment
+	history         history
+}
+
+type state uint8
+
+const (
+	open       state = iota // New data restarts the timer of the tail loss probe.
+	probed                  // It still does, which postpones the timeout, but no second probe is sent.
+	recovering              // An acknowledgement has shown a loss.
+	backingOff              // New data waits for an acknowledgement.
+)
+
+type segment[T any] struct {
+	content T
+	arrived bool
+	packet  int           // the latest one that had it
+	sentAt  time.Duration // of that packet
+}
+
+// Send transmits a segment, or queues it.
+func (s *Sender[T]) Send(content T) {
+	if !s.IsIdle() {
+		s.queue = append(s.queue, segment[T]{content: content})
+		if s.state != backingOff && len(s.queue) <= s.estimates.window {
+			s.transmit(s.sent, len(s.queue))
+			s.scheduleProbe()
+		}
+		return
+	}
+	s.history.fade()
+	s.queue = append(s.queue, segment[T]{content: content})
+	s.transmit(0, 1)
+	if !s.IsIdle() {
+		s.estimates = s.history.estimate(s.roundTrip(), s.Path.Draw)
+		s.scheduleProbe()
+	}
+}
+
+// IsIdle reports whether all segments are acknowledged.
+func (s *Sender[T]) IsIdle() bool { return len(s.queue) == 0 }
+
+// Unacknowledged returns the segments that the sender still has, the oldest first.
+func (s *Sender[T]) Unacknowledged() iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for _, next := range s.queue {
+			if !yield(next.content) {
+				return
+			}
+		}
+	}
+}
+
+// Stop makes the sender idle, and returns the segments that it has not delivered.
+func (s *Sender[T]) Stop() (lost []T) {
+	for _, next := range s.queue[s.delivered:] {
+		lost = append(lost, next.content)
+	}
+	s.stopTimer()
+	s.remove(len(s.queue))
+	s.state = open
+	return lost
+}
+
+func (s *Sender[T]) remove(n int) {
+	s.queue, s.acknowledged = slices.Delete(s.queue, 0, n), s.acknowledged+n
+	s.delivered, s.sent, s.retransmissions = max(s.delivered-n, 0), max(s.sent-n, 0), 0
+}
+
+func (s *Sender[T]) roundTrip() time.Duration { return s.Path.Latency() + s.Peer.Path.Latency() }
+
+// transmit sends a part of the queue in one packet.
+func (s *Sender[T]) transmit(from, to int) {
+	s.packets++
+	s.sent = max(s.sent, to)
+	arrives := s.Path.Carries()
+	for i := from; i < to; i++ {
+		next := &s.queue[i]
+		next.arrived, next.packet, next.sentAt = next.arrived || arrives, s.packets, s.Path.Now()
+	}
+	if !arrives {
+		return
+	}
+	for s.delivered < len(s.queue) && s.queue[s.delivered].arrived {
+		s.delivered++
+		s.Path.Deliver(s.queue[s.delivered-1].content)
+	}
+	if !s.Peer.IsIdle() { // Each packet acknowledges the other direction.
+		s.Peer.expectAcknowledgement(s.Path.Latency())
+	}
+	if !s.Peer.Path.Carries() {
+		return
+	}
+	if s.delivered == len(s.queue) && s.state != backingOff {
+		s.history.recover(s.Path.Now())
+		s.Stop()
+	} else {
+		s.expectAcknowledgement(s.roundTrip())
+	}
+	s.Path.Responded()
+}
+
+// expectAcknowledgement lets the sender learn later what has arrived by now.
+func (s *Sender[T]) expectAcknowledgement(after time.Duration) {
+	upTo, packet := s.acknowledged+s.delivered, 0
+	for _, next := range s.queue[:s.sent] {
+		if next.arrived {
+			packet = max(packet, next.packet)
+		}
+	}
+	if packet == 0 {
+		return
+	}
+	if s.delivered == 0 && s.state != backingOff { // The gap may be reordering, so the sender waits a little.
+		after += Between(0, s.roundTrip()/4+delayedAck, s.Path.Draw)
+	}
+	s.Path.After(after, func() { s.acknowledge(upTo-s.acknowledged, packet) })
+}
+
+// acknowledge takes how many segments of the queue were delivered, and the latest packet that has arrived.
+func (s *Sender[T]) acknowledge(delivered, packet int) {
+	if delivered < 0 || s.IsIdle() {
+		return
+	}
+	if delivered > 0 {
+		s.history.recover(s.Path.Now())
+		s.remove(delivered)
+	}
+	switch {
+	case s.IsIdle():
+		s.Stop()
+	case delivered > 0, !s.queue[0].arrived && s.queue[0].packet < packet:
+		s.state, s.history.hadLoss = recovering, true
+		s.setTimer(s.estimates.timeout, s.expire)
+		upTo := len(s.queue)
+		if s.delivered < s.sent && s.estimates.recoversSlowly {
+			s.state, upTo = backingOff, s.sent
+		}
+		s.transmit(0, upTo)
+	}
+}
+
+// scheduleProbe follows new data, as tcp_schedule_loss_probe does. So a sender that writes at least every second round
+// trip begins to back off only when its congestion window is full.
+func (s *Sender[T]) scheduleProbe() {
+	if s.IsIdle() || s.state == recovering {
+		return
+	}
+	s.history.stall(s.Path.Now())
+	wait := s.estimates.probeTimeout
+	if s.sent == 1 {
+		wait += minTimeout
+	}
+	if left := s.timeLeft(); left > 0 {
+		wait = min(wait, left)
+	}
+	s.setTimer(wait, s.probe)
+}
+
+// timeLeft returns the time until the oldest segment is overdue.
+func (s *Sender[T]) timeLeft() time.Duration {
+	return s.queue[0].sentAt + s.estimates.timeout - s.Path.Now()
+}
+
+// probe sends the data that waits, or else the last segment again.
+func (s *Sender[T]) probe() {
+	if s.state == probed {
+		s.setTimer(max(s.timeLeft(), 0), s.expire)
+		return
+	}
+	s.state, s.history.hadLoss = probed, true
+	s.setTimer(s.estimates.timeout, s.expire)
+	s.transmit(min(s.sent, len(s.queue)-1), len(s.queue))
+}
+
+// expire retransmits the oldest segment. The kernel adds the next ones if they fit into the packet.
+func (s *Sender[T]) expire() {
+	s.Path.TimedOut(s.retransmissions)
+	if s.IsIdle() {
+		return
+	}
+	s.state = backingOff
+	s.retransmissions++
+	s.setTimer(Backoff(s.estimates.timeout, s.retransmissions), s.expire)
+	if s.estimates.collapses {
+		s.transmit(0, s.sent)
+	} else {
+		s.transmit(0, 1)
+	}
+}
+
+func (s *Sender[T]) setTimer(d time.Duration, f func()) {
+	s.stopTimer()
+	s.cancelTimer = s.Path.After(d, func() {
+		s.cancelTimer = nil
+		f()
+	})
+}
+
+func (s *Sender[T]) stopTimer() {
+	if s.cancelTimer != nil {
+		s.cancelTimer()
+		s.cancelTimer = nil
+	}
+}
