@@ -45,6 +45,12 @@ const (
 	Heal      Action = "heal"      // all partitions
 	Latency   Action = "latency"   // of the network: Min and Max
 
+	Realistic    Action = "realistic"     // the network becomes so; the other actions of this group need that
+	BlackHole    Action = "black hole"    // for the connections of a node with Nodes, or with all
+	Vanish       Action = "vanish"        // PowerOff, and the node gets another address
+	SetAddresses Action = "set addresses" // of the name in Node: those of Nodes
+	SetLookups   Action = "set lookups"   // of a node: they take By, and may fail
+
 	Setenv        Action = "setenv"          // Env, for the programs that a node starts later
 	RestartOnExit Action = "restart on exit" // the program of a node, if it exits with one of Codes
 
@@ -80,6 +86,7 @@ type Request struct {
 	Codes    []int         `json:"codes,omitempty"` // of exits; none: all
 	Signal   int           `json:"signal,omitempty"`
 	By       time.Duration `json:"by,omitempty"`
+	Fails    bool          `json:"fails,omitempty"` // of look-ups
 	Nodes    []string      `json:"nodes,omitempty"`
 	Min      time.Duration `json:"min,omitempty"`
 	Max      time.Duration `json:"max,omitempty"`

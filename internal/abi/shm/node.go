@@ -29,6 +29,9 @@ type Node struct {
 	Local    Local
 	Inbox    [MaxFrameBytes]byte
 	Outbox   [MaxFrameBytes]byte
+
+	Realistic bool // whether the host retransmits a FrameDial until the node sends a FrameReset
+	Names     Names
 }
 
 // Frame is the head of a message between nodes. Size bytes of data follow it, padded to a multiple of 8.

@@ -4,73 +4,104 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// This file is the name server of a guest. It responds at once on each loopback address, unless the program has that
-// port itself. trap/names.c leads resolvers to it.
+// This file is the name server of a guest. It responds on each loopback address, unless the program has that port
+// itself. trap/names.c leads resolvers to it.
 
 const (
 	namePort = 53
-	nameTTL  = 600 // s, as in Docker; the address of a name never changes
+	nameTTL  = 600 // s, as in Docker
 )
 
-// respondToQuery returns nil for a datagram that is no query.
-func (s *stack) respondToQuery(query []byte) []byte {
+// resolution is the result of a query. Its zero value says at once that the name has no record of the type.
+type resolution struct {
+	records []dnsmessage.ResourceBody
+	code    dnsmessage.RCode
+	delay   time.Duration
+}
+
+func resolvedTo(record dnsmessage.ResourceBody) resolution {
+	return resolution{records: []dnsmessage.ResourceBody{record}}
+}
+
+// serveQuery ignores a datagram that is no query.
+func (s *stack) serveQuery(k *socket, client, server endpoint, query []byte) {
 	var parser dnsmessage.Parser
 	head, err := parser.Start(query)
 	if err != nil || head.Response {
-		return nil
+		return
 	}
 	response := dnsmessage.Message{Header: dnsmessage.Header{
 		ID: head.ID, Response: true, OpCode: head.OpCode, Authoritative: true,
 		RecursionDesired: head.RecursionDesired, RecursionAvailable: true, RCode: dnsmessage.RCodeFormatError,
 	}}
+	var found resolution
 	if q, err := parser.Question(); err == nil {
-		var record dnsmessage.ResourceBody
-		record, response.RCode = s.resolve(strings.ToLower(strings.TrimSuffix(q.Name.String(), ".")), q.Type)
-		response.Questions = []dnsmessage.Question{q}
-		if record != nil {
+		found = s.resolve(strings.ToLower(strings.TrimSuffix(q.Name.String(), ".")), q.Type)
+		response.Questions, response.RCode = []dnsmessage.Question{q}, found.code
+		for _, record := range found.records {
 			about := dnsmessage.ResourceHeader{Name: q.Name, Class: dnsmessage.ClassINET, TTL: nameTTL}
-			response.Answers = []dnsmessage.Resource{{Header: about, Body: record}}
+			response.Answers = append(response.Answers, dnsmessage.Resource{Header: about, Body: record})
 		}
 	}
-	packed, _ := response.Pack() // nil for a name that cannot be encoded
-	return packed
+	switch packed, err := response.Pack(); {
+	case err != nil: // The name cannot be encoded.
+	case found.delay > 0 && server.addr().Is4():
+		s.m.send(Event{
+			Kind: shm.FrameDatagram, Address: numberOf(server.addr()), From: server.Port, Port: client.Port,
+			Data: packed, ReturnsAfter: found.delay,
+		})
+	default:
+		s.addDatagram(k, server, client, packed)
+	}
 }
 
-// resolve returns the record of a type, or nil, and a code that says whether the name exists.
-func (s *stack) resolve(name string, kind dnsmessage.Type) (dnsmessage.ResourceBody, dnsmessage.RCode) {
-	if strings.HasSuffix(name, ".arpa") {
-		return s.resolveAddress(name, kind)
-	}
+func (s *stack) resolve(name string, kind dnsmessage.Type) resolution {
 	var address netip.Addr
 	switch {
+	case strings.HasSuffix(name, ".arpa"):
+		return s.resolveAddress(name, kind)
 	case name == "localhost" && kind == dnsmessage.TypeAAAA:
-		return &dnsmessage.AAAAResource{AAAA: netip.IPv6Loopback().As16()}, dnsmessage.RCodeSuccess
+		return resolvedTo(&dnsmessage.AAAAResource{AAAA: netip.IPv6Loopback().As16()})
 	case name == "localhost", name == "":
 		address = loopback4
 	case strings.EqualFold(name, s.m.config.Name) && s.m.config.Address != 0:
 		address = s.address
 	case shm.IsNodeName(name) && s.m.config.NameOf != nil:
-		address = addrOf(uint32(shm.AddressOf(name)))
+		return resolveNode(s.m.config.Names, name, kind)
 	case strings.HasSuffix(name, ".invalid"): // The resolver has asked for the name itself before.
-		return nil, dnsmessage.RCodeNameError
+		return resolution{code: dnsmessage.RCodeNameError}
 	default:
 		s.refuse("look-up of " + name)
-		return nil, dnsmessage.RCodeNameError
+		return resolution{code: dnsmessage.RCodeNameError}
 	}
 	if kind != dnsmessage.TypeA || name == "" {
-		return nil, dnsmessage.RCodeSuccess
+		return resolution{}
 	}
-	return &dnsmessage.AResource{A: address.As4()}, dnsmessage.RCodeSuccess
+	return resolvedTo(&dnsmessage.AResource{A: address.As4()})
+}
+
+func resolveNode(names *shm.Names, name string, kind dnsmessage.Type) resolution {
+	found := resolution{delay: time.Duration(names.Delay)}
+	addresses, count := names.Resolve(name)
+	if names.Fails {
+		found.code = dnsmessage.RCodeServerFailure
+	} else if kind == dnsmessage.TypeA {
+		for _, address := range addresses[:count] {
+			found.records = append(found.records, &dnsmessage.AResource{A: addrOf(uint32(address)).As4()})
+		}
+	}
+	return found
 }
 
 // resolveAddress is for a reverse look-up. One that fails is no refusal: servers make them to log their clients.
-func (s *stack) resolveAddress(name string, kind dnsmessage.Type) (dnsmessage.ResourceBody, dnsmessage.RCode) {
+func (s *stack) resolveAddress(name string, kind dnsmessage.Type) resolution {
 	parts := strings.Split(strings.TrimSuffix(name, ".in-addr.arpa"), ".")
 	slices.Reverse(parts)
 	address, _ := netip.ParseAddr(strings.Join(parts, ".")) // the zero value matches no case
@@ -86,9 +117,9 @@ func (s *stack) resolveAddress(name string, kind dnsmessage.Type) (dnsmessage.Re
 	target, err := dnsmessage.NewName(host + ".")
 	switch {
 	case host == "" || err != nil:
-		return nil, dnsmessage.RCodeNameError
+		return resolution{code: dnsmessage.RCodeNameError}
 	case kind != dnsmessage.TypePTR:
-		return nil, dnsmessage.RCodeSuccess
+		return resolution{}
 	}
-	return &dnsmessage.PTRResource{PTR: target}, dnsmessage.RCodeSuccess
+	return resolvedTo(&dnsmessage.PTRResource{PTR: target})
 }

@@ -17,6 +17,8 @@ type Event struct {
 	Thread              int32         // of a FrameData of the guest: the task that has written last
 	Timeouts            shm.Timeouts  // of a FrameTimeouts
 	Patience            time.Duration // of a FrameDial: how long the guest waits for the reply
+	// ReturnsAfter is set for a datagram of the name server, which the guest itself is to receive that much later.
+	ReturnsAfter time.Duration
 	// ReportsCommit asks for a call of Config.Commit if PostgreSQL commits because of this data.
 	ReportsCommit bool
 }

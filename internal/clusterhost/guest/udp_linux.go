@@ -54,9 +54,7 @@ func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno
 	case receiver != nil:
 		s.addDatagram(receiver, from, to, data)
 	case to.Port == namePort && to.addr().IsLoopback():
-		if response := s.respondToQuery(data); response != nil {
-			s.addDatagram(k, to, from, response)
-		}
+		s.serveQuery(k, from, to, data)
 	case learnsOfRefusal:
 		s.refuseDatagram(k)
 	}
@@ -66,6 +64,9 @@ func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno
 // receiveDatagram takes a datagram from another node, or the reply that one had no receiver.
 func (s *stack) receiveDatagram(e Event) bool {
 	from, to := endpointOf(addrOf(e.Address), e.From), endpointOf(s.address, e.Port)
+	if from.addr().IsLoopback() { // the name server
+		to = endpointOf(loopback4, e.Port)
+	}
 	k := s.find(udp, from, to)
 	switch {
 	case k == nil:

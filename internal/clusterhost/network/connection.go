@@ -10,7 +10,7 @@ import (
 )
 
 // Conn is a connection between two nodes. The host has the part of TCP that is about a peer that does not respond:
-// no probes or retransmissions are simulated, only the moment at which they would end the connection.
+// no keep-alive probes are simulated, only the moment at which they or the retransmissions would end the connection.
 type Conn struct {
 	id      uint64
 	sockets [2]socket // sockets are those of the client and the server.
@@ -132,6 +132,11 @@ func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
 			return true
 		}
 	}
+	for _, s := range nw.streamsOf(test) {
+		if !s.aborted && (s.blackHoled || s.isBusy() || s.reverse.isBusy()) {
+			return true
+		}
+	}
 	for _, conn := range nw.conns {
 		client, server := conn.sockets[0].node, conn.sockets[1].node
 		cutOff := server.Off || conn.isHalfOpen() || nw.Separated(client, server)
@@ -191,17 +196,22 @@ func (nw *Network) stopTimer(s *socket) {
 // nextBreak returns when a socket finds its connection broken, and by which frame. It notes if the peer is silent.
 func (nw *Network) nextBreak(conn *Conn, s *socket) (at int64, kind uint64) {
 	_, peer := conn.ends(s.node)
+	out := nw.findStream(conn.id, s.node)
+	if out != nil {
+		s.unacked = out.unackedSince()
+	}
 	switch {
 	case s.gone:
 		return eventqueue.Never, 0
-	case peer.node.Off || nw.Separated(s.node, peer.node) || nw.Separated(peer.node, s.node):
+	case out != nil && (out.blackHoled || s.unacked != 0),
+		peer.node.Off || nw.Separated(s.node, peer.node) || nw.Separated(peer.node, s.node):
 		if s.silent == 0 {
 			s.fallSilent(nw.Clock.Now)
 		}
 		return s.timeout(), shm.FrameTimedOut
 	}
 	s.silent, s.unacked = 0, 0
-	if peer.gone { // its machine resets the next probe
+	if peer.gone && !nw.findStream(conn.id, peer.node).isBusy() { // its machine resets the next probe
 		return s.nextProbe(nw.Clock.Now), shm.FrameReset
 	}
 	return eventqueue.Never, 0
@@ -218,6 +228,9 @@ func (nw *Network) expire(conn *Conn, s *socket) {
 		nw.Arrive(s.node, Frame{Kind: kind, At: nw.Clock.Now, Conn: conn.id, Peer: peer.node.Address})
 		if w := nw.wires[[2]*Endpoint{s.node, peer.node}]; w != nil { // it sends nothing again
 			w.held = slices.DeleteFunc(w.held, func(f Frame) bool { return f.Conn == conn.id })
+		}
+		if out := nw.findStream(conn.id, s.node); out != nil {
+			out.abort()
 		}
 		nw.abandon(conn, s)
 	}
@@ -251,7 +264,11 @@ func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
 func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
 	for _, conn := range nw.ConnsOf(n) {
 		own, peer := conn.ends(n)
-		delete(nw.conns, conn.id)
+		if nw.Realistic { // The frame may never arrive, so the peer keeps its timeouts.
+			nw.abandon(conn, own)
+		} else {
+			delete(nw.conns, conn.id)
+		}
 		f := Frame{Kind: shm.FrameEnd, At: nw.Clock.Now, Conn: conn.id, Peer: n.Address}
 		if own.unread {
 			f.Kind = shm.FrameReset
@@ -269,6 +286,9 @@ func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
 // PowerOff turns a machine off, and ends its sockets. Their peers notice it by their timeouts, or never.
 func (nw *Network) PowerOff(n *Endpoint) {
 	n.Off = true
+	for _, s := range nw.streamsOf(n) {
+		s.abort()
+	}
 	for _, conn := range nw.ConnsOf(n) {
 		own, _ := conn.ends(n)
 		nw.abandon(conn, own)
@@ -281,6 +301,7 @@ func (nw *Network) Cut(n *Endpoint) int {
 	conns := slices.DeleteFunc(nw.ConnsOf(n), (*Conn).isHalfOpen)
 	for _, conn := range conns {
 		delete(nw.conns, conn.id)
+		delete(nw.streams, conn.id)
 		nw.ResetEnd(conn, n)
 		nw.ResetEnd(conn, conn.Peer(n))
 	}

@@ -4,6 +4,9 @@
 // fault begins: package nodes does. Send gives a Frame its time of arrival, and adds it to those that are pending at
 // the receiving Endpoint. A Network belongs to one goroutine.
 //
+// By default, a partition holds the frames of connections until it ends. A realistic network drops them, and their
+// stream retransmits them with backoff.
+//
 //simvet:outside it is a part of the host of other processes
 package network
 
@@ -41,18 +44,32 @@ type Network struct {
 	OnWay   func(from, to *Endpoint, f Frame, sent int64) // called for a frame that nothing has held or dropped
 
 	MinLatency, MaxLatency time.Duration // bounds of a choice for each message
+	Realistic              bool          // set by MakeRealistic
 
 	endpoints  []*Endpoint
 	wires      map[[2]*Endpoint]*wire // by sender and receiver
 	conns      map[uint64]*Conn       // dialed, and not yet ended by both sides
 	timers     []*socket              // the sockets whose timeouts are planned
 	partitions []*Partition
+	streams    map[uint64]*stream // one direction of each connection, if the network is realistic
+	sendingAt  int64              // the time of the frame that a stream is taking, which is ahead of the clock; or 0
 }
 
 // Reset removes all connections and partitions, and all but the given endpoints. It restores the default latency.
 func (nw *Network) Reset(kept ...*Endpoint) {
 	nw.MinLatency, nw.MaxLatency = 500*time.Microsecond, time.Millisecond
 	nw.endpoints, nw.wires, nw.conns, nw.partitions = kept, map[[2]*Endpoint]*wire{}, map[uint64]*Conn{}, nil
+	nw.Realistic, nw.streams = false, map[uint64]*stream{}
+}
+
+// MakeRealistic lasts until Reset. Call it while there is no partition.
+func (nw *Network) MakeRealistic() {
+	nw.Realistic = true
+	for id, conn := range nw.conns {
+		if nw.streams[id] == nil {
+			nw.addStreams(id, conn.sockets[0].node, conn.sockets[1].node)
+		}
+	}
 }
 
 // Attach adds an endpoint.
@@ -76,7 +93,8 @@ func (nw *Network) ExtraLatency(level int) time.Duration {
 // wire is the way from a node to another one.
 type wire struct {
 	delays *choice.Stream
-	window int64 // window identifies the sender's window, all of whose frames have one latency.
+	timers *choice.Stream // timers is nil until a stream has lost a packet.
+	window int64          // window identifies the sender's window, all of whose frames have one latency.
 	extra  time.Duration
 	latest int64   // latest is when the last TCP frame arrives. Later ones do not overtake it.
 	held   []Frame // held has the frames that a partition stops.
@@ -85,25 +103,38 @@ type wire struct {
 // RetransmitDelay is the retransmission timeout: how long after a partition or a reboot a peer sends its data again.
 const RetransmitDelay = 200 * time.Millisecond
 
-// Send puts a frame on its way.
-func (nw *Network) Send(from, to *Endpoint, f Frame) {
+func (nw *Network) wire(from, to *Endpoint) *wire {
 	w := nw.wires[[2]*Endpoint{from, to}]
 	if w == nil {
 		w = &wire{delays: choice.NewStream(choice.Delay, nw.Label(from.Name)+">"+nw.Label(to.Name)), window: -1}
 		nw.wires[[2]*Endpoint{from, to}] = w
 	}
+	return w
+}
+
+func (nw *Network) latency(from, to *Endpoint) time.Duration {
+	return nw.MinLatency + nw.wire(from, to).extra + min(from.Slow+to.Slow, nw.MaxSlow)
+}
+
+// Send puts a frame on its way.
+func (nw *Network) Send(from, to *Endpoint, f Frame) {
+	w := nw.wire(from, to)
 	if w.window != from.Ran {
 		w.window = from.Ran
 		w.extra = nw.ExtraLatency(w.delays.Ask(nw.Chooser, latencyLevels, nil))
 	}
 	f.Event = nw.OnSend(from, to, f)
-	sent := f.At
-	f.At += int64(nw.MinLatency + w.extra + min(from.Slow+to.Slow, nw.MaxSlow))
 	from.Frames++
 	to.Frames++
 	if f.Kind == shm.FrameDial {
 		f.Data = []byte(from.Name) // The receiver needs it for reverse look-ups.
 	}
+	if nw.Realistic && !f.IsDatagram() {
+		nw.sendOnStream(from, to, f)
+		return
+	}
+	sent := f.At
+	f.At += int64(nw.latency(from, to))
 	if !f.IsDatagram() {
 		nw.follow(from, to, f)
 	}
@@ -115,15 +146,23 @@ func (nw *Network) Send(from, to *Endpoint, f Frame) {
 		nw.OnDrop(f, "it is lost")
 	case stopped:
 		w.held = append(w.held, f)
-	default:
-		if !f.IsDatagram() { // TCP sends again what is lost, and keeps the order
-			f.At = max(f.At+int64(losses)*int64(RetransmitDelay), w.latest)
-			w.latest = f.At
-			nw.delivered(to, f)
-		}
+	case f.IsDatagram():
 		nw.OnWay(from, to, f, sent)
 		nw.Arrive(to, f)
+	default: // TCP sends again what is lost.
+		f.At += int64(losses) * int64(RetransmitDelay)
+		nw.deliverInOrder(from, to, f, sent)
 	}
+}
+
+// deliverInOrder lets a frame of a connection arrive, but not before the earlier ones of its wire.
+func (nw *Network) deliverInOrder(from, to *Endpoint, f Frame, sent int64) {
+	w := nw.wire(from, to)
+	f.At = max(f.At, w.latest)
+	w.latest = f.At
+	nw.delivered(to, f)
+	nw.OnWay(from, to, f, sent)
+	nw.Arrive(to, f)
 }
 
 // Arrive adds a frame to those that a node receives. Where no process runs, the machine responds, if it has power.

@@ -1,6 +1,7 @@
 package nodes
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/sim"
@@ -43,13 +44,16 @@ var operationWeights = [...]float64{1, 0.7, 0.7, 0.6, 0.5, 0.5, 0.4, 0.4, 0.3, 0
 // those that interrupt a node.
 func (t Trigger) KindWeight(kind int) float64 {
 	switch t.Kinds[kind] {
-	case PowerCut, sim.FaultCrash.String(), gracefulRestart:
+	case PowerCut, sim.FaultCrash.String(), gracefulRestart, sim.FaultVanish.String():
 		return 1
-	case sim.FaultPause.String(), sim.FaultPartition.String(), sim.FaultCut.String():
+	case sim.FaultPause.String(), sim.FaultPartition.String(), sim.FaultCut.String(), sim.FaultBlackHole.String():
 		return 0.6
 	}
 	return 0.3
 }
+
+// endingKinds are the faults that end the process of a node.
+var endingKinds = []string{PowerCut, sim.FaultCrash.String(), gracefulRestart, sim.FaultVanish.String()}
 
 // Forms returns the forms of the fault at a position of Kinds.
 //
@@ -57,7 +61,7 @@ func (t Trigger) KindWeight(kind int) float64 {
 // timeouts of the program, which are not known: they last for half of the time that is left.
 func (t Trigger) Forms(kind int) []WeightedForm {
 	name := t.Kinds[kind]
-	ends := name == PowerCut || name == sim.FaultCrash.String() || name == gracefulRestart
+	ends := slices.Contains(endingKinds, name)
 	var forms []WeightedForm
 	for length := range uint8(lengths) {
 		lasts := shortest << length

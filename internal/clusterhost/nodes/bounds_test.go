@@ -20,6 +20,7 @@ func TestFaultsKeepTheirReleasedBounds(t *testing.T) {
 		{"the length of a fault", "100ms to 12.8s", rangeOf(shortest, shortest<<(lengths-1))},
 		{"SlowLinks", "1ms to 100ms", rangeOf(slowLinks[:]...)},
 		{"SlowDisks", "1ms to 1s", rangeOf(slowDisks[:]...)},
+		{"BadLookups", "100ms to 10s", rangeOf(slowLookups[:]...)},
 		{"Clocks", "10ms to 30s", rangeOf(wrongClocks[:]...)},
 		{"FailingDisks, of 1000 operations", "1 to 200", rangeOf(failingDisks[:]...)},
 		{"Partitions, of 1000 packets", "20 to 600", rangeOf(lossyLinks[:]...)},

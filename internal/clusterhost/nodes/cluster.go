@@ -3,6 +3,7 @@ package nodes
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -63,6 +64,9 @@ func (c *cluster) add(n *node) error {
 	c.roster.nodes = append(c.roster.nodes, n)
 	c.roster.byAddress[n.Address] = n
 	c.net.Attach(n.Endpoint)
+	if c.net.Realistic {
+		c.publishNames()
+	}
 	if n.isTest() {
 		return nil
 	}
@@ -112,6 +116,7 @@ func (c *cluster) boot(n *node) error {
 	c.lives[n.Name]++
 	n.life, n.diskErrors = c.lives[n.Name], n.failedOperations()
 	c.beginOutput(n)
+	c.shareNames(n, memory)
 	if err := launch(n, p); err != nil {
 		memory.Close()
 		return err
@@ -208,6 +213,7 @@ func (c *cluster) route(n *node) {
 			c.net.NoteSocket(n.Endpoint, f)
 		case to == hostAddress:
 			c.clock.At(f.At+int64(c.net.MinLatency), func() { c.toHost(n, f) })
+		case c.net.Realistic && c.roster.isDead(to) && c.net.Conn(f.Conn) == nil: // A connection retransmits in vain.
 		case receiver != nil && f.Kind == shm.FrameCallers:
 			c.guests.noteCallers(f)
 		case receiver != nil:
@@ -355,10 +361,11 @@ func (c *cluster) clear() {
 	}
 	for _, n := range removed {
 		n.program = control.Request{} // no event that is left starts it again
-		delete(c.roster.byAddress, n.Address)
 		c.free(n)
 	}
-	c.roster.nodes = c.roster.nodes[:1]
+	maps.DeleteFunc(c.roster.byAddress, func(_ uint64, n *node) bool { return !n.isTest() })
+	c.roster.nodes, c.roster.names.aliases = c.roster.nodes[:1], nil
+	c.publishNames()
 	c.disks, c.roster.finished = nodedisk.Options{}, false
 	c.record.continued()
 	c.choices.cleared++

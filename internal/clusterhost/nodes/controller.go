@@ -103,6 +103,8 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return reply, h.c.injector.split(r)
 	case control.Heal:
 		h.c.net.SetPartitions(nil)
+	case control.Realistic, control.BlackHole, control.Vanish, control.SetAddresses, control.SetLookups:
+		return reply, h.c.actOnRealisticNetwork(r)
 	case control.Busiest:
 		if len(h.c.roster.servers()) == 0 {
 			return reply, errors.New("there is no server yet: use Start first")

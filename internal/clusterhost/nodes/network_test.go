@@ -331,3 +331,24 @@ func TestNamesOfNodes(t *testing.T) {
 		require.Equal(t, valid, shm.IsNodeName(name), name)
 	}
 }
+
+func TestRealisticFaultsAreRefusedWithAReason(t *testing.T) {
+	c, _, _ := threeServers(choice.NewSeeded(1))
+	for _, n := range c.roster.nodes {
+		n.process = nil
+	}
+	refused := func(r control.Request, want string) {
+		t.Helper()
+		_, err := c.controller.act(r)
+		require.ErrorContains(t, err, want)
+	}
+	refused(control.Request{Action: control.BlackHole, Node: "a"}, "call UseRealisticNetwork")
+	refused(control.Request{Action: control.Disturb, Faults: []string{"bad lookups"}}, "call UseRealisticNetwork")
+	do(t, c, splitOf("a", control.Links{}))
+	refused(control.Request{Action: control.Realistic}, "before any fault")
+	do(t, c, control.Request{Action: control.Heal})
+	do(t, c, control.Request{Action: control.Realistic})
+	refused(control.Request{Action: control.SetAddresses, Node: "example.com"}, "a name that a node could have")
+	refused(control.Request{Action: control.SetAddresses, Node: "s", Nodes: make([]string, 17)}, "at most 16")
+	refused(control.Request{Action: control.SetLookups, Node: "a", By: -1}, "must take 0 to 1h")
+}

@@ -48,6 +48,10 @@ type node struct {
 	down    bool   // down says that the trace has the end of that process.
 	traffic traffic
 
+	resolver     shm.Resolver    // resolver is what the test has set.
+	lookupFaults []*shm.Resolver // lookupFaults are the episodes in progress.
+	pastLookups  uint64          // pastLookups counts the look-ups of its processes that have ended.
+
 	powerFault *overlay.Fault // powerFault is the episode in which the disk may end the process.
 	latestCut  *overlay.Fault // latestCut is the fault by which the power has failed last.
 	diskErrors uint64         // diskErrors counts those that the disk had before this process.
@@ -204,6 +208,7 @@ func (n *node) exitReply() control.Reply {
 }
 
 func (n *node) closeProcess() {
+	n.pastLookups = n.countLookups()
 	n.process.link.close()
 	n.process.memory.Close()
 	n.process.log.Close()

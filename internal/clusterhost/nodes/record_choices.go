@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -38,6 +39,9 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	label := question.Stream.Label()
 	subject, rest, _ := strings.Cut(label, "/")
 	switch {
+	case question.Kind == choice.Delay && strings.HasSuffix(label, network.TimerLabel):
+		from, to, _ := strings.Cut(subject, ">")
+		return eventtext.Link(from, to), "retransmits at other times"
 	case question.Kind == choice.Delay:
 		from, to, _ := strings.Cut(label, ">")
 		return eventtext.Link(from, to), "is delayed " + r.net.ExtraLatency(answer).Round(time.Microsecond).String()
@@ -85,7 +89,10 @@ func (r *record) drawn(e *episode, label string) {
 }
 
 // momentaryKinds are the kinds of episodes that a trace shows as one event, without an end.
-var momentaryKinds = []string{PowerCut, gracefulRestart, sim.FaultCrash.String(), sim.FaultCut.String()}
+var momentaryKinds = []string{
+	PowerCut, gracefulRestart, sim.FaultCrash.String(), sim.FaultCut.String(), sim.FaultBlackHole.String(),
+	sim.FaultVanish.String(),
+}
 
 // addFaults records the faults when the run has ended: only then it is known where the power has failed.
 func (r *record) addFaults(faults []*overlay.Fault) {

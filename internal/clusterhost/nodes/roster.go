@@ -8,9 +8,10 @@ import (
 
 // roster lists the nodes of a cluster, and has the phase of its test.
 type roster struct {
-	test      *node   // the first node
-	nodes     []*node // in the order in which they were added
-	byAddress map[uint64]*node
+	test      *node            // the first node
+	nodes     []*node          // in the order in which they were added
+	byAddress map[uint64]*node // also by the addresses that they had before they vanished
+	names     nameService
 	finished  bool // whether the test has ended; its process may still run
 	muted     bool // whether reports leave out the traffic of guests, which then get no delays
 }

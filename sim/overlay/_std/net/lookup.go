@@ -6,11 +6,8 @@ import (
 	_ "unsafe"
 )
 
-// memoryKnown returns the addresses of localhost and of nodes, and nil for other names.
+// memoryKnown returns the addresses of localhost, and nil for other names.
 func memoryKnown(network, host string) []IPAddr {
-	if ip := nodeLookup(host); ip != nil && network != "ip6" {
-		return []IPAddr{{IP: ip}}
-	}
 	if !seededInBubble() || !memoryIsLocalhost(host) {
 		return nil
 	}

@@ -6,6 +6,7 @@ package net
 import (
 	"context"
 	shm "internal/goos"
+	"internal/stringslite"
 	"os"
 	"sync"
 	"syscall"
@@ -24,6 +25,9 @@ func seededAddress() uint32
 
 //go:linkname seededHostname runtime.seededHostname
 func seededHostname() string
+
+//go:linkname seededNodeMemory runtime.seededNodeMemory
+func seededNodeMemory() *shm.Node
 
 //go:linkname seededPid runtime.seededPid
 func seededPid() int
@@ -77,22 +81,60 @@ func nodeAddress(ip IP) uint64 {
 // nodeIsOther reports whether an address belongs to another node.
 func nodeIsOther(ip IP) bool { return nodeAddress(ip) != 0 && !memoryIsEthernet(ip) }
 
-// nodeLookup returns the address of the machine with a name, and nil if no node can have the name.
-func nodeLookup(name string) IP {
-	if n := len(name); n > 0 && name[n-1] == '.' {
-		name = name[:n-1]
-	}
+// nodeResolves reports whether a node can have a name.
+func nodeResolves(name string) bool {
+	name = stringslite.TrimSuffix(name, ".")
 	if seededAddress() == 0 || memoryIsLocalhost(name) || !shm.IsNodeName(name) && name != shm.HostName {
-		return nil
+		return false
 	}
-	nodeRemember(name)
-	return nodeIP(shm.AddressOf(name))
+	nodeRemember(name, shm.AddressOf(name))
+	return true
+}
+
+// nodeLookup returns the addresses of such a name. The node's own name and the host need no name server.
+func nodeLookup(ctx context.Context, host string) (found []IPAddr, err error) {
+	name, names := stringslite.TrimSuffix(host, "."), &seededNodeMemory().Names
+	switch {
+	case name == shm.HostName:
+		return []IPAddr{{IP: nodeIP(shm.AddressOf(name))}}, nil
+	case stringsEqualFold(name, seededHostname()):
+		return []IPAddr{{IP: nodeIP(uint64(seededAddress()))}}, nil
+	}
+	resolver := names.Resolver
+	addresses, count := names.Resolve(name)
+	if resolver.Delay > 0 {
+		response := time.NewTimer(time.Duration(resolver.Delay))
+		defer response.Stop()
+		select {
+		case <-response.C:
+		case <-ctx.Done():
+			return nil, newDNSError(mapErr(ctx.Err()), host, "")
+		}
+	}
+	if resolver.Fails {
+		return nil, newDNSError(errServerTemporarilyMisbehaving, host, "")
+	}
+	if count == 1 {
+		nodeRemember(name, addresses[0])
+	}
+	for _, address := range addresses[:count] {
+		found = append(found, IPAddr{IP: nodeIP(address)})
+	}
+	return found, nil
+}
+
+func nodeLookupHost(ctx context.Context, host string) (found []string, err error) {
+	addresses, err := nodeLookup(ctx, host)
+	for _, address := range addresses {
+		found = append(found, address.IP.String())
+	}
+	return found, err
 }
 
 // nodeCanonicalName returns nothing if no node can have the name. No name of a node is an alias.
 func nodeCanonicalName(name string) string {
 	switch {
-	case nodeLookup(name) == nil:
+	case !nodeResolves(name):
 		return ""
 	case name[len(name)-1] == '.':
 		return name
@@ -113,8 +155,8 @@ var nodeNames struct {
 }
 
 //go:norace
-func nodeRemember(name string) {
-	if address := shm.AddressOf(name); nodeNames.count < len(nodeNames.all) && nodeNameOf(address) == "" {
+func nodeRemember(name string, address uint64) {
+	if nodeNames.count < len(nodeNames.all) && nodeNameOf(address) == "" {
 		known := &nodeNames.all[nodeNames.count]
 		known.address, known.size = address, copy(known.name[:], name)
 		nodeNames.count++
@@ -160,7 +202,7 @@ func (c *nodeConnection) forget() {
 func nodeDeliver(f *shm.Frame, data []byte) {
 	switch f.Kind {
 	case shm.FrameDial:
-		nodeRemember(string(data))
+		nodeRemember(string(data), f.Peer)
 		nodeAccept(f)
 		return
 	case shm.FrameDatagram, shm.FrameUnreachable:
@@ -280,20 +322,27 @@ func nodeDial(ctx context.Context, p memoryPlan) (*netFD, error) {
 	}, nil)
 	late := time.NewTimer(nodeDialTime)
 	defer late.Stop()
-	reason := syscall.ECONNREFUSED
 	select {
 	case answer := <-c.answer:
 		if answer == shm.FrameAccepted {
 			return newMemoryConnection(p.network, p.family, client, p.remote, c.in, c.out), nil
 		}
 	case <-late.C:
-		reason = syscall.ETIMEDOUT
+		c.abandonDial()
+		return nil, os.NewSyscallError("connect", syscall.ETIMEDOUT)
 	case <-ctx.Done():
-		c.forget()
+		c.abandonDial()
 		return nil, mapErr(ctx.Err())
 	}
 	c.forget()
-	return nil, os.NewSyscallError("connect", reason)
+	return nil, os.NewSyscallError("connect", syscall.ECONNREFUSED)
+}
+
+func (c *nodeConnection) abandonDial() {
+	c.forget()
+	if seededNodeMemory().Realistic {
+		c.send(shm.FrameReset, 0, nil)
+	}
 }
 
 // nodeReceive takes a datagram, or the reply that one had no receiver.

@@ -206,6 +206,11 @@ func seededAddress() uint32 {
 	return uint32(seededNode.Address)
 }
 
+// seededNodeMemory returns nil in a process that is no node.
+//
+//go:linkname seededNodeMemory
+func seededNodeMemory() *shm.Node { return seededNode }
+
 // seededPid returns what a node takes for the number of its process, and 0 in other processes.
 //
 //go:linkname seededPid

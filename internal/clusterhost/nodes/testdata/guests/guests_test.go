@@ -180,3 +180,21 @@ func TestAGoNodeKnowsItsName(t *testing.T) {
 	})
 	expect(t, n, "db.test. <nil>", "web", "web")
 }
+
+func TestAGuestLooksNamesUpOnARealisticNetwork(t *testing.T) {
+	c := cluster.New(t)
+	c.UseRealisticNetwork()
+	server := peer(c, "server", "listen server 80")
+	server.Vanish()
+	server.Restart()
+	c.SetAddresses("service", "server")
+	c.SetAddresses("gone", "dead")
+	slow := peer(c, "slow", "sleep 1 dial server 80 dial service 80 dial gone 80")
+	slow.SetLookups(2*time.Second, false)
+	failing := peer(c, "failing", "sleep 1 dial server 80")
+	failing.SetLookups(0, true)
+	expect(t, slow, "dial 0 3s", "dial 0 2s", "dial ETIMEDOUT 129s")
+	if got := failing.Output(); got != "dial EAGAIN 1s\n" && got != "dial ENOENT 1s\n" { // libc may set errno
+		t.Error(got)
+	}
+}

@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+// These kinds need UseRealisticNetwork.
+const (
+	// BlackHoles does what Cluster.BlackHole does. The connections stay dead after Calm.
+	BlackHoles Fault = "black hole"
+	// VanishingHosts does what Node.Vanish does, and restarts the node.
+	VanishingHosts Fault = "vanishing host"
+	// BadLookups makes the look-ups of a node take 100 ms to 10 s, fail, or return 1 to 4 dead addresses first.
+	BadLookups Fault = "bad lookups"
+)
+
+// UseRealisticNetwork makes TCP retransmit as on Linux: it waits twice as long after each loss. What a partition has
+// dropped then arrives with the next retransmission, so a connection can stall twice as long as its link, or longer. By
+// default, it arrives 200 ms after the partition. Call it right after New.
+func (c *Cluster) UseRealisticNetwork() {
+	c.t.Helper()
+	c.do(control.Request{Action: control.Realistic})
+}
+
+// BlackHole makes the present connections between a node and its peers drop everything for good, as when a firewall has
+// forgotten them. Neither side is notified, and new connections work. Without peers, it hits all connections of the
+// node, also those of the test. It needs UseRealisticNetwork.
+func (c *Cluster) BlackHole(n *Node, peers ...*Node) {
+	c.t.Helper()
+	n.do(control.Request{Action: control.BlackHole, Nodes: namesOf(peers)})
+}
+
+// SetAddresses makes a name resolve to the addresses of up to 16 nodes, in this order. An entry that names no node is a
+// dead address, at which nothing responds. Without entries, the name leads only to its own node again. The name must be
+// one that Add accepts. It needs UseRealisticNetwork.
+func (c *Cluster) SetAddresses(name string, nodes ...string) {
+	c.t.Helper()
+	c.do(control.Request{Action: control.SetAddresses, Node: name, Nodes: nodes})
+}
+
+// Vanish is PowerOff for a machine that is replaced, as a pod is. Nothing responds at its address any more, and its
+// name resolves to a new one, at which Restart starts it with its disk. It needs UseRealisticNetwork.
+func (n *Node) Vanish() { n.c.t.Helper(); n.do(control.Request{Action: control.Vanish}) }
+
+// SetLookups makes the machine's look-ups of other names than its own take some time, up to an hour, and then succeed
+// or fail with a temporary error. It needs UseRealisticNetwork.
+func (n *Node) SetLookups(take time.Duration, fail bool) {
+	n.c.t.Helper()
+	n.do(control.Request{Action: control.SetLookups, By: take, Fails: fail})
+}
