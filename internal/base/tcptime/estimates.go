@@ -38,18 +38,19 @@ func (h *history) fade() { h.lateBy -= h.lateBy / 8 }
 func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estimates {
 	const initialWindow, minWindow = 10, 2
 	shortest, longest := FirstTimeout(roundTrip)
+	recovery := draw(4)
 	e := estimates{
 		timeout:        Between(shortest, longest, draw),
-		probeTimeout:   2 * Between(roundTrip, roundTrip+roundTrip/8+delayedAck, draw),
+		probeTimeout:   2 * spread(roundTrip, roundTrip+roundTrip/8+delayedAck, 8, draw),
 		window:         initialWindow,
-		collapses:      draw(2) == 0,
-		recoversSlowly: draw(2) == 1,
+		collapses:      recovery&1 == 0,
+		recoversSlowly: recovery&2 != 0,
 	}
 	if h.hadLoss {
 		e.window -= draw(initialWindow - minWindow + 1)
 	}
 	if h.lateBy > minTimeout && draw(2) == 1 {
-		late := Between(0, h.lateBy, draw)
+		late := spread(0, h.lateBy, 16, draw)
 		e.timeout, e.probeTimeout = min(e.timeout+late*3/2, maxTimeout), e.probeTimeout+late/4
 	}
 	return e
@@ -57,6 +58,9 @@ func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estima
 
 // Between draws a time within a range. draw returns a number below n, and 0 selects the shortest time.
 func Between(shortest, longest time.Duration, draw func(n int) int) time.Duration {
-	const levels = 32
-	return shortest + (longest-shortest)*time.Duration(draw(levels))/(levels-1)
+	return spread(shortest, longest, 32, draw)
+}
+
+func spread(shortest, longest time.Duration, levels int, draw func(n int) int) time.Duration {
+	return shortest + (longest-shortest)*time.Duration(draw(levels))/time.Duration(levels-1)
 }

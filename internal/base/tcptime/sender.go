@@ -150,8 +150,8 @@ func (s *Sender[T]) expectAcknowledgement(after time.Duration) {
 	if packet == 0 {
 		return
 	}
-	if s.delivered == 0 && s.state != backingOff { // The gap may be reordering, so the sender waits a little.
-		after += Between(0, s.roundTrip()/4+delayedAck, s.Path.Draw)
+	if s.delivered == 0 && s.state != backingOff { // The sender may wait for more evidence of a gap.
+		after += spread(0, s.roundTrip()+delayedAck, 5, s.Path.Draw)
 	}
 	s.Path.After(after, func() { s.acknowledge(upTo-s.acknowledged, packet) })
 }
