@@ -21,6 +21,7 @@ var servers = []string{"a", "b", "c"}
 // Three clients write and read at the same time. `windtunnel test ./examples/keyvalue` runs it.
 func TestTheStoreIsLinearizable(t *testing.T) {
 	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	for _, name := range servers {
 		c.Start(name, ".", "-servers=http://a:8080,http://b:8080,http://c:8080", "-data=/var/lib/keyvalue")
 	}

@@ -37,6 +37,7 @@ func addReplicatedNote(ctx context.Context, client *redis.Client, id int) error 
 
 func writeDuringFailover(t *testing.T, add func(context.Context, *redis.Client, int) error) {
 	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	primary := c.Redis("r1")
 	c.RedisReplica("r2", primary)
 	sentinels := c.Sentinels(primary, "s1", "s2", "s3")

@@ -17,6 +17,7 @@ func TestFixedStaleRead(t *testing.T) {
 
 func readYourWrites(t *testing.T, options ...cluster.PostgresOption) {
 	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	primary := c.Postgres("db1", options...)
 	standby := c.Postgres("db2", cluster.StandbyOf(primary))
 	writer, reader := connect(t, primary), connect(t, standby)
@@ -40,6 +41,7 @@ func TestFixedPromotion(t *testing.T) { failOver(t, notesTable, synchronous) }
 
 func failOver(t *testing.T, options ...cluster.PostgresOption) {
 	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	primary := c.Postgres("db1", options...)
 	standby := c.Postgres("db2", cluster.StandbyOf(primary))
 	confirmed := write(t, 6, 50*time.Millisecond, func() { c.Disturb(cluster.Partitions) }, connect(t, primary).add)

@@ -31,6 +31,7 @@ func startServers(c *cluster.Cluster, args ...string) (nodes []*cluster.Node) {
 // appendAndRead appends entries while machines lose their power and are cut off. At the end, all lose it at once.
 func appendAndRead(t *testing.T, args ...string) {
 	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	nodes := startServers(c, args...)
 	askLeader(t, http.MethodGet, "")
 	c.Disturb(cluster.PowerCuts, cluster.Partitions)

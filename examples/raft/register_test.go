@@ -19,6 +19,7 @@ func TestReadsByLeaderFlag(t *testing.T) { checkRegister(t, "-reads=flag") }
 // checkRegister takes the last entry of the list for the value of a register.
 func checkRegister(t *testing.T, reads string) {
 	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	c.CheckRegister(cluster.Register{
 		Servers: startServers(c, reads),
 		Faults:  []cluster.Fault{cluster.Partitions},

@@ -22,7 +22,7 @@ type Links struct {
 	// OneWay affects only the packets that From sends to To. No new connection is made in either direction.
 	OneWay bool
 	// Loss is how many of a thousand packets are lost, up to 999; 0 means that none passes. TCP sends a lost packet
-	// again after 200 ms, and loses it at most three times.
+	// again after 200 ms, and loses it at most three times; but see UseRealisticNetwork.
 	Loss int
 }
 

@@ -91,8 +91,16 @@ func (s *socket) fallSilent(now int64) {
 // Conn returns the connection with a number, or nil if it has ended.
 func (nw *Network) Conn(id uint64) *Conn { return nw.conns[id] }
 
-// Forget removes a connection without notifying its ends.
-func (nw *Network) Forget(id uint64) { delete(nw.conns, id) }
+// Forget removes a connection whose socket on a node has ended, and notifies nobody. On a realistic network the peer
+// keeps its timeouts, because the notice may never arrive.
+func (nw *Network) Forget(id uint64, n *Endpoint) {
+	if conn := nw.conns[id]; conn != nil && nw.Realistic {
+		own, _ := conn.ends(n)
+		nw.abandon(conn, own)
+	} else {
+		delete(nw.conns, id)
+	}
+}
 
 // follow keeps the list of connections when a frame is sent.
 func (nw *Network) follow(from, to *Endpoint, f Frame) {
@@ -253,7 +261,8 @@ func (nw *Network) AwaitsTimeout(n *Endpoint) bool {
 // ConnsOf returns the connections of which a node has a socket, in their order.
 func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
 	for _, id := range slices.Sorted(maps.Keys(nw.conns)) {
-		if own, _ := nw.conns[id].ends(n); own.node == n && !own.gone {
+		own, peer := nw.conns[id].ends(n)
+		if own.node == n && !own.gone && !nw.findStream(id, peer.node).isDialing() {
 			conns = append(conns, nw.conns[id])
 		}
 	}
@@ -264,11 +273,7 @@ func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
 func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
 	for _, conn := range nw.ConnsOf(n) {
 		own, peer := conn.ends(n)
-		if nw.Realistic { // The frame may never arrive, so the peer keeps its timeouts.
-			nw.abandon(conn, own)
-		} else {
-			delete(nw.conns, conn.id)
-		}
+		nw.Forget(conn.id, n)
 		f := Frame{Kind: shm.FrameEnd, At: nw.Clock.Now, Conn: conn.id, Peer: n.Address}
 		if own.unread {
 			f.Kind = shm.FrameReset
@@ -287,7 +292,7 @@ func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
 func (nw *Network) PowerOff(n *Endpoint) {
 	n.Off = true
 	for _, s := range nw.streamsOf(n) {
-		s.abort()
+		s.losePower()
 	}
 	for _, conn := range nw.ConnsOf(n) {
 		own, _ := conn.ends(n)

@@ -19,6 +19,7 @@ type stream struct {
 	reverse  *stream
 	sender   tcptime.Sender[Frame]
 
+	dial       *Frame  // its SYN, until the response is on its way
 	handshake  []Frame // a SYN or its response that was lost, and the frames that wait behind it
 	blackHoled bool
 	aborted    bool // The socket is gone, and its machine responds with resets.
@@ -66,6 +67,7 @@ func (nw *Network) sendOnStream(from, to *Endpoint, f Frame) {
 		s = nw.addStreams(f.Conn, from, to)
 	}
 	if f.Kind == shm.FrameDial {
+		s.dial = new(f)
 		nw.follow(from, to, f)
 	}
 	s.send(f)
@@ -74,9 +76,8 @@ func (nw *Network) sendOnStream(from, to *Endpoint, f Frame) {
 
 func (s *stream) send(f Frame) {
 	switch {
-	case len(s.handshake) > 0 && s.handshake[0].Kind == shm.FrameDial: // Only its end can follow an unanswered dial.
+	case s.isDialing(): // Only its end can follow an unanswered dial.
 		s.abort()
-		s.nw.Forget(s.conn)
 	case f.Kind == shm.FrameReset: // It is never retransmitted.
 		s.abort()
 		if s.Carries() {
@@ -103,7 +104,7 @@ func (s *stream) shakeHands(retransmissions int) {
 	case s.Now()-time.Duration(frames[0].At) >= maxConnectTime:
 		s.giveUp()
 	case s.carries(frames[0]):
-		s.handshake = nil
+		s.handshake, s.reverse.dial = nil, nil
 		s.Deliver(frames[0])
 		for _, f := range frames[1:] {
 			s.send(f)
@@ -111,6 +112,21 @@ func (s *stream) shakeHands(retransmissions int) {
 	default:
 		shortest, longest := tcptime.ConnectBackoff(retransmissions)
 		s.After(tcptime.Between(shortest, longest, s.Draw), func() { s.shakeHands(retransmissions + 1) })
+	}
+}
+
+// isDialing reports whether the stream, which may be nil, has a SYN of which its peer does not know.
+func (s *stream) isDialing() bool { return s != nil && s.dial != nil && len(s.handshake) > 0 }
+
+// losePower ends the socket of the sender. A peer that has had no response to its SYN sends that again.
+func (s *stream) losePower() {
+	switch peer := s.reverse; {
+	case peer.dial == nil:
+		s.abort()
+	case !peer.isDialing():
+		s.from.Pending = slices.DeleteFunc(s.from.Pending, func(f Frame) bool { return f.Conn == s.conn })
+		s.handshake, peer.handshake = nil, []Frame{*peer.dial}
+		peer.shakeHands(0)
 	}
 }
 
@@ -142,7 +158,10 @@ func (s *stream) abort() {
 		f.At = max(f.At, int64(s.Now()))
 		s.nw.OnDrop(f, "its connection has ended")
 	}
-	s.handshake, s.aborted = nil, true
+	if s.isDialing() {
+		delete(s.nw.conns, s.conn)
+	}
+	s.dial, s.handshake, s.aborted = nil, nil, true
 	if conn := s.nw.conns[s.conn]; conn != nil {
 		own, _ := conn.ends(s.from)
 		s.nw.abandon(conn, own)
@@ -203,9 +222,9 @@ func (s *stream) Deliver(f Frame) {
 	switch {
 	case f.Kind == shm.FrameReset, f.Kind == shm.FrameRefused:
 		s.reverse.abort()
-		s.nw.Forget(s.conn)
+		delete(s.nw.conns, s.conn)
 	case f.Kind == shm.FrameEnd && s.isOrphan():
-		s.nw.Forget(s.conn)
+		delete(s.nw.conns, s.conn)
 	case f.Kind == shm.FrameEnd:
 		s.nw.follow(s.from, s.to, f)
 	}

@@ -62,6 +62,6 @@ func (f MachineFault) IsThreadDelay() bool { return f.Kind == nodes.DelayedThrea
 // HasDisksToKeep reports whether a node has lost power whose disk is worth keeping; see nodes.Run.Keep.
 func (a Narrative) HasDisksToKeep() bool {
 	return slices.ContainsFunc(a.Machines, func(f MachineFault) bool {
-		return f.Kind == nodes.PowerCut && !f.onDatabase
+		return (f.Kind == nodes.PowerCut || len(f.Lost) > 0) && !f.onDatabase
 	})
 }

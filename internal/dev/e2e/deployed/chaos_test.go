@@ -62,7 +62,8 @@ func playChaos(t *testing.T, gates int) {
 		}
 	}
 	c.Disturb(cluster.PowerCuts, cluster.Crashes, cluster.Pauses, cluster.Partitions, cluster.Cuts, cluster.SlowLinks,
-		cluster.SlowDisks, cluster.Clocks, cluster.LostReplies, cluster.StalledReplies, cluster.PausedReaders)
+		cluster.SlowDisks, cluster.Clocks, cluster.LostReplies, cluster.StalledReplies, cluster.PausedReaders,
+		cluster.BlackHoles, cluster.VanishingHosts, cluster.BadLookups)
 	time.Sleep(lasts)
 	c.Calm()
 	clients.Wait()

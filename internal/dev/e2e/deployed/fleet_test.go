@@ -34,8 +34,10 @@ type fleet struct {
 }
 
 func newFleet(t *testing.T) *fleet {
+	c := cluster.New(t)
+	c.UseRealisticNetwork()
 	return &fleet{
-		Cluster: cluster.New(t), t: t, target: newTarget(t), programs: map[string]string{},
+		Cluster: c, t: t, target: newTarget(t), programs: map[string]string{},
 		nodes: map[string]*cluster.Node{}, args: map[string][]string{}, managers: map[string][]string{},
 	}
 }

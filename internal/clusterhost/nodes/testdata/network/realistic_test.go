@@ -191,3 +191,16 @@ func TestRealisticFaultsAreDrawn(t *testing.T) {
 		})
 	}
 }
+
+func TestRealisticDialsOutlastARestart(t *testing.T) {
+	c, n := realistic(t)
+	for _, end := range []func(){n.Kill, n.PowerOff} {
+		c.Partition(n)
+		time.AfterFunc(time.Second, func() { end(); n.Restart(); time.Sleep(time.Second / 2); c.Heal() })
+		takes(t, nil, 2, 3, dials("a"))
+	}
+	c.Latency(100*time.Millisecond, 100*time.Millisecond)
+	go func() { n.PowerOff(); n.Restart() }()
+	time.Sleep(250 * time.Millisecond) // The power fails while the SYN is on its way.
+	takes(t, nil, 1, 2, dials("a"))
+}

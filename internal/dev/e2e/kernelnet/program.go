@@ -1,0 +1,96 @@
+package kernelnet
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"os"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/transport"
+)
+
+// Log is what one side has seen.
+type Log struct {
+	Refused []int                 // its messages for which Send has failed
+	Arrived map[int]time.Duration // the messages of its peer, by number
+	Delay   time.Duration         // the longest by which it has overslept
+}
+
+// Fate is what has become of a message.
+type Fate string
+
+// The fates.
+const (
+	Arrived Fate = "arrives"
+	Refused Fate = "is refused" // Its sender has no connection.
+	Lost    Fate = "is lost"
+)
+
+// Program is one side of a run.
+type Program struct {
+	Schedule
+	Side       Side
+	ServerHost string
+	Start      time.Time // by the wall clock
+}
+
+// Run returns when the schedule ends.
+func (p Program) Run(env core.Env) (log Log, err error) {
+	const port = ":7000"
+	start := env.Now().Add(p.Start.Sub(env.Wall()))
+	sleepUntil := func(at time.Duration) {
+		_ = env.Sleep(env.Context(), at-env.Now().Sub(start)) // Nothing stops the node.
+		log.Delay = max(log.Delay, env.Now().Sub(start)-at)
+	}
+	sleepUntil(p.Listens[p.Side])
+	endpoint, err := env.Listen("tcp", port)
+	if err != nil {
+		return log, err
+	}
+	sleepUntil(p.Listens[p.Side]) // This measures how late the checks of the endpoint have begun.
+	log.Arrived = map[int]time.Duration{}
+	running, stop := env.WithTimeout(env.Context(), p.Ends-p.Listens[p.Side])
+	defer stop()
+	received := env.NewSignal()
+	env.Go("receiver", func() {
+		defer received.Notify()
+		for {
+			_, m, err := endpoint.Recv(running)
+			if err != nil {
+				return
+			}
+			log.Arrived[int(binary.BigEndian.Uint16(m.Body))] = env.Now().Sub(start)
+		}
+	})
+	peer := core.Address([...]string{Client: p.ServerHost + port, Server: Client.String()}[p.Side])
+	for n := range p.Messages[p.Side] {
+		sleepUntil(p.Begins[p.Side] + time.Duration(n)*p.Interval[p.Side])
+		ctx, cancel := env.WithTimeout(running, p.Interval[p.Side]/2)
+		if endpoint.Send(ctx, peer, core.Message{Body: binary.BigEndian.AppendUint16(nil, uint16(n))}) != nil {
+			log.Refused = append(log.Refused, n)
+		}
+		cancel()
+	}
+	err = received.Wait(env.Context(), core.Forever)
+	return log, err
+}
+
+// RunOnTransport takes a Program as JSON, runs it on a real node, and prints its Log as JSON.
+func RunOnTransport(encoded string) error {
+	var p Program
+	if err := json.Unmarshal([]byte(encoded), &p); err != nil {
+		return err
+	}
+	config := transport.Config{Name: p.Side.String(), KeepAlive: p.KeepAlive, HandshakeTimeout: p.KeepAlive}
+	node, err := transport.New(config)
+	if err != nil {
+		return err
+	}
+	defer node.Kill()
+	log, err := p.Run(node.Env())
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(log)
+}
