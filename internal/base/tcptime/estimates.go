@@ -6,6 +6,7 @@ import "time"
 type estimates struct {
 	timeout        time.Duration // before the first retransmission
 	probeTimeout   time.Duration // before a tail loss probe
+	slack          time.Duration // by which its timer is late, so that new data can still restart it
 	window         int           // the congestion window, in segments
 	collapses      bool          // whether all segments fit into one retransmission
 	recoversSlowly bool          // whether new data waits until a gap is filled
@@ -38,13 +39,16 @@ func (h *history) fade() { h.lateBy -= h.lateBy / 8 }
 func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estimates {
 	const initialWindow, minWindow = 10, 2
 	shortest, longest := FirstTimeout(roundTrip)
-	recovery := draw(4)
+	variant := draw(8)
 	e := estimates{
 		timeout:        Between(shortest, longest, draw),
-		probeTimeout:   2 * spread(roundTrip, roundTrip+roundTrip/8+delayedAck, 8, draw),
+		probeTimeout:   2 * spread(roundTrip, roundTrip+roundTrip/8+delayedAck, 7, draw),
 		window:         initialWindow,
-		collapses:      recovery&1 == 0,
-		recoversSlowly: recovery&2 != 0,
+		collapses:      variant&1 == 0,
+		recoversSlowly: variant&2 != 0,
+	}
+	if variant&4 != 0 {
+		e.slack = e.timeout / 8
 	}
 	if h.hadLoss {
 		e.window -= draw(initialWindow - minWindow + 1)

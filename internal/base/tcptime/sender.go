@@ -191,7 +191,7 @@ func (s *Sender[T]) scheduleProbe() {
 		wait += minTimeout
 	}
 	if left := s.timeLeft(); left > 0 {
-		wait = min(wait, left)
+		wait = min(wait, left+s.estimates.slack)
 	}
 	s.setTimer(wait, s.probe)
 }
