@@ -72,7 +72,7 @@ func (c *cluster) publishNames() {
 func (c *cluster) shareNames(n *node, m memory) {
 	names, records := &m.Value.Names, c.roster.nameRecords()
 	if len(records) > shm.MaxNameRecords {
-		c.outcome.fail(fmt.Errorf("all names have %d addresses, must have at most %d", len(records), shm.MaxNameRecords))
+		c.outcome.fail(fmt.Errorf("all names have %d addresses; the limit is %d", len(records), shm.MaxNameRecords))
 	}
 	m.Value.Realistic = c.net.Realistic
 	names.Resolver, names.Count = n.resolver, copy(names.Records[:], records)

@@ -127,9 +127,11 @@ func toolRules() []importRule {
 			tests: []string{"testing", "pgregory.net/rapid"},
 			why:   "a scenario's body also runs in the command, where there is no test",
 		}, {
-			of:   []string{"internal/clusterhost/network", "internal/clusterhost/eventqueue"},
-			only: []string{"internal/clusterhost/eventqueue", "internal/abi/shm", "internal/base/tcptime", "sim/choice"},
-			why:  "the network of a cluster knows no processes, disks or databases",
+			of: []string{"internal/clusterhost/network", "internal/clusterhost/eventqueue"},
+			only: []string{
+				"internal/clusterhost/eventqueue", "internal/abi/shm", "internal/base/tcptime", "sim/choice",
+			},
+			why: "the network of a cluster knows no processes, disks or databases",
 		}, {
 			of: []string{"internal/clusterhost/guest"}, never: []string{"internal/db/..."},
 			tests: []string{"internal/db/..."}, why: "it only runs a process; package servers knows the databases",

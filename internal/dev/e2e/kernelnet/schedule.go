@@ -46,13 +46,14 @@ func Generate(seed uint64, keepAlive time.Duration) Schedule {
 		return (a + time.Duration(random.Int64N(int64(b-a)))).Round(ms)
 	}
 	latencies := []time.Duration{ms / 4, 2 * ms, 10 * ms, 30 * ms, 75 * ms, 150 * ms}
+	directions := [][2]bool{{true, true}, {true, true}, {true, false}, {false, true}}
 	s := Schedule{KeepAlive: keepAlive, Latency: latencies[random.IntN(len(latencies))]}
 	at := between(2*time.Second, 3*time.Second)
 	if random.IntN(8) == 0 {
 		at = 0 // The first dial meets the outage.
 	}
 	for faults := 1 + random.IntN(3); faults > 0 && at < 2*keepAlive+3*time.Second; faults-- {
-		o := Outage{From: at, Drops: [][2]bool{{true, true}, {true, true}, {true, false}, {false, true}}[random.IntN(4)]}
+		o := Outage{From: at, Drops: directions[random.IntN(len(directions))]}
 		switch kind := random.IntN(8); {
 		case kind == 0 && s.ForgetsAt == 0 && at > 0:
 			s.ForgetsAt = at

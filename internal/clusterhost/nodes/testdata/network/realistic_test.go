@@ -84,7 +84,7 @@ func TestRealisticConnectionsStallAndBreak(t *testing.T) {
 			l.peer.PowerOff()
 			time.AfterFunc(10*time.Second, func() { l.peer.Restart() })
 		}, "x", syscall.ECONNRESET, 12.8, 18},
-		{"idle and rebooted", plain, func(l link) { l.peer.PowerOff(); l.peer.Restart() }, "", syscall.ECONNRESET, 14, 16},
+		{"idle reboot", plain, func(l link) { l.peer.PowerOff(); l.peer.Restart() }, "", syscall.ECONNRESET, 14, 16},
 		{"vanished", plain, func(l link) { l.peer.Vanish(); l.peer.Restart() }, "x", syscall.ETIMEDOUT, 924, 925},
 	} {
 		t.Run(row.name, func(t *testing.T) {
