@@ -60,7 +60,7 @@ func (t goTest) reached() []bool { return t.engine.Reached() }
 
 func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
 	result, err := t.engine.Replay(kept, nil)
-	a := Answer{Problem: err}
+	a := Answer{Problem: err, Account: result.Other}
 	for _, f := range result.Findings {
 		a.add(failureOf(f), t.isWanted(f), 0, "")
 	}
@@ -140,6 +140,8 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 		a.add(failureOf(f), isWanted(f), f.Times, f.File)
 	}
 	for _, test := range result.Tests {
+		a.Account.Started -= test.Orders.Passed // Only random runs add to the confidence.
+		a.Account.Passed -= test.Orders.Passed
 		if test.Orders.Suffice() {
 			a.Orders = test.Orders.Count
 		}

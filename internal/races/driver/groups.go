@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
@@ -43,6 +44,7 @@ func (t *groupTest) runGroups() {
 		err = r.runCluster()
 	}
 	if err != nil {
+		records.Unreusable.Send(t.test.Name(), "")
 		t.test.Fatal(err)
 	}
 }
@@ -141,12 +143,15 @@ func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
 	}
 	v, err := r.serial.Compare(run)
 	if err == nil {
-		v, err = r.revise(v, r.serial)
+		v, err = r.revise(run, v, r.serial)
 	}
 	if err != nil {
 		return control.Judgement{}, err
 	}
-	j := r.judgementOf(v, r.serial.RandomPlaces())
+	j, _ := r.judgementOf(v)
+	j.Random = slices.DeleteFunc(r.serial.RandomPlaces(), func(place string) bool {
+		return place == equivalence.ResponsePlace && !r.spec.Settings.Responses
+	})
 	j.StoresTime = run.StoresTime()
 	return j, nil
 }
