@@ -10,7 +10,7 @@ import (
 )
 
 // Conn is a connection between two nodes. The host has the part of TCP that is about a peer that does not respond:
-// no probes or retransmissions are simulated, only the moment at which they would end the connection.
+// no keep-alive probes are simulated, only the moment at which they or the retransmissions would end the connection.
 type Conn struct {
 	id      uint64
 	sockets [2]socket // sockets are those of the client and the server.
@@ -91,8 +91,16 @@ func (s *socket) fallSilent(now int64) {
 // Conn returns the connection with a number, or nil if it has ended.
 func (nw *Network) Conn(id uint64) *Conn { return nw.conns[id] }
 
-// Forget removes a connection without notifying its ends.
-func (nw *Network) Forget(id uint64) { delete(nw.conns, id) }
+// Forget removes a connection whose socket on a node has ended, and notifies nobody. On a realistic network the peer
+// keeps its timeouts, because the notice may never arrive.
+func (nw *Network) Forget(id uint64, n *Endpoint) {
+	if conn := nw.conns[id]; conn != nil && nw.Realistic {
+		own, _ := conn.ends(n)
+		nw.abandon(conn, own)
+	} else {
+		delete(nw.conns, id)
+	}
+}
 
 // follow keeps the list of connections when a frame is sent.
 func (nw *Network) follow(from, to *Endpoint, f Frame) {
@@ -129,6 +137,11 @@ func (nw *Network) delivered(to *Endpoint, f Frame) {
 func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
 	for ends, w := range nw.wires {
 		if ends[1] == test && len(w.held) > 0 { // also a reset, whose connection is no longer listed
+			return true
+		}
+	}
+	for _, s := range nw.streamsOf(test) {
+		if !s.aborted && (s.blackHoled || s.isBusy() || s.reverse.isBusy()) {
 			return true
 		}
 	}
@@ -191,17 +204,22 @@ func (nw *Network) stopTimer(s *socket) {
 // nextBreak returns when a socket finds its connection broken, and by which frame. It notes if the peer is silent.
 func (nw *Network) nextBreak(conn *Conn, s *socket) (at int64, kind uint64) {
 	_, peer := conn.ends(s.node)
+	out := nw.findStream(conn.id, s.node)
+	if out != nil {
+		s.unacked = out.unackedSince()
+	}
 	switch {
 	case s.gone:
 		return eventqueue.Never, 0
-	case peer.node.Off || nw.Separated(s.node, peer.node) || nw.Separated(peer.node, s.node):
+	case out != nil && (out.blackHoled || s.unacked != 0),
+		peer.node.Off || nw.Separated(s.node, peer.node) || nw.Separated(peer.node, s.node):
 		if s.silent == 0 {
 			s.fallSilent(nw.Clock.Now)
 		}
 		return s.timeout(), shm.FrameTimedOut
 	}
 	s.silent, s.unacked = 0, 0
-	if peer.gone { // its machine resets the next probe
+	if peer.gone && !nw.findStream(conn.id, peer.node).isBusy() { // its machine resets the next probe
 		return s.nextProbe(nw.Clock.Now), shm.FrameReset
 	}
 	return eventqueue.Never, 0
@@ -218,6 +236,9 @@ func (nw *Network) expire(conn *Conn, s *socket) {
 		nw.Arrive(s.node, Frame{Kind: kind, At: nw.Clock.Now, Conn: conn.id, Peer: peer.node.Address})
 		if w := nw.wires[[2]*Endpoint{s.node, peer.node}]; w != nil { // it sends nothing again
 			w.held = slices.DeleteFunc(w.held, func(f Frame) bool { return f.Conn == conn.id })
+		}
+		if out := nw.findStream(conn.id, s.node); out != nil {
+			out.abort()
 		}
 		nw.abandon(conn, s)
 	}
@@ -240,7 +261,8 @@ func (nw *Network) AwaitsTimeout(n *Endpoint) bool {
 // ConnsOf returns the connections of which a node has a socket, in their order.
 func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
 	for _, id := range slices.Sorted(maps.Keys(nw.conns)) {
-		if own, _ := nw.conns[id].ends(n); own.node == n && !own.gone {
+		own, peer := nw.conns[id].ends(n)
+		if own.node == n && !own.gone && !nw.findStream(id, peer.node).isDialing() {
 			conns = append(conns, nw.conns[id])
 		}
 	}
@@ -251,7 +273,7 @@ func (nw *Network) ConnsOf(n *Endpoint) (conns []*Conn) {
 func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
 	for _, conn := range nw.ConnsOf(n) {
 		own, peer := conn.ends(n)
-		delete(nw.conns, conn.id)
+		nw.Forget(conn.id, n)
 		f := Frame{Kind: shm.FrameEnd, At: nw.Clock.Now, Conn: conn.id, Peer: n.Address}
 		if own.unread {
 			f.Kind = shm.FrameReset
@@ -269,6 +291,9 @@ func (nw *Network) CloseAll(n *Endpoint, send func(to *Endpoint, f Frame)) {
 // PowerOff turns a machine off, and ends its sockets. Their peers notice it by their timeouts, or never.
 func (nw *Network) PowerOff(n *Endpoint) {
 	n.Off = true
+	for _, s := range nw.streamsOf(n) {
+		s.losePower()
+	}
 	for _, conn := range nw.ConnsOf(n) {
 		own, _ := conn.ends(n)
 		nw.abandon(conn, own)
@@ -281,6 +306,7 @@ func (nw *Network) Cut(n *Endpoint) int {
 	conns := slices.DeleteFunc(nw.ConnsOf(n), (*Conn).isHalfOpen)
 	for _, conn := range conns {
 		delete(nw.conns, conn.id)
+		delete(nw.streams, conn.id)
 		nw.ResetEnd(conn, n)
 		nw.ResetEnd(conn, conn.Peer(n))
 	}
