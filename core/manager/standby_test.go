@@ -169,3 +169,12 @@ func TestTheLoadOfWorkersThatHaveCertainlyEndedContinuesAtOnce(t *testing.T) {
 		require.Equal(r, uint64(2), s.nexts[0].Incarnation)
 	})
 }
+
+func TestADispatchOfARestartedGateWaitsForItsHello(t *testing.T) {
+	playAll(t, stage{}, func(r *check.Run, s *stage) {
+		in := dispatchOf("j", 1, 5)
+		in.GateBoot, in.Manager = 4, 1
+		_, err := call[protocol.Split](s, protocol.MethodDispatch, in)
+		require.ErrorIs(r, err, rpc.Busy)
+	})
+}

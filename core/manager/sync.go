@@ -75,9 +75,9 @@ func (m *Manager) stale(j *job, token uint64) error {
 
 // checkReceiver refuses a request that was meant for the manager of another incarnation, and was delayed on its way.
 // Its sender, possibly a gate that no longer leads, does not know what has happened since; or this manager does not
-// know its new incarnation yet.
+// know its new incarnation yet. A gate without a ledger numbers them anew after a restart.
 func (m *Manager) checkReceiver(gateBoot, incarnation uint64) error {
-	if incarnation == 0 || incarnation == m.incarnation {
+	if incarnation == 0 || incarnation == m.incarnation && gateBoot == m.gateBoot {
 		return nil
 	}
 	m.counters.staleRefused.Add(1)
