@@ -101,7 +101,7 @@ func (e *refusedError) Is(target error) bool {
 }
 
 var (
-	errNoTLS   = errors.New("the node there ended the TLS handshake: it may run without a certificate, or be full")
+	errNoTLS   = errors.New("the peer ended the TLS handshake without a TLS response: see its log")
 	errExpired = errors.New("the certificate of the peer has ended")
 	errServed  = errors.New("another protocol was served") // not a failure
 )

@@ -85,7 +85,7 @@ func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 		},
 		"without a certificate at the other side": {
 			secured(t, "a"), nil,
-			"the node there ended the TLS handshake: it may run without a certificate, or be full",
+			"the peer ended the TLS handshake without a TLS response: see its log",
 			"the peer speaks TLS",
 		},
 	} {
