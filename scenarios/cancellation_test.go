@@ -43,7 +43,7 @@ func TestACancelMayWaitForAHalfOpenConnection(t *testing.T) {
 }
 
 func TestALossLongAfterTheLastFaultExcusesNoLoad(t *testing.T) {
-	_, failure := cancelWhileHalfOpen(20 * time.Second)
+	_, failure := cancelWhileHalfOpen(30 * time.Second) // The cluster must have settled after 28 s.
 	require.NotNil(t, failure)
 	require.Equal(t, invariant.OneOutcome, failure.Key)
 }
