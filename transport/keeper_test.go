@@ -173,7 +173,7 @@ func TestAVanishedPeerIsFoundAtItsNewAddress(t *testing.T) {
 
 func TestAPausedPeerKeepsItsConnection(t *testing.T) {
 	onFakeNetwork(t, func(t *testing.T, n *fakeNetwork) {
-		n.inject(faults{pausedUntil: time.Now().Add(18 * time.Second)})
+		n.inject(faults{pausedUntil: time.Now().Add(18 * time.Second), resolved: []string{"a:1"}})
 		time.Sleep(time.Minute)
 		require.EqualValues(t, 1, n.client.node.Counters().Dials)
 		require.Zero(t, n.client.node.Counters().ConnectionsLost)
