@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -209,4 +210,26 @@ func TestRecordsOfRevision2AreRead(t *testing.T) {
 	last, err := previousSingle(sample + "/shard")
 	require.NoError(t, err)
 	require.Len(t, last.Findings, 3)
+}
+
+// The sample has the record of a shard with a run in doubt, and the record of its merge.
+func TestRecordsOfRevision5KeepTheirAccounts(t *testing.T) {
+	want := account.Account{Started: 95999, Passed: 95999}.Plus(account.OfAside(account.NotRepeated, 1))
+	want.AddGap("races on plain variables", "--race")
+	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision5")
+	if need.Record() != "" {
+		r := sampleRecord(1, 0)
+		r.Shard, r.Account = Shard{}, want
+		writeShard(t, sample+"/shard", r)
+		mergeInto(t, sample, sample+"/shard")
+		require.NoError(t, remove(sample, []string{pageFile}))
+	}
+	var stored Merged
+	_, err := readRecord(sample, mergedFile, &stored)
+	require.NoError(t, err)
+	for _, m := range []*Merged{&stored, mergeInto(t, t.TempDir(), sample+"/shard")} {
+		require.Equal(t, want, m.Account)
+		_, problems := m.problems()
+		require.Equal(t, []string{"cannot tell: 1 run failed but did not fail again"}, problems)
+	}
 }
