@@ -65,7 +65,9 @@ func searchLibrary(t *testing.T, expected []difference, seeds, pkg string) (test
 	// With --out, no failure file is written into the toolchain.
 	code, out := testCommandLine(t, "test", pkg, "--short", "--skip", strings.Join(slow, "|"), "--seed", "1",
 		"--seeds", seeds, "--for", "5h", "--shrink", "0", "--out", t.TempDir(), "--json")
-	require.LessOrEqual(t, code, 1, out)
+	// A test that is in doubt has the outcome "fails", which the caller compares with the list.
+	doubts := strings.Count(out, "the search has no verdict")
+	require.True(t, code <= 1 || doubts > 0, out)
 	for line := range strings.Lines(out) {
 		var parsed struct {
 			Type string
@@ -75,7 +77,7 @@ func searchLibrary(t *testing.T, expected []difference, seeds, pkg string) (test
 			tests = append(tests, parsed.Searchable)
 		}
 	}
-	require.NotContains(t, out, `"type":"problem"`)
+	require.Equal(t, doubts, strings.Count(out, `"type":"problem"`), out)
 	require.NotContains(t, out, "internal error")
 	return tests, out
 }

@@ -115,7 +115,7 @@ func (r groupRuns) final(hasFinding bool) account.Account {
 	return r.account
 }
 
-// accounts implements search.Traits.Accounts. A gap that belongs to no searched group goes to the first one.
+// accounts implements search.Traits.Accounts. What belongs to no searched group goes to the first one.
 func (s *suite) accounts(tests []search.Searchable) []account.Account {
 	all := make([]account.Account, len(tests))
 	if len(tests) == 0 {
@@ -129,6 +129,7 @@ func (s *suite) accounts(tests []search.Searchable) []account.Account {
 			all[i] = g.runs.final(tests[i].Account.Failed > 0)
 		}
 	}
+	all[0] = all[0].Plus(s.probes)
 	for _, gap := range slices.Concat(s.underived, s.comparisonGaps()) {
 		all[max(0, indexOf(gap.Group))].AddGap(gap.What, gap.Remedy)
 	}

@@ -2,6 +2,7 @@ package races
 
 import (
 	"errors"
+	"os"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -162,4 +164,35 @@ func TestAStandInWithoutComparedCallsIsAGap(t *testing.T) {
 		gaps = append(gaps, gap.What)
 	}
 	require.Equal(t, []string{"unreadable calls or mail to b.test", "calls or mail to c.test"}, gaps)
+}
+
+func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {
+	var crashed, skipped run.Result
+	crashed.Failure, skipped.Skipped = &explore.Failure{Key: "panic"}, []verdict.Skip{{Reason: "no login"}}
+	for cause, probes := range map[string]account.Account{
+		"panic":     accountOfProbe("bid", crashed, nil),
+		"no login":  accountOfProbe("bid", skipped, nil),
+		"no memory": accountOfProbe("bid", run.Result{}, errors.New("no memory")),
+	} {
+		a := (&suite{probes: probes}).accounts(make([]search.Searchable, 1))[0]
+		require.Equal(t, 1, a.Count(account.BadVariant))
+		require.True(t, a.IsVacuous())
+		require.Contains(t, a.NotReached[0].What, cause)
+	}
+	require.Zero(t, accountOfProbe("bid", run.Result{}, nil))
+}
+
+func TestAReplayHasMailTLSOnlyIfItsFileHadIt(t *testing.T) {
+	s := &suite{spec: journey.Spec{Settings: journey.Settings{MailTLS: true}}}
+	require.NoError(t, s.writeSpecs(t.TempDir()))
+	for file, want := range map[settings.Document]bool{"": true, "{}": false, s.Rules(run.Test{}).Races: true} {
+		test := run.Test{Profile: run.Profile{Races: file}}
+		text, err := os.ReadFile(s.specFiles[s.settingsOf(test).MailTLS])
+		require.NoError(t, err)
+		var spec journey.Spec
+		var recorded journey.Recorded
+		require.NoError(t, settings.Decode(settings.Document(text), &spec))
+		require.NoError(t, settings.Decode(s.Rules(test).Races, &recorded))
+		require.Equal(t, []bool{want, want}, []bool{spec.Settings.MailTLS, recorded.MailTLS}, file)
+	}
 }

@@ -137,7 +137,6 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 		return err
 	}
 	library := b.Overlay // without counters
-	s.specFile = filepath.Join(b.Folder, "journey.json")
 	b.Packages = []gotest.Package{{
 		Path: search.GroupPrefix + s.spec.Settings.Name(), Folder: search.WorkingFolder(),
 		Module: gotest.ModuleOf(program, modules), Binary: filepath.Join(b.Folder, "driver"),
@@ -152,13 +151,26 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 			return fmt.Errorf("%s does not build", program) // The engine adds the messages of the compiler.
 		}
 	}
-	text, err := json.Marshal(s.spec)
-	if err := cmp.Or(err, os.WriteFile(s.specFile, text, 0o600)); err != nil { // The spec has secrets.
+	if err := s.writeSpecs(b.Folder); err != nil {
 		return err
 	}
 	stop := b.SayBuilding()
 	defer stop()
 	return workspace.BuildDriver(ctx, library, b.Packages[0].Binary)
+}
+
+// writeSpecs writes the spec for each result of settingsOf.
+func (s *suite) writeSpecs(folder string) error {
+	s.specFiles = map[bool]string{false: filepath.Join(folder, "journey.json"), true: filepath.Join(folder, "tls.json")}
+	for mailTLS, path := range s.specFiles {
+		spec := s.spec
+		spec.Settings.MailTLS = mailTLS
+		text, err := json.Marshal(spec)
+		if err := cmp.Or(err, os.WriteFile(path, text, 0o600)); err != nil { // The spec has secrets.
+			return err
+		}
+	}
+	return nil
 }
 
 // goPackages returns the programs that have to be built, and the folder of the first. Without any, that is the working

@@ -3,10 +3,12 @@ package races
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -55,7 +57,8 @@ func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey
 	}
 	test := b.Test(b.Packages[0], candidates[0].Name())
 	test.Harness, test.Timeout, test.Args = prober{s, candidates}, maxJourneyTime, nil
-	r, _ := test.Run(ctx, run.Options{})
+	r, err := test.Run(ctx, run.Options{})
+	s.probes = s.probes.Plus(accountOfProbe(candidates[0].Steps[0], r, err))
 	for _, entry := range r.Records.All(records.Mark) {
 		var p journey.Probe
 		if json.Unmarshal([]byte(entry.Text), &p) == nil {
@@ -63,4 +66,24 @@ func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey
 		}
 	}
 	return probes
+}
+
+// accountOfProbe counts the run that has tried the variants of a step, unless it has passed. Such a run sends made-up
+// requests one at a time, so its failure is no race.
+func accountOfProbe(step string, r run.Result, err error) account.Account {
+	var cause string
+	switch {
+	case err != nil:
+		cause = err.Error()
+	case r.Failure != nil:
+		cause = r.Failure.Key
+	case len(r.Skipped) > 0:
+		cause = r.Skipped[0].Reason
+	default:
+		return r.Replaced
+	}
+	a := r.Replaced.Plus(account.OfAside(account.BadVariant, 1))
+	a.AddGap(fmt.Sprintf("some variants of %q, whose run has ended with %.200q", step, cause),
+		"add a step with other values that the service accepts")
+	return a
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -35,18 +36,19 @@ import (
 
 // suite has the groups of a job file.
 type suite struct {
-	spec     journey.Spec
-	specFile string // where the driver reads spec
-	files    []nodes.File
-	groups   []journey.Group
-	observed map[string]observation // by the ID of a step
-	idle     []dbwire.Statement     // what the service sends without any request
+	spec      journey.Spec
+	specFiles map[bool]string // where the driver reads spec, by Settings.MailTLS
+	files     []nodes.File
+	groups    []journey.Group
+	observed  map[string]observation // by the ID of a step
+	idle      []dbwire.Statement     // what the service sends without any request
 	// oneAtATime says that the service seems to have a single worker.
 	oneAtATime  bool
-	skipsLocked bool           // the service has sent a statement with SKIP LOCKED
-	incidental  []string       // see journey.Plan
-	underived   []journey.Gap  // the groups that could not be derived
-	searches    []*groupSearch // the searches of the latest call of Enumerate
+	skipsLocked bool            // the service has sent a statement with SKIP LOCKED
+	incidental  []string        // see journey.Plan
+	underived   []journey.Gap   // the groups that could not be derived
+	probes      account.Account // the runs of probe that have not passed
+	searches    []*groupSearch  // the searches of the latest call of Enumerate
 
 	mu         sync.Mutex                 // guards what follows, since runs are concurrent
 	verdicts   map[string]journey.Verdict // what the driver has recorded, by the key of the failure
@@ -102,12 +104,22 @@ func (s *suite) List(_ context.Context, _ run.Test, pattern string) (names []str
 }
 
 // Rules implements run.Harness. What a short read breaks is no race of a group.
-func (s *suite) Rules(test string) run.Rules {
-	g, _ := s.group(test)
-	recorded := journey.Recorded{Settings: s.spec.Settings, Group: g}
+func (s *suite) Rules(t run.Test) run.Rules {
+	g, _ := s.group(t.Name)
+	recorded := journey.Recorded{Settings: s.settingsOf(t), Group: g}
 	return run.Rules{
 		Races: settings.Encode(recorded), UsualConditions: true, JudgedAtEnd: true, OneBaseline: s.hasOrders(g),
 	}
+}
+
+// settingsOf returns the settings of the search. A replay has TLS only if its file had it: TLS changes the whole run.
+func (s *suite) settingsOf(t run.Test) journey.Settings {
+	own := s.spec.Settings
+	var recorded journey.Recorded
+	if own.MailTLS && settings.Decode(t.Races, &recorded) == nil {
+		own.MailTLS = recorded.MailTLS
+	}
+	return own
 }
 
 // Start implements run.Harness.
@@ -133,7 +145,7 @@ func (s *suite) newSequencer(begins func(int, time.Duration) bool, groups ...seq
 func (s *suite) start(
 	ctx context.Context, t run.Test, p overlay.Run, o run.Options, how journey.Ordering, taps ...nodes.Tap,
 ) (run.Result, error) {
-	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFile)
+	p.Env = append(p.Env, control.TestVariable+"=1", journey.SpecVariable+"="+s.specFiles[s.settingsOf(t).MailTLS])
 	if how != journey.Unordered {
 		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
 	}

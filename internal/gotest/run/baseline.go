@@ -137,14 +137,14 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
-	if b.Found != nil && t.harness().Rules(t.Name).JudgedAtEnd && first.Failure.Invariant {
+	if b.Found != nil && t.harness().Rules(t).JudgedAtEnd && first.Failure.Invariant {
 		// This run gives the limits. Others may have other findings.
 		return b.measured(first)
 	}
 	if b.Obstacle != NoObstacle || b.Found != nil {
 		return b
 	}
-	if first.Failure == nil && t.harness().Rules(t.Name).OneBaseline {
+	if first.Failure == nil && t.harness().Rules(t).OneBaseline {
 		return b.measured(first)
 	}
 	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow gets no other try.

@@ -25,6 +25,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
 		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, begins: config.Begins,
+		Races: config.Races,
 	}
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
 		t.LongDelays = true // The search that has written the file had that flag.

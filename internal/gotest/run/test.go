@@ -60,6 +60,8 @@ type Profile struct {
 	Cluster  bool // it starts nodes by package sim/cluster
 	// Inexact says that runs with the same choices may differ, so a failure counts only if it comes again.
 	Inexact bool
+	// Races is the Rules.Races of the failure file that is replayed. It is empty in a search.
+	Races settings.Document
 
 	realSockets bool      // see overlay.Run.RealSockets
 	servers     bool      // some of its nodes run installed servers
@@ -106,7 +108,7 @@ type Harness interface {
 	List(ctx context.Context, t Test, pattern string) ([]string, error)
 	// Start runs a process of a test to its end.
 	Start(ctx context.Context, t Test, p overlay.Run, o Options) (Result, error)
-	Rules(test string) Rules
+	Rules(t Test) Rules
 }
 
 // Rules say how the runs of a test differ from the runs of a Go test.
@@ -121,6 +123,6 @@ type Rules struct {
 type GoTest struct{}
 
 // Rules implements Harness.
-func (GoTest) Rules(string) Rules { return Rules{} }
+func (GoTest) Rules(Test) Rules { return Rules{} }
 
 func (t Test) harness() Harness { return cmp.Or[Harness](t.Harness, GoTest{}) }

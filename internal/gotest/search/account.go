@@ -92,20 +92,9 @@ func (r Result) Account() (sum account.Account) {
 // inDoubt reports whether the test has no failure that counts, but runs that may be failures.
 func (s Searchable) inDoubt() bool { return s.Account.Failed == 0 && s.Account.Doubts() != "" }
 
-// evidence returns the account on which the verdict rests: the orders of an enumeration are runs, too.
-func (r Result) evidence() account.Account {
-	a := r.Account()
-	for _, t := range r.Tests {
-		if t.Account.Passed+t.Account.Failed == 0 {
-			a = a.Plus(account.Account{Started: t.Orders.Count, Passed: t.Orders.Count})
-		}
-	}
-	return a
-}
-
 // conclusion returns the last line of a search without findings.
 func (r Result) conclusion(noun string) string {
-	a := r.evidence()
+	a := r.Account()
 	if a.Objection(false) != "" {
 		return a.Conclusion(false)
 	}
@@ -115,7 +104,7 @@ func (r Result) conclusion(noun string) string {
 // printVerdict ends the output of a search whose findings, if it has any, are accepted. It returns an error unless the
 // account supports a success.
 func (e *Engine) printVerdict() error {
-	a, accepted := e.result.evidence(), len(e.result.Findings) > 0
+	a, accepted := e.result.Account(), len(e.result.Findings) > 0
 	if e.env.traits.SuggestsFlags {
 		for _, line := range a.Lines() {
 			e.env.printf("%s\n", line)

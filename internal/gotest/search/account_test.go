@@ -84,3 +84,21 @@ func TestEveryRunOfASearchIsCounted(t *testing.T) {
 		}
 	})
 }
+
+func TestGroupsHaveAVerdictOnlyByTheirAccounts(t *testing.T) {
+	passed, unjudged := account.Account{Started: 6, Passed: 6}, account.OfAside(account.Inconclusive, 6)
+	for want, accounts := range map[string][]account.Account{
+		"no failures":         {passed, unjudged},
+		"nothing was checked": {unjudged, unjudged},
+		"cannot tell":         {passed, account.OfAside(account.Unconfirmed, 1)},
+	} {
+		var out strings.Builder
+		e := New(t.Context(), Config{Out: &out})
+		e.env.traits.Accounts = func([]Searchable) []account.Account { return accounts }
+		e.roster.accounted = []Searchable{{Test: "a", Orders: Orders{Count: 6}}, {Test: "b", Orders: Orders{Count: 6}}}
+		e.roster.addSuiteAccounts()
+		e.result.Tests = e.roster.accounted
+		require.Equal(t, want == "no failures", e.printVerdict() == nil, want)
+		require.Contains(t, out.String(), want)
+	}
+}

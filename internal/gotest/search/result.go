@@ -308,7 +308,7 @@ func JSON(out io.Writer, r Result) (err error) {
 // Report returns the search for CI systems: a case for each failure, for each test without one, and for each problem.
 func (r Result) Report() findings.Report {
 	report := findings.Report{
-		Command: "windtunnel test", Took: r.Took, Account: r.evidence(),
+		Command: "windtunnel test", Took: r.Took, Account: r.Account(),
 		Properties: []junit.Property{{Name: "base seed", Value: fmt.Sprint(r.Base)}},
 		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n%s",
 			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base, r.describeInexact()),
