@@ -72,9 +72,16 @@ func (p *Pipeline) Replay(ctx context.Context, s explore.Scenario, kept []Kept) 
 }
 
 // addReplayed notes a kept failure that still exists, with its smallest file. A replay that fails in another way has
-// found a new one.
+// found a new one, and so has a similar schedule.
 func (p *Pipeline) addReplayed(r Replayed) {
 	if r.Verdict == explore.Gone {
+		if r.Other != nil {
+			c := p.causeOf(r.File.Scenario, r.Other.Outcome.Failure)
+			c.Times++
+			if !c.Known {
+				c.runs = append(c.runs, *r.Other)
+			}
+		}
 		return
 	}
 	c := p.causeOf(r.File.Scenario, r.Outcome.Failure)

@@ -26,3 +26,16 @@ func GapsOf(faults []explore.Fault) []account.Gap {
 	}
 	return a.NotReached
 }
+
+// Account returns the similar schedules that have not passed, if the failure is gone. They count as failed if Other is
+// set, which the caller then has to report.
+func (r Replayed) Account() account.Account {
+	if r.Verdict != explore.Gone {
+		return account.Account{}
+	}
+	a := account.OfAside(account.NearReplay, r.Failed).Plus(account.OfAside(account.Inconclusive, r.Undecided))
+	if r.Other != nil {
+		return a.Confirm(account.NearReplay)
+	}
+	return a
+}

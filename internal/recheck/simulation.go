@@ -95,6 +95,10 @@ func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) 
 	switch {
 	case checked != nil && checked.Replayed != nil:
 		a.add(*checked.Replayed, m.session.isWanted(*checked.Replayed), 0, "")
+	case checked != nil && checked.Similar != nil:
+		a.add(*checked.Similar, m.session.isWanted(*checked.Similar), 0, "")
+	case checked != nil:
+		a.Account, a.Problem = checked.Account, err
 	case says(explore.Identical), says(explore.SameFailure), says(explore.Nearby):
 		a.add(kept.File.Failure, true, 0, "")
 	case says(explore.OtherFailure):
@@ -165,10 +169,10 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 
 // reportLine is what -sim.report says about a scenario.
 type reportLine struct {
-	Scenario, Key string
-	Runs          int
-	Account       account.Account // Released versions report none.
-	Replayed      *explore.FileFailure
+	Scenario, Key     string
+	Runs              int
+	Account           account.Account // Released versions report none.
+	Replayed, Similar *explore.FileFailure
 }
 
 // run calls the test once, and returns its report of the scenario, or nil. The error has the output.

@@ -40,26 +40,41 @@ func (n Nearness) Replay(ctx context.Context, f File, body Body) (Answer, error)
 	}
 	until := time.Now().Add(cmp.Or(n.For, defaultNearbyFor))
 	for next := range similarSchedules(f, answer.unfit) {
-		if answer.Tried >= n.Runs || ctx.Err() != nil || time.Now().After(until) {
+		if answer.Verdict != Gone || answer.Tried >= n.Runs || ctx.Err() != nil || time.Now().After(until) {
 			break
 		}
 		if n.Progress != nil {
 			n.Progress(answer.Tried)
 		}
-		answer.Tried++
-		if !body(next.chooser(), false).Failure.Same(f.failure()) {
-			continue
-		}
-		recorder := choice.NewRecorder(next.chooser())
-		outcome := body(recorder, true)
-		if !outcome.Failure.Same(f.failure()) {
-			continue // something other than the chooser decides; a search reports that
-		}
-		answer.Outcome, answer.Verdict, answer.Nearby = outcome, Nearby, next.what
-		answer.Asked, answer.Choices = recorder.Asked(), recorder.Answers()
-		break
+		answer.try(next, f, body)
 	}
 	return answer, nil
+}
+
+// try runs a similar schedule, and adds its end to the answer. A failure is run again, to record its choices.
+func (a *Answer) try(next similarSchedule, f File, body Body) {
+	a.Tried++
+	first := body(next.chooser(), false)
+	if first.Failure == nil {
+		a.Undecided += min(len(first.Unknown), 1)
+		return
+	}
+	if a.Failed == 0 || first.Failure.Same(f.failure()) {
+		recorder := choice.NewRecorder(next.chooser())
+		switch outcome := body(recorder, true); {
+		case !outcome.Failure.Same(first.Failure): // Something other than the chooser decides.
+		case outcome.Failure.Same(f.failure()):
+			a.Outcome, a.Verdict, a.Nearby = outcome, Nearby, next.what
+			a.Asked, a.Choices = recorder.Asked(), recorder.Answers()
+			return
+		default:
+			a.Other = &Found{
+				Index: -1, Times: 1, Seed: f.Seed, Outcome: outcome, Asked: recorder.Asked(),
+				File: NewFile(f.Scenario, f.Strategy, f.Seed, outcome, recorder.Answers()),
+			}
+		}
+	}
+	a.Failed++
 }
 
 // similarSchedule is a schedule that is similar to a recorded one.

@@ -21,6 +21,10 @@ type Answer struct {
 	// Nearby describes the schedule that failed, if the verdict is Nearby.
 	Nearby string
 	Tried  int // number of similar schedules that were tried
+	// Failed is the number of similar schedules that had another failure, or one that did not repeat. Undecided is the
+	// number with Outcome.Unknown. Other is the first failure among them, or nil if that did not repeat.
+	Failed, Undecided int
+	Other             *Found
 	// Platform has a sentence for each difference from the file in the processor, the release of Go, or a server.
 	Platform []string
 
@@ -36,13 +40,13 @@ func (a Answer) Followed() bool {
 // Verdict says how a replay compares with the recorded run.
 type Verdict uint8
 
-// The verdicts. Only Gone means that nothing failed.
+// The verdicts. Only Gone means that the failure has not come again, and that its choices pass.
 const (
 	Identical    Verdict = iota // the same failure with the same trace
 	SameFailure                 // the same failure with another trace: the code has changed, the bug is still there
 	Nearby                      // the recorded choices pass, but similar ones fail in the same way
 	OtherFailure                // it fails with another key, or was not judged in time
-	Gone                        // nothing failed; see Answer.Followed
+	Gone                        // see Answer.Followed and Answer.Failed
 )
 
 func (v Verdict) String() string {

@@ -9,15 +9,22 @@ import (
 func (a Answer) Explain(f File) string {
 	var b strings.Builder
 	b.WriteString("replayed: " + a.Summary())
+	passed := a.Tried - a.Failed - a.Undecided
 	switch {
 	case a.Verdict == Gone && !a.Followed():
-		fmt.Fprintf(&b, "\n  it passes, as do %d similar schedules, but the bug may still exist: search again", a.Tried)
+		fmt.Fprintf(&b, "\n  it passes, as do %d similar schedules, but the bug may still exist: search again", passed)
 	case a.Verdict == OtherFailure:
 		fmt.Fprintf(&b, " (recorded %q, now %q)", f.Failure.Key, a.Outcome.Failure.Key)
 	case a.Verdict == Nearby:
 		fmt.Fprintf(&b, " (%s)", a.Nearby)
 	case a.Tried > 0:
-		fmt.Fprintf(&b, ", and %d similar schedules pass, too", a.Tried)
+		fmt.Fprintf(&b, ", and %d similar schedules pass, too", passed)
+	}
+	if a.Verdict == Gone && passed < a.Tried {
+		fmt.Fprintf(&b, "\n  but %d fail in another way, and %d could not be judged", a.Failed, a.Undecided)
+		if a.Other != nil {
+			fmt.Fprintf(&b, "; search for %q", a.Other.Outcome.Failure.Key)
+		}
 	}
 	for _, change := range a.Platform {
 		b.WriteString("\n  " + change)

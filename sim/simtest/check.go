@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -98,10 +99,13 @@ func (s *suite) run(t *testing.T) (hasSearched bool) {
 type finding struct {
 	report   explore.Report
 	failures []string
-	keptKey  string // key of a kept failure that has returned
+	keptKey  string          // key of a kept failure that has returned
+	replays  account.Account // see findings.Replayed.Account
 
 	shrinking reportShrinking
 }
+
+func (f finding) account() account.Account { return findings.AccountOf(f.report).Plus(f.replays) }
 
 // reportTo reports what is wrong, under the name of the test.
 func (f finding) reportTo(t *testing.T) {
@@ -112,7 +116,7 @@ func (f finding) reportTo(t *testing.T) {
 	if g := f.report.Guidance; g != nil {
 		t.Log("guided: " + g.Describe())
 	}
-	runs := findings.AccountOf(f.report)
+	runs := f.account()
 	for _, line := range runs.Lines() {
 		t.Log(line)
 	}
@@ -191,7 +195,7 @@ func (f *finding) conclude(t *testing.T) {
 	t.Helper()
 	f.failures = append(f.failures, f.leaks()...)
 	// Only options such as AllowUnjudged let a test get here without a run that has passed.
-	if runs := findings.AccountOf(f.report); len(f.failures) == 0 && !runs.IsVacuous() && runs.Objection(false) != "" {
+	if runs := f.account(); len(f.failures) == 0 && !runs.IsVacuous() && runs.Objection(false) != "" {
 		f.failures = []string{runs.Conclusion(false) + "\n"}
 	}
 	if err := appendReport(*f); err != nil {

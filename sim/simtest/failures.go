@@ -54,9 +54,15 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	if r.Diverged != nil {
 		m.failures = append(m.failures, s.diverged(m, r.Diverged))
 	}
-	if len(r.Found) == 0 {
-		return
+	if len(r.Found) > 0 {
+		_, text := s.shrink(t, m, r)
+		m.failures = append(m.failures, text)
 	}
+}
+
+// shrink writes the files of the failures of a report and of the replays before it, and describes the last one.
+func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text string) {
+	t.Helper()
 	var err error
 	if s.pipeline.Folder, err = outFolder(t); err != nil {
 		t.Error(err)
@@ -65,7 +71,7 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	defer cancel()
 	causes := s.pipeline.Finish(ctx, m.Body, r)
 	c := causes[len(causes)-1]
-	text := c.Story.Text()
+	text = c.Story.Text()
 	switch failure := c.Story.Outcome.Failure; {
 	case c.Diverged != nil:
 		text = fmt.Sprintf("failed at first (%s), but %s", failure.Key, s.diverged(m, c.Diverged))
@@ -74,13 +80,13 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	case !failure.Blocked:
 		text += draw(c.Failure)
 	}
-	if c.Story.Shrunk > 0 {
+	if c.Story.Shrunk > 0 && len(r.Found) > 0 {
 		m.shrinking = reportShrinking{
 			Before: len(r.Found[0].File.Choices), After: len(c.File.Choices), Unverified: c.File.Unverified,
 			Runs: c.Story.Runs, Milliseconds: c.Took.Milliseconds(),
 		}
 	}
-	m.failures = append(m.failures, text)
+	return c.Story.Outcome.Failure.Key, text
 }
 
 // maxShrinkWhileFuzzing stays well below the 10 s after which go test's fuzzer takes an input for a deadlock.
@@ -91,7 +97,7 @@ func fuzzing() bool { return flagValue("test.fuzz") != "" || flagValue("test.fuz
 
 // outFolder returns the folder for failure files. It uses t.ArtifactDir only with -artifacts: otherwise that
 // folder is deleted after the test, and the failure could not be replayed.
-func outFolder(t *testing.T) (string, error) {
+func outFolder(t testing.TB) (string, error) {
 	switch {
 	case *simFlags.out != "":
 		return fromRoot(*simFlags.out)
@@ -148,7 +154,7 @@ func (s *suite) replay(t *testing.T) {
 		t.Fatal(err)
 	}
 	fmt.Fprintln(t.Output(), r.Explain(file))
-	if err := appendReplay(file, r.Answer); err != nil {
+	if err := appendReplay(r); err != nil {
 		t.Error(err)
 	}
 	if r.Verdict == explore.Gone {
@@ -183,5 +189,11 @@ func (s *suite) replayKept(t testing.TB, m *member) {
 			text := r.Failure(replayCommand(m.test, r.Path)).Story.Text()
 			m.failures = append(m.failures, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
 		}
+		m.replays = m.replays.Plus(r.Account())
+	}
+	if m.holds() && m.replays.Failed > 0 {
+		var text string
+		m.keptKey, text = s.shrink(t, m, explore.Report{Scenario: m.Name, Base: s.options.Base})
+		m.failures = []string{"a kept failure is gone, but a similar schedule fails in another way:\n" + text}
 	}
 }

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -8,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -24,4 +26,31 @@ func TestAFaultWithoutATargetPassesAndIsNamed(t *testing.T) {
 	lines := findings.AccountOf(reports[0]).Lines()
 	require.Len(t, lines, 1)
 	require.Contains(t, lines[0], `not checked: the fault "crash" can affect no node`)
+}
+
+func TestAnotherFailureBesideAKeptOneIsReported(t *testing.T) {
+	failsAt := func(size int, key string) explore.Scenario {
+		return explore.Scenario{Name: "size", Body: func(c choice.Chooser, traced bool) explore.Outcome {
+			var drawn int
+			o := check.Scenario("size", func(r *check.Run) { drawn = check.Draw(r, "size", 0, 1) }).Body(c, traced)
+			if drawn == size {
+				o.Failure = &explore.Failure{Key: key, Invariant: true}
+			}
+			return o
+		}}
+	}
+	old := explore.Campaign{Scenarios: []explore.Scenario{failsAt(1, "old")}, Base: 1, Seeds: 50}
+	reports, err := old.Explore(t.Context())
+	require.NoError(t, err)
+	s, m := newSuite(Options{}), &member{Scenario: failsAt(0, "new")}
+	s.members, s.pipeline.Source = []*member{m}, t.TempDir()
+	t.Setenv("TMPDIR", t.TempDir())
+	_, err = reports[0].Found[0].File.Write(filepath.Join(s.pipeline.Source, "testdata", "failures"))
+	require.NoError(t, err)
+
+	s.replayKept(t, m)
+	require.Equal(t, "new", m.keptKey)
+	require.Contains(t, m.failures[0], "-sim.replay")
+	require.Positive(t, m.account().Failed)
+	require.Zero(t, m.account().Missing())
 }

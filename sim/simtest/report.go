@@ -23,6 +23,8 @@ type reportLine struct {
 	Shrinking reportShrinking `json:"shrinking,omitzero"` // missing if no failure was shrunk
 	// Replayed is the failure of -sim.replay, which writes no file.
 	Replayed *explore.FileFailure `json:"replayed,omitempty"`
+	// Similar is another failure that a similar schedule has had, if the replay passes.
+	Similar *explore.FileFailure `json:"similar,omitempty"`
 }
 
 // reportShrinking is the result of shrinking a failure.
@@ -41,7 +43,7 @@ var reportMutex sync.Mutex
 func appendReport(f finding) error {
 	line := reportLine{
 		Scenario: f.report.Scenario, BaseSeed: f.report.Base, Runs: f.report.Runs, Shrinking: f.shrinking,
-		Account: findings.AccountOf(f.report),
+		Account: f.account(),
 	}
 	switch r := f.report; {
 	case len(r.Found) > 0:
@@ -57,9 +59,12 @@ func appendReport(f finding) error {
 }
 
 // appendReplay appends the result of -sim.replay to the report file, if there is one. It counts as no run.
-func appendReplay(file explore.File, answer explore.Answer) error {
-	line := reportLine{Scenario: file.Scenario}
-	if f := answer.Outcome.Failure; f != nil {
+func appendReplay(r findings.Replayed) error {
+	line := reportLine{Scenario: r.File.Scenario, Account: r.Account()}
+	if r.Verdict == explore.Gone && r.Other != nil {
+		line.Similar = &r.Other.File.Failure
+	}
+	if f := r.Outcome.Failure; f != nil {
 		line.FailedAt, line.Key = 1, f.Key
 		line.Replayed = &explore.FileFailure{
 			Key: f.Key, Invariant: f.Invariant, Function: f.Function, Message: f.Message,

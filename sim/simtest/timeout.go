@@ -13,9 +13,12 @@ var errTimeout = errors.New("go test -timeout ends the process soon")
 
 // searchContext returns a context that ends before the time of go test -timeout is over, when the process panics. A
 // tenth of the time that is left, and at most a minute, remains for reports.
-func searchContext(t *testing.T) (context.Context, context.CancelFunc) {
-	deadline, limited := t.Deadline()
-	if !limited {
+func searchContext(t testing.TB) (context.Context, context.CancelFunc) {
+	var deadline time.Time
+	if test, ok := t.(*testing.T); ok { // A fuzz target does not know its deadline.
+		deadline, _ = test.Deadline()
+	}
+	if deadline.IsZero() {
 		return context.WithCancel(t.Context())
 	}
 	end := deadline.Add(-min(time.Until(deadline)/10, time.Minute))

@@ -19,6 +19,7 @@ type Result struct {
 	// Unreadable has an error for each kept failure file that could not be replayed. Its failure may still exist,
 	// so the campaign has failed.
 	Unreadable []error
+	Replays    account.Account // see findings.Replayed.Account
 }
 
 // reports returns the reports of all scenarios.
@@ -38,7 +39,7 @@ func (r Result) Account() (sum account.Account) {
 			sum.AddGap("the scenario "+s.Scenario, "use a longer --for")
 		}
 	}
-	return sum
+	return sum.Plus(r.Replays)
 }
 
 // Scenario is the result of one scenario.

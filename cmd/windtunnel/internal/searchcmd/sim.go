@@ -185,7 +185,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	}
 	result := campaign.Result{
 		Base: search.Base, Strategy: search.Strategy.Name, Took: time.Since(started),
-		Rare: s.rareBranches(), Unreadable: unreadable,
+		Rare: s.rareBranches(), Unreadable: unreadable, Replays: failures.replays,
 	}
 	for i, report := range reports {
 		result.Scenarios = append(result.Scenarios, campaign.Scenario{

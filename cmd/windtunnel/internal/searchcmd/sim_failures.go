@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -26,6 +27,7 @@ type simFailures struct {
 	pipeline  findings.Pipeline
 	recorder  *shards.Recorder
 	announced []*findings.Cause
+	replays   account.Account
 }
 
 func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) *simFailures {
@@ -51,6 +53,7 @@ func (s *simFailures) replayKept(searched []explore.Scenario) []error {
 		for _, r := range replayed {
 			fmt.Fprintf(s.c.Err, "replayed %s: %s\n", r.Path, r.Summary())
 			s.recorder.Replayed(r)
+			s.replays = s.replays.Plus(r.Account())
 			if r.Verdict != explore.Gone && r.Verdict != explore.OtherFailure {
 				s.record(r.Failure(""), 0)
 			}
