@@ -90,3 +90,14 @@ func TestACheckWithADoubtIsNoPass(t *testing.T) {
 	})
 	require.True(t, inner.Skipped())
 }
+
+func TestAnErrorOfAnOperationFailsTheCheck(t *testing.T) {
+	c := newChecker(t, func() *ending { return &ending{overlap: 2, end: func() { t.Error("two holders") }} },
+		[]any{(*ending).Do})
+	require.NoError(t, c.validate("", 0))
+	if _, assigned := program.AssignedWork(); assigned {
+		_, _, _ = c.search(t.Context()) // It ends the test.
+	}
+	_, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
+	require.ErrorContains(t, err, "two holders")
+}

@@ -15,6 +15,7 @@ type progress struct {
 	Programs, Runs int
 	Misuse         string `json:",omitempty"` // why there was no concurrent run
 	Refused        bool   `json:",omitempty"` // there was no value of the type: the test has ended itself
+	FailedTest     bool   `json:",omitempty"` // an operation has failed the test, as t.Error does
 	RealTime       bool   `json:",omitempty"` // Work.RealTime was set
 	// Undecided is the number of programs of which a run has not ended, so that the process was given up.
 	Undecided int `json:",omitempty"`
@@ -53,6 +54,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
 	c.runs = account.Account{}
+	watchesTest := !w.Seeded && !c.t.Failed() // windtunnel test sees such a failure by itself.
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {
 		limit = maxSeededGoroutines
@@ -89,6 +91,10 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 			out.Report(program.FindingWord, found)
 			out.Report(program.DoneWord, done)
 			return found, done
+		}
+		if watchesTest && w.Only == "" && c.t.Failed() {
+			done.FailedTest = true
+			break
 		}
 	}
 	if done.Runs == 0 && (done.Programs >= minMisused || w.Programs != nil) {

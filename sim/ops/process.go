@@ -118,6 +118,8 @@ func readPlayed(output []byte, ended error) (played, error) {
 		return p, err
 	case p.Refused:
 		return p, fmt.Errorf("the first argument makes no value:\n%s", clip(string(rest), 4000))
+	case p.FailedTest:
+		return p, fmt.Errorf("the test fails during these calls:\n%s%s", last.Calls, clip(string(rest), 4000))
 	case done:
 		return p, nil
 	}
