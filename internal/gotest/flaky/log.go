@@ -20,6 +20,7 @@ var (
 	resultLine  = regexp.MustCompile(`--- (FAIL|PASS|SKIP): (Test\S*)`)
 	summaryLine = regexp.MustCompile(`=== (FAIL|SKIP): \S+ (Test\S*)? \(`) // of gotestsum
 	packageLine = regexp.MustCompile(`(?:FAIL|ok)\s+(\w[\w./~-]*)\s+(?:\d+\.\d+s|\(cached\))`)
+	exampleLine = regexp.MustCompile(`--- FAIL: ((?:Example|Fuzz|Benchmark)[\pL\pN_]*)`)
 	runningLine = regexp.MustCompile(`\s(Test\S*) \(\d[\dhms.]*\)$`) // after "running tests:"
 
 	messageLine = regexp.MustCompile(`([\w.+-]+\.go):(\d+):(?: (.*))?$`)
@@ -83,6 +84,29 @@ func parseLog(text string) (targets []Target) {
 		targets = append(targets, streams[path].targets...)
 	}
 	return distinct(targets)
+}
+
+// otherFailures returns the failures of a log that are none of its tests: examples, fuzz tests, benchmarks, and
+// packages that name no failed test.
+func otherFailures(text string, tests []Target) (others []Target) {
+	for line := range strings.Lines(text) {
+		if !strings.Contains(line, "FAIL") {
+			continue
+		}
+		if event, ok := eventOf(line); ok {
+			line = event.Output
+		}
+		line = escapes.ReplaceAllString(line[:min(len(line), maxLine)], "")
+		m := exampleLine.FindStringSubmatch(line)
+		if p := packageLine.FindStringSubmatch(line); p != nil && strings.HasPrefix(p[0], "FAIL") &&
+			!slices.ContainsFunc(tests, func(t Target) bool { return t.Package == p[1] }) {
+			m = p
+		}
+		if m != nil && !strings.Contains(line, ".go:") {
+			others = distinct(append(others, Target{Test: m[1], isNoTest: true}))
+		}
+	}
+	return others
 }
 
 // distinct merges the failures of one test. The summary of gotestsum repeats them without their import path.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/message"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
 // logs has outputs of go test, each with its failed test, the key of that failure, and another key.
@@ -208,4 +209,14 @@ func TestUselessLogsAreRefusedWithTheCause(t *testing.T) {
 	require.ErrorContains(t, err, "neither a file nor the name of a test")
 	_, err = readLog("huge.log", maxLog+1)
 	require.ErrorContains(t, err, "larger than 256 MiB")
+}
+
+func TestFailuresOfALogThatAreNoTestsAreNotSearched(t *testing.T) {
+	targets, err := targetsIn(t, "--- FAIL: TestA (0.00s)\n--- FAIL: FuzzB (0.00s)\n    --- FAIL: FuzzB/0 (0.00s)\n"+
+		"FAIL\tex/a\t0.01s\nboom\nFAIL\tex/b\t0.01s\nok  \tex/c\t0.01s\n")
+	require.NoError(t, err)
+	require.Len(t, targets, 3)
+	_, err = searchWith(t.Context(), search.Config{Out: &strings.Builder{}}, Options{}, targets[:2], nil)
+	require.ErrorContains(t, err, "FuzzB was not searched")
+	require.ErrorContains(t, err, "ex/b was not searched")
 }

@@ -53,6 +53,11 @@ func searchWith(
 	total.Base, c.Exhaustive = c.Base, true
 	var conclusions []string
 	for i, t := range targets {
+		if t.isNoTest {
+			failed = errors.Join(failed, fmt.Errorf("%s was not searched: it has failed outside of a test", t.Test))
+			conclusions = append(conclusions, t.Test+": not searched")
+			continue
+		}
 		own := c
 		own.For = max((c.For-total.Took)/time.Duration(len(targets)-i), c.For/time.Duration(len(targets)))
 		own.Suite, own.Resume = search.GoTests{Packages: t.packages(o.Packages)}, false

@@ -22,10 +22,11 @@ import (
 
 // A Target is a test that is known to fail sometimes.
 type Target struct {
-	Package string // its import path; empty if that is not known
-	Test    string // as go test prints it
-	logged  bool   // it comes from a log
-	clues   []clue
+	Package  string // its import path; empty if that is not known
+	Test     string // as go test prints it
+	logged   bool   // it comes from a log
+	clues    []clue
+	isNoTest bool // see otherFailures
 }
 
 // A clue is a line of source at which a log shows that a test may have failed.
@@ -70,7 +71,7 @@ func Targets(nameOrPath string) ([]Target, error) {
 	case len(targets) > maxTargets:
 		return nil, fmt.Errorf("%s has more than %d failed tests; pass the name of one", nameOrPath, maxTargets)
 	}
-	return targets, nil
+	return append(otherFailures(text, targets), targets...), nil
 }
 
 // readLog returns the text of a file or a pipe in UTF-8.
