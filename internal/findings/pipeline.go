@@ -197,8 +197,11 @@ func (p *Pipeline) keep(c *Cause, f Failure, from explore.Found, rate settings.R
 	if !repeats(from) {
 		return
 	}
-	lines := evidence.Lines(f.File.Failure, gotool.ModuleOf(p.Source), p.Source)
-	c.File.Config = settings.Config{Incident: p.Incident, Rate: rate, Lines: lines}.AddTo(f.File.Config)
+	module := gotool.ModuleOf(p.Source)
+	c.File.Config = settings.Config{
+		Incident: p.Incident, Rate: rate, Lines: evidence.Lines(f.File.Failure, module, p.Source),
+		TestFiles: evidence.TestFilesIn(module, p.Source),
+	}.AddTo(f.File.Config)
 	c.Err = c.Write(p.Folder, func(path string) string { return p.ReplayCommand(f.File.Scenario, path) })
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/message"
@@ -28,6 +29,8 @@ type challenged struct {
 	// the old bug, or a tight timeout that the test has always had.
 	other    *explore.Failure
 	sameLine bool // Only the message of other differs.
+	// hangsAgain says that a deadlock has returned which has always needed a timeout, so that none excuses it.
+	hangsAgain bool
 }
 
 // maxKeys bounds challenged.keys.
@@ -86,6 +89,8 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 		o.Outlasted = *first.Other
 	}
 	o.Runs = o.account.Started
+	o.hangsAgain = first.Needed > 0 && gotest.NeedsDeadline(s.File.Choices) &&
+		verdict.SymptomOf(verdict.CauseOf(s.File)) == verdict.Deadlock
 	return o
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -105,6 +106,17 @@ func (t *tracker) removedChecks() (d Caveats) {
 		d.Removed = append(d.Removed, describeLine(l))
 	}
 	return d
+}
+
+// gapsSince returns a gap if the test files have changed. No run can tell a test that was fixed from one that was
+// weakened, for example by an early return or by the removal of a row.
+func (t *tracker) gapsSince(before settings.TestFiles) (a account.Account) {
+	folder := filepath.Join(t.module, filepath.FromSlash(before.Folder))
+	if before.Folder != "" && t.module != "" && evidence.TestFilesIn(t.module, folder) != before {
+		a.AddGap("whether the edited test files can still show the bug",
+			"undo only the fix, and see that verify fails")
+	}
+	return a
 }
 
 // describeLine names a line without its number if it can, so that caveats about two commits can be compared.

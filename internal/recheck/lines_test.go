@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -42,4 +43,19 @@ func TestOnlyTheLineOfACheckMustRemain(t *testing.T) {
 		require.Empty(t, lines.locate(module), "the line of another test is no replacement")
 		require.Len(t, lines.removed, removed, key)
 	}
+}
+
+func TestOnlyAnEditOfTheTestFilesIsAGap(t *testing.T) {
+	lines := tracker{module: t.TempDir()}
+	write := func(name, text string) {
+		require.NoError(t, os.WriteFile(filepath.Join(lines.module, name), []byte(text), 0o600))
+	}
+	write("a_test.go", "check()")
+	before := evidence.TestFilesIn(lines.module, lines.module)
+	write("a_test.go", "\n\tcheck()")
+	write("a.go", "lock()")
+	require.Zero(t, lines.gapsSince(before))
+	write("a_test.go", "return; check()")
+	require.Len(t, lines.gapsSince(before).NotReached, 1)
+	require.Zero(t, lines.gapsSince(settings.TestFiles{}), "a file of an earlier version")
 }

@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"time"
@@ -64,6 +65,7 @@ type session struct {
 
 // open builds the test in the working directory. isCopy says that the code is a disposable copy beside scratch.
 func (q Question) open(ctx context.Context, scratch string, t tracker, isCopy bool) (s *session, err error) {
+	q.Tags = cmp.Or(q.Tags, settings.Read(q.File.Config).Tags)
 	s = &session{Question: q, tracker: t, scratch: scratch}
 	switch {
 	case q.Package != "":

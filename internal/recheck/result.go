@@ -133,6 +133,9 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 		r.Failures = failuresOf(fileFailureOf(o.long.other))
 		r.Reason = fmt.Sprintf("%s, but %s when a goroutine is delayed for %s", passed, how, o.long.Delay())
 		r.Advice = "wait for that goroutine; if this is a timeout of the test, make it longer"
+	case o.long.hangsAgain:
+		r.Reason = passed + ", but the deadlock returns when a goroutine is delayed for " + o.long.Delay()
+		r.Advice = "the recorded deadlock has followed a timeout, too: search the test with --long-delays"
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
 	case !all.Caveats.None():

@@ -77,6 +77,9 @@ func TestUnfinishedLongDelaysShowNoFix(t *testing.T) {
 	o := observed{Standard: usual, before: settings.Rate{Failed: 10, Runs: 100}, search: passing(585)}
 	o.long.Incomplete = true
 	require.Regexp(t, `^cannot tell\n.* long delays .*\n.* --for`, o.result().String())
+	hanging := o
+	hanging.long = challenged{hangsAgain: true}
+	require.Regexp(t, `^cannot tell\n.* the deadlock returns`, hanging.result().String())
 }
 
 func TestAimedRunsReplaceMostFreshOnes(t *testing.T) {

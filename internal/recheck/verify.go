@@ -103,6 +103,9 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	}
 	result := e.result()
 	result.Seed = v.Seed
+	if result.Status == Fixed {
+		result.Account = result.Account.Plus(s.gapsSince(settings.Read(v.File.Config).TestFiles))
+	}
 	if path := cmp.Or(e.search.path, e.race.path); path != "" {
 		file, err := explore.ReadFile(path)
 		if err == nil {

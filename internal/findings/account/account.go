@@ -37,6 +37,7 @@ const (
 	Unsearchable Reason = "failed in a test that never passed"
 	OnlyTogether Reason = "failed only beside other tests"
 	BadVariant   Reason = "ended while trying variants"
+	Refused      Reason = "needed what is not simulated"
 	// Environment means that a control run with another date, clock, start, or kind of sockets or process has passed.
 	Environment Reason = "failed only in another environment"
 )
@@ -55,7 +56,7 @@ const (
 func (r Reason) isExplained() bool {
 	return r.isExplainedByReuse() || slices.Contains([]Reason{
 		Skipped, Throttled, Interrupted, LongDelay, OnlyAlone, OtherMessage, LoopArtifact, TooSlow, NotRun,
-		OutOfTime, Inconclusive, NoOrder, Probed, Unsearchable, OnlyTogether, BadVariant, Environment,
+		OutOfTime, Inconclusive, NoOrder, Probed, Unsearchable, OnlyTogether, BadVariant, Refused, Environment,
 	}, r)
 }
 

@@ -31,13 +31,19 @@ type Config struct {
 	Races        Document // the journey and the group: a journey.Recorded
 	Incident     Document // what the scenario was made of: an incidents.Incident
 	Loop         Document // how plain go test has had a failure that has no schedule: a loop.Record
+	Tags         string   // the value of --tags
+	Short        bool     // the test has run with --short
 
 	Rate        Rate
 	RatedTest   string // the test that has Rate, if that has generated the test of the file
 	Busy        bool   // Rate was measured with the delays of a busy machine.
 	Lines       []Line
+	TestFiles   TestFiles
 	Provocation Provocation
 }
+
+// TestFiles identifies the content of the test files in a folder, which is relative to the module.
+type TestFiles struct{ Hash, Folder string }
 
 // Server is an installed program, with its version, that a node of a cluster runs.
 type Server struct{ Node, Program string }
@@ -54,6 +60,9 @@ const (
 	racesKey    = "races"
 	incidentKey = "incident"
 	loopKey     = "loop"
+	tagsKey     = "build tags"
+	shortKey    = "short tests"
+	filesKey    = "test files"
 	rateKey     = "failure rate"
 	ratedKey    = "failure rate of"
 	busyKey     = "failure rate on a busy machine"
@@ -69,7 +78,9 @@ func Read(config map[string]string) Config {
 		Rate: parseRate(config[rateKey]), RatedTest: config[ratedKey], Busy: config[busyKey] != "",
 		Inexact: config[inexactKey] != "", RealSockets: config[socketsKey] != "",
 		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
+		Tags: config[tagsKey], Short: config[shortKey] != "",
 	}
+	c.TestFiles.Hash, c.TestFiles.Folder, _ = strings.Cut(config[filesKey], " ")
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
 	c.Begins, _ = time.Parse(time.RFC3339, config[beginsKey])
 	c.GuestModel, _ = strconv.Atoi(config[guestKey])
@@ -102,6 +113,9 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.Races != "", racesKey, string(c.Races))
 	putIf(c.Incident != "", incidentKey, string(c.Incident))
 	putIf(c.Loop != "", loopKey, string(c.Loop))
+	putIf(c.Tags != "", tagsKey, c.Tags)
+	putIf(c.Short, shortKey, "true")
+	putIf(c.TestFiles.Hash != "", filesKey, c.TestFiles.Hash+" "+c.TestFiles.Folder)
 	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
 	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
 	putIf(c.Busy, busyKey, "true")

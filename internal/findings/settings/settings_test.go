@@ -15,6 +15,7 @@ var stored = map[string]string{
 	"with": `{"servers":["redis"]}`, "races": `{"file":"j.yaml"}`, "incident": `{"job":"j1"}`,
 	"failure rate": "3/500", "failure rate of": "TestType", "failure rate on a busy machine": "true",
 	"machine features": "monotonic", "inexact": "true", "real sockets": "true",
+	"build tags": "a,b", "short tests": "true", "test files": "0123456789abcdef bank",
 
 	"failing line 1":             `bank/a_test.go:10 TestAdd: t.Fatal("lost: one")`,
 	"racing line 1":              "bank/a_test.go:4 account.add: a.mu.Lock()",
@@ -31,6 +32,7 @@ func TestReleasedKeysAreReadAndWrittenAsTheyWere(t *testing.T) {
 		With: `{"servers":["redis"]}`, Races: `{"file":"j.yaml"}`, Incident: `{"job":"j1"}`,
 		Rate: Rate{3, 500}, RatedTest: "TestType", Busy: true,
 		Features: Monotonic, Inexact: true, RealSockets: true,
+		Tags: "a,b", Short: true, TestFiles: TestFiles{"0123456789abcdef", "bank"},
 		Lines: []Line{
 			{Failing, "bank/a_test.go", 10, "TestAdd", `t.Fatal("lost: one")`},
 			{Racing, "bank/a_test.go", 4, "account.add", "a.mu.Lock()"},

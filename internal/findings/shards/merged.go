@@ -193,14 +193,21 @@ func counted(calls []Call) []Call {
 func missing(calls []Call) []string {
 	var lines []string
 	for rest := counted(calls); len(rest) > 0; {
-		first, present := rest[0], map[int]bool{}
+		first, present, lists := rest[0], map[int]bool{}, map[string]bool{}
 		for len(rest) > 0 && rest[0].Search == first.Search && rest[0].Shard.others == first.Shard.others {
 			c := rest[0]
 			rest, present[c.Shard.index] = rest[1:], true
+			if c.Tests != "" {
+				lists[c.Tests] = true
+			}
 			if !c.Done {
 				lines = append(lines,
 					fmt.Sprintf("shard %v did not finish; its first %.0f s count (%v)", c.Shard, c.Seconds, c.Search))
 			}
+		}
+		if len(lists) > 1 {
+			lines = append(lines, fmt.Sprintf("the shards have divided different lists of tests, so some tests may "+
+				"have run in none; give all shards the same code and environment (%v)", first.Search))
 		}
 		for i := 0; i < first.Shard.Count(); i++ {
 			if present[i] {

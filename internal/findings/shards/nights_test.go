@@ -136,3 +136,12 @@ func sevenNights(t testing.TB, out string) (last *Merged, folders []string) {
 	}
 	return last, folders
 }
+
+func TestShardsWithDifferentListsOfTestsAreIncomplete(t *testing.T) {
+	a, b := sampleRecord(1, 0).Call, sampleRecord(1, 1).Call
+	a.Tests = hashOfTests([]string{"TestA", "TestB"})
+	for list, want := range map[string]int{a.Tests: 0, "": 0, hashOfTests([]string{"TestB"}): 1} {
+		b.Tests = list
+		require.Len(t, missing([]Call{a, b}), want)
+	}
+}

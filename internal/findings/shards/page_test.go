@@ -219,10 +219,10 @@ func TestRecordsOfRevision5KeepTheirAccounts(t *testing.T) {
 	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision5")
 	if need.Record() != "" {
 		r := sampleRecord(1, 0)
-		r.Shard, r.Account = Shard{}, want
+		r.Shard, r.Account, r.Tests = Shard{}, want, hashOfTests([]string{"TestA"})
 		writeShard(t, sample+"/shard", r)
 		mergeInto(t, sample, sample+"/shard")
-		require.NoError(t, remove(sample, []string{pageFile}))
+		require.NoError(t, os.Remove(filepath.Join(sample, pageFile)))
 	}
 	var stored Merged
 	_, err := readRecord(sample, mergedFile, &stored)

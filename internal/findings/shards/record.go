@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // format is the version of all records. Readers ignore fields that they do not know, so new ones need only a revision.
@@ -63,8 +64,14 @@ type Call struct {
 	LateFeatures *int `json:"late_features,omitempty"`
 	// OnlySkips reports that the call has searched a change, and that all of its tests have skipped themselves.
 	OnlySkips bool `json:"only_skips,omitempty"`
+	// Tests is a hash of the list that the shards have divided. It is empty for sim, and before revision 5.
+	Tests string `json:"tests_hash,omitempty"`
 	// Account says how its runs have ended. It is missing if the call was killed, or is of an earlier revision.
 	Account account.Account `json:"account,omitzero"`
+}
+
+func hashOfTests(names []string) string {
+	return fmt.Sprintf("%016x", choice.HashString(0, strings.Join(names, "\n")))
 }
 
 // Failure is a failure that a shard has found, or whose file it has replayed.

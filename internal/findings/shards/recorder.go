@@ -163,6 +163,11 @@ func (r *Recorder) SetAssertions(counts []assertions.Count) {
 // SetOnlySkips sets Call.OnlySkips.
 func (r *Recorder) SetOnlySkips() { r.update(func(record *Record) { record.OnlySkips = true }) }
 
+// SetTests records the list of which the call has searched its Share.
+func (r *Recorder) SetTests(names []string) {
+	r.update(func(record *Record) { record.Tests = hashOfTests(names) })
+}
+
 // SetNovelty records when the runs had new features.
 func (r *Recorder) SetNovelty(novelty guide.Novelty) {
 	late := 0

@@ -100,6 +100,7 @@ func (f Finding) Text() string {
 	f.heading(&b)
 	if f.Accepted != "" {
 		indent(&b, "accepted: "+f.Accepted)
+		indent(&b, f.Message) // Only the key was accepted, and it may stand for more by now.
 		return b.String()
 	}
 	indent(&b, f.Message)

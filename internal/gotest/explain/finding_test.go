@@ -111,3 +111,7 @@ func described(module string, r overlay.Result) narrative.Narrative {
 func inModule(folder string) gotest.Package {
 	return gotest.Package{Path: "example.com/m/queue", Folder: folder, Module: folder, Library: "/go/src"}
 }
+
+func TestAnAcceptedFindingShowsItsPresentMessage(t *testing.T) {
+	require.Contains(t, Finding{Accepted: "harmless", Message: "money is lost"}.Text(), "money is lost")
+}

@@ -35,6 +35,7 @@ func (t Test) File(s Sighting) (explore.File, error) {
 	file.Config = settings.Config{
 		Loop: settings.Encode(Record{recordVersion, s.Mode, hash}), Rate: s.Rate,
 		Lines: evidence.Lines(file.Failure, t.Package.Module, t.Package.Folder),
+		Tags:  t.Tags, TestFiles: evidence.TestFilesIn(t.Package.Module, t.Package.Folder),
 	}.AddTo(nil)
 	return file, err
 }

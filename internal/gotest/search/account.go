@@ -22,6 +22,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	case o.Failure != nil:
 	case len(o.Unknown) > 0 && interrupted:
 		a.SetAside(account.Interrupted, 1)
+	case r.Refused != nil: // Its test is listed as not searched.
+		a.SetAside(account.Refused, 1)
 	case len(o.Unknown) > 0:
 		a.SetAside(account.NoResult, 1)
 	case r.Ignored:
@@ -34,6 +36,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.Inconclusive, 1)
 	default:
 		a.Passed++
+	}
+	if o.Failure == nil {
 		for _, gap := range r.Records.All(records.Gap) {
 			a.AddGap(gap.Name, gap.Text)
 		}
@@ -120,6 +124,15 @@ func (e *Engine) printVerdict() error {
 		return fmt.Errorf("the search has no verdict: %s", objection)
 	}
 	return nil
+}
+
+// shardGaps returns what the merge must say about the coverage of a shard.
+func (e *Engine) shardGaps() (a account.Account) {
+	if c := e.result.Coverage(); c.Hardly > 0 {
+		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are under-explored", c.Hardly, c.All(), e.env.traits.Noun,
+			e.env.Shard), "see the output of that shard")
+	}
+	return a
 }
 
 // gaps returns what a search with these flags cannot find.

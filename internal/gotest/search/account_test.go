@@ -14,7 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -100,5 +102,33 @@ func TestGroupsHaveAVerdictOnlyByTheirAccounts(t *testing.T) {
 		e.result.Tests = e.roster.accounted
 		require.Equal(t, want == "no failures", e.printVerdict() == nil, want)
 		require.Contains(t, out.String(), want)
+	}
+}
+
+func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
+	a := account.Account{Started: 1}
+	countEnd(&a, explore.Outcome{Unknown: []string{"refused"}}, run.Result{Refused: &run.RefusedError{}}, false)
+	require.True(t, a.IsVacuous())
+}
+
+func TestAShardPassesOnItsUnderExploredTests(t *testing.T) {
+	e := New(t.Context(), Config{})
+	e.result.Tests = []Searchable{{Runs: enoughRuns}}
+	require.Zero(t, e.shardGaps())
+	e.result.Tests = append(e.result.Tests, Searchable{Runs: 1})
+	require.Contains(t, e.shardGaps().NotReached[0].What, "1 of 2 tests")
+}
+
+// unbuiltTests opens any file without a build.
+type unbuiltTests struct{ GoTests }
+
+func (unbuiltTests) Open(context.Context, *Build, explore.File) error { return nil }
+
+func TestAFileIsOpenedWithItsFlags(t *testing.T) {
+	for given, want := range map[string]string{"": "stored", "given": "given"} {
+		e := New(t.Context(), Config{Suite: unbuiltTests{}, Tags: given})
+		require.NoError(t, e.Open(explore.File{Config: settings.Config{Tags: "stored", Short: true}.AddTo(nil)}))
+		require.Equal(t, want, e.build.Config().Tags)
+		require.True(t, e.build.Config().Short)
 	}
 }

@@ -128,6 +128,15 @@ func (r *recorder) recordAll(result Result) {
 	r.env.remove(replaced...)
 }
 
+// recordSelected records the tests that all shards divide among themselves.
+func (r *recorder) recordSelected(selected []run.Test) {
+	var names []string
+	for _, test := range selected {
+		names = append(names, test.ScenarioName())
+	}
+	r.env.Recorder.SetTests(names)
+}
+
 // recordRemoved records the tests with earlier findings that no longer exist. selected are the tests of all shards.
 func (r *recorder) recordRemoved(selected []run.Test) {
 	for _, test := range r.env.Recorder.FindRemoved(func(scenario string) bool {

@@ -226,7 +226,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	f.Function, f.Native = e.Cause.Function, e.Native
 	describe(&f, e.Narrative, e.File.Choices)
 	stored := settings.Config{Rate: settings.Rate{Failed: f.Times, Runs: f.Runs}, Busy: r.env.Busy}
-	stored.Lines = linesOf(e, f)
+	stored.Lines, stored.Tags, stored.Short = linesOf(e, f), r.env.Tags, r.env.Short
 	if test.Name != e.Test.Name {
 		stored.RatedTest = test.Name
 	}
@@ -246,6 +246,9 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 
 // write writes the failure file of a finding, and the files beside it.
 func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settings.Config) {
+	if p := e.Test.Package; settings.Read(e.File.Config).Races == "" { // A group has no test files.
+		stored.TestFiles = evidence.TestFilesIn(p.Module, p.Folder)
+	}
 	written := findings.Failure{File: e.File}
 	written.File.Config = stored.AddTo(e.File.Config)
 	folder := cmp.Or(r.env.Folder, e.Test.Package.FailureFolder(WorkingFolder()))

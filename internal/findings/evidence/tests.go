@@ -1,0 +1,33 @@
+package evidence
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+)
+
+// TestFilesIn identifies the test files in a folder of a module, apart from their white space. It returns the zero
+// value if there are none.
+func TestFilesIn(module, folder string) settings.TestFiles {
+	relative, err := filepath.Rel(module, folder)
+	if module == "" || err != nil || !filepath.IsLocal(relative) {
+		return settings.TestFiles{}
+	}
+	var words []string
+	entries, _ := os.ReadDir(folder) // What cannot be read counts as missing.
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), "_test.go") {
+			text, _ := os.ReadFile(filepath.Join(folder, entry.Name()))
+			words = append(words, strings.Fields(string(text))...)
+		}
+	}
+	if len(words) == 0 {
+		return settings.TestFiles{}
+	}
+	hash := sha256.Sum256([]byte(strings.Join(words, " ")))
+	return settings.TestFiles{Hash: hex.EncodeToString(hash[:8]), Folder: filepath.ToSlash(relative)}
+}
