@@ -2,6 +2,7 @@ package ops
 
 import (
 	"os"
+	"reflect"
 	"runtime"
 	"sync/atomic"
 	"syscall"
@@ -100,4 +101,28 @@ func TestAnErrorOfAnOperationFailsTheCheck(t *testing.T) {
 	}
 	_, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
 	require.ErrorContains(t, err, "two holders")
+}
+
+func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
+	require.False(t, hidesContent(reflect.TypeFor[[]struct{ At time.Time }](), resultDepth))
+	for name, way := range map[string]struct {
+		do   any
+		want string
+	}{
+		"pointer":   {func(n *int) []*int { return []*int{n} }, `the content of the \S+int from Do`},
+		"field":     {func(*int) struct{ n int } { return struct{ n int }{1} }, `not checked: .*the content`},
+		"goroutine": {func(*int) { go time.Sleep(0) }, `not checked: concurrent results`},
+		"hang":      {func(*int) { select {} }, `set aside: 3 runs could not be judged`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newChecker(t, func() *int { return new(int) }, []any{Named("Do", way.do)})
+			require.NoError(t, c.validate("", 0))
+			if _, assigned := program.AssignedWork(); assigned {
+				_, _, _ = c.search(t.Context()) // It ends the test.
+			}
+			p, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
+			require.NoError(t, err)
+			require.Regexp(t, way.want, p.String())
+		})
+	}
 }

@@ -46,10 +46,11 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 		return kind
 	case o.end == endless:
 		c.runs.SetAside(account.TimedOut, 1)
-	case c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running):
+	case c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running), !o.has(returned):
 		c.runs.SetAside(account.Inconclusive, 1)
 	default:
 		c.runs.Passed++
+		s.noteUncompared()
 	}
 	return ""
 }

@@ -179,7 +179,7 @@ func (c *caller) callOnce(call program.Call, round int) (state callState, text s
 		if i > 0 {
 			text += c.run.c.separator
 		}
-		text += resultText(v, 2)
+		text += resultText(v, resultDepth)
 	}
 	return returned, text
 }

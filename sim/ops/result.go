@@ -41,6 +41,7 @@ const (
 	maxMessage  = 200 // characters of an error or a panic
 	maxString   = 40
 	maxElements = 8
+	resultDepth = 2
 )
 
 func clip(text string, limit int) string {

@@ -163,6 +163,11 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 	if found == nil && !w.Specify && (total.runs.Passed == 0 || total.runs.Missing() != 0) {
 		records.Unjudged.Send(c.t.Name(), "no program could be judged")
 	}
+	if found == nil {
+		for _, gap := range total.runs.NotReached {
+			records.Gap.Send(gap.What, gap.Remedy)
+		}
+	}
 	return found, total, nil
 }
 

@@ -23,6 +23,8 @@ type specification struct {
 	// varies has the calls whose results differ between equal sequential runs, once findVarying has run: they
 	// are random, or in the order of a map. They are not compared.
 	varies []bool
+
+	hasNotedResults bool // see noteUncompared
 }
 
 type sequentialRun struct {

@@ -1,0 +1,45 @@
+package ops
+
+import "reflect"
+
+const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"
+
+// noteUncompared adds the gaps of a run that has passed although its results were compared only in part.
+func (s *specification) noteUncompared() {
+	c := s.c
+	if c.anyResult || c.realTime {
+		return
+	}
+	if s.anyOrder {
+		c.runs.AddGap("concurrent results that may depend on goroutines or time", uncomparedRemedy)
+	}
+	if !s.hasNotedResults {
+		s.hasNotedResults = true
+		for _, call := range s.p.Calls() {
+			o := c.operation(call.Operation)
+			for i := range o.function.Type().NumOut() {
+				if t := o.function.Type().Out(i); hidesContent(t, resultDepth) {
+					c.runs.AddGap("the content of the "+t.String()+" from "+o.name, uncomparedRemedy)
+				}
+			}
+		}
+	}
+}
+
+// hidesContent reports whether resultText leaves out data of the values of a type, however small they are.
+func hidesContent(t reflect.Type, depth int) bool {
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Map:
+		return true
+	case reflect.Slice, reflect.Array: // A named type may contain itself.
+		return depth < 0 || hidesContent(t.Elem(), depth-min(len(t.Name()), 1))
+	case reflect.Struct:
+		for i := range t.NumField() {
+			if f := t.Field(i); depth <= 0 || !f.IsExported() || hidesContent(f.Type, depth-1) {
+				return t != timeType
+			}
+		}
+	default:
+	}
+	return false
+}
