@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -56,4 +57,13 @@ func TestNoRetryDropsAFailingProcess(t *testing.T) {
 			require.True(t, h.failed == 0 || b.Found != nil || b.Aside.Started > 0)
 		}
 	})
+}
+
+func TestAPatternThatMatchesOnlyTheParentOfASubtestHasNoRun(t *testing.T) {
+	var r Result
+	r.Ran, r.Records.Entries = true, []records.Entry{{Kind: records.Subtest}}
+	for output, want := range map[string]Obstacle{"": NoObstacle, "testing: warning: no tests to run\n": NoRun} {
+		r.Output = []byte(output)
+		require.Equal(t, want, Test{Name: "TestA/b/c"}.judgeFirst(r, nil).Obstacle)
+	}
 }

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -210,10 +211,17 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(NoRun, "there is no such test")
 	case skips >= 0:
 		return b.obstructed(Skips, r.Skipped[skips].Reason)
-	case selectsSubtests && !hasSubtests && !r.PlaysPrograms: // A program is named like one.
+	case selectsSubtests && (!hasSubtests || r.lacksNested(below)) && !r.PlaysPrograms: // A program is named like one.
 		return b.obstructed(NoRun, noSubtest(below))
 	}
 	return b
+}
+
+// lacksNested reports whether a pattern has matched only the parents of the subtests that it names. The records have
+// just the first level, so this relies on the warning of package testing.
+func (r Result) lacksNested(pattern string) bool {
+	return strings.Contains(pattern, "/") && r.specs == 0 &&
+		bytes.Contains(r.Output, []byte("testing: warning: no tests to run\n"))
 }
 
 // concurrent returns Baseline.Concurrent.
@@ -298,7 +306,7 @@ func (t Test) findPassing(ctx context.Context, failed Result, limit time.Duratio
 // backslash.
 func noSubtest(pattern string) string {
 	problem := fmt.Sprintf("it has no subtest that matches %q", pattern)
-	if name := regexp.QuoteMeta(pattern); name != pattern && !strings.Contains(pattern, `\`) {
+	if name := regexp.QuoteMeta(pattern); name != pattern && !strings.Contains(pattern, `\`) && pattern[0] != '^' {
 		problem += fmt.Sprintf("; if that is a name, write '%s'", name)
 	}
 	return problem
