@@ -72,9 +72,16 @@ func (p *Pipeline) Replay(ctx context.Context, s explore.Scenario, kept []Kept) 
 }
 
 // addReplayed notes a kept failure that still exists, with its smallest file. A replay that fails in another way has
-// found a new one.
+// found a new one, and so has a similar schedule.
 func (p *Pipeline) addReplayed(r Replayed) {
 	if r.Verdict == explore.Gone {
+		if r.Other != nil {
+			c := p.causeOf(r.File.Scenario, r.Other.Outcome.Failure)
+			c.Times++
+			if !c.Known {
+				c.runs = append(c.runs, *r.Other)
+			}
+		}
 		return
 	}
 	c := p.causeOf(r.File.Scenario, r.Outcome.Failure)
@@ -190,8 +197,11 @@ func (p *Pipeline) keep(c *Cause, f Failure, from explore.Found, rate settings.R
 	if !repeats(from) {
 		return
 	}
-	lines := evidence.Lines(f.File.Failure, gotool.ModuleOf(p.Source), p.Source)
-	c.File.Config = settings.Config{Incident: p.Incident, Rate: rate, Lines: lines}.AddTo(f.File.Config)
+	module := gotool.ModuleOf(p.Source)
+	c.File.Config = settings.Config{
+		Incident: p.Incident, Rate: rate, Lines: evidence.Lines(f.File.Failure, module, p.Source),
+		TestFiles: evidence.TestFilesIn(module, p.Source),
+	}.AddTo(f.File.Config)
 	c.Err = c.Write(p.Folder, func(path string) string { return p.ReplayCommand(f.File.Scenario, path) })
 }
 

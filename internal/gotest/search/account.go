@@ -22,6 +22,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	case o.Failure != nil:
 	case len(o.Unknown) > 0 && interrupted:
 		a.SetAside(account.Interrupted, 1)
+	case r.Refused != nil: // Its test is listed as not searched.
+		a.SetAside(account.Refused, 1)
 	case len(o.Unknown) > 0:
 		a.SetAside(account.NoResult, 1)
 	case r.Ignored:
@@ -34,6 +36,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.Inconclusive, 1)
 	default:
 		a.Passed++
+	}
+	if o.Failure == nil {
 		for _, gap := range r.Records.All(records.Gap) {
 			a.AddGap(gap.Name, gap.Text)
 		}
@@ -92,20 +96,9 @@ func (r Result) Account() (sum account.Account) {
 // inDoubt reports whether the test has no failure that counts, but runs that may be failures.
 func (s Searchable) inDoubt() bool { return s.Account.Failed == 0 && s.Account.Doubts() != "" }
 
-// evidence returns the account on which the verdict rests: the orders of an enumeration are runs, too.
-func (r Result) evidence() account.Account {
-	a := r.Account()
-	for _, t := range r.Tests {
-		if t.Account.Passed+t.Account.Failed == 0 {
-			a = a.Plus(account.Account{Started: t.Orders.Count, Passed: t.Orders.Count})
-		}
-	}
-	return a
-}
-
 // conclusion returns the last line of a search without findings.
 func (r Result) conclusion(noun string) string {
-	a := r.evidence()
+	a := r.Account()
 	if a.Objection(false) != "" {
 		return a.Conclusion(false)
 	}
@@ -115,7 +108,7 @@ func (r Result) conclusion(noun string) string {
 // printVerdict ends the output of a search whose findings, if it has any, are accepted. It returns an error unless the
 // account supports a success.
 func (e *Engine) printVerdict() error {
-	a, accepted := e.result.evidence(), len(e.result.Findings) > 0
+	a, accepted := e.result.Account(), len(e.result.Findings) > 0
 	if e.env.traits.SuggestsFlags {
 		for _, line := range a.Lines() {
 			e.env.printf("%s\n", line)
@@ -131,6 +124,15 @@ func (e *Engine) printVerdict() error {
 		return fmt.Errorf("the search has no verdict: %s", objection)
 	}
 	return nil
+}
+
+// shardGaps returns what the merge must say about the coverage of a shard.
+func (e *Engine) shardGaps() (a account.Account) {
+	if c := e.result.Coverage(); c.Hardly > 0 {
+		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are under-explored", c.Hardly, c.All(), e.env.traits.Noun,
+			e.env.Shard), "see the output of that shard")
+	}
+	return a
 }
 
 // gaps returns what a search with these flags cannot find.
