@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/examples/lockservice"
 	"github.com/windtunnel/windtunnel/sim"
