@@ -99,6 +99,18 @@ func TestABisectionSaysHowSureItIs(t *testing.T) {
 	}
 }
 
+func TestABisectionNamesAnEditOfTheTests(t *testing.T) {
+	for file, named := range map[string]bool{"a.go": false, "a_test.go": true} {
+		r := newRepository(t)
+		r.commit("good", "step", "exit 0")
+		r.commit("bad", "step", "exit 1", file, "package a")
+		b := bisect.Bisection{Good: "HEAD~1", Bad: "HEAD", Step: []string{"sh", "step"}, Progress: io.Discard}
+		result, err := b.Run(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, named, strings.Contains(result.String(), "not checked: "), file)
+	}
+}
+
 // Edits move the lines of the bug and change its schedule.
 func TestBisectNamesTheCommitThatBrokeAGoTest(t *testing.T) {
 	need.Compiler(t)

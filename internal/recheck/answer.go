@@ -24,6 +24,8 @@ type Answer struct {
 
 	// path is the file of a new run that has failed, with Found if there is one. It lies in the scratch folder.
 	path string
+	// leaks has a gap for each place at which the test leaves goroutines behind without failing.
+	leaks account.Account
 }
 
 // runs returns the number of runs that were not set aside.
@@ -35,6 +37,7 @@ func (a Answer) plus(more Answer) Answer {
 		a.Found, a.path = more.Found, more.path
 	}
 	a.Times, a.Account, a.Failed = a.Times+more.Times, a.Account.Plus(more.Account), a.Failed+more.Failed
+	a.leaks = a.leaks.Plus(more.leaks)
 	a.Orders, a.OnTarget = max(a.Orders, more.Orders), a.OnTarget+more.OnTarget
 	a.Caveats, a.Problem = a.Caveats.Plus(more.Caveats), cmp.Or(a.Problem, more.Problem)
 	return a
@@ -54,6 +57,7 @@ func (a *Answer) add(f explore.FileFailure, isWanted bool, runs int, path string
 type Caveats struct {
 	Failures []explore.FileFailure // failures other than the recorded one
 	Skipped  []string              // subtests that skip themselves
+	Missing  []string              // subtests that have had the failure, and no longer run
 	// Unreached has the lines of the failure that no run has reached, and Removed the checks that no longer exist. Each
 	// is the text of its line, or its position if the file has nothing else.
 	Unreached, Removed []string
@@ -99,7 +103,7 @@ func (a Answer) Verdict() (Verdict, string) {
 
 // None reports whether there are no caveats.
 func (d Caveats) None() bool {
-	return len(d.Failures)+len(d.Skipped)+len(d.Unreached)+len(d.Removed) == 0
+	return len(d.Failures)+len(d.Skipped)+len(d.Missing)+len(d.Unreached)+len(d.Removed) == 0
 }
 
 // Plus returns the caveats of both, each once.
@@ -111,7 +115,7 @@ func (d Caveats) Plus(more Caveats) Caveats {
 	}
 	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
 	d.Skipped, d.Unreached = union(d.Skipped, more.Skipped), union(d.Unreached, more.Unreached)
-	d.Removed = union(d.Removed, more.Removed)
+	d.Removed, d.Missing = union(d.Removed, more.Removed), union(d.Missing, more.Missing)
 	return d
 }
 
@@ -123,6 +127,7 @@ func (d Caveats) Without(other Caveats) Caveats {
 	return Caveats{
 		Failures: slices.DeleteFunc(slices.Clone(d.Failures), other.has), Skipped: difference(d.Skipped, other.Skipped),
 		Unreached: difference(d.Unreached, other.Unreached), Removed: difference(d.Removed, other.Removed),
+		Missing: difference(d.Missing, other.Missing),
 	}
 }
 
@@ -140,6 +145,9 @@ func (d Caveats) String() string {
 	}
 	if len(d.Skipped) > 0 {
 		parts = append(parts, "it skips "+strings.Join(d.Skipped, ", "))
+	}
+	if len(d.Missing) > 0 {
+		parts = append(parts, "it lacks the subtest "+strings.Join(d.Missing, ", "))
 	}
 	if len(d.Removed) > 0 {
 		parts = append(parts, "it lacks the check "+strings.Join(d.Removed, ", "))

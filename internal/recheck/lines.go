@@ -21,6 +21,7 @@ type tracker struct {
 	lines     []settings.Line
 	invariant bool // The failing line states an invariant or an assertion.
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
+	copies    map[settings.Line]settings.Copies
 	// replacement is the line that the user has named in place of the checks that no longer exist. locate adds its
 	// function and text.
 	replacement settings.Line
@@ -36,7 +37,11 @@ type move struct{ from, to settings.Line }
 // linesOf returns a tracker for all lines of a failure.
 func linesOf(file explore.File) tracker {
 	fault := run.IsFault(verdict.CauseOf(file))
-	return tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant, fault: fault}
+	t := tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant, fault: fault}
+	if len(t.lines) > 0 && t.isCheck(t.lines[0]) {
+		t.copies = map[settings.Line]settings.Copies{t.lines[0]: settings.Read(file.Config).Copies}
+	}
+	return t
 }
 
 // checksOf returns a tracker for the checks of a failure that can be found in any commit. That a commit begins to call
@@ -59,6 +64,7 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 	}
 	for _, l := range t.lines {
 		now, ok := evidence.Find(module, l)
+		ok = ok && !evidence.IsOtherCopy(module, now, t.copies[l])
 		if !ok && t.isCheck(l) && t.hasReplacement() {
 			now, ok = t.replacement, true
 		}

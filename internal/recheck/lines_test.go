@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -58,4 +59,37 @@ func TestOnlyAnEditOfTheTestFilesIsAGap(t *testing.T) {
 	write("a_test.go", "return; check()")
 	require.Len(t, lines.gapsSince(before).NotReached, 1)
 	require.Zero(t, lines.gapsSince(settings.TestFiles{}), "a file of an earlier version")
+}
+
+func TestAnEqualLineDoesNotReplaceARemovedCheck(t *testing.T) {
+	module := t.TempDir()
+	write := func(body string) {
+		source := "package a\nfunc TestA() {\n" + body + "}\n"
+		require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
+	}
+	const other, failing = "one()\nmust()\n", "two()\nmust()\n"
+	write(other + failing)
+	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:6"}}
+	stored := evidence.Lines(file.Failure, module, module)
+	file.Config = settings.Config{Lines: stored, Copies: evidence.CopiesOf(module, stored)}.AddTo(nil)
+	require.Equal(t, "2 two()", file.Config["copies of the check"])
+	for body, removed := range map[string]int{other: 1, failing: 0, other + "two()\nwait()\nmust()\n": 0} {
+		write(body)
+		lines := linesOf(file)
+		lines.locate(module)
+		require.Len(t, lines.removed, removed, body)
+	}
+}
+
+func TestAMissingSubtestIsNoFix(t *testing.T) {
+	missing := Caveats{Missing: []string{"TestA/2"}}
+	r := observed{replay: Answer{Caveats: missing}, search: Answer{Orders: 1}}.result()
+	require.Equal(t, Undecided, r.Status)
+	require.Contains(t, r.Reason, "lacks the subtest TestA/2")
+	require.False(t, missing.Without(Caveats{}).None())
+}
+
+func TestAVerdictNamesLeftGoroutines(t *testing.T) {
+	a := answerOf(search.Result{Tests: []search.Searchable{{Left: []string{"f at a.go:1"}}}}, nil, nil)
+	require.Contains(t, observed{search: a}.result().String(), "left behind in f at a.go:1")
 }

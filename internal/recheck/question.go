@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -102,7 +103,7 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 	if a.Failed > 0 { // The caveats name what else fails.
 		a.Account = a.Account.Confirm(account.NearReplay)
 	}
-	return s.withLineCaveats(a)
+	return s.withMissingSubtest(ctx, s.withLineCaveats(a))
 }
 
 // replayFile replays the failure with the key that it has in this version of the code.
@@ -130,6 +131,27 @@ func (s *session) isWanted(f explore.FileFailure) bool {
 func (s *session) withLineCaveats(a Answer) Answer {
 	if a.Found == nil {
 		a.Caveats = a.Caveats.Plus(s.caveats(s.reached()))
+	}
+	return a
+}
+
+// withMissingSubtest adds a caveat to an answer without the failure if the subtest that has failed no longer runs. The
+// lines do not show that, because the rows of a table share them.
+func (s *session) withMissingSubtest(ctx context.Context, a Answer) Answer {
+	subtest := settings.Read(s.File.Config).Subtest
+	t, isTest := s.subject.(goTest)
+	if !isTest || subtest == "" || a.Found != nil || a.Problem != nil {
+		return a
+	}
+	test, _, err := t.engine.Recorded(s.File)
+	if err != nil {
+		return a.plus(Answer{Problem: err})
+	}
+	switch starts, known := subtests.Starts(ctx, test, subtest); {
+	case !known:
+		a.Account.AddGap("whether "+subtest+" still runs", "look for it in go test -v")
+	case !starts:
+		a.Caveats = a.Caveats.Plus(Caveats{Missing: []string{subtest}})
 	}
 	return a
 }

@@ -71,7 +71,7 @@ type observed struct {
 func (o observed) result() Result {
 	all := o.replay.plus(o.search)
 	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs(), Aimed: o.aimed}
-	r.Account = all.Account.Plus(o.long.account).Plus(o.race.Account)
+	r.Account = all.Account.Plus(o.long.account).Plus(o.race.Account).Plus(all.leaks)
 	d := o.demand()
 	if o.before.IsKnown() {
 		r.Needed = d.runs()

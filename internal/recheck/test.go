@@ -155,6 +155,9 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 		case test.Status == search.CouldNotRun:
 			failed = fmt.Errorf("%s could not run", test.Name())
 		}
+		for _, place := range test.Left {
+			a.leaks.AddGap("the goroutine that is left behind in "+place, "windtunnel test --leaks")
+		}
 		for _, skip := range test.SkippedSubtests {
 			a.Caveats.Skipped = append(a.Caveats.Skipped, skip.Test)
 		}

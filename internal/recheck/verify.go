@@ -87,7 +87,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 		return Result{}, exitcode.With(exitcode.Usage,
 			fmt.Errorf("--check is %v, must be a line of code in a function, relative to the module", v.Check))
 	}
-	e := observed{Standard: v.Standard, before: v.Before, replay: s.replayFile(ctx)}
+	e := observed{Standard: v.Standard, before: v.Before, replay: s.withMissingSubtest(ctx, s.replayFile(ctx))}
 	e.replay.Caveats = e.replay.Caveats.Plus(s.removedChecks())
 	plain, isLoop := s.subject.(*looped)
 	e.isLoop = isLoop

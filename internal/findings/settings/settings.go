@@ -39,11 +39,19 @@ type Config struct {
 	Busy        bool   // Rate was measured with the delays of a busy machine.
 	Lines       []Line
 	TestFiles   TestFiles
+	Subtest     string // the full name of the subtest that has failed
+	Copies      Copies
 	Provocation Provocation
 }
 
 // TestFiles identifies the content of the test files in a folder, which is relative to the module.
 type TestFiles struct{ Hash, Folder string }
+
+// Copies tells the first of Config.Lines from equal lines of its function. It is zero if there are none.
+type Copies struct {
+	Count int    // with the line itself
+	After string // the text of the code before the line
+}
 
 // Server is an installed program, with its version, that a node of a cluster runs.
 type Server struct{ Node, Program string }
@@ -63,6 +71,8 @@ const (
 	tagsKey     = "build tags"
 	shortKey    = "short tests"
 	filesKey    = "test files"
+	subtestKey  = "failing subtest"
+	copiesKey   = "copies of the check"
 	rateKey     = "failure rate"
 	ratedKey    = "failure rate of"
 	busyKey     = "failure rate on a busy machine"
@@ -78,7 +88,11 @@ func Read(config map[string]string) Config {
 		Rate: parseRate(config[rateKey]), RatedTest: config[ratedKey], Busy: config[busyKey] != "",
 		Inexact: config[inexactKey] != "", RealSockets: config[socketsKey] != "",
 		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
-		Tags: config[tagsKey], Short: config[shortKey] != "",
+		Tags: config[tagsKey], Short: config[shortKey] != "", Subtest: config[subtestKey],
+	}
+	copies, after, _ := strings.Cut(config[copiesKey], " ")
+	if count, err := strconv.Atoi(copies); err == nil {
+		c.Copies = Copies{count, after}
 	}
 	c.TestFiles.Hash, c.TestFiles.Folder, _ = strings.Cut(config[filesKey], " ")
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
@@ -116,6 +130,8 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.Tags != "", tagsKey, c.Tags)
 	putIf(c.Short, shortKey, "true")
 	putIf(c.TestFiles.Hash != "", filesKey, c.TestFiles.Hash+" "+c.TestFiles.Folder)
+	putIf(c.Subtest != "", subtestKey, c.Subtest)
+	putIf(c.Copies.Count > 0, copiesKey, fmt.Sprintf("%d %s", c.Copies.Count, c.Copies.After))
 	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
 	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
 	putIf(c.Busy, busyKey, "true")

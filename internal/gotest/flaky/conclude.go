@@ -76,6 +76,9 @@ func (ts *targetSearch) account() account.Account { return ts.result.Account().P
 // otherRuns returns the runs of the loop, and what neither they nor the simulation have checked.
 func (ts *targetSearch) otherRuns() account.Account {
 	a := ts.loop.account()
+	if a.Passed == 0 {
+		a = a.Plus(ts.result.Unsimulated)
+	}
 	hadRace := func(v *variant) bool { return v.binary.race && v.passed > 0 }
 	if !ts.hadRace && !slices.ContainsFunc(ts.loop.variants, hadRace) && len(ts.result.Findings) == 0 {
 		a.AddGap("data races", "run go test -race")
@@ -97,6 +100,7 @@ func (ts *targetSearch) doubts() string {
 // add adds the result of a search to those before it, whose failures it may have replayed.
 func add(total *search.Result, r search.Result) {
 	total.Took, total.Other = total.Took+r.Took, total.Other.Plus(r.Other)
+	total.Unsimulated = total.Unsimulated.Plus(r.Unsimulated)
 	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
 	for _, f := range r.Findings {
 		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -65,5 +66,17 @@ func TestAPatternThatMatchesOnlyTheParentOfASubtestHasNoRun(t *testing.T) {
 	for output, want := range map[string]Obstacle{"": NoObstacle, "testing: warning: no tests to run\n": NoRun} {
 		r.Output = []byte(output)
 		require.Equal(t, want, Test{Name: "TestA/b/c"}.judgeFirst(r, nil).Obstacle)
+	}
+}
+
+func TestATestThatRunsTwiceIsSkippedOnlyIfBothSkip(t *testing.T) {
+	skip, end := records.Entry{Kind: records.Skipped, Name: "TestX"}, records.Entry{Kind: records.Ended, Name: "TestX"}
+	for want, entries := range map[Obstacle][]records.Entry{
+		NoObstacle: {skip, end, end}, Skips: {skip, end, skip, end},
+	} {
+		var r Result
+		r.Ran, r.Records, r.Skipped = true, records.Log{Entries: entries, Completed: 1}, []verdict.Skip{{Test: "TestX"}}
+		require.Equal(t, want, Test{Name: "TestX"}.judgeFirst(r, nil).Obstacle)
+		require.Equal(t, want == Skips, r.SkipsAll())
 	}
 }

@@ -84,7 +84,8 @@ type Baseline struct {
 	RealSockets   bool `json:"real_sockets,omitempty"`   // it needs them
 	ListsTestdata bool `json:"lists_testdata,omitempty"` // it would meet the folder of failure files
 	// Begins is the time at which its runs begin, if it passes only with the present date. Otherwise it is zero.
-	Begins time.Time `json:"-"`
+	Begins     time.Time `json:"-"`
+	ReadsClock bool      `json:"-"` // see overlay.Result
 
 	timed   *explore.Failure // the failure of its first run, if that has read the clock
 	sockets bool             // it listens or dials, and could do so with real sockets
@@ -182,7 +183,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
-		Start: startOf(r), UsesEthernet: r.UsesEthernet, Begins: t.begins,
+		Start: startOf(r), UsesEthernet: r.UsesEthernet, Begins: t.begins, ReadsClock: r.ReadsClock,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0,
 	}
 	b.Inexact, b.RealSockets, b.ListsTestdata = t.Inexact, t.realSockets, r.Records.Uses.Has(shm.UsesTestdata)
@@ -209,7 +210,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	case f != nil:
 	case !r.Ran:
 		return b.obstructed(NoRun, "there is no such test")
-	case skips >= 0:
+	case skips >= 0 && !r.hasUnskipped(top):
 		return b.obstructed(Skips, r.Skipped[skips].Reason)
 	case selectsSubtests && (!hasSubtests || r.lacksNested(below)) && !r.PlaysPrograms: // A program is named like one.
 		return b.obstructed(NoRun, noSubtest(below))

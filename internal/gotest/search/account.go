@@ -132,6 +132,10 @@ func (e *Engine) shardGaps() (a account.Account) {
 		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are under-explored", c.Hardly, c.All(), e.env.traits.Noun,
 			e.env.Shard), "see the output of that shard")
 	}
+	if percent := e.result.Coverage().Percent(); percent < e.env.MinSearched {
+		a.AddGap(fmt.Sprintf("shard %v has searched only %d%%", e.env.Shard, percent),
+			fmt.Sprintf("--min-searched asks for %d%%", e.env.MinSearched))
+	}
 	return a
 }
 

@@ -117,6 +117,8 @@ func TestAShardPassesOnItsUnderExploredTests(t *testing.T) {
 	require.Zero(t, e.shardGaps())
 	e.result.Tests = append(e.result.Tests, Searchable{Runs: 1})
 	require.Contains(t, e.shardGaps().NotReached[0].What, "1 of 2 tests")
+	e.env.MinSearched = 100
+	require.Contains(t, e.shardGaps().Lines()[1], "only 50% (--min-searched asks for 100%)")
 }
 
 // unbuiltTests opens any file without a build.

@@ -24,6 +24,7 @@ type replayer struct {
 	lost       []lostFailure
 	unaccepted findings.ByCause[explore.Found] // other failures that the replays of accepted files have met
 	aside      account.Account                 // the runs that have failed beside the replays that have passed
+	omitted    account.Account                 // a gap for each file that was not replayed
 }
 
 // replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
@@ -77,11 +78,11 @@ var errNoSchedule = errors.New("only a loop of go test has had this failure; `wi
 // replayOne replays a kept failure for the search of a scenario. accepted is why it does not count, if it does not.
 func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept, accepted string) {
 	if settings.Read(kept.File.Config).Loop != "" {
-		p.env.printf("not replayed: %s: %v\n", ShortPath(kept.Path), errNoSchedule)
+		p.omit(kept, errNoSchedule.Error())
 		return
 	}
 	if verdict.IsRace(kept.File) && !p.env.Race {
-		p.env.printf("not replayed: %s: a data race is found only with --race\n", ShortPath(kept.Path))
+		p.omit(kept, "a data race is found only with --race")
 		return
 	}
 	if test.Ignores(verdict.CauseOf(kept.File)) {
@@ -110,6 +111,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	}
 	if failure.passes {
 		p.noteLost(scenario, stored, replayed)
+		p.noteMissingFlags(kept)
 		if accepted == "" {
 			return
 		}
@@ -137,6 +139,31 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	}
 	if !failure.passes {
 		p.recorder.record(failure.finding)
+	}
+}
+
+// omit says why a file is not replayed, and keeps that for the reports and the merge.
+func (p *replayer) omit(kept findings.Kept, why string) {
+	p.env.printf("not replayed: %s: %s\n", ShortPath(kept.Path), why)
+	p.omitted.AddGap("the failure of "+filepath.Base(kept.Path), why)
+}
+
+// noteMissingFlags notes that a passing replay shows no fix if the search lacks flags that the file keeps.
+func (p *replayer) noteMissingFlags(kept findings.Kept) {
+	stored, flags := settings.Read(kept.File.Config), ""
+	if stored.Short && !p.env.Short {
+		flags += " --short"
+	}
+	if stored.Tags != "" && stored.Tags != p.env.Tags {
+		flags += " --tags " + stored.Tags
+	}
+	if flags == "" {
+		return
+	}
+	name, why := filepath.Base(kept.Path), "it was found with"+flags
+	p.aside.AddGap("the failure of "+name, why)
+	if filepath.Dir(kept.Path) == p.env.Folder {
+		p.env.Recorder.Stale(name, why)
 	}
 }
 
@@ -192,7 +219,7 @@ func (p *replayer) forKept(test run.Test, kept findings.Kept) (_ run.Test, ok bo
 	case !recorded.IsSet():
 		test.With = nil
 	case test.With == nil:
-		p.env.printf("not replayed: %s: it needs%s\n", ShortPath(kept.Path), recorded.Flags())
+		p.omit(kept, "it needs"+recorded.Flags())
 		return test, false
 	default:
 		test.With = test.With.Disturbed(recorded.Disturb)

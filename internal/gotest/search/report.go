@@ -20,6 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -248,6 +249,8 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settings.Config) {
 	if p := e.Test.Package; settings.Read(e.File.Config).Races == "" { // A group has no test files.
 		stored.TestFiles = evidence.TestFilesIn(p.Module, p.Folder)
+		stored.Copies = evidence.CopiesOf(p.Module, stored.Lines)
+		stored.Subtest = subtests.Failing(r.env.ctx, e.Test, e.Narrative.Run.Records)
 	}
 	written := findings.Failure{File: e.File}
 	written.File.Config = stored.AddTo(e.File.Config)

@@ -40,6 +40,8 @@ type Result struct {
 	Flaky   []Reproduction // set by package flaky
 	// Other has the runs and the gaps that are in the account of no test.
 	Other account.Account
+	// Unsimulated has the gaps that plain go test would close. Search adds them to Other.
+	Unsimulated account.Account
 	// Uncounted has the first failure of each key that Config.Goal has set aside.
 	Uncounted []Uncounted
 }

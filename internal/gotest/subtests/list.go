@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 )
@@ -97,6 +98,29 @@ func parse(suite, output string) (all []Subtest) {
 		s.Broken = open[name] > 0
 	}
 	return all
+}
+
+// Starts reports whether a run of a test without delays starts a subtest, which has its full name. That is not known if
+// the run fails before, or hides its output.
+func Starts(ctx context.Context, t run.Test, subtest string) (starts, known bool) {
+	t.Args = append(slices.Clip(t.Args), "-test.v=test2json")
+	r, err := t.Run(ctx, run.Options{})
+	lines := framing.FindAllStringSubmatch(string(r.Output), -1)
+	starts = slices.ContainsFunc(lines, func(line []string) bool { return line[2] == subtest })
+	return starts, starts || err == nil && r.Failure == nil && len(lines) > 0
+}
+
+// Failing returns the subtest that has failed in a run of a test, or nothing. A control run has to start it, too,
+// because a name may differ from run to run.
+func Failing(ctx context.Context, t run.Test, log records.Log) string {
+	failed, _ := log.First(records.Failed)
+	if t.Programs || !strings.Contains(failed.Name, "/") || failed.Name == gotest.NameOf(t.Name) {
+		return ""
+	}
+	if starts, _ := Starts(ctx, t, failed.Name); !starts {
+		return ""
+	}
+	return failed.Name
 }
 
 // Only returns a suite that runs only some of its subtests.

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/recheck"
 )
@@ -40,6 +42,8 @@ type Result struct {
 	Clean   int      // searches of a parent, none of which had it; the fewest of any parent
 	// Caveats apply to the parents but not to the commit, which may only have changed how the bug shows.
 	Caveats recheck.Caveats
+	// EditsTests reports that the commit changes test files that may belong to the failure.
+	EditsTests bool
 }
 
 // Chance returns the probability that only searches of the commit have the failure if its parent is just as likely to
@@ -72,6 +76,10 @@ func (r Result) String() string {
 		verdict, advice = "not sure", fmt.Sprintf("; %d more before it had no verdict", confirmations-r.Clean)
 	} else if !r.Sure() {
 		verdict, advice = "not sure", "; use more --seeds"
+	}
+	if r.EditsTests {
+		advice += "\nnot checked: whether the commit's edit of the test files only exposes an older bug " +
+			"(search its parent with these test files)"
 	}
 	return fmt.Sprintf("first bad commit: %s\n%s: %d of %d new searches fail there, and 0 of %d before it; if the bug "+
 		"were older, the chance of that would be %.1f%%%s\n",
@@ -146,6 +154,9 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 		if bad == "" {
 			at, err := b.search(ctx, commits[0], first)
 			r.Found, r.Clean, r.Caveats = at.found, before.clean, before.caveats.Without(at.caveats)
+			if err == nil {
+				r.EditsTests, err = b.editsTests(ctx, commits[0])
+			}
 			return r, err
 		}
 		if b.tree.isAncestor(ctx, bad, good) {
@@ -158,6 +169,13 @@ func (b Bisection) between(ctx context.Context, good, bad string) (Result, error
 			}
 		}
 	}
+}
+
+// editsTests returns Result.EditsTests. If the file does not name the folder of its package, any test file counts.
+func (b Bisection) editsTests(ctx context.Context, commit string) (bool, error) {
+	pattern := path.Join("**", settings.Read(b.File.Config).TestFiles.Folder, "*_test.go")
+	edited, err := b.tree.git(ctx, "diff", "--name-only", commit+"^", commit, "--", ":(glob)"+pattern)
+	return edited != "", err
 }
 
 // bisect runs git bisect, and returns the commits that are left.

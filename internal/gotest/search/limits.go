@@ -1,0 +1,90 @@
+package search
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+)
+
+// goTestTimeout is the default of go test -timeout.
+const goTestTimeout = 10 * time.Minute
+
+// timeoutGaps returns a gap if a run has passed after so much virtual time that go test would have ended it. Clusters,
+// generated programs and delays until a deadline take time that go test does not.
+func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
+	if r.Failure == nil && verdict.Duration(r.Result) > goTestTimeout &&
+		!test.Cluster && test.With == nil && !r.PlaysPrograms && !deadline.Taken(r.Result) {
+		a.AddGap("whether "+test.Package.Path+"."+topOf(test.Name)+" times out",
+			"a run has taken over 10 minutes of virtual time; give its waits a timeout")
+	}
+	return a
+}
+
+// clockGaps returns what the searched tests use of time, and only plain go test checks.
+func (r *roster) clockGaps() (a account.Account) {
+	const remedy = "run go test, too"
+	scanned := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
+		b, folder := r.examined[name], r.tests[name].Package.Folder
+		if b.OwnCluster || b.Programs {
+			continue
+		}
+		if b.ReadsClock && b.Begins.IsZero() {
+			a.AddGap("dates after the simulated "+time.Unix(0, shm.Epoch).UTC().Format(time.DateOnly), remedy)
+		}
+		if scanned[folder] {
+			continue
+		}
+		scanned[folder] = true
+		if hasCall(folder, ".go", "time.AfterFunc") { // A run does not report its pending timers.
+			a.AddGap("any time.AfterFunc that is due after its test", remedy)
+		}
+		if hasCall(folder, "_test.go", "t.Deadline") {
+			a.AddGap("code that needs t.Deadline", remedy)
+		}
+	}
+	return a
+}
+
+// hasCall reports whether the files of a folder that have a suffix call a function. It ignores what it cannot read.
+func hasCall(folder, suffix, function string) bool {
+	entries, _ := os.ReadDir(folder)
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		if !strings.HasSuffix(entry.Name(), suffix) {
+			return false
+		}
+		text, err := os.ReadFile(filepath.Join(folder, entry.Name()))
+		if err != nil || !strings.Contains(string(text), function) {
+			return false
+		}
+		file, err := gotool.ParseFile(token.NewFileSet(), entry.Name(), text, parser.SkipObjectResolution)
+		return err == nil && slices.ContainsFunc(slices.Collect(ast.Preorder(file)), func(n ast.Node) bool {
+			call, ok := n.(*ast.CallExpr)
+			return ok && types.ExprString(call.Fun) == function
+		})
+	})
+}
+
+// acceptedGaps returns a gap for each test with an accepted failure, because a run reports only its first failure.
+func (r Result) acceptedGaps() (a account.Account) {
+	for _, f := range r.Findings {
+		if f.Accepted != "" {
+			a.AddGap("what else fails at or after "+f.Key+" in "+f.Test, "an accepted failure hides it; fix that")
+		}
+	}
+	return a
+}
