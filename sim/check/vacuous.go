@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -32,4 +33,14 @@ func (r *Run) vacuousChecks() (checks []string) {
 		checks = append(checks, "an invariant was added after the last step")
 	}
 	return checks
+}
+
+// unchecked combines what the closed Worlds have left open.
+func (r *Run) unchecked() (all sim.Unchecked) {
+	for _, w := range r.worlds {
+		u := w.Unchecked()
+		all.Undone, all.Panics = append(all.Undone, u.Undone...), append(all.Panics, u.Panics...)
+		all.Random = all.Random || u.Random
+	}
+	return all
 }
