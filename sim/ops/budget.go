@@ -40,6 +40,10 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 	defer func() { c.budget = outer }()
 	c.budget = c.newBudget()
 	kind := s.judge(o)
+	if s.isRareResult(kind, o) {
+		kind = ""
+	}
+	s.noteCalls(o)
 	switch {
 	case kind == program.Hang, kind != "" && !c.budget.spent:
 		c.runs.Failed++

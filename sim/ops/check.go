@@ -111,6 +111,10 @@ type checker struct {
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
+	reducing bool     // the programs are simpler forms of a finding
+	rare     []string // the keys of the operations with rare random results
+	called   calledOperations
+
 	file      string // with the call of Check
 	line      int
 	separator string // between the results of a call

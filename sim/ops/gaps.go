@@ -1,6 +1,11 @@
 package ops
 
-import "reflect"
+import (
+	"reflect"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+)
 
 const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"
 
@@ -42,4 +47,45 @@ func hidesContent(t reflect.Type, depth int) bool {
 	default:
 	}
 	return false
+}
+
+// calledOperations has the names of the operations in concurrent runs, and of those that have returned in any.
+type calledOperations struct{ Planned, Returned []string }
+
+// noteCalls adds the calls of a concurrent run. A seeded process has too few programs to tell what never returns.
+func (s *specification) noteCalls(o outcome) {
+	if s.c.seeded {
+		return
+	}
+	called := &s.c.called
+	for i, call := range s.p.Calls() {
+		name := s.c.operation(call.Operation).name
+		called.Planned = appendNew(called.Planned, name)
+		if o.results[i].State == returned {
+			called.Returned = appendNew(called.Returned, name)
+		}
+	}
+}
+
+func (c calledOperations) plus(more calledOperations) calledOperations {
+	return calledOperations{appendNew(c.Planned, more.Planned...), appendNew(c.Returned, more.Returned...)}
+}
+
+func (c calledOperations) gaps() (a account.Account) {
+	for _, name := range c.Planned {
+		if !slices.Contains(c.Returned, name) {
+			a.AddGap(name+", which has returned in no run",
+				"let another operation return its argument or unblock it, or raise ops.Patience")
+		}
+	}
+	return a
+}
+
+func appendNew(names []string, more ...string) []string {
+	for _, name := range more {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

@@ -20,6 +20,8 @@ type progress struct {
 	// Undecided is the number of programs of which a run has not ended, so that the process was given up.
 	Undecided int `json:",omitempty"`
 
+	Called calledOperations `json:",omitzero"`
+
 	runs account.Account // A program that gets no concurrent run counts as one run.
 }
 
@@ -53,7 +55,7 @@ const (
 func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
-	c.runs = account.Account{}
+	c.runs, c.reducing = account.Account{}, w.Only != ""
 	watchesTest := !w.Seeded && !c.t.Failed() // windtunnel test sees such a failure by itself.
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {
@@ -100,6 +102,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	if done.Runs == 0 && (done.Programs >= minMisused || w.Programs != nil) {
 		done.Misuse = c.misuse
 	}
+	done.Called = c.called
 	done.Refused = !c.spoiled && c.refused
 	if c.spoiled {
 		done.Undecided = 1

@@ -78,6 +78,7 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 		found, total, _, err = c.searchFor(ctx, w)
 		total.RealTime, total.runs, misuse = true, total.runs.Plus(virtual), ""
 	}
+	total.runs = total.runs.Plus(total.Called.gaps())
 	if !raceDetector {
 		total.runs.AddGap("data races", "run go test -race")
 	}
@@ -126,6 +127,7 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 		}
 		total.Programs += max(p.Programs, w.Count)
 		total.Runs += p.Runs
+		total.Called = total.Called.plus(p.Called)
 		total.Undecided += p.Undecided
 		total.runs = total.runs.Plus(p.runs)
 		if p.found != nil || w.Programs != nil {

@@ -3,6 +3,7 @@ package ops
 import (
 	"crypto/rand"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -65,4 +66,30 @@ func TestACheckThatPlaysNothingFails(t *testing.T) {
 	require.Empty(t, c.failure(nil, progress{Programs: 7, Runs: 1}, nil))
 	c.seeded = true
 	require.Empty(t, c.failure(nil, progress{}, nil))
+}
+
+func TestARareResultIsNoFinding(t *testing.T) {
+	for _, text := range []string{"Sample", "Sample;Sample"} {
+		var untilRare atomic.Int64
+		c := newChecker(t, newSessions, []any{Named("Sample", func(*sessions) bool { return untilRare.Add(-1) == 0 })})
+		require.NoError(t, c.validate("", 0))
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		s, ok := c.specify(p)
+		require.True(t, ok)
+		untilRare.Store(1)
+		o := c.concurrent(p)
+		require.Equal(t, program.WrongResult, s.judge(o), "the usual sequential runs miss it")
+		untilRare.Store(5)
+		require.Empty(t, s.judgeAndCount(o))
+	}
+}
+
+func TestAnOperationWithoutItsArgumentIsNamed(t *testing.T) {
+	c := newChecker(t, newSessions, []any{
+		Named("Get", func(*sessions) *lostUpdate { return nil }), Named("Put", func(*sessions, *lostUpdate) {}),
+	})
+	require.NoError(t, c.validate("", 0))
+	_, done := c.play(program.Work{Programs: []string{"Get,Put;Get"}, Runs: minRuns})
+	require.Regexp(t, `^not checked: Put, which has returned in no run \(`, done.Called.gaps().Lines()[0])
 }

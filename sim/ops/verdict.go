@@ -240,6 +240,7 @@ const (
 // findVarying repeats each order in the same way, and compares the results.
 func (s *specification) findVarying() {
 	s.varies = make([]bool, len(s.p.Calls()))
+	s.exemptRare()
 	for _, order := range s.orders {
 		first := s.c.sequential(s.p, order, atRest)
 		for range max(equalRuns/len(s.orders), minEqualRuns) {
