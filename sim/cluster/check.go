@@ -89,6 +89,22 @@ func recordHeld(method, name string) {
 	}
 }
 
+// hasHeld reports whether recordHeld has recorded a check.
+//
+//go:norace
+func hasHeld(method, name string) bool {
+	for i := range heldChecks {
+		if heldChecks[i].method == method && heldChecks[i].name == name {
+			return true
+		}
+	}
+	return false
+}
+
+// sendGap tells the search what a run has not checked. Build its texts without package fmt, whose pool could change the
+// schedule. Tests replace it.
+var sendGap = records.Gap.Send
+
 // undecided counts a run in which a check has no verdict.
 func (c *Cluster) undecided(name, reason string) {
 	c.t.Helper()
@@ -99,6 +115,9 @@ func (c *Cluster) undecided(name, reason string) {
 
 // Always calls holds every 50 ms of virtual time, in a goroutine of its own, until the test ends. The first error fails
 // the test under the name. holds may ask nodes, and must allow for those that do not respond.
+//
+// There is no final call, because the test's context and clients may be closed by then. So the search lists the final
+// state as not checked, unless the test ends with a call of Eventually under the same name.
 func (c *Cluster) Always(name string, holds func() error) {
 	ended := make(chan struct{})
 	c.t.Cleanup(func() { <-ended })
@@ -112,6 +131,9 @@ func (c *Cluster) Always(name string, holds func() error) {
 			recordHeld("Always", name)
 			select {
 			case <-c.t.Context().Done():
+				if !hasHeld("Eventually", name) {
+					sendGap(`"`+name+`" at the end of `+c.t.Name(), "end the test with Eventually under that name")
+				}
 				return
 			case <-time.After(pollInterval):
 			}
@@ -120,13 +142,18 @@ func (c *Cluster) Always(name string, holds func() error) {
 }
 
 // Eventually calls holds every 50 ms of virtual time until it returns nil. If no call that begins within the time does,
-// it fails the test under the name, with the last error, and ends it. Call Calm first.
+// it fails the test under the name, with the last error, and ends it. Call Calm first. If the call that succeeds
+// returns late, the search lists the time limit as not checked.
 func (c *Cluster) Eventually(name string, within time.Duration, holds func() error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(within); ; time.Sleep(min(pollInterval, time.Until(deadline))) {
 		err := holds()
 		if err == nil {
 			recordHeld("Eventually", name)
+			if within > 0 && time.Now().After(deadline) {
+				sendGap(`the time limit of "`+name+`", which has held only after it`,
+					"give the requests of Eventually a timeout, or allow more time")
+			}
 			return
 		}
 		if !time.Now().Before(deadline) {
