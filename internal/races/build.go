@@ -274,6 +274,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	for i, step := range j.Steps {
 		s.observed[step.ID] = observation{baseline, effects[i].Statements, effects[i].Cached}
 	}
+	s.underived = append(s.underived, uncomparedWrites(j, effects, r.Guests, s.spec.Settings.Ignore)...)
 	return effects, nil
 }
 

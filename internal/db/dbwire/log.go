@@ -20,6 +20,10 @@ type Statement struct {
 	At, Done time.Duration
 	Access
 	Rows int // that it has returned or changed
+
+	DatabaseName string // the database of its connection to PostgreSQL; empty for other servers
+	SetsTTL      bool   // It lets its keys of Redis expire. A lease, which SET NX takes, does not count.
+	Publishes    bool   // It sends a message that Redis does not store.
 }
 
 // MaxRows is the number of rows of a result that are shown.
@@ -131,6 +135,7 @@ type Connection struct {
 	Log               *Log
 	conn              uint64
 	client            string
+	DatabaseName      string
 	Isolation         string       // of the transactions that set none
 	Open              *Transaction // nil: the next statement begins one
 	Requests, Replies []byte       // not yet whole messages
@@ -143,6 +148,7 @@ func (s *Connection) Add(statement *Statement) {
 		s.Open.Isolation = s.Isolation
 		s.Log.Transactions = append(s.Log.Transactions, s.Open)
 	}
+	statement.DatabaseName = s.DatabaseName
 	s.Open.Statements = append(s.Open.Statements, statement)
 	if s.Log.Observe != nil {
 		s.Log.Observe(s, statement)

@@ -96,7 +96,7 @@ func (l *learner) learnWord(p *pattern, text string) {
 		p.origin = clock
 	case l.kind == Shifted && l.learnID(p, text):
 	case l.behavesAlike && areTokens(p.text, text) && !l.occurs(p.text):
-		p.origin = token
+		p.origin, p.hasNumber = token, shareNumber(p.text, text)
 	case l.kind == Plain:
 		p.origin = random
 	default:

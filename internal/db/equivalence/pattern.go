@@ -28,6 +28,7 @@ type pattern struct {
 	sequence       string
 	parts          []*pattern
 	prefix, suffix string
+	hasNumber      bool // The token has a number that is not random, as in INV-0001-8f3a9c2e.
 }
 
 // divide gives the pattern computed parts.

@@ -11,10 +11,20 @@ const ResponsePlace = "(responses)"
 
 // RandomPlaces returns the columns, as in "visits.port", that are not compared in full because the serial runs differ
 // in them. IDs, tokens and times are compared, unless tokens cannot be renamed.
-func (c *Check) RandomPlaces() (places []string) {
+func (c *Check) RandomPlaces() []string {
+	places, _ := c.UncomparedPlaces()
+	return places
+}
+
+// UncomparedPlaces returns RandomPlaces, and the columns with a token that contains a number. Such a token is renamed
+// as a whole, so the number is not compared.
+func (c *Check) UncomparedPlaces() (places, numbered []string) {
 	for _, s := range c.orders {
 		for id, row := range s.nodes {
 			for _, cell := range row.children {
+				if id.phase == after && id.table != "" && cell.hasNumberedToken() {
+					numbered = append(numbered, id.table+"."+cell.name)
+				}
 				switch {
 				case id.phase == before, !row.unstable && !cell.isRandom(s.tokensRepeat):
 				case id.table == "":
@@ -26,7 +36,15 @@ func (c *Check) RandomPlaces() (places []string) {
 		}
 	}
 	slices.Sort(places)
-	return slices.Compact(places)
+	slices.Sort(numbered)
+	return slices.Compact(places), slices.Compact(numbered)
+}
+
+func (n *node) hasNumberedToken() (found bool) {
+	if n.pattern != nil {
+		n.pattern.walk(func(p *pattern) { found = found || p.origin == token && p.hasNumber })
+	}
+	return found || slices.ContainsFunc(n.children, (*node).hasNumberedToken)
 }
 
 func (n *node) isRandom(tokensRepeat bool) (found bool) {

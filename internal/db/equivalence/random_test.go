@@ -109,3 +109,19 @@ func TestAStoredCredentialDoesNotStopTheCheck(t *testing.T) {
 		require.Equal(t, want, judgeAgainst(t, run(9, "1"), func(n int) Run { return run(n, "2") }).Finding, format)
 	}
 }
+
+func TestANumberWithinATokenIsNamed(t *testing.T) {
+	for prefix, want := range map[string][]string{"INV-0001-": {"t.value"}, "key_v1_": nil} {
+		n := 0
+		next := func([]int, Repetition) (Run, error) {
+			n++
+			return runOf(0, "", "a|"+prefix+strings.Repeat(fmt.Sprint("f", n), 8), ok, ok), nil
+		}
+		check := Check{Requests: []string{"a", "b"}, Serial: next}
+		run, _ := next(nil, First)
+		_, err := check.Concurrent(run, []int{0, 1})
+		require.NoError(t, err)
+		_, numbered := check.UncomparedPlaces()
+		require.Equal(t, want, numbered)
+	}
+}

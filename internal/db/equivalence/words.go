@@ -118,3 +118,20 @@ func isToken(text string) bool {
 }
 
 func similarLength(a, b string) bool { return 3*len(a) >= 2*len(b) && 3*len(b) >= 2*len(a) }
+
+// shareNumber reports whether two samples of a token have an equal part that ends in digits. The equal parts of UUIDs
+// are times, and a single digit after letters is usually a version.
+func shareNumber(a, b string) bool {
+	const uuidSize, uuidHyphens, minSuffix = 36, 4, 4
+	if len(a) == uuidSize && strings.Count(a, "-") == uuidHyphens {
+		return false
+	}
+	own, others := strings.FieldsFunc(a, unicode.IsPunct), strings.FieldsFunc(b, unicode.IsPunct)
+	for i, part := range own[:min(len(own), len(others))] {
+		letters := strings.TrimRight(part, "0123456789")
+		if part == others[i] && (letters == "" || len(part)-len(letters) >= minSuffix) {
+			return true
+		}
+	}
+	return false
+}

@@ -60,6 +60,7 @@ func (d *decoder) Request(data []byte, at time.Duration) {
 			return
 		}
 		d.Isolation = cmp.Or(DefaultIsolation(string(d.Requests[:size])), d.Isolation)
+		d.DatabaseName = databaseOf(string(d.Requests[encryptionRequest:size]))
 		d.Requests, d.started = d.Requests[size:], size > encryptionRequest
 		if !d.started {
 			d.refusals++
@@ -75,6 +76,16 @@ func (d *decoder) Request(data []byte, at time.Duration) {
 		}
 	}
 	d.beginNext()
+}
+
+// databaseOf returns the database that the parameters of a startup message select.
+func databaseOf(parameters string) (name string) {
+	for pair := range slices.Chunk(strings.Split(parameters, "\x00"), 2) {
+		if len(pair) == 2 && (pair[0] == "database" || pair[0] == "user" && name == "") {
+			name = cmp.Or(pair[1], name)
+		}
+	}
+	return name
 }
 
 // portalOf notes what a message defines, and returns what it is about. It is nil if the reply does not matter.

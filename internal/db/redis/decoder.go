@@ -146,6 +146,23 @@ func accessOf(command string, args []string) dbwire.Access {
 	return dbwire.Access{}
 }
 
+var ttlCommands = strings.Fields("EXPIRE PEXPIRE EXPIREAT PEXPIREAT SETEX PSETEX GETEX HEXPIRE HPEXPIRE")
+
+// transientEffects estimates Statement.SetsTTL and Statement.Publishes. For a script, it goes by the quoted words.
+func transientEffects(command string, args []string) (setsTTL, publishes bool) {
+	words := []string{command}
+	switch {
+	case command == "SET" && len(args) > 2:
+		words = args[2:]
+	case (command == "EVAL" || command == "EVALSHA") && len(args) > 0:
+		words = strings.FieldsFunc(args[0], func(r rune) bool { return r == '"' || r == '\'' })
+	}
+	has := func(wanted ...string) bool {
+		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(wanted, strings.ToUpper(w)) })
+	}
+	return has(ttlCommands...) || has("EX", "PX", "EXAT", "PXAT") && !has("NX"), has("PUBLISH", "SPUBLISH")
+}
+
 // decoder pairs the commands of a connection with their replies, which come in the same order.
 type decoder struct {
 	dbwire.Connection
@@ -185,6 +202,7 @@ func (d *decoder) begin(name string, args []string, at time.Duration) {
 	case name == "EVALSHA" && len(args) > 0 && d.Log.Scripts[args[0]] != "":
 		args = append([]string{d.Log.Scripts[args[0]]}, args[1:]...)
 	}
+	command.statement.SetsTTL, command.statement.Publishes = transientEffects(name, args)
 	text := []string{word(name)}
 	for _, arg := range args {
 		text = append(text, word(arg))

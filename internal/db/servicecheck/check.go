@@ -111,7 +111,11 @@ func (c *Check) Run(
 func (c *Check) Decide(run *equivalence.Run) (equivalence.Verdict, error) {
 	serial := c.Serial(Shared)
 	v, err := serial.Compare(*run)
-	for _, place := range serial.RandomPlaces() {
+	random, numbered := serial.UncomparedPlaces()
+	for _, place := range numbered {
+		records.Gap.Send("the number within the random words of "+place, "store it in a column of its own, too")
+	}
+	for _, place := range random {
 		records.Random.Send(place, "")
 	}
 	if err == nil && serial.awaitsSlowWorker(v) {
