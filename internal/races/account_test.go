@@ -163,7 +163,20 @@ func TestAStandInWithoutComparedCallsIsAGap(t *testing.T) {
 	for _, gap := range s.accounts([]search.Searchable{{Test: "a,a"}})[0].NotReached {
 		gaps = append(gaps, gap.What)
 	}
-	require.Equal(t, []string{"unreadable calls or mail to b.test", "calls or mail to c.test"}, gaps)
+	require.Equal(t, []string{
+		"unreadable calls or mail to b.test", "calls or mail to c.test",
+		"the order and headers of calls, GET calls, mail bodies and calls to closed ports at a.test, b.test",
+	}, gaps)
+}
+
+func TestCallsUnderFaultsAreAGap(t *testing.T) {
+	s := &suite{}
+	s.spec.Settings.Idempotent = []string{"charge"}
+	require.Empty(t, s.comparisonGaps())
+	s.spec.Settings.Nodes, s.compared = []string{"a.test"}, []string{"a.test"}
+	gaps := s.comparisonGaps()
+	require.Len(t, gaps, 2)
+	require.Equal(t, "lost or repeated calls to a.test after a fault", gaps[1].What)
 }
 
 func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {

@@ -13,7 +13,11 @@ import (
 func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	var called []string
 	for _, host := range s.spec.Settings.ComparedHosts() {
+		if slices.Contains(s.compared, host) {
+			called = append(called, host)
+		}
 		switch {
 		case slices.Contains(s.uncompared, host):
 			gaps = append(gaps, journey.Gap{What: "unreadable calls or mail to " + host, Remedy: fmt.Sprintf(
@@ -33,6 +37,25 @@ func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 		gaps = append(gaps, journey.Gap{
 			What:   "the values that differ between serial runs, in " + strings.Join(random, ", "),
 			Remedy: "make them deterministic if they matter",
+		})
+	}
+	return append(gaps, callGaps(called, len(s.spec.Settings.Idempotent) > 0)...)
+}
+
+// callGaps returns what the comparison leaves out at the stand-ins that have had calls.
+func callGaps(called []string, hasRetries bool) []journey.Gap {
+	if len(called) == 0 {
+		return nil
+	}
+	hosts := strings.Join(called, ", ")
+	gaps := []journey.Gap{{
+		What:   "the order and headers of calls, GET calls, mail bodies and calls to closed ports at " + hosts,
+		Remedy: "assert them in a cluster test if they matter",
+	}}
+	if hasRetries {
+		gaps = append(gaps, journey.Gap{
+			What:   "lost or repeated calls to " + hosts + " after a fault",
+			Remedy: "--idempotent compares calls only without faults: count them in a cluster test",
 		})
 	}
 	return gaps

@@ -101,7 +101,9 @@ func (w *workload) run(first []prerequisite, clients ...client) {
 	end := time.Now().Add(w.duration)
 	served := !early || w.tryFirst(first, end)
 	if served {
+		writes, reads := len(w.history.writes), len(w.history.reads)
 		w.runClients(end)
+		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]})
 	}
 	w.c.Calm()
 	w.diskFailed = w.hasDiskErrors()

@@ -1,0 +1,33 @@
+package cluster
+
+import "github.com/windtunnel/windtunnel/internal/abi/records"
+
+// workloadGap is something that the clients of a workload have not checked.
+type workloadGap struct{ what, why, remedy string }
+
+// clientGaps returns the gaps in the history of the concurrent clients, without the requests before and after them.
+func clientGaps(h history, writers int) (gaps []workloadGap) {
+	const remedy = "raise its For, or check the errors of its calls"
+	if writers == 1 {
+		gaps = append(gaps, workloadGap{
+			"concurrent writes", "whose workload has one writer", "list its server twice in Servers",
+		})
+	}
+	if len(successes(h.writes)) == 0 {
+		gaps = append(gaps, workloadGap{"writes", "where in some runs none succeeds while the clients run", remedy})
+	}
+	if len(successes(h.reads)) == 0 {
+		gaps = append(gaps, workloadGap{"reads", "where in some runs none succeeds while the clients run", remedy})
+	}
+	return gaps
+}
+
+// reportGaps tells the search what the concurrent clients have not checked.
+func (w *workload) reportGaps(h history) {
+	if singleCheck {
+		return
+	}
+	for _, gap := range clientGaps(h, len(w.servers)) {
+		records.Gap.Send(gap.what+" in "+w.c.t.Name()+", "+gap.why, gap.remedy)
+	}
+}

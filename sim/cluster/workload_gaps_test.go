@@ -1,0 +1,21 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestClientGapsNameWhatWasNotChecked(t *testing.T) {
+	names := func(text string, writers int) (all []string) {
+		for _, gap := range clientGaps(script(text), writers) {
+			all = append(all, gap.what)
+		}
+		return all
+	}
+	require.Empty(t, names("w? w r? r", 2))
+	require.Equal(t, []string{"concurrent writes"}, names("w r", 1))
+	require.Equal(t, []string{"writes"}, names("w? w! r", 2))
+	require.Equal(t, []string{"reads"}, names("w r? r!", 2))
+	require.Equal(t, []string{"writes", "reads"}, names("", 2))
+}
