@@ -182,6 +182,7 @@ func (c *cluster) await(n *node) {
 	n.next, n.result = never, &p.result
 	c.recordOutput(n, true)
 	c.checkCrash(n)
+	c.outcome.noteHandlerPanic(n)
 	if n.isTest() && c.run.hasLocal(n) {
 		adjustTimes(n.result, &p.memory.Value.Local)
 	}
@@ -268,6 +269,7 @@ func (c *cluster) gone(n *node) {
 		n.code = command.ProcessState.ExitCode()
 	}
 	c.record.ended(n, false)
+	c.outcome.noteExcusedExit(n)
 	switch {
 	case fails:
 		c.injector.powerFailed(n)

@@ -199,6 +199,7 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 		return h.useDisk(n, r)
 	case control.Signal:
 		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
+			n.excused = (n.excused || !n.ending) && !asksToStop(syscall.Signal(r.Signal))
 			n.ending = true
 		}
 		if runs {

@@ -43,6 +43,7 @@ type node struct {
 	code    int             // code is the exit code of that process.
 	frozen  bool            // frozen says that the test has paused its container, whatever faults do.
 	ending  bool            // ending says that the exit of the process is expected.
+	excused bool            // excused says that ending is set only because of a signal such as SIGHUP.
 	skew    int64
 	life    uint64 // life is the number of its latest process, among the processes of all nodes of its name.
 	down    bool   // down says that the trace has the end of that process.

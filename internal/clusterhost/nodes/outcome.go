@@ -25,6 +25,7 @@ type outcome struct {
 	asserted []overlay.Assertion
 	faults   []*overlay.Fault
 	sought   []int // see overlay.Result; only the programs of a Service count
+	gaps     []records.Entry
 }
 
 // fail ends the run with an error of the host or of its settings, which is no failure of the test.
@@ -66,6 +67,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		Sought: slices.Concat(test.Sought, o.sought), DockerCommand: test.DockerCommand, Records: test.Records,
 	}
 	all.Records.Node = o.ended
+	all.Records.Entries = append(slices.Clip(all.Records.Entries), o.gaps...)
 	for _, fault := range o.faults {
 		all.Faults = append(all.Faults, *fault)
 	}

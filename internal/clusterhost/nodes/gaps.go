@@ -1,0 +1,32 @@
+package nodes
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+)
+
+// noteExcusedExit adds a gap for an exit that would fail the run if the program had not got a signal earlier.
+func (o *outcome) noteExcusedExit(n *node) {
+	if n.excused && n.code > 0 && len(n.waiting) == 0 {
+		o.addGap(fmt.Sprintf("the exit of %s with code %d, some time after a signal", n.Name, n.code),
+			"check it with Wait, or call RestartOnExit(0) before Signal to make it a failure")
+	}
+	n.excused = false
+}
+
+// noteHandlerPanic adds a gap if net/http has recovered a panic in a process that has ended. Only its log tells that.
+func (o *outcome) noteHandlerPanic(n *node) {
+	if n.output == nil {
+		return
+	}
+	text := n.printedFrom(n.outputBegins)
+	if bytes.Contains(text, []byte("http: panic serving ")) || bytes.Contains(text, []byte("http2: panic serving ")) {
+		o.addGap("a panic of an HTTP handler in "+n.Name, "net/http has recovered it: see the output of the node")
+	}
+}
+
+func (o *outcome) addGap(what, remedy string) {
+	o.gaps = append(o.gaps, records.Entry{Kind: records.Gap, Name: what, Text: remedy})
+}
