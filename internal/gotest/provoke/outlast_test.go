@@ -15,10 +15,10 @@ func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
 	const ms = time.Millisecond
 	type test func(delay time.Duration) Trial
 	sleeps := func(d time.Duration) test {
-		return func(delay time.Duration) Trial { return Trial{delay > d, delay > d, d} }
+		return func(delay time.Duration) Trial { return Trial{Fails: delay > d, Recurs: delay > d, Took: d} }
 	}
 	polls := func(d time.Duration) test {
-		return func(delay time.Duration) Trial { return Trial{delay > d, delay > d, min(delay, d)} }
+		return func(delay time.Duration) Trial { return Trial{Fails: delay > d, Recurs: delay > d, Took: min(delay, d)} }
 	}
 	withTimeout := func(d time.Duration, rest test) test {
 		return func(delay time.Duration) Trial {
