@@ -74,7 +74,7 @@ func (c *Cluster) newWorkload(servers, disturbed []*Node, faults []Fault, d time
 		d = defaultWorkloadTime
 	}
 	if len(faults) == 0 && !singleCheck {
-		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", "set its Faults")
+		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", records.SetFaults)
 	}
 	return &workload{c: c, servers: servers, disturbed: disturbed, faults: faults, duration: d}
 }

@@ -128,3 +128,6 @@ func (l Log) Quit() bool { return strings.HasPrefix(l.Dump, "SIGQUIT: ") }
 
 // Crashed reports whether the process has panicked, has had a fatal error, or has had a data race.
 func (l Log) Crashed() bool { return l.Dump != "" && !l.Quit() || len(l.Race) > 0 }
+
+// SetFaults is the remedy of the Gap of a workload that injects no faults.
+const SetFaults = "set its Faults"

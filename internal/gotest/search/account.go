@@ -61,8 +61,8 @@ func (r *roster) accountOf(report *Report, unseeded int) account.Account {
 	a := report.account.Plus(r.examined[report.Scenario].Aside)
 	a = a.Plus(account.Account{Started: passed + unseeded, Passed: passed, Failed: unseeded})
 	injected := slices.ContainsFunc(report.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
-	// A workload without faults has said so itself.
-	if test.Cluster && r.env.traits.NeedsClusters && !injected && len(a.NotReached) == 0 {
+	isSaid := slices.ContainsFunc(a.NotReached, func(g account.Gap) bool { return g.Remedy == records.SetFaults })
+	if test.Cluster && r.env.traits.NeedsClusters && !injected && !isSaid {
 		a.AddGap(test.Name+" under injected faults", "disturb its nodes, or allow more runs")
 	}
 	return a
