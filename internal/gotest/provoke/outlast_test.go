@@ -18,7 +18,9 @@ func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
 		return func(delay time.Duration) Trial { return Trial{Fails: delay > d, Recurs: delay > d, Took: d} }
 	}
 	polls := func(d time.Duration) test {
-		return func(delay time.Duration) Trial { return Trial{Fails: delay > d, Recurs: delay > d, Took: min(delay, d)} }
+		return func(delay time.Duration) Trial {
+			return Trial{Fails: delay > d, Recurs: delay > d, Took: min(delay, d)}
+		}
 	}
 	withTimeout := func(d time.Duration, rest test) test {
 		return func(delay time.Duration) Trial {
