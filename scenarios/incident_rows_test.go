@@ -98,7 +98,7 @@ func withLedgerFile() Shape { return Shape{Disk: &memory.Faults{Latency: 5 * tim
 
 func workerOutages() []outage {
 	const s = time.Second
-	const killed, stalls = "a worker is killed or cut off", "a worker stalls for less than 15 s"
+	const killed, stalls = "a worker is killed or cut off", "a worker stalls for up to 13 s"
 	return []outage{{
 		row: killed, name: "killed", load: 26 * s, happen: func(a actor) { a.kill("w-a1") },
 		outcome: continued, events: []dated{{incident.WorkerLost, 5, 21}, {incident.SuccessorOpened, 21, 21}},
@@ -153,13 +153,17 @@ func managerOutages() []outage {
 		row: "the only manager, for good", name: "of the only datacenter", load: 22 * s,
 		happen:  func(a actor) { a.kill("m-a") },
 		outcome: "TIMEOUT, some requests unaccounted for", events: []dated{{incident.ManagerSilent, 5, ongoing}},
+	}, {
+		row: "the only manager gets SIGTERM, and does not return", name: "during a long job", load: 40 * s,
+		shape: Shape{Datacenters: 2, Workers: 1}, happen: func(a actor) { a.terminate("m-b") },
+		outcome: partial, events: []dated{{incident.ManagerStopped, 5, ongoing}, {incident.ManagerSilent, 20, ongoing}},
 	}}
 }
 
 func gateOutages() []outage {
 	const s = time.Second
-	const brief = "the gate stalls or restarts with a ledger, within 30 s"
-	const long = "no gate for longer, or etcd has no majority"
+	const brief = "the gate stalls or restarts with a ledger, within 24 s"
+	const long = "no gate for 30 s, or etcd has no majority"
 	const gone, stopped = "the gate is gone, or restarts without a ledger", "the gate gets SIGTERM"
 	resumed := []dated{{incident.WorkerCutOff, 36, 45}, {incident.SuccessorOpened, 45, 45}}
 	return []outage{{
