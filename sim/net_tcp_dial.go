@@ -24,10 +24,10 @@ type failedDials struct {
 func (d *dial) connect(hosts []*host) {
 	e := d.from
 	e.connectAny(hosts, portOf(d.to), e.net.now()+e.net.config.DialTimeout, func(listener *endpoint, reason string) {
-		switch {
-		case listener == nil:
+		switch listener {
+		case nil:
 			d.fail(reason)
-		case listener == e:
+		case e:
 			d.succeed(e.net.connect(e, e, e.peers.NextDial()))
 		default:
 			d.shakeHands(listener)
