@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"runtime"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -79,7 +80,7 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 		w.boundAt = min(w.boundAt, addTime(w.now, w.config.WorkloadBound))
 	}
 	if !t.swap(struct{}{}) {
-		t.exit() // the World is closed
+		runtime.Goexit() // the World is closed
 	}
 }
 

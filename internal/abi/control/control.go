@@ -77,7 +77,7 @@ const (
 
 // Request asks the host for an action.
 //
-// The test encodes it under its schedule, so a new field changes the runs of stored failures. Add an Action instead.
+// The test encodes it under its schedule, so a new field may change the runs of stored failures.
 type Request struct {
 	Action   Action        `json:"action"`
 	Node     string        `json:"node,omitempty"`

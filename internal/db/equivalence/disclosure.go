@@ -21,7 +21,7 @@ type Client struct {
 // sentPlace stands for a value that the client has sent, and that the service does not store in plain text.
 const sentPlace = "an earlier request"
 
-// It is compiled on first use: work in an initializer changes the runs of stored failures.
+// It is compiled on first use: work in an initializer may change the runs of stored failures.
 var credentialColumn = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(
 		`(?i)(secret|password|token|otp|(api|access|private|secret|licen[cs]e|recovery|backup)_?(key|code))s?$`)
