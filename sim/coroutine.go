@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"iter"
-	"runtime"
 )
 
 // coroutine runs tasks one after another, so that a node that starts a task for each call does not need a new
@@ -67,7 +66,7 @@ func (c *coroutine) assign(t *task) { t.coroutine, t.resume, c.task = c, c.next,
 func (t *task) abandon() {
 	for {
 		if !t.swap(struct{}{}) { // the World is closed; the task is not resumed earlier
-			runtime.Goexit()
+			t.exit()
 		}
 	}
 }

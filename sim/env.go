@@ -106,6 +106,7 @@ func (e *env) Rand() *rand.Rand {
 	e.checkAlive()
 	e.world.touch(e.world.resourceBit(&e.resource))
 	if e.random == nil {
+		e.world.unchecked.Random = true
 		s := choice.NewStream(choice.Seed, e.label)
 		seed := e.world.choose(s, 1<<31, nil)
 		if e.world.Keeping() {

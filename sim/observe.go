@@ -115,7 +115,9 @@ func (w *World) finalScan() {
 // After calls f outside the nodes after d of virtual time. The trace shows the name.
 func (w *World) After(d time.Duration, name string, f func()) {
 	cause := w.event
+	w.addPlan(plan{name: name})
 	w.after(d, 0, func() {
+		w.planDone[plan{name: name}] = true
 		w.emitCause(&w.lane, trace.World, cause, 0, 0)
 		w.trace.AddBytes([]byte(name))
 		w.trace.Describe(name)

@@ -36,6 +36,7 @@ type task struct {
 	ctxIndex  int             // in ctx.waiters
 	done      <-chan struct{} // of the context that it waits under, if the World does not notice its end
 	polled    bool            // in World.polledTasks
+	unwinding bool            // see exit
 	lock      *locker         // that it waits for
 	coroutine *coroutine      // nil until its first step
 	name      string
@@ -121,6 +122,9 @@ func (t *task) run() {
 		p := recover()
 		w.heartbeat.check()
 		t.finish()
+		if returned && t.workload {
+			w.planDone[plan{t.env.node, t.name}] = true
+		}
 		switch {
 		case returned || t.env.dead:
 		case p != nil:

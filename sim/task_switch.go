@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"runtime"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -80,7 +79,7 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 		w.boundAt = min(w.boundAt, addTime(w.now, w.config.WorkloadBound))
 	}
 	if !t.swap(struct{}{}) {
-		runtime.Goexit() // the World is closed
+		t.exit() // the World is closed
 	}
 }
 

@@ -66,6 +66,10 @@ type World struct {
 	taps          []func(Exchange)
 	rareState     rareState
 	warnings      []string
+
+	unchecked Unchecked // without Undone
+	plans     []plan    // the keys of planDone, in order
+	planDone  map[plan]bool
 }
 
 type streamKey struct {
@@ -152,6 +156,7 @@ func (w *World) Workload(n *Node, name string, f func(core.Env)) {
 	}
 	t := e.start(name, func() { f(e) })
 	t.workload = true
+	w.addPlan(plan{n, name})
 	w.workload = true
 	w.workloads = append(w.workloads, t)
 	w.noteProgress()

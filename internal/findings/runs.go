@@ -12,6 +12,9 @@ func AccountOf(r explore.Report) account.Account {
 	a := account.Account{Started: r.Started, Passed: r.Passed, Failed: r.Failed, NotReached: GapsOf(r.Faults)}
 	a.SetAside(account.Diverged, r.Unrepeated)
 	a.SetAside(account.Inconclusive, r.Undecided)
+	for _, check := range r.Vacuous {
+		a.AddGap(check, "call Hold before World.Run and Linearizable after it, and let some operation succeed")
+	}
 	return a
 }
 

@@ -87,6 +87,7 @@ func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeo
 		r.fail(panicked)
 		return judgement
 	}
+	r.noteHistory(name, h)
 	if r.keep != 0 {
 		r.keepJudged(h.judged(name, model, judgement))
 	}

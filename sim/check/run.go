@@ -36,6 +36,9 @@ type Run struct {
 	reached    map[string]uint64
 	steps      bool // some invariant is checked after every step
 	unknown    []string
+	responded  []string // the names of the judged histories with a response
+	silent     []string // the names of the others
+	heldLate   bool     // an invariant of steps was added after the last World had run
 	judged     []explore.Judged
 	settings   []explore.Setting
 	watermarks map[string]int64
@@ -65,7 +68,7 @@ func (r *Run) World(config sim.Config) *sim.World {
 		config.Chooser = newPrefixed(r.chooser, worldPrefix(n))
 	}
 	w := sim.NewWorld(config)
-	r.worlds = append(r.worlds, w)
+	r.worlds, r.heldLate = append(r.worlds, w), false
 	steps := r.steps
 	r.mu.Unlock()
 	w.Observe(r.Observe)
@@ -91,6 +94,9 @@ func (r *Run) Hold(invariants ...Invariant) {
 	r.judge.Add(invariants...)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if w := r.newest(); w != nil && w.Returned() && slices.ContainsFunc(invariants, isStepper) {
+		r.heldLate = true
+	}
 	if r.steps || !slices.ContainsFunc(invariants, isStepper) {
 		return
 	}

@@ -48,9 +48,5 @@ func (n *Node) Vanish() { n.c.t.Helper(); n.do(control.Request{Action: control.V
 // or fail with a temporary error. It needs UseRealisticNetwork.
 func (n *Node) SetLookups(take time.Duration, fail bool) {
 	n.c.t.Helper()
-	action := control.SetLookups
-	if fail {
-		action = control.FailLookups
-	}
-	n.do(control.Request{Action: action, By: take})
+	n.do(control.Request{Action: control.SetLookups, By: take, Fails: fail})
 }

@@ -105,6 +105,8 @@ type Report struct {
 	// Started counts all runs, also those that began before an earlier failure was known. Each should end as one of the
 	// others: Unrepeated if it had another trace when it was run again, and Undecided if it has Outcome.Unknown.
 	Started, Passed, Failed, Unrepeated, Undecided int
+	// Vacuous has the elements of Outcome.Vacuous that all runs have in common.
+	Vacuous []string
 }
 
 // Found is a failure whose seed was run again and recorded.
@@ -177,8 +179,8 @@ func (c Campaign) report(s Scenario, strategy Strategy, t *tally) Report {
 		Virtual: t.virtual, Reached: counts(t.reached), Faults: byName(t.faults),
 		Eventually: byName(t.eventually), Diverged: t.diverged, Watermarks: highest(t.highest),
 		Rare: byName(t.rare), Unknown: names(t.unjudged), Unjudged: byName(t.unjudged),
-		SiteFaults: byName(t.siteFaults),
-		Started:    t.started, Passed: t.passed, Failed: t.failed, Unrepeated: t.unrepeated, Undecided: t.undecided,
+		SiteFaults: byName(t.siteFaults), Vacuous: t.vacuous,
+		Started: t.started, Passed: t.passed, Failed: t.failed, Unrepeated: t.unrepeated, Undecided: t.undecided,
 	}
 	failures := t.failures
 	slices.SortFunc(failures, func(a, b failing) int { return a.Index - b.Index })

@@ -68,6 +68,7 @@ func (f Fault) text() string {
 // And combines the report with another one about the same scenario: counts are added, and the failures of more
 // are appended.
 func (r Report) And(more Report) Report {
+	r.Vacuous = inAllRuns(r.Vacuous, r.Runs, more.Vacuous, more.Runs)
 	r.Runs, r.Steps, r.Virtual = r.Runs+more.Runs, r.Steps+more.Steps, r.Virtual+more.Virtual
 	r.Started, r.Passed, r.Failed = r.Started+more.Started, r.Passed+more.Passed, r.Failed+more.Failed
 	r.Unrepeated, r.Undecided = r.Unrepeated+more.Unrepeated, r.Undecided+more.Undecided
@@ -91,6 +92,19 @@ func (r Report) And(more Report) Report {
 	r.Diverged = cmp.Or(r.Diverged, more.Diverged)
 	r.Guidance = r.Guidance.add(more.Guidance)
 	return r
+}
+
+// inAllRuns returns what two sets of runs have in common. A set without runs does not count.
+func inAllRuns(a []string, runsOfA int, b []string, runsOfB int) (common []string) {
+	if runsOfA == 0 {
+		return b
+	}
+	for _, s := range a {
+		if runsOfB == 0 || slices.Contains(b, s) {
+			common = append(common, s)
+		}
+	}
+	return common
 }
 
 func (f Fault) add(more Fault) Fault {

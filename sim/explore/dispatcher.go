@@ -46,6 +46,7 @@ type tally struct {
 	guide         *guide // nil if the campaign is not guided
 
 	passed, failed, unrepeated, undecided int // see Report
+	vacuous                               []string
 }
 
 // failing is the earliest run that failed with a key, and the number of runs that did.
@@ -216,6 +217,7 @@ func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence, chooser
 // add reports whether the run is the first one that failed with its key.
 func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool) {
 	o := ran.Outcome
+	t.vacuous = inAllRuns(t.vacuous, t.runs, o.Vacuous, 1)
 	t.runs++
 	switch {
 	case o.Failure != nil:

@@ -25,6 +25,7 @@ type Outcome struct {
 	Faults  []Fault   // by kind
 	Rare    []Branch  // points at which rare branches may be taken, by name
 	Unknown []string  // checks that ran out of time, and so neither held nor failed
+	Vacuous []string  // describes the checks that had nothing to judge
 
 	SiteFaults []Branch    // faults at call sites: asked if they were possible, and taken if they were injected
 	Eventually []Eventual  // conditions that must eventually become true, in the order of their first check

@@ -57,7 +57,8 @@ type member struct {
 }
 
 func (s *suite) add(test string, scenario Scenario) *member {
-	m := &member{Scenario: check.Scenario(scenario.Name, scenario.Body), play: scenario.Body, test: test}
+	m := &member{play: scenario.Body, test: test, finding: finding{gaps: new(gaps)}}
+	m.Scenario = m.gaps.scenario(scenario.Name, scenario.Body, nil)
 	m.report.Scenario, m.demands.Sometimes = scenario.Name, scenario.Sometimes
 	for _, kind := range scenario.Faults {
 		m.demands.Faults = append(m.demands.Faults, kind.String())
@@ -101,11 +102,14 @@ type finding struct {
 	failures []string
 	keptKey  string          // key of a kept failure that has returned
 	replays  account.Account // see findings.Replayed.Account
+	gaps     *gaps           // may be nil
 
 	shrinking reportShrinking
 }
 
-func (f finding) account() account.Account { return findings.AccountOf(f.report).Plus(f.replays) }
+func (f finding) account() account.Account {
+	return f.gaps.addTo(findings.AccountOf(f.report).Plus(f.replays))
+}
 
 // reportTo reports what is wrong, under the name of the test.
 func (f finding) reportTo(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -56,9 +57,10 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 // exhaust replays or searches, and adds what is wrong to the finding.
 func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *check.Run)) explore.Exhausted {
 	t.Helper()
-	scenario, end := check.Repeated(o.Scenario, body)
-	defer end()
-	m.Scenario = scenario
+	spare := new(sim.Spare)
+	defer spare.Close()
+	scenario := m.gaps.scenario(o.Scenario, body, spare)
+	m.Scenario, m.gaps.exhaustive = scenario, true
 	if *simFlags.replay != "" {
 		s.replay(t)
 		return explore.Exhausted{Scenario: o.Scenario}
@@ -77,6 +79,8 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 	m.report.Started, m.report.Undecided = done.Schedules, done.Unjudged
 	if done.Found != nil {
 		m.report.Failed = 1
+	} else {
+		m.report.Vacuous = m.gaps.vacuous
 	}
 	m.report.Passed = max(done.Schedules-done.Unjudged-m.report.Failed, 0)
 	t.Log(done)

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/check/model"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -53,4 +54,22 @@ func TestAnotherFailureBesideAKeptOneIsReported(t *testing.T) {
 	require.Contains(t, m.failures[0], "-sim.replay")
 	require.Positive(t, m.account().Failed)
 	require.Zero(t, m.account().Missing())
+}
+
+func TestChecksThatJudgeNothingInAnyRunAreNamed(t *testing.T) {
+	scenario := check.Scenario("vacuous", func(r *check.Run) {
+		h := r.NewHistory()
+		r.Linearizable("early", model.Register(0), h, -1)
+		if check.Draw(r, "responds", false, true) {
+			h.Call(0, model.Read{}).Return(0)
+		}
+		r.World(sim.Config{}).Run()
+		r.Linearizable("sometimes", model.Register(0), h, -1)
+		r.Hold(check.Always("late", func() error { return nil }))
+	})
+	reports, err := explore.Campaign{Scenarios: []explore.Scenario{scenario}, Base: 1, Seeds: 30}.Explore(t.Context())
+	require.NoError(t, err)
+	require.Empty(t, reports[0].Found)
+	require.Contains(t, findings.AccountOf(reports[0].And(explore.Report{})).Lines()[0],
+		`not checked: the history "early" has no response; an invariant was added after the last step (`)
 }

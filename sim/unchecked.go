@@ -1,0 +1,94 @@
+package sim
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
+)
+
+// Unchecked describes what may hide a failure in a run that has passed.
+type Unchecked struct {
+	// Undone describes the workloads that have not returned, and the calls of After and Inject that were never due.
+	// Of those with the same name, one that is done is enough.
+	Undone []string
+	// Panics describes the tasks that were stopped in a deferred call during a panic. That is no failure, because Go
+	// does not tell whether a panic has been recovered, or would be.
+	Panics []string
+	// Random says that a node has called Env.Rand, so that one schedule can have several results.
+	Random bool
+}
+
+// Unchecked returns what the run has left open. Call it after Run, and with Config.KeepTasks after Close.
+func (w *World) Unchecked() Unchecked {
+	if w.blocked != nil {
+		return Unchecked{}
+	}
+	u := w.unchecked
+	for _, p := range w.plans {
+		switch {
+		case w.planDone[p]:
+		case p.node == nil:
+			u.Undone = append(u.Undone, `the callback "`+p.name+`" of World.After`)
+		default:
+			u.Undone = append(u.Undone, "the end of the workload "+p.node.name+"/"+p.name)
+		}
+	}
+	if slices.ContainsFunc(w.net.nemeses, func(n *nemesis) bool {
+		return len(n.begun) == 0 && len(n.noTarget) < len(n.faults.Kinds)
+	}) {
+		u.Undone = append(u.Undone, "the faults of World.Inject")
+	}
+	return u
+}
+
+// plan identifies the workloads of a node that have one name, or without a node the callbacks of After.
+type plan struct {
+	node *Node
+	name string
+}
+
+func (w *World) addPlan(p plan) {
+	if w.planDone == nil {
+		w.planDone = make(map[plan]bool)
+	}
+	if _, known := w.planDone[p]; !known {
+		w.plans, w.planDone[p] = append(w.plans, p), false
+	}
+}
+
+// panicPC is the address to which a deferred call returns during a panic. To compare addresses is much faster than to
+// look up the function of each frame.
+var panicPC = func() (pc uintptr) {
+	defer func() {
+		var pcs [1]uintptr
+		runtime.Callers(2, pcs[:])
+		pc, _ = pcs[0], recover()
+	}()
+	panic("sim: find the address of panic")
+}()
+
+// exit ends the calling task when the World unwinds it. runtime.Goexit discards a panic, so that is noted first.
+//
+//go:noinline
+func (t *task) exit() {
+	if !t.unwinding { // Later panics are effects of the unwinding.
+		t.unwinding = true
+		var pcs [64]uintptr
+		stack := pcs[:runtime.Callers(2, pcs[:])]
+		if at := slices.Index(stack, panicPC); at >= 0 {
+			t.notePanic(append([]uintptr(nil), stack[at:]...))
+		}
+	}
+	runtime.Goexit()
+}
+
+func (t *task) notePanic(stack []uintptr) {
+	text := fmt.Sprintf("the end of a panic in %s/%s", t.env.node.name, t.name)
+	if lines := frames.UnderTest(stack, 1); len(lines) > 0 {
+		text += " at " + lines[0].String()
+	}
+	u := &t.env.world.unchecked
+	u.Panics = append(u.Panics, text)
+}
