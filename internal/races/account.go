@@ -54,7 +54,7 @@ func (r *groupRuns) end(j control.Judgement) {
 	switch {
 	case j.Key != "":
 		r.failing = append(r.failing, j.Key)
-	case j.Throttled:
+	case j.Throttled():
 		r.account.SetAside(account.Throttled, 1)
 	case j.Unchecked, j.Unjudged != "":
 		r.account.SetAside(account.Inconclusive, 1)

@@ -61,7 +61,7 @@ func runEnds() map[string]runEnd {
 		"equal":       {judged(control.Judgement{Equal: true}), passes},
 		"responses":   {judged(control.Judgement{}), passes},
 		"finding":     {judged(control.Judgement{Key: "wrong"}), fails},
-		"throttled":   {judged(control.Judgement{Equal: true, Unchecked: true, Throttled: true}), account.Throttled},
+		"throttled":   {judged(control.Judgement{Equal: true, Unchecked: true}), account.Throttled},
 		"no effect":   {judged(control.Judgement{Unchecked: true}), account.Inconclusive},
 		"uncompared":  {judged(control.Judgement{Equal: true, Unjudged: "random"}), account.Inconclusive},
 		"restart":     {func(c *reusedCluster) { c.ask(control.Clear, control.Judgement{}) }, account.Discarded},

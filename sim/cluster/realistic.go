@@ -48,5 +48,9 @@ func (n *Node) Vanish() { n.c.t.Helper(); n.do(control.Request{Action: control.V
 // or fail with a temporary error. It needs UseRealisticNetwork.
 func (n *Node) SetLookups(take time.Duration, fail bool) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.SetLookups, By: take, Fails: fail})
+	action := control.SetLookups
+	if fail {
+		action = control.FailLookups
+	}
+	n.do(control.Request{Action: action, By: take})
 }

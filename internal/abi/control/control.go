@@ -49,7 +49,8 @@ const (
 	BlackHole    Action = "black hole"    // for the connections of a node with Nodes, or with all
 	Vanish       Action = "vanish"        // PowerOff, and the node gets another address
 	SetAddresses Action = "set addresses" // of the name in Node: those of Nodes
-	SetLookups   Action = "set lookups"   // of a node: they take By, and may fail
+	SetLookups   Action = "set lookups"   // of a node: they take By
+	FailLookups  Action = "fail lookups"  // of a node, after By
 
 	Setenv        Action = "setenv"          // Env, for the programs that a node starts later
 	RestartOnExit Action = "restart on exit" // the program of a node, if it exits with one of Codes
@@ -75,6 +76,8 @@ const (
 )
 
 // Request asks the host for an action.
+//
+// The test encodes it under its schedule, so a new field changes the runs of stored failures. Add an Action instead.
 type Request struct {
 	Action   Action        `json:"action"`
 	Node     string        `json:"node,omitempty"`
@@ -86,7 +89,6 @@ type Request struct {
 	Codes    []int         `json:"codes,omitempty"` // of exits; none: all
 	Signal   int           `json:"signal,omitempty"`
 	By       time.Duration `json:"by,omitempty"`
-	Fails    bool          `json:"fails,omitempty"` // of look-ups
 	Nodes    []string      `json:"nodes,omitempty"`
 	Min      time.Duration `json:"min,omitempty"`
 	Max      time.Duration `json:"max,omitempty"`

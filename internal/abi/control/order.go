@@ -66,10 +66,12 @@ type Judgement struct {
 	Equal     bool   // the data and the responses equal the results of a serial run
 	Key       string // the key of its finding, or empty
 	Unchecked bool   // it has neither passed nor failed
-	Throttled bool   // it is unchecked because a limiter has kept its requests apart
 	// Unjudged says why the comparison cannot tell whether the data is right. It is empty if it can.
 	Unjudged   string
 	StoresTime bool // the requests have stored a time that is more exact than a second
 	// Random has the columns that may have any value, because the serial runs differ in them.
 	Random []string
 }
+
+// Throttled reports whether the order is unchecked only because a limiter has kept its requests apart.
+func (j Judgement) Throttled() bool { return j.Equal && j.Unchecked && j.Unjudged == "" }

@@ -103,7 +103,8 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return reply, h.c.injector.split(r)
 	case control.Heal:
 		h.c.net.SetPartitions(nil)
-	case control.Realistic, control.BlackHole, control.Vanish, control.SetAddresses, control.SetLookups:
+	case control.Realistic, control.BlackHole, control.Vanish, control.SetAddresses, control.SetLookups,
+		control.FailLookups:
 		return reply, h.c.actOnRealisticNetwork(r)
 	case control.Busiest:
 		if len(h.c.roster.servers()) == 0 {

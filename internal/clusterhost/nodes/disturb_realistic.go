@@ -41,11 +41,11 @@ func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 		n.ending = true
 		c.vanish(n)
 		c.record.note(n.Name, trace.Fault, vanishText)
-	case r.Action == control.SetLookups:
+	case r.Action == control.SetLookups, r.Action == control.FailLookups:
 		if r.By < 0 || r.By > time.Hour {
 			return fmt.Errorf("a look-up would take %v, must take 0 to 1h", r.By)
 		}
-		n.resolver = shm.Resolver{Delay: int64(r.By), Fails: r.Fails}
+		n.resolver = shm.Resolver{Delay: int64(r.By), Fails: r.Action == control.FailLookups}
 		c.record.note(n.Name, trace.Fault, describeLookups(n.resolver))
 	default:
 		var peers []*network.Endpoint

@@ -19,7 +19,7 @@ func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, fou
 	switch {
 	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows, // Other runs may find a race.
 		v.Finding == equivalence.NoEffect && t.mayCancelOut():
-		j.Equal, j.Throttled, j.Unchecked = true, v.Throttled, v.Throttled || v.MayBeTimeout
+		j.Equal, j.Unchecked = true, v.Throttled || v.MayBeTimeout
 	case v.OnlyResponses() && t.spec.Settings.Responses: // Stored failures have this key for a secret, too.
 		found.Rank = journey.ResponsesDiffer
 	case v.Disclosed != "":
@@ -55,7 +55,7 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 		}
 		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.how)))
 		t.test.FailNow()
-	case j.Throttled:
+	case j.Equal && v.Throttled:
 		records.Counted.Send(t.group.ThrottledKey(), "")
 	case j.Unchecked && j.Equal:
 		records.Counted.Send(t.group.UncheckedKey(), "")
