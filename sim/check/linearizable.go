@@ -87,9 +87,10 @@ func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeo
 		r.fail(panicked)
 		return judgement
 	}
-	r.noteHistory(name, h)
 	if r.keep != 0 {
-		r.keepJudged(h.judged(name, model, judgement))
+		r.noteHistory(h.judged(name, model, judgement))
+	} else {
+		r.noteHistory(explore.Judged{Name: name, Operations: h.Operations()})
 	}
 	switch judgement {
 	case Illegal:
@@ -111,7 +112,6 @@ func (h *History) Check(model porcupine.Model, timeout time.Duration) error {
 		return errors.New(panicked.Message)
 	}
 	judged := h.judged("", model, judgement)
-	hasResponse := func(op trace.Operation) bool { return op.Ending == trace.Returned }
 	switch {
 	case judged.Judgement == Illegal:
 		return errors.New(describeIllegal(h) + describeContradiction(judged))
@@ -161,11 +161,22 @@ func (h *History) judged(name string, model porcupine.Model, judgement Judgement
 	return judged
 }
 
-func (r *Run) keepJudged(judged explore.Judged) {
+// noteHistory notes whether a history has a response: without one, it is linearizable for any model. A run that keeps
+// its trace also keeps the history. Both share one lock, which in the test of a cluster is a scheduling point.
+func (r *Run) noteHistory(judged explore.Judged) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.judged = append(r.judged, judged)
+	if r.keep != 0 {
+		r.judged = append(r.judged, judged)
+	}
+	if slices.ContainsFunc(judged.Operations, hasResponse) {
+		r.responded = append(r.responded, judged.Name)
+	} else {
+		r.silent = append(r.silent, judged.Name)
+	}
 }
+
+func hasResponse(op trace.Operation) bool { return op.Ending == trace.Returned }
 
 // describeIllegal says what is wrong with an illegal history.
 func describeIllegal(h *History) string {

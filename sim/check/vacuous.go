@@ -5,22 +5,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/sim"
-	"github.com/windtunnel/windtunnel/sim/trace"
 )
-
-// noteHistory notes whether a history has a response. Without one, it is linearizable for any model.
-func (r *Run) noteHistory(name string, h *History) {
-	h.mu.Lock()
-	hasResponse := slices.ContainsFunc(h.calls, func(op *Operation) bool { return op.Ending == trace.Returned })
-	h.mu.Unlock()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if hasResponse {
-		r.responded = append(r.responded, name)
-	} else {
-		r.silent = append(r.silent, name)
-	}
-}
 
 // vacuousChecks returns explore.Outcome.Vacuous. Several histories may share a name. The caller holds the lock.
 func (r *Run) vacuousChecks() (checks []string) {

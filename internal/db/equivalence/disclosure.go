@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // Most responses that differ from every serial order are harmless, as when two deletions both succeed. This file finds
@@ -21,11 +20,8 @@ type Client struct {
 // sentPlace stands for a value that the client has sent, and that the service does not store in plain text.
 const sentPlace = "an earlier request"
 
-// It is compiled on first use: work in an initializer changes the runs of stored failures.
-var credentialColumn = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(
-		`(?i)(secret|password|token|otp|(api|access|private|secret|licen[cs]e|recovery|backup)_?(key|code))s?$`)
-})
+var credentialColumn = regexp.MustCompile(
+	`(?i)(secret|password|token|otp|(api|access|private|secret|licen[cs]e|recovery|backup)_?(key|code))s?$`)
 
 // DisclosedTwice returns the source of a secret, as in "notes.text", that several responses of a run contain, and
 // exactly one response of each serial order. It is empty if there is none.
@@ -77,7 +73,7 @@ func (c Client) visitSecrets(run Run, visit func(place, value string)) {
 				value := start.Rows[row].Values[i].Text
 				isContent := erases && !column.Key && column.Sequence == "" && (c.OnlyReads || isNew(value))
 				if isContent && !run.After.contains(value) ||
-					credentialColumn().MatchString(column.Name) && isNew(value) {
+					credentialColumn.MatchString(column.Name) && isNew(value) {
 					visit(name+"."+column.Name, value)
 				}
 			}
