@@ -59,6 +59,9 @@ func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 // patientWorker keeps what no gate has taken for longer than a gate is away.
 func patientWorker(_ *Stage, c *worker.Config) { c.Retention = 20 * time.Second }
 
+// patientManager keeps an ended job for as long as a patientWorker keeps its entries.
+func patientManager(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second }
+
 // longMemory keeps ended jobs until the last client is back.
 func longMemory(c *gate.Config) { c.Retention, c.KeyMemory = 20*time.Second, 20*time.Second }
 
@@ -203,7 +206,7 @@ func gateAwayAtTheDeadline() *Scenario {
 			"the job completes with every request",
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
-			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second },
+			Manager: patientManager,
 			Disk:    &memory.Faults{Latency: 20 * time.Millisecond},
 		},
 		Invariants: []string{invariant.Conservation, invariant.Once, invariant.OneOutcome, invariant.TerminalState},

@@ -6,7 +6,6 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
-	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -70,7 +69,7 @@ func managerRestartsWithAQueue() *Scenario {
 			"the job runs when it has its turn",
 		Shape: Shape{
 			Datacenters: 1, Workers: 1, Clients: 1, Cores: 2,
-			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second },
+			Manager: patientManager,
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
@@ -236,7 +235,8 @@ func managerLostAfterTheEnd() *Scenario {
 		Line: "a job ends without the result of a datacenter, whose manager is lost before it can deliver it: " +
 			"the next manager asks the workers, and the client learns the revised result",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Manager: patientManager,
+			Worker: patientWorker,
 		},
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad,
