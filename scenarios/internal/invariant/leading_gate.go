@@ -59,6 +59,8 @@ type leadingGate struct {
 	token   uint64
 	// shown is what invariants see of the process in this term. Its incarnation is negative, so that it is no real one.
 	shown life
+	// tasks has those of termTasks that this term may still run.
+	tasks []string
 }
 
 // show appends a fact to shown as the one gate has noted it, unless it is left out.
@@ -68,6 +70,7 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 	}
 	if f, is := o.Event.(fact.TermBegan); is && f.Token > c.token {
 		c.process, c.token, c.shown = life{o.Node, o.Incarnation}, f.Token, life{topo.Gate, c.shown.incarnation - 1}
+		c.tasks = termTasks
 	}
 	if c.process != (life{o.Node, o.Incarnation}) {
 		return shown
@@ -76,8 +79,17 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 	return append(shown, o)
 }
 
-// isOfTerm reports whether a gate has a task only while it leads. The first one restores the jobs.
-func isOfTerm(task string) bool { return task == "term" || task == "upkeep" }
+// termTasks are the tasks that a gate has only while it leads, one after the other. The first one restores the jobs.
+var termTasks = []string{"term", "upkeep"}
+
+// lasts reports whether the term that is shown still lasts, given the tasks of its process. A task that is
+// started again belongs to the next term, which has not begun yet.
+func (c *leadingGate) lasts(running []string) bool {
+	for len(c.tasks) > 0 && !slices.Contains(running, c.tasks[0]) {
+		c.tasks = c.tasks[1:]
+	}
+	return len(c.tasks) > 0
+}
 
 // nodeOf returns the node on which a process runs, or nil if the process has ended. The gate that leadingGate shows
 // ends with its term.
@@ -88,7 +100,7 @@ func (a *Audit) nodeOf(l life) *sim.Node {
 	}
 	node := a.World.Node(l.node)
 	if node == nil || node.Incarnation() != l.incarnation || !node.HasTasks() ||
-		isTerm && !slices.ContainsFunc(node.Tasks(), isOfTerm) {
+		isTerm && !a.leading.lasts(node.Tasks()) {
 		return nil
 	}
 	return node
