@@ -64,9 +64,7 @@ func (m containerModule) search(t *testing.T, code int, args ...string) (reasons
 func TestContainers(t *testing.T) {
 	need.Postgres(t)
 	need.Redis(t)
-	m := containerModule{windtunnel: filepath.Join(t.TempDir(), "windtunnel")}
-	printed, err := exec.Command("go", "build", "-o", m.windtunnel, "./cmd/windtunnel").CombinedOutput()
-	require.NoError(t, err, "%s", printed)
+	m := containerModule{windtunnel: sharedCommand(t)}
 	example, own := m.copyOf(t, "examples/containers"), m.copyOf(t, "internal/dev/e2e/manual/testdata/containers")
 	t.Run("the example", example.findsLostUpdate)
 	t.Run("no real engine is contacted", example.sparesRealEngine)

@@ -21,14 +21,6 @@ import (
 
 const module = "github.com/windtunnel/windtunnel"
 
-// TestMain runs the tests in the root of the module, to which all their paths are relative.
-func TestMain(m *testing.M) {
-	if err := os.Chdir("../../../.."); err != nil {
-		panic(err)
-	}
-	m.Run()
-}
-
 // TestTheGuidesRunAsTheyAreWritten installs the command and runs each guide literally. The go command there can reach
 // only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {

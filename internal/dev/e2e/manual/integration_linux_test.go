@@ -26,10 +26,8 @@ var bankFlags = []string{
 }
 
 func copyBank(t *testing.T) bank {
-	b := bank{t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "windtunnel")}
+	b := bank{t.TempDir(), t.TempDir(), sharedCommand(t)}
 	require.NoError(t, os.CopyFS(b.folder, os.DirFS("internal/dev/e2e/manual/testdata/integration")))
-	printed, err := exec.Command("go", "build", "-o", b.windtunnel, "./cmd/windtunnel").CombinedOutput()
-	require.NoError(t, err, "%s", printed)
 	return b
 }
 

@@ -26,16 +26,12 @@ func TestMySQL(t *testing.T) {
 	need.Program(t, "mariadb")
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
-	m := containerModule{windtunnel: filepath.Join(t.TempDir(), "windtunnel")}.copyOf(t, "examples/mysql")
+	m := containerModule{windtunnel: sharedCommand(t)}.copyOf(t, "examples/mysql")
 	mistakes := os.DirFS("internal/dev/e2e/manual/testdata/mysql")
 	require.NoError(t, os.CopyFS(filepath.Join(m.folder, "mistakes"), mistakes))
-	for _, args := range [][]string{
-		{"build", "-o", m.windtunnel, "./cmd/windtunnel"},
-		{"mod", "edit", "-replace", module + "=" + root, filepath.Join(m.folder, "go.mod")},
-	} {
-		printed, err := exec.Command("go", args...).CombinedOutput()
-		require.NoError(t, err, "%s", printed)
-	}
+	edit := exec.Command("go", "mod", "edit", "-replace", module+"="+root, filepath.Join(m.folder, "go.mod"))
+	printed, err := edit.CombinedOutput()
+	require.NoError(t, err, "%s", printed)
 	t.Run("servers", func(t *testing.T) { m.passes(t, "./servers", "--seeds=1") })
 	t.Run("bugs", m.findsMySQLBugs)
 	t.Run("corrected", func(t *testing.T) {

@@ -57,16 +57,12 @@ func copyShop(t *testing.T) exampleCopy { return copyExample(t, "examples/shop")
 func copyExample(t *testing.T, source string) exampleCopy {
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
-	s := exampleCopy{t.TempDir(), filepath.Join(t.TempDir(), "windtunnel")}
+	s := exampleCopy{t.TempDir(), sharedCommand(t)}
 	require.NoError(t, os.CopyFS(s.folder, os.DirFS(source)))
 	require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata", "failures")))
-	for _, args := range [][]string{
-		{"build", "-o", s.windtunnel, "./cmd/windtunnel"},
-		{"mod", "edit", "-replace", module + "=" + root, filepath.Join(s.folder, "go.mod")},
-	} {
-		printed, err := exec.Command("go", args...).CombinedOutput()
-		require.NoError(t, err, "%s", printed)
-	}
+	edit := exec.Command("go", "mod", "edit", "-replace", module+"="+root, filepath.Join(s.folder, "go.mod"))
+	printed, err := edit.CombinedOutput()
+	require.NoError(t, err, "%s", printed)
 	return s
 }
 
