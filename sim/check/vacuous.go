@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // vacuousChecks returns explore.Outcome.Vacuous. Several histories may share a name. The caller holds the lock.
@@ -20,12 +20,11 @@ func (r *Run) vacuousChecks() (checks []string) {
 	return checks
 }
 
-// unchecked combines what the closed Worlds have left open.
-func (r *Run) unchecked() (all sim.Unchecked) {
+// addUnchecked adds what the closed Worlds have left open to an outcome.
+func (r *Run) addUnchecked(o *explore.Outcome) {
 	for _, w := range r.worlds {
 		u := w.Unchecked()
-		all.Undone, all.Panics = append(all.Undone, u.Undone...), append(all.Panics, u.Panics...)
-		all.Random = all.Random || u.Random
+		o.Undone, o.Panics = append(o.Undone, u.Undone...), append(o.Panics, u.Panics...)
+		o.Random = o.Random || u.Random
 	}
-	return all
 }

@@ -105,8 +105,11 @@ type Report struct {
 	// Started counts all runs, also those that began before an earlier failure was known. Each should end as one of the
 	// others: Unrepeated if it had another trace when it was run again, and Undecided if it has Outcome.Unknown.
 	Started, Passed, Failed, Unrepeated, Undecided int
-	// Vacuous has the elements of Outcome.Vacuous that all runs have in common.
-	Vacuous []string
+	// Vacuous and Undone have the elements of these fields of Outcome that all runs have in common.
+	Vacuous, Undone []string
+	// Panics has up to 32 elements of Outcome.Panics, and Panicked counts the runs that have any.
+	Panics   []string
+	Panicked int
 }
 
 // Found is a failure whose seed was run again and recorded.
@@ -179,7 +182,7 @@ func (c Campaign) report(s Scenario, strategy Strategy, t *tally) Report {
 		Virtual: t.virtual, Reached: counts(t.reached), Faults: byName(t.faults),
 		Eventually: byName(t.eventually), Diverged: t.diverged, Watermarks: highest(t.highest),
 		Rare: byName(t.rare), Unknown: names(t.unjudged), Unjudged: byName(t.unjudged),
-		SiteFaults: byName(t.siteFaults), Vacuous: t.vacuous,
+		SiteFaults: byName(t.siteFaults), Vacuous: t.vacuous, Undone: t.undone, Panics: t.panics, Panicked: t.panicked,
 		Started: t.started, Passed: t.passed, Failed: t.failed, Unrepeated: t.unrepeated, Undecided: t.undecided,
 	}
 	failures := t.failures

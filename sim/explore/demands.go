@@ -69,6 +69,8 @@ func (f Fault) text() string {
 // are appended.
 func (r Report) And(more Report) Report {
 	r.Vacuous = inAllRuns(r.Vacuous, r.Runs, more.Vacuous, more.Runs)
+	r.Undone = inAllRuns(r.Undone, r.Runs, more.Undone, more.Runs)
+	r.Panics, r.Panicked = inAnyRun(r.Panics, more.Panics), r.Panicked+more.Panicked
 	r.Runs, r.Steps, r.Virtual = r.Runs+more.Runs, r.Steps+more.Steps, r.Virtual+more.Virtual
 	r.Started, r.Passed, r.Failed = r.Started+more.Started, r.Passed+more.Passed, r.Failed+more.Failed
 	r.Unrepeated, r.Undecided = r.Unrepeated+more.Unrepeated, r.Undecided+more.Undecided
@@ -105,6 +107,16 @@ func inAllRuns(a []string, runsOfA int, b []string, runsOfB int) (common []strin
 		}
 	}
 	return common
+}
+
+// inAnyRun returns the sorted union of what two sets of runs have. It is bounded, because names may be random.
+func inAnyRun(a, b []string) []string {
+	const maxElements = 32
+	if len(b) == 0 {
+		return a
+	}
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+	return all[:min(len(all), maxElements)]
 }
 
 func (f Fault) add(more Fault) Fault {

@@ -45,8 +45,8 @@ type tally struct {
 	diverged      *Divergence
 	guide         *guide // nil if the campaign is not guided
 
-	passed, failed, unrepeated, undecided int // see Report
-	vacuous                               []string
+	passed, failed, unrepeated, undecided, panicked int      // see Report
+	vacuous, undone, panics                         []string // see Report
 }
 
 // failing is the earliest run that failed with a key, and the number of runs that did.
@@ -218,6 +218,8 @@ func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence, chooser
 func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool) {
 	o := ran.Outcome
 	t.vacuous = inAllRuns(t.vacuous, t.runs, o.Vacuous, 1)
+	t.undone = inAllRuns(t.undone, t.runs, o.Undone, 1)
+	t.panics, t.panicked = inAnyRun(t.panics, o.Panics), t.panicked+min(len(o.Panics), 1)
 	t.runs++
 	switch {
 	case o.Failure != nil:

@@ -26,6 +26,9 @@ type Outcome struct {
 	Rare    []Branch  // points at which rare branches may be taken, by name
 	Unknown []string  // checks that ran out of time, and so neither held nor failed
 	Vacuous []string  // describes the checks that had nothing to judge
+	Undone  []string  // see sim.Unchecked; empty after a failure
+	Panics  []string  // see sim.Unchecked; empty after a failure
+	Random  bool      // see sim.Unchecked; false after a failure
 
 	SiteFaults []Branch    // faults at call sites: asked if they were possible, and taken if they were injected
 	Eventually []Eventual  // conditions that must eventually become true, in the order of their first check

@@ -57,8 +57,7 @@ type member struct {
 }
 
 func (s *suite) add(test string, scenario Scenario) *member {
-	m := &member{play: scenario.Body, test: test, finding: finding{gaps: new(gaps)}}
-	m.Scenario = m.gaps.scenario(scenario.Name, scenario.Body, nil)
+	m := &member{Scenario: check.Scenario(scenario.Name, scenario.Body), play: scenario.Body, test: test}
 	m.report.Scenario, m.demands.Sometimes = scenario.Name, scenario.Sometimes
 	for _, kind := range scenario.Faults {
 		m.demands.Faults = append(m.demands.Faults, kind.String())
@@ -101,15 +100,12 @@ type finding struct {
 	report   explore.Report
 	failures []string
 	keptKey  string          // key of a kept failure that has returned
-	replays  account.Account // see findings.Replayed.Account
-	gaps     *gaps           // may be nil
+	other    account.Account // what report lacks, such as findings.Replayed.Account
 
 	shrinking reportShrinking
 }
 
-func (f finding) account() account.Account {
-	return f.gaps.addTo(findings.AccountOf(f.report).Plus(f.replays))
-}
+func (f finding) account() account.Account { return findings.AccountOf(f.report).Plus(f.other) }
 
 // reportTo reports what is wrong, under the name of the test.
 func (f finding) reportTo(t *testing.T) {
@@ -207,7 +203,8 @@ func (f *finding) conclude(t *testing.T) {
 	}
 }
 
-// requireJudged fails an otherwise successful scenario if some of its histories were not judged in time.
+// requireJudged fails an otherwise successful scenario if some of its histories were not judged in time, or if
+// every run has ended during a panic.
 func (s *suite) requireJudged(m *member) {
 	if !m.holds() || s.options.AllowUnjudged {
 		return
@@ -215,5 +212,8 @@ func (s *suite) requireJudged(m *member) {
 	for _, unjudged := range m.report.Unjudged {
 		m.failures = append(m.failures, fmt.Sprintf("the history %v: %s; or set AllowUnjudged\n",
 			unjudged, explore.UnjudgedAdvice))
+	}
+	if m.alwaysPanics() {
+		m.failures = append(m.failures, alwaysPanicsText+"AllowUnjudged\n")
 	}
 }

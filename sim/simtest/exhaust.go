@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -57,10 +56,9 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 // exhaust replays or searches, and adds what is wrong to the finding.
 func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *check.Run)) explore.Exhausted {
 	t.Helper()
-	spare := new(sim.Spare)
-	defer spare.Close()
-	scenario := m.gaps.scenario(o.Scenario, body, spare)
-	m.Scenario, m.gaps.exhaustive = scenario, true
+	scenario, end := check.Repeated(o.Scenario, body)
+	defer end()
+	m.Scenario = scenario
 	if *simFlags.replay != "" {
 		s.replay(t)
 		return explore.Exhausted{Scenario: o.Scenario}
@@ -71,6 +69,7 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
+	scenario.Body = m.collectGaps(scenario.Body)
 	done, err := explore.Exhaustive{Scenario: scenario, Reduce: o.Reduce, Most: o.Most, For: o.For}.Explore(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -79,8 +78,6 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 	m.report.Started, m.report.Undecided = done.Schedules, done.Unjudged
 	if done.Found != nil {
 		m.report.Failed = 1
-	} else {
-		m.report.Vacuous = m.gaps.vacuous
 	}
 	m.report.Passed = max(done.Schedules-done.Unjudged-m.report.Failed, 0)
 	t.Log(done)
@@ -90,6 +87,8 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 		s.addFailures(t, m, explore.Report{Scenario: o.Scenario, Runs: done.Found.Index + 1, Found: m.report.Found})
 	case done.Unjudged > 0 && !o.Partial:
 		m.failures = []string{fmt.Sprintf("%v; %s; or say Partial\n", done, explore.UnjudgedAdvice)}
+	case m.alwaysPanics() && !o.Partial:
+		m.failures = []string{alwaysPanicsText + "Partial\n"}
 	case !done.Complete && !o.Partial:
 		m.failures = []string{fmt.Sprintf("%v; make it smaller, raise Most, or say Partial\n", done)}
 	}

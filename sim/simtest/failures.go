@@ -189,9 +189,9 @@ func (s *suite) replayKept(t testing.TB, m *member) {
 			text := r.Failure(replayCommand(m.test, r.Path)).Story.Text()
 			m.failures = append(m.failures, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
 		}
-		m.replays = m.replays.Plus(r.Account())
+		m.other = m.other.Plus(r.Account())
 	}
-	if m.holds() && m.replays.Failed > 0 {
+	if m.holds() && m.other.Failed > 0 {
 		var text string
 		m.keptKey, text = s.shrink(t, m, explore.Report{Scenario: m.Name, Base: s.options.Base})
 		m.failures = []string{"a kept failure is gone, but a similar schedule fails in another way:\n" + text}

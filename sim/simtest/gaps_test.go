@@ -64,3 +64,24 @@ func TestExhaustNamesWhatItHasNotChecked(t *testing.T) {
 	})
 	require.Regexp(t, `after the last step.*b/verify.*env.Rand`, strings.Join(m.account().Lines(), " "))
 }
+
+func TestAPendingPanicInEveryRunFailsUnlessItIsAllowed(t *testing.T) {
+	body := func(r *check.Run) {
+		w := r.World(sim.Config{})
+		w.AddNode("s", func(env core.Env) {
+			defer env.Sleep(context.Background(), time.Hour)
+			panic("lost")
+		})
+		w.Workload(w.AddNode("a", nil), "work", func(env core.Env) { env.Sleep(context.Background(), time.Minute) })
+		w.Run()
+	}
+	for _, allowed := range []bool{false, true} {
+		s := newSuite(Options{AllowUnjudged: allowed})
+		m := s.add(t.Name(), Scenario{Name: "open"})
+		s.exhaust(t, ExhaustOptions{Scenario: "open", Partial: allowed}, m, body)
+		require.Equal(t, allowed, m.holds())
+		m.failures = nil
+		s.requireJudged(m)
+		require.Equal(t, allowed, m.holds())
+	}
+}

@@ -45,7 +45,8 @@ type Options struct {
 	// the check fails. In a Budget, this applies to all scenarios together.
 	Rare []string
 	// AllowUnjudged lets a check pass although a history was not judged in the time given to Linearizable. By
-	// default such a check fails, because it is unknown whether the history holds.
+	// default such a check fails, because it is unknown whether the history holds. It also accepts that every run ends
+	// while a deferred call of a panic still waits.
 	AllowUnjudged bool
 	// Further is the maximum number of additional schedules that are run to reach what Sometimes and Faults
 	// name, before the check fails. The same number applies again to Rare. Zero means 384, a negative value

@@ -34,7 +34,11 @@ func (r Result) reports() []explore.Report {
 // Account returns how the runs of all scenarios have ended.
 func (r Result) Account() (sum account.Account) {
 	for _, s := range r.Scenarios {
-		sum = sum.Plus(findings.AccountOf(s.Report))
+		own := findings.AccountOf(s.Report)
+		for i := range own.NotReached {
+			own.NotReached[i].What += " in " + s.Scenario
+		}
+		sum = sum.Plus(own)
 		if s.Runs == 0 {
 			sum.AddGap("the scenario "+s.Scenario, "use a longer --for")
 		}

@@ -334,7 +334,7 @@ func printRun(c *console.Console, ran explore.Ran) {
 	}{
 		ran.Scenario, ran.Seed, ran.Mutated(), fmt.Sprintf("%016x", ran.Outcome.Hash), ran.Outcome.Steps,
 		ran.Outcome.Virtual.Milliseconds(), "", "", counts.States, counts.Faults,
-		ran.Outcome.Unknown, findings.GapsOf(ran.Outcome.Faults),
+		ran.Outcome.Unknown, findings.GapsOf(ran.Outcome),
 	}
 	if ran.Outcome.Failure != nil {
 		line.Failure, line.Message = ran.Outcome.Failure.Key, ran.Outcome.Failure.Message

@@ -2,6 +2,7 @@ package searchcmd
 
 import (
 	"bytes"
+	"context"
 	"runtime"
 	"slices"
 	"testing"
@@ -11,8 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -65,6 +69,24 @@ func TestSimWithoutARunIsNoSuccess(t *testing.T) {
 	}
 	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.play(c, search, nil)))
 	require.Contains(t, out.String(), "nothing was checked")
+}
+
+func TestSimNamesPendingPanicsAndWorkloadsThatNeverRan(t *testing.T) {
+	scenario := check.Scenario("open", func(r *check.Run) {
+		w := r.World(sim.Config{})
+		w.AddNode("s", func(env core.Env) {
+			defer env.Sleep(context.Background(), time.Hour)
+			panic("lost")
+		})
+		w.Workload(w.AddNode("a", nil), "work", func(env core.Env) { env.Sleep(context.Background(), time.Minute) })
+		w.Run()
+		w.Workload(w.AddNode("b", nil), "late", func(core.Env) {})
+	})
+	var out bytes.Buffer
+	c, s := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}, &SimCommand{Out: t.TempDir()}
+	search := explore.Campaign{Scenarios: []explore.Scenario{scenario}, Base: 1, Seeds: 3}
+	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.play(c, search, nil)), &out)
+	require.Regexp(t, `(?s)a panic in s/boot.*workload b/late in open.*nothing was checked`, out.String())
 }
 
 func TestShrinkingGetsItsRunsUnlessItsTimeIsGiven(t *testing.T) {
