@@ -54,7 +54,7 @@ func TestClustersReportCrashesAndOutput(t *testing.T) {
 	} {
 		require.Regexp(t, `FAIL: \S+Test`+test+`: crash.*\n.*\n  node a has ended by itself, exit code 2\n  `+text, out)
 	}
-	require.NotContains(t, out, "TestExitInShutdown")
+	require.NotRegexp(t, `\.TestExitInShutdown|also.*TestExitInShutdown`, out)
 	require.Regexp(t, `\nlast output of its nodes:\n  a after 50\dms: waiting for licence.key\nall output: `, out)
 
 	files, err := filepath.Glob("crashes/testdata/failures/*NeverReady*")

@@ -142,7 +142,7 @@ func TestARandomRunThatCannotBeRepeatedLeavesADoubt(t *testing.T) {
 		c.ask(control.BeginOrder, control.Judgement{})
 		c.ask(control.JudgeOrder, j)
 	}
-	c.ask(control.BeginOrder, control.Judgement{}) // It is refused.
+	c.ask(control.BeginOrder, control.Judgement{}) // The tap refuses this request.
 	c.finish(run.Result{}, nil, false)
 	g.handOverScreened()
 	require.Equal(t, "1 run failed and could not be repeated", g.runs.final(false).Doubts())

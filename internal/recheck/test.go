@@ -87,7 +87,7 @@ func (t goTest) search(_ context.Context, r round) Answer {
 // the run without delays, but a test may skip itself in just the runs that would fail.
 type skipLog struct {
 	// ofGroup reports that the test is a group of windtunnel races. Its driver skips a run that could check nothing.
-	// That is no edit of the user, so other runs can make up for it.
+	// That is no edit of the user, so the other runs decide the verdict.
 	ofGroup bool
 
 	mu    sync.Mutex // guards tests, because runs end concurrently

@@ -61,7 +61,7 @@ func TestEveryEndOfARunIsCounted(t *testing.T) {
 				[]any{(*ending).Do})
 			require.NoError(t, c.validate("", 0))
 			if _, assigned := program.AssignedWork(); assigned {
-				_, _, _ = c.search(t.Context()) // It ends the test.
+				_, _, _ = c.search(t.Context()) // search ends the test.
 			}
 			if way.aside == account.TimedOut {
 				need.Long(t)
@@ -97,7 +97,7 @@ func TestAnErrorOfAnOperationFailsTheCheck(t *testing.T) {
 		[]any{(*ending).Do})
 	require.NoError(t, c.validate("", 0))
 	if _, assigned := program.AssignedWork(); assigned {
-		_, _, _ = c.search(t.Context()) // It ends the test.
+		_, _, _ = c.search(t.Context()) // search ends the test.
 	}
 	_, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
 	require.ErrorContains(t, err, "two holders")
@@ -118,7 +118,7 @@ func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
 			c := newChecker(t, func() *int { return new(int) }, []any{Named("Do", way.do)})
 			require.NoError(t, c.validate("", 0))
 			if _, assigned := program.AssignedWork(); assigned {
-				_, _, _ = c.search(t.Context()) // It ends the test.
+				_, _, _ = c.search(t.Context()) // search ends the test.
 			}
 			p, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
 			require.NoError(t, err)

@@ -22,8 +22,8 @@ type Statement struct {
 	Rows int // that it has returned or changed
 
 	DatabaseName string // the database of its connection to PostgreSQL; empty for other servers
-	SetsTTL      bool   // It lets its keys of Redis expire. A lease, which SET NX takes, does not count.
-	Publishes    bool   // It sends a message that Redis does not store.
+	SetsTTL      bool   // whether keys of Redis get a TTL, except a lease that SET NX takes
+	Publishes    bool   // whether the command sends a message that Redis does not store
 }
 
 // MaxRows is the number of rows of a result that are shown.

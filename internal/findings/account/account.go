@@ -18,8 +18,8 @@ import (
 // A Reason says why a run is neither a pass nor a failure. JSON has these values, so they must not change.
 type Reason string
 
-// For these reasons, a rule or a control run has shown that the run is no failure of the test. Other runs can make up
-// for it.
+// For these reasons, a rule or a control run has shown that the run is no failure of the test. The other runs then
+// decide the verdict.
 const (
 	Skipped      Reason = "skipped"
 	Throttled    Reason = "throttled"
@@ -42,7 +42,7 @@ const (
 	Environment Reason = "failed only in another environment"
 )
 
-// For these reasons, the run may be a failure of the test, so no number of passes makes up for it.
+// For these reasons, the run may be a failure of the test, however many other runs pass.
 const (
 	NoResult    Reason = "ended without a result"
 	TimedOut    Reason = "timed out"
@@ -52,7 +52,7 @@ const (
 	NearReplay  Reason = "failed beside a replay that passed"
 )
 
-// isExplained reports whether other runs can make up for a run. That is false for a reason that is not listed.
+// isExplained reports whether a run is known to be no failure. That is false for a reason that is not listed.
 func (r Reason) isExplained() bool {
 	return r.isExplainedByReuse() || slices.Contains([]Reason{
 		Skipped, Throttled, Interrupted, LongDelay, OnlyAlone, OtherMessage, LoopArtifact, TooSlow, NotRun,
@@ -197,14 +197,25 @@ func (a Account) Conclusion(accepted bool) string {
 	return "no failures"
 }
 
-// maxNamed is the number of gaps that a line names.
-const maxNamed = 3
+const (
+	maxNamed    = 3 // gaps that are named for one remedy
+	maxGapLines = 2
+)
 
-// Lines returns a line for the runs that were set aside, if there are any, and one for the gaps of each remedy.
+// Lines returns at most three lines: one for the runs that were set aside, if there are any, and two for the gaps.
 func (a Account) Lines() (lines []string) {
 	if len(a.Aside) > 0 {
 		lines = append(lines, "set aside: "+strings.Join(describe(a.Aside), ", "))
 	}
+	parts := a.describeGaps()
+	for line := range slices.Chunk(parts, max(1, (len(parts)+maxGapLines-1)/maxGapLines)) {
+		lines = append(lines, "not checked: "+strings.Join(line, "; "))
+	}
+	return lines
+}
+
+// describeGaps returns a text for the gaps of each remedy.
+func (a Account) describeGaps() (parts []string) {
 	var remedies []string
 	gaps := map[string][]string{}
 	for _, gap := range a.NotReached {
@@ -218,9 +229,9 @@ func (a Account) Lines() (lines []string) {
 		if more := len(named) - maxNamed; more > 0 {
 			named = append(named[:maxNamed], fmt.Sprintf("and %d more", more))
 		}
-		lines = append(lines, fmt.Sprintf("not checked: %s (%s)", strings.Join(named, "; "), remedy))
+		parts = append(parts, fmt.Sprintf("%s (%s)", strings.Join(named, "; "), remedy))
 	}
-	return lines
+	return parts
 }
 
 func describe(all []Aside) (parts []string) {

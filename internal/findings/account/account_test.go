@@ -57,3 +57,11 @@ func TestGapsWithOneRemedyShareALine(t *testing.T) {
 	}
 	require.Equal(t, []string{"not checked: a; b; c; and 2 more (set Faults)"}, a.Lines())
 }
+
+func TestAllRemediesFitIntoTwoLines(t *testing.T) {
+	var a Account
+	for _, what := range "abcde" {
+		a.AddGap(string(what), "-"+string(what))
+	}
+	require.Equal(t, []string{"not checked: a (-a); b (-b); c (-c)", "not checked: d (-d); e (-e)"}, a.Lines())
+}

@@ -22,7 +22,7 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	case o.Failure != nil:
 	case len(o.Unknown) > 0 && interrupted:
 		a.SetAside(account.Interrupted, 1)
-	case r.Refused != nil: // Its test is listed as not searched.
+	case r.Refused != nil: // The test is listed as not searched.
 		a.SetAside(account.Refused, 1)
 	case len(o.Unknown) > 0:
 		a.SetAside(account.NoResult, 1)
@@ -105,14 +105,19 @@ func (r Result) conclusion(noun string) string {
 	return a.Conclusion(false) + cmp.Or(r.Coverage().caveat(noun), r.subtestCoverage().caveat("subtest"))
 }
 
+// printAccount prints the runs that were set aside, and the gaps. They limit the verdict of each test that has passed,
+// also if another test has failed.
+func (e *env) printAccount(a account.Account) {
+	for _, line := range a.Lines() {
+		e.printf("%s\n", line)
+	}
+}
+
 // printVerdict ends the output of a search whose findings, if it has any, are accepted. It returns an error unless the
 // account supports a success.
 func (e *Engine) printVerdict() error {
 	a, accepted := e.result.Account(), len(e.result.Findings) > 0
 	if e.env.traits.SuggestsFlags {
-		for _, line := range a.Lines() {
-			e.env.printf("%s\n", line)
-		}
 		e.env.printf("%s", e.env.untried())
 	}
 	if !accepted {

@@ -19,7 +19,7 @@ type Relevance int
 const (
 	Unrelated Relevance = iota // The failure is reported, and the search continues.
 	Wanted                     // The failure is reported, and ends the search of its test.
-	Masking                    // It would hide the wanted failure, so its runs are set aside, also during shrinking.
+	Masking                    // a failure that hides the wanted one; its runs are set aside, also during shrinking
 	Timeout                    // A correct test has it after a long delay, so its runs are set aside.
 )
 

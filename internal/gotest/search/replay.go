@@ -37,7 +37,7 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (f
 	replayed, err := kept.Replay(p.env.ctx, body, similar, nil)
 	if replayed.Verdict == explore.Gone {
 		reason := account.NearReplay
-		if explain.NeedsLongDelays(verdict.CauseOf(kept.File), kept.File.Choices) { // They have moved to other lines.
+		if explain.NeedsLongDelays(verdict.CauseOf(kept.File), kept.File.Choices) { // The delays have moved.
 			reason = account.LongDelay
 		}
 		failed.SetAside(reason, failed.Missing())

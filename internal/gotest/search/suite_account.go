@@ -10,7 +10,7 @@ func (r *roster) addSuiteAccounts() {
 	}
 	for i, more := range r.env.traits.Accounts(r.accounted) {
 		t := &r.accounted[i]
-		if passed := r.passed[t.Name()]; t.Runs == 0 { // Its baseline has excluded it after its enumeration.
+		if passed := r.passed[t.Name()]; t.Runs == 0 { // The baseline has excluded an enumerated group.
 			more = more.Plus(account.Account{Started: passed, Passed: passed})
 		}
 		t.Account, t.Orders.Passed = t.Account.Plus(more), more.Passed
@@ -19,7 +19,5 @@ func (r *roster) addSuiteAccounts() {
 			r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(*t), t.Reason)
 		}
 	}
-	for _, line := range (Result{Tests: r.accounted}).Account().Lines() {
-		r.env.printf("%s\n", line)
-	}
+	r.env.printAccount(Result{Tests: r.accounted}.Account())
 }

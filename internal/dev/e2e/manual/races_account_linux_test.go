@@ -46,5 +46,5 @@ func TestTheShopRunsTheMailsAndSecretsOfALibrary(t *testing.T) {
 	require.Contains(t, printed, "bill,bill: wrong data in post.test (calls)")
 	require.Contains(t, printed, `"reveal" twice: secret handed out twice`)
 	require.Equal(t, 2, strings.Count(printed, "--- FAIL"), printed)
-	require.Contains(t, printed, "not checked: calls or mail to idle.test (")
+	require.Regexp(t, `not checked: .*calls or mail to idle.test \(`, printed)
 }

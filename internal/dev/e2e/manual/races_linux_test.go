@@ -137,7 +137,7 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 	require.Regexp(t, `3 groups: all \d+ distinct orders`, printed)
 	require.Contains(t, printed, "because the service keeps state outside its databases\n  join,join\n")
 	require.Regexp(t, `service \(request 2\) → postgres .* SELECT FROM available`, printed)
-	require.Contains(t, printed, "not checked: the values that differ between serial runs, in visits.")
+	require.Regexp(t, `not checked: .*the values that differ between serial runs, in visits\.`, printed)
 
 	printed = windtunnel(1, "races", "memory.yaml", "--run=buy,close|buy,double|print-1,print-2", "--seeds=1",
 		"--shrink=0", "--", ".")
