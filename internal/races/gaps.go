@@ -13,6 +13,7 @@ import (
 func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	gaps = s.missing.gaps(s.spec.Settings)
 	var called []string
 	for _, host := range s.spec.Settings.ComparedHosts() {
 		if slices.Contains(s.compared, host) {

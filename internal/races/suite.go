@@ -56,6 +56,7 @@ type suite struct {
 	compared   []string                   // stand-ins with calls that were compared
 	uncompared []string                   // stand-ins with calls that could not be read
 	random     []string                   // the columns in which serial runs of new clusters have differed
+	missing    missingHosts
 }
 
 // New returns the suite for the arguments of windtunnel races.
@@ -150,6 +151,11 @@ func (s *suite) start(
 		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
 	}
 	service := &nodes.Service{Files: s.files, Taps: append(s.newTaps(), taps...)}
+	service.Unreachable = func(address, port uint64) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.missing.addDial(dial{address, port})
+	}
 	var causes attribution.Log
 	if p.Describe {
 		service.Observe = causes.Note
@@ -162,6 +168,10 @@ func (s *suite) start(
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if t.With != nil {
+		s.missing.env = t.With.Env
+	}
+	s.missing.addRefusals(r.Notes)
 	for _, e := range r.Records.All(records.Compared) {
 		if how != journey.Probing { // A probe compares nothing.
 			s.compared = appendNew(s.compared, []string{e.Name})

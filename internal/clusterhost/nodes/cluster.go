@@ -221,6 +221,7 @@ func (c *cluster) route(n *node) {
 			c.starts.noteFrame(n, receiver, f)
 			c.sendThrough(c.run.taps(), n, receiver, f)
 		case f.Kind == shm.FrameDial: // no machine has the address
+			c.run.noteUnreachable(n, to, f.Port)
 			at := f.At + 2*int64(c.net.MinLatency)
 			c.net.Arrive(n.Endpoint, frame{Kind: shm.FrameRefused, At: at, Conn: f.Conn, Peer: to})
 		}

@@ -46,6 +46,12 @@ func (c *cluster) observe(n *node, f frame, sent bool) {
 	}
 }
 
+func (r *Run) noteUnreachable(from *node, address, port uint64) {
+	if !from.isTest() && r.hasLocal(from) && r.Local.Service.Unreachable != nil {
+		r.Local.Service.Unreachable(address, port)
+	}
+}
+
 func (r *Run) taps() []Tap {
 	if r.Local == nil || r.Local.Service == nil {
 		return nil
