@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"math/rand/v2"
 	"os"
 	"reflect"
 	"runtime"
@@ -111,6 +112,8 @@ func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
 	}{
 		"pointer":   {func(n *int) []*int { return []*int{n} }, `the content of the \S+int from Do`},
 		"field":     {func(*int) struct{ n int } { return struct{ n int }{1} }, `not checked: .*the content`},
+		"long":      {func(*int) any { return struct{ N [9]int }{} }, `the rest of the long results of Do`},
+		"random":    {func(*int) (int, error) { return rand.Int(), nil }, `the results of Do, which vary`},
 		"goroutine": {func(*int) { go time.Sleep(0) }, `not checked: concurrent results`},
 		"hang":      {func(*int) { select {} }, `set aside: 3 runs could not be judged`},
 	} {

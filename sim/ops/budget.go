@@ -54,7 +54,7 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 		c.runs.SetAside(account.Inconclusive, 1)
 	default:
 		c.runs.Passed++
-		s.noteUncompared()
+		s.noteUncompared(o)
 	}
 	return ""
 }

@@ -111,9 +111,10 @@ type checker struct {
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
-	reducing bool     // the programs are simpler forms of a finding
-	rare     []string // the keys of the operations with rare random results
-	called   calledOperations
+	reducing    bool     // the programs are simpler forms of a finding
+	rareControl bool     // see program.Work.IsRareControl
+	rare        []string // the keys of the operations with rare random results
+	called      calledOperations
 
 	file      string // with the call of Check
 	line      int
@@ -126,7 +127,8 @@ const defaultPatience = 20 * time.Second
 // construct takes no argument and returns a fresh value of the type. An operation is a function, as a rule a method
 // expression such as (*Pool).Close, or an Operation; Settings may stand among them.
 //
-// If a run has not ended or has no result, and no other one is a finding, the test is marked as skipped when it ends.
+// The test also fails if no run could be judged. If a run has not ended or has no result, and no other one is a
+// finding, the test is marked as skipped when it ends.
 //
 // Call Check once in a test: the test's name is part of the command that repeats a program.
 func Check(t *testing.T, construct any, operations ...any) {
@@ -157,6 +159,9 @@ func (c *checker) conclude(done progress) {
 	// The cause of a doubt may be a busy machine, so it is no failure. The rest of the test still runs.
 	if !c.seeded && done.runs.Objection(false) != "" {
 		t.Cleanup(func() { t.Skipf("ops.Check: %s; use `windtunnel test`", done.runs.Conclusion(false)) })
+		if !testing.Verbose() { // Package testing would not print the skip.
+			fmt.Fprintf(os.Stderr, "ops.Check skips %s: %s\n", t.Name(), done.runs.Conclusion(false))
+		}
 	}
 }
 
@@ -169,6 +174,8 @@ func (c *checker) failure(found *program.Finding, done progress, err error) stri
 		return fmt.Sprintf("%s\n%s\n", found.Kind, found.Details())
 	case done.Runs == 0 && !c.seeded: // windtunnel test only wants to know here which tests call Check
 		return fmt.Sprintf("ops.Check: %v", done)
+	case done.runs.IsVacuous() && !c.seeded:
+		return fmt.Sprintf("ops.Check: %s: %v", done.runs.Conclusion(false), done)
 	}
 	return ""
 }

@@ -23,6 +23,7 @@ type outcome struct {
 	longest time.Duration // virtual time that a call took
 	waited  bool          // a call did not return before a later one was made
 	early   bool          // the same, of a call that is made before the goroutines start
+	clipped []string      // the keys of the operations whose results are too long to compare as a whole
 }
 
 // has reports whether a call ended in a state.
@@ -60,6 +61,7 @@ type callRecord struct {
 	program.Call
 	state        uint32 // a callState, accessed atomically
 	text         string
+	clipped      bool // see isClipped
 	began, ended int64
 	took         time.Duration // virtual
 }
@@ -90,6 +92,9 @@ func (r *run) play(f func()) outcome {
 		found := result{State: state}
 		if state == returned || state == panicked {
 			found.Text = call.text
+			if call.clipped {
+				o.clipped = appendNew(o.clipped, call.Operation)
+			}
 			o.longest = max(o.longest, call.took)
 			o.times = append(o.times, [2]int64{call.began, call.ended})
 		} else {
@@ -144,7 +149,7 @@ func (c *caller) call(i int) {
 	started := time.Now()
 	state, text := returned, ""
 	for round := range max(call.Repeat, 1) {
-		state, text = c.callOnce(call.Call, round)
+		state, text = c.callOnce(call, round)
 		if state != returned {
 			break
 		}
@@ -155,11 +160,11 @@ func (c *caller) call(i int) {
 	atomic.StoreUint32(&call.state, uint32(state))
 }
 
-func (c *caller) callOnce(call program.Call, round int) (state callState, text string) {
+func (c *caller) callOnce(call *callRecord, round int) (state callState, text string) {
 	o := c.run.c.operation(call.Operation)
 	var arguments []reflect.Value
 	for i, t := range c.run.c.parameters(o) {
-		v, ok := c.value(o, t, choiceOf(call, i)+round*program.Choices)
+		v, ok := c.value(o, t, choiceOf(call.Call, i)+round*program.Choices)
 		if !ok {
 			return notMade, ""
 		}
@@ -180,6 +185,7 @@ func (c *caller) callOnce(call program.Call, round int) (state callState, text s
 			text += c.run.c.separator
 		}
 		text += resultText(v, resultDepth)
+		call.clipped = call.clipped || isClipped(v, resultDepth)
 	}
 	return returned, text
 }

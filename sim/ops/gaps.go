@@ -4,19 +4,28 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"
 
 // noteUncompared adds the gaps of a run that has passed although its results were compared only in part.
-func (s *specification) noteUncompared() {
+func (s *specification) noteUncompared(run outcome) {
 	c := s.c
 	if c.anyResult || c.realTime {
 		return
 	}
 	if s.anyOrder {
 		c.runs.AddGap("concurrent results that may depend on goroutines or time", uncomparedRemedy)
+	}
+	for _, key := range run.clipped {
+		c.runs.AddGap("the rest of the long results of "+c.operation(key).name, uncomparedRemedy)
+	}
+	for i, varies := range s.varies {
+		if varies {
+			c.runs.AddGap("the results of "+c.operation(s.p.Calls()[i].Operation).name+", which vary", uncomparedRemedy)
+		}
 	}
 	if !s.hasNotedResults {
 		s.hasNotedResults = true
@@ -49,14 +58,32 @@ func hidesContent(t reflect.Type, depth int) bool {
 	return false
 }
 
+// isClipped reports whether resultText leaves out the end of a string, a slice or an array within a value.
+func isClipped(v reflect.Value, depth int) (clipped bool) {
+	switch v.Kind() {
+	case reflect.String:
+		return v.Len() > maxString
+	case reflect.Interface:
+		return v.Type() != errorType && isClipped(v.Elem(), depth)
+	case reflect.Slice, reflect.Array:
+		clipped = v.Len() > maxElements
+		for i := 0; i < v.Len() && !clipped; i++ {
+			clipped = isClipped(v.Index(i), depth)
+		}
+	case reflect.Struct:
+		for i := 0; i < v.NumField() && depth > 0 && !clipped; i++ {
+			clipped = v.Field(i).CanInterface() && isClipped(v.Field(i), depth-1)
+		}
+	default:
+	}
+	return clipped
+}
+
 // calledOperations has the names of the operations in concurrent runs, and of those that have returned in any.
 type calledOperations struct{ Planned, Returned []string }
 
-// noteCalls adds the calls of a concurrent run. A seeded process has too few programs to tell what never returns.
+// noteCalls adds the calls of a concurrent run.
 func (s *specification) noteCalls(o outcome) {
-	if s.c.seeded {
-		return
-	}
 	called := &s.c.called
 	for i, call := range s.p.Calls() {
 		name := s.c.operation(call.Operation).name
@@ -71,11 +98,26 @@ func (c calledOperations) plus(more calledOperations) calledOperations {
 	return calledOperations{appendNew(c.Planned, more.Planned...), appendNew(c.Returned, more.Returned...)}
 }
 
+const (
+	neverReturned       = ", which has returned in no run"
+	neverReturnedRemedy = "let another operation return its argument or unblock it, or raise ops.Patience"
+)
+
+// send reports the operations to windtunnel test. One seeded process has too few programs to tell what never returns.
+func (c calledOperations) send(test string) {
+	for _, name := range c.Planned {
+		kind := records.Unreached
+		if slices.Contains(c.Returned, name) {
+			kind = records.Reached
+		}
+		kind.Send(name+" in "+test+neverReturned, neverReturnedRemedy)
+	}
+}
+
 func (c calledOperations) gaps() (a account.Account) {
 	for _, name := range c.Planned {
 		if !slices.Contains(c.Returned, name) {
-			a.AddGap(name+", which has returned in no run",
-				"let another operation return its argument or unblock it, or raise ops.Patience")
+			a.AddGap(name+neverReturned, neverReturnedRemedy)
 		}
 	}
 	return a

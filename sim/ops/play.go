@@ -25,6 +25,23 @@ type progress struct {
 	runs account.Account // A program that gets no concurrent run counts as one run.
 }
 
+// seededProgress is the progress that a seeded process reports. It must not gain a field: package json has scheduling
+// points for each one, and failure files count on them.
+type seededProgress struct {
+	Programs, Runs    int
+	Misuse            string `json:",omitempty"`
+	Refused, RealTime bool   `json:",omitempty"`
+	Undecided         int    `json:",omitempty"`
+}
+
+// reported returns what a process reports when its work is done.
+func (p progress) reported(w program.Work) any {
+	if w.Seeded {
+		return seededProgress{p.Programs, p.Runs, p.Misuse, p.Refused, p.RealTime, p.Undecided}
+	}
+	return p
+}
+
 // String says what a test without a finding has done.
 func (p progress) String() string {
 	return strings.Join(append([]string{p.describeRuns()}, p.runs.Lines()...), "\n")
@@ -55,7 +72,7 @@ const (
 func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
-	c.runs, c.reducing = account.Account{}, w.Only != ""
+	c.runs, c.reducing, c.rareControl = account.Account{}, w.Only != "" && !w.Seeded, w.IsRareControl()
 	watchesTest := !w.Seeded && !c.t.Failed() // windtunnel test sees such a failure by itself.
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {
@@ -91,7 +108,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 		}
 		if found != nil && (w.Only == "" || found.Kind == w.Only) {
 			out.Report(program.FindingWord, found)
-			out.Report(program.DoneWord, done)
+			out.Report(program.DoneWord, done.reported(w))
 			return found, done
 		}
 		if watchesTest && w.Only == "" && c.t.Failed() {
@@ -107,7 +124,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	if c.spoiled {
 		done.Undecided = 1
 	}
-	out.Report(program.DoneWord, done)
+	out.Report(program.DoneWord, done.reported(w))
 	return nil, done
 }
 

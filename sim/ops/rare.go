@@ -5,29 +5,36 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // These bound the sequential runs that look for a rare result. A search has thousands of concurrent runs, so it meets
 // results that the hundreds of explainsAfterMoreRuns miss.
 const (
 	maxRareRuns = 10_000
-	maxRareTime = 2 * time.Second // real time
+	maxRareTime = 2 * time.Second // real time; a seeded process has a stepBudget instead
 )
 
-// isRareResult reports whether a finding needs no concurrency, because an operation has a rare random result. Under the
-// seeded scheduler, further runs would change the traces of recorded failures.
+// isRareResult reports whether a finding needs no concurrency, because an operation has a rare random result.
 func (s *specification) isRareResult(kind program.Kind, o outcome) bool {
-	if kind != program.WrongResult || s.c.seeded {
+	if kind != program.WrongResult || s.c.seeded && !s.c.rareControl || s.c.budget.spent {
 		return false
 	}
-	if len(s.p.Beside) == 1 { // This run is a sequential order.
-		return true
+	// A run with one goroutine is a sequential order. A finding that is being reduced has had this control.
+	isRare := len(s.p.Beside) == 1 || !s.c.reducing && s.explainsByRareResult(o)
+	if isRare && s.c.seeded {
+		records.Random.Send(s.c.t.Name(), "")
+		s.c.spoiled = true // No ordinary run could replay a later finding.
 	}
-	if s.c.reducing { // The original finding has had this control.
-		return false
-	}
+	return isRare
+}
+
+// explainsByRareResult repeats the sequential runs until the results that have varied explain an outcome.
+func (s *specification) explainsByRareResult(o outcome) bool {
+	outer := s.c.budget // The finding stands if these runs use up the budget.
+	defer func() { s.c.budget = outer }()
 	first, started := make([]outcome, len(s.orders)), time.Now()
-	for i := 0; i < maxRareRuns && time.Since(started) < maxRareTime; i++ {
+	for i := 0; i < maxRareRuns && (s.c.seeded || time.Since(started) < maxRareTime); i++ {
 		again := s.c.sequential(s.p, s.orders[i%len(first)], atRest)
 		switch {
 		case again.end != ended, again.active:
@@ -49,8 +56,6 @@ func (s *specification) markVarying(a, b outcome) {
 	for i, call := range s.p.Calls() {
 		if !s.varies[i] && a.results[i] != b.results[i] {
 			s.c.rare = appendNew(s.c.rare, call.Operation)
-			s.c.runs.AddGap("the results of "+s.c.operation(call.Operation).name+", which vary in rare cases",
-				uncomparedRemedy)
 		}
 	}
 	s.exemptRare()

@@ -116,8 +116,8 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 	found *program.Finding, total progress, misuse string, err error,
 ) {
 	started, limit := time.Now(), w.For
-	// The first programs may use up the time without a run, on a busy machine or if they wait for a lock.
-	for w.For > 0 || total.Runs == 0 && total.Programs < minPrograms {
+	// The first programs may use up the time without a verdict, on a busy machine or if they wait for a lock.
+	for w.For > 0 || (total.Runs == 0 || total.runs.IsVacuous()) && total.Programs < minPrograms {
 		if w.For <= 0 {
 			w.For, w.Count, w.Runs = 0, 1, minRuns
 		}
@@ -166,6 +166,7 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 		records.Unjudged.Send(c.t.Name(), "no program could be judged")
 	}
 	if found == nil {
+		total.Called.send(c.t.Name())
 		for _, gap := range total.runs.NotReached {
 			records.Gap.Send(gap.What, gap.Remedy)
 		}

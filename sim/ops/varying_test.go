@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 // sessions has random tokens, and lists them in the order of a map.
@@ -63,7 +64,10 @@ func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 func TestACheckThatPlaysNothingFails(t *testing.T) {
 	c := newChecker(t, newSessions, nil)
 	require.Contains(t, c.failure(nil, progress{Programs: 7}, nil), "ops.Check: no program was run: each waits")
-	require.Empty(t, c.failure(nil, progress{Programs: 7, Runs: 1}, nil))
+	done := progress{Programs: 7, Runs: 2, runs: account.OfAside(account.Inconclusive, 1)}
+	require.Contains(t, c.failure(nil, done, nil), "nothing was checked")
+	done.runs = done.runs.Plus(account.Account{Started: 1, Passed: 1})
+	require.Empty(t, c.failure(nil, done, nil))
 	c.seeded = true
 	require.Empty(t, c.failure(nil, progress{}, nil))
 }

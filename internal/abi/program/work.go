@@ -59,6 +59,11 @@ type Specification struct {
 	Problem  string        `json:",omitempty"` // why there is no specification
 }
 
+// IsRareControl reports whether a seeded process repeats a wrong result. Check then looks for a rare random result that
+// explains it. If there is one, Check sends records.Random and ends. Another field, or another environment variable,
+// would change the scheduling points of all runs.
+func (w Work) IsRareControl() bool { return w.Seeded && w.Only == WrongResult }
+
 const workVariable = "WINDTUNNEL_OPS"
 
 // Variable returns the work as an environment variable: NAME=VALUE.

@@ -52,12 +52,17 @@ const (
 	Unreusable Kind = Held + 34
 	// Request has as its name the number, from 1, of the request of a group that its goroutine sends.
 	Request Kind = Held + 20
-	// Random has the name of a column that differs between serial runs of new clusters.
+	// Random has the name of a column that differs between serial runs of new clusters, or of a test in which
+	// ops.Check has met a rare random result.
 	Random Kind = Held + 21
 	// Unjudged has the name of a group whose run has neither passed nor failed. The text says why.
 	Unjudged Kind = Held + 22
 	// Gap has as its name what the run has not checked. The text says how to check it.
 	Gap Kind = Held + 23
+	// Unreached is a Gap only if no run of the test has a Reached with the same name.
+	Unreached Kind = Held + 40
+	// Reached has the name of an Unreached that the run has checked.
+	Reached Kind = Held + 41
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

@@ -38,6 +38,7 @@ const (
 	OnlyTogether Reason = "failed only beside other tests"
 	BadVariant   Reason = "ended while trying variants"
 	Refused      Reason = "needed what is not simulated"
+	RareResult   Reason = "had a rare random result"
 	// Environment means that a control run with another date, clock, start, or kind of sockets or process has passed.
 	Environment Reason = "failed only in another environment"
 )
@@ -57,6 +58,7 @@ func (r Reason) isExplained() bool {
 	return r.isExplainedByReuse() || slices.Contains([]Reason{
 		Skipped, Throttled, Interrupted, LongDelay, OnlyAlone, OtherMessage, LoopArtifact, TooSlow, NotRun,
 		OutOfTime, Inconclusive, NoOrder, Probed, Unsearchable, OnlyTogether, BadVariant, Refused, Environment,
+		RareResult,
 	}, r)
 }
 

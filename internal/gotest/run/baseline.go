@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
@@ -334,5 +335,8 @@ func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
 	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
 	t.start, t.Inexact, t.realSockets, t.begins = b.Start, b.Inexact, b.RealSockets, b.Begins
+	if b.Programs {
+		t.hasWrongResult = new(atomic.Bool)
+	}
 	return t
 }

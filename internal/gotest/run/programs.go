@@ -1,6 +1,14 @@
 package run
 
-import "github.com/windtunnel/windtunnel/internal/abi/program"
+import (
+	"context"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
 
 // A test that calls Check of package sim/ops generates concurrent programs. A run of the search plays some of them,
 // each under several schedules. When one fails, the search reduces the program first, and then the delays of a run that
@@ -17,6 +25,8 @@ type Play struct {
 	Test     string // the test or subtest that plays the programs; empty if the run generates them
 	Programs []string
 	Specify  bool // report what the first one does sequentially, instead of running it concurrently
+
+	rareControl bool // see program.Work.IsRareControl
 }
 
 // work returns what Check does in a run.
@@ -28,5 +38,29 @@ func (t Test) work(seed uint64, play Play) program.Work {
 	case t.Programs:
 		w.Count, w.Runs = programsOfRun, runsOfProgram
 	}
+	if play.rareControl {
+		w.Only = program.WrongResult
+	}
 	return w
+}
+
+// mayBeRare reports whether a run of a search needs judgeRare. That takes seconds, so one confirmed failure is enough.
+func (t Test) mayBeRare(r Result) bool {
+	return r.Failure != nil && r.Program != nil && r.Program.Kind == program.WrongResult &&
+		t.hasWrongResult != nil && !t.hasWrongResult.Load()
+}
+
+// judgeRare repeats a wrong result with many more sequential runs. It returns that control run if the result turns out
+// to be random in rare cases, and otherwise the first run.
+func (t Test) judgeRare(ctx context.Context, p overlay.Run, o Options, first Result) Result {
+	o.Play.rareControl, p.Sharing.NewProcess, p.Env = true, true, slices.Clone(p.Env)
+	p.Env[0], p.Sharing.Variable = t.workVariables(p, o.Play)
+	control, err := t.runOnce(ctx, p, o)
+	if err == nil && control.Failure == nil && control.Records.Has(records.Random) {
+		o.replace(first, control, account.RareResult)
+		return control
+	}
+	o.replace(control, first, t.whyUnrepeated(control))
+	t.hasWrongResult.Store(true)
+	return first
 }

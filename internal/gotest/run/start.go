@@ -133,13 +133,19 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	if t.model.lacks&settings.LateSelection == 0 {
 		p.Sharing.Test, _, _ = strings.Cut(t.Name, "/")
 	}
-	work := t.work(p.Seed, o.Play).Variable()
-	if common && o.Play.Test == "" { // The start must not see the seed. JSON may end with spaces.
-		placeholder := t.work(math.MaxUint64, o.Play).Variable()
-		work, p.Sharing.Variable = placeholder, fmt.Sprintf("%-*s", len(placeholder), work)
-	}
-	p.Env = []string{work}
+	p.Env = make([]string, 1)
+	p.Env[0], p.Sharing.Variable = t.workVariables(p, o.Play)
 	return p
+}
+
+// workVariables returns the first environment variable of a process, and what replaces it after a common start.
+func (t Test) workVariables(p overlay.Run, play Play) (atStart, later string) {
+	work := t.work(p.Seed, play).Variable()
+	if !p.Sharing.CommonStart || play.Test != "" {
+		return work, ""
+	}
+	placeholder := t.work(math.MaxUint64, play).Variable()          // The start must not see the seed.
+	return placeholder, fmt.Sprintf("%-*s", len(placeholder), work) // JSON may end with spaces.
 }
 
 // checkServed repeats a served run in a new process if its failure is new, or if an audit is due. The new process

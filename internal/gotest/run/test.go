@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
@@ -68,6 +69,8 @@ type Profile struct {
 	begins      time.Time // see Baseline.Begins
 	model       model
 	start       Start
+	// hasWrongResult says that judgeRare has confirmed a failure. All copies of a searched test with Programs share it.
+	hasWrongResult *atomic.Bool
 }
 
 // Ignores reports whether Ignore is true for a failure, which may be nil.

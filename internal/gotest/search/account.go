@@ -44,6 +44,32 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	}
 }
 
+// reach collects the entries records.Unreached and records.Reached of the runs of a test.
+type reach struct {
+	unreached account.Account
+	reached   []string
+}
+
+func (r *reach) add(log records.Log) {
+	for _, e := range log.Entries {
+		if e.Kind == records.Unreached {
+			r.unreached.AddGap(e.Name, e.Text)
+		} else if e.Kind == records.Reached && !slices.Contains(r.reached, e.Name) {
+			r.reached = append(r.reached, e.Name)
+		}
+	}
+}
+
+// gaps returns what no run has reached.
+func (r *reach) gaps() (a account.Account) {
+	for _, gap := range r.unreached.NotReached {
+		if !slices.Contains(r.reached, gap.What) {
+			a.AddGap(gap.What, gap.Remedy)
+		}
+	}
+	return a
+}
+
 // isInconclusive reports whether a check of a run, such as a workload or ops.Check, has neither passed nor failed.
 func isInconclusive(r run.Result) bool {
 	var tally assertions.Tally

@@ -77,3 +77,13 @@ func TestAFailingSubtestIsKeptIfItsNameRepeats(t *testing.T) {
 		require.Equal(t, want, settings.Read(config).Subtest)
 	}
 }
+
+func TestWhatAnyRunHasReachedIsNoGap(t *testing.T) {
+	var r reach
+	for _, kind := range []records.Kind{records.Unreached, records.Reached, records.Unreached} {
+		r.add(records.Log{Entries: []records.Entry{
+			{Kind: kind, Name: "Get"}, {Kind: records.Unreached, Name: "Put", Text: "unblock it"},
+		}})
+	}
+	require.Equal(t, []string{"not checked: Put (unblock it)"}, r.gaps().Lines())
+}

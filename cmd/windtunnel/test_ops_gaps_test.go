@@ -1,0 +1,33 @@
+package main
+
+import (
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+func TestGapsOfTypesAreNamedBesideAFailure(t *testing.T) {
+	need.Compiler(t)
+	released, err := filepath.Abs("../../testdata/released/e6bd2031/ops-wrong-result.json")
+	require.NoError(t, err)
+	enterModule(t, "testdata/ops")
+	code, out := testCommandLine(t, "test", "./gaps", "--seed=1", "--seeds=4", "--for=20m", "--shrink=0")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Equal(t, 1, strings.Count(out, "--- FAIL"), out)
+	require.Contains(t, out, "FAIL: example.com/planted/gaps.TestBug")
+	require.Regexp(t, `not checked: .*the results of Sample, which vary`, out)
+	require.Regexp(t, `not checked: .*Wait in TestBlocked, which has returned in no run`, out)
+	require.Contains(t, out, "had a rare random result")
+	require.NotContains(t, out, "Ping")
+
+	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+		_, out = testCommandLine(t, "test", "--replay", released)
+		require.Contains(t, out, "replayed: identical", "has sim/ops gained a scheduling point?")
+	}
+}
