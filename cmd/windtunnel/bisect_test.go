@@ -218,14 +218,18 @@ import (
 func TestSize(t *testing.T) {
 	simtest.Check(t, func(r *check.Run) {
 		size := check.Draw(r, "size", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)
-		if size == 11 {
+		if isTooLarge(r, size) {
 			r.Fatalf("an older bug")
 		}
-		if size == -7 {
+		if isWrong(size) {
 			r.Fatalf("size %d is wrong", size)
 		}
 	})
 }
+
+func isTooLarge(r *check.Run, size int) bool { return size == 11 }
+
+func isWrong(size int) bool { return size == -7 }
 `
 
 // newSimulationRepository returns a repository with a module that uses this checkout.

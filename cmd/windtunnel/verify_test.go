@@ -78,6 +78,7 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 			"no check", []string{"t.Errorf", "t.Logf"},
 			exitcode.Incomplete, "replay passes, but it lacks the check `t.Errorf",
 		},
+		{"weakened", []string{"!= 2", "> 2"}, exitcode.Incomplete, "other conditions for the check `t.Errorf"},
 		{"does not build", []string{race, "}"}, exitcode.NotStarted, `a_test.go:\d+`},
 		{"fixed", []string{race, fix}, exitcode.OK, `fixed, with 99% confidence\n`},
 	})
@@ -189,7 +190,7 @@ func TestVerifyJudgesEditsOfASimulation(t *testing.T) {
 		{"moved", []string{"func Test", "\nfunc Test"}, exitcode.Failed, `still fails\n  the replay`},
 		{"rarer", []string{"== 11", rarer}, exitcode.Failed, `still fails\n`},
 		{"skipped", []string{"\tsimtest", "\tt.Skip()\n\tsimtest"}, exitcode.Incomplete, `skips itself`},
-		{"returns early", []string{"if size == 11", "return\nif size == 11"}, exitcode.Incomplete, "no run reaches"},
+		{"returns early", []string{"if isTooLarge", "return\nif isTooLarge"}, exitcode.Incomplete, "no run reaches"},
 		{"fixed", []string{"== 11", "== 12"}, exitcode.OK, `fixed, with 99% confidence\n`},
 	})
 	require.FileExists(t, file)

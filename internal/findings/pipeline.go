@@ -198,8 +198,9 @@ func (p *Pipeline) keep(c *Cause, f Failure, from explore.Found, rate settings.R
 		return
 	}
 	module := gotool.ModuleOf(p.Source)
+	lines := evidence.Lines(f.File.Failure, module, p.Source)
 	c.File.Config = settings.Config{
-		Incident: p.Incident, Rate: rate, Lines: evidence.Lines(f.File.Failure, module, p.Source),
+		Incident: p.Incident, Rate: rate, Lines: lines, CheckHashes: evidence.CheckHashes(module, lines),
 		TestFiles: evidence.TestFilesIn(module, p.Source),
 	}.AddTo(f.File.Config)
 	c.Err = c.Write(p.Folder, func(path string) string { return p.ReplayCommand(f.File.Scenario, path) })

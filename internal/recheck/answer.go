@@ -61,6 +61,8 @@ type Caveats struct {
 	// Unreached has the lines of the failure that no run has reached, and Removed the checks that no longer exist. Each
 	// is the text of its line, or its position if the file has nothing else.
 	Unreached, Removed []string
+	// Changed has the checks that fail under other conditions than before, in the same form.
+	Changed []string
 }
 
 // Verdict sums up an Answer.
@@ -103,7 +105,7 @@ func (a Answer) Verdict() (Verdict, string) {
 
 // None reports whether there are no caveats.
 func (d Caveats) None() bool {
-	return len(d.Failures)+len(d.Skipped)+len(d.Missing)+len(d.Unreached)+len(d.Removed) == 0
+	return len(d.Failures)+len(d.Skipped)+len(d.Missing)+len(d.Unreached)+len(d.Removed)+len(d.Changed) == 0
 }
 
 // Plus returns the caveats of both, each once.
@@ -116,6 +118,7 @@ func (d Caveats) Plus(more Caveats) Caveats {
 	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
 	d.Skipped, d.Unreached = union(d.Skipped, more.Skipped), union(d.Unreached, more.Unreached)
 	d.Removed, d.Missing = union(d.Removed, more.Removed), union(d.Missing, more.Missing)
+	d.Changed = union(d.Changed, more.Changed)
 	return d
 }
 
@@ -127,7 +130,7 @@ func (d Caveats) Without(other Caveats) Caveats {
 	return Caveats{
 		Failures: slices.DeleteFunc(slices.Clone(d.Failures), other.has), Skipped: difference(d.Skipped, other.Skipped),
 		Unreached: difference(d.Unreached, other.Unreached), Removed: difference(d.Removed, other.Removed),
-		Missing: difference(d.Missing, other.Missing),
+		Missing: difference(d.Missing, other.Missing), Changed: difference(d.Changed, other.Changed),
 	}
 }
 
@@ -151,6 +154,9 @@ func (d Caveats) String() string {
 	}
 	if len(d.Removed) > 0 {
 		parts = append(parts, "it lacks the check "+strings.Join(d.Removed, ", "))
+	}
+	if len(d.Changed) > 0 {
+		parts = append(parts, "it has other conditions for the check "+strings.Join(d.Changed, ", "))
 	}
 	if len(d.Unreached) > 0 {
 		parts = append(parts, "no run reaches "+strings.Join(d.Unreached, ", "))

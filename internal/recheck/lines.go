@@ -22,13 +22,15 @@ type tracker struct {
 	invariant bool // The failing line states an invariant or an assertion.
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
 	copies    map[settings.Line]settings.Copies
-	// replacement is the line that the user has named in place of the checks that no longer exist. locate adds its
-	// function and text.
+	hashes    []string // see evidence.CheckHashes; none for a fault, and in files of earlier versions
+	// replacement is the line that the user has named in place of the checks that were removed or changed. locate
+	// adds its function and text.
 	replacement settings.Line
 
 	module  string
 	found   []move
 	removed []settings.Line // checks that no longer exist; any other line may be what a fix has changed
+	changed []settings.Line // checks that still exist, but fail under other conditions
 }
 
 // move is a line before and after an edit.
@@ -40,6 +42,9 @@ func linesOf(file explore.File) tracker {
 	t := tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant, fault: fault}
 	if len(t.lines) > 0 && t.isCheck(t.lines[0]) {
 		t.copies = map[settings.Line]settings.Copies{t.lines[0]: settings.Read(file.Config).Copies}
+	}
+	if !fault {
+		t.hashes = settings.Read(file.Config).CheckHashes
 	}
 	return t
 }
@@ -71,13 +76,32 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 		switch {
 		case ok:
 			t.found = append(t.found, move{l, now})
-			path := filepath.Join(module, filepath.FromSlash(now.File))
-			watched = append(watched, probe.Line{Path: path, Number: now.Number})
 		case t.isCheck(l) && l.Text != "":
 			t.removed = append(t.removed, l)
 		}
 	}
+	switch checks := t.foundChecks(); {
+	case len(t.removed) > 0, evidence.HasChecks(module, checks, t.hashes):
+	case t.hasReplacement(): // In moved, the later elements take precedence.
+		t.found = slices.Insert(t.found, 0, move{t.replacement, t.replacement})
+	default:
+		t.changed = checks
+	}
+	for _, m := range t.found {
+		path := filepath.Join(module, filepath.FromSlash(m.to.File))
+		watched = append(watched, probe.Line{Path: path, Number: m.to.Number})
+	}
 	return watched
+}
+
+// foundChecks returns the checks in test files at their present positions.
+func (t *tracker) foundChecks() (checks []settings.Line) {
+	for _, m := range t.found {
+		if t.isCheck(m.from) && gotest.IsTestFile(m.from.File) {
+			checks = append(checks, m.to)
+		}
+	}
+	return checks
 }
 
 // hasReplacement reports whether the replacement is code in a function, which a run can reach.
@@ -95,9 +119,13 @@ func (t *tracker) moved(key string) string {
 	return evidence.MoveKey(key, positions)
 }
 
-// caveats returns the lines that the runs have missed. reached has an element for each watched line.
+// caveats returns the lines that have changed, or that the runs have missed. reached has an element for each watched
+// line.
 func (t *tracker) caveats(reached []bool) Caveats {
 	d := t.removedChecks()
+	for _, l := range t.changed {
+		d.Changed = append(d.Changed, describeLine(l))
+	}
 	for i, m := range t.found {
 		if !reached[i] {
 			d.Unreached = append(d.Unreached, describeLine(m.to))
@@ -114,13 +142,16 @@ func (t *tracker) removedChecks() (d Caveats) {
 	return d
 }
 
-// gapsSince returns a gap if the test files have changed. No run can tell a test that was fixed from one that was
-// weakened, for example by an early return or by the removal of a row.
+// gapsSince returns a gap if the test files have changed. A test that has kept its check may still provoke less, for
+// example with fewer goroutines.
 func (t *tracker) gapsSince(before settings.TestFiles) (a account.Account) {
 	folder := filepath.Join(t.module, filepath.FromSlash(before.Folder))
 	if before.Folder != "" && t.module != "" && evidence.TestFilesIn(t.module, folder) != before {
 		a.AddGap("whether the edited test files can still show the bug",
 			"undo only the fix, and see that verify fails")
+	}
+	if len(t.hashes) == 0 && len(t.foundChecks()) > 0 {
+		a.AddGap("whether the check was weakened, which this failure file cannot show", "pass --before COMMIT")
 	}
 	return a
 }

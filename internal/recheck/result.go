@@ -140,7 +140,7 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
 	case !all.Caveats.None():
 		r.Reason = fmt.Sprintf("%s, but %v", passed, all.Caveats)
-		if len(all.Caveats.Removed) > 0 {
+		if len(all.Caveats.Removed)+len(all.Caveats.Changed) > 0 {
 			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
 		}
 	case !r.Account.IsVacuous() && r.Account.Objection(false) != "":

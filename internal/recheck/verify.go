@@ -36,7 +36,7 @@ type Verification struct {
 	Before   settings.Rate // Before is the rate of the failure without the fix.
 	Corpus   string        // folder that may have the corpus of the search that found the failure
 	Out      string        // folder for the file of a new run that fails
-	Check    settings.Line // the position of the check that replaces a removed one, or the zero value
+	Check    settings.Line // the position of the check that replaces the recorded one, or the zero value
 	NoRace   bool          // A fix gets no search with the race detector.
 	Progress io.Writer
 	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
@@ -69,6 +69,11 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 	v.Before, v.Seen, v.isMeasured = settings.Rate{Failed: a.Times, Runs: a.runs()}, a.Found, true
 	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // a file of an earlier version
 		v.File.Config = settings.Config{Lines: evidence.Lines(*a.Found, s.module, "")}.AddTo(v.File.Config)
+	}
+	if lines := linesOf(v.File); len(lines.hashes) == 0 {
+		lines.locate(s.module)
+		hashes := evidence.CheckHashes(s.module, lines.foundChecks())
+		v.File.Config = settings.Config{CheckHashes: hashes}.AddTo(v.File.Config)
 	}
 	return nil
 }

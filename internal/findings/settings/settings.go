@@ -41,6 +41,7 @@ type Config struct {
 	TestFiles   TestFiles
 	Subtest     string // the full name of the subtest that has failed
 	Copies      Copies
+	CheckHashes []string // see evidence.CheckHashes
 	Provocation Provocation
 }
 
@@ -73,6 +74,7 @@ const (
 	filesKey    = "test files"
 	subtestKey  = "failing subtest"
 	copiesKey   = "copies of the check"
+	hashesKey   = "check v1 hashes"
 	rateKey     = "failure rate"
 	ratedKey    = "failure rate of"
 	busyKey     = "failure rate on a busy machine"
@@ -94,6 +96,7 @@ func Read(config map[string]string) Config {
 	if count, err := strconv.Atoi(copies); err == nil {
 		c.Copies = Copies{count, after}
 	}
+	c.CheckHashes = slices.Collect(strings.FieldsSeq(config[hashesKey]))
 	c.TestFiles.Hash, c.TestFiles.Folder, _ = strings.Cut(config[filesKey], " ")
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
 	c.Begins, _ = time.Parse(time.RFC3339, config[beginsKey])
@@ -132,6 +135,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.TestFiles.Hash != "", filesKey, c.TestFiles.Hash+" "+c.TestFiles.Folder)
 	putIf(c.Subtest != "", subtestKey, c.Subtest)
 	putIf(c.Copies.Count > 0, copiesKey, fmt.Sprintf("%d %s", c.Copies.Count, c.Copies.After))
+	putIf(len(c.CheckHashes) > 0, hashesKey, strings.Join(c.CheckHashes, " "))
 	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
 	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
 	putIf(c.Busy, busyKey, "true")

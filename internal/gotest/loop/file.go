@@ -32,10 +32,11 @@ func (t Test) File(s Sighting) (explore.File, error) {
 	hash, err := keep(t.Package.Binary)
 	outcome := explore.Outcome{Failure: s.Failure, Hash: choice.HashString(0, s.Failure.Key), Go: t.Package.Go}
 	file := explore.NewFile(t.simulated().ScenarioName(), "loop", 0, outcome, explore.Choices{})
+	lines := evidence.Lines(file.Failure, t.Package.Module, t.Package.Folder)
 	file.Config = settings.Config{
 		Loop: settings.Encode(Record{recordVersion, s.Mode, hash}), Rate: s.Rate,
-		Lines: evidence.Lines(file.Failure, t.Package.Module, t.Package.Folder),
-		Tags:  t.Tags, TestFiles: evidence.TestFilesIn(t.Package.Module, t.Package.Folder),
+		Lines: lines, CheckHashes: evidence.CheckHashes(t.Package.Module, lines),
+		Tags: t.Tags, TestFiles: evidence.TestFilesIn(t.Package.Module, t.Package.Folder),
 	}.AddTo(nil)
 	return file, err
 }

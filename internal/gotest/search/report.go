@@ -250,6 +250,7 @@ func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settin
 	if p := e.Test.Package; settings.Read(e.File.Config).Races == "" { // A group has no test files.
 		stored.TestFiles = evidence.TestFilesIn(p.Module, p.Folder)
 		stored.Copies = evidence.CopiesOf(p.Module, stored.Lines)
+		stored.CheckHashes = evidence.CheckHashes(p.Module, stored.Lines)
 		stored.Subtest = subtests.Failing(r.env.ctx, e.Test, e.Narrative.Run.Records)
 	}
 	written := findings.Failure{File: e.File}

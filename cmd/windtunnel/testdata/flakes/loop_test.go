@@ -15,7 +15,7 @@ func TestOnlyPlain(t *testing.T) {
 		t.Skip()
 	}
 	t.Log("drawing")
-	if rand.IntN(2) == 0 {
+	if isUnlucky() {
 		t.Error("unlucky")
 	}
 	t.Log("drawn")
@@ -43,3 +43,5 @@ func TestAfterAnother(t *testing.T) {
 		t.Fatal("disturbed")
 	}
 }
+
+func isUnlucky() bool { return rand.IntN(2) == 0 }

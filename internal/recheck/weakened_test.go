@@ -1,0 +1,82 @@
+package recheck
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+const checkingTest = `package a
+
+const want = 2
+
+func TestA(t *testing.T) {
+	rows := []int{1, 2}
+	for _, row := range rows {
+		got := count(row)
+		// before
+		equal(t, got, want)
+		// after
+	}
+}
+
+func equal(t *testing.T, a, b int) {
+	t.Helper()
+	if a != b {
+		t.Errorf("got %d", a)
+	}
+}
+`
+
+func TestAWeakenedCheckIsNoFix(t *testing.T) {
+	module := t.TempDir()
+	write := func(text string) {
+		require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(text), 0o600))
+	}
+	write(checkingTest)
+	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:10"}}
+	file.Config = settings.Config{Lines: evidence.Lines(file.Failure, module, module)}.AddTo(nil)
+	older := linesOf(file)
+	older.locate(module)
+	require.Contains(t, older.gapsSince(settings.TestFiles{}).Lines()[0], "--before")
+
+	file.Config = settings.Config{CheckHashes: evidence.CheckHashes(module, older.lines)}.AddTo(file.Config)
+	require.Equal(t, "4b463c41 3752b1e5", file.Config["check v1 hashes"], "stored files have these hashes")
+	verdict := func(replacement settings.Line) Status {
+		lines := linesOf(file)
+		lines.replacement = replacement
+		lines.locate(module)
+		return observed{search: Answer{Orders: 1, Caveats: lines.caveats([]bool{true, true})}}.result().Status
+	}
+	for _, c := range []struct {
+		want Status
+		edit []string
+	}{
+		{Undecided, []string{"a != b", "a != b && false"}},
+		{Undecided, []string{"t.Errorf", "t.Logf"}},
+		{Undecided, []string{"t.Errorf", "return\nt.Errorf"}},
+		{Undecided, []string{"// before", "if got < 2 { return }"}},
+		{Undecided, []string{"// before", "switch got { case 1: continue }"}},
+		{Undecided, []string{"// before", "got = want"}},
+		{Undecided, []string{"// before", "if got > 1 {", "// after", "}"}},
+		{Undecided, []string{"{1, 2}", "{1}"}},
+		{Undecided, []string{"want = 2", "want = 1"}},
+		{Fixed, []string{"// before", "wg.Wait()\nmu.Lock()", "// after", "mu.Unlock()"}},
+		{Fixed, []string{"// before", "for { if ready() { break } }"}},
+		{Fixed, []string{"// before", "poll: for { select { case <-done: break poll } }"}},
+		{Fixed, []string{"// before", "await(t, func() bool { return ready() })"}},
+		{Fixed, []string{"{1, 2}", "{\n1, // one\n2,\n}", "got %d", "have %d"}},
+		{Fixed, []string{"t.Helper()", "t.Helper()\nrequire.Positive(t, a)"}},
+	} {
+		write(strings.NewReplacer(c.edit...).Replace(checkingTest))
+		require.Equal(t, c.want, verdict(settings.Line{}), c.edit)
+		require.Equal(t, Fixed, verdict(settings.Line{File: "a_test.go", Number: 6}), "with --check: %q", c.edit)
+	}
+}
