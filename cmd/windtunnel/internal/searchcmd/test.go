@@ -59,7 +59,7 @@ func (*TestCommand) Help() string {
 		"connections in memory. Goroutines are delayed at random, and where earlier runs had races. A failure is " +
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
-		"Tests need Linux, and no -bench or -fuzz. docs/testing/go-tests.md has the limits.\n\n" +
+		"Tests need Linux, and no -bench or -fuzz. docs/testing/go-tests-limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
 		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run or cannot tell, " +
