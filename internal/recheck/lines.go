@@ -142,9 +142,14 @@ func (t *tracker) removedChecks() (d Caveats) {
 	return d
 }
 
-// gapsSince returns a gap if the test files have changed. A test that has kept its check may still provoke less, for
-// example with fewer goroutines.
+// gapsSince returns what may keep the test from showing the bug. A test that has kept its check may still provoke less,
+// for example with fewer goroutines. A failure file has no environment variables, because they may be secrets.
 func (t *tracker) gapsSince(before settings.TestFiles) (a account.Account) {
+	if before.Folder != "" && t.module != "" {
+		for _, name := range evidence.EnvironmentOf(t.module, before) {
+			a.AddGap("other values of the environment variable "+name, "set it as it was in the search")
+		}
+	}
 	folder := filepath.Join(t.module, filepath.FromSlash(before.Folder))
 	if before.Folder != "" && t.module != "" && evidence.TestFilesIn(t.module, folder) != before {
 		a.AddGap("whether the edited test files can still show the bug",

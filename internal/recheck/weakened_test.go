@@ -80,3 +80,12 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 		require.Equal(t, Fixed, verdict(settings.Line{File: "a_test.go", Number: 6}), "with --check: %q", c.edit)
 	}
 }
+
+func TestTheEnvironmentOfATestIsAGap(t *testing.T) {
+	lines := tracker{module: t.TempDir()}
+	const source = `package a; func TestA() { if os.Getenv("STRESS") != "" { stress() } }`
+	require.NoError(t, os.WriteFile(filepath.Join(lines.module, "a_test.go"), []byte(source), 0o600))
+	gaps := lines.gapsSince(evidence.TestFilesIn(lines.module, lines.module)).NotReached
+	require.Len(t, gaps, 1)
+	require.Contains(t, gaps[0].What, `"STRESS"`)
+}

@@ -3,8 +3,11 @@ package evidence
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"go/ast"
+	"go/types"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
@@ -30,4 +33,18 @@ func TestFilesIn(module, folder string) settings.TestFiles {
 	}
 	hash := sha256.Sum256([]byte(strings.Join(words, " ")))
 	return settings.TestFiles{Hash: hex.EncodeToString(hash[:8]), Folder: filepath.ToSlash(relative)}
+}
+
+// EnvironmentOf returns the arguments of os.Getenv and os.LookupEnv in some test files, as the source has them.
+func EnvironmentOf(module string, files settings.TestFiles) (names []string) {
+	for _, s := range parseTests(module, files.Folder).statements {
+		for n := range ast.Preorder(s.node()) {
+			call, ok := n.(*ast.CallExpr)
+			if ok && len(call.Args) == 1 &&
+				slices.Contains([]string{"os.Getenv", "os.LookupEnv"}, types.ExprString(call.Fun)) {
+				names = append(names, types.ExprString(call.Args[0]))
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
