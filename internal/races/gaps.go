@@ -14,6 +14,9 @@ func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	gaps = s.missing.gaps(s.spec.Settings)
+	for _, gap := range s.recorded.NotReached {
+		gaps = append(gaps, journey.Gap{What: gap.What, Remedy: gap.Remedy})
+	}
 	var called []string
 	for _, host := range s.spec.Settings.ComparedHosts() {
 		if slices.Contains(s.compared, host) {

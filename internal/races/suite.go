@@ -57,6 +57,7 @@ type suite struct {
 	uncompared []string                   // stand-ins with calls that could not be read
 	random     []string                   // the columns in which serial runs of new clusters have differed
 	missing    missingHosts
+	recorded   account.Account // the gaps that any cluster has recorded; the engine sees only random runs
 }
 
 // New returns the suite for the arguments of windtunnel races.
@@ -176,6 +177,9 @@ func (s *suite) start(
 		if how != journey.Probing { // A probe compares nothing.
 			s.compared = appendNew(s.compared, []string{e.Name})
 		}
+	}
+	for _, e := range r.Records.All(records.Gap) {
+		s.recorded.AddGap(e.Name, e.Text)
 	}
 	for _, e := range r.Records.All(records.Uncompared) {
 		s.uncompared = appendNew(s.uncompared, []string{e.Name})

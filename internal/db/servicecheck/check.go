@@ -111,11 +111,7 @@ func (c *Check) Run(
 func (c *Check) Decide(run *equivalence.Run) (equivalence.Verdict, error) {
 	serial := c.Serial(Shared)
 	v, err := serial.Compare(*run)
-	random, numbered := serial.UncomparedPlaces()
-	for _, place := range numbered {
-		records.Gap.Send("the number within the random words of "+place, "store it in a column of its own, too")
-	}
-	for _, place := range random {
+	for _, place := range serial.ReportUncompared() {
 		records.Random.Send(place, "")
 	}
 	if err == nil && serial.awaitsSlowWorker(v) {
@@ -129,6 +125,15 @@ func (c *Check) Decide(run *equivalence.Run) (equivalence.Verdict, error) {
 		return c.Serial(own).Compare(*run)
 	}
 	return v, err
+}
+
+// ReportUncompared sends a gap for each column whose tokens contain a number, and returns the RandomPlaces.
+func (s *Serial) ReportUncompared() (random []string) {
+	random, numbered := s.UncomparedPlaces()
+	for _, place := range numbered {
+		records.Gap.Send("the number within the random words of "+place, "store it in a column of its own, too")
+	}
+	return random
 }
 
 // DecideForTest is Decide for a test that may depend on its random numbers, which differ in the shared runs. It fails

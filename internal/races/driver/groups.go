@@ -149,7 +149,7 @@ func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
 		return control.Judgement{}, err
 	}
 	j, _ := r.judgementOf(v)
-	j.Random = slices.DeleteFunc(r.serial.RandomPlaces(), func(place string) bool {
+	j.Random = slices.DeleteFunc(r.serial.ReportUncompared(), func(place string) bool {
 		return place == equivalence.ResponsePlace && !r.spec.Settings.Responses
 	})
 	j.StoresTime = run.StoresTime()
