@@ -114,6 +114,7 @@ func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
 		"field":     {func(*int) struct{ n int } { return struct{ n int }{1} }, `not checked: .*the content`},
 		"long":      {func(*int) any { return struct{ N [9]int }{} }, `the rest of the long results of Do`},
 		"random":    {func(*int) (int, error) { return rand.Int(), nil }, `the results of Do, which vary`},
+		"slow":      {func(*int) { time.Sleep(defaultPatience + time.Second) }, `outlasts ops.Patience`},
 		"goroutine": {func(*int) { go time.Sleep(0) }, `not checked: concurrent results`},
 		"hang":      {func(*int) { select {} }, `set aside: 3 runs could not be judged`},
 	} {

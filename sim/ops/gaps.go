@@ -19,6 +19,9 @@ func (s *specification) noteUncompared(run outcome) {
 	if s.anyOrder {
 		c.runs.AddGap("concurrent results that may depend on goroutines or time", uncomparedRemedy)
 	}
+	if run.waited && !run.has(running) {
+		c.runs.AddGap("the results of runs in which a call outlasts ops.Patience", "raise it if that call is only slow")
+	}
 	for _, key := range run.clipped {
 		c.runs.AddGap("the rest of the long results of "+c.operation(key).name, uncomparedRemedy)
 	}
