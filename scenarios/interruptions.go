@@ -152,7 +152,6 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 func restartForgetsNothing() *Scenario {
 	shape := durableShape()
 	shape.Datacenters, shape.Gate = 2, func(c *gate.Config) { c.KeyMemory = 20 * time.Second }
-	shape.Client = func(c *client.Config) { c.SubmitTries = 30 } // ten random waits may end before the partition
 	return &Scenario{
 		ID: "restart-without-jobs", Family: interruptionFamily, InWorld: true, Usual: true,
 		Line:       "a gate restarts when it keeps no job: it still knows the keys, and waits for all its datacenters",
@@ -169,7 +168,7 @@ func (s *Stage) submitAcrossRestart(env core.Env, c *client.Client) {
 	s.sleep(env, invariant.Retention+3*time.Second)
 	s.disturb(env, func() {
 		s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
-		s.World.After(3*time.Second, "heal", s.World.Heal)
+		s.World.After(check.Draw(s.Run, "the partition lasts", 3*time.Second, 5*time.Second), "heal", s.World.Heal)
 		s.crashFor(env, topo.Gate, 0)
 		if job, err := s.audit.Register(env, c, first); !errors.Is(err, rpc.NotFound) {
 			s.Run.Errorf("the key of a forgotten job gives %+v and the error %v, must be refused", job, err)

@@ -138,7 +138,11 @@ func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 	}
 	now := t.env.Now()
 	if datacenter := t.members.expected(now); datacenter != "" {
-		return rpc.Errorf(rpc.Busy, "datacenter %s has not registered yet since this gate leads", datacenter)
+		return &rpc.RemoteError{
+			Code: rpc.Busy, Detail: "datacenter " + datacenter + " has not registered yet since this gate leads",
+			// The wait doubles, so that the ten tries of a client outlast registerWithin.
+			RetryAfter: min(max(now.Sub(t.members.began), registerWithin/50), registerWithin/5),
+		}
 	}
 	registered := t.members.names(now)
 	spec.Datacenters = slices.DeleteFunc(registered, func(name string) bool { return !rights.mayUse(name) })

@@ -163,8 +163,9 @@ func (m *members) nextExpiry(now core.Instant) (at core.Instant, ok bool) {
 	return at, ok
 }
 
-// registerWithin is how long a gate that has begun to lead expects the datacenters that it knows from the ledger.
-const registerWithin = 5 * time.Second
+// registerWithin is how long a gate that has begun to lead expects the datacenters that it knows from the ledger. A
+// manager needs about 7 s if its connection to the previous gate is silently dead.
+const registerWithin = 10 * time.Second
 
 // expected returns a datacenter that is about to register at this gate, because it did at the one before, or "". A job
 // for all datacenters must not begin without it.

@@ -406,8 +406,17 @@ func TestAJobForAllDatacentersWaitsForThoseThatTheLedgerHas(t *testing.T) {
 				registerSecond()
 				datacenters = 2
 			} else {
-				s.sleep(registerWithin)
-				s.register(7)
+				waited := time.Second
+				for range 8 { // A client has ten tries.
+					var busy *rpc.RemoteError
+					if errors.As(err, &busy) {
+						s.sleep(busy.RetryAfter)
+						waited += busy.RetryAfter
+						s.register(7)
+						_, err = call[protocol.Submitted](s, protocol.MethodSubmit, submit)
+					}
+				}
+				require.Greater(r, waited, 7*time.Second, "the time to replace a dead connection")
 			}
 			_, err = call[protocol.Submitted](s, protocol.MethodSubmit, submit)
 			require.NoError(r, err)
