@@ -59,7 +59,7 @@ type leadingGate struct {
 	token   uint64
 	// shown is what invariants see of the process in this term. Its incarnation is negative, so that it is no real one.
 	shown life
-	// tasks has those of termTasks that this term may still run.
+	// tasks has the tasks that this term may still run, one after the other. The first one restores the jobs.
 	tasks []string
 }
 
@@ -70,7 +70,7 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 	}
 	if f, is := o.Event.(fact.TermBegan); is && f.Token > c.token {
 		c.process, c.token, c.shown = life{o.Node, o.Incarnation}, f.Token, life{topo.Gate, c.shown.incarnation - 1}
-		c.tasks = termTasks
+		c.tasks = []string{"term", "upkeep"}
 	}
 	if c.process != (life{o.Node, o.Incarnation}) {
 		return shown
@@ -78,9 +78,6 @@ func (c *leadingGate) show(shown []check.Observation, o check.Observation) []che
 	o.Node, o.Incarnation = c.shown.node, c.shown.incarnation
 	return append(shown, o)
 }
-
-// termTasks are the tasks that a gate has only while it leads, one after the other. The first one restores the jobs.
-var termTasks = []string{"term", "upkeep"}
 
 // lasts reports whether the term that is shown still lasts, given the tasks of its process. A task that is
 // started again belongs to the next term, which has not begun yet.
