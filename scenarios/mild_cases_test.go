@@ -1,0 +1,131 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// This file has mild runs that the generator does not draw.
+
+// mildCase is a running job at 20 requests a second, and its client.
+type mildCase struct {
+	*Stage
+	env     core.Env
+	client  *client.Client
+	session *client.Session
+}
+
+// mustCostNothing runs a script from the second second of a job, which must have the same result as without it.
+func mustCostNothing(t *testing.T, shape Shape, length time.Duration, script func(mildCase)) {
+	t.Helper()
+	shape.Datacenters, shape.Workers, shape.Cores = 1, 2, 1
+	sc := Scenario{InWorld: true, Usual: true, Shape: shape}
+	sc.Vary = func(s *Stage) {
+		s.audit.Mild = true
+		s.keepFor(time.Minute)
+	}
+	sc.Body = func(s *Stage) {
+		s.Client(0, func(env core.Env, c *client.Client) {
+			session := s.mustSubmit(env, c, s.job("j", 20, length))
+			s.sleep(env, time.Second)
+			s.disturb(env, func() { script(mildCase{s, env, c, session}) })
+			s.await(env, session, longEnough)
+		})
+	}
+	if f := check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play).Failure; f != nil {
+		t.Fatalf("%s: %s", f.Key, f.Message)
+	}
+}
+
+// hold delays the messages of a link.
+func (m mildCase) hold(from, to string, d time.Duration) {
+	link := sim.Link{From: from, To: to}
+	m.World.Hold(link)
+	m.sleep(m.env, d)
+	m.World.Release(link)
+}
+
+func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
+	var fill float64
+	shape := Shape{Manager: func(_ *Stage, _ int, c *manager.Config) { c.ExtraFill = func() float64 { return fill } }}
+	mustCostNothing(t, shape, 10*time.Second, func(m mildCase) {
+		fill = 1
+		m.sleep(m.env, 4*time.Second)
+		fill = 0
+		m.await(m.env, m.session, longEnough)
+		books := m.session.Books()
+		windows := books.Windows()
+		require.GreaterOrEqual(m.Run, len(windows), 40)
+		for _, w := range windows {
+			require.LessOrEqual(m.Run, w.Counts.Sent(), uint64(6), "three from each worker fit into 250 ms")
+		}
+	})
+}
+
+func TestAGapHasTheLatestRevisionOfEachWindow(t *testing.T) {
+	mustCostNothing(t, Shape{Gate: func(c *gate.Config) { c.ReplayLog = 16 }}, 30*time.Second, func(m mildCase) {
+		m.audit.Mild = false // A gap has only the sum of its windows.
+		m.World.Partition([]string{topo.Gate}, []string{topo.Client(0)})
+		m.sleep(m.env, 2*time.Second)
+		m.hold(topo.Worker(0, 1), topo.Manager(0), 3*time.Second)
+		m.sleep(m.env, 20*time.Second)
+		m.World.Heal()
+		m.await(m.env, m.session, longEnough)
+		books := m.session.Books()
+		require.EqualValues(m.Run, 600, books.Windowed().Sent())
+	})
+}
+
+func TestWorkersLeaveAStalledManagerForItsStandby(t *testing.T) {
+	mustCostNothing(t, Shape{Standbys: 1}, 30*time.Second, func(m mildCase) {
+		leader := m.World.Node(topo.Manager(0))
+		leader.Pause()
+		m.await(m.env, m.session, longEnough)
+		leader.Resume()
+	})
+}
+
+func TestAGateThatShutsDownWaitsForItsSlowestClient(t *testing.T) {
+	mustCostNothing(t, Shape{Clients: 2}, 4*time.Second, func(m mildCase) {
+		m.Client(1, func(env core.Env, c *client.Client) {
+			_, err := m.attach(c, m.session.Job(), 0).Wait(env.Context())
+			require.NoError(m.Run, err)
+		})
+		m.sleep(m.env, time.Second)
+		m.World.Node(topo.Gate).Stop()
+		m.hold(topo.Client(1), topo.Gate, 4*time.Second)
+	})
+}
+
+func TestAGateThatShutsDownAcceptsTheRetryOfASubmission(t *testing.T) {
+	mustCostNothing(t, Shape{}, 4*time.Second, func(m mildCase) {
+		m.World.Node(topo.Gate).Stop()
+		m.sleep(m.env, time.Second)
+		again, err := m.audit.Register(m.env, m.client, m.job("j", 20, 4*time.Second))
+		require.NoError(m.Run, err)
+		require.Equal(m.Run, m.session.Job(), again.Job)
+	})
+}
+
+func TestASecondCloseSparesTheNextSession(t *testing.T) {
+	mustCostNothing(t, Shape{Clients: 2}, 4*time.Second, func(m mildCase) {
+		m.Client(1, func(env core.Env, c *client.Client) {
+			old := m.attach(c, m.session.Job(), 0)
+			old.Close()
+			next := m.attach(c, m.session.Job(), 0)
+			old.Close()
+			m.awaitCompleted(env, next)
+		})
+	})
+}
