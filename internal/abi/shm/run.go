@@ -79,6 +79,7 @@ const (
 	FlagClockPoints                  // see overlay.Run.ClockPoints
 	FlagCollects                     // see overlay.Run.Collects
 	FlagPreemptsStart                // see runserver.Options.Preempts
+	FlagFilesOfC                     // see overlay.Run.FilesOfC
 )
 
 // Results is what the process writes while it runs.

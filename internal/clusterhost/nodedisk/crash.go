@@ -13,7 +13,7 @@ import (
 type Lost struct {
 	Names, Changes int // changes of names, and of what files contain, that are lost at least in part
 	Losses         []Loss
-	// Outside has the files that something else than the program's Go code has changed: C code, or another program.
+	// Outside has the files that have changed without a record: by another program, or by C code with threads.
 	// They are kept as they are.
 	Outside []string
 }

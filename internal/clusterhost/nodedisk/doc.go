@@ -12,7 +12,8 @@
 // After a loss of power it writes what is left to the folder: what was synced, and of the rest what a chooser decides.
 // Data is kept or lost in sectors, and a file may have grown without its data.
 //
-// What a disk does not see is found by a comparison and kept as it is: C code and other programs that change files.
+// What a disk does not see is found by a comparison and kept as it is: the changes of other programs, and of C code
+// that has threads.
 //
 //simvet:outside it works on real files and processes
 package nodedisk

@@ -61,6 +61,7 @@ func (n node) run(args ...string) string {
 		c.Args = append(c.Args[:1], args...)
 		require.NoError(n.t, n.Prepare(c))
 	}}
+	run.FilesOfC = true
 	result, err := run.Start(n.t.Context())
 	require.NoError(n.t, err)
 	require.False(n.t, result.TimedOut, "%s", result.Output)

@@ -18,6 +18,7 @@ const (
 	Collections                           // some runs have overlay.Run.Collects
 	LateSelection                         // see runserver.Options.Test
 	RecoveryChecks                        // see control.SingleCheckVariable
+	FilesOfC                              // see overlay.Run.FilesOfC
 	AllFeatures      Features = 1<<iota - 1
 
 	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
@@ -28,6 +29,7 @@ const (
 // featureNames has the names in failure files. A released name never changes.
 var featureNames = []string{
 	"ends-after-failure", "monotonic", "clock-points", "collections", "late-selection", "recovery-checks",
+	"files-of-c",
 }
 
 // String returns the names of the features.

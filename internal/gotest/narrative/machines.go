@@ -29,10 +29,15 @@ type LostChange struct {
 	gotest.Place
 }
 
+// cgoStubs is the generated file through which Go calls C.
+const cgoStubs = "_cgo_gotypes.go"
+
 // machineFaults describes the faults of a run that made a difference.
 func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []MachineFault {
 	place := func(stack []overlay.Frame) gotest.Place {
-		at := slices.IndexFunc(stack, func(f overlay.Frame) bool { return !t.Package.Standard(f.File) })
+		at := slices.IndexFunc(stack, func(f overlay.Frame) bool {
+			return !t.Package.Standard(f.File) && f.File != cgoStubs
+		})
 		if at < 0 {
 			return gotest.Place{}
 		}

@@ -27,6 +27,10 @@ const (
 
 // seededDisk is what this process knows of its disk.
 var seededDisk struct {
+	// lock guards the rest while a call is checked or recorded. C code that has blocked runs beside the goroutines.
+	lock       mutex
+	awaitsHost bool
+
 	memory   *shm.Disk    // nil if the program uses the files of the machine
 	draws    uint64       // the count of random numbers drawn for injected errors
 	streams  [3][2]uint64 // the device and inode of each standard stream
@@ -39,13 +43,25 @@ var seededDisk struct {
 	texts   [2 * seededMaxPath]byte // the storage of pid, binary and program
 
 	// The remaining fields are scratch space for the current system call.
-	creates bool // The call opens a file that does not exist yet.
-	times   [4]int64
-	paths   [2][seededMaxPath]byte
+	scratch seededDiskScratch
 	pending [2 * seededMaxPath]byte
 	link    [seededMaxPath]byte
 	folder  [seededMaxPath]byte
 	names   [1 << 16]byte
+}
+
+// seededDiskScratch is what a system call needs from its beginning to its end.
+type seededDiskScratch struct {
+	creates bool // The call opens a file that does not exist yet.
+	times   [4]int64
+	paths   [2][seededMaxPath]byte
+}
+
+func seededScratch() *seededDiskScratch {
+	if own := getg().m.seeded.scratch; own != 0 {
+		return (*seededDiskScratch)(unsafe.Pointer(own))
+	}
+	return &seededDisk.scratch
 }
 
 // seededDiskInit reads from the environment whether the program has a disk. The process must have only one thread.
@@ -84,7 +100,11 @@ func seededHasDisk() bool { return seededDisk.memory != nil && getg().bubble != 
 //go:nosplit
 func seededDiskBefore(call *[7]uintptr) (result, errno uintptr, done bool) {
 	syncs := false
-	systemstack(func() { errno, done, syncs = seededDiskBegin(call) })
+	systemstack(func() {
+		lock(&seededDisk.lock)
+		errno, done, syncs = seededDiskBegin(call)
+		unlock(&seededDisk.lock)
+	})
 	if syncs {
 		errno, done = seededDiskSync(call), true // None of its arguments points to the stack.
 	}
@@ -102,14 +122,14 @@ func seededDiskBefore(call *[7]uintptr) (result, errno uintptr, done bool) {
 func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 	m, changed, slow := seededDisk.memory, false, false
 	systemstack(func() {
+		lock(&seededDisk.lock)
 		if errno == 0 {
 			used := m.Used
 			result = seededDiskEnd(call, result)
 			changed = m.Used != used
 		}
-		if m.CutAt != 0 && m.Operations == m.CutAt {
-			seededDiskPowerCut()
-		}
+		seededDiskCutIfDue()
+		unlock(&seededDisk.lock)
 		slow = m.Slow != 0 && (changed || seededDiskReads(call[0]) && seededDiskIsFile(call[1]))
 	})
 	// From here on the stack may move: the call has had its effect.
@@ -141,7 +161,7 @@ func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 	case sys_openat:
 		if call[3]&linux_O_CREAT != 0 {
 			_, exists := seededFstatat(call[1], call[2], true)
-			seededDisk.creates = !exists
+			seededScratch().creates = !exists
 		}
 	case sys_munmap:
 		seededDiskMunmap(call[1], call[2])
@@ -188,6 +208,13 @@ func seededDiskCountOperation() {
 			"runtime.", "syscall.", "internal/", "os.", "io.", "bufio.", "golang.org/x/sys/")
 	}
 	if m.Operations == m.CutAt && m.CutAfter == 0 {
+		seededDiskPowerCut()
+	}
+}
+
+// seededDiskCutIfDue cuts the power if that is planned after the latest operation.
+func seededDiskCutIfDue() {
+	if m := seededDisk.memory; m.CutAt != 0 && m.Operations == m.CutAt {
 		seededDiskPowerCut()
 	}
 }
@@ -269,12 +296,12 @@ func seededDiskWriteEnd(call *[7]uintptr, fd uintptr, size uint64) uint64 {
 
 // seededDiskSync replaces fsync, fdatasync, msync, sync and syncfs.
 func seededDiskSync(call *[7]uintptr) (errno uintptr) {
-	m := seededDisk.memory
-	if m.CutSync != 0 && m.CutSync == m.Syncs+1 {
-		m.CutAt, m.CutAfter = m.Operations+1, 0
-	}
-	systemstack(seededDiskCountOperation)
-	begun := m.Operations // The sync need not cover later writes.
+	m, begun := seededDisk.memory, uint64(0)
+	systemstack(func() {
+		lock(&seededDisk.lock)
+		begun = seededDiskBeginSync()
+		unlock(&seededDisk.lock)
+	})
 	if m.Slow != 0 {
 		m.Slowed++
 	}
@@ -282,12 +309,30 @@ func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 		timeSleep(wait)
 	}
 	systemstack(func() {
-		errno = seededDiskRecordSync(call, begun)
-		if begun == m.CutAt {
-			seededDiskPowerCut()
-		}
+		lock(&seededDisk.lock)
+		errno = seededDiskEndSync(call, begun)
+		unlock(&seededDisk.lock)
 	})
 	seededPoint()
+	return errno
+}
+
+// seededDiskBeginSync returns the number of a sync's operation. The sync need not cover later writes.
+func seededDiskBeginSync() uint64 {
+	m := seededDisk.memory
+	if m.CutSync != 0 && m.CutSync == m.Syncs+1 {
+		m.CutAt, m.CutAfter = m.Operations+1, 0
+	}
+	seededDiskCountOperation()
+	return m.Operations
+}
+
+// seededDiskEndSync records a sync, after which the power may fail.
+func seededDiskEndSync(call *[7]uintptr, begun uint64) (errno uintptr) {
+	errno = seededDiskRecordSync(call, begun)
+	if begun == seededDisk.memory.CutAt {
+		seededDiskPowerCut()
+	}
 	return errno
 }
 

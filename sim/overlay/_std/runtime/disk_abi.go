@@ -61,6 +61,7 @@ const (
 	sys_mremap            = 25*goarch.IsAmd64 + 216*goarch.IsArm64
 	sys_fchown            = 93*goarch.IsAmd64 + 55*goarch.IsArm64
 	sys_getpid            = 39*goarch.IsAmd64 + 172*goarch.IsArm64
+	sys_getrandom         = 318*goarch.IsAmd64 + 278*goarch.IsArm64
 	sys_prctl             = 157*goarch.IsAmd64 + 167*goarch.IsArm64
 
 	sys_io_uring_setup = 425

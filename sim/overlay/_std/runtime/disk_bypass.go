@@ -28,8 +28,10 @@ func seededDiskRaw(call *[7]uintptr) (result, errno uintptr, done bool) {
 		return 0, 0, false
 	}
 	systemstack(func() {
+		lock(&seededDisk.lock)
 		seededDiskNormalize(call)
 		done = seededDiskPaths(call[0]) != 0 || seededDiskIsSync(call[0]) || seededDiskRefuses(call) != 0
+		unlock(&seededDisk.lock)
 	})
 	if !done {
 		return 0, 0, false

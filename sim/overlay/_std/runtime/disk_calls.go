@@ -84,12 +84,12 @@ func seededDiskNanoseconds(times uintptr, micro bool) uintptr {
 		return 0
 	case micro:
 		t := (*[4]int64)(unsafe.Pointer(times))
-		seededDisk.times = [4]int64{t[0], t[1] * 1e3, t[2], t[3] * 1e3}
+		seededScratch().times = [4]int64{t[0], t[1] * 1e3, t[2], t[3] * 1e3}
 	default:
 		t := (*[2]int64)(unsafe.Pointer(times))
-		seededDisk.times = [4]int64{t[0], 0, t[1], 0}
+		seededScratch().times = [4]int64{t[0], 0, t[1], 0}
 	}
-	return uintptr(unsafe.Pointer(&seededDisk.times))
+	return uintptr(unsafe.Pointer(&seededScratch().times))
 }
 
 // seededDiskPaths returns a mask with bit i set if argument i of the system call is a path.

@@ -101,7 +101,7 @@ func seededDiskLandlock() {
 		return errno == 0
 	}
 	allowPath := func(path string, rights uint64) bool {
-		buffer := seededDisk.paths[0][:]
+		buffer := seededScratch().paths[0][:]
 		buffer[copy(buffer, path)] = 0
 		fd := open(&buffer[0], linux_O_PATH|_O_CLOEXEC, 0)
 		allowed := fd >= 0 && allow(uintptr(fd), rights)

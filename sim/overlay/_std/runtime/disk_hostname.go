@@ -16,7 +16,7 @@ func seededDiskOpensHostname(call *[7]uintptr) bool {
 		seededGoString(call[2]) != seededHostnameFile {
 		return false
 	}
-	onDisk := seededDisk.paths[0][:]
+	onDisk := seededScratch().paths[0][:]
 	n := copy(onDisk, seededDiskRoot())
 	n += copy(onDisk[n:], seededHostnameFile)
 	if _, exists := seededFstatat(linux_AT_FDCWD, seededCString(onDisk, n), false); exists {

@@ -22,7 +22,7 @@ const (
 func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 	paths, buffer := seededDiskPaths(call[0]), 0
 	if call[0] == sys_symlinkat {
-		if call[1], errno = seededDiskLinkTarget(call[1], &seededDisk.paths[1]); errno != 0 {
+		if call[1], errno = seededDiskLinkTarget(call[1], &seededScratch().paths[1]); errno != 0 {
 			return errno
 		}
 	}
@@ -35,7 +35,7 @@ func seededDiskResolve(call *[7]uintptr) (errno uintptr) {
 			from = call[i-1]
 		}
 		w := seededWalk{
-			path: &seededDisk.paths[buffer], last: seededDiskLast(call, i),
+			path: &seededScratch().paths[buffer], last: seededDiskLast(call, i),
 			modifies: seededDiskModifies(call), opens: call[0] == sys_openat,
 			removesFolder: call[0] == sys_unlinkat && call[3] == linux_AT_REMOVEDIR,
 		}

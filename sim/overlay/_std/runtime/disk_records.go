@@ -56,6 +56,7 @@ func (p *seededIovec) at(i int) *seededIovec {
 func seededDiskAwaitHost() {
 	m := seededDisk.memory
 	var signal [1]byte
+	seededDisk.awaitsHost = true
 	seededSystemCall(sys_write, uintptr(m.Request), uintptr(unsafe.Pointer(&signal)), 1, 0)
 	for {
 		n, errno := seededSystemCall(sys_read, uintptr(m.Answer), uintptr(unsafe.Pointer(&signal)), 1, 0)
@@ -66,6 +67,7 @@ func seededDiskAwaitHost() {
 		case errno != 0 || n == 0:
 			exit(1) // The host has ended.
 		default:
+			seededDisk.awaitsHost = false
 			return
 		}
 	}
@@ -246,7 +248,7 @@ func (r *seededDiskRecord) opened(call *[7]uintptr, fd uintptr) {
 	if !ok || !s.isFile() || call[3]&(linux_O_CREAT|linux_O_TRUNC|linux__O_TMPFILE) == 0 {
 		return
 	}
-	isNew := call[3]&linux_O_CREAT != 0 && seededDisk.creates
+	isNew := call[3]&linux_O_CREAT != 0 && seededScratch().creates
 	if isNew || call[3]&(linux_O_TRUNC|linux__O_TMPFILE) != 0 {
 		seededDiskTouch(fd, 0)
 	}

@@ -13,6 +13,7 @@ import (
 type seededStat [18]uint64
 
 func (s *seededStat) mode() uint64     { return s[3*goarch.IsAmd64+2*goarch.IsArm64] & (1<<32 - 1) }
+func (s *seededStat) device() uint64   { return s[5*goarch.IsAmd64+4*goarch.IsArm64] } // st_rdev
 func (s *seededStat) size() uint64     { return s[6] }
 func (s *seededStat) modified() uint64 { return s[11]*1e9 + s[12] }
 
@@ -164,7 +165,7 @@ func seededDiskNameProcess() {
 		return kept
 	}
 	read := func(link string) string {
-		buffer := seededDisk.paths[0][:]
+		buffer := seededScratch().paths[0][:]
 		target, _ := seededReadLink(linux_AT_FDCWD, seededCString(buffer, copy(buffer, link)))
 		return target
 	}

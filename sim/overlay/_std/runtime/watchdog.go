@@ -66,6 +66,9 @@ func seededBlocked(now int64) bool {
 			return false
 		}
 	}
+	if seededDisk.awaitsHost { // C code does that, and continues by itself.
+		return false
+	}
 	seeded.run.Blocked++
 	return true
 }
