@@ -23,6 +23,9 @@ type Counter struct {
 	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
 	// Without it, the search only names such servers, because a follower may refuse requests by design.
 	EveryServer bool
+
+	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
+	Actions []Action   // Actions are mixed in with the faults.
 }
 
 // CheckCounter runs a workload (see the package comment) that increments the counter and reads it. It fails the test if
@@ -31,7 +34,8 @@ type Counter struct {
 // ErrRefused.
 func (c *Cluster) CheckCounter(n Counter) {
 	c.t.Helper()
-	w := c.newWorkload(n.Servers, n.Disturbed, n.Faults, n.For, n.Increment != nil && n.Read != nil)
+	plan := faultPlan{n.Faults, n.Disturbed, n.Limit, n.Actions}
+	w := c.newWorkload(n.Servers, plan, n.For, n.Increment != nil && n.Read != nil)
 	increment := w.writer(func(ctx context.Context, server string, _ int) error { return n.Increment(ctx, server) })
 	read := w.numberReader(n.Read)
 	// A read comes first, because each increment that fails while the servers start widens the bounds.

@@ -26,6 +26,9 @@ type Queue struct {
 	// EveryServer fails the test unless each server serves both calls again after the faults.
 	// Without it, the search only names such servers, because a follower may refuse requests by design.
 	EveryServer bool
+
+	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
+	Actions []Action   // Actions are mixed in with the faults.
 }
 
 // CheckQueue runs a workload (see the package comment) that enqueues unique numbers, dequeues half as often, and drains
@@ -36,7 +39,8 @@ type Queue struct {
 // elements are missing than that explains, the run is undecided, as with Linearizable.
 func (c *Cluster) CheckQueue(q Queue) {
 	c.t.Helper()
-	w := c.newWorkload(q.Servers, q.Disturbed, q.Faults, q.For, q.Enqueue != nil && q.Dequeue != nil)
+	plan := faultPlan{q.Faults, q.Disturbed, q.Limit, q.Actions}
+	w := c.newWorkload(q.Servers, plan, q.For, q.Enqueue != nil && q.Dequeue != nil)
 	enqueue := w.writer(q.Enqueue)
 	dequeue := w.reader(func(ctx context.Context, server string) ([]int, error) {
 		element, ok, err := q.Dequeue(ctx, server)

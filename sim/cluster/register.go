@@ -23,13 +23,17 @@ type Register struct {
 	// EveryServer fails the test unless each server serves both calls again after the faults.
 	// Without it, the search only names such servers, because a follower may refuse requests by design.
 	EveryServer bool
+
+	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
+	Actions []Action   // Actions are mixed in with the faults.
 }
 
 // CheckRegister runs a workload (see the package comment) that writes unique numbers and reads. It fails the test
 // unless the history is linearizable. It finds stale reads, lost writes and split brains.
 func (c *Cluster) CheckRegister(r Register) {
 	c.t.Helper()
-	w := c.newWorkload(r.Servers, r.Disturbed, r.Faults, r.For, r.Write != nil && r.Read != nil)
+	plan := faultPlan{r.Faults, r.Disturbed, r.Limit, r.Actions}
+	w := c.newWorkload(r.Servers, plan, r.For, r.Write != nil && r.Read != nil)
 	write, read := w.writer(r.Write), w.numberReader(r.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, write}}, client{write, maxThinkTime}, client{read, maxThinkTime})
 	const name = "the register is linearizable"

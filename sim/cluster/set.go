@@ -24,6 +24,9 @@ type Set struct {
 	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
 	// Without it, the search only names such servers, because a follower may refuse requests by design.
 	EveryServer bool
+
+	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
+	Actions []Action   // Actions are mixed in with the faults.
 }
 
 // CheckSet runs a workload (see the package comment) that adds unique numbers and reads the set. It fails the test if
@@ -31,7 +34,8 @@ type Set struct {
 // acknowledged or read before it began.
 func (c *Cluster) CheckSet(s Set) {
 	c.t.Helper()
-	w := c.newWorkload(s.Servers, s.Disturbed, s.Faults, s.For, s.Add != nil && s.Read != nil)
+	plan := faultPlan{s.Faults, s.Disturbed, s.Limit, s.Actions}
+	w := c.newWorkload(s.Servers, plan, s.For, s.Add != nil && s.Read != nil)
 	add, read := w.writer(s.Add), w.reader(s.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, add}}, client{add, maxThinkTime}, client{read, maxThinkTime})
 	if singleCheck {

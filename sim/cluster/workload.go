@@ -40,11 +40,11 @@ const (
 
 // workload is the driver of the ready workloads. It runs their clients, and records what these see.
 type workload struct {
-	c                  *Cluster
-	servers, disturbed []*Node
-	faults             []Fault
-	duration           time.Duration
-	clients            []client // Each server has each of them.
+	faultPlan
+	c        *Cluster
+	servers  []*Node
+	duration time.Duration
+	clients  []client // Each server has each of them.
 
 	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
 
@@ -63,7 +63,7 @@ type client struct {
 }
 
 // newWorkload checks the fields that all workloads have. hasCalls reports that the user has set all functions.
-func (c *Cluster) newWorkload(servers, disturbed []*Node, faults []Fault, d time.Duration, hasCalls bool) *workload {
+func (c *Cluster) newWorkload(servers []*Node, plan faultPlan, d time.Duration, hasCalls bool) *workload {
 	c.t.Helper()
 	switch {
 	case len(servers) == 0 || slices.Contains(servers, nil) || !hasCalls:
@@ -73,10 +73,13 @@ func (c *Cluster) newWorkload(servers, disturbed []*Node, faults []Fault, d time
 	case d == 0:
 		d = defaultWorkloadTime
 	}
-	if len(faults) == 0 && !singleCheck {
+	if err := plan.validate(); err != nil {
+		c.t.Fatalf("cluster: workload: %v", err)
+	}
+	if len(plan.faults) == 0 && !singleCheck {
 		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", records.SetFaults)
 	}
-	return &workload{c: c, servers: servers, disturbed: disturbed, faults: faults, duration: d}
+	return &workload{faultPlan: plan, c: c, servers: servers, duration: d}
 }
 
 // A prerequisite is a request that must succeed once before the clients begin. The test fails under the name otherwise.
@@ -90,14 +93,18 @@ type prerequisite struct {
 func (w *workload) run(first []prerequisite, clients ...client) {
 	w.c.t.Helper()
 	w.clients = clients
-	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.faults).Absent
+	if w.limit.Nodes > 0 {
+		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
+	}
+	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.kinds()).Absent
 	if !early {
 		for _, p := range first {
 			w.require(p.name, p.call, "nothing can be checked: make sure that the servers start, and that they "+
 				"accept the requests of the workload")
 		}
-		w.c.disturb(control.DisturbWorkload, w.disturbed, w.faults)
+		w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
+	awaitOperator := w.startOperator()
 	end := time.Now().Add(w.duration)
 	served := !early || w.tryFirst(first, end)
 	if served {
@@ -106,6 +113,7 @@ func (w *workload) run(first []prerequisite, clients ...client) {
 		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]})
 	}
 	w.c.Calm()
+	awaitOperator()
 	w.diskFailed = w.hasDiskErrors()
 	if !served {
 		w.requireWrite(first[len(first)-1].call)
@@ -189,22 +197,6 @@ func (w *workload) runClients(end time.Time) {
 		}
 	}
 	running.Wait()
-}
-
-// restartAll stops all servers that may have faults, and then starts them again.
-func (w *workload) restartAll(stop func(*Node)) {
-	w.c.t.Helper()
-	nodes := w.disturbed
-	if len(nodes) == 0 {
-		nodes = w.servers
-	}
-	for _, n := range nodes {
-		stop(n)
-	}
-	for _, n := range nodes {
-		n.Kill() // A node may be listed twice.
-		n.Restart()
-	}
 }
 
 // ask makes a request to each server in turn. It returns their errors if fewer than need succeed.

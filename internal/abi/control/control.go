@@ -73,7 +73,15 @@ const (
 	IsBaseline Action = "is baseline"
 	// HasDiskErrors asks whether a fault has made an operation of any disk fail. Reply.Absent means no.
 	HasDiskErrors Action = "has disk errors"
+	// LimitFaults lets the next disturbance have only Number faulty nodes at a time. Each recovers for the time By.
+	LimitFaults Action = "limit faults"
+	// NextAction waits until the run draws an action of the operator, for one of Nodes. Args has the error of the
+	// previous one, if that has failed. Reply.Output is its name, and Reply.Absent means that the faults have ended.
+	NextAction Action = "next action"
 )
+
+// ActionPrefix precedes the name of an operator's action in Request.Faults.
+const ActionPrefix = "action "
 
 // Request asks the host for an action.
 //

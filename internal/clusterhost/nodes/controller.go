@@ -66,6 +66,10 @@ func (h *controller) serve(line []byte, respond func(control.Reply)) {
 		n.waiting = append(n.waiting, respond)
 		return
 	}
+	if r.Action == control.NextAction {
+		h.c.injector.awaitAction(r, respond)
+		return
+	}
 	for _, tap := range h.c.run.taps() {
 		if tap.Serve(h.c.clock, r, respond) {
 			return
@@ -115,6 +119,8 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return reply, h.c.injector.disturbNodes(r)
 	case control.DisturbStart:
 		return h.c.starts.disturb(r)
+	case control.LimitFaults:
+		h.c.injector.limit = faultLimit{nodes: r.Number, recovery: r.By}
 	case control.IsBaseline:
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
 	case control.HasDiskErrors:

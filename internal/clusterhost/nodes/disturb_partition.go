@@ -68,6 +68,9 @@ func shapeOf(e *episode, servers []string, busiest string) *network.Partition {
 // partition disturbs the links between some nodes.
 func (in *injector) partition(e *episode, servers []*node) func() {
 	p := shapeOf(e, namesOf(servers), busiest(servers, in.clock.Now).Name)
+	if !in.admitPartition(e.lasts, p.Side, p.Others) {
+		return nil
+	}
 	in.countEffects(e, func() uint64 { return p.Affected })
 	e.fault.Text = fmt.Sprintf("%v for %v", p, e.lasts)
 	if e.shape == shapeFlapping {

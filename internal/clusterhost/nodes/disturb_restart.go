@@ -80,6 +80,7 @@ func (in *injector) endShutdown(n *node) {
 	if s.disturbance.ended {
 		s.downtime = 0
 	}
+	in.countAsFaulty(n, s.downtime)
 	in.clock.After(s.downtime, func() {
 		// Calm has started the programs that were down, and the test may have stopped them again since.
 		startedByCalm := s.disturbance.ended && s.downtime > 0
@@ -98,6 +99,10 @@ func (in *injector) continueRolling(s shutdown) {
 		return
 	}
 	n := s.remaining[next]
+	if !in.admit(s.downtime, n) {
+		in.clock.After(s.downtime, func() { in.continueRolling(s) })
+		return
+	}
 	s.remaining = s.remaining[next+1:]
 	fault := in.addFault(gracefulRestart, n.Name)
 	in.beginShutdown(n, s, fault)

@@ -74,6 +74,7 @@ func (fs *firstStarts) release() {
 func (fs *firstStarts) noteRequest(r control.Request) {
 	preparations := []control.Action{
 		control.Add, control.Start, control.Setenv, control.WriteFile, control.Disks, control.Latency,
+		control.LimitFaults,
 	}
 	isStarted := slices.ContainsFunc(fs.unseen, func(s *firstStart) bool { return s.Node == r.Node })
 	if r.Action != control.DisturbStart && r.Action != control.RestartOnExit &&
@@ -167,6 +168,9 @@ func (t Trigger) StartAims() (byKind [][]Aim) {
 // interruptStart begins an episode on a node whose program is about to start.
 func (in *injector) interruptStart(e *episode) (undo func()) {
 	n := e.starting
+	if !in.admit(e.lasts, n) {
+		return nil
+	}
 	e.fault.Node, n.powerFault = n.Name, e.fault
 	n.disk.CutPower(uint64(e.operation), true)
 	return func() { in.restorePower(n) }

@@ -58,6 +58,8 @@ type node struct {
 	diskErrors uint64         // diskErrors counts those that the disk had before this process.
 	powerEnds  bool           // powerEnds says that the power fails when the program ends, if not before.
 
+	faultyUntil int64 // faultyUntil is when it no longer counts towards a faultLimit.
+
 	next    int64 // next is when the node next runs if nobody sends it anything.
 	until   int64 // until is the end of the window that is about to begin.
 	resumed int64 // resumed is the end of its latest pause. Its clock is never earlier.

@@ -111,7 +111,7 @@ func (r *record) addFaults(faults []*overlay.Fault) {
 			r.events[r.add(at, lane, kind, 0, text)-1].Step = 0 // 0: the step of the event before it
 		}
 		began := epoch + int64(fault.At)
-		if at < 0 || slices.Contains(momentaryKinds, fault.Kind) {
+		if at < 0 || slices.Contains(momentaryKinds, fault.Kind) || isAction(fault.Kind) {
 			add(began, trace.Fault, text)
 			for _, loss := range fault.Lost {
 				add(began, trace.Disk, loss.What)

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestClustersWorkloadsKeepTheirLimitInTheLastPowerCut(t *testing.T) {
+	inClusterModule(t)
+	_, out := testCommandLine(t, "test", "./operator", "--run", "^TestMirror", "--seed", "1", "--seeds", "1",
+		"--for", "20m", "--shrink", "0")
+	require.Regexp(t, `--- FAIL: \S+TestMirrorUnlimited.*\nno acknowledged write is lost`, out)
+	require.NotRegexp(t, `(--- FAIL: \S+|also in )TestMirrorLimited`, out)
+	require.Contains(t, out, "searched 2 of 2 tests")
+}
+
+func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
+	inClusterModule(t)
+	folder := t.TempDir()
+	_, out := testCommandLine(t, "test", "./operator", "--run", "^TestActions", "--seed", "1", "--seeds", "12",
+		"--for", "20m", "--shrink", "10m", "--out", folder)
+	t.Log(out)
+	require.Contains(t, out, "the action upgrade succeeds")
+	files, err := filepath.Glob(filepath.Join(folder, "*TestActions*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1, out)
+
+	_, out = testCommandLine(t, "test", "--replay", files[0])
+	require.Contains(t, out, "identical")
+	_, faults, _ := strings.Cut(out, "what goes wrong on its machines:")
+	require.Equal(t, 1, strings.Count(faults, "the operator performs"), out)
+	require.Regexp(t, `a after \S+: the operator performs "snapshot"`, faults)
+}

@@ -1,0 +1,42 @@
+package nodes
+
+import (
+	"slices"
+	"time"
+)
+
+// faultLimit bounds the number of servers that have faults at a time.
+type faultLimit struct {
+	nodes    int           // 0: no limit
+	recovery time.Duration // A node still counts for this long after its fault.
+}
+
+// admit reports whether some nodes may have a fault that begins now, and then counts them as faulty.
+func (in *injector) admit(lasts time.Duration, victims ...*node) bool {
+	if in.limit.nodes == 0 {
+		return true
+	}
+	faulty := 0
+	for _, n := range in.targets() {
+		if slices.Contains(victims, n) || n.faultyUntil > in.clock.Now || !n.canShutDown() {
+			faulty++
+		}
+	}
+	if faulty > in.limit.nodes {
+		return false
+	}
+	for _, n := range victims {
+		in.countAsFaulty(n, lasts)
+	}
+	return true
+}
+
+func (in *injector) countAsFaulty(n *node, lasts time.Duration) {
+	n.faultyUntil = max(n.faultyUntil, in.clock.Now+int64(lasts+in.limit.recovery))
+}
+
+// admitPartition is admit for one side of a partition: without that side, all other nodes reach each other.
+func (in *injector) admitPartition(lasts time.Duration, side, others []string) bool {
+	return in.admit(lasts, in.roster.allNamed(side)...) ||
+		len(others) > 0 && in.admit(lasts, in.roster.allNamed(others)...)
+}

@@ -1,0 +1,78 @@
+package nodes
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// hasHealthyPair reports whether two of three servers run, and reach each other.
+func hasHealthyPair(c *rig) bool {
+	return slices.ContainsFunc([]string{"a b", "a c", "b c"}, func(names string) bool {
+		pair := c.roster.allNamed(strings.Fields(names))
+		x, y := pair[0].Endpoint, pair[1].Endpoint
+		return !x.Paused && !y.Paused && !c.net.Separated(x, y) && !c.net.Separated(y, x)
+	})
+}
+
+func TestALimitOfOneNodeLeavesAMajority(t *testing.T) {
+	for _, limit := range []int{0, 1} {
+		keepsMajority, paused, split := true, map[string]bool{}, false
+		for seed := range uint64(40) {
+			c, _, _ := threeServers(choice.NewSeeded(seed))
+			do(t, c, control.Request{Action: control.LimitFaults, Number: limit})
+			do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"partition", "pause"}})
+			for at := time.Duration(0); at < faultsLast; at += shortest {
+				advance(c, at)
+				keepsMajority, split = keepsMajority && hasHealthyPair(c), split || lookAtCluster(c).cutOff
+				for _, n := range c.roster.servers() {
+					paused[n.Name] = paused[n.Name] || n.Paused
+				}
+			}
+		}
+		require.Equal(t, limit == 1, keepsMajority)
+		require.Equal(t, map[string]bool{"a": true, "b": true, "c": true}, paused)
+		require.True(t, split)
+	}
+}
+
+func TestARollingRestartWaitsForTheRecoveryOfEachNode(t *testing.T) {
+	c := restarting(t, restartRolling)
+	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
+	advance(c, 20*time.Second)
+	require.False(t, c.injector.admit(0, c.roster.named("a")), "b is still shutting down")
+	c.injector.endShutdown(c.roster.named("b"))
+	advance(c, 25*time.Second)
+	require.Empty(t, shuttingDown(t, c))
+	advance(c, 26*time.Second)
+	require.Equal(t, "c", shuttingDown(t, c))
+	c.injector.calm()
+	require.Zero(t, c.injector.limit, "a later disturbance has no limit")
+}
+
+func TestTheOperatorPerformsOneActionAtATime(t *testing.T) {
+	const kind = control.ActionPrefix + "snapshot"
+	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
+	require.NoError(t, c.injector.disturb([]string{kind}))
+	var replies []control.Reply
+	next := func(failure ...string) {
+		c.injector.awaitAction(control.Request{Nodes: []string{"b"}, Args: failure},
+			func(r control.Reply) { replies = append(replies, r) })
+	}
+	next()
+	for range 2 {
+		c.injector.begin(c.injector.disturbed, &episode{kind: kind})
+	}
+	next("busy")
+	c.injector.calm()
+	next()
+	require.Equal(t, []control.Reply{{Node: "b", Output: []byte("snapshot")}, {Absent: true}, {Absent: true}}, replies)
+	require.Equal(t, `the operator performs "snapshot", which fails: "busy"`, c.outcome.faults[0].Text)
+	require.Zero(t, c.outcome.faults[1].Effects)
+}

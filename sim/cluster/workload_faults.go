@@ -1,0 +1,133 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/sim/assert"
+)
+
+// FaultLimit keeps the faults of a workload within what the system promises to survive. The zero value is no limit.
+type FaultLimit struct {
+	// Nodes is how many nodes may be faulty at a time, such as (len(servers)-1)/2 for a minority. A partition counts
+	// for the nodes on one of its sides. Faults of single replies and actions do not count.
+	Nodes int
+	// Recovery is how long a node still counts as faulty after its fault, while it catches up. 0 means 5 s.
+	Recovery time.Duration
+}
+
+// Action is something that an operator does to a running system, such as a transfer of leadership or a snapshot. While
+// the faults of a workload last, the run decides when it happens, and at which server. One action runs at a time.
+type Action struct {
+	Name string // Name identifies the action in reports and failure files. It must not contain a slash.
+	// Do must return when its context ends, after 10 s. An error does not fail the test, because faults can cause one.
+	// The search names an action that never succeeds.
+	Do func(ctx context.Context, server string) error
+}
+
+const (
+	defaultRecovery = 5 * time.Second
+	actionTimeout   = 10 * time.Second
+)
+
+// faultPlan has the fields by which all workloads describe their faults.
+type faultPlan struct {
+	faults    []Fault
+	disturbed []*Node
+	limit     FaultLimit
+	actions   []Action
+}
+
+func (p faultPlan) validate() error {
+	switch l := p.limit; {
+	case l.Nodes < 0, l.Nodes == 0 && l.Recovery != 0:
+		return fmt.Errorf("its Limit.Nodes is %d, must be at least 1", l.Nodes)
+	case l.Recovery < 0 || l.Recovery > maxWorkloadTime:
+		return fmt.Errorf("its Limit.Recovery is %v, must be 0 to %v", l.Recovery, maxWorkloadTime)
+	}
+	for i, a := range p.actions {
+		if a.Do == nil || a.Name == "" || strings.Contains(a.Name, "/") {
+			return errors.New("each of its Actions needs Do, and a Name without a slash")
+		}
+		if p.actionIndex(a.Name) < i {
+			return fmt.Errorf("two of its Actions have the name %q", a.Name)
+		}
+	}
+	return nil
+}
+
+func (p faultPlan) actionIndex(name string) int {
+	return slices.IndexFunc(p.actions, func(a Action) bool { return a.Name == name })
+}
+
+// kinds returns the faults and the actions, which the host draws alike.
+func (p faultPlan) kinds() []Fault {
+	kinds := slices.Clip(p.faults)
+	for _, a := range p.actions {
+		kinds = append(kinds, Fault(control.ActionPrefix+a.Name))
+	}
+	return kinds
+}
+
+func (l FaultLimit) recovery() time.Duration { return cmp.Or(l.Recovery, defaultRecovery) }
+
+// startOperator performs the actions that the run draws, until Calm. wait returns when the last one has ended.
+func (w *workload) startOperator() (wait func()) {
+	if len(w.actions) == 0 {
+		return func() {}
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		for next := (control.Request{Action: control.NextAction, Nodes: namesOf(w.servers)}); ; {
+			reply, err := w.c.host.Send(next)
+			if err != nil {
+				w.c.t.Error(err)
+			}
+			if err != nil || reply.Absent {
+				return
+			}
+			next.Args = nil
+			if err := w.actions[w.actionIndex(string(reply.Output))].perform(reply.Node); err != nil {
+				next.Args = []string{err.Error()}
+			}
+		}
+	}()
+	return func() { <-ended }
+}
+
+func (a Action) perform(server string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
+	defer cancel()
+	err := a.Do(ctx, server)
+	sometimes := assert.Sometimes // A direct call would be listed for tests without actions, too.
+	sometimes(err == nil, "the action "+a.Name+" succeeds")
+	return err
+}
+
+// restartAll stops all servers that may have faults, and then starts them again. Under a limit, they take turns.
+func (w *workload) restartAll(stop func(*Node)) {
+	w.c.t.Helper()
+	nodes := w.disturbed
+	if len(nodes) == 0 {
+		nodes = w.servers
+	}
+	for group := range slices.Chunk(nodes, cmp.Or(w.limit.Nodes, len(nodes))) {
+		if len(group) < len(nodes) {
+			time.Sleep(w.limit.recovery())
+		}
+		for _, n := range group {
+			stop(n)
+		}
+		for _, n := range group {
+			n.Kill() // A node may be listed twice.
+			n.Restart()
+		}
+	}
+}
