@@ -4,8 +4,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 func TestClustersWorkloadsKeepTheirLimitInTheLastPowerCut(t *testing.T) {
@@ -30,6 +33,12 @@ func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
 
 	_, out = testCommandLine(t, "test", "--replay", files[0])
 	require.Contains(t, out, "identical")
+	require.Regexp(t, `(?s)test: write 1 begins at a\n.* a: receives 1 from test\n.*test: a read succeeds at a`, out)
+	file, err := explore.ReadFile(files[0])
+	require.NoError(t, err)
+	failedAt, err := time.ParseDuration(file.Failure.At)
+	require.NoError(t, err)
+	require.Less(t, failedAt, 10*time.Second, "the run ends before the time of its clients")
 	_, faults, _ := strings.Cut(out, "what goes wrong on its machines:")
 	require.Equal(t, 1, strings.Count(faults, "the operator performs"), out)
 	require.Regexp(t, `a after \S+: the operator performs "snapshot"`, faults)

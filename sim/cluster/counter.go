@@ -43,7 +43,7 @@ func (c *Cluster) CheckCounter(n Counter) {
 	if secondModel {
 		first = first[:1]
 	}
-	w.run(first, client{increment, maxThinkTime}, client{read, maxThinkTime})
+	w.run(first, checkLatest(checkCounter, n.StaleReads), client{increment, maxThinkTime}, client{read, maxThinkTime})
 	if singleCheck {
 		w.judge(read, n.StaleReads, checkCounter)
 		w.requireWrite(increment)
@@ -71,17 +71,17 @@ func checkCounter(h history, staleReads bool) anomaly {
 	var lost anomaly
 	lacking := 0
 	for _, read := range final {
-		if text := shortfall(acknowledged, earlier, read); text != "" {
+		if text, involved := shortfall(acknowledged, earlier, read); text != "" {
 			lacking++
-			lost = nothingLost.brokenBy("the final %s", text)
+			lost = nothingLost.brokenBy("the final %s", text).involving(involved...)
 		}
 	}
 	if staleReads || lacking > 0 && lacking == len(final) {
 		return lost
 	}
 	for _, read := range reads {
-		if text := shortfall(acknowledged, earlier, read); text != "" {
-			return nothingStale.brokenBy("the %s", text)
+		if text, involved := shortfall(acknowledged, earlier, read); text != "" {
+			return nothingStale.brokenBy("the %s", text).involving(involved...)
 		}
 	}
 	return anomaly{}
@@ -100,21 +100,21 @@ func findExcess(increments []operation, read operation) anomaly {
 	switch {
 	case value < 0, value > 0 && sent == 0:
 		return nothingUnexpected.brokenBy("the read %v returned %d, but the counter begins at 0, and %d increments "+
-			"were sent", read, value, sent)
+			"were sent", read, value, sent).involving(read)
 	case value > sent:
 		return nothingDuplicated.brokenBy("the read %v returned %d, but only %d increments were sent and not refused"+
-			"\nthe latest of them was sent %v", read, value, sent, latest)
+			"\nthe latest of them was sent %v", read, value, sent, latest).involving(latest, read)
 	}
 	return anomaly{}
 }
 
 // shortfall explains why a read is too low, or returns "". The bound is the highest that the beginning of the history
-// or an earlier read gives.
-func shortfall(acknowledged, reads []operation, read operation) string {
+// or an earlier read gives. Of the increments, only the latest counts as involved.
+func shortfall(acknowledged, reads []operation, read operation) (text string, involved []operation) {
 	var began []int // began has the beginnings of the increments that the read must count, in order.
 	for _, op := range acknowledged {
 		if op.ended.before(read.began) {
-			began = append(began, op.began.order)
+			began, involved = append(began, op.began.order), append(involved[:0], op)
 		}
 	}
 	least, base := len(began), -1
@@ -127,13 +127,13 @@ func shortfall(acknowledged, reads []operation, read operation) string {
 		}
 	}
 	if read.values[0] >= least {
-		return ""
+		return "", nil
 	}
-	text := fmt.Sprintf("read %v returned %d, and must be at least %d\n", read, read.values[0], least)
+	text = fmt.Sprintf("read %v returned %d, and must be at least %d\n", read, read.values[0], least)
 	if base < 0 {
-		return text + fmt.Sprintf("increments that were acknowledged before it: %d", least)
+		return text + fmt.Sprintf("increments that were acknowledged before it: %d", least), append(involved, read)
 	}
 	other := reads[base]
 	return text + fmt.Sprintf("the read %v returned %d; increments that were sent and acknowledged in between: %d",
-		other, other.values[0], least-other.values[0])
+		other, other.values[0], least-other.values[0]), append(involved, other, read)
 }

@@ -33,7 +33,8 @@
 // A workload waits until a write succeeds. Then the faults begin, and each server has a client that writes and one that
 // reads. Then the faults end, and the workload checks the recovery: it reads, writes and reads again at each server,
 // and checks the history. With PowerCuts, the clients then run for another second, all of Disturbed, or else of
-// Servers, lose their power at once and restart, and the recovery is checked again.
+// Servers, lose their power at once and restart, and the recovery is checked again. The clients stop early at a
+// response that no later one can explain.
 //
 // The test fails if no server serves one of these steps within two minutes. A single server that does not is named in
 // the output of the search, and fails the test with EveryServer. Faults has no default: without it, none are injected.

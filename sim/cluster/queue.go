@@ -50,7 +50,7 @@ func (c *Cluster) CheckQueue(q Queue) {
 		return []int{element}, err
 	})
 	first := []prerequisite{{respondsBeforeFaults, enqueue}}
-	w.run(first, client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
+	w.run(first, checkDequeue(q.AtLeastOnce), client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
 	if singleCheck {
 		w.judgeQueue(dequeue, q.AtLeastOnce, 0)
 		w.requireWrite(enqueue)
@@ -125,25 +125,48 @@ func (w *workload) drain(dequeue call, atLeastOnce bool, givenUp int) anomaly {
 	}
 }
 
-// checkQueue returns the gravest anomaly in the history of a queue that was drained.
-func checkQueue(h history, atLeastOnce bool) anomaly {
+// checkDequeue returns the readCheck of a queue.
+func checkDequeue(atLeastOnce bool) readCheck {
+	return func(h history, read operation) anomaly {
+		same := history{writes: h.writes}
+		for _, op := range h.reads {
+			if len(op.values) > 0 && slices.Equal(op.values, read.values) {
+				same.reads = append(same.reads, op)
+			}
+		}
+		return findWrongDelivery(same, atLeastOnce)
+	}
+}
+
+// findWrongDelivery returns the first element that is unexpected, or else the first duplicate.
+func findWrongDelivery(h history, atLeastOnce bool) anomaly {
 	if found := h.findUnexpected("dequeue"); found.rule != "" {
 		return found
 	}
-	failed := 0 // dequeues that may have taken an element
 	if !atLeastOnce {
 		first := map[int]operation{}
 		for _, op := range h.reads {
-			if op.outcome == indeterminate {
-				failed++
-			}
 			for _, element := range op.values {
 				if other, ok := first[element]; ok {
 					return nothingDuplicated.brokenBy("%d was dequeued %v, and again %v\n%s",
-						element, other, op, h.describeWrite(element))
+						element, other, op, h.describeWrite(element)).involving(h.writes[element-1], other, op)
 				}
 				first[element] = op
 			}
+		}
+	}
+	return anomaly{}
+}
+
+// checkQueue returns the gravest anomaly in the history of a queue that was drained.
+func checkQueue(h history, atLeastOnce bool) anomaly {
+	if found := findWrongDelivery(h, atLeastOnce); found.rule != "" {
+		return found
+	}
+	failed := 0 // dequeues that may have taken an element
+	for _, op := range h.reads {
+		if op.outcome == indeterminate && !atLeastOnce {
+			failed++
 		}
 	}
 	missing := undelivered(h)
@@ -155,7 +178,7 @@ func checkQueue(h history, atLeastOnce bool) anomaly {
 	if failed > 0 {
 		text += fmt.Sprintf("\nfailed dequeues explain at most %d of these %d", failed, len(missing))
 	}
-	return anomaly{nothingLost, text}
+	return anomaly{rule: nothingLost, text: text}.involving(h.writes[missing[0]-1])
 }
 
 // undelivered returns the acknowledged elements that no dequeue has returned, in order.

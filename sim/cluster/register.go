@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -35,8 +36,9 @@ func (c *Cluster) CheckRegister(r Register) {
 	plan := faultPlan{r.Faults, r.Disturbed, r.Limit, r.Actions}
 	w := c.newWorkload(r.Servers, plan, r.For, r.Write != nil && r.Read != nil)
 	write, read := w.writer(r.Write), w.numberReader(r.Read)
-	w.run([]prerequisite{{respondsBeforeFaults, write}}, client{write, maxThinkTime}, client{read, maxThinkTime})
-	const name = "the register is linearizable"
+	w.run([]prerequisite{{respondsBeforeFaults, write}}, checkRegisterRead,
+		client{write, maxThinkTime}, client{read, maxThinkTime})
+	const name = string(linearizable)
 	if singleCheck {
 		w.readLast(read, false)
 		c.Linearizable(name, model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
@@ -46,8 +48,71 @@ func (c *Cluster) CheckRegister(r Register) {
 	w.checkRecovery(recovery{write: write, read: read, everyServer: r.EveryServer, judge: func() {
 		c.t.Helper()
 		w.readLast(read, false)
+		for _, final := range successes(w.history.reads[w.history.final:]) { // This report names the servers.
+			if endsEarly {
+				w.report(checkRegisterRead(w.history, final))
+			}
+		}
 		c.Linearizable(name, model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
 	}})
+}
+
+// valueUse has two of the operations that have written or read one value of a register. The value was in the register
+// before the end of first, and after the beginning of last.
+type valueUse struct{ first, last *operation }
+
+func (u *valueUse) add(op *operation) {
+	if op.outcome == succeeded && (u.first == nil || op.ended.before(u.first.ended)) {
+		u.first = op
+	}
+	if u.last == nil || u.last.began.before(op.began) {
+		u.last = op
+	}
+}
+
+// checkRegisterRead is the readCheck of a register. Values are unique, so each is in the register for one period. The
+// read is wrong if another value was there both after its value and before it.
+func checkRegisterRead(h history, read operation) anomaly {
+	value := read.values[0]
+	if value != 0 {
+		if found := (history{writes: h.writes, reads: []operation{read}}).findUnexpected("read"); found.rule != "" {
+			found.rule = linearizable
+			return found
+		}
+	}
+	initial := &operation{outcome: succeeded}
+	uses := make([]valueUse, len(h.writes)+1)
+	uses[0].add(initial)
+	for i := range h.writes {
+		uses[i+1].add(&h.writes[i])
+	}
+	for i, op := range h.reads {
+		if op.outcome == succeeded && op.values[0] >= 0 && op.values[0] < len(uses) {
+			uses[op.values[0]].add(&h.reads[i])
+		}
+	}
+	own := uses[value].first
+	for other, u := range uses {
+		if other == value || u.first == nil || !u.first.ended.before(read.began) || !own.ended.before(u.last.began) {
+			continue
+		}
+		found := linearizable.brokenBy("the read %v returned %d, which %d had replaced", read, value, other)
+		for i, op := range slices.Compact([]*operation{own, u.first, u.last}) {
+			if op != initial {
+				found.text += describeUse(*op, []int{value, other, other}[i])
+				found.involved = append(found.involved, *op)
+			}
+		}
+		return found.involving(append(found.involved, read)...)
+	}
+	return anomaly{}
+}
+
+func describeUse(op operation, value int) string {
+	if len(op.values) > 0 {
+		return fmt.Sprintf("\n%d was read %v", value, op)
+	}
+	return fmt.Sprintf("\n%d was written %v", value, op)
 }
 
 // registerHistory converts a history for the linearizability check. Client 2i writes to server i, and client 2i+1 reads

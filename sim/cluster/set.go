@@ -37,7 +37,8 @@ func (c *Cluster) CheckSet(s Set) {
 	plan := faultPlan{s.Faults, s.Disturbed, s.Limit, s.Actions}
 	w := c.newWorkload(s.Servers, plan, s.For, s.Add != nil && s.Read != nil)
 	add, read := w.writer(s.Add), w.reader(s.Read)
-	w.run([]prerequisite{{respondsBeforeFaults, add}}, client{add, maxThinkTime}, client{read, maxThinkTime})
+	w.run([]prerequisite{{respondsBeforeFaults, add}}, checkLatest(checkSet, s.StaleReads),
+		client{add, maxThinkTime}, client{read, maxThinkTime})
 	if singleCheck {
 		w.judge(read, s.StaleReads, checkSet)
 		w.requireWrite(add)
@@ -64,7 +65,8 @@ func checkSet(h history, staleReads bool) anomaly {
 	for _, read := range final {
 		if missing := known.missingIn(read); len(missing) > 0 {
 			lacking++
-			lost = nothingLost.brokenBy("the final read %v %s", read, known.explain(missing))
+			lost = nothingLost.brokenBy("the final read %v %s", read, known.explain(missing)).
+				involving(known[missing[0]-1].operation, read)
 		}
 	}
 	if staleReads || lacking > 0 && lacking == len(final) {
@@ -72,7 +74,8 @@ func checkSet(h history, staleReads bool) anomaly {
 	}
 	for _, read := range successes(h.reads) {
 		if missing := known.missingIn(read); len(missing) > 0 {
-			return nothingStale.brokenBy("the read %v %s", read, known.explain(missing))
+			return nothingStale.brokenBy("the read %v %s", read, known.explain(missing)).
+				involving(known[missing[0]-1].operation, read)
 		}
 	}
 	return anomaly{}
@@ -85,7 +88,7 @@ func findRepeatedElement(h history) anomaly {
 		for i := 1; i < len(sorted); i++ {
 			if sorted[i] == sorted[i-1] {
 				return nothingDuplicated.brokenBy("the read %v returned %d more than once\n%s",
-					read, sorted[i], h.describeWrite(sorted[i]))
+					read, sorted[i], h.describeWrite(sorted[i])).involving(h.writes[sorted[i]-1], read)
 			}
 		}
 	}

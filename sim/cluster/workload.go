@@ -41,16 +41,19 @@ const (
 // workload is the driver of the ready workloads. It runs their clients, and records what these see.
 type workload struct {
 	faultPlan
-	c        *Cluster
-	servers  []*Node
-	duration time.Duration
-	clients  []client // Each server has each of them.
+	c         *Cluster
+	servers   []*Node
+	duration  time.Duration
+	clients   []client // Each server has each of them.
+	checkRead readCheck
 
 	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
 
-	mu      sync.Mutex // mu guards the fields below.
-	history history
-	events  int // events counts the beginnings and the ends of operations.
+	mu        sync.Mutex // mu guards the fields below.
+	history   history
+	events    int        // events counts the beginnings and the ends of operations.
+	watching  bool       // watching says that the clients run, and that each read is checked.
+	wrongRead *operation // wrongRead halts the clients.
 }
 
 // call makes one request to the server with this name, and records it.
@@ -90,9 +93,9 @@ type prerequisite struct {
 
 // run makes the first requests, of which the last is a write, and then runs each of the clients at each server, under
 // faults. In some runs the faults begin before the first requests. Those need not succeed until the faults have ended.
-func (w *workload) run(first []prerequisite, clients ...client) {
+func (w *workload) run(first []prerequisite, check readCheck, clients ...client) {
 	w.c.t.Helper()
-	w.clients = clients
+	w.clients, w.checkRead = clients, check
 	if w.limit.Nodes > 0 {
 		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
 	}
@@ -183,20 +186,24 @@ func (w *workload) requireWrite(write call) {
 		"servers, or the client of the test, have not recovered from")
 }
 
-// runClients runs each of the clients at each server until a deadline.
+// runClients runs each of the clients at each server until a deadline, or until a response is wrong.
 func (w *workload) runClients(end time.Time) {
+	w.watching = endsEarly
 	var running sync.WaitGroup
 	for _, server := range w.servers {
 		for _, client := range w.clients {
 			running.Go(func() {
 				for time.Now().Before(end) {
-					_ = client.call(server.name) // The history has the result.
+					if err := client.call(server.name); err == errHalted { //nolint:errorlint // It is never wrapped.
+						return // The history has the other results.
+					}
 					time.Sleep(rand.N(client.maxPause))
 				}
 			})
 		}
 	}
 	running.Wait()
+	w.reportWrongRead()
 }
 
 // ask makes a request to each server in turn. It returns their errors if fewer than need succeed.
@@ -243,6 +250,11 @@ func (w *workload) judge(read call, staleReads bool, check func(h history, stale
 func (w *workload) report(found anomaly) {
 	w.c.t.Helper()
 	if found.rule != "" {
+		if endsEarly {
+			for _, op := range found.involved {
+				op.asRecord().Send()
+			}
+		}
 		w.c.broken(string(found.rule), found.text)
 		w.c.t.FailNow()
 	}
@@ -277,8 +289,15 @@ func (w *workload) numberReader(read func(ctx context.Context, server string) (i
 // record makes a request with a timeout, and adds it to a list of the history. do gets its index in that list.
 func (w *workload) record(to *[]operation, server string, do func(context.Context, int) ([]int, error)) error {
 	w.mu.Lock()
-	index := len(*to)
+	if w.wrongRead != nil {
+		w.mu.Unlock()
+		return errHalted
+	}
+	index, isRead := len(*to), to == &w.history.reads
 	*to = append(*to, operation{server: server, began: w.nextMoment()})
+	if !isRead {
+		(*to)[index].number = index + 1
+	}
 	w.mu.Unlock()
 
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
@@ -293,6 +312,9 @@ func (w *workload) record(to *[]operation, server string, do func(context.Contex
 		op.outcome, op.values = succeeded, slices.Clone(values)
 	} else if errors.Is(err, ErrRefused) {
 		op.outcome = refused
+	}
+	if isRead && err == nil && w.watching && w.checkRead(w.history, *op).rule != "" {
+		w.watching, w.wrongRead = false, new(*op)
 	}
 	return err
 }

@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // history is what the clients of a workload have seen. Both lists are in the order in which the operations began.
@@ -15,6 +17,7 @@ type history struct {
 // operation is one request of a client.
 type operation struct {
 	server       string
+	number       int // of a write, from 1; 0 for a read
 	began, ended moment
 	outcome      outcome
 	values       []int // that a read has returned
@@ -40,6 +43,16 @@ const (
 // String returns "at b (1.2s to 1.25s)".
 func (op operation) String() string {
 	return fmt.Sprintf("at %s (%v to %v)", op.server, op.began.at, op.ended.at)
+}
+
+func (op operation) asRecord() records.Operation {
+	name := "a read"
+	if op.number > 0 {
+		name = fmt.Sprint("write ", op.number)
+	}
+	return records.Operation{
+		Name: name, Server: op.server, Began: op.began.at, Ended: op.ended.at, Succeeded: op.outcome == succeeded,
+	}
 }
 
 // describeWrite returns "7 was acknowledged at b (1.2s to 1.25s)" for an element that was sent and not refused.
@@ -69,18 +82,25 @@ const (
 	nothingDuplicated rule = "no write takes effect twice"
 	nothingUnexpected rule = "only what was written is read"
 	nothingStale      rule = "no read is stale"
+	linearizable      rule = "the register is linearizable"
 	allRecover        rule = "every server recovers"
 	allAgree          rule = "the replicas agree"
 )
 
 // anomaly is a broken rule with its evidence. The zero value means that there is none.
 type anomaly struct {
-	rule rule
-	text string
+	rule     rule
+	text     string
+	involved []operation
 }
 
 func (r rule) brokenBy(format string, args ...any) anomaly {
-	return anomaly{r, fmt.Sprintf(format, args...)}
+	return anomaly{rule: r, text: fmt.Sprintf(format, args...)}
+}
+
+func (a anomaly) involving(operations ...operation) anomaly {
+	a.involved = operations
+	return a
 }
 
 // findUnexpected returns the first element of a read that no write explains. verb is what the workload calls a read.
@@ -88,15 +108,17 @@ func (h history) findUnexpected(verb string) anomaly {
 	for _, read := range h.reads {
 		for _, element := range read.values {
 			var reason string
+			var writes []operation
 			switch {
 			case element < 1 || element > len(h.writes) || read.ended.before(h.writes[element-1].began):
 				reason = "no client had sent"
 			case h.writes[element-1].outcome == refused:
-				reason = fmt.Sprint("was refused ", h.writes[element-1])
+				reason, writes = fmt.Sprint("was refused ", h.writes[element-1]), []operation{h.writes[element-1]}
 			default:
 				continue
 			}
-			return nothingUnexpected.brokenBy("the %s %v returned %d, which %s", verb, read, element, reason)
+			return nothingUnexpected.brokenBy("the %s %v returned %d, which %s", verb, read, element, reason).
+				involving(append(writes, read)...)
 		}
 	}
 	return anomaly{}

@@ -34,6 +34,6 @@ func TestAFailoverIsNoSharedService(t *testing.T) {
 func TestReplicasAgreeInAnyOrder(t *testing.T) {
 	require.Zero(t, findDisagreement(script("r1,2 r2,1").reads))
 	require.Equal(t,
-		anomaly{allAgree, "the final read at a (1s to 2s) returned 2 to 3, but the final read at a (0s to 1s) did not"},
+		allAgree.brokenBy("the final read at a (1s to 2s) returned 2 to 3, but the final read at a (0s to 1s) did not"),
 		findDisagreement(script("r1 r3,1,2").reads))
 }

@@ -57,7 +57,9 @@ type scripted struct {
 
 func checkScripts(t *testing.T, check func(history, bool) anomaly, all []scripted) {
 	for _, s := range all {
-		require.Equal(t, anomaly{s.strict, s.text}, check(script(s.script), false), s.script)
+		found := check(script(s.script), false)
+		require.Equal(t, anomaly{s.strict, s.text, found.involved}, found, s.script)
+		require.Equal(t, s.strict != "", len(found.involved) > 0, s.script)
 		require.Equal(t, s.weak, check(script(s.script), true).rule, s.script)
 	}
 }

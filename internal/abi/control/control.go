@@ -169,6 +169,10 @@ const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
 // Its workloads must then check the servers only once, after the last power cut.
 const SingleCheckVariable = "WINDTUNNEL_SINGLE_CHECK"
 
+// LateEndVariable is set in the environment of a test that replays a failure without the feature "early-end". The
+// clients of its workloads must then continue after a wrong response.
+const LateEndVariable = "WINDTUNNEL_LATE_END"
+
 const functionVariable = "WINDTUNNEL_FUNCTION"
 
 // Variable returns the request as an environment variable, NAME=VALUE, of the process that is to run its function.

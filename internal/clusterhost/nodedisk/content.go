@@ -82,10 +82,14 @@ type change struct {
 	number  uint64  // of the operation that made it
 	resizes bool    // to size; there are no pages then
 	first   int64   // the number of the first page
+	offset  int64   // at which the program has written, if that is known
 	pages   []*page // as they were after it
 	size    int64   // of the file after it
 	stack   string  // of the program, if it is known
 }
+
+// begin returns the offset of the first byte that has changed, as far as it is known.
+func (c *change) begin() int64 { return max(c.offset, c.first*pageSize) }
 
 // end returns the offset behind the pages, or the end of the file.
 func (c *change) end() int64 { return min(c.size, (c.first+int64(len(c.pages)))*pageSize) }

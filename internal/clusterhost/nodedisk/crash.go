@@ -227,7 +227,7 @@ func (c *change) describe(name string) string {
 	if c.resizes {
 		return fmt.Sprintf("the change of the size of %s to %d is", name, c.size)
 	}
-	return fmt.Sprintf("%d bytes of %s at %d are", c.end()-c.first*pageSize, name, c.first*pageSize)
+	return fmt.Sprintf("%d bytes of %s at %d are", c.end()-c.begin(), name, c.begin())
 }
 
 func (c *change) sectors(sector int64) int64 {
@@ -250,7 +250,7 @@ func (c *crash) leaveChange(disk *content, change change, outcome int, name stri
 	case changeBegun:
 		until = cut()
 		change.apply(disk, from, until)
-		what += fmt.Sprintf(" lost, but for the first %d", until-from)
+		what += fmt.Sprintf(" lost, but for the first %d", max(until-change.begin(), 0))
 	case changeEnded:
 		from = cut()
 		change.apply(disk, from, until)
@@ -262,33 +262,25 @@ func (c *crash) leaveChange(disk *content, change change, outcome int, name stri
 	c.describeLoss(name, what, change.stack)
 }
 
-// maxLossesInRow is how many lost changes of one file are listed if no line of the program tells them apart.
+// maxLossesInRow is how many losses of one file are listed.
 const maxLossesInRow = 3
 
-// lossRow counts the latest losses that are of one file and have no stack.
+// lossRow counts the latest losses, which are of one file.
 type lossRow struct {
 	file  string
 	count int
 }
 
-// describeLoss lists a lost change. A long row becomes one loss, so that a server's temporary file does not hide its
-// log.
+// describeLoss lists a lost change. The end of a long row becomes one loss, so that a server's log does not hide its
+// manifest.
 func (c *crash) describeLoss(file, what, stack string) {
-	switch {
-	case stack != "":
-		c.row = lossRow{}
-	case file != c.row.file:
-		c.row = lossRow{file, 1}
-	default:
-		c.row.count++
+	if file != c.row.file {
+		c.row = lossRow{file: file}
 	}
+	c.row.count++
 	if c.row.count > maxLossesInRow {
-		listed := 1
-		if c.row.count == maxLossesInRow+1 {
-			listed = maxLossesInRow
-		}
-		c.lost.Losses = c.lost.Losses[:len(c.lost.Losses)-listed]
-		what = fmt.Sprintf("%d changes of %s are lost, wholly or in part", c.row.count, file)
+		c.lost.Losses = c.lost.Losses[:len(c.lost.Losses)-1]
+		what = fmt.Sprintf("%d more changes of %s are lost, wholly or in part", c.row.count-maxLossesInRow+1, file)
 	}
 	c.lost.add(what, stack)
 }

@@ -131,7 +131,7 @@ func (i *inode) write(r record) {
 	}
 	i.now.write(int64(r.Offset), r.data)
 	first, last := int64(r.Offset)/pageSize, (int64(r.Offset)+int64(len(r.data))-1)/pageSize
-	c := change{number: r.Number, first: first, size: i.now.size, stack: r.stack}
+	c := change{number: r.Number, first: first, offset: int64(r.Offset), size: i.now.size, stack: r.stack}
 	for number := first; number <= last; number++ {
 		c.pages = append(c.pages, i.now.pages[number])
 	}

@@ -379,10 +379,13 @@ func TestManyLossesOfOneFileDoNotHideOthers(t *testing.T) {
 	}
 	p.write("log", 0, "a")
 	for i := range 2 * maxLosses {
-		p.write("temporary", 2*i*pageSize, "b")
+		p.write("temporary", i, "b")
+		p.state.root.names["temporary"].changes[i].stack = "log.Print"
 	}
 	_, lost := p.state.crash(&chances{allLost{}, "a", map[string]*choice.Stream{}}, pageSize)
 	require.Equal(t, []Loss{
-		{What: "1 bytes of /log at 0 are lost"}, {What: "200 changes of /temporary are lost, wholly or in part"},
+		{What: "1 bytes of /log at 0 are lost"},
+		{"1 bytes of /temporary at 0 are lost", "log.Print"}, {"1 bytes of /temporary at 1 are lost", "log.Print"},
+		{"198 more changes of /temporary are lost, wholly or in part", "log.Print"},
 	}, lost.Losses)
 }

@@ -177,7 +177,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 func inherited(env []string) []string {
 	own := []string{
 		"TMPDIR", "GOMAXPROCS", "GODEBUG", "GORACE", "GOTRACEBACK", "WINDTUNNEL_OPS", control.TestVariable,
-		control.SecondModelVariable, control.SingleCheckVariable, control.SharedVariable,
+		control.SecondModelVariable, control.SingleCheckVariable, control.LateEndVariable, control.SharedVariable,
 	}
 	return slices.DeleteFunc(slices.Clone(env), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")

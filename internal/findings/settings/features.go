@@ -19,6 +19,7 @@ const (
 	LateSelection                         // see runserver.Options.Test
 	RecoveryChecks                        // see control.SingleCheckVariable
 	FilesOfC                              // see overlay.Run.FilesOfC
+	EarlyEnd                              // see control.LateEndVariable
 	AllFeatures      Features = 1<<iota - 1
 
 	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
@@ -29,7 +30,7 @@ const (
 // featureNames has the names in failure files. A released name never changes.
 var featureNames = []string{
 	"ends-after-failure", "monotonic", "clock-points", "collections", "late-selection", "recovery-checks",
-	"files-of-c",
+	"files-of-c", "early-end",
 }
 
 // String returns the names of the features.

@@ -65,8 +65,8 @@ func withLine(text string, p gotest.Place) string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s  %s", text, p, p.Text))
 }
 
-// maxLost is how many lost changes a report has of each power cut.
-const maxLost = 8
+// maxLost is how many lost changes a report has of each power cut. One file has at most three of them.
+const maxLost = 24
 
 // logs lists what the nodes have printed last.
 func (f Finding) logs(b *strings.Builder) {

@@ -21,6 +21,8 @@ type Explainer struct {
 	Share time.Duration
 	// Overtime lets shrinking exceed its time until it has had MinShrinkRuns.
 	Overtime bool
+	// Progress is called with every smaller failure. It may be nil.
+	Progress func(explore.Progress)
 }
 
 // MinShrinkRuns is explore.Shrinking.MinRuns for a test, each of whose runs is a process.
@@ -89,11 +91,14 @@ func (x Explainer) reduce(
 	if verdict.IsWrongResult(cause) && found.Outcome.NonDefault > maxPaired {
 		found.File = shrinker{test: t, cause: cause}.dropLateDelays(ctx, found.File)
 	}
+	if t.Cluster {
+		found.File = shrinker{test: t, cause: cause}.cutAfterAnomaly(ctx, found)
+	}
 	endless := verdict.SymptomOf(cause) == verdict.OutOfSteps || found.Outcome.Steps == t.MaxSteps
 	if endless && t.MaxSteps >= run.SpareSteps && !t.Programs {
 		t.MaxSteps -= run.SpareSteps - endlessSteps
 	}
-	shrinking, began := explore.Shrinking{For: limit, Parallel: x.Parallel}, time.Now()
+	shrinking, began := explore.Shrinking{For: limit, Parallel: x.Parallel, Progress: x.Progress}, time.Now()
 	if x.Overtime {
 		shrinking.MinRuns = MinShrinkRuns
 	}

@@ -63,9 +63,10 @@ type Finding struct {
 	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
 	Page       string     `json:"page,omitempty"`   // the file with the space-time diagram of a cluster
 
-	Steps        []narrative.Step `json:"-"`
-	PassingSteps []narrative.Step `json:"-"`
-	Stack        string           `json:"-"`
+	Anomaly      narrative.Anomaly `json:"-"`
+	Steps        []narrative.Step  `json:"-"`
+	PassingSteps []narrative.Step  `json:"-"`
+	Stack        string            `json:"-"`
 	// Inexact reports that runs of the test with the same delays may differ.
 	Inexact bool `json:"inexact,omitempty"`
 	// Remark says why the failure could not be reduced, or what else a reader must know.
@@ -78,7 +79,7 @@ func (f Finding) Name() string { return cmp.Or(f.Subtest, f.Test) }
 // Describe adds the narrative of a failing run.
 func (f *Finding) Describe(a narrative.Narrative) {
 	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
-	f.Statements, f.Conditions = a.Statements, a.Conditions
+	f.Statements, f.Conditions, f.Anomaly = a.Statements, a.Conditions, a.Anomaly
 	if a.Passing != nil {
 		f.PassesWith, f.PassingSteps, f.PassingSubtest = a.Passing.Delays, a.Passing.Steps, a.Passing.Subtest
 	}
@@ -105,6 +106,7 @@ func (f Finding) Text() string {
 	}
 	indent(&b, f.Message)
 	f.alsoIn(&b)
+	f.Anomaly.Print(&b)
 	f.machines(&b)
 	f.Statements.Print(&b)
 	f.Conditions.Print(&b)

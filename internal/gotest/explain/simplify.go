@@ -76,6 +76,35 @@ func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore
 	return file
 }
 
+// cutAfterAnomaly returns a failure without the choices that follow the events which are known to explain it.
+func (s shrinker) cutAfterAnomaly(ctx context.Context, found explore.Found) explore.File {
+	file, earlier := found.File, untilAnomaly(found.Outcome, found.File.Choices)
+	if len(earlier) < len(file.Choices) {
+		f := s.test.Scenario(ctx).Body(choice.NewReplayer(earlier, nil), false).Failure
+		if f != nil && f.Key == s.cause.Key {
+			file.Choices, file.ShrunkFrom = earlier, max(file.ShrunkFrom, len(file.Choices))
+		}
+	}
+	return file
+}
+
+// untilAnomaly returns the choices up to the last relevant event of a described run, or all if it has none.
+func untilAnomaly(o explore.Outcome, choices explore.Choices) explore.Choices {
+	var last time.Duration
+	for _, e := range o.Trace {
+		if e.Relevant {
+			last = e.At
+		}
+	}
+	earlier := maps.Clone(choices)
+	for _, c := range o.Choices {
+		if last > 0 && c.At > last {
+			delete(earlier, c.Key)
+		}
+	}
+	return earlier
+}
+
 // hangsAfterCheck reports whether a test has failed a check and has then not ended, and returns when it has failed.
 func hangsAfterCheck(r overlay.Result) (failedAt time.Duration, hangs bool) {
 	check, failed := r.Records.First(records.Failed)

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
+	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 func TestSingleDelaysAreTriedBeforePairs(t *testing.T) {
@@ -44,4 +45,12 @@ func TestADelayIsTriedAloneAtItsLine(t *testing.T) {
 	s.test = run.Test{Harness: shifting{}, Package: gotest.Package{Library: "/go"}}
 	require.Equal(t, []explore.Choices{withDelay(nil, yieldAt(4)), withDelay(nil, yieldAt(1))},
 		s.renumbered(t.Context(), withDelay(withDelay(nil, yieldAt(1)), yieldAt(5))))
+}
+
+func TestChoicesAfterAnAnomalyAreCut(t *testing.T) {
+	choices := explore.Choices{"seed": 1, "early": 1, "late": 1}
+	o := explore.Outcome{Choices: []trace.Choice{{Key: "early", At: 2}, {Key: "late", At: 3}}}
+	require.Equal(t, choices, untilAnomaly(o, choices))
+	o.Trace = []trace.Event{{At: 1, Relevant: true}, {At: 2, Relevant: true}, {At: 4}}
+	require.Equal(t, explore.Choices{"seed": 1, "early": 1}, untilAnomaly(o, choices))
 }

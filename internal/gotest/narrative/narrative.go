@@ -15,7 +15,8 @@ type Narrative struct {
 	Delays []Delay
 	// Machines has what went wrong on the nodes of a cluster.
 	Machines []MachineFault
-	Steps    []Step // the operations that race, or lead to the failure
+	Anomaly  Anomaly // empty unless a workload has failed
+	Steps    []Step  // the operations that race, or lead to the failure
 	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Without a passing
 	// run, they are the operations of the failing goroutine that may have come too late.
 	Rivals []Rival
@@ -74,6 +75,7 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Narr
 	if f := v.Failure; f != nil && a.Store == nil { // The messages of a store have the output that matters.
 		f = inTrace(r, v)
 		a.LastLines = a.Log.withoutStartup(r.Guests).tail(f.At, a.EndedNode)
+		a.Anomaly = anomalyOf(r.Trace, r.Records.Involved())
 		a.Statements = t.statements(r, f)
 	}
 	return a

@@ -63,7 +63,8 @@ func (t narrator) traceCluster(o *explore.Outcome, r overlay.Result, names map[u
 			Text: t.describe(d),
 		})
 	}
-	events, last := append(withFewerLogs(r.Trace), t.statementEvents(r, o.Failure)...), trace.Event{}
+	events, last := withAnomaly(withFewerLogs(r.Trace), r.Records.Involved()), trace.Event{}
+	events = append(events, t.statementEvents(r, o.Failure)...)
 	for _, point := range r.Events {
 		text, ok := t.pointText(point)
 		e := trace.Event{Step: point.Step, At: point.At, Lane: laneOf(point), Kind: trace.Step, Text: text}

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -19,6 +20,34 @@ const maxReplay = 5 * time.Minute
 // in this version. It runs the test once, as a search does first, to find out whether it generates programs or starts
 // nodes.
 func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
+	t = t.asRecorded(file)
+	recordedDate := t.begins
+	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
+		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
+		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
+		t.probed = probe.Replaced
+		if probe.Failure != nil {
+			t.probed.Started++
+		}
+		if !t.begins.Equal(recordedDate) {
+			t.probed.SetAside(account.Environment, t.probed.Missing())
+		}
+	}
+	if t.Programs {
+		t.MaxSteps = maxProgramSteps
+	}
+	if verdict.SymptomOf(verdict.CauseOf(file)) == verdict.OutOfSteps {
+		t.MaxSteps = file.Steps
+	}
+	stored := StoredIn(file)
+	if f, formerKeys := t.FormerKeys(ctx, stored, file.Choices); stored.Is(f, formerKeys) {
+		file.Failure.Key, file.Failure.Function = f.Key, f.Function
+	}
+	return t, file
+}
+
+// asRecorded returns the test with the settings that a failure file has.
+func (t Test) asRecorded(file explore.File) Test {
 	symptom := verdict.SymptomOf(verdict.CauseOf(file))
 	config := settings.Read(file.Config)
 	t.Features = config.Features & settings.BusyFeatures
@@ -30,28 +59,28 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
 		t.LongDelays = true // The search that has written the file had that flag.
 	}
-	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
-		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
-		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
-		t.probed = probe.Replaced
-		if probe.Failure != nil {
-			t.probed.Started++
-		}
-		if !t.begins.Equal(config.Begins) {
-			t.probed.SetAside(account.Environment, t.probed.Missing())
-		}
+	return t
+}
+
+// ReplayCluster replays and describes the failure of a test with its own cluster in the same run, without the trial run
+// of ForReplay. It is not ok for other failures, or if the run differs from the recorded one.
+func (t Test) ReplayCluster(
+	ctx context.Context, file explore.File,
+) (_ Test, answer explore.Answer, a narrative.Narrative, ok bool) {
+	t = t.asRecorded(file)
+	isEndless := verdict.SymptomOf(verdict.CauseOf(file)) == verdict.OutOfSteps
+	if file.Failure.Who == "" || t.With != nil || t.Races != "" || isEndless { // Only a run with nodes names one.
+		return t, answer, a, false
 	}
-	if t.Programs {
-		t.MaxSteps = maxProgramSteps
+	t.Cluster, t.servers = true, len(settings.Read(file.Config).Servers) > 0
+	var r Result
+	answer, err := explore.Replay(file, t.body(ctx, nil, func(made Result) { r = made }))
+	if err != nil || answer.Verdict != explore.Identical {
+		return t, answer, a, false
 	}
-	if symptom == verdict.OutOfSteps {
-		t.MaxSteps = file.Steps
-	}
-	stored := StoredIn(file)
-	if f, formerKeys := t.FormerKeys(ctx, stored, file.Choices); stored.Is(f, formerKeys) {
-		file.Failure.Key, file.Failure.Function = f.Key, f.Function
-	}
-	return t, file
+	a = t.narrate(ctx, r, answer.Choices)
+	a.Cluster = &answer
+	return t, answer, a, true
 }
 
 // StoredIn returns the failure of a file.

@@ -157,20 +157,11 @@ func (b *Build) testBinaries() (paths []string) {
 
 // SayBuilding prints that a long build still runs, until stop is called.
 func (b *Build) SayBuilding() (stop func()) {
-	started, ticks, built := time.Now(), time.NewTicker(10*time.Second), make(chan struct{})
-	var printing sync.WaitGroup
-	printing.Go(func() {
-		defer ticks.Stop()
-		for reason := firstBuild; ; reason = "" {
-			select {
-			case <-ticks.C:
-				fmt.Fprintf(b.env.Err, "%v: compiling%s\n", time.Since(started).Round(time.Second), reason)
-			case <-built:
-				return
-			}
-		}
+	next := "compiling" + firstBuild
+	return b.env.sayProgress(func() (text string) {
+		text, next = next, "compiling"
+		return text
 	})
-	return func() { close(built); printing.Wait() }
 }
 
 // sayProgram prints that a program is built for a node, until done is called.

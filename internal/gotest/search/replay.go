@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -50,6 +52,24 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (f
 		replayed.Verdict = explore.SameFailure
 	}
 	return replayed, err
+}
+
+// replayAlone replays the only file of a command. It returns the test as it has run, and a function that makes the
+// finding if the replay fails.
+func (p *replayer) replayAlone(
+	test run.Test, kept findings.Kept,
+) (_ run.Test, _ findings.Replayed, finding func() explain.Finding, _ error) {
+	if cluster, answer, a, ok := test.ReplayCluster(p.env.ctx, kept.File); ok {
+		r := findings.Replayed{Kept: kept, Answer: answer}
+		return cluster, r, func() explain.Finding { return p.findingOf(cluster, r, &a) }, nil
+	}
+	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
+	if test.Cluster {
+		stop := p.env.sayProgress(func() string { return "replaying the recorded schedule, then similar ones" })
+		defer stop()
+	}
+	r, err := p.replayFile(test, kept, cmp.Or(p.env.Similar, maxSimilarTests))
+	return test, r, func() explain.Finding { return p.replayed(test, r) }, err
 }
 
 // knownFailure is a failure whose file existed.
@@ -169,14 +189,23 @@ func (p *replayer) noteMissingFlags(kept findings.Kept) {
 
 // replayed returns the finding of a failure file that still fails.
 func (p *replayer) replayed(test run.Test, r findings.Replayed) explain.Finding {
+	a, err := explain.Describe(p.env.ctx, test, r.Outcome.Failure, r.Choices)
+	if err != nil {
+		return p.findingOf(test, r, nil)
+	}
+	return p.findingOf(test, r, &a)
+}
+
+// findingOf is replayed with the narrative of the run, which may be nil.
+func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Narrative) explain.Finding {
 	f := findingOf(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, p.env.replayCommand(r.Path)
-	if a, err := explain.Describe(p.env.ctx, test, r.Outcome.Failure, r.Choices); err == nil {
-		describe(&f, a, r.Choices)
+	if a != nil {
+		describe(&f, *a, r.Choices)
 		if r.Verdict != explore.Identical { // which choices matter is not known any more
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
 		}
-		writeCluster(p.env, &f, r.Kept, a)
+		writeCluster(p.env, &f, r.Kept, *a)
 	}
 	p.env.warn(p.env.Suite.Describe(&f))
 	return f

@@ -199,9 +199,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	limit = min(limit, r.env.Shrink)
 	if !reduced && limit > 0 && r.env.ctx.Err() == nil {
 		var err error
-		others := r.failing.others(found.scenario, found.Found)
-		e, err = explainer.Explain(r.env.ctx, test, found.Found, others, limit)
-		r.overtime += e.Overtime
+		e, err = r.shrink(explainer, test, found, limit)
 		if err != nil && r.env.ctx.Err() == nil && !test.Inexact {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f
@@ -245,6 +243,20 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	return f
 }
 
+// shrink reduces a failure within a time. The runs of a cluster are slow, so it shows their progress.
+func (r *reducer) shrink(
+	x explain.Explainer, test run.Test, found *foundFailure, limit time.Duration,
+) (explain.Explanation, error) {
+	if test.Cluster {
+		update, stop := r.env.sayShrinking(len(found.File.Choices))
+		defer stop()
+		x.Progress = update
+	}
+	e, err := x.Explain(r.env.ctx, test, found.Found, r.failing.others(found.scenario, found.Found), limit)
+	r.overtime += e.Overtime
+	return e, err
+}
+
 // write writes the failure file of a finding, and the files beside it.
 func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settings.Config) {
 	if p := e.Test.Package; settings.Read(e.File.Config).Races == "" { // A group has no test files.
@@ -268,7 +280,7 @@ func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settin
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
 // build of the program can be started on them.
 func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
-	if !e.Narrative.HasDisksToKeep() {
+	if !e.Narrative.HasDisksToKeep() || r.env.ctx.Err() != nil {
 		return
 	}
 	folder := findings.Beside(f.File, ".disks")
@@ -307,9 +319,12 @@ func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a narrative.
 // unreduced describes a failing run as it was found.
 func (r *reducer) unreduced(test run.Test, found explore.Found) explain.Explanation {
 	e := explain.Explanation{Test: test, Cause: found.Outcome.Failure, File: found.File}
-	ctx := context.WithoutCancel(r.env.ctx) // After an interrupt, a single run still says what was found.
+	ctx := r.env.ctx
+	if !test.Cluster { // After an interrupt, a single run still says what was found. That of a cluster takes too long.
+		ctx = context.WithoutCancel(ctx)
+	}
 	e.Narrative, e.NotTried = test.Describe(ctx, found.File.Choices)
-	if e.NotTried == nil {
+	if e.NotTried == nil || ctx.Err() != nil {
 		e.NotTried = errors.New(r.whyNotReduced(test))
 	}
 	e.Narrative.Delays = slices.DeleteFunc(e.Narrative.Delays, func(d narrative.Delay) bool { return d.File == "" })

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,9 +68,10 @@ type head struct {
 	Message   string      `json:"message"`
 	Who       string      `json:"who"`
 	AtStep    uint64      `json:"step"`
-	At        int64       `json:"at"`     // ns
-	Failed    int         `json:"failed"` // event of the failure, or -1
-	Anchor    int         `json:"anchor"` // event at which the failure shows; -1: there is no view of the race
+	At        int64       `json:"at"`                 // ns
+	Failed    int         `json:"failed"`             // event of the failure, or -1
+	Anchor    int         `json:"anchor"`             // event at which the failure shows; -1: there is no view of the race
+	Earliest  int         `json:"earliest,omitempty"` // event at which the earliest operation involved begins
 	Stack     string      `json:"stack,omitempty"`
 	Matters   string      `json:"matters,omitempty"` // number of remaining choices of a reduced run
 	Source    string      `json:"source,omitempty"`  // the lines at which tasks were delayed or still wait
@@ -94,6 +96,9 @@ func newData(runStory story.Story, file explore.File) data {
 		Choices: []choiceData{},
 	}
 	d.Head.Failed, d.Head.Omitted = s.failed, omitted
+	d.Head.Earliest = max(0, slices.IndexFunc(s.events, func(e row) bool {
+		return e.Relevant && e.Kind == trace.Note && e.Lane == d.Head.Who
+	}))
 	for _, l := range s.lanes {
 		d.Lanes = append(d.Lanes, laneData{l.name, l.node})
 	}

@@ -247,3 +247,14 @@ func TestOnlyAShrunkFailureOpensOnTheRace(t *testing.T) {
 	assert.Subset(t, shown, []string{"is late by 100ms", "push 1 with 2 windows"})
 	assert.NotContains(t, shown, "w1 → m1 heartbeat")
 }
+
+func TestPageOpensAtTheEarliestOperationInvolved(t *testing.T) {
+	described, file := staleLevel()
+	require.Zero(t, newData(described, file).Head.Earliest)
+	for i, text := range []string{"write 7 begins at b", "a read begins at c"} {
+		e := &described.Outcome.Trace[3+i]
+		e.Lane, e.Kind, e.Text, e.Relevant = described.Outcome.Failure.Who, trace.Note, text, true
+	}
+	d := newData(described, file)
+	require.Equal(t, "write 7 begins at b", d.Texts[d.Text[d.Head.Earliest]])
+}

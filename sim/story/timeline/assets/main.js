@@ -165,10 +165,11 @@ app.setView = name => {
   else app.show(app.focus);
 };
 
-// toFailure focuses the wrong response, if there is one, or else the failure.
+// toFailure focuses the wrong response or the earliest operation involved, if there is one, or else the failure.
 app.toFailure = () => {
   const { model: m, history: h } = app;
   if (h && h.broken >= 0) app.toOperation();
+  else if (m.head.earliest) app.show(m.head.earliest);
   else app.show(m.head.failed >= 0 ? m.head.failed : m.count - 1);
 };
 

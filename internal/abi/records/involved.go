@@ -1,0 +1,40 @@
+package records
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// involved has an Operation as its text.
+const involved Kind = Held + 48
+
+// Operation is a request of a workload that has a part in its failure.
+type Operation struct {
+	Name, Server string        // "write 7", "b"
+	Began, Ended time.Duration // since the run began
+	Succeeded    bool
+}
+
+// Send records the operation.
+func (op Operation) Send() {
+	text, _ := json.Marshal(op) // It has only numbers and strings.
+	involved.Send("", string(text))
+}
+
+// Involved returns the operations that were sent before the first broken invariant, the earliest first.
+func (l Log) Involved() (all []Operation) {
+	for _, e := range l.Entries {
+		if e.Kind == Broken {
+			break
+		}
+		if e.Kind == involved {
+			var op Operation
+			_ = json.Unmarshal([]byte(e.Text), &op) // Send has written it.
+			all = append(all, op)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Operation) int { return cmp.Compare(a.Began, b.Began) })
+	return slices.Compact(all)
+}

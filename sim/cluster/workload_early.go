@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"errors"
+	"os"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+// endsEarly is false in the replay of a failure that was recorded when clients ran on after a wrong response.
+var endsEarly = !singleCheck && os.Getenv(control.LateEndVariable) == ""
+
+// errHalted ends a client in place of its next request.
+var errHalted = errors.New("the workload has had a wrong response")
+
+// A readCheck returns what is wrong with a successful read whatever follows, given that the earlier ones were right.
+// Operations that are in progress count as indeterminate.
+type readCheck func(h history, read operation) anomaly
+
+// checkLatest makes a readCheck of the check of a set or a counter. Their values only grow, so it needs few reads.
+func checkLatest(check func(h history, staleReads bool) anomaly, staleReads bool) readCheck {
+	return func(h history, read operation) anomaly {
+		reads := append(h.latestReadsBefore(read.began), read)
+		return check(history{writes: h.writes, reads: reads, final: len(reads)}, staleReads)
+	}
+}
+
+// latestReadsBefore returns the reads that have succeeded before a moment, unless another of them began after that.
+func (h history) latestReadsBefore(m moment) (latest []operation) {
+	for i := len(h.reads) - 1; i >= 0; i-- {
+		read := &h.reads[i]
+		if read.outcome == succeeded && read.ended.before(m) && (latest == nil || latest[0].began.before(read.ended)) {
+			latest = append(latest, *read)
+		}
+	}
+	return latest
+}
+
+// reportWrongRead ends the test if a read has halted the clients. If that read only lacks a write, the test continues:
+// the final reads tell whether the write is lost or the read was stale.
+func (w *workload) reportWrongRead() {
+	read := w.wrongRead
+	w.watching, w.wrongRead = false, nil
+	if read == nil {
+		return
+	}
+	if found := w.checkRead(w.history, *read); found.rule != nothingStale { // The writes have their outcomes by now.
+		w.report(found)
+	}
+}
