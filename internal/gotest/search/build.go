@@ -111,6 +111,7 @@ func (b *Build) Instrument() (err error) {
 		}
 	}
 	b.Programs = &nodes.Programs{Overlay: b.Overlay, Folder: b.Folder, Flags: b.env.flags(), Building: b.sayProgram}
+	b.Programs.Cache = filepath.Join(b.cache, "nodes")
 	return err
 }
 
