@@ -17,7 +17,7 @@ func TestClustersWorkloadsKeepTheirLimitInTheLastPowerCut(t *testing.T) {
 		"--for", "20m", "--shrink", "0")
 	require.Regexp(t, `--- FAIL: \S+TestMirrorUnlimited.*\nno acknowledged write is lost`, out)
 	require.NotRegexp(t, `(--- FAIL: \S+|also in )TestMirrorLimited`, out)
-	require.Contains(t, out, "searched 2 of 2 tests")
+	require.Contains(t, out, "TestMirrorLimited, 1 run")
 }
 
 func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
@@ -25,8 +25,7 @@ func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
 	folder := t.TempDir()
 	_, out := testCommandLine(t, "test", "./operator", "--run", "^TestActions", "--seed", "1", "--seeds", "12",
 		"--for", "20m", "--shrink", "10m", "--out", folder)
-	t.Log(out)
-	require.Contains(t, out, "the action upgrade succeeds")
+	require.Regexp(t, `never +the action upgrade succeeds`, out)
 	files, err := filepath.Glob(filepath.Join(folder, "*TestActions*.json"))
 	require.NoError(t, err)
 	require.Len(t, files, 1, out)

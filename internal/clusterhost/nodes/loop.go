@@ -29,6 +29,10 @@ func (l *loop) play(ctx context.Context) {
 			l.outcome.timedOut = true
 			return
 		}
+		if l.run.Horizon > 0 && l.clock.Passed() > l.run.Horizon && !l.roster.finished {
+			l.outcome.fail(ErrHorizon)
+			return
+		}
 		l.nextStep()
 		next := l.clock.Next()
 		first, second := l.roster.firstDue()

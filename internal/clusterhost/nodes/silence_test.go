@@ -54,3 +54,12 @@ func TestAnEndlessWaitIsExplained(t *testing.T) {
 		"the test has waited for "+awaited+" for 55h43m21s of virtual time")
 	require.Contains(t, c.loop.explainSilence(c.clock.Now), "the limit is 10m0s, and then 200000 steps")
 }
+
+func TestARunIsAbandonedAtItsHorizon(t *testing.T) {
+	c := idleCluster(Run{Horizon: time.Second})
+	advance(c, 2*time.Second)
+	c.loop.affinity = newAffinity()
+	defer c.loop.affinity.release()
+	c.loop.play(t.Context())
+	require.ErrorIs(t, c.outcome.err, ErrHorizon)
+}

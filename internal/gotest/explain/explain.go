@@ -91,7 +91,8 @@ func (x Explainer) reduce(
 	if verdict.IsWrongResult(cause) && found.Outcome.NonDefault > maxPaired {
 		found.File = shrinker{test: t, cause: cause}.dropLateDelays(ctx, found.File)
 	}
-	if t.Cluster {
+	if t.Cluster && anomalyEnd(found.Outcome) > 0 {
+		t.Horizon = 2*cause.At + 2*time.Second // Most attempts pass, and would cost a whole workload each.
 		found.File = shrinker{test: t, cause: cause}.cutAfterAnomaly(ctx, found)
 	}
 	endless := verdict.SymptomOf(cause) == verdict.OutOfSteps || found.Outcome.Steps == t.MaxSteps

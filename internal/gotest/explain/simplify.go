@@ -76,7 +76,7 @@ func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore
 	return file
 }
 
-// cutAfterAnomaly returns a failure without the choices that follow the events which are known to explain it.
+// cutAfterAnomaly returns the failure of a workload without the choices that follow its operations, if it still fails.
 func (s shrinker) cutAfterAnomaly(ctx context.Context, found explore.Found) explore.File {
 	file, earlier := found.File, untilAnomaly(found.Outcome, found.File.Choices)
 	if len(earlier) < len(file.Choices) {
@@ -88,17 +88,21 @@ func (s shrinker) cutAfterAnomaly(ctx context.Context, found explore.Found) expl
 	return file
 }
 
-// untilAnomaly returns the choices up to the last relevant event of a described run, or all if it has none.
-func untilAnomaly(o explore.Outcome, choices explore.Choices) explore.Choices {
-	var last time.Duration
+// anomalyEnd returns when the last operation ends that a workload's failure involves, or 0 for other failures.
+func anomalyEnd(o explore.Outcome) (end time.Duration) {
 	for _, e := range o.Trace {
-		if e.Relevant {
-			last = e.At
+		if e.Relevant && e.Lane == o.Failure.Who {
+			end = e.At
 		}
 	}
-	earlier := maps.Clone(choices)
+	return end
+}
+
+// untilAnomaly returns the choices up to the anomalyEnd of a described run.
+func untilAnomaly(o explore.Outcome, choices explore.Choices) explore.Choices {
+	earlier, end := maps.Clone(choices), anomalyEnd(o)
 	for _, c := range o.Choices {
-		if last > 0 && c.At > last {
+		if c.At > end {
 			delete(earlier, c.Key)
 		}
 	}

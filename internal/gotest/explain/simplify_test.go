@@ -50,7 +50,8 @@ func TestADelayIsTriedAloneAtItsLine(t *testing.T) {
 func TestChoicesAfterAnAnomalyAreCut(t *testing.T) {
 	choices := explore.Choices{"seed": 1, "early": 1, "late": 1}
 	o := explore.Outcome{Choices: []trace.Choice{{Key: "early", At: 2}, {Key: "late", At: 3}}}
-	require.Equal(t, choices, untilAnomaly(o, choices))
+	o.Failure = &explore.Failure{}
+	require.Zero(t, anomalyEnd(o))
 	o.Trace = []trace.Event{{At: 1, Relevant: true}, {At: 2, Relevant: true}, {At: 4}}
 	require.Equal(t, explore.Choices{"seed": 1, "early": 1}, untilAnomaly(o, choices))
 }

@@ -11,12 +11,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Anomaly has the operations of a workload that contradict each other, and the faults and messages during the earliest
+// Anomaly has the operations of a workload that contradict each other, and the faults and messages around the earliest
 // of them, by time.
 type Anomaly []trace.Event
 
 // An Anomaly has at most this many messages from the beginning of its earliest operation, and as many from its end.
-const maxAnomalyMessages = 8
+const maxAnomalyMessages = 12
+
+// aftermath is how long after a failed operation its server is still followed. It may retry when its client has gone.
+const aftermath = 10 * time.Millisecond
 
 // withAnomaly returns a copy of a trace with the operations, the earliest first. The events of its Anomaly are marked
 // as relevant.
@@ -26,6 +29,9 @@ func withAnomaly(events []trace.Event, involved []records.Operation) []trace.Eve
 	}
 	events = slices.Clone(events)
 	first := involved[0]
+	if !first.Succeeded {
+		first.Ended += aftermath
+	}
 	var messages []*trace.Event
 	for i := range events {
 		switch e := &events[i]; {
@@ -70,7 +76,7 @@ func anomalyOf(events []trace.Event, involved []records.Operation) (a Anomaly) {
 // Print writes the anomaly for a report.
 func (a Anomaly) Print(w io.Writer) {
 	if len(a) > 0 {
-		fmt.Fprintln(w, "the operations involved, with the faults and messages during the earliest:")
+		fmt.Fprintln(w, "the operations involved, with the faults and messages around the earliest:")
 	}
 	verbs := map[trace.Kind]string{trace.Send: "sends ", trace.Deliver: "receives ", trace.Drop: "loses "}
 	for _, e := range a {

@@ -17,6 +17,7 @@ func TestAnAnomalyHasWhatHappensDuringItsEarliestOperation(t *testing.T) {
 		{At: 0, Lane: "b", Kind: trace.Send, Text: "too early"},
 		{At: 3 * s, Lane: "b", Kind: trace.Deliver, Text: "reset from a"},
 		{At: 3 * s, Lane: "c", Kind: trace.Send, Text: "of another server"},
+		{At: 4*s + time.Millisecond, Lane: "b", Kind: trace.Send, Text: "a retry"},
 		{At: 5 * s, Lane: "b", Kind: trace.Send, Text: "too late"},
 		{At: 2 * s, Lane: "a", Kind: trace.Fault, Text: "its connections break"},
 	}
@@ -26,11 +27,12 @@ func TestAnAnomalyHasWhatHappensDuringItsEarliestOperation(t *testing.T) {
 	}
 	var text strings.Builder
 	anomalyOf(events, involved).Print(&text)
-	require.Equal(t, `the operations involved, with the faults and messages during the earliest:
+	require.Equal(t, `the operations involved, with the faults and messages around the earliest:
   1.000000s test: write 7 begins at b
   2.000000s a: its connections break
   3.000000s b: receives reset from a
   4.000000s test: write 7 fails at b
+  4.001000s b: sends a retry
   5.000000s test: a read begins at c
   6.000000s test: a read succeeds at c
 `, text.String())

@@ -33,6 +33,8 @@ type Test struct {
 	Features settings.Features
 	// Ignore, if it is set, reports whether a run of Scenario or Planned passes although it has a failure.
 	Ignore func(*explore.Failure) bool
+	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
+	Horizon time.Duration
 	Profile
 
 	NodePrograms *nodes.Programs      // builds the programs that the test starts on nodes
