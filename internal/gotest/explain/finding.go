@@ -67,6 +67,8 @@ type Finding struct {
 	Steps        []narrative.Step  `json:"-"`
 	PassingSteps []narrative.Step  `json:"-"`
 	Stack        string            `json:"-"`
+	// Undescribed says that an interrupt has prevented the run that shows its faults and delays.
+	Undescribed bool `json:"-"`
 	// Inexact reports that runs of the test with the same delays may differ.
 	Inexact bool `json:"inexact,omitempty"`
 	// Remark says why the failure could not be reduced, or what else a reader must know.

@@ -29,7 +29,7 @@ func (f Finding) delays(b *strings.Builder) {
 		writeDelays(b, "it fails when a goroutine is delayed:", f.Delays)
 	case len(f.Delays) > 1:
 		writeDelays(b, fmt.Sprintf("it fails when goroutines are delayed at %d places:", len(f.Delays)), f.Delays)
-	case f.File != "" && f.Usual() && !f.Loop.isOnly():
+	case f.File != "" && f.Usual() && !f.Loop.isOnly() && !f.Undescribed:
 		b.WriteString("no goroutine has to be delayed for it\n")
 	}
 	if len(f.PassesWith) > 0 {

@@ -223,6 +223,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native = e.Cause.Function, e.Native
+	f.Undescribed = r.env.ctx.Err() != nil && !e.Narrative.Run.Ran
 	describe(&f, e.Narrative, e.File.Choices)
 	stored := settings.Config{Rate: settings.Rate{Failed: f.Times, Runs: f.Runs}, Busy: r.env.Busy}
 	stored.Lines, stored.Tags, stored.Short = linesOf(e, f), r.env.Tags, r.env.Short

@@ -71,7 +71,7 @@ type head struct {
 	At        int64       `json:"at"`                 // ns
 	Failed    int         `json:"failed"`             // event of the failure, or -1
 	Anchor    int         `json:"anchor"`             // event at which the failure shows; -1: there is no view of the race
-	Earliest  int         `json:"earliest,omitempty"` // event at which the earliest operation involved begins
+	Earliest  int         `json:"earliest,omitempty"` // event that begins the earliest operation involved
 	Stack     string      `json:"stack,omitempty"`
 	Matters   string      `json:"matters,omitempty"` // number of remaining choices of a reduced run
 	Source    string      `json:"source,omitempty"`  // the lines at which tasks were delayed or still wait
