@@ -70,7 +70,7 @@ type head struct {
 	AtStep    uint64      `json:"step"`
 	At        int64       `json:"at"`                 // ns
 	Failed    int         `json:"failed"`             // event of the failure, or -1
-	Anchor    int         `json:"anchor"`             // event at which the failure shows; -1: there is no view of the race
+	Anchor    int         `json:"anchor"`             // event at which the failure shows; -1: no view of the race
 	Earliest  int         `json:"earliest,omitempty"` // event that begins the earliest operation involved
 	Stack     string      `json:"stack,omitempty"`
 	Matters   string      `json:"matters,omitempty"` // number of remaining choices of a reduced run
