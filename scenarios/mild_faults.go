@@ -86,10 +86,10 @@ func (m *mildRun) faults(f *faultList) {
 		m.networkFaults(f)
 	}
 	for _, l := range f.links {
-		add("stall "+l.String(), l.interrupts, func() { m.World.Hold(l.Link) }, func() { m.World.Release(l.Link) })
-		add("lose "+l.String(), l.interrupts, func() { m.World.Hold(l.Link) }, func() {
+		add("stall "+l.String(), l.interrupts, func() { m.hold(l.Link) }, func() { m.release(l.Link) })
+		add("lose "+l.String(), l.interrupts, func() { m.hold(l.Link) }, func() {
 			m.World.Cut(l.To, l.From)
-			m.World.Release(l.Link)
+			m.release(l.Link)
 		})
 	}
 	g, mgr, w := m.World.Node(gate), m.World.Node(manager), m.World.Node(worker)
@@ -111,25 +111,31 @@ func (m *mildRun) faults(f *faultList) {
 	last := gateLink | workerLink | straggling
 	f.addTimed(worker+" returns last", last, func(silence time.Duration) {
 		if silence > m.audit.Gate.Windows.LiveWithin {
-			m.hold(sim.Link{From: worker, To: manager}, silence+time.Second)
+			m.holdFor(sim.Link{From: worker, To: manager}, silence+time.Second)
 		}
 		for _, g := range m.audit.Shape.GateNames() {
 			for _, mgr := range m.audit.Shape.ManagersOf(topo.Datacenter(dc)) {
-				m.hold(sim.Link{From: mgr, To: g}, silence)
+				m.holdFor(sim.Link{From: mgr, To: g}, silence)
 			}
 		}
 		m.sleep(env, silence)
 	})
 }
 
-// hold holds a link for some time.
-func (m *mildRun) hold(l sim.Link, d time.Duration) {
+func (m *mildRun) hold(l sim.Link) {
 	m.World.Hold(l)
 	m.holds[l]++
-	m.World.After(d, "release", func() {
-		m.holds[l]--
-		if m.holds[l] == 0 {
-			m.World.Release(l)
-		}
-	})
+}
+
+// release ends one hold of a link. World.Release would end those of other faults, too.
+func (m *mildRun) release(l sim.Link) {
+	m.holds[l]--
+	if m.holds[l] == 0 {
+		m.World.Release(l)
+	}
+}
+
+func (m *mildRun) holdFor(l sim.Link, d time.Duration) {
+	m.hold(l)
+	m.World.After(d, "release", func() { m.release(l) })
 }
