@@ -51,9 +51,8 @@ func (n *network) hasten() {
 			}
 			return min(due, n.now()+longest)
 		case *packet:
-			if c.delay < 0 { // else a rule has set it
-				due = min(due, n.now()+c.link.slowest())
-			}
+			// The delay of a rule remains, but not the wait behind a slow packet.
+			due = min(due, addTime(n.now(), max(c.delay, c.link.slowest())))
 			if c.to != nil {
 				from := lane{c.to.other, c.class}
 				due = max(due, last[from])

@@ -71,6 +71,21 @@ func TestARulesDelayOutlastsASlowLink(t *testing.T) {
 	require.Equal(t, 11*time.Second, received[2].at)
 }
 
+func TestADelayedMessageKeepsNoLatencyOfThoseBeforeIt(t *testing.T) {
+	w := fixedNet(1, NetworkConfig{})
+	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
+		nap(t, env, time.Second-time.Duration(env.Now()))
+		slowUntil(w, time.Millisecond)
+		for range 20 {
+			require.NoError(t, e.Send(env.Context(), "b:7000", normal("slow")))
+		}
+		w.AddRule("late", func(Packet) Verdict { return DeliverAfter(10 * time.Millisecond) })
+		require.NoError(t, e.Send(env.Context(), "b:7000", normal("late")))
+	})
+	require.Len(t, received, 22)
+	require.Equal(t, 1011*time.Millisecond, received[21].at)
+}
+
 func TestADialOverASlowLinkEndsInTime(t *testing.T) {
 	for name, test := range map[string]struct {
 		latency time.Duration
