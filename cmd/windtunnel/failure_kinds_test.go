@@ -171,6 +171,7 @@ func failureKinds(t *testing.T) []failureKind {
 
 // Most kinds need builds of their own, so they wait for the night.
 func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T) {
+	need.Full(t)
 	for _, k := range failureKinds(t) {
 		t.Run(k.name, func(t *testing.T) {
 			need.Compiler(t)

@@ -17,6 +17,7 @@ import (
 
 // What the comments of package sim/cluster promise, and a race between machines.
 func TestClustersOfOrdinaryPrograms(t *testing.T) {
+	need.Full(t)
 	inClusterModule(t)
 	release(t, "example.com/store", "v1.0.0", "cmd/store/main.go")
 
@@ -75,6 +76,7 @@ func TestClustersReportCrashesAndOutput(t *testing.T) {
 }
 
 func TestClustersRestartGracefullyAndWaitLong(t *testing.T) {
+	need.Full(t)
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./restarts", "--seed=1", "--seeds=6", "--for=20m", "--shrink=0")
 	require.Equal(t, exitcode.Failed, code, out)

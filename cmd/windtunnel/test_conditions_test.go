@@ -12,7 +12,7 @@ import (
 
 // The search varies the time of day and splits writes, also in a cluster, whose clocks and files still agree.
 func TestClustersAndTestsRunUnderOtherConditions(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	enterModule(t, "testdata/conditions")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "40", "--for", "20m", "--shrink", "1m")
 	require.Equal(t, exitcode.Failed, code, out)

@@ -12,6 +12,7 @@ import (
 )
 
 func TestFlakyDelaysAtTheClockAndCollectsGarbage(t *testing.T) {
+	need.Full(t)
 	search := searchIn(t, "testdata/flakes")
 	search(exitcode.OK, "--run", "TwoReadings|WeakCache", "--long-delays")
 	for test, want := range map[string]string{
@@ -33,6 +34,7 @@ func TestReportSaysThatShrinkingHasRunOutOfTime(t *testing.T) {
 }
 
 func TestFailureOfTheLoopBecomesTheTarget(t *testing.T) {
+	need.Full(t)
 	need.CC(t)
 	out := searchIn(t, "testdata/flakes")(exitcode.Failed, "--flaky", "TestDataRace", "--race")
 	require.Regexp(t, `(?s)go test -race has failed.*Previous.*short delays.*the loop has had it.*\nreplay: `, out)

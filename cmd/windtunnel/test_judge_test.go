@@ -15,7 +15,7 @@ import (
 
 // Assertions of both libraries fail tests that check nothing themselves, also on disks that are full or lose power.
 func TestAssertionsOfProgramsAreJudged(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	enterModule(t, "testdata/tickets")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "30", "--for", "20m", "--shrink", "10s")
 	t.Log(out)
@@ -69,7 +69,7 @@ func TestChecksOfAClusterFailUnderTheirNames(t *testing.T) {
 
 // The example is linearizable. It is not if two writes with one version count as the same.
 func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	enterModule(t, "../../examples/keyvalue")
 	search := []string{"test", ".", "--seed", "1", "--seeds", "20", "--for", "20m", "--shrink", "0"}
 	code, out := testCommandLine(t, search...)

@@ -15,7 +15,7 @@ import (
 
 // Each type of the module has a bug that go test seldom finds, except one that has none.
 func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	module := t.TempDir()
@@ -54,7 +54,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 
 // Goroutines that poll take steps in all later runs of a process. That is no failure, and does not hide one.
 func TestBugsOfTypesAreFoundBesideGoroutinesThatPoll(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	enterModule(t, "testdata/ops")
 	code, out := testCommandLine(t, "test", "./polling", "--seed", "1", "--seeds", "4", "--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)

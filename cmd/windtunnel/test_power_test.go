@@ -64,7 +64,7 @@ func TestPowerCutsFindTheMistakesOfAStore(t *testing.T) {
 
 // Faults of machines and disks happen as the run decides. What a program has synced survives all of them.
 func TestDisturbancesFindAMissingSync(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	enterModule(t, "testdata/ledger")
 	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "60", "--for", "20m", "--shrink", "20s")
 	t.Log(out)

@@ -74,6 +74,7 @@ func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
 }
 
 func TestFlakyImitatesABusyMachine(t *testing.T) {
+	need.Full(t)
 	search := simulateIn(t, "testdata/suites")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestElapsed"), "too slow")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestUnlucky", "--seeds", "2000"), "unlucky")

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // searchWorkloads returns the output of a search, and the keys of the failures and the number of runs of each test.
@@ -88,6 +89,7 @@ func TestClustersWorkloadsCheckTheRecoveryOfEachServer(t *testing.T) {
 }
 
 func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {
+	need.Full(t)
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./workloads", "--run", "^TestFirstStart$", "--seed", "1", "--seeds", "120",
 		"--for", "20m", "--shrink", "0")

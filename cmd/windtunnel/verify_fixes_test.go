@@ -98,7 +98,7 @@ func TestPing(t *testing.T) {
 `
 
 func TestVerifyBreaksTheUsualWrongFixes(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	need.CC(t)
 	fix := func(code string) []string { return []string{"// FIX", code} }
 	poll := func(times string) []string {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestVerifyRepeatsTheLoopThatHasFailed(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	source, err := os.ReadFile("testdata/flakes/loop_test.go")
 	require.NoError(t, err)
 	sample, err := os.ReadFile("testdata/flakes/loop-v1.json")

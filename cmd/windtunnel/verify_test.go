@@ -112,7 +112,7 @@ func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
 }
 
 func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	const race, fix = "n.Store(n.Load() + 1)", "n.Add(1)"
 	buggy := strings.Replace(countingTest, fix, race, 1)
 	r := newRepository(t)
@@ -162,7 +162,7 @@ func TestCounter(t *testing.T) { ops.Check(t, func() *counter { return &counter{
 
 // The file names one program, but its rate is the rate of all programs that the test generates.
 func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
-	need.Compiler(t)
+	need.Full(t)
 	r := newSimulationRepository(t)
 	r.commit("count", "a_test.go", operationsTest)
 	found := t.TempDir()

@@ -62,6 +62,7 @@ func (m containerModule) search(t *testing.T, code int, args ...string) (reasons
 }
 
 func TestContainers(t *testing.T) {
+	need.Full(t)
 	need.Postgres(t)
 	need.Redis(t)
 	m := containerModule{windtunnel: sharedCommand(t)}

@@ -29,12 +29,16 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	play(t, "docs/start/install.md", t.TempDir(), environment)
 	guides := []string{
 		"docs/simulation/tutorial.md", "docs/simulation/files.md", "docs/simulation/http.md", "docs/testing/types.md",
-		"docs/testing/clusters.md",
 	}
 	for _, guide := range guides {
 		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })
 	}
+	t.Run("clusters.md", func(t *testing.T) {
+		need.Full(t)
+		play(t, "docs/testing/clusters.md", t.TempDir(), environment)
+	})
 	t.Run("databases.md", func(t *testing.T) {
+		need.Full(t)
 		need.Postgres(t)
 		play(t, "docs/testing/databases.md", t.TempDir(), environment)
 	})

@@ -32,8 +32,14 @@ func TestMySQL(t *testing.T) {
 	edit := exec.Command("go", "mod", "edit", "-replace", module+"="+root, filepath.Join(m.folder, "go.mod"))
 	printed, err := edit.CombinedOutput()
 	require.NoError(t, err, "%s", printed)
-	t.Run("servers", func(t *testing.T) { m.passes(t, "./servers", "--seeds=1") })
-	t.Run("bugs", m.findsMySQLBugs)
+	t.Run("servers", func(t *testing.T) {
+		need.Full(t)
+		m.passes(t, "./servers", "--seeds=1")
+	})
+	t.Run("bugs", func(t *testing.T) {
+		need.Full(t)
+		m.findsMySQLBugs(t)
+	})
 	t.Run("corrected", func(t *testing.T) {
 		m.passes(t, ".", "--run=^TestFixed", need.AtFull("--seeds=1", "--seeds=300"))
 	})

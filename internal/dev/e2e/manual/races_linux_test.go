@@ -36,6 +36,7 @@ func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
 
 // The service has a cookie, a provided ID, a file and a second program. Its findings pass through the commands of a CI.
 func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
+	need.Full(t)
 	need.Postgres(t)
 	s := copyShop(t)
 	folder := filepath.Join(s.folder, "tickets")
@@ -89,6 +90,7 @@ func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
 
 // The service is in Python, and finds PostgreSQL on its localhost.
 func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
+	need.Full(t)
 	const python = "/usr/bin/python3"
 	needFlask(t)
 	windtunnel, folder := copyShop(t).windtunnel, t.TempDir()
@@ -165,6 +167,7 @@ func TestTheShopRunsTheRacesOfALibrary(t *testing.T) {
 }
 
 func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
+	need.Full(t)
 	folder, windtunnel := copyLibrary(t)
 	races := func(wantCode int, args ...string) string {
 		return windtunnel(wantCode, "races", append([]string{"--seeds=1", "--shrink=0"}, args...)...)
@@ -204,6 +207,7 @@ func TestTheShopRunsTheControlsOfALibrary(t *testing.T) {
 }
 
 func TestTheShopRunsTheDerivedGroupsOfALibrary(t *testing.T) {
+	need.Full(t)
 	folder, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "derived.yaml", "--node=post.test", "--seeds=1", "--shrink=0",
 		"--run=:|,cache-stock", "--", ".")
