@@ -122,6 +122,7 @@ func pausedIsNotStuck() *Scenario {
 				session := s.mustSubmit(env, c, spec)
 				s.audit.ExpectCompleted(session.Job())
 				s.sleep(env, time.Second)
+				s.awaitLoad(env, c, session.Job()) // A manager that registers late delays it.
 				pause := protocol.Change{Job: session.Job(), Action: load.Pause}
 				if _, err := s.audit.Model.Change(env.Context(), c, pause); err != nil {
 					s.Run.Errorf("the pause is not confirmed: %v", err)
