@@ -43,7 +43,7 @@ func (c *Cluster) CheckCounter(n Counter) {
 	if secondModel {
 		first = first[:1]
 	}
-	w.run(first, checkLatest(checkCounter, n.StaleReads), client{increment, maxThinkTime}, client{read, maxThinkTime})
+	w.run(first, checkCounterRead(n.StaleReads), client{increment, maxThinkTime}, client{read, maxThinkTime})
 	if singleCheck {
 		w.judge(read, n.StaleReads, checkCounter)
 		w.requireWrite(increment)

@@ -37,7 +37,7 @@ func (c *Cluster) CheckSet(s Set) {
 	plan := faultPlan{s.Faults, s.Disturbed, s.Limit, s.Actions}
 	w := c.newWorkload(s.Servers, plan, s.For, s.Add != nil && s.Read != nil)
 	add, read := w.writer(s.Add), w.reader(s.Read)
-	w.run([]prerequisite{{respondsBeforeFaults, add}}, checkLatest(checkSet, s.StaleReads),
+	w.run([]prerequisite{{respondsBeforeFaults, add}}, checkSetRead(s.StaleReads),
 		client{add, maxThinkTime}, client{read, maxThinkTime})
 	if singleCheck {
 		w.judge(read, s.StaleReads, checkSet)

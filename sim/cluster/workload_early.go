@@ -17,11 +17,25 @@ var errHalted = errors.New("the workload has had a wrong response")
 // Operations that are in progress count as indeterminate.
 type readCheck func(h history, read operation) anomaly
 
-// checkLatest makes a readCheck of the check of a set or a counter. Their values only grow, so it needs few reads.
-func checkLatest(check func(h history, staleReads bool) anomaly, staleReads bool) readCheck {
+// checkSetRead returns the readCheck of a set. The latest reads have all elements of the earlier ones.
+func checkSetRead(staleReads bool) readCheck {
 	return func(h history, read operation) anomaly {
 		reads := append(h.latestReadsBefore(read.began), read)
-		return check(history{writes: h.writes, reads: reads, final: len(reads)}, staleReads)
+		return checkSet(history{writes: h.writes, reads: reads, final: len(reads)}, staleReads)
+	}
+}
+
+// checkCounterRead returns the readCheck of a counter. Any earlier read may give the highest bound, together with an
+// increment that was in progress during the later ones.
+func checkCounterRead(staleReads bool) readCheck {
+	return func(h history, read operation) anomaly {
+		if found := findExcess(h.writes, read); found.rule != "" || staleReads {
+			return found
+		}
+		if text, involved := shortfall(successes(h.writes), successes(h.reads), read); text != "" {
+			return nothingStale.brokenBy("the %s", text).involving(involved...)
+		}
+		return anomaly{}
 	}
 }
 

@@ -53,9 +53,9 @@ func TestTheFirstWrongResponseIsRecognized(t *testing.T) {
 			applied = nil
 			return drawHistory(t, server{write, read}, 0)
 		}
-		requireSameVerdicts(t, draw(lagging), checkLatest(checkSet, false),
+		requireSameVerdicts(t, draw(lagging), checkSetRead(false),
 			func(h history) bool { return checkSet(h, false).rule != "" })
-		requireSameVerdicts(t, draw(func() []int { return []int{len(lagging())} }), checkLatest(checkCounter, false),
+		requireSameVerdicts(t, draw(func() []int { return []int{len(lagging())} }), checkCounterRead(false),
 			func(h history) bool { return checkCounter(h, false).rule != "" })
 		last := func() []int { all := lagging(); return append([]int{0}, all...)[len(all):] }
 		requireSameVerdicts(t, draw(last), checkRegisterRead, func(h history) bool { return !isLinearizable(h) })
@@ -68,9 +68,9 @@ func TestAnEarlyCheckAllowsWhatTheWorkloadAllows(t *testing.T) {
 		check  readCheck
 		want   rule
 	}{
-		{"w r1 r", checkLatest(checkSet, true), ""},
-		{"w r1,1", checkLatest(checkSet, true), nothingDuplicated},
-		{"w r1 r0", checkLatest(checkCounter, true), ""},
+		{"w r1 r", checkSetRead(true), ""},
+		{"w r1,1", checkSetRead(true), nothingDuplicated},
+		{"w r1 r0", checkCounterRead(true), ""},
 		{"w w r1 r", checkDequeue(false), ""},
 		{"w w r1 r2 r1", checkDequeue(false), nothingDuplicated},
 		{"w w r1 r1", checkDequeue(true), ""},
