@@ -21,6 +21,7 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 	push := fact.PushStarted{Job: "j1", Number: 3, Windows: 2, Periodic: true}
 	flush := fact.PushStarted{Job: "j1", Number: 3, Windows: 2}
 	few := fact.PushStarted{Job: "j1", Number: 3, Windows: 1, Periodic: true}
+	listed := fact.PushListed{Job: "j1"}
 	evicted := fact.WindowsEvicted{Job: "j1", Count: 1, Through: 7}
 	timedTests{
 		{"held, and out when it falls", []action{
@@ -32,6 +33,8 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 		{"another level than the last", []action{at(1, "g1", falls)}, "but it was NONE"},
 		{"not all goes out", []action{at(1, "g1", rises, held, falls, few)}, "2 were held"},
 		{"one of two was evicted", []action{at(1, "g1", rises, held, falls, evicted, few)}, ""},
+		{"the listed one was evicted", []action{at(1, "g1", listed, evicted), slept(2)}, ""},
+		{"another one is left", []action{at(1, "g1", listed, evicted, listed), slept(2)}, "are not out after"},
 		{"out too late", []action{at(1, "g1", rises, held, falls), at(2, "g1", push)}, "are not out after"},
 		{"never out", []action{at(1, "g1", rises, held, falls), slept(2)}, "are not out after"},
 		{"risen again in time", []action{

@@ -32,6 +32,7 @@ func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, no
 	}
 	if times, through := a.collector.Evicted(); times > evicted {
 		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
+		a.due = false // PushClosed lists the job again if a closed window is left.
 	}
 	a.collector.Publish(&a.Totals.shared)
 	core.Publish(a.config.Observer, a.Totals.shared.Snapshot())
