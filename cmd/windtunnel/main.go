@@ -28,6 +28,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/searchcmd"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/version"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
 const description = "A deterministic simulation test framework for Go: it searches schedules and injected faults " +
@@ -157,7 +158,11 @@ func execute(c *console.Console, args []string) (code int) {
 	case parsed == nil:
 		return code
 	}
-	return c.ExitCode(parsed.Run(c, &remote.Process{Console: c}, loadcmd.NewIO(c)))
+	err = parsed.Run(c, &remote.Process{Console: c}, loadcmd.NewIO(c))
+	if portable.Refused(err) {
+		defer searchcmd.SuggestContainer(c)
+	}
+	return c.ExitCode(err)
 }
 
 // helpShown is the exit code that kong sets after it has shown help.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -64,7 +63,8 @@ func CheckFailures(folder string) error {
 	isIgnored := func(name string) bool {
 		return name == "testdata" || name != "." && strings.IndexAny(name, "._") == 0
 	}
-	if !filepath.IsLocal(folder) || !slices.ContainsFunc(strings.Split(path.Clean(folder), "/"), isIgnored) {
+	names := strings.Split(filepath.Clean(folder), string(filepath.Separator))
+	if !filepath.IsLocal(folder) || !slices.ContainsFunc(names, isIgnored) {
 		return fmt.Errorf("%q must be a directory within each package that the go command ignores, "+
 			"such as .failures, _failures or one in testdata", folder)
 	}

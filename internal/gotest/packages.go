@@ -6,12 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -118,6 +120,21 @@ func WithPoints(
 		}
 	}
 	return o.ForPackages(ctx, folder, scratch, args...)
+}
+
+// PlainFiles returns a new map with the files that a build for plain runs replaces. In the portable search, these runs
+// need the guard of the overlay o, whose other changes have no effect in them.
+func (p Package) PlainFiles(o overlay.Overlay) (map[string]string, error) {
+	files := map[string]string{}
+	if portable.On {
+		var err error
+		if files, err = gotool.ReadOverlay(o.File, p.Folder); err != nil {
+			return nil, err
+		}
+		maps.DeleteFunc(files, func(file, _ string) bool { return !p.Standard(file) })
+	}
+	maps.Copy(files, p.Replaced)
+	return files, nil
 }
 
 const maxBinaryName = 200

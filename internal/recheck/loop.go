@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"time"
@@ -50,7 +49,10 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 	if err != nil || test.Package.Cached { // The go command replaces no file of the module cache.
 		return l, err
 	}
-	replace := maps.Clone(test.Package.Replaced)
+	replace, err := test.Package.PlainFiles(plain)
+	if err != nil {
+		return nil, err
+	}
 	if err := l.watch(replace, s.locate(test.Package.Module)); err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ func atomics(text []byte) ([]byte, error) {
 	return []byte(strings.Join(lines, "")), nil
 }
 
-// innerAtomics gives the implementation of sync.Map the atomic types of _std/internal/sync, which are no points.
+// innerAtomics gives sync.Map the atomic types of _std/core/internal/sync, which are no points.
 func innerAtomics(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("atomic."), []byte("seeded")), nil
 }

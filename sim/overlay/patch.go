@@ -9,13 +9,14 @@ import (
 	"maps"
 	"math"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-//go:embed patches/*.patch _std
+//go:embed patches _std
 var embedded embed.FS
 
 // An edit replaces lines of one file of the standard library.
@@ -127,8 +128,38 @@ func (e edit) apply(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, old, changed)[1:], nil
 }
 
+// partsOf returns the folders of _std and of patches that make up the overlay for a system, in the order in which they
+// apply. It returns nil if there is none.
+func partsOf(goos string, isPortable bool) []string {
+	switch {
+	case goos == "linux" && !isPortable:
+		return []string{"core", "full", "unix", "linux"}
+	case goos == "linux", goos == "darwin":
+		return []string{"core", "portable", "unix", goos}
+	case goos == "windows":
+		return []string{"core", "portable", goos}
+	}
+	return nil
+}
+
+// editsOf returns the edits of some parts for a release.
+func editsOf(parts []string, release int) (all []edit, _ error) {
+	for _, part := range parts {
+		names, _ := fs.Glob(embedded, "patches/"+part+"/*.patch") // The pattern is valid.
+		for _, name := range names {
+			text, _ := embedded.ReadFile(name) // It exists.
+			edits, err := parsePatch(string(text))
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", name, err)
+			}
+			all = append(all, edits...)
+		}
+	}
+	return slices.DeleteFunc(all, func(e edit) bool { return !e.appliesTo(release) }), nil
+}
+
 // patched returns the changed and added files of a release's standard library, by name below GOROOT/src.
-func patched(library fs.FS, release int) (map[string][]byte, error) {
+func patched(library fs.FS, release int, parts []string) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	change := func(file string, f func([]byte) ([]byte, error)) error {
 		text, changed := files[file]
@@ -144,26 +175,13 @@ func patched(library fs.FS, release int) (map[string][]byte, error) {
 		}
 		return err
 	}
-	names, err := fs.Glob(embedded, "patches/*.patch")
+	edits, err := editsOf(parts, release)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range names {
-		text, err := embedded.ReadFile(name)
-		if err != nil {
+	for _, e := range edits {
+		if err := change(e.file, e.apply); err != nil {
 			return nil, err
-		}
-		edits, err := parsePatch(string(text))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
-		}
-		for _, e := range edits {
-			if !e.appliesTo(release) {
-				continue
-			}
-			if err := change(e.file, e.apply); err != nil {
-				return nil, err
-			}
 		}
 	}
 	if err := change("sync/atomic/type.go", atomics); err != nil {
@@ -177,7 +195,7 @@ func patched(library fs.FS, release int) (map[string][]byte, error) {
 		return nil, err
 	}
 	files["sync/atomic/windtunnel_functions.go"] = functions
-	added, err := addedFiles()
+	added, err := addedFiles(parts)
 	maps.Copy(files, added)
 	return files, err
 }
@@ -186,17 +204,18 @@ func patched(library fs.FS, release int) (map[string][]byte, error) {
 // to Go 1.25. This one has only constants, and every other one may import it.
 const shmHome = "internal/goos"
 
-// addedFiles returns the files of the folder _std and of package shm, by name below GOROOT/src:
-// os/signal/windtunnel_hooks.go for _std/os/signal/hooks.go.
-func addedFiles() (map[string][]byte, error) {
+// addedFiles returns the files of some parts of _std and of package shm, by name below GOROOT/src:
+// os/signal/windtunnel_core_hooks.go for _std/core/os/signal/hooks.go.
+func addedFiles(parts []string) (map[string][]byte, error) {
 	const prefix = "windtunnel_"
 	files := map[string][]byte{}
 	err := fs.WalkDir(embedded, "_std", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+		part, below, _ := strings.Cut(strings.TrimPrefix(name, "_std/"), "/")
+		if err != nil || entry.IsDir() || !slices.Contains(parts, part) {
 			return err
 		}
-		folder, file := path.Split(strings.TrimPrefix(name, "_std/"))
-		files[folder+prefix+file], err = embedded.ReadFile(name)
+		folder, file := path.Split(below)
+		files[folder+prefix+part+"_"+file], err = embedded.ReadFile(name)
 		return err
 	})
 	if err != nil {

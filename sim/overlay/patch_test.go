@@ -71,9 +71,6 @@ func TestPatchesNameTheReleasesThatTheyAreFor(t *testing.T) {
 func TestPatchesFitTheToolchain(t *testing.T) {
 	toolchain, err := FindToolchain(t.Context(), "testdata/programs")
 	require.NoError(t, err)
-	if toolchain.OS != "linux" {
-		t.Skip("only Linux is supported")
-	}
 	cache := t.TempDir()
 	o, err := Prepare(toolchain, cache)
 	require.NoError(t, err)
@@ -96,7 +93,7 @@ func TestPatchesFitTheToolchain(t *testing.T) {
 }
 
 func TestUnsupportedToolchainsAreRefusedWithThePlace(t *testing.T) {
-	_, err := patched(fstest.MapFS{}, 26)
+	_, err := patched(fstest.MapFS{}, 26, partsOf("linux", false))
 	require.ErrorContains(t, err, "open ")
 	root := t.TempDir()
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.26.99", OS: "linux", Arch: "amd64"}, t.TempDir())
@@ -105,7 +102,7 @@ func TestUnsupportedToolchainsAreRefusedWithThePlace(t *testing.T) {
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.99", OS: "linux", Arch: "amd64"}, t.TempDir())
 	require.EqualError(t, err, "go1.99"+only+": upgrade windtunnel, or set GOTOOLCHAIN="+gotool.Newest())
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.26", OS: "plan9", Arch: "386"}, t.TempDir())
-	require.EqualError(t, err, "plan9/386 is not supported, only linux/amd64 and linux/arm64")
+	require.EqualError(t, err, "plan9/386 is not supported, only Linux, macOS and Windows on amd64 and arm64")
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.24.9", OS: "linux", Arch: "amd64"}, t.TempDir())
 	require.EqualError(t, err, "go1.24.9"+only+": set GOTOOLCHAIN="+gotool.Newest())
 }

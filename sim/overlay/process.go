@@ -1,20 +1,61 @@
 package overlay
 
 import (
+	"fmt"
+	"os"
 	"os/exec"
+	"strconv"
+	"unsafe"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/memfile"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
+
+const sharedRunFile = 3 // the descriptor of the shm.Run in the test's process
+
+// newMemory returns the file for a shm.Run.
+func newMemory() (memory *os.File, release func(), err error) {
+	const size = unsafe.Sizeof(shm.Run{})
+	if portable.On {
+		memory, err = memfile.Sparse(group.TempName("run"), size)
+		return memory, func() { memory.Close(); os.Remove(memory.Name()) }, err
+	}
+	memory, err = memfile.New("run", size)
+	return memory, func() { memory.Close() }, err
+}
+
+// passMemory lets a command reach that file, and returns the value of shm.RunVariable.
+func passMemory(command *exec.Cmd, memory *os.File) string {
+	if portable.On {
+		return memory.Name()
+	}
+	command.ExtraFiles = []*os.File{memory}
+	return strconv.Itoa(sharedRunFile)
+}
+
+// checkSockets returns an error if the run's real sockets cannot be kept from real servers.
+func (r Run) checkSockets() error {
+	switch {
+	case !r.RealSockets || r.Outside:
+	case portable.On:
+		return portable.NeedsLinux("it uses real sockets")
+	case firewall.Check() != nil:
+		return fmt.Errorf("the test needs real sockets, but %w", firewall.Check())
+	}
+	return nil
+}
 
 // execute runs the command of a run, and returns the connections that the firewall has refused.
 //
 // The overlay keeps the sockets of package net in memory. The firewall is for what goes around it: child processes, C
-// code and system calls. On a system that has no firewall, the test runs without one.
+// code and system calls. The portable overlay refuses these itself. On a Linux without the firewall, nothing does.
 func (r Run) execute(command *exec.Cmd) (refused []string, err error) {
 	var wall firewall.Firewall
 	start := wall.Start
-	if r.Outside || firewall.Check() != nil {
+	if r.Outside || portable.On || firewall.Check() != nil {
 		start = (*exec.Cmd).Start
 	}
 	if command.Stdin != nil { // A debugger has the terminal, so it stays in this process group.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -15,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
 // Toolchain is a Go installation.
@@ -55,8 +55,8 @@ func (t Toolchain) Replaced() (map[string]string, error) {
 // checkSupported returns an error for a platform or a release that the patches are not made for. That they fit another
 // release does not show that they control all of its runtime.
 func (t Toolchain) checkSupported() error {
-	if t.OS != "linux" || t.Arch != "amd64" && t.Arch != "arm64" {
-		return fmt.Errorf("%s/%s is not supported, only linux/amd64 and linux/arm64", t.OS, t.Arch)
+	if partsOf(t.OS, portable.On) == nil || t.Arch != "amd64" && t.Arch != "arm64" {
+		return fmt.Errorf("%s/%s is not supported, only Linux, macOS and Windows on amd64 and arm64", t.OS, t.Arch)
 	}
 	if slices.ContainsFunc(gotool.Releases(), func(known string) bool { return release(known) == release(t.Version) }) {
 		return nil
@@ -102,7 +102,7 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 		return Overlay{}, err
 	}
 	library := filepath.Join(t.Root, "src")
-	files, err := patched(os.DirFS(library), release(t.Version))
+	files, err := patched(os.DirFS(library), release(t.Version), partsOf(t.OS, portable.On))
 	if err != nil {
 		return Overlay{}, fmt.Errorf("%s is not supported: %w", t.Version, err)
 	}
@@ -140,11 +140,15 @@ func writeOverlay(folder, library string, files map[string][]byte, replace map[s
 	if _, err := gotool.WriteOverlay(replace, unfinished); err != nil {
 		return err
 	}
-	err = os.Rename(unfinished, folder)
-	if errors.Is(err, fs.ErrExist) {
-		return nil // another process was faster
+	return publish(unfinished, folder)
+}
+
+// publish gives a folder its final name, unless another process has been faster.
+func publish(unfinished, folder string) error {
+	if err := os.Rename(unfinished, folder); err != nil && !exists(folder) {
+		return err
 	}
-	return err
+	return nil
 }
 
 // outsideModuleCache returns the toolchain, or a copy of it if Go has downloaded it: the go command accepts no overlay
@@ -183,10 +187,7 @@ func (t Toolchain) outsideModuleCache(cache string) (Toolchain, error) {
 	if err != nil {
 		return t, fmt.Errorf("copy the toolchain: %w", err)
 	}
-	if err := os.Rename(unfinished, folder); err != nil && !errors.Is(err, fs.ErrExist) {
-		return t, err
-	}
-	return t, nil
+	return t, publish(unfinished, folder)
 }
 
 func copyFile(from, to string) error {

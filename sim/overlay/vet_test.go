@@ -28,23 +28,24 @@ func TestOverlayPassesVet(t *testing.T) {
 	t.Setenv("GOROOT", toolchain.Root)
 	t.Setenv("GOTOOLCHAIN", "local")
 	library := filepath.Join(toolchain.Root, "src")
-	files, err := patched(os.DirFS(library), release(toolchain.Version))
-	require.NoError(t, err)
-	replaced := map[string][]byte{}
-	var changed []string
-	for name, text := range files {
-		replaced[filepath.Join(library, name)] = text
-		changed = append(changed, path.Dir(name))
-	}
 	// As in go vet, the standard library may convert numbers to pointers.
 	analyzers := slices.DeleteFunc(slices.Clone(vet.Suite), func(a *analysis.Analyzer) bool {
 		return a == unsafeptr.Analyzer
 	})
-	for _, arch := range []string{"amd64", "arm64"} {
-		t.Run(arch, func(t *testing.T) {
+	for _, platform := range []string{"linux/amd64", "linux/arm64", "darwin/arm64", "windows/amd64"} {
+		t.Run(platform, func(t *testing.T) {
+			goos, arch, _ := strings.Cut(platform, "/")
+			files, err := patched(os.DirFS(library), release(toolchain.Version), partsOf(goos, false))
+			require.NoError(t, err)
+			replaced := map[string][]byte{}
+			var changed []string
+			for name, text := range files {
+				replaced[filepath.Join(library, name)] = text
+				changed = append(changed, path.Dir(name))
+			}
 			loaded, err := packages.Load(&packages.Config{
 				Context: t.Context(), Dir: library, Mode: packages.LoadAllSyntax, Overlay: replaced,
-				Env: append(os.Environ(), "GOOS=linux", "GOARCH="+arch, "CGO_ENABLED=0"),
+				Env: append(os.Environ(), "GOOS="+goos, "GOARCH="+arch, "CGO_ENABLED=0"),
 			}, changed...)
 			require.NoError(t, err)
 			require.Zero(t, packages.PrintErrors(loaded), "errors")

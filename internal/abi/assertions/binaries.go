@@ -2,12 +2,11 @@ package assertions
 
 import (
 	"bytes"
-	"cmp"
-	"debug/elf"
 	"debug/gosym"
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -47,20 +46,6 @@ func (b *Binaries) linked(binary string) ([]library, error) {
 	return linked, nil
 }
 
-// lineTable returns the part of a binary with the names of its functions and files.
-func lineTable(binary string) ([]byte, error) {
-	file, err := elf.Open(binary)
-	if err != nil {
-		return nil, fmt.Errorf("look for assertions: %w", err)
-	}
-	defer func() { _ = file.Close() }()
-	section := cmp.Or(file.Section(".gopclntab"), file.Section(".data.rel.ro.gopclntab"))
-	if section == nil {
-		return nil, fmt.Errorf("look for assertions: %s has no table of lines", binary)
-	}
-	return section.Data()
-}
-
 // Declared returns the assertions in the source of the binaries for which a Log was opened, and of some others. It
 // reads the files of which they have code: so it follows build tags, and finds those of other modules and releases.
 func (b *Binaries) Declared(others ...string) ([]Declared, error) {
@@ -85,7 +70,7 @@ func (b *Binaries) Declared(others ...string) ([]Declared, error) {
 			return nil, fmt.Errorf("look for assertions in %s: %w", binary, err)
 		}
 		for file := range table.Files {
-			files[file] = true
+			files[filepath.FromSlash(file)] = true
 		}
 	}
 	var all []Declared

@@ -6,8 +6,8 @@
 //	Tally     counts the runs in which each assertion held, and lists those that never did
 //
 // Both libraries append a line to a file when an assertion is true, or false, for the first time in a process. The
-// environment names the file. It is a descriptor of this process below /proc, which is on no simulated disk: a power
-// cut takes nothing from it. A binary without assertions gets no file and no variable.
+// environment names the file. On Linux it is a descriptor of this process below /proc, which is on no simulated disk:
+// a power cut takes nothing from it. A binary without assertions gets no file and no variable.
 //
 //simvet:outside it reads what other processes write
 package assertions

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -32,9 +35,11 @@ func (b *Binaries) Open(binary string) (*Log, error) {
 	}
 	l := &Log{}
 	for _, library := range linked {
-		file, err := os.CreateTemp("", "windtunnel-assertions-")
+		file, err := os.OpenFile(group.TempName("assertions"), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 		if err == nil {
 			l.files = append(l.files, &reportFile{File: file, library: library})
+		}
+		if err == nil && !portable.On {
 			err = os.Remove(file.Name())
 		}
 		if err != nil {
@@ -52,12 +57,19 @@ func (l *Log) Env() []string {
 	}
 	var env []string
 	for _, file := range l.files {
-		// The name has always the same length, because programs keep it in memory.
-		const length = 20
-		name := fmt.Sprintf("%d/fd/%d", os.Getpid(), file.Fd())
-		env = append(env, file.library.variable+"=/proc/"+strings.Repeat("/", max(0, length-len(name)))+name)
+		env = append(env, file.library.variable+"="+file.path())
 	}
 	return env
+}
+
+// path has always the same length, because programs keep it in memory.
+func (f *reportFile) path() string {
+	if portable.On {
+		return f.Name()
+	}
+	const length = 20
+	name := fmt.Sprintf("%d/fd/%d", os.Getpid(), f.Fd())
+	return "/proc/" + strings.Repeat("/", max(0, length-len(name))) + name
 }
 
 // Read returns the reports that the process has completed since the last call.
@@ -73,6 +85,7 @@ func (l *Log) Read() ([]overlay.Assertion, error) {
 		}
 		for line := range bytes.Lines(lines) {
 			if a, ok := file.library.parse(line); ok {
+				a.File = filepath.FromSlash(a.File)
 				reports = append(reports, a)
 			}
 		}
@@ -105,5 +118,8 @@ func (l *Log) Close() {
 	}
 	for _, file := range l.files {
 		file.Close()
+		if portable.On {
+			os.Remove(file.Name())
+		}
 	}
 }

@@ -25,6 +25,7 @@ const (
 	Race        Kind = shm.EntryRace        // the race detector has begun its first report
 	Recovered   Kind = shm.EntryRecovered   // a panic that Ginkgo may recover
 	Panic       Kind = shm.EntryPanic       // a panic that ends the process; its stack has the runtime's frames, too
+	NeedsLinux  Kind = shm.EntryNeedsLinux  // the portable overlay has ended the process; the text says why
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
 	Broken       Kind = shm.EntryBroken       // it has the name of an invariant, and the text says how it is broken
@@ -80,7 +81,7 @@ type Entry struct {
 // Frame is a line of a stack.
 type Frame struct {
 	Function string
-	File     string
+	File     string // with the separators of this system
 	Line     int
 }
 

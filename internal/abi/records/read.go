@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -82,7 +83,7 @@ func ParseStack(lines []string) (stack []Frame) {
 		if err != nil {
 			break
 		}
-		stack = append(stack, Frame{function, place[:colon], number})
+		stack = append(stack, Frame{function, filepath.FromSlash(place[:colon]), number})
 	}
 	return stack
 }

@@ -69,4 +69,5 @@ const (
 	EntryStore
 	EntryProgram
 	EntryPanic
+	EntryNeedsLinux
 )

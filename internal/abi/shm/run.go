@@ -19,8 +19,17 @@ const (
 // NotSimulated begins a note about something that the simulation lacks. Other notes are about the outside.
 const NotSimulated = "not simulated: "
 
-// RunVariable is the environment variable that has the descriptor of a Run.
+// RunVariable is the environment variable that has the descriptor of a Run or, for the portable overlay, its path.
 const RunVariable = "WINDTUNNEL_RUN"
+
+// The settings of a process with the portable overlay that is no run.
+const (
+	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process reaches only its own sockets.
+	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, it ends after so many ns, as by SIGABRT.
+)
+
+// ExitNeedsLinux is the exit code of a process that the guard of the portable overlay has ended.
+const ExitNeedsLinux = 119
 
 // RunMagic is "windtun" and the version of Run.
 const RunMagic = 0x77696e6474756e0c

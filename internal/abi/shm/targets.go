@@ -24,7 +24,11 @@ type Span struct {
 func HashFile(name string) uint64 {
 	hash := uint64(0)
 	for i := range len(name) {
-		hash = hash*131 + uint64(name[i])
+		c := name[i]
+		if c == '\\' { // The runtime has slashes on Windows, too.
+			c = '/'
+		}
+		hash = hash*131 + uint64(c)
 	}
 	return hash<<1 | 1
 }

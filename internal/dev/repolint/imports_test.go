@@ -54,7 +54,7 @@ func importRules() []importRule {
 				"internal/abi/handshake", "internal/base/tcptime",
 				"internal/db/...", "internal/base/eventtext", "internal/findings", "internal/findings/account",
 				"internal/abi/program", "internal/abi/shm",
-				"internal/findings/settings", "internal/process/firewall",
+				"internal/findings/settings", "internal/process/firewall", "internal/process/portable",
 				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
 				"internal/base/textfmt", "internal/base/gotool", "internal/base/outfile",
 			},

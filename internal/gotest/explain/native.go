@@ -74,6 +74,9 @@ func (x Explainer) buildNative(
 	if err != nil {
 		return n, err
 	}
+	if p.Replaced, err = p.PlainFiles(x.Overlay); err != nil {
+		return n, err
+	}
 	plain := overlay.Overlay{Toolchain: x.Overlay.Toolchain}
 	if plain.File, err = writeChanged(p, folder, replace); err != nil {
 		return n, err
@@ -129,7 +132,7 @@ func replaceModules(p gotest.Package, goMod, folder string, changed map[string][
 				return nil, err
 			}
 			copies[copied] = original
-			fmt.Fprintf(&replacements, "\nreplace %s => %s\n", path, copied)
+			fmt.Fprintf(&replacements, "\nreplace %s => %q\n", path, copied)
 		}
 		if err := os.WriteFile(filepath.Join(copied, strings.TrimPrefix(file, original)), text, 0o600); err != nil {
 			return nil, err
@@ -247,7 +250,7 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 	passed := runIsolated(t, command) == nil
 	text := output.text
 	for copied, original := range n.copies { // A failure is known by its place.
-		text = bytes.ReplaceAll(text, []byte(copied), []byte(original))
+		text = bytes.ReplaceAll(text, []byte(filepath.ToSlash(copied)), []byte(filepath.ToSlash(original)))
 	}
 	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: !passed && limited.Err() != nil}
 }

@@ -113,7 +113,8 @@ func stacksOf(r overlay.Result) map[Feature][]overlay.Frame {
 func (b *bursts) locate(stacks map[Feature][]overlay.Frame, o Options) {
 	for site, stack := range stacks {
 		at := slices.IndexFunc(stack, func(f overlay.Frame) bool {
-			return strings.HasPrefix(f.File, o.Module+"/") && !strings.HasPrefix(f.File, o.Module+"/vendor/")
+			name, below := strings.CutPrefix(filepath.ToSlash(f.File), filepath.ToSlash(o.Module)+"/")
+			return below && !strings.HasPrefix(name, "vendor/")
 		})
 		if at >= 0 && filepath.Dir(stack[at].File) != o.Folder {
 			b.outside[site] = true

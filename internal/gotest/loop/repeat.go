@@ -13,10 +13,12 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -72,7 +74,8 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 	args := append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s")
 	command := exec.CommandContext(limited, t.Package.Binary, args...)
 	command.Dir, command.WaitDelay = t.Package.Folder, time.Second
-	command.Env = append(command.Environ(), "TMPDIR="+folder, "GORACE=atexit_sleep_ms=0", program.ReportVariable+"=1")
+	command.Env = append(command.Environ(), group.TempVariables(folder)...)
+	command.Env = append(command.Env, "GORACE=atexit_sleep_ms=0", program.ReportVariable+"=1")
 	defer group.KillMarked(command, "TMPDIR="+folder)
 	var output tail
 	command.Stdout, command.Stderr = &output, &output
@@ -82,6 +85,8 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 	state := command.ProcessState
 	var e Ended
 	switch text := string(output.text); {
+	case portable.Refused(err):
+		return e, err
 	case state == nil, ctx.Err() != nil && !state.Exited(), state.ExitCode() == cannotExecute && !hasBegun(text):
 		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
 	case (aborted || limited.Err() != nil && ctx.Err() == nil) && !state.Success():
@@ -98,6 +103,9 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 
 // execute runs a command, and sends it SIGABRT after a time. A Go program then prints its goroutines and exits.
 func (t Test) execute(command *exec.Cmd, limit time.Duration) (aborted bool, err error) {
+	if runtime.GOOS == "windows" { // It has no signals.
+		command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
+	}
 	var timer *time.Timer
 	started := func() {
 		timer = time.AfterFunc(limit, func() { _ = command.Process.Signal(syscall.SIGABRT) }) // It may have ended.

@@ -8,7 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/prepare"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -34,8 +36,11 @@ type Test struct {
 }
 
 // Plain returns the overlay that replaces only what GOFLAGS replace in the working directory. With it, the go command
-// reuses what go test has compiled.
+// reuses what go test has compiled. The portable search needs its whole overlay, for the guard.
 func Plain(ctx context.Context) (overlay.Overlay, error) {
+	if portable.On {
+		return prepare.Overlay(ctx, ".")
+	}
 	toolchain, err := overlay.FindToolchain(ctx, ".")
 	return overlay.Overlay{Toolchain: toolchain, File: gotool.Defaults(toolchain.Flags).Value("overlay")}, err
 }

@@ -23,7 +23,7 @@ func (o Origin) inModule() bool { return o == Product || o == Test }
 
 // OriginOf returns the origin of a file.
 func OriginOf(p gotest.Package, file string) Origin {
-	below, inModule := strings.CutPrefix(file, p.Module+string(filepath.Separator))
+	below, inModule := strings.CutPrefix(filepath.ToSlash(file), filepath.ToSlash(p.Module)+"/")
 	switch {
 	case file == "", p.Standard(file):
 		return ""

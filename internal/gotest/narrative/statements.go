@@ -199,8 +199,8 @@ func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place
 func senderOf(p gotest.Package, s overlay.Segment) (gotest.Place, bool) {
 	for _, f := range s.Stack {
 		for _, module := range []string{p.Module, s.Module} {
-			rest, below := strings.CutPrefix(f.File, module+string(filepath.Separator))
-			if !below || module == "" || strings.HasPrefix(rest, "vendor/") || p.Standard(f.File) {
+			rest, below := gotest.Below(module, f.File)
+			if !below || strings.HasPrefix(rest, "vendor/") || p.Standard(f.File) {
 				continue
 			}
 			if module != p.Module {

@@ -58,7 +58,7 @@ func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []settings.Anch
 		}
 	}
 	for _, f := range stack {
-		file, ok := strings.CutPrefix(f.File, p.Library+"/")
+		file, ok := gotest.Below(p.Library, f.File)
 		if ok && len(anchors) == 0 && !strings.HasPrefix(file, "sync/") && !strings.HasPrefix(file, "internal/") {
 			anchors = append(anchors, evidence.AnchorAt("", libraryPrefix+file, f.Line))
 		}
@@ -87,7 +87,7 @@ func spansOf(p gotest.Package, a settings.Aim, scope settings.Scope) (spans []sp
 		case !filepath.IsAbs(path):
 			path = filepath.Join(p.ModuleCache, path)
 		}
-		spans = append(spans, span{path, first, last})
+		spans = append(spans, span{filepath.FromSlash(path), first, last})
 	}
 	return spans, len(spans) > 0 && len(spans) <= len(shm.Target{}.Spans)
 }

@@ -49,6 +49,8 @@ func (b Baseline) settle(failed account.Account) account.Account {
 		failed.Started -= failed.Missing()
 	case b.Obstacle == Skips:
 		failed = failed.Plus(account.OfAside(account.Skipped, 1))
+	case b.Obstacle == NeedsLinux:
+		failed, reason = failed.Plus(account.OfAside(account.Refused, 1)), account.Unsearchable
 	case b.Obstacle == NoRun:
 		failed, reason = failed.Plus(account.OfAside(account.NotRun, 1)), account.Unsearchable
 	case b.Obstacle == TooSlow:

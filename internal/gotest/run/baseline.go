@@ -18,6 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -35,6 +36,7 @@ const (
 	Differs               // two runs with the same choices are different, and it cannot be inexact or has failed once
 	AlwaysFails           // it fails under every schedule that was tried
 	NewerLibrary          // its library needs a later version of the command
+	NeedsLinux            // the search is the portable one
 )
 
 // Baseline is what the runs of a test without delays show.
@@ -198,6 +200,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	switch f := r.Failure; {
 	case errors.Is(err, handshake.ErrOldCommand):
 		return b.obstructed(NewerLibrary, err.Error())
+	case portable.Refused(err):
+		return b.obstructed(NeedsLinux, err.Error())
 	case r.Refused != nil:
 		return b.obstructed(NoRun, r.Refused.Error()+"; leave it out with --skip")
 	case err != nil:

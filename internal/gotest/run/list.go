@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
 // ErrSkipsAll is the error for a package that looks like a success to go test, but has tested nothing.
@@ -44,6 +45,8 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 		listed = append(listed, entry.Name)
 	}
 	switch {
+	case portable.Refused(err):
+		return nil, fmt.Errorf("its TestMain or an init function %w", err)
 	case r.Refused != nil:
 		return nil, fmt.Errorf("in its TestMain or an init function, %w", r.Refused)
 	case err != nil:

@@ -25,7 +25,7 @@ func (e *RefusedError) Error() string {
 const dockerCommand = "the command docker (it serves only Go libraries)"
 
 // refusalOf returns nil if nothing was refused before the test had failed.
-func refusalOf(r overlay.Result, refused []nodes.Refusal) *RefusedError {
+func refusalOf(r overlay.Result, refused []nodes.Refusal) error {
 	if r.DockerCommand {
 		refused = append(slices.Clip(refused), nodes.Refusal{What: dockerCommand})
 	}

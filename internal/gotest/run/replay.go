@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -22,7 +23,9 @@ const maxReplay = 5 * time.Minute
 func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
 	t = t.asRecorded(file)
 	recordedDate := t.begins
-	if probe, err := t.Run(ctx, Options{}); err == nil { // otherwise the replay has the error, too
+	if probe, err := t.Run(ctx, Options{}); portable.Refused(err) {
+		t.NeedsLinux = err
+	} else if err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
 		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
 		t.probed = probe.Replaced

@@ -65,6 +65,8 @@ type Profile struct {
 	Inexact bool
 	// Races is the Rules.Races of the failure file that is replayed. It is empty in a search.
 	Races settings.Document
+	// NeedsLinux says why the portable search cannot replay that file. It is nil if it can.
+	NeedsLinux error
 
 	realSockets bool      // see overlay.Run.RealSockets
 	servers     bool      // some of its nodes run installed servers

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -26,6 +27,9 @@ type Localhost struct {
 func (w With) Prepare(ctx context.Context) (*Localhost, error) {
 	if err := w.Validate(); err != nil {
 		return nil, err
+	}
+	if portable.On {
+		return nil, fmt.Errorf("--with %w", portable.NeedsLinux("it runs installed servers"))
 	}
 	servers, _ := w.servers() // they are valid
 	setup := nodes.Setup{Command: w.Setup, Folder: w.Folder, Env: w.environ(os.Environ(), servers)}

@@ -20,9 +20,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/prepare"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -52,16 +54,11 @@ func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
 	if b.Folder, err = group.TempFolder("build"); err != nil {
 		return nil, err
 	}
-	toolchain, err := overlay.FindToolchain(b.env.ctx, folder)
-	if err != nil {
+	if b.cache, err = prepare.Cache(); err != nil {
 		return nil, err
 	}
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return nil, err
-	}
-	b.cache = filepath.Join(cache, "windtunnel")
-	if b.Overlay, err = overlay.Prepare(toolchain, b.cache); err != nil {
+	defer b.SayBuilding()()
+	if b.Overlay, err = prepare.Overlay(b.env.ctx, folder); err != nil {
 		return nil, err
 	}
 	return gotest.Modules(b.env.ctx, b.Overlay, folder), nil
@@ -84,7 +81,7 @@ func (b *Build) prepare(patterns []string) error {
 	for i := range b.Packages {
 		b.Packages[i].Failures = b.env.Failures
 	}
-	if err := firewall.Check(); err != nil && !b.env.Outside {
+	if err := firewall.Check(); err != nil && !b.env.Outside && !portable.On {
 		b.env.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
 	}
 	if b.env.Changed != "" {

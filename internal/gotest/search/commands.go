@@ -58,9 +58,9 @@ func (t Config) withFlags(command string) string {
 // ShortPath returns a path relative to the working directory, if it is below it.
 func ShortPath(path string) string {
 	if short, err := filepath.Rel(WorkingFolder(), path); err == nil && filepath.IsLocal(short) {
-		return short
+		path = short
 	}
-	return path
+	return filepath.ToSlash(path) // Every shell of Windows takes that without quotes.
 }
 
 // replayFlags returns those that a replay needs for its servers: none, unless they have a setup command.

@@ -31,6 +31,9 @@ type replayer struct {
 
 // replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
 func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (findings.Replayed, error) {
+	if test.NeedsLinux != nil {
+		return findings.Replayed{}, fmt.Errorf("%s: its test %w", kept.Path, test.NeedsLinux)
+	}
 	const maxSimilarOrders = 3 // A search, or verify, runs all orders in the time of a few starts.
 	if p.env.Suite.IsEnumerated(kept.File.Choices) {
 		similar = maxSimilarOrders
@@ -115,6 +118,10 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	}
 	stored := run.StoredIn(kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
+	if test.NeedsLinux != nil {
+		p.omit(kept, "its test "+test.NeedsLinux.Error())
+		return
+	}
 	replayed, err := p.replayFile(test, kept, maxSimilarTests/5)
 	if err != nil {
 		if p.env.ctx.Err() == nil {

@@ -120,7 +120,9 @@ type Searchable struct {
 	MoreSubtests bool         `json:"more_subtests,omitempty"`
 	// InSuite reports that a subtest needs the others. Its runs are the runs of its suite.
 	InSuite bool `json:"in_suite,omitempty"`
-	Missing bool `json:"-"` // the test has not started, or has no such subtest
+	// NeedsLinux reports that the portable search cannot run it.
+	NeedsLinux bool `json:"needs_linux,omitempty"`
+	Missing    bool `json:"-"` // the test has not started, or has no such subtest
 
 	skippedRuns    int  // the runs of Runs and Earlier in which it has skipped itself, or was not judged
 	lacksAloneRuns bool // it has one schedule, and the time has ended before enoughAloneRuns

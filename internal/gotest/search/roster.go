@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -48,7 +49,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		if errors.Is(err, run.ErrSkipsAll) {
 			r.skip(Searchable{Package: p.Path}, err.Error())
 		} else if err != nil {
-			r.exclude(Searchable{Package: p.Path, Reason: err.Error()})
+			r.exclude(Searchable{Package: p.Path, Reason: err.Error(), NeedsLinux: portable.Refused(err)})
 		}
 		usable = usable || err == nil
 		for _, name := range names {
@@ -170,6 +171,8 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 			", which is all that was left for it; use a longer --for, or select it with --run")
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
+	case run.NeedsLinux:
+		excluded.NeedsLinux = true
 	case run.NewerLibrary:
 		r.env.problem(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
 	default:
@@ -369,6 +372,7 @@ func (r *roster) account(report *Report) {
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case report.Unjudged != nil:
 		searched.Reason = "under some schedules, " + report.Unjudged.Error()
+		searched.NeedsLinux = portable.Refused(report.Unjudged)
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case searched.inDoubt() && len(report.Unknown) == 0:
 		searched.Reason = searched.Account.Doubts()

@@ -23,7 +23,7 @@ var (
 func framesOf(stack string, frame *regexp.Regexp) (frames []records.Frame) {
 	for _, parts := range frame.FindAllStringSubmatch(stack, -1) {
 		line, _ := strconv.Atoi(parts[3]) // it has only digits
-		frames = append(frames, records.Frame{Function: parts[1], File: parts[2], Line: line})
+		frames = append(frames, records.Frame{Function: parts[1], File: filepath.FromSlash(parts[2]), Line: line})
 	}
 	return frames
 }
@@ -63,7 +63,7 @@ func (g goroutine) isTest() bool { return strings.Contains(g.stack, "testing.tRu
 
 // inModule reports whether a frame is code of the module under test.
 func (j judge) inModule(f records.Frame) bool {
-	rest, below := strings.CutPrefix(f.File, j.pkg.Module+string(filepath.Separator))
+	rest, below := strings.CutPrefix(filepath.ToSlash(f.File), filepath.ToSlash(j.pkg.Module)+"/")
 	return below && !j.released && !strings.HasPrefix(rest, "vendor/") && !j.pkg.Standard(f.File) &&
 		!InFramework(f.Function, f.File)
 }

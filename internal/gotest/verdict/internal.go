@@ -3,10 +3,12 @@ package verdict
 import (
 	"fmt"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 )
 
 // InternalError is a crash of the code that windtunnel adds to the standard library. It says nothing about the test.
@@ -17,7 +19,7 @@ type InternalError struct {
 
 func (e *InternalError) Error() string {
 	return fmt.Sprintf("internal error of windtunnel, not of the test; please report it: %s (in %s at %s:%d)",
-		e.Cause, e.At.Function, path.Base(e.At.File), e.At.Line)
+		e.Cause, e.At.Function, filepath.Base(e.At.File), e.At.Line)
 }
 
 // crashCauses begin the dumps of crashes that the running code has caused. Other signals arrive at any line.
@@ -61,7 +63,8 @@ func crashedStack(log records.Log) []records.Frame {
 // What the overlay adds to other packages, such as sync, only passes on the program's arguments, which may be nil.
 func (j judge) simulatorFrame(stack []records.Frame) (_ records.Frame, ok bool) {
 	for i, frame := range stack {
-		folder, file := path.Split(strings.TrimPrefix(frame.File, j.pkg.Library+"/"))
+		name, _ := gotest.Below(j.pkg.Library, frame.File)
+		folder, file := path.Split(name)
 		isRoot := frame.Function == "internal/synctest.Run" && i+1 < len(stack) && stack[i+1].Function == "runtime.main"
 		switch {
 		case isRoot, strings.HasPrefix(file, "windtunnel_") && slices.Contains(simulating, folder):

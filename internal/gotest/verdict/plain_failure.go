@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -15,7 +16,7 @@ import (
 
 var (
 	// printedMessage matches a message of a test, with its further lines, as -test.v and -test.fullpath print it.
-	printedMessage = regexp.MustCompile(`(?m)^ {4,}(/.*?\.go):(\d+): ?(.*\n(?: {8}.*\n)*)`)
+	printedMessage = regexp.MustCompile(`(?m)^ {4,}((?:[A-Za-z]:)?/.*?\.go):(\d+): ?(.*\n(?: {8}.*\n)*)`)
 	ginkgoPlace    = regexp.MustCompile(`\n +In \[[^]]+\] at: (.*\.go:\d+)`)
 
 	logCall   = regexp.MustCompile(`\.(Log|Skip)f?\(`)
@@ -79,7 +80,7 @@ func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) 
 	source := gotest.Source{}
 	for _, parts := range printedMessage.FindAllStringSubmatch(output, -1) {
 		line, _ := strconv.Atoi(parts[2]) // It has only digits.
-		place := j.pkg.Place(source, "", overlay.Frame{File: parts[1], Line: line})
+		place := j.pkg.Place(source, "", overlay.Frame{File: filepath.FromSlash(parts[1]), Line: line})
 		if logCall.MatchString(place.Text) || j.pkg.Standard(parts[1]) {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -27,6 +28,14 @@ func TempName(kind string) string {
 // paths may have only 107 bytes.
 func RunName() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("wt%s%05s", runOwner, base36(uint64(tempCount.Add(1)%(1<<25)))))
+}
+
+// TempVariables returns the environment by which a process has a folder as its os.TempDir.
+func TempVariables(folder string) []string {
+	if runtime.GOOS == "windows" {
+		return []string{"TMPDIR=" + folder, "TMP=" + folder, "TEMP=" + folder}
+	}
+	return []string{"TMPDIR=" + folder}
 }
 
 func base36(n uint64) string { return strconv.FormatUint(n, 36) }

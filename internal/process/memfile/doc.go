@@ -3,7 +3,8 @@
 // [New] returns such a file, which a child process can inherit. [Share] returns a [Shared] value that lies in one.
 // Nothing is left of either when the processes that have it have ended, also if they were killed.
 //
-// The package needs Linux. It does not synchronize: processes that share a value order their accesses themselves.
+// Both need Linux; other systems share a [Sparse] file. The package does not synchronize: processes that share a value
+// order their accesses themselves.
 //
 //simvet:outside it is memory that real processes share
 package memfile

@@ -19,6 +19,19 @@ func New(kind string, size uintptr) (*os.File, error) {
 	return file, nil
 }
 
+// Sparse creates a file of zeros that takes space only where it is written. The caller removes it.
+func Sparse(path string, size uintptr) (*os.File, error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	allowHoles(file)
+	if err := file.Truncate(int64(size)); err != nil {
+		return nil, errors.Join(err, file.Close(), os.Remove(path))
+	}
+	return file, nil
+}
+
 // Shared is a value without pointers that other processes see, too, if they map File.
 type Shared[T any] struct {
 	File  *os.File

@@ -71,7 +71,7 @@ type obstacleError shm.Obstacle
 func (e obstacleError) Error() string { return obstacleTexts[shm.Obstacle(e)] }
 
 var obstacleTexts = map[shm.Obstacle]string{
-	shm.ObstacleSystem:  "sharing it needs amd64 and /proc/self/pagemap",
+	shm.ObstacleSystem:  "sharing it needs Linux on amd64, with /proc/self/pagemap",
 	shm.ObstacleEffect:  "it changes files or other state of the operating system",
 	shm.ObstacleFile:    "it leaves a file open",
 	shm.ObstacleSplit:   "it writes more than one segment to a TCP connection",

@@ -59,7 +59,7 @@ func (*TestCommand) Help() string {
 		"connections in memory. Goroutines are delayed at random, and where earlier runs had races. A failure is " +
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
-		"Tests need Linux, and no -bench or -fuzz. docs/testing/go-tests-limits.md has the limits.\n\n" +
+		"There is no -bench or -fuzz. docs/testing/go-tests-limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
 		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run or cannot tell, " +
@@ -69,9 +69,6 @@ func (*TestCommand) Help() string {
 
 // Run executes the command.
 func (t *TestCommand) Run(c *console.Console) error {
-	if err := requireLinux(c); err != nil {
-		return err
-	}
 	t.Debug = t.Debug || t.Node != ""
 	if err := t.validate(); err != nil {
 		return err
@@ -154,6 +151,9 @@ func (t *TestCommand) finish(c *console.Console, result search.Result, failed, u
 	interrupted, found := c.Ctx.Err() != nil, result.Failed()
 	if failed != nil && !interrupted { // a reader of the reports must learn of it, too
 		result.Problems = append(result.Problems, failed)
+	}
+	if slices.ContainsFunc(result.Tests, func(s search.Searchable) bool { return s.NeedsLinux }) {
+		SuggestContainer(c)
 	}
 	if t.JSON {
 		unwritten = errors.Join(unwritten, search.JSON(c.Data, result))

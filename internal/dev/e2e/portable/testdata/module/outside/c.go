@@ -1,0 +1,6 @@
+package outside
+
+// #include <stdlib.h>
+import "C"
+
+func callC() { C.abs(1) }

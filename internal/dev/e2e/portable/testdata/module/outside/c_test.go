@@ -1,0 +1,7 @@
+//go:build cgo
+
+package outside
+
+import "testing"
+
+func TestC(t *testing.T) { callC() }

@@ -1,0 +1,7 @@
+//go:build !windows
+
+package memfile
+
+import "os"
+
+func allowHoles(*os.File) {}

@@ -1,0 +1,45 @@
+// Added to package net by windtunnel: a seeded test looks up no names, unless the run allows other machines.
+
+package net
+
+import (
+	_ "unsafe"
+)
+
+// memoryKnown returns the addresses of localhost, and nil for other names.
+func memoryKnown(network, host string) []IPAddr {
+	if !seededInBubble() || !memoryIsLocalhost(host) {
+		return nil
+	}
+	switch network {
+	case "ip4":
+		return []IPAddr{{IP: IPv4(127, 0, 0, 1)}}
+	case "ip6":
+		return []IPAddr{{IP: IPv6loopback}}
+	}
+	return []IPAddr{{IP: IPv4(127, 0, 0, 1)}, {IP: IPv6loopback}}
+}
+
+func memoryIsLocalhost(name string) bool {
+	return stringsEqualFold(name, "localhost") || stringsEqualFold(name, "localhost.")
+}
+
+// memoryAllowsLookup reports whether a seeded test may look up a name.
+//
+//go:linkname memoryAllowsLookup
+func memoryAllowsLookup(name string) bool {
+	return memoryIsLocalhost(name) || ParseIP(name).IsLoopback()
+}
+
+// memoryRefuseLookup returns the error for a look-up that the run does not allow. A resolver that the test connects to
+// a server of its own may ask that one.
+func (r *Resolver) memoryRefuseLookup(name string) error {
+	if !seededInBubble() && !seededIsIsolated() || memoryAllowsLookup(name) || r.preferGo() && r.Dial != nil ||
+		seededAllowsOutside() {
+		return nil
+	}
+	seededNote("refused look-up of " + name)
+	refused := newDNSError(errNoSuchHost, name, "")
+	refused.Err += memoryRefusedBy
+	return refused
+}

@@ -1,0 +1,87 @@
+// Added to package runtime by windtunnel: when files were changed, in the time of the program. The times in the file
+// system are real ones.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	_ "unsafe"
+)
+
+const (
+	seededFiles    = 1 << 14
+	seededDay      = 24 * 3600 * 1e9
+	seededFileTick = 20e6 // ns by which the time of a file may be earlier than the clock
+)
+
+// seededFile is a file that the program has changed, or seen.
+type seededFile struct {
+	device, inode uint64
+	changed       int64 // when, in virtual time
+	stamp         int64 // what the file system says of that; 0: not read yet
+}
+
+// seededChanges has files by a hash of their device and inode, the latest one of each hash. It has also the times to
+// which the program has set files, with the device seededSet.
+var seededChanges [seededFiles]seededFile
+
+const seededSet = 1<<64 - 1
+
+var seededRealStart int64 // when the program began, in real time
+
+func seededFileOf(device, inode uint64) (f *seededFile, known bool) {
+	f = &seededChanges[seededHash(0, device, inode)%seededFiles]
+	return f, f.device == device && f.inode == inode
+}
+
+// seededFileChanged is called when the program changes a file.
+//
+//go:linkname seededFileChanged
+func seededFileChanged(device, inode uint64) {
+	f, _ := seededFileOf(device, inode)
+	*f = seededFile{device: device, inode: inode, changed: seededMachineTime()}
+}
+
+// seededFileSet is called when the program sets the time of a file.
+//
+//go:linkname seededFileSet
+func seededFileSet(stamp int64) {
+	if seeded.bubble != nil {
+		seededFileChanged(seededSet, uint64(stamp))
+	}
+}
+
+// seededFileTime returns when a file was changed. stamp is what the file system says.
+//
+//go:linkname seededFileTime
+func seededFileTime(device, inode uint64, stamp int64) int64 {
+	if !seeded.on || seeded.bubble == nil || seededOwnsDisk() { // a disk of its own has the program's times
+		return stamp
+	}
+	if seeded.run.Started == 0 {
+		seeded.run.Start.Clock |= shm.ClockOfFiles
+	}
+	if _, set := seededFileOf(seededSet, uint64(stamp)); set {
+		return stamp
+	}
+	if stamp < seededRealStart-seededFileTick { // before this process; whole days, so that runs of a day are the same
+		if began := shm.Epoch + seeded.run.ClockShift; stamp > began {
+			stamp -= (seededRealStart - began + seededDay) / seededDay * seededDay
+		}
+		return stamp
+	}
+	f, known := seededFileOf(device, inode)
+	if known && f.stamp == 0 {
+		f.stamp = stamp
+	}
+	if !known || f.stamp != stamp { // changed by another process, or in a way that is not followed
+		*f = seededFile{device, inode, seededMachineTime(), stamp}
+	}
+	return f.changed
+}
+
+// seededRealTime returns the time of the real machine, in ns since 1970.
+func seededRealTime() int64 {
+	sec, nsec, _ := time_now()
+	return sec*1e9 + int64(nsec)
+}

@@ -1,0 +1,183 @@
+// Added to package runtime by windtunnel: this process is a node of a simulated cluster. The process that started it,
+// the host, lets it run until a moment of virtual time, and carries what nodes send to each other.
+//
+// A node cannot hear from another one sooner than the latency between them, so it runs alone until then. One goroutine
+// sleeps until that moment, notifies the host, and waits for what comes next. Nothing else runs meanwhile.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"unsafe"
+)
+
+const (
+	seededNodePolls = 1e6   // ns between two looks at what runs in real time
+	seededNodeWatch = 100e3 // µs between two looks of the monitor thread
+
+	seededNodeProcessors = 2
+)
+
+var seededNode *shm.Node // nil: this process is no node
+
+// seededDeliver receives frames from other nodes. Package net sets it.
+//
+//go:linkname seededDeliver
+var seededDeliver func(*shm.Frame, []byte)
+
+// seededSignalled receives signals. Package syscall sets it.
+//
+//go:linkname seededSignalled
+var seededSignalled func(signal uint64)
+
+// seededNodeBegin is called when all packages are initialised, before the main function.
+func seededNodeBegin() {
+	if seededNode == nil {
+		return
+	}
+	if seededNode.Program != 0 {
+		seededBegin()
+		getg().seeded.runner = false
+	}
+	seededStartServing()
+}
+
+// seededServes reports whether the goroutine of seededServe has been started.
+var seededServes bool
+
+// seededStartServing lets the node take part in the cluster, unless it does already.
+func seededStartServing() {
+	if !seededServes {
+		seededServes = true
+		go seededServe()
+	}
+}
+
+// seededTagged returns the number of a goroutine of this node.
+func seededTagged(id uint32) uint32 {
+	if seededNode == nil || seededNode.Tag == 0 {
+		return id
+	}
+	return id&(1<<24-1) | uint32(seededNode.Tag)<<24
+}
+
+// seededServe makes the node run in windows.
+func seededServe() {
+	node, gp := seededNode, getg()
+	gp.seeded.exempt = true
+	for {
+		seededSleepUntil(node.Until)
+		if !seededExchange(gp.bubble) {
+			return // so the bubble finds that all goroutines wait for ever
+		}
+		for at := uint64(0); at < node.Received; {
+			frame := (*shm.Frame)(unsafe.Pointer(&node.Inbox[at]))
+			at += uint64(unsafe.Sizeof(*frame))
+			data := node.Inbox[at : at+frame.Size]
+			at += (frame.Size + 7) &^ 7
+			seededSleepUntil(frame.At)
+			switch {
+			case frame.Kind == shm.FrameSignal && seededSignalled != nil:
+				seededSignalled(frame.Port)
+			case frame.Kind != shm.FrameSignal && seededDeliver != nil:
+				seededDeliver(frame, data)
+			case frame.Kind == shm.FrameDial: // Nothing listens before package net is initialised.
+				seededSend(&shm.Frame{Kind: shm.FrameRefused, Conn: frame.Conn, Peer: frame.Peer}, nil)
+			}
+		}
+	}
+}
+
+func seededSleepUntil(t uint64) {
+	if wait := int64(t) - getg().bubble.now; wait > 0 {
+		timeSleep(wait)
+	}
+}
+
+// seededExchange notifies the host that the node has run until the end of its window, and waits for the next one. It
+// returns false if there is none.
+func seededExchange(b *synctestBubble) bool {
+	node := seededNode
+	node.Next = seededNext(b)
+	seededAwaitWindow(node)
+	lock(&b.mu)
+	paused := int64(node.Now) > b.now
+	b.now = max(b.now, int64(node.Now))
+	unlock(&b.mu)
+	if paused {
+		Gosched() // timers that were due meanwhile fire in the next step
+	}
+	return node.Stuck == 0
+}
+
+// seededNext returns when something happens in this process if nobody sends anything.
+func seededNext(b *synctestBubble) uint64 {
+	if !b.seeded.runnable.empty() {
+		return uint64(b.now)
+	}
+	lock(&b.mu)
+	next := uint64(b.timers.wakeTime())
+	unlock(&b.mu)
+	if next == 0 {
+		next = 1<<64 - 1
+	}
+	if seededOthers() {
+		next = min(next, uint64(b.now+seededNodePolls))
+	}
+	return max(next, uint64(b.now))
+}
+
+// seededSend leaves a frame where the host finds it when the node waits, or has died.
+//
+//go:linkname seededSend
+func seededSend(frame *shm.Frame, data []byte) {
+	if !seededSecondModel() {
+		seededStartServing() // A package that is being initialised may wait for the reply.
+	}
+	node, size := seededNode, uint64(unsafe.Sizeof(*frame))
+	frame.At, frame.Size = uint64(seeded.bubble.now), uint64(len(data))
+	frame.Thread, frame.Parent = uint64(getg().seeded.id), uint64(getg().seeded.parent)
+	if node.Sent+size+frame.Size+8 > shm.MaxFrameBytes {
+		throw("windtunnel: this node sends more than 128 MiB within a millisecond")
+	}
+	*(*shm.Frame)(unsafe.Pointer(&node.Outbox[node.Sent])) = *frame
+	copy(node.Outbox[node.Sent+size:], data)
+	node.Sent += size + (frame.Size+7)&^7
+}
+
+// seededAddress returns the node's IPv4 address, and 0 in a process that is no node.
+//
+//go:linkname seededAddress
+func seededAddress() uint32 {
+	if seededNode == nil {
+		return 0
+	}
+	return uint32(seededNode.Address)
+}
+
+// seededNodeMemory returns nil in a process that is no node.
+//
+//go:linkname seededNodeMemory
+func seededNodeMemory() *shm.Node { return seededNode }
+
+// seededPid returns what a node takes for the number of its process, and 0 in other processes.
+//
+//go:linkname seededPid
+//go:nosplit
+func seededPid() int {
+	if seededNode == nil {
+		return 0
+	}
+	return int(seededNode.Pid)
+}
+
+// seededHostname returns the name of the node's machine, and nothing in a process that is no node.
+//
+//go:linkname seededHostname
+//go:nosplit
+func seededHostname() string {
+	if seededNode == nil {
+		return ""
+	}
+	return unsafe.String(&seededNode.Name[0], seededNode.NameLen)
+}

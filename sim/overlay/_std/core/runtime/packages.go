@@ -1,0 +1,91 @@
+// Added to package runtime by windtunnel: the initialisation of packages.
+//
+// Some packages read /proc in their init functions, for example to list the processes of the machine. How much work
+// that is differs from run to run. From the first such file to the end of that package's initialisation, the work
+// leaves no trace: it takes no virtual time, and later random numbers, addresses and collections do not depend on it.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"internal/stringslite"
+	_ "unsafe"
+)
+
+const (
+	seededMaxHeld    = 100_000 // steps and readings of the clock that take no time; a loop may wait for the clock
+	seededProcDraws  = 1 << 24 // random numbers that are set aside for a package that reads /proc
+	seededMaxSettled = 100     // steps of the goroutines that such a package leaves runnable
+)
+
+// seededPackage is the state of the package that is being initialised.
+var seededPackage struct {
+	initialiser *g // nil: all packages are initialised
+	readsProc   bool
+	held        int // steps and readings of the clock since it began to read /proc
+
+	// These are the counters of that moment.
+	points, mapped uint64
+	draws          uint32
+}
+
+// seededInitPackages initialises all packages.
+func seededInitPackages() {
+	seededPackage.initialiser = getg()
+	for m := &firstmoduledata; m != nil; m = m.next {
+		for _, task := range m.inittasks {
+			doInit1(task)
+			if seededPackage.readsProc {
+				seededForgetProc()
+			}
+		}
+	}
+	seededPackage.initialiser = nil
+}
+
+// seededOpens is called before the program opens a file.
+//
+//go:linkname seededOpens
+func seededOpens(path string) {
+	if seededIsTestdata(path) {
+		seededUses(shm.UsesTestdata)
+	}
+	p := &seededPackage
+	if p.initialiser == nil || p.readsProc || seededSecondModel() {
+		return
+	}
+	if path == "/proc" || stringslite.HasPrefix(path, "/proc/") {
+		p.readsProc, p.held = true, 0
+		p.points, p.mapped, p.draws = seeded.run.Points, seeded.mapped, p.initialiser.seeded.draws
+	}
+}
+
+// seededIsTestdata reports whether a path names a folder testdata, as "testdata/" does, or "testdata/." of os.DirFS.
+func seededIsTestdata(path string) bool {
+	path = stringslite.TrimSuffix(stringslite.TrimSuffix(path, "/."), "/")
+	return path == "testdata" || stringslite.HasSuffix(path, "/testdata") || stringslite.HasSuffix(path, `\testdata`)
+}
+
+// seededHoldsClock reports whether a step, or a reading of the clock, takes no time.
+func seededHoldsClock() bool {
+	if !seededPackage.readsProc {
+		return false
+	}
+	seededPackage.held++
+	return seededPackage.held <= seededMaxHeld
+}
+
+// seededForgetProc is called at the end of a package that has read /proc.
+func seededForgetProc() {
+	p := &seededPackage
+	// Whether other goroutines have had a turn depends on the number of points, so they all get theirs.
+	for i := 0; i < seededMaxSettled && seededRunnable(); i++ {
+		mcall(gosched_m)
+	}
+	if !raceenabled { // The race detector has addresses for few heaps.
+		seededMoveHeap()
+	}
+	seeded.run.Points, seeded.mapped = p.points, p.mapped
+	p.initialiser.seeded.draws = p.draws + seededProcDraws
+	p.readsProc, seededClientOperations = false, 0 // The package may be one of a Docker client.
+}

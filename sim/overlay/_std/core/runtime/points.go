@@ -1,0 +1,231 @@
+// Added to package runtime by windtunnel: the points at which goroutines are delayed.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"internal/runtime/sys"
+	"internal/stringslite"
+	"unsafe"
+)
+
+const seededMaxPoints = 1000 // after so many, another goroutine may run
+
+func seededMayDelay(gp *g) bool { return !gp.seeded.exempt && !gp.seeded.runner && !gp.seeded.ofClient }
+
+// seededMayDraw reports whether the run can have more random delays. The second half of its steps has none, so that a
+// test which does not end then does not end by itself.
+func seededMayDraw() bool {
+	run := seeded.run
+	return run.Started != 0 && run.Taken < shm.MaxDelays && (run.MaxSteps == 0 || seededUsed() <= run.MaxSteps/2)
+}
+
+// seededKind returns the kind of delay for a goroutine's point, or 0.
+func seededKind(gp *g, point uint32) uint64 {
+	if !seededMayDelay(gp) {
+		return 0
+	}
+	run, id := seeded.run, uint64(gp.seeded.id)
+	for at := uint64(gp.seeded.given); at < run.Given && run.GivenDelays[at].Goroutine == id; at++ {
+		given := &run.GivenDelays[at]
+		if given.Point > uint64(point) {
+			break
+		}
+		gp.seeded.given = uint32(at) + 1
+		isRank := point == 0 && !seededThirdModel() // One rank has the number of shm.Deadline.
+		if given.Point == uint64(point) && (isRank || given.Kind != shm.Deadline || seededCanHold(gp)) {
+			return given.Kind
+		}
+	}
+	if run.DelaySeed == 0 || !seededMayDraw() {
+		return 0
+	}
+	drawn := seededHash(run.DelaySeed, id, uint64(point))
+	switch {
+	case point == 0 && run.Ranked != 0 && drawn%run.Ranked == 0:
+		return 1 + drawn>>32%shm.MaxRank
+	case point == 0:
+		return 0
+	case run.Deadline != 0 && drawn>>40%run.Deadline == 0 && seededCanHold(gp):
+		return shm.Deadline
+	case (run.Every == 0 || drawn%run.Every != 0) && (run.Early == 0 || drawn%(run.Early*uint64(point)) != 0):
+		return 0
+	case drawn>>32%4 == 0:
+		return shm.MinStall + drawn>>34%shm.Stalls
+	}
+	return shm.Yield
+}
+
+// seededPoint is the point of an operation whose object is not known, such as one on a file.
+//
+//go:linkname seededPoint
+func seededPoint() { seededPointAt(0, shm.Writes, nil, 0) }
+
+//go:linkname seededWrites
+func seededWrites(object uintptr) { seededPointAt(object, shm.Writes, nil, 0) }
+
+//go:linkname seededReads
+func seededReads(object uintptr) { seededPointAt(object, shm.Reads, nil, 0) }
+
+//go:linkname seededReleases
+func seededReleases(object uintptr) { seededPointAt(object, shm.Releases, nil, 0) }
+
+//go:linkname seededSignals
+func seededSignals(object uintptr) { seededPointAt(object, shm.Signals, nil, 0) }
+
+//go:linkname seededAwaits
+func seededAwaits(object uintptr) { seededPointAt(object, shm.Awaits, nil, 0) }
+
+// seededAddedPoint is the point of an operation that had none before the fourth model.
+//
+//go:linkname seededAddedPoint
+func seededAddedPoint(object uintptr, writes bool) {
+	if seeded.on && !seededThirdModel() {
+		seededPointAt(object, seededAccess(writes), nil, 0)
+	}
+}
+
+// seededFormerPoint is a point that only the older models have.
+//
+//go:linkname seededFormerPoint
+func seededFormerPoint(object uintptr, writes bool) {
+	if seeded.on && seededThirdModel() {
+		seededPointAt(object, seededAccess(writes), nil, 0)
+	}
+}
+
+func seededAccess(writes bool) shm.Access {
+	if writes {
+		return shm.Writes
+	}
+	return shm.Reads
+}
+
+func seededSends(c *hchan) { seededPointAt(uintptr(unsafe.Pointer(c)), shm.Writes, []scase{{c: c}}, 1) }
+
+func seededReceives(c *hchan) {
+	seededPointAt(uintptr(unsafe.Pointer(c)), shm.Awaits, []scase{{c: c}}, 0)
+}
+
+func seededSelects(first *scase, sends, receives int) {
+	seededPointAt(0, shm.Writes, unsafe.Slice(first, sends+receives), sends)
+}
+
+// seededPointAt is called at each operation by which goroutines synchronise. One on channels has a case for each,
+// those that send first. A select statement has no object.
+func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) {
+	gp := getg()
+	b := seededOuter(gp.bubble)
+	if !seeded.on || b == nil || gp != gp.m.curg || gp.m.locks != 0 || gp.m.preemptoff != "" || gp == b.root {
+		return
+	}
+	run := seeded.run
+	if seeded.mapped > max(seededMaxGarbage, seeded.live) {
+		seededCollect()
+	}
+	if seededHasDocker() && seededSkipsPoint(gp) || seededIsForeignPoint() {
+		return
+	}
+	run.Points++
+	if run.Started == 0 {
+		if run.Points%seededMaxPoints == 0 || seededPreemptsStart(b) {
+			mcall(gosched_m)
+		}
+		return
+	}
+	gp.seeded.points++
+	if run.Flags&shm.FlagDescribe != 0 && run.Events < shm.MaxEvents && !gp.seeded.exempt {
+		event := (*seededTaken)(&run.FirstEvents[run.Events])
+		run.Events++
+		event.fill(gp, b, gp.seeded.points, 0, sys.GetCallerPC(), sys.GetCallerSP())
+	}
+	for _, c := range cases {
+		if c.c != nil && c.c.timer != nil && c.c.timer.period == 0 {
+			seededNoteUse(gp, c.c.timer.seeded.id)
+		}
+	}
+	kind := seededKind(gp, gp.seeded.points)
+	if kind == 0 && seededHasTargets(gp) {
+		frame := getfp()
+		systemstack(func() { kind = seededTargetKind(gp, gp.seeded.points, frame) })
+	}
+	if kind != 0 && gp.seeded.included {
+		pc, sp := sys.GetCallerPC(), sys.GetCallerSP()
+		systemstack(func() {
+			if seededIsCalling(gp, pc, sp) {
+				kind = 0
+			}
+		})
+	}
+	if kind != 0 {
+		seededCollectInDelay()
+		if gp.seeded.unlocks {
+			seededAddHolder(gp, object, kind)
+		}
+		seededTake(gp, b, gp.seeded.points, kind)
+		if seededLogs() {
+			frame := getfp()
+			systemstack(func() { seededLogPoint(gp, shm.IsDelayed, frame, object, access, cases) })
+		}
+	}
+	if seededGivesWay(gp, b, kind) {
+		seeded.preempted = gp.seeded.id
+		mcall(gosched_m)
+	}
+	if seededLogs() && !gp.seeded.exempt {
+		frame := getfp()
+		systemstack(func() { seededLogPoint(gp, shm.Performs, frame, object, access, cases) })
+	}
+	if run.ModuleLen != 0 && !gp.seeded.exempt {
+		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
+		frame := getfp()
+		systemstack(func() { seededVisit(gp, frame, object, access, cases, sends) })
+	}
+}
+
+// seededGivesWay delays a goroutine by a kind, if that is not 0. It reports whether others may run before it continues.
+func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
+	switch {
+	case kind == shm.Yield:
+		gp.seeded.delay(seededYielded)
+	case kind == shm.Deadline:
+		seededHold(gp, b)
+	case kind != 0:
+		gp.seeded.delay(b.now + shm.MinStallTime<<(kind-shm.MinStall))
+		gp.seeded.long = kind >= shm.MinStall+shm.Stalls && seededNode == nil && !seededThirdModel()
+	case seeded.run.Points%seededMaxPoints == 0:
+		// A goroutine that never waits must not keep the others, or time, from moving.
+		if gp.seeded.rank != 0 {
+			gp.seeded.delay(seededYielded)
+		}
+		if b.seeded.exact == 0 {
+			lock(&b.mu)
+			b.now += seededMaxPoints * seededPointTime
+			unlock(&b.mu)
+		}
+	default:
+		return gp.seeded.rank != 0 && seededOutranked(gp, b)
+	}
+	return true
+}
+
+// seededOutranked reports whether a goroutine that can run goes before one with a rank.
+func seededOutranked(gp *g, b *synctestBubble) bool {
+	for other := b.seeded.runnable.head.ptr(); other != nil; other = other.schedlink.ptr() {
+		if other.seeded.delayed <= seededUsed() || other.seeded.place < int64(gp.seeded.rank) {
+			return true
+		}
+	}
+	return false
+}
+
+// seededIsCalling reports whether a point belongs to package reflect, which is about to call a function of the test or
+// has just done so.
+func seededIsCalling(gp *g, pc, sp uintptr) bool {
+	var stack unwinder
+	var pcs [20]uintptr
+	stack.initAt(pc, sp, 0, gp, unwindSilentErrors)
+	n := tracebackPCs(&stack, 0, pcs[:])
+	caller := seededFirstOutside(pcs[:n], "runtime.", "sync.", "sync/atomic.", "internal/")
+	return stringslite.HasPrefix(caller, "reflect.")
+}

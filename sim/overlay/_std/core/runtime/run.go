@@ -1,0 +1,263 @@
+// Added to package runtime by windtunnel: a scheduler for tests whose every decision follows from a seed.
+//
+// The whole program runs in one bubble, as made by testing/synctest. Its runnable goroutines wait in one queue, and run
+// one at a time, first come, first served. From the beginning of the test on, they are delayed at some of their
+// synchronisation operations ("points"): which ones is the schedule. Without a schedule from the process that started
+// this one, nothing here has an effect.
+
+package runtime
+
+import (
+	"internal/abi"
+	shm "internal/goos"
+	_ "unsafe"
+)
+
+// seeded is the state of the run.
+var seeded struct {
+	on         bool
+	run        *shm.Run
+	bubble     *synctestBubble // the program
+	random     uint64          // draws of the runtime itself
+	collecting *g              // it collects garbage, and no other goroutine of the bubble runs
+	live       uint64          // bytes that were in use after the latest collection
+	mapped     uint64          // bytes that were mapped since then
+	regions    uintptr         // the number of heaps: each collection begins a new one
+	watched    uint64          // the steps and points when the monitor thread last saw a change
+	watchedAt  int64           // when that was, in ns of real time
+	watchedCPU int64           // the processor time that the process had used a second later, in ns
+	watchdogOn bool
+	startEnded bool
+	expired    uint64 // delays that others, which can always run, have kept from ending earlier
+	preempted  uint32 // the goroutine that is about to give way at a point; 0: none
+}
+
+const (
+	seededGraceTime  = 10e9 // ns for goroutines that sleep when their test has ended
+	seededGraceSteps = 1e6  // steps for those that never rest
+)
+
+// seededBubble is what the scheduler knows of a bubble. An inner one uses only the first field.
+type seededBubble struct {
+	inner     bool // it is a synctest.Test of the program
+	random    uint64
+	runnable  gQueue
+	exact     int           // the number of calls of seededNested, in which time passes only while all goroutines wait
+	shift     int64         // ns by which their wall clock differs
+	turn      chan struct{} // closed when they have ended; nil: nobody waits for that
+	firing    seededTimer   // the timer whose function runs
+	earlier   [256]uint32   // the number of goroutines from before the first test, by the hash of their function
+	began     int64         // when the first test did
+	others    int           // goroutines that were alive when the latest test began
+	exhausted bool          // the test has used up its steps
+}
+
+// seededInit reads the run that the environment names.
+func seededInit() {
+	seeded.run = seededOpenRun()
+	if seeded.run == nil {
+		return
+	}
+	if seeded.run.Magic != shm.RunMagic {
+		throw("windtunnel: this test binary was built by another version")
+	}
+	seeded.run.Results = shm.Results{} // a debugger may start the test again
+	seededMachineInit()
+	seeded.on, seeded.watchdogOn = true, true
+	seeded.random = seeded.run.Seed * 0x9e3779b97f4a7c15
+}
+
+// seededInitDone notifies the runtime that all packages are initialised.
+var seededInitDone func()
+
+// seededMain initialises all packages and runs the main function. It is the first goroutine of the bubble, and does not
+// return.
+func seededMain() {
+	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
+	seededLocalBegin()
+	seededServerBegin()
+	seededInitPackages()
+	inittrace.active = false
+	seededInitDone()
+	seededNodeBegin()
+	fn := main_main // an indirect call, as in main
+	fn()
+	runExitHooks(0)
+	if raceenabled {
+		racefini()
+	}
+	exit(0)
+}
+
+// seededIsRoot reports whether a goroutine is the bubble's root: one more than a program has as usual.
+func seededIsRoot(gp *g) bool { return seeded.on && gp.bubble != nil && gp == seeded.bubble.root }
+
+// seededIsMain reports whether a function is seededMain: its goroutine is not one of the runtime.
+func seededIsMain(f funcInfo) bool { return funcname(f) == "runtime.seededMain" }
+
+func seededBubbleStart(b *synctestBubble) {
+	if !seeded.on {
+		return
+	}
+	if seeded.bubble != nil {
+		b.seeded.inner = true
+		return
+	}
+	b.id = bubbleGen.Add(-1) // The first bubble of a test has the number 1.
+	b.seeded.random = seededHash(seeded.run.Seed, 0, 0)
+	b.now = shm.Epoch
+	if seededNode != nil {
+		b.now = int64(seededNode.Now)
+	}
+	seededRealStart = seededRealTime()
+	sched.ngsys.Add(1)      // see seededIsRoot
+	lock(&sched.sysmonlock) // see seededWatch
+	seeded.bubble = b
+	unlock(&sched.sysmonlock)
+}
+
+// seededBegin is called before each top-level test. Goroutines that are started later have larger numbers, as in
+// stacks, than the one that it returns.
+//
+//go:linkname seededBegin
+func seededBegin() uint64 {
+	if !seeded.on {
+		return 0
+	}
+	b, run := seeded.bubble, seeded.run
+	run.Started++
+	if run.Started == 1 {
+		run.Points = 0
+		b.seeded.began = b.now
+	}
+	b.seeded.random = seededHash(run.Seed+run.LateSeed, run.Started, 0)
+	b.seeded.others = b.total
+	seededWaits.ended = 0
+	forEachG(func(gp *g) {
+		if gp.bubble == b {
+			gp.seeded.children, gp.seeded.timers, gp.seeded.points, gp.seeded.draws = 0, 0, 0, 0
+		}
+	})
+	me := getg()
+	me.seeded.name(seededID(0, 0)) // it starts the test's goroutine
+	me.seeded.runner = true
+	if !seeded.startEnded {
+		seededEndStart()
+	} else if run.Started > 1 {
+		seededMoveHeap()
+	}
+	return sched.goidgen.Load()
+}
+
+// seededEnd is called after each top-level test. Goroutines that the test has left behind continue for some time.
+//
+//go:linkname seededEnd
+func seededEnd() {
+	if !seeded.on {
+		return
+	}
+	b, run := seeded.bubble, seeded.run
+	ended, steps := b.now, run.Steps
+	seededWaits.ended = nanotime()
+	for wait := int64(1e6); b.total > b.seeded.others; wait *= 2 {
+		if b.now-ended > seededGraceTime || run.Steps-steps > seededGraceSteps {
+			break
+		}
+		timeSleep(wait)
+	}
+	run.Left = uint64(max(b.total-b.seeded.others, 0))
+}
+
+// seededJoins reports whether a new goroutine of the runtime is part of the program: it runs finalizers or cleanups, or
+// lets a node run.
+func seededJoins(gp *g) bool {
+	f := findfunc(gp.startpc)
+	return seeded.on && (f.funcID == abi.FuncID_runFinalizers || f.funcID == abi.FuncID_runCleanups ||
+		funcname(f) == "runtime.seededServe")
+}
+
+// seededNote reports a line to the process that started this one.
+//
+//go:linkname seededNote
+func seededNote(line string) {
+	run := seeded.run
+	if run == nil || run.Noted+uint64(len(line))+1 > shm.MaxNotes {
+		return
+	}
+	run.Noted += uint64(copy(run.Notes[run.Noted:], line))
+	run.Notes[run.Noted] = '\n'
+	run.Noted++
+}
+
+//go:linkname seededOn
+func seededOn() bool { return seeded.on }
+
+// seededFirstModel reports whether the run replays a failure that was recorded under the first model of the machine.
+//
+//go:linkname seededFirstModel
+func seededFirstModel() bool { return seeded.on && seeded.run.Flags&shm.FlagFirstModel != 0 }
+
+// seededSecondModel reports whether it was recorded under the second model, or the first.
+//
+//go:linkname seededSecondModel
+func seededSecondModel() bool { return seeded.run.Flags&shm.FlagSecondModel != 0 }
+
+// seededThirdModel reports whether it was recorded under the third model, or an older one.
+func seededThirdModel() bool { return seeded.run.Flags&shm.FlagThirdModel != 0 }
+
+// seededIsIsolated reports whether the program is kept from real servers.
+//
+//go:linkname seededIsIsolated
+//go:nosplit
+func seededIsIsolated() bool {
+	return seeded.on && seeded.run.Flags&shm.FlagOutside == 0 || seededIsolatesPlainRun
+}
+
+// seededAllowsOutside reports whether the program may reach other processes. It asks when it is about to do so.
+//
+//go:linkname seededAllowsOutside
+func seededAllowsOutside() bool {
+	if seededIsIsolated() {
+		return false
+	}
+	seededWaits.reached = true
+	return true
+}
+
+// seededRealSockets is called before the program listens or dials on this machine. It reports whether the kernel serves
+// that socket, in which case the firewall decides what it may reach.
+//
+//go:linkname seededRealSockets
+//go:nosplit
+func seededRealSockets() bool {
+	seededUses(shm.UsesSocket)
+	if !seeded.on || seeded.run.Flags&shm.FlagRealSockets == 0 {
+		return false
+	}
+	seededWaits.reached = true
+	return true
+}
+
+// seededEthernet returns the IPv4 address of the simulated eth0, or 0 if the program sees the real interfaces.
+//
+//go:linkname seededEthernet
+func seededEthernet() uint32 {
+	if seededNode != nil || !seeded.on || seeded.run.Flags&(shm.FlagOutside|shm.FlagThirdModel) != 0 {
+		return seededAddress()
+	}
+	return 10<<24 | 87<<16 | 84<<8 | 1
+}
+
+//go:linkname seededUsesEthernet
+func seededUsesEthernet() { seeded.run.UsesEthernet = 1 }
+
+// seededInBubble reports whether a goroutine of a seeded program runs.
+//
+//go:linkname seededInBubble
+func seededInBubble() bool { return seeded.on && getg().bubble != nil }
+
+// seededHides keeps goroutines outside of a bubble out of the stacks that a goroutine inside of it reads, unless the
+// program is about to crash.
+func seededHides(me, gp *g) bool {
+	return seeded.on && panicking.Load() == 0 && me != nil && me.bubble != nil && gp.bubble == nil
+}

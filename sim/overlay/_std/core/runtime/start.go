@@ -1,0 +1,77 @@
+// Added to package runtime by windtunnel: the start of a process, which is all that it does before its first test.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"internal/stringslite"
+	"unsafe"
+)
+
+// seededSelection ends the start if the host selects the test after it, and then returns shm.Server.Selection.
+//
+//go:linkname seededSelection
+func seededSelection() string {
+	if !seeded.on || seeded.run.Server.SelectionLen == 0 {
+		return ""
+	}
+	if !seeded.startEnded {
+		seededEndStart()
+	}
+	return unsafe.String(&seeded.run.Server.Selection[0], seeded.run.Server.SelectionLen)
+}
+
+// seededNoteStartGoroutine is called for each new goroutine of the start.
+func seededNoteStartGoroutine(gp *g) {
+	function := funcname(findfunc(gp.startpc))
+	if !stringslite.HasPrefix(function, "runtime.") && !stringslite.HasPrefix(function, "os/signal.") {
+		seededUses(shm.UsesStartGoroutines)
+	}
+}
+
+// seededPreemptsStart reports whether another goroutine runs at the latest point of the start. The seed decides that,
+// and whether it happens at one point in 2, 4, 16 or 64.
+func seededPreemptsStart(b *synctestBubble) bool {
+	run := seeded.run
+	if run.Flags&shm.FlagPreemptsStart == 0 || b.seeded.runnable.empty() {
+		return false
+	}
+	every := max(uint64(1)<<(seededHash(run.Seed, 0, 1)%4*2), 2)
+	return seededHash(run.Seed, run.Points, 1)%every == 0
+}
+
+// seededEndStart is called before the first test begins. In a run server it returns once for each run.
+func seededEndStart() {
+	seeded.startEnded = true
+	seededMoveHeap()
+	run := seeded.run
+	if seededNode != nil {
+		return
+	}
+	run.Start.CPU, run.Start.Memory = uint64(seededCPUTime()), seeded.live+seeded.mapped
+	if run.ReadsClock != 0 {
+		run.Start.Clock |= shm.ClockRead
+	}
+	if !seededThirdModel() {
+		run.ReadsClock = 0
+	}
+	seededShareStart()
+	seeded.random += run.LateSeed * 0x9e3779b97f4a7c15
+	seeded.bubble.seeded.random = seededHash(run.Seed+run.LateSeed, run.Started, 0)
+	if run.Server.VariableLen != 0 {
+		systemstack(seededSetLateVariable)
+	}
+}
+
+// seededSetLateVariable overwrites a variable in place, which needs neither a point nor an allocation. Package syscall
+// shares the bytes.
+func seededSetLateVariable() {
+	late := unsafe.String(&seeded.run.Server.Variable[0], seeded.run.Server.VariableLen)
+	name := late[:stringslite.IndexByte(late, '=')+1]
+	for _, variable := range envs {
+		if len(variable) == len(late) && stringslite.HasPrefix(variable, name) {
+			copy(unsafe.Slice(unsafe.StringData(variable), len(variable)), late)
+		}
+	}
+	seededExportVariable(late)
+}

@@ -1,0 +1,44 @@
+// Added to package runtime by windtunnel: what the core and the guard need of macOS.
+
+package runtime
+
+import (
+	"internal/abi"
+	"internal/stringslite"
+	"unsafe"
+)
+
+// The system does not tell whether a thread waits for an event or for a CPU, so a call gets more time than on Linux.
+const seededMaxCall = 2e9
+
+func seededSleeps(thread uint64) bool { return true }
+
+// seededCPUTime returns the ns that the process has used.
+//
+//go:nosplit
+//go:cgo_unsafe_args
+func seededCPUTime() int64 {
+	var t timespec
+	libcCall(unsafe.Pointer(abi.FuncPCABI0(seededCPUTime_trampoline)), unsafe.Pointer(&t))
+	return t.tv_sec*1e9 + t.tv_nsec
+}
+func seededCPUTime_trampoline()
+
+// seededSocketFunctions can reach a server. Packages syscall and golang.org/x/sys/unix name their trampolines alike.
+var seededSocketFunctions = [...]string{"libc_connect", "libc_sendto_", "libc_sendmsg_"}
+
+// seededGuardLibc is called before a call of the C library that may block, with the address of its trampoline.
+//
+//go:nosplit
+func seededGuardLibc(trampoline uintptr) {
+	if !seededIsIsolated() {
+		return
+	}
+	systemstack(func() {
+		for _, function := range &seededSocketFunctions {
+			if stringslite.Index(funcname(findfunc(trampoline)), function) >= 0 {
+				seededGuard(seededOwnSockets)
+			}
+		}
+	})
+}

@@ -1,0 +1,58 @@
+// Added to package runtime by windtunnel: what the core needs of Linux.
+
+package runtime
+
+import (
+	"internal/goarch"
+	"unsafe"
+)
+
+const seededMaxCall = 300e6 // ns of real time in a system call, until other goroutines run
+
+const seededGetClock = 228*goarch.IsAmd64 + 113*goarch.IsArm64 // clock_gettime
+
+// seededSystemCall makes a system call of which the scheduler does not learn.
+//
+//go:nosplit
+func seededSystemCall(number, a, b, c, d uintptr) (result, errno uintptr) {
+	result, _, errno = seededKernelCall(&[7]uintptr{number, a, b, c, d})
+	return result, errno
+}
+
+// seededCPUTime returns the ns that the process has used.
+func seededCPUTime() int64 {
+	const process = 2
+	var t timespec
+	seededSystemCall(seededGetClock, process, uintptr(unsafe.Pointer(&t)), 0, 0)
+	return t.tv_sec*1e9 + t.tv_nsec
+}
+
+// seededThreadText is for the monitor thread: the name of a file in /proc, and then its beginning.
+var seededThreadText [64]byte
+
+// seededSleeps reports whether a thread of this process waits for an event, which another goroutine may have to cause.
+// One that computes, waits for a processor or a disk, or is stopped, continues by itself, however slow the machine is.
+// If the system does not tell, the thread counts as one that waits.
+func seededSleeps(thread uint64) bool {
+	text := seededThreadText[:]
+	end := copy(text, "/proc/self/task/")
+	for rest := thread; rest > 0; rest /= 10 {
+		end++
+	}
+	for at, rest := end-1, thread; rest > 0; at, rest = at-1, rest/10 {
+		text[at] = byte('0' + rest%10)
+	}
+	copy(text[end:], "/stat\x00")
+	fd := open(&text[0], _O_RDONLY|_O_CLOEXEC, 0)
+	if fd < 0 {
+		return true
+	}
+	n := read(fd, unsafe.Pointer(&text[0]), int32(len(text)))
+	closefd(fd)
+	for at := n - 3; at >= 0; at-- { // "12 (name) S 11 ...", where the name may have any character
+		if text[at] == ')' {
+			return text[at+2] == 'S'
+		}
+	}
+	return true
+}

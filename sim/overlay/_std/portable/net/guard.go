@@ -1,0 +1,99 @@
+// Added to package net by windtunnel: the guard for real sockets. In a plain run, these reach only the sockets of
+// their own process.
+
+package net
+
+import (
+	"os"
+	"slices"
+	"sync"
+	"syscall"
+)
+
+// guardOwn has the open sockets that can be reached.
+var guardOwn struct {
+	sync.Mutex
+	sockets []*netFD
+}
+
+func (fd *netFD) isGuarded() bool { return fd != nil && fd.memory == nil && seededIsIsolated() }
+
+// guardOpened is called with a new socket, or with nil.
+func (fd *netFD) guardOpened() {
+	if fd.isGuarded() && (fd.sotype == syscall.SOCK_DGRAM || !fd.isConnected) {
+		guardOwn.Lock()
+		defer guardOwn.Unlock()
+		guardOwn.sockets = append(guardOwn.sockets, fd)
+	}
+}
+
+func (fd *netFD) guardCloses() {
+	if fd.isGuarded() {
+		guardOwn.Lock()
+		defer guardOwn.Unlock()
+		guardOwn.sockets = slices.DeleteFunc(guardOwn.sockets, func(other *netFD) bool { return other == fd })
+	}
+}
+
+// guardReaches reports whether an address belongs to a socket of this process.
+func guardReaches(kind int, to Addr) bool {
+	guardOwn.Lock()
+	defer guardOwn.Unlock()
+	return slices.ContainsFunc(guardOwn.sockets, func(fd *netFD) bool { return fd.sotype == kind && fd.guardHas(to) })
+}
+
+func (fd *netFD) guardHas(address Addr) bool {
+	if unix, ok := address.(*UnixAddr); ok {
+		own, ok := fd.laddr.(*UnixAddr)
+		return ok && own.Name == unix.Name
+	}
+	own, to := memoryEndOf(fd.laddr), memoryEndOf(address)
+	_, to.ip = memoryRoute(nil, to.ip)
+	switch {
+	case own.port != to.port:
+		return false
+	case !memoryIsWildcard(own.ip):
+		return own.ip.Equal(to.ip)
+	case memoryIs6(to.ip):
+		return to.ip.IsLoopback() && fd.family == syscall.AF_INET6
+	}
+	return to.ip.IsLoopback() && fd.net[len(fd.net)-1] != '6'
+}
+
+// guardSocket returns an error if a new socket must not connect to an address, which may be nil.
+func guardSocket(kind int, to sockaddr) error {
+	switch {
+	case !seededIsIsolated():
+	case seededInBubble() || kind == syscall.SOCK_RAW:
+		return memoryLacks("a kind of socket that is not simulated")
+	case to != nil && kind != syscall.SOCK_DGRAM && !guardReaches(kind, to):
+		return os.NewSyscallError("connect", memoryRealRefusal)
+	}
+	return nil
+}
+
+// guardDrops reports whether a datagram is lost, because it is for another process. nil stands for the socket's peer.
+func (fd *netFD) guardDrops(to syscall.Sockaddr) bool {
+	if fd.sotype != syscall.SOCK_DGRAM || !fd.isGuarded() {
+		return false
+	}
+	address := fd.raddr
+	if unix, ok := to.(*syscall.SockaddrUnix); ok {
+		address = &UnixAddr{Name: unix.Name}
+	} else if end := memoryEndOf(to); end.port != 0 {
+		address = end.addr(fd.sotype, fd.family)
+	}
+	return address != nil && !guardReaches(fd.sotype, address)
+}
+
+// guardDropsBuffers is guardDrops for a datagram in several parts, which it consumes.
+func (fd *netFD) guardDropsBuffers(v *Buffers) (n int64, drops bool) {
+	if !fd.guardDrops(nil) {
+		return 0, false
+	}
+	for _, part := range *v {
+		n += int64(len(part))
+	}
+	v.consume(n)
+	return n, true
+}

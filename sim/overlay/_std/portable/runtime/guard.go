@@ -1,0 +1,61 @@
+// Added to package runtime by windtunnel: the guard, which takes the place of the firewall. It ends a process before
+// that does anything by which it could reach a real server without package net.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	_ "unsafe"
+)
+
+// The reasons for which the guard ends a process.
+const (
+	seededOwnSockets    = "it uses a socket without package net"
+	seededStartsProcess = "it starts a process"
+	seededCallsC        = "it calls C code"
+)
+
+// seededIsolatesPlainRun is set in a process that has the guard, and otherwise runs as usual.
+var seededIsolatesPlainRun bool
+
+func init() { seededIsolatesPlainRun = gogetenv(shm.GuardVariable) != "" }
+
+// seededNeedsLinux ends the process, whose test has then neither passed nor failed.
+//
+//go:linkname seededNeedsLinux
+func seededNeedsLinux(why string) {
+	seededRecord(shm.EntryNeedsLinux, "", why)
+	print("windtunnel: the test needs Linux: ", why, "\n")
+	exit(shm.ExitNeedsLinux)
+}
+
+// seededGuardProcess is called before the program starts another one. A simulation could not wait for that.
+//
+//go:linkname seededGuardProcess
+func seededGuardProcess() {
+	if seeded.on || seededIsolatesPlainRun {
+		seededNeedsLinux(seededStartsProcess)
+	}
+}
+
+// seededGuardCall is seededGuard for the stack of a goroutine, which must not move before a system call.
+//
+//go:nosplit
+func seededGuardCall(why string) {
+	if seededIsIsolated() {
+		systemstack(func() { seededGuard(why) })
+	}
+}
+
+//go:linkname seededGuardSocket
+//go:nosplit
+func seededGuardSocket() { seededGuardCall(seededOwnSockets) }
+
+// seededGuard ends the process, unless the call is the runtime's own, looks up a user, or has passed the checks of
+// package net. It runs on the system stack.
+func seededGuard(why string) {
+	caller := seededCallerOutside("runtime.", "syscall.", "internal/")
+	if caller != "" && !seededHasPrefix(caller, "net.", "os/user.") {
+		seededNeedsLinux(why)
+	}
+}

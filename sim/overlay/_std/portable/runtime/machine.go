@@ -1,0 +1,18 @@
+// Added to package runtime by windtunnel: a run that is no node, and has no disk, run server or children.
+
+package runtime
+
+import shm "internal/goos"
+
+func seededOpenRun() *shm.Run { return seededMapNamedRun() }
+
+func seededShareStart() {
+	seeded.run.Start.Obstacle, seeded.run.Start.Own = shm.ObstacleSystem, shm.ObstacleSystem
+}
+
+func seededMachineInit()          {}
+func seededServerBegin()          {}
+func seededAwaitWindow(*shm.Node) {}
+func seededOwnsDisk() bool        { return false }
+func seededAwaitsHost() bool      { return false }
+func seededHasChildren() bool     { return false }
