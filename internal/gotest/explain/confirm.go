@@ -139,7 +139,7 @@ func (x Explainer) Confirm(
 	pauses := pausesOf(t.Package, a)
 	built, err := x.buildNative(ctx, t.Package, folder, pauses, more)
 	if err != nil && ctx.Err() == nil {
-		pauses = portable(t.Package, pauses)
+		pauses = simplified(t.Package, pauses)
 		built, err = x.buildNative(ctx, t.Package, folder, pauses, more)
 	}
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
 // sleep is a call to insert into a source file, where a goroutine was delayed.
@@ -68,12 +69,20 @@ func windtunnelSleep%[1]d() {
 			windtunnelRuntime.GC()
 			windtunnelRuntime.GC()
 		}
-		left := windtunnelSyscall.NsecToTimespec(length * 1000000)
-		for windtunnelSyscall.Nanosleep(&left, &left) == windtunnelSyscall.EINTR {
-		}
+		%[4]s
 	}
 }
 `
+
+// realSleep returns the statements that block a thread for length ms. Only Linux has syscall.Nanosleep.
+func realSleep() string {
+	if portable.On {
+		return "windtunnelRuntime.SeededSleep(length * 1000000)"
+	}
+	return `left := windtunnelSyscall.NsecToTimespec(length * 1000000)
+		for windtunnelSyscall.Nanosleep(&left, &left) == windtunnelSyscall.EINTR {
+		}`
+}
 
 // insertion is a text to insert into a file.
 type insertion struct {
@@ -106,7 +115,7 @@ func (s sleep) insert(text []byte) ([]byte, error) {
 		done = at
 	}
 	changed.Write(text[done:])
-	fmt.Fprintf(&changed, sleepFunction, s.number, sleepVariable, collectVariable)
+	fmt.Fprintf(&changed, sleepFunction, s.number, sleepVariable, collectVariable, realSleep())
 	late := fmt.Sprintf("windtunnelLate%d", s.number)
 	if bytes.Contains(changed.Bytes(), []byte(late+"(")) { // Modules for Go before 1.18 have no type parameters.
 		fmt.Fprintf(&changed, "\nfunc %s[T any](value T) T {\n\twindtunnelSleep%d()\n\treturn value\n}\n",

@@ -87,7 +87,7 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 	switch text := string(output.text); {
 	case portable.Refused(err):
 		return e, err
-	case state == nil, ctx.Err() != nil && !state.Exited(), state.ExitCode() == cannotExecute && !hasBegun(text):
+	case state == nil, ctx.Err() != nil && mayBeKilled(state), state.ExitCode() == cannotExecute && !hasBegun(text):
 		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
 	case (aborted || limited.Err() != nil && ctx.Err() == nil) && !state.Success():
 		e = t.readAborted(m, text, limit)
@@ -99,6 +99,11 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 	}
 	e.Took, e.CPU = time.Since(began), state.UserTime()+state.SystemTime()
 	return e, nil
+}
+
+// mayBeKilled reports whether a process may have been ended from outside. On Windows, that looks like a failure.
+func mayBeKilled(state *os.ProcessState) bool {
+	return !state.Exited() || runtime.GOOS == "windows" && !state.Success()
 }
 
 // execute runs a command, and sends it SIGABRT after a time. A Go program then prints its goroutines and exits.

@@ -4,11 +4,12 @@ package group
 
 import "os/exec"
 
-// Run runs a command. Processes that it has started may outlive it here.
-func Run(command *exec.Cmd) error { return command.Run() }
+// Run runs a command, which a console's Ctrl-C does not reach. Processes that it has started may outlive it here.
+func Run(command *exec.Cmd) error { return RunWith(command, (*exec.Cmd).Start) }
 
 // RunWith is Run with another function that starts the command.
 func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
+	detach(command)
 	if err := start(command); err != nil {
 		return err
 	}
@@ -17,5 +18,3 @@ func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
 
 // Guard does nothing here: the command may outlive this process.
 func Guard(*exec.Cmd) error { return nil }
-
-func detach(*exec.Cmd) {}

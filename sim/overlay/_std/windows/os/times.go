@@ -7,6 +7,8 @@ import (
 	"syscall"
 )
 
+const seededDevice = 1
+
 // seededOpened is called with the result of OpenFile, which may be nil.
 func (f *File) seededOpened() {
 	if f == nil || !seededInBubble() {
@@ -15,15 +17,25 @@ func (f *File) seededOpened() {
 	poll.SeededAsOnLinux()
 	var file syscall.ByHandleFileInformation
 	if syscall.GetFileInformationByHandle(f.pfd.Sysfd, &file) == nil {
-		f.seeded.inode = uint64(file.FileIndexHigh)<<32 | uint64(file.FileIndexLow)
-		seededFileTime(0, f.seeded.inode, file.LastWriteTime.Nanoseconds()) // if it is new, it is from now
+		f.seeded = seededFile{seededDevice, uint64(file.FileIndexHigh)<<32 | uint64(file.FileIndexLow)}
+		seededFileTime(seededDevice, f.seeded.inode, file.LastWriteTime.Nanoseconds()) // if it is new, it is from now
 	}
 }
 
 // seededStat replaces the time of the latest change. fs may be nil.
 func (fs *fileStat) seededStat() {
-	if fs != nil && seededInBubble() {
-		changed := seededFileTime(0, uint64(fs.idxhi)<<32|uint64(fs.idxlo), fs.LastWriteTime.Nanoseconds())
-		fs.LastWriteTime = syscall.NsecToFiletime(changed)
+	if fs == nil || !seededInBubble() {
+		return
+	}
+	changed := seededFileTime(seededDevice, uint64(fs.idxhi)<<32|uint64(fs.idxlo), fs.LastWriteTime.Nanoseconds())
+	fs.LastWriteTime = syscall.NsecToFiletime(changed)
+}
+
+// seededListed is seededStat for an entry of a folder. Some file systems list these without their indexes.
+func (fs *fileStat) seededListed(folder string) {
+	if fs.idxhi|fs.idxlo != 0 || !seededInBubble() {
+		fs.seededStat()
+	} else if info, err := lstatNolog(joinPath(folder, fs.name)); err == nil {
+		fs.LastWriteTime = info.(*fileStat).LastWriteTime
 	}
 }

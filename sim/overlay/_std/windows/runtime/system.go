@@ -97,6 +97,7 @@ func seededCPUTime() (used int64) {
 //go:yeswritebarrierrec
 func seededQuit(mp *m) {
 	gp := mp.curg
+	panicking.Add(1) // A frozen world is then no deadlock.
 	debug.asyncpreemptoff = 0
 	for gp != nil && readgstatus(gp)&^_Gscan == _Grunning {
 		freezetheworld()
@@ -109,6 +110,11 @@ func seededQuit(mp *m) {
 	}
 	exit(2)
 }
+
+// seededAwaitPipe acquires a semaphore. Meanwhile, virtual time passes as if the goroutine waited for the poller.
+//
+//go:linkname seededAwaitPipe
+func seededAwaitPipe(sema *uint32) { semacquire1(sema, false, 0, 0, waitReasonIOWait) }
 
 func init() {
 	if digits := gogetenv(shm.AbortVariable); digits != "" {

@@ -8,6 +8,9 @@ import (
 	"unsafe"
 )
 
+//go:linkname seededAwaitPipe runtime.seededAwaitPipe
+func seededAwaitPipe(sema *uint32)
+
 var seededPeek = syscall.NewLazyDLL("kernel32.dll").NewProc("PeekNamedPipe")
 
 // seededReaders wait for any pipe. They need no lock, because only one goroutine runs at a time.
@@ -27,7 +30,7 @@ func (fd *FD) seededAwaitData() error {
 			break
 		}
 		seededReaders.count++
-		runtime_Semacquire(&seededReaders.sema)
+		seededAwaitPipe(&seededReaders.sema)
 	}
 	return nil
 }

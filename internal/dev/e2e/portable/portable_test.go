@@ -1,0 +1,184 @@
+//go:build !linux || windtunnel_portable
+
+package portable
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/gotest/prepare"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+const (
+	module   = "testdata/module"
+	patience = 5 * time.Minute
+)
+
+// build returns a package of the module with its test binary, and the names of its tests.
+func build(t *testing.T, name string) (gotest.Package, []string) {
+	t.Helper()
+	need.Compiler(t)
+	o, err := prepare.Overlay(t.Context(), module)
+	require.NoError(t, err)
+	packages, err := gotest.Packages(t.Context(), o, module, []string{"./" + name}, "")
+	require.NoError(t, err)
+	p := packages[0]
+	require.NoError(t, p.Build(t.Context(), o, t.TempDir(), nil))
+	require.Empty(t, p.Problem)
+	tests, err := run.GoTest{}.List(t.Context(), run.Test{Package: p}, ".")
+	require.NoError(t, err)
+	require.NotEmpty(t, tests)
+	return p, tests
+}
+
+func runPlainly(t *testing.T, test loop.Test, limit time.Duration) (loop.Ended, error) {
+	t.Helper()
+	return test.Run(t.Context(), loop.Mode{Rounds: 1}, limit)
+}
+
+func TestFailuresOfLinuxReplay(t *testing.T) {
+	p, tests := build(t, "bugs")
+	kept, unreadable := findings.Read(p.FailureFolder(""))
+	require.Empty(t, unreadable)
+	require.Len(t, kept, len(tests))
+	for _, k := range kept {
+		if k.File.Go != p.Go {
+			t.Skipf("the files count the points of %s, not of %s", k.File.Go, p.Go)
+		}
+		_, name, _ := search.TestOf(k.File.Scenario)
+		test, file := run.Test{Package: p, Name: name}.ForReplay(t.Context(), k.File)
+		answer, err := explore.Replay(file, test.Scenario(t.Context()).Body)
+		require.NoError(t, err)
+		assert.Equal(t, explore.Identical, answer.Verdict, name)
+	}
+}
+
+func TestCorrectTestsPassAndRepeat(t *testing.T) {
+	p, tests := build(t, "machine")
+	for _, name := range tests {
+		b := run.Test{Package: p, Name: name}.Examine(t.Context(), patience)
+		assert.Empty(t, b.Problem, name)
+		assert.Nil(t, b.Found, name)
+		assert.False(t, b.Inexact, name)
+	}
+	plain, err := runPlainly(t, loop.Test{Package: p, Name: "TestDatagrams"}, patience)
+	require.NoError(t, err)
+	require.Equal(t, 1, plain.Passed, "the guard lets a plain run reach its own sockets")
+}
+
+func TestNoTestReachesARealServer(t *testing.T) {
+	p, tests := build(t, "outside")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer listener.Close()
+	datagrams, err := net.ListenPacket("udp", listener.Addr().String())
+	require.NoError(t, err)
+	defer datagrams.Close()
+	t.Setenv("PORT", strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
+	// arrivals counts what has come before a connection and a datagram of its own.
+	arrivals := func() (n int) {
+		last, err := net.Dial("tcp", listener.Addr().String())
+		require.NoError(t, err)
+		defer last.Close()
+		for from := ""; from != last.LocalAddr().String(); n++ {
+			conn, err := listener.Accept()
+			require.NoError(t, err)
+			from = conn.RemoteAddr().String()
+			conn.Close()
+		}
+		_, err = datagrams.WriteTo([]byte("."), datagrams.LocalAddr())
+		for text := make([]byte, 20); err == nil && text[0] != '.'; n++ {
+			_, _, err = datagrams.ReadFrom(text)
+		}
+		require.NoError(t, err)
+		return n - 2
+	}
+	for _, name := range tests {
+		b := run.Test{Package: p, Name: name}.Examine(t.Context(), patience)
+		plain, err := runPlainly(t, loop.Test{Package: p, Name: name}, patience)
+		if name == "TestDial" {
+			assert.Empty(t, b.Problem)
+			assert.Equal(t, 1, plain.Passed, plain.Output)
+		} else {
+			assert.Equal(t, run.NeedsLinux, b.Obstacle, name)
+			assert.True(t, portable.Refused(err), name)
+		}
+		assert.Zero(t, arrivals(), name)
+	}
+	_, err = runPlainly(t, loop.Test{Package: p, Name: "TestDial", Outside: true}, patience)
+	require.NoError(t, err)
+	require.Equal(t, 5, arrivals(), "the control run without the guard")
+}
+
+func TestATestThatSpinsIsEndedWithItsStack(t *testing.T) {
+	p, _ := build(t, "endless")
+	r, err := overlay.Run{Binary: p.Binary, Test: "TestSpins", MaxSpin: 1, Timeout: patience}.Start(t.Context())
+	require.NoError(t, err)
+	require.Contains(t, verdict.Of(p, r, verdict.Rules{}).Failure.Message, "it runs at endless/endless_test.go:")
+}
+
+func TestAPlainRunIsEndedWithItsStack(t *testing.T) {
+	p, _ := build(t, "endless")
+	for limit := time.Second; ; limit *= 4 { // On a busy machine, the test may not have begun.
+		plain, err := runPlainly(t, loop.Test{Package: p, Name: "TestSleeps"}, limit)
+		require.NoError(t, err)
+		require.True(t, plain.TimedOut(), plain.Output)
+		if plain.Failure.Function == "endless.TestSleeps" {
+			return
+		}
+		require.Less(t, limit, time.Minute, plain.Output)
+	}
+}
+
+func TestAnInterruptedPlainRunIsNoFailure(t *testing.T) {
+	p, _ := build(t, "endless")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	_, err := loop.Test{Package: p, Name: "TestSleeps"}.Run(ctx, loop.Mode{Rounds: 1}, patience)
+	require.ErrorIs(t, err, context.DeadlineExceeded)
+}
+
+func TestASearchShrinksAndConfirms(t *testing.T) {
+	need.Compiler(t)
+	folder := t.TempDir()
+	require.NoError(t, os.CopyFS(folder, os.DirFS(module)))
+	t.Chdir(folder)
+	var out bytes.Buffer
+	engine := search.New(t.Context(), search.Config{
+		Suite: search.GoTests{Packages: []string{"./bugs", "./outside"}}, Pattern: "^Test(HTTP|Child)$",
+		Base: 1, Seeds: 30, For: patience, Shrink: patience, Parallel: 1, Failures: "_new",
+		Out: &out, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(&out, err) },
+	})
+	defer engine.Close()
+	_, err := engine.Search()
+	require.NoError(t, err)
+	for _, line := range []string{
+		"not searched: example.com/module/outside.TestChild: needs Linux: it starts a process\n",
+		"\nbugs/http_test.go:31\n  an update is lost\n",
+		"it fails when a goroutine is delayed:",
+		"runs fail in the same way",
+		"replay: windtunnel test --replay bugs/_new/",
+	} {
+		assert.Contains(t, out.String(), line)
+	}
+}
