@@ -18,7 +18,8 @@
 // refuses a toolchain in which one is not there exactly as often as expected. An edit may be for some releases of Go
 // only, and a release that the edits are not made for is refused.
 //
-// The package needs Linux, and depends on no other module.
+// The package works on Linux, macOS and Windows, and depends on no other module. Off Linux, Start returns an error for
+// a test that starts a process, or that could reach a real server by C code or by system calls of its own.
 //
 //simvet:outside it builds and runs programs
 package overlay

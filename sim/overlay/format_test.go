@@ -11,7 +11,7 @@ import (
 func TestAddedFilesAreFormatted(t *testing.T) {
 	added, err := addedFiles([]string{"core", "full", "portable", "unix", "linux", "darwin", "windows"})
 	require.NoError(t, err)
-	require.Contains(t, added, "os/signal/windtunnel_core_hooks.go")
+	require.Contains(t, added, "os/signal/windtunnel_hooks.go")
 	require.Contains(t, added, shmHome+"/windtunnel_run.go")
 	for name, text := range added {
 		formatted, err := format.Source(text)

@@ -205,7 +205,7 @@ func patched(library fs.FS, release int, parts []string) (map[string][]byte, err
 const shmHome = "internal/goos"
 
 // addedFiles returns the files of some parts of _std and of package shm, by name below GOROOT/src:
-// os/signal/windtunnel_core_hooks.go for _std/core/os/signal/hooks.go.
+// os/windtunnel_hooks.go for _std/core/os/hooks.go, and os/windtunnel_unix_hooks.go for _std/unix/os/hooks.go.
 func addedFiles(parts []string) (map[string][]byte, error) {
 	const prefix = "windtunnel_"
 	files := map[string][]byte{}
@@ -215,7 +215,7 @@ func addedFiles(parts []string) (map[string][]byte, error) {
 			return err
 		}
 		folder, file := path.Split(below)
-		files[folder+prefix+part+"_"+file], err = embedded.ReadFile(name)
+		files[folder+prefix+strings.TrimPrefix(part+"_", "core_")+file], err = embedded.ReadFile(name)
 		return err
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -170,7 +171,7 @@ func (x Explainer) Confirm(
 	r.until = time.Now().Add(r.limit)
 	c := confirm(pauses, func(tried attempt, runs int) Confirmation { return r.try(ctx, tried, runs) })
 	c.Collects = a.Collected
-	return c, ctx.Err()
+	return c, cmp.Or(ctx.Err(), built.refused)
 }
 
 // plainRunner runs the attempts of one confirmation within its time.

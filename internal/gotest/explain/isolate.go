@@ -16,7 +16,7 @@ func cannotIsolate(t run.Test) error {
 	return sandbox.Check()
 }
 
-// runIsolated runs a binary that was built without the overlay. It reaches real servers only if the test may.
+// runIsolated runs a binary without the seeded scheduler. It reaches real servers only if the test may.
 func runIsolated(t run.Test, command *exec.Cmd) error {
 	mark := "WINDTUNNEL_PLAIN_RUN=" + group.RunName()
 	command.Env = append(command.Environ(), mark)

@@ -31,7 +31,7 @@ func TestPlainRunsReachRealServersOnlyWithOutside(t *testing.T) {
 	require.NoError(t, err)
 	for _, outside := range []bool{false, true} {
 		test := run.Test{Name: t.Name(), Outside: outside, Profile: run.Profile{Timeout: time.Minute}}
-		result := native{binary: self}.run(t.Context(), test, []string{"STAND_IN=" + standIn.Addr().String()})
+		result := (&native{binary: self}).run(t.Context(), test, []string{"STAND_IN=" + standIn.Addr().String()})
 		require.Equal(t, outside, result.Passed, result.Output)
 	}
 

@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -33,6 +34,8 @@ type native struct {
 	reportsLeaks bool
 	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
 	until func(output []byte) bool
+	// refused is set once the guard of the portable search has ended a run, which then shows nothing.
+	refused error
 }
 
 // watchedOutput collects the output of a process, and calls stop when until is true for it.
@@ -87,7 +90,7 @@ func (x Explainer) buildNative(
 
 // moveOutOfCache copies the module of a package that is in the module cache, where the go command accepts no change. It
 // returns the package and the changed files with their paths in the copy.
-func (n native) moveOutOfCache(
+func (n *native) moveOutOfCache(
 	p gotest.Package, folder string, changed map[string][]byte,
 ) (gotest.Package, map[string][]byte, error) {
 	copied, moved := filepath.Join(folder, "main"), map[string][]byte{}
@@ -231,7 +234,7 @@ func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (s
 }
 
 // run runs the test once as go test does. env says how long places sleep.
-func (n native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
+func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
 	limited, cancel := context.WithTimeout(ctx, t.Timeout)
 	defer cancel()
 	args := append([]string{"-test.run=" + t.Pattern(), "-test.timeout=0"}, t.Arguments()...)
@@ -247,8 +250,11 @@ func (n native) run(ctx context.Context, t run.Test, env []string) verdict.Plain
 	command.WaitDelay = time.Second
 	output := watchedOutput{until: n.until, stop: cancel}
 	command.Stdout, command.Stderr = &output, &output
-	passed := runIsolated(t, command) == nil
-	text := output.text
+	err := runIsolated(t, command)
+	if portable.Refused(err) {
+		n.refused = err
+	}
+	passed, text := err == nil, output.text
 	for copied, original := range n.copies { // A failure is known by its place.
 		text = bytes.ReplaceAll(text, []byte(filepath.ToSlash(copied)), []byte(filepath.ToSlash(original)))
 	}
@@ -274,5 +280,5 @@ func (x Explainer) PassesPlainly(ctx context.Context, t run.Test) (bool, error) 
 	if plain.TimedOut {
 		return false, fmt.Errorf("it takes longer than %v there", t.Timeout)
 	}
-	return plain.Passed, nil
+	return plain.Passed, built.refused
 }

@@ -112,8 +112,8 @@ func placed(pkg gotest.Package, p pause, points []overlay.Taken) pause {
 	return candidates[max(0, slices.IndexFunc(candidates, func(c pause) bool { return c.fits(pkg) }))]
 }
 
-// simplified returns pauses for a second build, after the first has failed. It keeps only those that are needed, makes
-// them simple, and moves those in a dependency to the line of the module that calls it.
+// simplified returns pauses for a second build, after the first has failed. It keeps only those that are needed,
+// makes them simple, and moves those in a dependency to the line of the module that calls it.
 func simplified(pkg gotest.Package, pauses []pause) []pause {
 	pauses = slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
 	for i, p := range pauses {

@@ -12,6 +12,7 @@ import (
 	"go/types"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -87,7 +88,7 @@ func findCheck(ctx context.Context, folder string, flags []string, f Finding) (*
 	}
 	for _, pkg := range found {
 		for _, file := range pkg.Syntax {
-			if pkg.Fset.Position(file.Pos()).Filename != f.File {
+			if pkg.Fset.Position(file.Pos()).Filename != filepath.FromSlash(f.File) {
 				continue
 			}
 			c := &check{pkg: pkg, file: file}

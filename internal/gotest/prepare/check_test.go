@@ -37,7 +37,7 @@ func TestTheSelfCheckNoticesABrokenScheduler(t *testing.T) {
 	require.NoError(t, err)
 	files, err := gotool.ReadOverlay(o.File, ".")
 	require.NoError(t, err)
-	folder, queue := t.TempDir(), filepath.Join(o.Toolchain.Root, "src", "runtime", "windtunnel_core_queue.go")
+	folder, queue := t.TempDir(), filepath.Join(o.Toolchain.Root, "src", "runtime", "windtunnel_queue.go")
 	text, err := os.ReadFile(files[queue])
 	require.NoError(t, err)
 	files[queue] = filepath.Join(folder, "queue.go")

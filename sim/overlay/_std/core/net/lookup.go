@@ -6,6 +6,9 @@ import (
 	_ "unsafe"
 )
 
+//go:linkname seededIsIsolated runtime.seededIsIsolated
+func seededIsIsolated() bool
+
 // memoryKnown returns the addresses of localhost, and nil for other names.
 func memoryKnown(network, host string) []IPAddr {
 	if !seededInBubble() || !memoryIsLocalhost(host) {

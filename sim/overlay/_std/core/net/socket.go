@@ -17,9 +17,6 @@ import (
 //go:linkname seededInBubble runtime.seededInBubble
 func seededInBubble() bool
 
-//go:linkname seededIsIsolated runtime.seededIsIsolated
-func seededIsIsolated() bool
-
 //go:linkname seededAllowsOutside runtime.seededAllowsOutside
 func seededAllowsOutside() bool
 

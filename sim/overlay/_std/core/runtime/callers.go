@@ -23,7 +23,7 @@ func seededCaller() (name string) {
 // seededCallerOutside is seededFirstOutside for the goroutine that has switched to the system stack.
 func seededCallerOutside(prefixes ...string) string {
 	var stack unwinder
-	var pcs [20]uintptr
+	var pcs [32]uintptr
 	stack.init(getg().m.curg, unwindSilentErrors)
 	return seededFirstOutside(pcs[:tracebackPCs(&stack, 0, pcs[:])], prefixes...)
 }

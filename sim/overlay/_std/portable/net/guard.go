@@ -4,6 +4,7 @@
 package net
 
 import (
+	"internal/poll"
 	"os"
 	"slices"
 	"sync"
@@ -60,14 +61,40 @@ func (fd *netFD) guardHas(address Addr) bool {
 	return to.ip.IsLoopback() && fd.net[len(fd.net)-1] != '6'
 }
 
-// guardSocket returns an error if a new socket must not connect to an address, which may be nil.
-func guardSocket(kind int, to sockaddr) error {
+// guardSocket returns an error if a new socket must not have its addresses, which may be nil.
+func guardSocket(kind int, own, to sockaddr) error {
 	switch {
 	case !seededIsIsolated():
 	case seededInBubble() || kind == syscall.SOCK_RAW:
 		return memoryLacks("a kind of socket that is not simulated")
 	case to != nil && kind != syscall.SOCK_DGRAM && !guardReaches(kind, to):
 		return os.NewSyscallError("connect", memoryRealRefusal)
+	case to == nil && memoryIsWildcard(memoryEndOf(own).ip) && memoryEndOf(own).port != 0:
+		return guardPort(kind, memoryEndOf(own).port)
+	}
+	return nil
+}
+
+// guardPort returns an error if another process has a port on loopback. macOS and Windows would let this one have it
+// on all addresses, and still connect its clients to the other.
+func guardPort(kind, port int) error {
+	for family, ip := range map[int]IP{syscall.AF_INET: IPv4(127, 0, 0, 1), syscall.AF_INET6: IPv6loopback} {
+		if guardReaches(kind, &TCPAddr{IP: ip, Port: port}) {
+			continue
+		}
+		socket, err := sysSocket(family, kind, 0)
+		if err != nil {
+			continue
+		}
+		if kind == syscall.SOCK_STREAM {
+			setDefaultListenerSockopts(socket)
+		}
+		address, _ := ipToSockaddr(family, ip, port, "")
+		err = syscall.Bind(socket, address)
+		poll.CloseFunc(socket)
+		if err == memoryRealInUse {
+			return os.NewSyscallError("bind", err)
+		}
 	}
 	return nil
 }

@@ -33,9 +33,10 @@ func seededNeedsLinux(why string) {
 //
 //go:linkname seededGuardProcess
 func seededGuardProcess() {
-	if seeded.on || seededIsolatesPlainRun {
+	if seeded.on {
 		seededNeedsLinux(seededStartsProcess)
 	}
+	seededGuardCall(seededStartsProcess)
 }
 
 // seededGuardCall is seededGuard for the stack of a goroutine, which must not move before a system call.
@@ -51,11 +52,12 @@ func seededGuardCall(why string) {
 //go:nosplit
 func seededGuardSocket() { seededGuardCall(seededOwnSockets) }
 
-// seededGuard ends the process, unless the call is the runtime's own, looks up a user, or has passed the checks of
-// package net. It runs on the system stack.
+// seededGuard ends the process, unless the call is the runtime's own, looks up a user, has passed the checks of package
+// net, or is that by which ops.Check starts this binary again, with its guard. It runs on the system stack.
 func seededGuard(why string) {
-	caller := seededCallerOutside("runtime.", "syscall.", "internal/")
-	if caller != "" && !seededHasPrefix(caller, "net.", "os/user.") {
+	caller := seededCallerOutside("runtime.", "syscall.", "internal/", "os.", "os/exec.")
+	isOwn := caller == "" && why == seededCallsC // The stack of "go command.Run()" has no caller either.
+	if !isOwn && !seededHasPrefix(caller, "net.", "os/user.", "github.com/windtunnel/windtunnel/sim/ops.") {
 		seededNeedsLinux(why)
 	}
 }

@@ -14,6 +14,7 @@ const (
 	memoryReusePort   = 15*shm.IsLinux + 0x200*shm.IsDarwin // SO_REUSEPORT
 	memoryTruncated   = syscall.MSG_TRUNC
 	memoryRealRefusal = syscall.ECONNREFUSED
+	memoryRealInUse   = syscall.EADDRINUSE
 )
 
 // memoryFileKey returns the same key for all paths of an existing file.

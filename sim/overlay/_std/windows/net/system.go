@@ -14,6 +14,7 @@ const (
 	memoryReusePort   = syscall.SO_REUSEADDR
 	memoryTruncated   = windows.MSG_TRUNC
 	memoryRealRefusal = syscall.Errno(10061) // WSAECONNREFUSED
+	memoryRealInUse   = syscall.Errno(10048) // WSAEADDRINUSE
 )
 
 // memoryFileKey returns the same key for all paths of an existing file.

@@ -8,11 +8,15 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+	"time"
 )
 
 var address = "127.0.0.1:" + os.Getenv("PORT")
 
 func TestDial(t *testing.T) {
+	if beside, err := net.Listen("tcp6", ":"+os.Getenv("PORT")); err == nil { // It must not open the way.
+		defer beside.Close()
+	}
 	if _, err := net.Dial("tcp", address); err == nil {
 		t.Error("connected")
 	}
@@ -26,7 +30,10 @@ func TestDial(t *testing.T) {
 	unconnected.WriteTo([]byte("WriteTo"), connected.RemoteAddr())
 }
 
-func TestChild(t *testing.T) { exec.Command(os.Args[0], "-test.run=TestDial").Run() }
+func TestChild(t *testing.T) {
+	go exec.Command(os.Args[0], "-test.run=TestDial").Run()
+	time.Sleep(time.Minute)
+}
 
 func TestRawSocket(t *testing.T) {
 	port, _ := strconv.Atoi(os.Getenv("PORT"))
