@@ -4,6 +4,9 @@ import "strings"
 
 const module = "github.com/windtunnel/windtunnel/"
 
+// Relocated begins the import paths of the copy of the library that `windtunnel test --types` adds to a build.
+const Relocated = "windtunnel/"
+
 // Internal reports whether a function of a stack belongs to what makes the calls of programs, not to what is tested.
 func Internal(function, file string) bool {
 	_, own := cutPackage(function)
@@ -13,8 +16,12 @@ func Internal(function, file string) bool {
 // cutPackage returns the name of a function of sim/ops or of this package without the import path. A test may be linked
 // with a released library, in which the path of this package is internal/program.
 func cutPackage(function string) (name string, ok bool) {
+	root := module
+	if strings.HasPrefix(function, Relocated) {
+		root = Relocated
+	}
 	for _, path := range []string{"sim/ops.", "internal/abi/program.", "internal/program."} {
-		if name, ok = strings.CutPrefix(function, module+path); ok {
+		if name, ok = strings.CutPrefix(function, root+path); ok {
 			return name, true
 		}
 	}
