@@ -1,0 +1,55 @@
+// Package confine runs a program so that it changes only the files below its TMPDIR, starts no process, and signals
+// none. It guards against accidents, such as a generated call of a method that removes files, and not against an
+// attacker. The network is the job of package firewall.
+//
+// A process must restrict itself while it has a single thread that matters. So a small helper does that, and then
+// executes the program. The windtunnel command could be that helper, but its start takes longer than most runs.
+//
+//simvet:outside it builds and runs programs
+package confine
+
+import (
+	"bytes"
+	"context"
+	_ "embed" // for the source of the helper
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+)
+
+//go:embed helper/main_linux.go
+var helperSource []byte
+
+// Helper is the path of the program that confines others.
+type Helper string
+
+// Build compiles the helper into a folder. It returns an error if this system cannot confine a program.
+func Build(ctx context.Context, folder string) (Helper, error) {
+	if runtime.GOOS != "linux" {
+		return "", fmt.Errorf("that needs Linux, not %s", runtime.GOOS)
+	}
+	path := filepath.Join(folder, "confine")
+	if err := os.WriteFile(path+".go", helperSource, 0o600); err != nil {
+		return "", err
+	}
+	build := gotool.Command(ctx, folder, "build", "-ldflags=-s", "-o", path, path+".go")
+	build.Env = append(build.Environ(), gotool.Defaults("").Variable(), "GOWORK=off")
+	if _, err := gotool.Output(build); err != nil {
+		return "", err
+	}
+	probe := exec.CommandContext(ctx, path)
+	probe.Env = []string{"TMPDIR=" + folder}
+	if out, err := probe.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("that needs Linux 6.2 with Landlock and seccomp: %s: %w", bytes.TrimSpace(out), err)
+	}
+	return Helper(path), nil
+}
+
+// Confine changes a command so that it starts confined. Its environment must have TMPDIR.
+func (h Helper) Confine(command *exec.Cmd) {
+	command.Path, command.Args = string(h), append([]string{string(h), command.Path}, command.Args[1:]...)
+}
