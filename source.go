@@ -5,8 +5,8 @@ import (
 	"io/fs"
 )
 
-// driverSource has the packages that the driver of `windtunnel races` imports. Only a package in this folder can embed
-// them all. A test of internal/races/workspace fails if one is missing.
+// driverSource has the packages that the driver of `windtunnel races` and the tests of `windtunnel test --types`
+// import. Only a package in this folder can embed them all. Tests of these two parts fail if one is missing.
 //
 //go:embed go.mod internal/abi/*/*.go internal/races/driver/*.go internal/races/journey/*.go internal/db/*/*.go
 //go:embed internal/base/eventtext/*.go internal/base/peers/*.go internal/base/textfmt/*.go internal/base/urlroute/*.go
@@ -16,7 +16,7 @@ import (
 //go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/frames/*.go sim/internal/goroutines/*.go
 //go:embed sim/internal/inspect/*.go sim/linear/*.go sim/internal/excerpt/*.go
 //go:embed internal/findings/settings/*.go internal/base/outfile/*.go internal/base/errno/*.go
-//go:embed internal/base/netdial/*.go
+//go:embed internal/base/netdial/*.go sim/ops/*.go internal/findings/account/*.go
 //go:embed sim/story/internal/lines/*.go sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
 var driverSource embed.FS
 

@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/races"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -31,7 +33,8 @@ type goTest struct {
 
 func (s *session) searchConfig() search.Config {
 	return search.Config{
-		Suite: races.SuiteOf(s.File), Tags: s.Tags, With: s.With, Parallel: s.Parallel,
+		Suite: cmp.Or(typesearch.SuiteOf(s.File), races.SuiteOf(s.File)),
+		Tags:  s.Tags, With: s.With, Parallel: s.Parallel,
 		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
 }

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"reflect"
@@ -95,6 +96,7 @@ type checker struct {
 	subject    reflect.Type
 	operations []Operation
 	values     map[reflect.Type]func(choice int) reflect.Value // of Arg
+	pairs      [][2]string                                     // of Beside
 	patience   time.Duration
 	anyResult  bool
 	mayLeak    bool
@@ -216,7 +218,7 @@ func (c *checker) validate(file string, line int) error {
 	if c.patience <= 0 {
 		return fmt.Errorf("Patience is %v, must be positive", c.patience)
 	}
-	return c.validateArguments()
+	return cmp.Or(c.validatePairs(), c.validateArguments())
 }
 
 // validateArguments checks that there is a value for each parameter.

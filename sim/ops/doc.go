@@ -34,6 +34,7 @@
 //	Once, First, Last, End       when an operation may be called
 //	Returns, Named               what it promises, how it is called in reports
 //	Arg                          arguments of a type
+//	Beside                       which operations programs aim at
 //	Patience, AnyResult, MayLeak what is accepted
 //
 //simvet:outside it runs goroutines and processes

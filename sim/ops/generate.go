@@ -30,6 +30,9 @@ func (c *checker) generate(seed, number uint64) program.Program {
 	for _, i := range g.rand.Perm(len(c.operations))[:min(len(c.operations), 2+g.rand.IntN(4))] {
 		g.use = append(g.use, c.operations[i])
 	}
+	if len(c.pairs) > 0 && g.rand.IntN(2) == 0 {
+		return g.aimed()
+	}
 	var p program.Program
 	p.Before = g.before()
 	total := 0
@@ -62,12 +65,18 @@ func (c *checker) generate(seed, number uint64) program.Program {
 			}
 		}
 	}
+	p.After = g.after()
+	return p
+}
+
+// after generates the calls that are made when the goroutines have returned.
+func (g *generator) after() (calls []program.Call) {
 	for range g.rand.IntN(maxAfter + 1) {
 		if call, _, ok := g.call(func(o Operation) bool { return !o.first }); ok {
-			p.After = append(p.After, call)
+			calls = append(calls, call)
 		}
 	}
-	return p
+	return calls
 }
 
 // before makes up the calls that are made first.

@@ -90,7 +90,7 @@ func operationName(argument ast.Expr) (name string, ok bool) {
 		return e.Name, true
 	case *ast.CallExpr:
 		switch calledName(e.Fun) {
-		case "Arg", "Patience", "AnyResult", "MayLeak":
+		case "Arg", "Beside", "Patience", "AnyResult", "MayLeak":
 			return "", false
 		}
 		if len(e.Args) == 0 {

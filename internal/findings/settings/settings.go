@@ -31,6 +31,7 @@ type Config struct {
 	Races        Document // the journey and the group: a journey.Recorded
 	Incident     Document // what the scenario was made of: an incidents.Incident
 	Loop         Document // how plain go test has had a failure that has no schedule: a loop.Record
+	TypeTest     string   // the source of the test, if --types has generated it
 	Tags         string   // the value of --tags
 	Short        bool     // the test has run with --short
 
@@ -69,6 +70,7 @@ const (
 	racesKey    = "races"
 	incidentKey = "incident"
 	loopKey     = "loop"
+	typeTestKey = "type test v1"
 	tagsKey     = "build tags"
 	shortKey    = "short tests"
 	filesKey    = "test files"
@@ -91,6 +93,7 @@ func Read(config map[string]string) Config {
 		Inexact: config[inexactKey] != "", RealSockets: config[socketsKey] != "",
 		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
 		Tags: config[tagsKey], Short: config[shortKey] != "", Subtest: config[subtestKey],
+		TypeTest: config[typeTestKey],
 	}
 	copies, after, _ := strings.Cut(config[copiesKey], " ")
 	if count, err := strconv.Atoi(copies); err == nil {
@@ -130,6 +133,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.Races != "", racesKey, string(c.Races))
 	putIf(c.Incident != "", incidentKey, string(c.Incident))
 	putIf(c.Loop != "", loopKey, string(c.Loop))
+	putIf(c.TypeTest != "", typeTestKey, c.TypeTest)
 	putIf(c.Tags != "", tagsKey, c.Tags)
 	putIf(c.Short, shortKey, "true")
 	putIf(c.TestFiles.Hash != "", filesKey, c.TestFiles.Hash+" "+c.TestFiles.Folder)

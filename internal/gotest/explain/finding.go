@@ -32,8 +32,10 @@ type Finding struct {
 	Known    bool   `json:"known"` // The failure file existed before the search.
 	// Accepted is the reason for which it does not make the search fail. It is empty if it does.
 	Accepted string `json:"accepted,omitempty"`
-	Times    int    `json:"times"` // So many runs have failed with it.
-	Runs     int    `json:"runs"`
+	// IsNote reports that no user has accepted it, but that Accepted says why the evidence for it is weak.
+	IsNote bool `json:"note,omitempty"`
+	Times  int  `json:"times"` // So many runs have failed with it.
+	Runs   int  `json:"runs"`
 	// Delays make the test fail. If it needs none, PassesWith has a delay that makes it pass, if one was found.
 	Delays     []narrative.Delay `json:"held,omitempty"`
 	PassesWith []narrative.Delay `json:"passes_with,omitempty"`
@@ -101,6 +103,12 @@ const maxStackLine = 16
 func (f Finding) Text() string {
 	var b strings.Builder
 	f.heading(&b)
+	if f.IsNote {
+		indent(&b, "not counted: "+f.Accepted)
+		indent(&b, f.Message)
+		f.reproduction(&b)
+		return b.String()
+	}
 	if f.Accepted != "" {
 		indent(&b, "accepted: "+f.Accepted)
 		indent(&b, f.Message) // Only the key was accepted, and it may stand for more by now.
@@ -150,7 +158,9 @@ func (f Finding) Summary() string {
 // heading writes the test, the kind and the key.
 func (f Finding) heading(b *strings.Builder) {
 	status := "FAIL"
-	if f.Accepted != "" {
+	if f.IsNote {
+		status = "NOTE"
+	} else if f.Accepted != "" {
 		status = "ACCEPTED"
 	}
 	fmt.Fprintf(b, "--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))

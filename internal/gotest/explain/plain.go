@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,11 +63,19 @@ func (x Explainer) WritePlain(
 	if a.Program == nil {
 		return PlainTest{}, errors.New("the failure is not that of a program of ops.Check")
 	}
-	finding, err := specified(ctx, t, *a.Program)
+	finding, err := Specify(ctx, t, *a.Program)
 	if err != nil {
 		return PlainTest{}, err
 	}
-	source, err := plaintest.Write(ctx, t.Package.Folder, x.Flags, finding)
+	var source plaintest.Source
+	if g, ok := t.Harness.(Generator); ok {
+		source, err = g.WritePlain(t, finding)
+		if finding.Kind == program.Race {
+			x.Flags = append(slices.Clip(x.Flags), "-race")
+		}
+	} else {
+		source, err = plaintest.Write(ctx, t.Package.Folder, x.Flags, finding)
+	}
 	if err != nil {
 		return PlainTest{}, err
 	}
@@ -108,8 +117,8 @@ func (p PlainTest) comment(source plaintest.Source, a narrative.Narrative) strin
 	return b.String()
 }
 
-// specified returns a finding with what its program does sequentially.
-func specified(ctx context.Context, t run.Test, found program.Finding) (plaintest.Finding, error) {
+// Specify returns a finding with what its program does sequentially.
+func Specify(ctx context.Context, t run.Test, found program.Finding) (plaintest.Finding, error) {
 	f := plaintest.Finding{Finding: found}
 	play := run.Play{Test: found.Test, Programs: []string{found.Program}, Specify: true}
 	result, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(1), Play: play})

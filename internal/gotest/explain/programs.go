@@ -36,8 +36,10 @@ func reduceProgram(
 	only := t
 	only.CommonStarts = !run.MayNeedOwnStart(found.File.Choices)
 	only.Name = regexp.QuoteMeta(name) + "/" + simplest(limited, t, name, p, cause).String()
+	searched := only
+	searched.Ignore = func(f *explore.Failure) bool { return !f.Same(cause) } // The program may have several failures.
 	reports, err := explore.Campaign{
-		Scenarios: []explore.Scenario{only.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,
+		Scenarios: []explore.Scenario{searched.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,
 	}.Explore(ctx)
 	if err != nil || len(reports[0].Found) == 0 || !reports[0].Found[0].Outcome.Failure.Same(cause) {
 		return t, found, false

@@ -2,6 +2,7 @@ package plaintest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -47,14 +48,28 @@ const opsPath = "github.com/windtunnel/windtunnel/sim/ops"
 
 // Write returns the test of a finding. folder has its package, and flags are for go list.
 func Write(ctx context.Context, folder string, flags []string, f Finding) (Source, error) {
-	p, err := program.Parse(f.Program)
-	if err != nil {
-		return Source{}, err
-	}
 	if f.Problem != "" {
 		return Source{}, errors.New(f.Problem)
 	}
 	c, err := findCheck(ctx, folder, flags, f)
+	if err != nil {
+		return Source{}, err
+	}
+	return c.write(f)
+}
+
+// WriteChecked is Write for a test that is in no file. text is the source of the only file in the syntax of pkg.
+func WriteChecked(pkg *packages.Package, text []byte, f Finding) (Source, error) {
+	c := &check{pkg: pkg, file: pkg.Syntax[0], text: text}
+	c.find(f.Line)
+	if f.Problem != "" || c.call == nil {
+		return Source{}, errors.New(cmp.Or(f.Problem, "the test does not call ops.Check"))
+	}
+	return c.write(f)
+}
+
+func (c *check) write(f Finding) (Source, error) {
+	p, err := program.Parse(f.Program)
 	if err != nil {
 		return Source{}, err
 	}

@@ -172,6 +172,9 @@ func (e *Engine) shardGaps() (a account.Account) {
 
 // gaps returns what a search with these flags cannot find.
 func (c Config) gaps() (a account.Account) {
+	if c.isGenerated() {
+		return a
+	}
 	if !c.Race {
 		a.AddGap("races on plain variables", "--race")
 	}
@@ -187,8 +190,12 @@ func (c Config) untried() string {
 	for _, gap := range c.gaps().NotReached {
 		flags = append(flags, gap.Remedy+", for "+gap.What)
 	}
-	if len(flags) == 0 {
+	const types = "--types, for calls that no test makes at the same time"
+	switch {
+	case c.isGenerated():
 		return ""
+	case len(flags) == 0:
+		return "not tried: " + types + "\n"
 	}
-	return "not tried: " + strings.Join(flags, ", and ") + "; --flaky TEST tries everything\n"
+	return "not tried: " + strings.Join(flags, ", and ") + "; " + types + "; --flaky TEST tries everything on a test\n"
 }

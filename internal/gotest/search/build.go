@@ -64,14 +64,9 @@ func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
 	return gotest.Modules(b.env.ctx, b.Overlay, folder), nil
 }
 
-// prepare writes the overlay, and finds the packages that match patterns.
-func (b *Build) prepare(patterns []string) error {
-	modules, err := b.PrepareOverlay(".")
-	if err != nil {
-		return err
-	}
+// findPackages finds the packages that match patterns.
+func (b *Build) findPackages(patterns []string) (err error) {
 	b.env.Race = b.env.Race || gotool.Defaults(b.Overlay.Toolchain.Flags).Enabled("race")
-	patterns = gotest.InWorkspace(WorkingFolder(), modules, patterns)
 	if b.Packages, err = gotest.Packages(b.env.ctx, b.Overlay, ".", patterns, b.env.Tags); err != nil {
 		return err
 	}
@@ -112,36 +107,55 @@ func (b *Build) Instrument() (err error) {
 	return err
 }
 
-// build compiles the tests of the packages that match patterns.
+// build writes the overlay, and compiles the tests of the packages that match patterns.
 func (b *Build) build(patterns []string) error {
-	if err := b.prepare(patterns); err != nil || len(b.Packages) == 0 {
+	modules, err := b.PrepareOverlay(".")
+	if err != nil {
+		return err
+	}
+	return b.Compile(gotest.InWorkspace(WorkingFolder(), modules, patterns))
+}
+
+// Compile sets Packages to those that match patterns, and compiles their tests with Overlay.
+func (b *Build) Compile(patterns []string) error {
+	if err := b.findPackages(patterns); err != nil || len(b.Packages) == 0 {
 		return err
 	}
 	if err := b.Instrument(); err != nil {
 		return err
 	}
-	o, err := gotest.WithPoints(b.env.ctx, b.Overlay, ".", b.Packages, b.env.flags(), filepath.Join(b.Folder, "points"))
-	if err != nil {
-		return err
-	}
-	started, stop := time.Now(), b.SayBuilding()
-	failed := make([]error, len(b.Packages))
-	build := func(i int) {
-		flags := b.env.flags()
-		if b.env.Debug {
-			flags = append(flags, b.Packages[i].DebugFlags()...)
-		}
-		failed[i] = b.Packages[i].Build(b.env.ctx, o, b.Folder, flags)
-	}
-	build(0) // the others find the standard library compiled
-	inParallel(b.env.Parallel, len(b.Packages)-1, func(i int) { build(i + 1) })
-	stop()
-	if err := errors.Join(failed...); err != nil {
+	started := time.Now()
+	if err := b.compile(b.Packages, b.Folder, b.env.flags()); err != nil {
 		return err
 	}
 	b.env.printf("built the tests of %s in %v\n",
 		textfmt.Plural(len(b.testBinaries()), "package"), time.Since(started).Round(100*time.Millisecond))
 	return nil
+}
+
+// CompileWithRaceDetector returns a copy of Packages whose binaries have the race detector.
+func (b *Build) CompileWithRaceDetector() ([]gotest.Package, error) {
+	twins := slices.Clone(b.Packages)
+	return twins, b.compile(twins, filepath.Join(b.Folder, "race"), gotool.Build{Tags: b.env.Tags, Race: true}.Flags())
+}
+
+func (b *Build) compile(packages []gotest.Package, folder string, flags []string) error {
+	o, err := gotest.WithPoints(b.env.ctx, b.Overlay, ".", packages, flags, filepath.Join(folder, "points"))
+	if err != nil {
+		return err
+	}
+	defer b.SayBuilding()()
+	failed := make([]error, len(packages))
+	build := func(i int) {
+		own := flags
+		if b.env.Debug {
+			own = slices.Concat(flags, packages[i].DebugFlags())
+		}
+		failed[i] = packages[i].Build(b.env.ctx, o, folder, own)
+	}
+	build(0) // the others find the standard library compiled
+	inParallel(b.env.Parallel, len(packages)-1, func(i int) { build(i + 1) })
+	return errors.Join(failed...)
 }
 
 func (b *Build) testBinaries() (paths []string) {

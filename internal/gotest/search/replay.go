@@ -104,7 +104,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.omit(kept, errNoSchedule.Error())
 		return
 	}
-	if verdict.IsRace(kept.File) && !p.env.Race {
+	if verdict.IsRace(kept.File) && !p.env.Race && !p.env.isGenerated() {
 		p.omit(kept, "a data race is found only with --race")
 		return
 	}
@@ -117,6 +117,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		return
 	}
 	stored := run.StoredIn(kept.File)
+	test = p.env.forFailure(test, stored.Failure)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
 	if test.NeedsLinux != nil {
 		p.omit(kept, "its test "+test.NeedsLinux.Error())
@@ -149,7 +150,9 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.env.printf("replayed %s: it still fails\n", ShortPath(kept.Path))
 		failure.finding = p.replayed(test, replayed)
 	}
-	failure.finding.Accepted = accepted
+	if accepted != "" {
+		failure.finding.Accepted, failure.finding.IsNote = accepted, false
+	}
 	known := p.known.Find(scenario, cause)
 	switch {
 	case known == nil && accepted == "":
@@ -214,6 +217,7 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 		}
 		writeCluster(p.env, &f, r.Kept, *a)
 	}
+	p.env.weigh(test, &f)
 	p.env.warn(p.env.Suite.Describe(&f))
 	return f
 }

@@ -181,10 +181,12 @@ const reuseGrace = 15 * time.Second
 // that explain earlier failures, and adds the delay of this failure.
 func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Finding {
 	test, cause := r.tests[found.scenario].Showing(found.Outcome.Failure), found.Outcome.Failure
+	test = r.env.forFailure(test, cause)
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
 	if cause.Blocked { // The run was ended from outside: there is no file to replay.
 		f.Replay = r.learning.repeatCommand(test, found.Found)
+		r.env.weigh(test, &f)
 		return f
 	}
 	var e explain.Explanation
@@ -230,11 +232,15 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	if test.Name != e.Test.Name {
 		stored.RatedTest = test.Name
 	}
+	if g, ok := r.env.Suite.(Generator); ok {
+		stored.TypeTest = g.Source(test)
+	}
+	r.env.weigh(test, &f)
 	if reduced {
 		r.addRates(&stored, e, limit)
 	}
 	r.write(&f, e, stored)
-	if reduced && e.Narrative.Program != nil && e.NotTried == nil && test.With == nil {
+	if reduced && e.Narrative.Program != nil && e.NotTried == nil && test.With == nil && !f.IsNote {
 		r.confirmProgram(&f, e)
 	}
 	if e.NotTried != nil {
@@ -348,7 +354,7 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 // confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
 // other tests are.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
-	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) {
+	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || r.env.isGenerated() { // Check would start a process.
 		return
 	}
 	native, err := r.build.explainer().Confirm(r.env.ctx, e.Test, e.Narrative, e.Cause)

@@ -40,6 +40,11 @@ var errNoPackage = errors.New("none of these packages can be searched")
 
 // listTests returns the tests that the flags select. Packages without a usable test binary are reported.
 func (r *roster) listTests() (all []run.Test, _ error) {
+	if g, ok := r.env.Suite.(Generator); ok {
+		for _, untested := range shards.Share(r.env.Shard, g.Untested()) {
+			r.exclude(untested)
+		}
+	}
 	usable := false
 	for _, p := range r.build.Packages {
 		names, err := []string(nil), errors.New(p.Problem)
@@ -207,7 +212,7 @@ func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bo
 	switch cause := likelyCause(b); {
 	case cause != "":
 		return cause, false
-	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain:
+	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain || r.env.isGenerated():
 		return "", false
 	}
 	r.triedPlainly++

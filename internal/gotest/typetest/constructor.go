@@ -1,51 +1,183 @@
 package typetest
 
 import (
+	"cmp"
 	"fmt"
+	"go/ast"
 	"go/types"
+	"path"
+	"slices"
 	"strings"
 )
 
-// constructor returns a function literal that makes a value of a type: a pointer, or an interface.
-func (w *writer) constructor(t *types.Named) (string, error) {
-	best, text := 0, ""
-	for _, name := range w.pkg.Scope().Names() {
-		function, ok := w.pkg.Scope().Lookup(name).(*types.Func)
-		if !ok || !function.Exported() && !w.inside {
+// constructor is a function that returns a fresh value of the subject.
+type constructor struct {
+	result types.Type // a pointer or an interface
+	body   string
+	spawns bool
+}
+
+// shareable returns the type by which goroutines share a value, and the operator that converts the value to it.
+func shareable(t types.Type) (_ types.Type, operator string) {
+	if _, isPointer := t.Underlying().(*types.Pointer); isPointer || types.IsInterface(t) {
+		return t, ""
+	}
+	return types.NewPointer(t), "&"
+}
+
+// learnedConstructor makes a value as a test does.
+func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
+	x, operator := &excerpt{writer: w}, ""
+	c.result, operator = shareable(v.object.Type())
+	if v.value != nil {
+		e := w.effectsIn(v.value)
+		c.spawns = e.does(spawns)
+		// A value from a variable or a registry would carry its state from one run to the next.
+		x.failed = e.does(registers) || w.rootOf(v.value) != nil || isLiteral(v.value) && w.hasConstructor()
+	}
+	x.declare(v.object, 0)
+	last := len(x.statements)
+	x.addSetup(v, func(name string) bool {
+		return slices.ContainsFunc(w.methods, func(m method) bool { return m.Name() == name && m.role == configuring })
+	})
+	result := operator + v.object.Name()
+	if !x.failed && len(x.statements) == last && v.of == 1 && operator == "" { // It needs no variable.
+		x.statements, result = x.statements[:last-1], x.copy(v.value)
+	}
+	c.body = x.body(result)
+	return c, !x.failed && namedOf(c.result) != nil
+}
+
+// isLiteral reports whether an expression is T{...} or &T{...}. Tests often fill in only the fields that they need.
+func isLiteral(e ast.Expr) bool {
+	if address, ok := e.(*ast.UnaryExpr); ok {
+		e = address.X
+	}
+	_, ok := e.(*ast.CompositeLit)
+	return ok
+}
+
+func (w *writer) hasConstructor() bool {
+	return slices.ContainsFunc(w.constructors(), func(f *types.Func) bool { return w.rankOfConstructor(f) > 0 })
+}
+
+// constructors returns the functions that return a fresh value of the subject, the most usual ones first.
+func (w *writer) constructors() (found []*types.Func) {
+	for _, name := range w.types.Scope().Names() {
+		f, ok := w.types.Scope().Lookup(name).(*types.Func)
+		if !ok || f.Signature().Results().Len() == 0 || w.isInTest(f.Pos()) || !f.Exported() && !w.IsOwn {
 			continue
 		}
-		rank := 1
-		switch lower := strings.ToLower(name); {
-		case lower == "new"+strings.ToLower(t.Obj().Name()):
-			rank = 4
-		case lower == "new":
-			rank = 3
-		case strings.HasPrefix(lower, "new"):
-			rank = 2
+		result := f.Signature().Results().At(0).Type()
+		if namedOf(result) != nil && (isInstanceOf(result, w.object) || w.returns(f, w.object, maxCallDepth)) &&
+			!w.effectsOf(w.declarations[f]).does(registers) {
+			found = append(found, f)
 		}
-		if rank <= best {
+	}
+	slices.SortStableFunc(found, func(a, b *types.Func) int {
+		return cmp.Compare(w.rankOfConstructor(b), w.rankOfConstructor(a))
+	})
+	return found
+}
+
+func (w *writer) rankOfConstructor(f *types.Func) int {
+	switch name := f.Name(); {
+	case f.Exported() && strings.EqualFold(name, "New"+w.object.Name()):
+		return 4
+	case name == "New":
+		return 3
+	case strings.HasPrefix(name, "New"):
+		return 2
+	case strings.HasPrefix(name, "new"):
+		return 1
+	}
+	return 0
+}
+
+// guessedConstructor makes a value that no test shows.
+func (w *writer) guessedConstructor() (constructor, error) {
+	t, err := instantiate(w.named)
+	if err != nil {
+		return constructor{}, err
+	}
+	for _, f := range w.constructors() {
+		w.inside = w.inside || !f.Exported()
+		c, ok := w.callOf(f, t)
+		if ok && w.hasNil && !w.isDraft {
+			return c, fmt.Errorf("no test constructs it in a way that can be copied, and %s needs a value of an "+
+				"interface", f.Name())
+		} else if ok {
+			return c, nil
+		}
+	}
+	if types.IsInterface(t) {
+		return constructor{}, fmt.Errorf("%s is an interface, and no function of its package returns one; name a "+
+			"type that implements it: %s", t.Obj().Name(), w.implementing(t))
+	}
+	return w.literalOf(t)
+}
+
+// literalOf makes a value that has no constructor. It fills in the maps and channels that no method makes.
+func (w *writer) literalOf(t *types.Named) (constructor, error) {
+	var filled []string
+	if u, ok := t.Underlying().(*types.Struct); ok && w.IsOwn {
+		for field := range u.Fields() {
+			if w.isAssigned(field) {
+				continue
+			}
+			switch field.Type().Underlying().(type) {
+			case *types.Map, *types.Chan:
+				w.inside = true
+				filled = append(filled, field.Name()+": "+w.argument(field.Type()))
+			case *types.Pointer, *types.Interface, *types.Signature:
+				if !w.isDraft {
+					return constructor{}, fmt.Errorf("no function returns a new one, no test constructs it in a way "+
+						"that can be copied, and its field %s needs a value", field.Name())
+				}
+			}
+		}
+	}
+	value := "new(" + w.name(t) + ")"
+	if len(filled) > 0 {
+		value = "&" + w.name(t) + "{" + strings.Join(filled, ", ") + "}"
+	}
+	return constructor{result: types.NewPointer(t), body: "{ return " + value + " }"}, nil
+}
+
+// isAssigned reports whether a method assigns to a field while no literal of the package sets it, so that it begins as
+// nil.
+func (w *writer) isAssigned(field *types.Var) (assigned bool) {
+	isField := func(name *ast.Ident) bool {
+		v, ok := w.info.Uses[name].(*types.Var)
+		return ok && v.Origin() == field.Origin()
+	}
+	for _, f := range w.functions {
+		if w.isInTest(f.Pos()) {
 			continue
 		}
-		if literal, ok := w.literal(function, t); ok {
-			best, text = rank, literal
+		for n := range ast.Preorder(f.Body) {
+			switch n := n.(type) {
+			case *ast.KeyValueExpr:
+				if key, ok := n.Key.(*ast.Ident); ok && isField(key) {
+					return false
+				}
+			case *ast.AssignStmt:
+				assigned = assigned || f.Recv != nil && slices.ContainsFunc(n.Lhs, func(e ast.Expr) bool {
+					selector, ok := e.(*ast.SelectorExpr)
+					return ok && isField(selector.Sel)
+				})
+			}
 		}
 	}
-	switch {
-	case best > 0:
-		return text, nil
-	case types.IsInterface(t):
-		return "", fmt.Errorf("%s is an interface, and no function of its package returns one; name a type that "+
-			"implements it: %s", t.Obj().Name(), w.implementing(t))
-	}
-	return fmt.Sprintf("func() *%s { return new(%s) }", w.name(t), w.name(t)), nil
+	return assigned
 }
 
 // implementing lists the types of the package that implement an interface.
 func (w *writer) implementing(t *types.Named) string {
 	wanted, _ := t.Underlying().(*types.Interface)
 	var names []string
-	for _, name := range w.pkg.Scope().Names() {
-		object, ok := w.pkg.Scope().Lookup(name).(*types.TypeName)
+	for _, name := range w.types.Scope().Names() {
+		object, ok := w.types.Scope().Lookup(name).(*types.TypeName)
 		if ok && !types.IsInterface(object.Type()) && types.Implements(types.NewPointer(object.Type()), wanted) {
 			names = append(names, name)
 		}
@@ -56,44 +188,31 @@ func (w *writer) implementing(t *types.Named) string {
 	return strings.Join(names, ", ")
 }
 
-// literal returns a function that calls a constructor, and returns a pointer to the type or the interface.
-func (w *writer) literal(function *types.Func, t *types.Named) (text string, ok bool) {
+// callOf makes a value by a call of a function with guessed arguments.
+func (w *writer) callOf(function *types.Func, t *types.Named) (c constructor, ok bool) {
 	signature, name := w.instance(function, t)
-	if signature == nil || signature.Results().Len() == 0 {
-		return "", false
+	if signature == nil {
+		return c, false
 	}
-	results := signature.Results()
-	isValue := types.Identical(results.At(0).Type(), t)
-	if !isValue && !types.Identical(results.At(0).Type(), types.NewPointer(t)) {
-		return "", false
-	}
-	subject, value := "*"+w.name(t), "value"
-	switch {
-	case isValue && types.IsInterface(t):
-		subject = w.name(t)
-	case isValue:
-		value = "&value"
-	}
+	results, operator := signature.Results(), ""
+	c.result, operator = shareable(results.At(0).Type())
+	c.spawns = w.effectsOf(w.declarations[function]).does(spawns)
 	call := fmt.Sprintf("%s(%s)", name, strings.Join(w.arguments(signature), ", "))
-	if results.Len() == 1 && value == "value" {
-		return fmt.Sprintf("func() %s { return %s }", subject, call), true
-	}
 	variables, check := "value"+strings.Repeat(", _", results.Len()-1), ""
-	if last := results.Len() - 1; last > 0 && results.At(last).Type().String() == "error" {
-		variables = strings.TrimSuffix(variables, "_") + "err"
-		check = "if err != nil {\nt.Fatal(err)\n}\n"
+	if endsWithError(results) {
+		variables, check = strings.TrimSuffix(variables, "_")+"err", checkError
 	}
-	return fmt.Sprintf("func() %s {\n%s := %s\n%sreturn %s\n}", subject, variables, call, check, value), true
+	c.body = fmt.Sprintf("{\n%s := %s%s\nreturn %svalue\n}", variables, call, check, operator)
+	if results.Len() == 1 && operator == "" {
+		c.body = "{ return " + call + " }"
+	}
+	return c, true
 }
 
 // instance returns the signature and the name of a function. One with type parameters has those of the type, or there
 // is no signature.
 func (w *writer) instance(function *types.Func, t *types.Named) (*types.Signature, string) {
-	name := function.Name()
-	if !w.inside {
-		name = w.pkg.Name() + "." + name
-	}
-	signature := function.Signature()
+	name, signature := w.objectName(function), function.Signature()
 	if signature.TypeParams().Len() == 0 {
 		return signature, name
 	}
@@ -136,7 +255,7 @@ func (w *writer) argument(t types.Type) string {
 		{"*testing.T", "testing", "t"},
 	} {
 		if t.String() == known.of {
-			w.imports[known.path] = true
+			w.imports[known.path] = path.Base(known.path)
 			return known.value
 		}
 	}
@@ -159,6 +278,7 @@ func (w *writer) argument(t types.Type) string {
 	case *types.Signature:
 		return w.function(u)
 	}
+	w.hasNil = w.hasNil || types.IsInterface(t)
 	return "nil"
 }
 

@@ -22,7 +22,7 @@ const (
 // InFramework reports whether a function is one by which windtunnel calls the code of a test, or checks it.
 func InFramework(function, file string) bool {
 	rest, ok := strings.CutPrefix(function, module)
-	return ok && (program.Internal(function, file) || strings.HasPrefix(rest, "sim/cluster.") ||
+	return program.Internal(function, file) || ok && (strings.HasPrefix(rest, "sim/cluster.") ||
 		strings.HasPrefix(rest, "sim/check.") || strings.HasPrefix(rest, "internal/db/") ||
 		strings.HasPrefix(rest, "internal/dbwire.")) // the database clients of released libraries
 }

@@ -2,6 +2,7 @@ package searchcmd
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
 	"github.com/windtunnel/windtunnel/internal/incidents"
 	"github.com/windtunnel/windtunnel/internal/races"
 	"github.com/windtunnel/windtunnel/scenarios"
@@ -59,7 +61,7 @@ func resolve(path string) (r resolved, err error) {
 	_, _, isTest := search.TestOf(name)
 	switch own, unknown := chosenScenarios([]string{name}); {
 	case isTest:
-		r.suite = races.SuiteOf(r.File)
+		r.suite = cmp.Or(typesearch.SuiteOf(r.File), races.SuiteOf(r.File))
 	case unknown == nil:
 		r.scenario, r.location, r.test = own[0], catalog, "TestScenarios/"+name
 	case incidents.IsID(name) && incident != "":

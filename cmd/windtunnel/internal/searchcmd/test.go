@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
 )
 
@@ -23,6 +24,7 @@ type TestCommand struct {
 	Packages []string      `arg:"" optional:"" help:"Packages, as for go test; that of this directory by default."`
 	Pattern  string        `name:"run" help:"Tests to run, as for go test." placeholder:"REGEXP" default:"."`
 	Flaky    string        `help:"Reproduce a flaky test, or the failed tests of a CI log." placeholder:"TEST|LOG"`
+	Types    bool          `help:"Generate tests of the types that are meant for concurrent use, and search those."`
 	NoLoop   bool          `help:"With --flaky: only simulate, without a loop of plain go test."`
 	For      time.Duration `help:"How long to search, in all." default:"1m"`
 	Seeds    int           `help:"Stop after this number of runs of each test." default:"1000"`
@@ -78,6 +80,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	defer garbage.CollectLessOften(100)() // no more: the heap has the disks of all nodes
+	if t.Types {
+		t.suite = typesearch.New(t.Packages)
+	}
 	t.suite = cmp.Or[search.Suite](t.suite, search.GoTests{Packages: t.Packages})
 	if t.Flaky != "" {
 		return t.searchFlaky(c, base)
@@ -196,6 +201,9 @@ func (t *TestCommand) validate() error {
 	}
 	if err := gotest.CheckFailures(cmp.Or(t.Failures, gotest.DefaultFailures)); err != nil {
 		return exitcode.With(exitcode.Usage, fmt.Errorf("--failures: %w", err))
+	}
+	if t.Types && (t.Flaky != "" || t.Outside || t.with().IsSet()) {
+		return exitcode.With(exitcode.Usage, errors.New("--types cannot be combined with --flaky, --outside or --with"))
 	}
 	if t.NoLoop && t.Flaky == "" {
 		return exitcode.With(exitcode.Usage, errors.New("--no-loop needs --flaky"))

@@ -1,0 +1,143 @@
+// Package typesearch is the suite of `windtunnel test --types`. It searches the tests that package typetest generates,
+// without a change to the user's files.
+//
+// Each package is built twice, and half of the runs have the race detector. The others are faster, and can compare
+// results by the real-time order of their calls. Every process is confined. A failure for which the evidence is weak
+// becomes a note.
+//
+//simvet:outside it builds and runs programs
+package typesearch
+
+import (
+	"context"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
+	"github.com/windtunnel/windtunnel/internal/process/confine"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// suite implements search.Generator. It does not change after its build.
+type suite struct {
+	search.GoTests
+	helper       confine.Helper
+	tests        map[string]generated // by testKey
+	raceBinaries map[string]string    // by the binary without the race detector
+	untested     []search.Searchable
+	gaps         account.Account
+}
+
+// generated is the test of a type.
+type generated struct {
+	typetest.Test
+	pkg *typetest.Package
+}
+
+// testKey identifies a test, whose name may have a program.
+func testKey(importPath, test string) string {
+	top, _, _ := strings.Cut(test, "/")
+	return importPath + "." + top
+}
+
+// New returns the suite for the types of the packages that match patterns.
+func New(patterns []string) search.Suite {
+	return &suite{
+		GoTests: search.GoTests{Packages: patterns}, tests: map[string]generated{}, raceBinaries: map[string]string{},
+	}
+}
+
+// SuiteOf returns the suite for the failure of a generated test, or nil for another file.
+func SuiteOf(file explore.File) search.Suite {
+	if settings.Read(file.Config).TypeTest == "" {
+		return nil
+	}
+	return New(nil)
+}
+
+// Traits implements search.Suite.
+func (s *suite) Traits() search.Traits {
+	traits := s.GoTests.Traits()
+	traits.Noun, traits.Accounts = "type", s.accounts
+	return traits
+}
+
+// accounts returns what the test of each type does not check.
+func (s *suite) accounts(all []search.Searchable) []account.Account {
+	accounts := make([]account.Account, len(all))
+	for i, one := range all {
+		test, ok := s.tests[testKey(one.Package, one.Test)]
+		if !ok {
+			continue
+		}
+		const remedy = "edit the test that `windtunnel ops` prints"
+		accounts[i] = accounts[i].Plus(s.gaps)
+		if !test.ComparesResults {
+			accounts[i].AddGap("the results of "+test.Type, remedy)
+		}
+		for _, method := range test.LeftOut {
+			accounts[i].AddGap(test.Type+"."+method, remedy)
+		}
+	}
+	return accounts
+}
+
+// Arguments implements search.Suite.
+func (s *suite) Arguments(packages, flags string) string {
+	return "--types " + s.GoTests.Arguments(packages, flags)
+}
+
+// List implements run.Harness. It leaves out the package's own tests.
+func (s *suite) List(ctx context.Context, t run.Test, pattern string) ([]string, error) {
+	names, err := s.GoTests.List(ctx, t, pattern)
+	return slices.DeleteFunc(names, func(name string) bool {
+		return s.tests[testKey(t.Package.Path, name)].pkg == nil
+	}), err
+}
+
+// Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.
+func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
+	if generates := o.Play.Test == "" && !strings.Contains(t.Name, "/"); generates && p.Seed%2 == 1 {
+		p.Binary = s.WithRaceDetector(t).Package.Binary
+	}
+	p.Prepare, p.Sharing.Pool = s.Confine, nil // A run server would replace the only folder that it may write to.
+	t.Assertions = nil                         // Their log is outside of that folder.
+	return s.GoTests.Start(ctx, t, p, o)
+}
+
+// WithRaceDetector implements search.Generator.
+func (s *suite) WithRaceDetector(t run.Test) run.Test {
+	if binary := s.raceBinaries[t.Package.Binary]; binary != "" {
+		t.Package.Binary = binary
+	}
+	return t
+}
+
+// Source implements search.Generator.
+func (s *suite) Source(t run.Test) string {
+	return string(s.tests[testKey(t.Package.Path, t.Name)].Source)
+}
+
+// Untested implements search.Generator.
+func (s *suite) Untested() []search.Searchable { return s.untested }
+
+// Confine implements explain.Generator.
+func (s *suite) Confine(command *exec.Cmd) { s.helper.Confine(command) }
+
+// WritePlain implements explain.Generator.
+func (s *suite) WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error) {
+	test := s.tests[testKey(t.Package.Path, t.Name)]
+	checked, err := test.pkg.Check(test.Source)
+	if err != nil {
+		return plaintest.Source{}, err
+	}
+	f.Line -= strings.Count(languageLine(test.pkg), "\n")
+	return plaintest.WriteChecked(checked, test.Source, f)
+}

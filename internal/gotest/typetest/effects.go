@@ -1,0 +1,293 @@
+package typetest
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"maps"
+	"regexp"
+	"slices"
+
+	"golang.org/x/tools/go/types/typeutil"
+)
+
+// action is a set of things that code may do.
+type action uint
+
+const (
+	guards    action = 1 << iota // uses a lock, an atomic variable or the like
+	signals                      // uses a channel or a WaitGroup
+	selects                      // has a select statement
+	joins                        // waits for a WaitGroup
+	spawns                       // starts a goroutine
+	sleeps                       // waits for a timer
+	sweeps                       // synchronizes for each of several parts, such as shards
+	registers                    // stores something in a variable of the package
+
+	synchronizes = guards | signals
+)
+
+// fields is a set of struct fields. It does not tell the values of a type apart.
+type fields map[*types.Var]bool
+
+func (f fields) meets(other fields) bool {
+	for field := range f {
+		if other[field] {
+			return true
+		}
+	}
+	return false
+}
+
+// effects is what a function may do, as far as the source of its package shows.
+type effects struct {
+	actions         action
+	touches, writes fields
+	calls, repeated []*ast.FuncDecl // repeated has those that it calls for each element of something
+}
+
+func (e effects) does(a action) bool { return e.actions&a != 0 }
+
+// effectsOf returns the effects of some functions and of all that they call, except in new goroutines.
+func (p *Package) effectsOf(roots ...*ast.FuncDecl) effects {
+	e := p.sumEffects(roots)
+	if p.sumEffects(e.repeated).does(synchronizes) {
+		e.actions |= sweeps
+	}
+	return e
+}
+
+func (p *Package) sumEffects(roots []*ast.FuncDecl) effects {
+	sum, seen := effects{touches: fields{}, writes: fields{}}, map[*ast.FuncDecl]bool{nil: true}
+	for queue := slices.Clone(roots); len(queue) > 0; queue = queue[1:] {
+		if seen[queue[0]] {
+			continue
+		}
+		seen[queue[0]] = true
+		e := p.directEffects(queue[0])
+		sum.actions, sum.repeated = sum.actions|e.actions, append(sum.repeated, e.repeated...)
+		maps.Copy(sum.touches, e.touches)
+		maps.Copy(sum.writes, e.writes)
+		queue = append(queue, e.calls...)
+	}
+	return sum
+}
+
+func (p *Package) directEffects(f *ast.FuncDecl) effects {
+	if e, ok := p.effects[f]; ok {
+		return e
+	}
+	e := effects{touches: fields{}, writes: fields{}}
+	ast.PreorderStack(f.Body, nil, func(n ast.Node, stack []ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.GoStmt:
+			e.actions |= spawns
+			return false
+		case *ast.SelectStmt:
+			e.actions |= selects
+		case *ast.SendStmt:
+			e.actions |= signals
+		case *ast.UnaryExpr:
+			if n.Op == token.ARROW {
+				e.actions |= signals
+			}
+		case *ast.Ident:
+			if v, ok := p.info.Uses[n].(*types.Var); ok && v.IsField() {
+				e.touches[v.Origin()] = true
+			}
+		case *ast.IncDecStmt:
+			p.noteWrite(&e, n.X)
+		case *ast.AssignStmt:
+			for _, target := range n.Lhs {
+				p.noteWrite(&e, target)
+			}
+		case *ast.CallExpr:
+			p.noteCall(&e, n, slices.ContainsFunc(stack, isIteration))
+		}
+		return true
+	})
+	p.effects[f] = e
+	return e
+}
+
+// isIteration reports whether a node is a loop over elements, and not one that retries or waits.
+func isIteration(n ast.Node) bool {
+	_, isRange := n.(*ast.RangeStmt)
+	loop, isFor := n.(*ast.ForStmt)
+	return isRange || isFor && loop.Post != nil
+}
+
+// noteWrite adds a change of a variable, or of one of its elements.
+func (p *Package) noteWrite(e *effects, target ast.Expr) {
+	switch x := ast.Unparen(target).(type) {
+	case *ast.IndexExpr:
+		p.noteWrite(e, x.X)
+	case *ast.StarExpr:
+		p.noteWrite(e, x.X)
+	case *ast.UnaryExpr:
+		p.noteWrite(e, x.X)
+	case *ast.SelectorExpr:
+		_, isVariable := x.X.(*ast.Ident)
+		_, isCopy := p.typeOf(x.X).Underlying().(*types.Struct)
+		if v, ok := p.info.Uses[x.Sel].(*types.Var); ok && v.IsField() && !(isVariable && isCopy) {
+			e.writes[v.Origin()] = true
+		}
+	case *ast.Ident:
+		if v := p.info.Uses[x]; v != nil && v.Parent() == p.types.Scope() {
+			switch v.Type().Underlying().(type) {
+			case *types.Map, *types.Pointer:
+				e.actions |= registers
+			}
+		}
+	}
+}
+
+// changingName matches the functions of other packages that probably change their receiver or first argument.
+var changingName = regexp.MustCompile(
+	`^(Add|Clear|CompareAnd|Dec|Delete|Inc|Init|Insert|LoadOr|Move|Pop|Push|Put|Remove|Reset|Set|Store|Swap|Write)`)
+
+func (p *Package) noteCall(e *effects, call *ast.CallExpr, isRepeated bool) {
+	switch callee := typeutil.Callee(p.info, call).(type) {
+	case *types.Builtin:
+		if slices.Contains([]string{"close", "delete", "clear", "copy"}, callee.Name()) && len(call.Args) > 0 {
+			p.noteWrite(e, call.Args[0])
+		}
+		if callee.Name() == "close" {
+			e.actions |= signals
+		}
+	case *types.Func:
+		if callee.Pkg() == p.types {
+			bodies := p.bodiesOf(callee)
+			e.calls = append(e.calls, bodies...)
+			if isRepeated {
+				e.repeated = append(e.repeated, bodies...)
+			}
+			return
+		}
+		a := actionOf(callee)
+		e.actions |= a
+		if isRepeated && a&synchronizes != 0 || callee.FullName() == "(*sync.Map).Range" {
+			e.actions |= sweeps
+		}
+		switch selector, ok := call.Fun.(*ast.SelectorExpr); {
+		case !ok || !changingName.MatchString(callee.Name()):
+		case callee.Signature().Recv() != nil:
+			p.noteWrite(e, selector.X)
+		case len(call.Args) > 0:
+			p.noteWrite(e, call.Args[0])
+		}
+	}
+}
+
+// bodiesOf returns the declaration of a function. For a method of an interface, it returns all methods of that name.
+func (p *Package) bodiesOf(function *types.Func) (bodies []*ast.FuncDecl) {
+	if f := p.declarations[function.Origin()]; f != nil {
+		return []*ast.FuncDecl{f}
+	}
+	for _, f := range p.functions {
+		if f.Recv != nil && f.Name.Name == function.Name() && function.Pkg() == p.types && !p.isInTest(f.Pos()) {
+			bodies = append(bodies, f)
+		}
+	}
+	return bodies
+}
+
+// actionOf guesses what a function of another package does.
+func actionOf(f *types.Func) action {
+	switch f.FullName() {
+	case "(*sync.WaitGroup).Wait":
+		return signals | joins
+	case "(*sync.WaitGroup).Go":
+		return signals | spawns
+	case "(*sync.WaitGroup).Add", "(*sync.WaitGroup).Done":
+		return signals
+	case "(*sync.Pool).Get", "(*sync.Pool).Put", "(error).Error":
+		return 0
+	case "time.AfterFunc", "context.AfterFunc":
+		return spawns
+	case "time.Sleep", "time.After", "time.NewTimer":
+		return sleeps
+	}
+	switch receiver := f.Signature().Recv(); {
+	case isSyncPackage(f.Pkg()):
+		return guards
+	case receiver == nil || isStandard(f.Pkg().Path()): // A logger or a file guards only itself.
+	case f.Name() == "Wait" && hasSyncField(receiver.Type(), maxFieldDepth):
+		return signals | joins
+	case hasSyncField(receiver.Type(), maxFieldDepth):
+		return guards
+	}
+	return 0
+}
+
+func isSyncPackage(p *types.Package) bool {
+	return p != nil && (p.Name() == "sync" || p.Name() == "atomic")
+}
+
+const maxFieldDepth = 3
+
+func hasSyncField(t types.Type, depth int) bool {
+	named := namedOf(t)
+	if named == nil || depth == 0 {
+		return false
+	}
+	s, isStruct := named.Underlying().(*types.Struct)
+	return isSyncPackage(named.Obj().Pkg()) || isStruct && slices.ContainsFunc(slices.Collect(s.Fields()),
+		func(field *types.Var) bool { return hasSyncField(field.Type(), depth-1) })
+}
+
+// namedOf returns T for the types T and *T, or nil if T has no name.
+func namedOf(t types.Type) *types.Named {
+	if pointer, ok := types.Unalias(t).(*types.Pointer); ok {
+		t = pointer.Elem()
+	}
+	named, _ := types.Unalias(t).(*types.Named)
+	return named
+}
+
+func isInstanceOf(t types.Type, name *types.TypeName) bool {
+	named := namedOf(t)
+	return named != nil && named.Obj() == name
+}
+
+const maxCallDepth = 4
+
+// yields reports whether the first value of an expression may have a type, also behind an interface.
+func (p *Package) yields(e ast.Expr, name *types.TypeName, depth int) bool {
+	t := p.typeOf(e)
+	if tuple, ok := t.(*types.Tuple); ok && tuple.Len() > 0 {
+		t = tuple.At(0).Type()
+	}
+	if call, ok := e.(*ast.CallExpr); ok && types.IsInterface(t) && depth > 0 && !isInstanceOf(t, name) {
+		callee := typeutil.StaticCallee(p.info, call)
+		return callee != nil && p.returns(callee, name, depth-1)
+	}
+	return isInstanceOf(t, name)
+}
+
+// returns reports whether the first result of a function may have a type.
+func (p *Package) returns(function *types.Func, name *types.TypeName, depth int) bool {
+	f := p.declarations[function.Origin()]
+	if f == nil {
+		return false
+	}
+	for n := range ast.Preorder(f.Body) {
+		if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) > 0 && p.yields(r.Results[0], name, depth) {
+			return true
+		}
+	}
+	return false
+}
+
+// effectsIn returns the effects of the functions that some code calls.
+func (p *Package) effectsIn(code ast.Node) effects {
+	var called []*ast.FuncDecl
+	for n := range ast.Preorder(code) {
+		if call, ok := n.(*ast.CallExpr); ok {
+			if callee := typeutil.StaticCallee(p.info, call); callee != nil {
+				called = append(called, p.declarations[callee.Origin()])
+			}
+		}
+	}
+	return p.effectsOf(called...)
+}

@@ -1,0 +1,183 @@
+package typetest
+
+import (
+	"fmt"
+	"go/ast"
+	"go/constant"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+	"time"
+)
+
+// excerpt copies code out of a test, with the declarations of the local variables that it needs.
+type excerpt struct {
+	*writer
+	statements []string
+	declared   []types.Object
+	failed     bool // the code needs something that cannot be copied
+}
+
+// copyValue returns the body of a function that returns an expression of a test.
+func (w *writer) copyValue(e ast.Expr) (body string, ok bool) {
+	x := &excerpt{writer: w}
+	text := x.copy(e)
+	return x.body(text), !x.failed && w.isInside(e.Pos()) == w.inside
+}
+
+func (x *excerpt) body(result string) string {
+	if len(x.statements) == 0 {
+		return "{ return " + result + " }"
+	}
+	return "{\n" + strings.Join(x.statements, "\n") + "\nreturn " + result + "\n}"
+}
+
+// copy returns the text of some code for the generated test.
+func (x *excerpt) copy(code ast.Node) string {
+	var b strings.Builder
+	from := code.Pos()
+	ast.Inspect(code, func(n ast.Node) bool {
+		e, ok := n.(ast.Expr)
+		if !ok {
+			return true
+		}
+		text := x.replacement(e, code)
+		if text != "" {
+			b.WriteString(x.text(from, e.Pos()) + text)
+			from = e.End()
+		}
+		return text == ""
+	})
+	return b.String() + x.text(from, code.End())
+}
+
+// replacement returns what stands for an expression within some code, or "" if it stays.
+func (x *excerpt) replacement(e ast.Expr, code ast.Node) string {
+	value, t, root := x.info.Types[e].Value, x.typeOf(e), x.rootOf(e)
+	_, isBasic := t.Underlying().(*types.Basic)
+	if value != nil && t.String() == "time.Duration" {
+		// Tests keep their intervals short. A run lasts a minute of virtual time, in which such a ticker is costly.
+		if d, _ := constant.Int64Val(value); d >= int64(time.Microsecond) && d < int64(time.Second) {
+			return x.qualified("time", "Second")
+		}
+	}
+	if isLocal(root) && !contains(code, root.Pos()) {
+		switch _, isConstant := root.(*types.Const); {
+		case isConstant && value != nil:
+			return x.name(types.Default(t)) + "(" + value.ExactString() + ")"
+		case t.String() == "*testing.T", t.String() == "testing.TB":
+			return "t"
+		case x.usage.byObject[root] == nil && isBasic: // a parameter, or a row of a table
+			return x.argument(t)
+		}
+	}
+	switch e := e.(type) {
+	case *ast.FuncLit:
+		return x.stub(e)
+	case *ast.SelectorExpr:
+		if _, isName := e.X.(*ast.Ident); isName {
+			if _, isPackage := root.(*types.PkgName); isPackage && x.info.Uses[e.Sel] != nil {
+				return x.objectName(x.info.Uses[e.Sel])
+			}
+		}
+	case *ast.Ident:
+		if isLocal(root) && !contains(code, root.Pos()) {
+			x.declare(root, e.Pos())
+		} else if root != nil && root.Pkg() != nil && root.Parent() == root.Pkg().Scope() {
+			return x.objectName(root) // A dot import may have declared it.
+		}
+	}
+	return ""
+}
+
+func isLocal(o types.Object) bool {
+	_, isPackage := o.(*types.PkgName)
+	return o != nil && !isPackage && o.Pkg() != nil && o.Parent() != nil && o.Parent() != o.Pkg().Scope()
+}
+
+// usesLocals reports whether code uses a local name that is declared outside of a node.
+func (x *excerpt) usesLocals(code, outside ast.Node) bool {
+	for n := range ast.Preorder(code) {
+		if name, ok := n.(*ast.Ident); ok && isLocal(x.info.Uses[name]) && !contains(outside, x.info.Uses[name].Pos()) {
+			return true
+		}
+	}
+	return false
+}
+
+// stub replaces a callback that uses variables of its test: it counts calls, checks them or blocks, and does so only
+// for the calls of that test. The stub keeps the last results, if it can.
+func (x *excerpt) stub(f *ast.FuncLit) string {
+	signature, ok := x.typeOf(f).(*types.Signature)
+	if !ok || signature.Results().Len() > 0 && !x.usesLocals(f.Body, f) || len(f.Body.List) == 0 {
+		return ""
+	}
+	if last, ok := f.Body.List[len(f.Body.List)-1].(*ast.ReturnStmt); ok && !x.usesLocals(last, last) {
+		return x.copy(f.Type) + " { " + x.copy(last) + " }"
+	}
+	return x.function(signature)
+}
+
+// declare adds the declaration of a variable, and the assignments to its fields before a position.
+func (x *excerpt) declare(object types.Object, until token.Pos) {
+	v := x.usage.byObject[object]
+	x.failed = x.failed || v == nil
+	if x.failed || slices.Contains(x.declared, object) {
+		return
+	}
+	x.declared = append(x.declared, object)
+	x.add(x.declaration(v))
+	for _, s := range v.following {
+		if s.End() < until && x.setsFieldOf(s, object) {
+			x.add(x.copy(s))
+		}
+	}
+}
+
+func (x *excerpt) add(statement string) { x.statements = append(x.statements, statement) }
+
+const checkError = "\nif err != nil {\nt.Fatal(err)\n}"
+
+func (x *excerpt) declaration(v *variable) string {
+	if v.value == nil {
+		return fmt.Sprintf("var %s %s", v.object.Name(), x.name(v.object.Type()))
+	}
+	names, check := slices.Repeat([]string{"_"}, v.of), ""
+	if results, ok := x.typeOf(v.value).(*types.Tuple); ok && v.index < v.of-1 && endsWithError(results) {
+		names[v.of-1], check = "err", checkError
+	}
+	names[v.index] = v.object.Name()
+	return strings.Join(names, ", ") + " := " + x.copy(v.value) + check
+}
+
+func endsWithError(results *types.Tuple) bool {
+	return results.Len() > 1 && results.At(results.Len()-1).Type().String() == "error"
+}
+
+// setsFieldOf reports whether a statement assigns to an exported field of a variable, as a user could.
+func (x *excerpt) setsFieldOf(s ast.Stmt, object types.Object) bool {
+	assignment, ok := s.(*ast.AssignStmt)
+	if !ok || len(assignment.Lhs) != 1 {
+		return false
+	}
+	field, ok := assignment.Lhs[0].(*ast.SelectorExpr)
+	return ok && field.Sel.IsExported() && x.rootOf(field) == object
+}
+
+// addSetup adds the statements that prepare a variable, up to the first call of an ordinary method.
+func (x *excerpt) addSetup(v *variable, isSetup func(method string) bool) {
+	for _, s := range v.following {
+		at := slices.IndexFunc(x.usage.calls, func(c testCall) bool { return c.receiver == v && contains(s, c.Pos()) })
+		_, isDeferred := s.(*ast.DeferStmt)
+		switch {
+		case x.setsFieldOf(s, v.object):
+			x.add(x.copy(s))
+		case at < 0 || isDeferred:
+		case isSetup(x.usage.calls[at].method.Name()):
+			x.add(x.copy(x.usage.calls[at].CallExpr))
+		default:
+			return
+		}
+	}
+}

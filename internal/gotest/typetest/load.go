@@ -1,0 +1,247 @@
+package typetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/gcexportdata"
+	"golang.org/x/tools/go/packages"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+)
+
+// listed is what go list says about a package.
+type listed struct {
+	ImportPath, Dir, Export                      string
+	GoFiles, CgoFiles, TestGoFiles, XTestGoFiles []string
+	Imports, TestImports, XTestImports           []string
+	Error                                        *struct{ Pos, Err string }
+	Module                                       struct {
+		Main      bool
+		GoVersion string
+	}
+}
+
+// Package is the source of a package and of its tests, with their types.
+type Package struct {
+	Path, Folder string
+	GoVersion    string // of its module, as in "1.21"
+	IsOwn        bool   // it is in a main module
+	Problem      error  // why it cannot be analyzed
+
+	positions       *token.FileSet
+	texts           map[string][]byte // by file name
+	inside, outside []*ast.File       // the package with its tests, and the external tests
+	types           *types.Package
+	info            *types.Info // of inside and outside
+	importer        *importer
+	functions       []*ast.FuncDecl // those with a body, in the order of the source
+	declarations    map[types.Object]*ast.FuncDecl
+	effects         map[*ast.FuncDecl]effects // a cache of the direct ones
+}
+
+// Load reads the packages that match patterns in a folder. flags are for go list. It compiles only their imports, and
+// tolerates errors in tests: a shell may have created the file for the output already.
+func Load(ctx context.Context, folder string, flags, patterns []string) ([]*Package, error) {
+	list := func(options string, patterns []string) ([]listed, error) {
+		args := slices.Concat([]string{"list", "-e"}, strings.Fields(options), flags, []string{"--"}, patterns)
+		return gotool.List[listed](gotool.Command(ctx, folder, args...))
+	}
+	found, err := list("-json=ImportPath,Dir,GoFiles,CgoFiles,TestGoFiles,XTestGoFiles,Imports,TestImports,"+
+		"XTestImports,Error,Module", patterns)
+	if err != nil {
+		return nil, err
+	}
+	imports := []string{"context", "io", "testing", "time"} // Generated code may add these.
+	for i := range found {
+		l := &found[i]
+		if !l.Module.Main { // No test of the user can use the helpers of these tests.
+			l.TestGoFiles, l.XTestGoFiles, l.TestImports, l.XTestImports = nil, nil, nil, nil
+		}
+		imports = slices.Concat(imports, l.Imports, l.TestImports, l.XTestImports)
+	}
+	slices.Sort(imports)
+	compiled, err := list("-export -deps -json=ImportPath,Export", slices.Compact(imports))
+	exports := map[string]string{}
+	for _, l := range compiled {
+		exports[l.ImportPath] = l.Export
+	}
+	var all []*Package
+	for _, l := range found {
+		all = append(all, newPackage(l, exports))
+	}
+	return all, err
+}
+
+func newPackage(l listed, exports map[string]string) *Package {
+	p := &Package{
+		Path: l.ImportPath, Folder: l.Dir, GoVersion: l.Module.GoVersion, IsOwn: l.Module.Main,
+		positions: token.NewFileSet(), texts: map[string][]byte{}, info: newInfo(),
+		declarations: map[types.Object]*ast.FuncDecl{}, effects: map[*ast.FuncDecl]effects{},
+	}
+	if l.Error != nil && !strings.Contains(l.Error.Pos+l.Error.Err, "_test.go:") {
+		p.Problem = errors.New(strings.TrimSpace(l.Error.Err))
+		return p
+	}
+	p.importer = &importer{p.positions, exports, map[string]*types.Package{"unsafe": types.Unsafe}}
+	p.inside, p.outside = p.parse(slices.Concat(l.GoFiles, l.CgoFiles, l.TestGoFiles)), p.parse(l.XTestGoFiles)
+	var err error
+	p.types, err = p.check(p.Path, p.inside, p.info, func(at token.Pos) bool {
+		return p.IsOwn && len(l.CgoFiles) == 0 && !p.isInTest(at)
+	})
+	p.Problem, p.importer.known[p.Path] = cmp.Or(p.Problem, err), p.types
+	_, _ = p.check(p.Path+"_test", p.outside, p.info, p.isInTest) // The compiler reports the errors of tests.
+	for _, file := range slices.Concat(p.inside, p.outside) {
+		for _, declaration := range file.Decls {
+			if f, ok := declaration.(*ast.FuncDecl); ok && f.Body != nil && p.info.Defs[f.Name] != nil {
+				p.functions, p.declarations[p.info.Defs[f.Name]] = append(p.functions, f), f
+			}
+		}
+	}
+	return p
+}
+
+func newInfo() *types.Info {
+	return &types.Info{
+		Types: map[ast.Expr]types.TypeAndValue{}, Selections: map[*ast.SelectorExpr]*types.Selection{},
+		Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
+	}
+}
+
+func (p *Package) parse(names []string) (files []*ast.File) {
+	for _, name := range names {
+		path := filepath.Join(p.Folder, name)
+		text, unread := os.ReadFile(path)
+		file, err := parser.ParseFile(p.positions, path, text, parser.ParseComments|parser.SkipObjectResolution)
+		if err == nil {
+			files, p.texts[path] = append(files, file), text
+		} else if !strings.HasSuffix(name, "_test.go") {
+			p.Problem = cmp.Or(p.Problem, unread, err)
+		}
+	}
+	return files
+}
+
+// check type-checks files, and returns the first error whose position counts.
+func (p *Package) check(
+	path string, files []*ast.File, info *types.Info, counts func(token.Pos) bool,
+) (pkg *types.Package, first error) {
+	config := types.Config{Importer: p.importer, FakeImportC: true, Error: func(err error) {
+		if e, ok := errors.AsType[types.Error](err); ok && first == nil && counts(e.Pos) {
+			first = err
+		}
+	}}
+	pkg, _ = config.Check(path, p.positions, files, info) // Error has seen all errors.
+	return pkg, first
+}
+
+// Check type-checks the source of a further test file. The result has only that file as its syntax.
+func (p *Package) Check(source []byte) (*packages.Package, error) {
+	file, err := parser.ParseFile(p.positions, "", source, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	path, others := p.Path, p.inside
+	if file.Name.Name != p.types.Name() {
+		path, others = path+"_test", p.outside
+	}
+	var files []*ast.File
+	for _, other := range others {
+		files = append(files, withoutBodies(other))
+	}
+	checked := &packages.Package{
+		Fset: p.positions, Syntax: []*ast.File{file}, TypesInfo: newInfo(), Imports: map[string]*packages.Package{},
+	}
+	checked.Types, err = p.check(path, append(files, file), checked.TypesInfo,
+		func(at token.Pos) bool { return contains(file, at) })
+	for _, imported := range checked.Types.Imports() {
+		checked.Imports[imported.Path()] = &packages.Package{Types: imported}
+	}
+	return checked, err
+}
+
+// withoutBodies returns a copy of a file that is quick to type-check.
+func withoutBodies(file *ast.File) *ast.File {
+	copied := *file
+	copied.Decls = slices.Clone(file.Decls)
+	for i, declaration := range copied.Decls {
+		if f, ok := declaration.(*ast.FuncDecl); ok {
+			copied.Decls[i] = &ast.FuncDecl{Recv: f.Recv, Name: f.Name, Type: f.Type}
+		}
+	}
+	return &copied
+}
+
+func contains(n ast.Node, at token.Pos) bool { return n.Pos() <= at && at < n.End() }
+
+func (p *Package) isInTest(at token.Pos) bool {
+	return strings.HasSuffix(p.positions.PositionFor(at, false).Filename, "_test.go")
+}
+
+// isInside reports whether a position is in the package itself, and not in its external tests.
+func (p *Package) isInside(at token.Pos) bool {
+	return slices.ContainsFunc(p.inside, func(f *ast.File) bool { return contains(f, at) })
+}
+
+func (p *Package) text(from, to token.Pos) string {
+	file := p.positions.File(from)
+	return string(p.texts[file.Name()][file.Offset(from):file.Offset(to)])
+}
+
+// typeOf returns the type of an expression. It is invalid, and not nil, where the source has an error.
+func (p *Package) typeOf(e ast.Expr) types.Type {
+	return cmp.Or[types.Type](p.info.TypeOf(e), types.Typ[types.Invalid])
+}
+
+// opsInterface declares what generated tests use of package sim/ops, which the module need not require.
+const opsInterface = `package ops
+type Operation struct{}
+type Setting func()
+func Check(t, construct any, operations ...any)
+func Once(any) Operation
+func First(any) Operation
+func Last(any) Operation
+func End(any) Operation
+func Named(string, any) Operation
+func Arg[T any](func(int) T) Setting { return nil }
+func Beside(string, ...string) Setting
+func AnyResult() Setting
+`
+
+// importer reads the types of compiled packages.
+type importer struct {
+	positions *token.FileSet
+	exports   map[string]string // the file of each import path
+	known     map[string]*types.Package
+}
+
+// Import implements types.Importer.
+func (i *importer) Import(path string) (*types.Package, error) {
+	if known := i.known[path]; known != nil && known.Complete() {
+		return known, nil
+	}
+	if path == opsPath {
+		file, _ := parser.ParseFile(i.positions, "ops.go", opsInterface, 0) // The source is valid.
+		return new(types.Config).Check(path, i.positions, []*ast.File{file}, nil)
+	}
+	file, err := os.Open(i.exports[path])
+	if err != nil {
+		return nil, fmt.Errorf("%s does not build", path)
+	}
+	defer file.Close()
+	reader, err := gcexportdata.NewReader(file)
+	if err != nil {
+		return nil, err
+	}
+	return gcexportdata.Read(reader, i.positions, i.known, path)
+}

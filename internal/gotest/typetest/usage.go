@@ -1,0 +1,161 @@
+package typetest
+
+import (
+	"cmp"
+	"go/ast"
+	"go/types"
+	"slices"
+)
+
+// usage is what the tests and Examples of a package do.
+type usage struct {
+	variables []*variable // the local ones, in the order of the source
+	byObject  map[types.Object]*variable
+	calls     []testCall
+}
+
+// variable is a local variable of a test.
+type variable struct {
+	object    types.Object
+	value     ast.Expr   // the first one that it gets; nil for the zero value
+	index, of int        // which of how many results of value it gets
+	following []ast.Stmt // the rest of the block
+}
+
+// testCall is a call of a method in a test.
+type testCall struct {
+	*ast.CallExpr
+	method       *types.Func
+	on           types.Type
+	receiver     *variable // nil if it is no local variable
+	test         *ast.FuncDecl
+	isConcurrent bool // another goroutine than the one that has made the receiver makes it
+	isDetached   bool // as in go v.Run()
+}
+
+func (p *Package) readUsage() *usage {
+	u := &usage{byObject: map[types.Object]*variable{}}
+	for _, f := range p.functions {
+		if !p.isInTest(f.Pos()) {
+			continue
+		}
+		ast.PreorderStack(f.Body, nil, func(n ast.Node, stack []ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.AssignStmt:
+				for i, target := range n.Lhs {
+					if name, ok := target.(*ast.Ident); ok {
+						u.assign(p.info.ObjectOf(name), i, len(n.Lhs), n.Rhs, statementsAfter(n, stack))
+					}
+				}
+			case *ast.ValueSpec:
+				for i, name := range n.Names {
+					u.assign(p.info.Defs[name], i, len(n.Names), n.Values, statementsAfter(n, stack))
+				}
+			case *ast.CallExpr:
+				u.addCall(p, f, n, stack)
+			}
+			return true
+		})
+	}
+	return u
+}
+
+func statementsAfter(n ast.Node, stack []ast.Node) []ast.Stmt {
+	for _, outer := range slices.Backward(stack) {
+		if block, ok := outer.(*ast.BlockStmt); ok {
+			return block.List[slices.IndexFunc(block.List, func(s ast.Stmt) bool { return contains(s, n.Pos()) })+1:]
+		}
+	}
+	return nil
+}
+
+func (u *usage) assign(object types.Object, index, targets int, values []ast.Expr, following []ast.Stmt) {
+	v := u.byObject[object]
+	if object == nil || object.Name() == "_" || v != nil && v.value != nil {
+		return
+	}
+	if v == nil {
+		v = &variable{object: object}
+		u.variables, u.byObject[object] = append(u.variables, v), v
+	}
+	v.following = following
+	if len(values) == targets {
+		v.value, v.of = values[index], 1
+	} else if len(values) == 1 {
+		v.value, v.index, v.of = values[0], index, targets
+	}
+}
+
+func (u *usage) addCall(p *Package, test *ast.FuncDecl, call *ast.CallExpr, stack []ast.Node) {
+	selector, _ := call.Fun.(*ast.SelectorExpr)
+	selection := p.info.Selections[selector]
+	if selection == nil || selection.Kind() != types.MethodVal {
+		return
+	}
+	c := testCall{CallExpr: call, on: selection.Recv(), test: test}
+	c.method, _ = selection.Obj().(*types.Func)
+	root := p.rootOf(selector.X)
+	if _, isVariable := selector.X.(*ast.Ident); isVariable {
+		c.receiver = u.byObject[root]
+	}
+	_, c.isDetached = stack[len(stack)-1].(*ast.GoStmt)
+	c.isConcurrent = root != nil && slices.ContainsFunc(stack, func(n ast.Node) bool {
+		return startsGoroutine(n) && !contains(n, root.Pos())
+	})
+	u.calls = append(u.calls, c)
+}
+
+func startsGoroutine(n ast.Node) bool {
+	if call, ok := n.(*ast.CallExpr); ok {
+		selector, ok := call.Fun.(*ast.SelectorExpr)
+		return ok && (selector.Sel.Name == "Go" || selector.Sel.Name == "RunParallel")
+	}
+	_, ok := n.(*ast.GoStmt)
+	return ok
+}
+
+// rootOf returns a for a.b[i].c, or nil.
+func (p *Package) rootOf(e ast.Expr) types.Object {
+	switch e := e.(type) {
+	case *ast.SelectorExpr:
+		return p.rootOf(e.X)
+	case *ast.IndexExpr:
+		return p.rootOf(e.X)
+	case *ast.Ident:
+		return p.info.Uses[e]
+	}
+	return nil
+}
+
+// callsOn returns the calls whose receiver has a type, also behind an interface.
+func (u *usage) callsOn(p *Package, name *types.TypeName) []testCall {
+	return slices.DeleteFunc(slices.Clone(u.calls), func(c testCall) bool {
+		return !isInstanceOf(c.on, name) &&
+			(c.receiver == nil || c.receiver.value == nil || !p.yields(c.receiver.value, name, maxCallDepth))
+	})
+}
+
+// valuesOf returns the variables of a type. Those come first on which a test calls the most methods: they are valid,
+// and set up for many uses.
+func (u *usage) valuesOf(p *Package, name *types.TypeName) (values []*variable) {
+	methods := map[*variable][]string{}
+	for _, c := range u.callsOn(p, name) {
+		if c.receiver != nil && !slices.Contains(methods[c.receiver], c.method.Name()) {
+			methods[c.receiver] = append(methods[c.receiver], c.method.Name())
+		}
+	}
+	for _, v := range u.variables {
+		if _, isStruct := v.object.Type().Underlying().(*types.Struct); methods[v] != nil && (v.value != nil || isStruct) {
+			values = append(values, v)
+		}
+	}
+	slices.SortStableFunc(values, func(a, b *variable) int { return cmp.Compare(len(methods[b]), len(methods[a])) })
+	return values
+}
+
+// isFirstCall reports whether no call of another method on the same variable precedes a call.
+func (u *usage) isFirstCall(c testCall) bool {
+	return c.receiver != nil && !slices.ContainsFunc(u.calls, func(other testCall) bool {
+		return other.receiver == c.receiver && other.Pos() < c.Pos() && other.method.Name() != c.method.Name()
+	})
+}

@@ -1,0 +1,242 @@
+package typetest
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/constant"
+	"go/types"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
+)
+
+// values finds the arguments of the operations of a test.
+type values struct {
+	*writer
+	learns   bool       // arguments are copied from tests
+	shared   types.Type // of the value under test
+	settings []string   // the calls of ops.Arg
+	made     []types.Type
+}
+
+// callable returns the operations that programs may call and have arguments for. It adds the others to leftOut.
+func (v *values) callable(all []operation, leftOut *[]string) []operation {
+	for { // An operation that is left out may have returned the argument of another.
+		v.settings, v.made = nil, nil
+		kept := slices.DeleteFunc(slices.Clone(all), func(o operation) bool {
+			reason := v.obstacle(o, all)
+			if reason != "" {
+				*leftOut = append(*leftOut, o.Name()+" ("+reason+")")
+			}
+			return reason != ""
+		})
+		if len(kept) == len(all) {
+			return kept
+		}
+		all = kept
+	}
+}
+
+// obstacle returns why an operation cannot be called, or "".
+func (v *values) obstacle(o operation, all []operation) string {
+	switch {
+	case o.role == forbidden:
+		return "its caller locks"
+	case o.role == configuring && restricts(o.doc):
+		return "its comment restricts it"
+	case o.role == configuring:
+		return "setup"
+	case o.receiver != v.shared && !isReturned(o.receiver, all):
+		return "no receiver"
+	}
+	for i, t := range parametersOf(o) {
+		if v.fixed(o, i) == "" && !v.provide(t, all) {
+			return "no value of " + types.TypeString(t, (*types.Package).Name)
+		}
+	}
+	return ""
+}
+
+// parametersOf returns the types of the arguments of a call. A variadic parameter has one, unless it is for options,
+// which some test leaves out.
+func parametersOf(o operation) (all []types.Type) {
+	for parameter := range o.signature.Params().Variables() {
+		all = append(all, parameter.Type())
+	}
+	if last := len(all) - 1; o.signature.Variadic() {
+		all[last] = all[last].(*types.Slice).Elem()
+		if !every(o.tested, func(c testCall) bool { return len(c.Args) > last }) && !isData(all[last]) {
+			return all[:last]
+		}
+	}
+	return all
+}
+
+// isData reports whether package sim/ops passes an argument for a variadic parameter of a type.
+func isData(t types.Type) bool {
+	_, isFunction := t.Underlying().(*types.Signature)
+	return plaintest.HasArgument(t) && !isFunction && !types.IsInterface(t)
+}
+
+func isReturned(t types.Type, all []operation) bool {
+	return slices.ContainsFunc(all, func(o operation) bool {
+		return slices.ContainsFunc(slices.Collect(o.signature.Results().Variables()),
+			func(result *types.Var) bool { return types.Identical(result.Type(), t) })
+	})
+}
+
+// argumentsOf returns what tests pass for a parameter, except nil.
+func (v *values) argumentsOf(o operation, index int) (arguments []ast.Expr) {
+	for _, c := range o.tested {
+		if v.learns && index < len(c.Args) && !c.Ellipsis.IsValid() && !v.info.Types[c.Args[index]].IsNil() &&
+			types.AssignableTo(v.typeOf(c.Args[index]), parametersOf(o)[index]) {
+			arguments = append(arguments, c.Args[index])
+		}
+	}
+	return arguments
+}
+
+// bodies returns the bodies of functions that return arguments of tests, the most frequent first.
+func (v *values) bodies(arguments []ast.Expr) (bodies []string) {
+	counts := map[string]int{}
+	for _, e := range arguments {
+		if body, ok := v.copyValue(e); ok {
+			if counts[body] == 0 {
+				bodies = append(bodies, body)
+			}
+			counts[body]++
+		}
+	}
+	slices.SortStableFunc(bodies, func(a, b string) int { return cmp.Compare(counts[b], counts[a]) })
+	return bodies[:min(len(bodies), program.Choices)]
+}
+
+// provide reports whether programs have arguments of a type. It adds a setting if they need one.
+func (v *values) provide(t types.Type, all []operation) bool {
+	isSame := func(other types.Type) bool { return types.Identical(t, other) }
+	if plaintest.HasArgument(t) || isSame(v.shared) || slices.ContainsFunc(v.made, isSame) ||
+		slices.ContainsFunc(all, func(o operation) bool { return isSame(o.receiver) }) {
+		return true
+	}
+	var arguments []ast.Expr
+	for _, o := range all {
+		for i, parameter := range parametersOf(o) {
+			if isSame(parameter) {
+				arguments = append(arguments, v.argumentsOf(o, i)...)
+			}
+		}
+	}
+	if isReturned(t, all) && (len(arguments) == 0 || slices.ContainsFunc(arguments, v.isResultOfSubject)) {
+		return true
+	}
+	bodies := v.bodies(arguments)
+	if len(bodies) == 0 {
+		guess := v.argument(t)
+		if guess == "nil" && !v.isDraft {
+			return isReturned(t, all)
+		}
+		bodies = []string{"{ return " + guess + " }"}
+	}
+	v.made, v.settings = append(v.made, t), append(v.settings, v.ops("Arg", chooser(v.name(t), bodies)))
+	return true
+}
+
+// isResultOfSubject reports whether an argument of a test comes from a method of the type.
+func (v *values) isResultOfSubject(e ast.Expr) bool {
+	if from := v.usage.byObject[v.rootOf(e)]; from != nil {
+		e = from.value
+	}
+	return slices.ContainsFunc(v.methods, func(m method) bool {
+		return slices.ContainsFunc(m.tested, func(c testCall) bool { return c.CallExpr == e })
+	})
+}
+
+// chooser returns a function for ops.Arg that has one of several bodies.
+func chooser(result string, bodies []string) string {
+	if len(bodies) == 1 {
+		return "func(int) " + result + " " + bodies[0]
+	}
+	var cases strings.Builder
+	for i, body := range bodies {
+		label := "case " + strconv.Itoa(i)
+		if i == len(bodies)-1 {
+			label = "default"
+		}
+		fmt.Fprintf(&cases, "%s:\n%s\n", label, strings.TrimSpace(body[1:len(body)-1]))
+	}
+	return fmt.Sprintf("func(choice int) %s {\nswitch choice %% %d {\n%s}\n}", result, len(bodies), &cases)
+}
+
+// fixed returns the argument of a test for a parameter whose generated values are probably invalid, or "".
+func (v *values) fixed(o operation, index int) string {
+	t, arguments := parametersOf(o)[index], v.argumentsOf(o, index)
+	if !plaintest.HasArgument(t) || !every(arguments, func(e ast.Expr) bool { return v.isSpecial(o, t, e) }) {
+		return ""
+	}
+	bodies := v.bodies(arguments)
+	if len(bodies) == 0 {
+		return ""
+	}
+	if single, ok := strings.CutPrefix(bodies[0], "{ return "); ok {
+		return strings.TrimSuffix(single, " }")
+	}
+	return "func() " + v.name(t) + " " + bodies[0] + "()"
+}
+
+// isSpecial reports whether an argument has a form that generated values of its parameter lack: a function or a pointer
+// for an empty interface, a text that the method may parse, or the interval of a loop.
+func (v *values) isSpecial(o operation, parameter types.Type, e ast.Expr) bool {
+	if u, ok := parameter.Underlying().(*types.Interface); ok {
+		switch v.typeOf(e).Underlying().(type) {
+		case *types.Signature, *types.Pointer, *types.Chan:
+			return u.NumMethods() == 0 && !v.isResultOfSubject(e)
+		}
+		return false
+	}
+	value, results := v.info.Types[e].Value, o.signature.Results()
+	mayFail := results.Len() > 0 && results.At(results.Len()-1).Type().String() == "error"
+	return value != nil && (o.role == serving ||
+		mayFail && value.Kind() == constant.String && strings.ContainsAny(constant.StringVal(value), "*@/:={"))
+}
+
+// expression returns an operation for Check: a method expression if that does, and otherwise a function literal.
+func (v *values) expression(o operation) string {
+	parameters, arguments, all := []string{"value " + v.name(o.receiver)}, []string(nil), parametersOf(o)
+	for i, t := range all {
+		argument := v.fixed(o, i)
+		if argument == "" {
+			argument = "arg" + strconv.Itoa(i+1)
+			parameters = append(parameters, argument+" "+v.name(t))
+		}
+		arguments = append(arguments, argument)
+	}
+	call, results := "value."+o.Name()+"("+strings.Join(arguments, ", ")+")", []string(nil)
+	needsElement := o.signature.Variadic() && len(all) == o.signature.Params().Len() && !isData(all[len(all)-1])
+	switch {
+	case o.role == serving:
+		call = "go " + call
+	case len(parameters) > len(all) && !needsElement && types.IsInterface(o.receiver):
+		return v.named(o, v.name(o.receiver)+"."+o.Name())
+	case len(parameters) > len(all) && !needsElement:
+		return v.named(o, "("+v.name(o.receiver)+")."+o.Name())
+	case o.signature.Results().Len() > 0:
+		call = "return " + call
+		for result := range o.signature.Results().Variables() {
+			results = append(results, v.name(result.Type()))
+		}
+	}
+	return v.ops("Named", strconv.Quote(o.Name()),
+		fmt.Sprintf("func(%s) (%s) { %s }", strings.Join(parameters, ", "), strings.Join(results, ", "), call))
+}
+
+// named names a method of a generic type. Check would read that name from the source, but an overlay has no file.
+func (v *values) named(o operation, expression string) string {
+	if v.isDraft || namedOf(o.receiver).TypeArgs().Len() == 0 {
+		return expression
+	}
+	return v.ops("Named", strconv.Quote(o.Name()), expression)
+}

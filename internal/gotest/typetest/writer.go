@@ -1,0 +1,216 @@
+package typetest
+
+import (
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/format"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+// writer writes one test.
+type writer struct {
+	*subject
+	imports map[string]string // the name for each path; the test need not use all
+	inside  bool              // the test is in the package of the type
+	hasNil  bool              // argument has returned nil for an interface
+}
+
+func (s *subject) newWriter(inside bool) *writer {
+	return &writer{subject: s, inside: inside, imports: map[string]string{"testing": "testing"}}
+}
+
+// importName returns the name under which the test imports a package.
+func (w *writer) importName(importPath, name string) string {
+	for w.imports[importPath] == "" {
+		if !slices.Contains(slices.Collect(maps.Values(w.imports)), name) &&
+			(!w.inside || w.types.Scope().Lookup(name) == nil) {
+			w.imports[importPath] = name
+		}
+		name += "pkg"
+	}
+	return w.imports[importPath]
+}
+
+func (w *writer) qualifier(p *types.Package) string {
+	if w.inside && p == w.types || p.Path() == w.Path+"_test" {
+		return ""
+	}
+	return w.importName(p.Path(), p.Name())
+}
+
+// name returns a type as the test writes it.
+func (w *writer) name(t types.Type) string { return types.TypeString(t, w.qualifier) }
+
+func (w *writer) objectName(o types.Object) string {
+	return strings.TrimPrefix(w.qualifier(o.Pkg())+"."+o.Name(), ".")
+}
+
+func (w *writer) qualified(importPath, name string) string {
+	return w.importName(importPath, path.Base(importPath)) + "." + name
+}
+
+// ops returns a call of a function of package sim/ops.
+func (w *writer) ops(function string, arguments ...string) string {
+	return w.qualified(opsPath, function) + "(" + strings.Join(arguments, ", ") + ")"
+}
+
+// checkedTest returns the test with a constructor. If it does not type-check, it does without the tests' arguments.
+func (w *writer) checkedTest(name string, c constructor) (test Test) {
+	for _, learns := range []bool{true, false} {
+		test = Test{Type: w.object.Name(), Name: name, promise: w.promise(), methods: map[string]method{}}
+		lines := w.operations(&test, c, learns)
+		if len(test.methods) == 0 {
+			test.Problem = errors.New("none of its methods can be called: " + strings.Join(test.LeftOut, ", "))
+			return test
+		}
+		for _, left := range test.LeftOut {
+			lines += "// left out: " + left + "\n"
+		}
+		call := w.ops("Check", "t", fmt.Sprintf("func() %s %s,\n%s", w.name(c.result), c.body, lines))
+		source, err := w.file("_", call) // The user may have kept a test of the real name.
+		if err == nil {
+			_, err = w.Check(source)
+		}
+		if err == nil {
+			test.Source, test.Problem = w.file(name, call)
+			return test
+		}
+		test.Problem = fmt.Errorf("its generated test does not compile: %w", err)
+	}
+	return test
+}
+
+// file returns a file with a test, and with the imports that its only statement uses.
+func (w *writer) file(name, call string) ([]byte, error) {
+	function := fmt.Sprintf("func %s(t *testing.T) {\n%s\n}\n", name, call)
+	syntax, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+function, 0)
+	if err != nil {
+		return nil, err
+	}
+	groups := map[bool]string{}
+	for _, importPath := range slices.Sorted(maps.Keys(w.imports)) {
+		as := w.imports[importPath]
+		if !slices.ContainsFunc(syntax.Unresolved, func(used *ast.Ident) bool { return used.Name == as }) {
+			continue
+		}
+		if as == path.Base(importPath) {
+			as = ""
+		}
+		groups[isStandard(importPath)] += fmt.Sprintf("%s %q\n", as, importPath)
+	}
+	pkg := w.types.Name()
+	if !w.inside {
+		pkg += "_test"
+	}
+	return format.Source(fmt.Appendf(nil, "package %s\n\nimport (\n%s\n%s)\n\n%s",
+		pkg, groups[true], groups[false], function))
+}
+
+func isStandard(importPath string) bool {
+	first, _, _ := strings.Cut(importPath, "/")
+	return !strings.Contains(first, ".")
+}
+
+// operation is a method of the subject, or of a value that the subject returns.
+type operation struct {
+	method
+	receiver  types.Type
+	signature *types.Signature // with the type arguments of receiver
+}
+
+// operationsOf returns those of some methods that can be called on a type.
+func (w *writer) operationsOf(receiver types.Type, methods []method) (operations []operation) {
+	for _, m := range methods {
+		found, _, _ := types.LookupFieldOrMethod(receiver, false, w.types, m.Name())
+		if f, ok := found.(*types.Func); ok {
+			operations = append(operations, operation{m, receiver, f.Signature()})
+		}
+	}
+	return operations
+}
+
+// withHandles adds the methods of the values that operations return, such as Release of a pool's resource.
+func (w *writer) withHandles(operations []operation) []operation {
+	seen := []*types.TypeName{w.object}
+	isSynchronized := slices.ContainsFunc(w.methods, func(m method) bool { return m.does(synchronizes) })
+	for _, o := range slices.Clone(operations) {
+		for result := range o.signature.Results().Variables() {
+			t := namedOf(result.Type())
+			if _, isPointer := types.Unalias(result.Type()).(*types.Pointer); !isPointer || t == nil ||
+				t.Obj().Pkg() != w.types || slices.Contains(seen, t.Obj()) || !t.Obj().Exported() && !w.inside {
+				continue
+			}
+			seen = append(seen, t.Obj())
+			for _, handle := range w.operationsOf(result.Type(), w.methodsOf(t)) {
+				if handle.isConcurrent() && (handle.does(synchronizes) || !isSynchronized) {
+					handle.role = anyTime
+					operations = append(operations, handle)
+				}
+			}
+		}
+	}
+	return operations
+}
+
+// rules has the functions of package sim/ops for a role. The method is listed once for each.
+var rules = map[role][]string{
+	anyTime: {""}, starting: {"First"}, restarting: {"Once", "First"}, serving: {"First"},
+	closing: {"Last"}, closingSafe: {"Last", "Last"}, joining: {"End"},
+}
+
+// minAimed is the number of operations from which random programs seldom have a given pair.
+const minAimed = 6
+
+// operations returns the lines with the arguments of Check after the constructor, and describes them in the test.
+func (w *writer) operations(test *Test, c constructor, learns bool) string {
+	var lines []string
+	var own []method
+	values := &values{writer: w, learns: learns, shared: c.result}
+	test.ComparesResults = !c.spawns
+	for _, o := range values.callable(w.withHandles(w.operationsOf(c.result, w.methods)), &test.LeftOut) {
+		for _, rule := range rules[o.role] {
+			text, key := values.expression(o), program.Key(o.Name())
+			if rule != "" {
+				text = w.ops(rule, text)
+			}
+			for n := 2; test.methods[key].Func != nil; n++ {
+				key = fmt.Sprintf("%s_%d", program.Key(o.Name()), n)
+			}
+			lines, test.methods[key] = append(lines, text), o.method
+		}
+		if o.receiver == c.result {
+			own = append(own, o.method)
+		}
+		test.ComparesResults = test.ComparesResults && !o.does(spawns|sweeps) && o.role != serving
+	}
+	lines = append(lines, values.settings...)
+	if len(test.methods) >= minAimed {
+		lines = append(lines, w.aims(own)...)
+	}
+	if !test.ComparesResults {
+		lines = append(lines, w.ops("AnyResult"))
+	}
+	return strings.Join(lines, ",\n") + ",\n"
+}
+
+// aims returns the settings that aim programs at pairs of methods.
+func (w *writer) aims(methods []method) (settings []string) {
+	partners := map[string][]string{}
+	for _, p := range pairsOf(methods) {
+		partners[p.a] = append(partners[p.a], strconv.Quote(p.b))
+	}
+	for _, name := range slices.Sorted(maps.Keys(partners)) {
+		settings = append(settings, w.ops("Beside", strconv.Quote(name), strings.Join(partners[name], ", ")))
+	}
+	return settings
+}

@@ -1,0 +1,50 @@
+package ops
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+// Beside aims half of the programs at pairs of operations: one goroutine calls the operation with the given name, and
+// another calls one of the others. Use it if a type has so many operations that random programs seldom have the pairs
+// that share state.
+func Beside(name string, others ...string) Setting {
+	return func(c *checker) {
+		for _, other := range others {
+			c.pairs = append(c.pairs, [2]string{name, other})
+		}
+	}
+}
+
+// concurrentOperation returns the index of the first operation with a name that may run beside others, or -1.
+func (c *checker) concurrentOperation(name string) int {
+	return slices.IndexFunc(c.operations, func(o Operation) bool { return o.name == name && !o.first && !o.end })
+}
+
+func (c *checker) validatePairs() error {
+	for _, pair := range c.pairs {
+		for _, name := range pair {
+			at := c.concurrentOperation(name)
+			if at < 0 {
+				return fmt.Errorf("ops.Beside names %q, must be an operation that is neither First nor End", name)
+			}
+			if pair[0] == pair[1] && c.operations[at].once {
+				return fmt.Errorf("ops.Beside names %q twice, but a program calls it at most once", name)
+			}
+		}
+	}
+	return nil
+}
+
+// aimed generates a program whose concurrent calls are a pair of Beside.
+func (g *generator) aimed() (p program.Program) {
+	for _, name := range g.c.pairs[g.rand.IntN(len(g.c.pairs))] {
+		o := g.c.operations[g.c.concurrentOperation(name)]
+		p.Beside, g.use = append(p.Beside, []program.Call{g.with(o)}), append(g.use, o)
+	}
+	p.Before = g.before()
+	p.After = g.after()
+	return p
+}
