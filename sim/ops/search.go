@@ -159,6 +159,9 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 	case named:
 		w.Programs, w.Repeats, w.Runs = []string{text}, true, 1
 	case w.Count == 0:
+		if w.Specify { // Without a program, that asks only whether a value can be made.
+			c.construct.Call(nil)
+		}
 		return nil, progress{}, nil
 	}
 	found, total := c.play(w)

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -148,6 +149,9 @@ func (e *Engine) printVerdict() error {
 	}
 	if !accepted {
 		e.env.printf("%s\n", e.result.conclusion(e.env.traits.Noun))
+	}
+	if a.Passed == 0 && slices.ContainsFunc(e.result.Findings, isNote) {
+		return errors.New("the search has no verdict: it has notes, and no run has passed")
 	}
 	// A merge judges the sum of its shards, and an accepted failure may have had only its replay.
 	mayBeVacuous := e.env.Shard.Count() > 1 || e.roster.onlySkips() || accepted

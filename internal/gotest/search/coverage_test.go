@@ -31,5 +31,5 @@ func TestCoverageCountsWhatWasHardlySearched(t *testing.T) {
 func TestASearchOfSelectedTestsNamesTheFlagsThatItLacks(t *testing.T) {
 	require.Regexp(t, `^not tried: --race, .* and --long-delays`, Config{Pattern: "."}.untried())
 	require.Regexp(t, `^not tried: --long-delays`, Config{Pattern: "A", Race: true}.untried())
-	require.Empty(t, Config{Pattern: "A", Race: true, Guidance: Guidance{LongDelays: true}}.untried())
+	require.Regexp(t, `^not tried: --types`, Config{Race: true, Guidance: Guidance{LongDelays: true}}.untried())
 }

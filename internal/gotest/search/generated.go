@@ -36,6 +36,8 @@ func (c Config) forFailure(t run.Test, cause *explore.Failure) run.Test {
 	return t
 }
 
+func isNote(f explain.Finding) bool { return f.IsNote }
+
 // weigh turns the failure of a generated test into a note if the evidence for it is weak.
 func (e *env) weigh(t run.Test, f *explain.Finding) {
 	if g, ok := e.Suite.(Generator); ok && f.Accepted == "" && e.ctx.Err() == nil {

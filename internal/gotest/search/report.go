@@ -202,7 +202,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	if !reduced && limit > 0 && r.env.ctx.Err() == nil {
 		var err error
 		e, err = r.shrink(explainer, test, found, limit)
-		if err != nil && r.env.ctx.Err() == nil && !test.Inexact {
+		if err != nil && r.env.ctx.Err() == nil && !test.Inexact && !r.env.isGenerated() {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f
 		}
@@ -227,27 +227,36 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	f.Function, f.Native = e.Cause.Function, e.Native
 	f.Undescribed = r.env.ctx.Err() != nil && !e.Narrative.Run.Ran
 	describe(&f, e.Narrative, e.File.Choices)
+	r.env.weigh(test, &f)
+	if f.IsNote { // Its file would hide the failures with the same key from later searches.
+		f.Replay = r.learning.repeatCommand(test, found.Found)
+	} else {
+		r.keep(&f, test, e, reduced, limit)
+	}
+	r.env.warn(r.env.Suite.Describe(&f))
+	return f
+}
+
+// keep writes the files of a finding. It measures the rates of a reduced one within a time.
+func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation, reduced bool, limit time.Duration) {
 	stored := settings.Config{Rate: settings.Rate{Failed: f.Times, Runs: f.Runs}, Busy: r.env.Busy}
-	stored.Lines, stored.Tags, stored.Short = linesOf(e, f), r.env.Tags, r.env.Short
+	stored.Lines, stored.Tags, stored.Short = linesOf(e, *f), r.env.Tags, r.env.Short
 	if test.Name != e.Test.Name {
 		stored.RatedTest = test.Name
 	}
 	if g, ok := r.env.Suite.(Generator); ok {
 		stored.TypeTest = g.Source(test)
 	}
-	r.env.weigh(test, &f)
 	if reduced {
 		r.addRates(&stored, e, limit)
 	}
-	r.write(&f, e, stored)
-	if reduced && e.Narrative.Program != nil && e.NotTried == nil && test.With == nil && !f.IsNote {
-		r.confirmProgram(&f, e)
+	r.write(f, e, stored)
+	if reduced && e.Narrative.Program != nil && e.NotTried == nil && test.With == nil {
+		r.confirmProgram(f, e)
 	}
 	if e.NotTried != nil {
 		f.NotTried = e.NotTried.Error()
 	}
-	r.env.warn(r.env.Suite.Describe(&f))
-	return f
 }
 
 // shrink reduces a failure within a time. The runs of a cluster are slow, so it shows their progress.

@@ -191,6 +191,10 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 // judgeBroken returns the baseline of a test that fails in every run, with what plain go test says. If that fails, too,
 // and the search is for the failure of this whole test, it has found it.
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
+	if r.env.isGenerated() {
+		b.Problem = "it cannot be constructed: " + b.Problem
+		return b
+	}
 	remark, fails := r.plainly(test, b)
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
@@ -212,7 +216,7 @@ func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bo
 	switch cause := likelyCause(b); {
 	case cause != "":
 		return cause, false
-	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain || r.env.isGenerated():
+	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain:
 		return "", false
 	}
 	r.triedPlainly++

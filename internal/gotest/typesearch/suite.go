@@ -14,8 +14,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -102,14 +104,30 @@ func (s *suite) List(ctx context.Context, t run.Test, pattern string) ([]string,
 	}), err
 }
 
+// maxSteps ends a run within seconds if a generated argument makes a goroutine spin. Check needs about half of it.
+const maxSteps = 5_000_000
+
 // Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.
 func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
-	if generates := o.Play.Test == "" && !strings.Contains(t.Name, "/"); generates && p.Seed%2 == 1 {
+	switch {
+	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.
+	case !t.Programs: // The baseline shows whether the constructor works.
+		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
+	case p.Seed%2 == 1:
 		p.Binary = s.WithRaceDetector(t).Package.Binary
 	}
+	p.MaxSteps = min(p.MaxSteps, maxSteps)
 	p.Prepare, p.Sharing.Pool = s.Confine, nil // A run server would replace the only folder that it may write to.
 	t.Assertions = nil                         // Their log is outside of that folder.
 	return s.GoTests.Start(ctx, t, p, o)
+}
+
+// Describe implements search.Suite. It removes the advice of Check, which is about a test that the user does not have.
+func (s *suite) Describe(f *explain.Finding) error {
+	if f.Program != nil {
+		f.Message = f.Program.Text
+	}
+	return nil
 }
 
 // WithRaceDetector implements search.Generator.

@@ -30,10 +30,8 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	x, operator := &excerpt{writer: w}, ""
 	c.result, operator = shareable(v.object.Type())
 	if v.value != nil {
-		e := w.effectsIn(v.value)
-		c.spawns = e.does(spawns)
-		// A value from a variable or a registry would carry its state from one run to the next.
-		x.failed = e.does(registers) || w.rootOf(v.value) != nil || isLiteral(v.value) && w.hasConstructor()
+		c.spawns = w.effectsIn(v.value).does(spawns)
+		x.failed = w.rootOf(v.value) != nil || isLiteral(v.value) && w.hasConstructor()
 	}
 	x.declare(v.object, 0)
 	last := len(x.statements)
@@ -259,6 +257,9 @@ func (w *writer) argument(t types.Type) string {
 			return known.value
 		}
 	}
+	if config := w.configuration(t); config != "" {
+		return config
+	}
 	switch u := t.Underlying().(type) {
 	case *types.Basic:
 		switch {
@@ -280,6 +281,27 @@ func (w *writer) argument(t types.Type) string {
 	}
 	w.hasNil = w.hasNil || types.IsInterface(t)
 	return "nil"
+}
+
+// configuration returns a struct such as Config with its sizes and callbacks, which are often required, or "".
+func (w *writer) configuration(t types.Type) string {
+	named := namedOf(t)
+	if named == nil || named.Obj().Pkg() != w.types || !strings.HasSuffix(named.Obj().Name(), "Config") {
+		return ""
+	}
+	u, ok := named.Underlying().(*types.Struct)
+	if !ok {
+		return ""
+	}
+	text := strings.Replace(w.name(t), "*"+w.name(named), "&"+w.name(named), 1) + "{\n"
+	for field := range u.Fields() {
+		_, isFunction := field.Type().Underlying().(*types.Signature)
+		if basic, ok := field.Type().(*types.Basic); field.Exported() &&
+			(isFunction || ok && basic.Info()&types.IsInteger != 0) {
+			text += field.Name() + ": " + w.argument(field.Type()) + ",\n"
+		}
+	}
+	return text + "}"
 }
 
 // function returns a function literal that returns zero values.

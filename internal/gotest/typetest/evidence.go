@@ -100,7 +100,8 @@ func (s *subject) promise() promise {
 		}
 	}
 	switch {
-	case concurrent == 0, denyingDoc.MatchString(doc), exclusiveDoc.MatchString(doc):
+	case concurrent == 0, denyingDoc.MatchString(doc), exclusiveDoc.MatchString(doc),
+		strings.Contains(strings.ToLower(s.object.Name()), "unsafe"):
 		return noPromise
 	case promises(doc), isTested:
 		return stated
@@ -141,6 +142,50 @@ func (s *subject) ownsSynchronization() bool {
 	return !borrows
 }
 
+// returnsStream reports whether a method returns a channel of values, or a struct with one.
+func returnsStream(m method) bool {
+	isStream := func(v *types.Var) bool {
+		channel, ok := v.Type().Underlying().(*types.Chan)
+		return ok && channel.Elem().String() != "struct{}" && (v.Exported() || !v.IsField())
+	}
+	if m.Func == nil {
+		return false
+	}
+	results := slices.Collect(m.Signature().Results().Variables())
+	for result := range m.Signature().Results().Variables() {
+		if named := namedOf(result.Type()); named != nil {
+			if u, ok := named.Underlying().(*types.Struct); ok {
+				results = slices.AppendSeq(results, u.Fields())
+			}
+		}
+	}
+	return slices.ContainsFunc(results, isStream)
+}
+
+var releaseName = regexp.MustCompile(`^(Release|Return|Close|Commit|Abort|Rollback|Done)`)
+
+// countUnreleased returns how many more calls of a program return a resource than release one.
+func (t Test) countUnreleased(p program.Program) (count int) {
+	for _, call := range p.Calls() {
+		switch m := t.methods[call.Operation]; {
+		case m.Func == nil || m.isClosing():
+		case releaseName.MatchString(m.Name()):
+			count--
+		case m.Signature().Results().Len() > 0 && isResource(m.Signature().Results().At(0).Type()):
+			count += max(call.Repeat, 1)
+		}
+	}
+	return count
+}
+
+func isResource(t types.Type) bool {
+	if several, ok := t.(*types.Slice); ok {
+		t = several.Elem()
+	}
+	return slices.ContainsFunc(slices.Collect(types.NewMethodSet(t).Methods()),
+		func(m *types.Selection) bool { return releaseName.MatchString(m.Obj().Name()) })
+}
+
 // Doubt returns why the failure of a program of the test may be no bug, or "".
 func (t Test) Doubt(kind program.Kind, p program.Program) string {
 	var concurrent []method
@@ -155,8 +200,16 @@ func (t Test) Doubt(kind program.Kind, p program.Program) string {
 	case isShared && t.promise < implied:
 		return "no comment or test says that " + t.Type + " is safe for concurrent use, and it has few locks of its own"
 	case isShared && kind == program.Race && t.promise < stated &&
-		!some(func(m method) bool { return m.does(guards) }):
+		!some(func(m method) bool { return m.does(guards | joins) }):
 		return "none of these methods takes a lock, and no comment or test says that they may run concurrently"
+	case (kind == program.Hang || kind == program.Leak) &&
+		slices.ContainsFunc(p.Calls(), func(c program.Call) bool { return returnsStream(t.methods[c.Operation]) }):
+		return "a call returns a channel, and the program receives nothing from it"
+	case kind == program.Hang && t.countUnreleased(p) > 1:
+		return "the program acquires resources that it does not release, and a call may wait for those"
+	case kind == program.Leak &&
+		slices.ContainsFunc(p.Before, func(c program.Call) bool { return t.methods[c.Operation].role == serving }):
+		return "the program may stop the loop before its goroutine has begun"
 	case kind == program.Hang && (p.Crowd() || isRepeated && some(func(m method) bool { return m.does(sleeps) })):
 		return "it needs many calls, so the last one may only wait long for its turn"
 	case (kind == program.WrongResult || kind == program.WrongState) &&

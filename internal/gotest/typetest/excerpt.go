@@ -122,7 +122,8 @@ func (x *excerpt) stub(f *ast.FuncLit) string {
 // declare adds the declaration of a variable, and the assignments to its fields before a position.
 func (x *excerpt) declare(object types.Object, until token.Pos) {
 	v := x.usage.byObject[object]
-	x.failed = x.failed || v == nil
+	// A value from a registry would carry its state from one run to the next.
+	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(registers)
 	if x.failed || slices.Contains(x.declared, object) {
 		return
 	}

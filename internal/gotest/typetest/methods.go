@@ -46,7 +46,7 @@ var (
 	// formatName matches methods whose callers treat them in their own way.
 	formatName  = regexp.MustCompile(`^(GoString|Error|Format|Unmarshal.*|GobDecode)$`)
 	printName   = regexp.MustCompile(`^(String|Marshal(JSON|Text))$`)
-	unsafeName  = regexp.MustCompile(`Unsafe|.(Locked|Unlocked|NoLock|WithoutLock)$|^(Try)?R?(Lock|Unlock)$`)
+	unsafeName  = regexp.MustCompile(`Unsafe|...(Locked|Unlocked|NoLock|WithoutLock)$|^(Try)?R?(Lock|Unlock)$`)
 	setupName   = regexp.MustCompile(`^(Init|Setup|Configure|With)`)
 	startName   = regexp.MustCompile(`^(Start|Open)$`)
 	serveName   = regexp.MustCompile(`^(Start|Run|Serve|Listen|Loop)`)

@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/constant"
 	"go/types"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,7 +70,8 @@ func parametersOf(o operation) (all []types.Type) {
 	}
 	if last := len(all) - 1; o.signature.Variadic() {
 		all[last] = all[last].(*types.Slice).Elem()
-		if !every(o.tested, func(c testCall) bool { return len(c.Args) > last }) && !isData(all[last]) {
+		if !every(o.tested, func(c testCall) bool { return len(c.Args) > last && !c.Ellipsis.IsValid() }) &&
+			!isData(all[last]) {
 			return all[:last]
 		}
 	}
@@ -171,9 +173,15 @@ func chooser(result string, bodies []string) string {
 	return fmt.Sprintf("func(choice int) %s {\nswitch choice %% %d {\n%s}\n}", result, len(bodies), &cases)
 }
 
+// setsInterval matches the methods with whose duration of zero a goroutine would probably spin.
+var setsInterval = regexp.MustCompile(`^Start|Interval|Period|Speed|Rate|Delay|Frequency`)
+
 // fixed returns the argument of a test for a parameter whose generated values are probably invalid, or "".
 func (v *values) fixed(o operation, index int) string {
 	t, arguments := parametersOf(o)[index], v.argumentsOf(o, index)
+	if t.String() == "time.Duration" && (o.role == serving || setsInterval.MatchString(o.Name())) {
+		return v.qualified("time", "Second")
+	}
 	if !plaintest.HasArgument(t) || !every(arguments, func(e ast.Expr) bool { return v.isSpecial(o, t, e) }) {
 		return ""
 	}
@@ -218,7 +226,7 @@ func (v *values) expression(o operation) string {
 	needsElement := o.signature.Variadic() && len(all) == o.signature.Params().Len() && !isData(all[len(all)-1])
 	switch {
 	case o.role == serving:
-		call = "go " + call
+		call = "go " + call + "; " + v.qualified("time", "Sleep(20 * ") + v.qualified("time", "Millisecond)")
 	case len(parameters) > len(all) && !needsElement && types.IsInterface(o.receiver):
 		return v.named(o, v.name(o.receiver)+"."+o.Name())
 	case len(parameters) > len(all) && !needsElement:

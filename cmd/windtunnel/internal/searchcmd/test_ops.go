@@ -15,7 +15,8 @@ type OpsCommand struct {
 func (*OpsCommand) Help() string {
 	return "The test generates concurrent programs of the type's methods (docs/testing/types.md). It is printed: " +
 		"write it to a file of the package, such as pool_ops_test.go, or to an empty folder if the type belongs to " +
-		"another module. Look at the constructor's arguments.\n"
+		"another module. It is the test that `windtunnel test --types` generates: the constructor and the arguments " +
+		"come from the package's tests, or else are guessed.\n"
 }
 
 // Run executes the command.

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// enterCopyOfTypes changes to a copy of a module that cannot import windtunnel.
+func enterCopyOfTypes(t *testing.T, folder string) {
+	module := t.TempDir()
+	require.NoError(t, os.CopyFS(module, os.DirFS(folder)))
+	t.Chdir(module)
+}
+
+// searchTypes runs a search that only the number of its runs ends.
+func searchTypes(t *testing.T, want int, args ...string) string {
+	t.Helper()
+	code, out := testCommandLine(t, append([]string{"test", "--types", "--seed", "1", "--for", "20m"}, args...)...)
+	require.Equal(t, want, code, out)
+	return out
+}
+
+func TestTypesAreSearchedWithoutTests(t *testing.T) {
+	need.CC(t)
+	enterCopyOfTypes(t, "testdata/types")
+	out := searchTypes(t, exitcode.Failed, "--seeds", "4", "--shrink", "0", "--out", t.TempDir())
+	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Stock: data race")
+	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Door: crash")
+	require.Regexp(t, `--- NOTE: example.com/shop.TestTypes_Printer: .*\n.*\n.*also fail one after the other`, out)
+	require.Regexp(t, `not searched: example.com/shop.TestTypes_Scanner: .*NewScanner needs`, out)
+	require.Regexp(t, `not searched: example.com/shop.TestTypes_Safe: it cannot be constructed: .*wrong code`, out)
+	require.NotContains(t, out, "TestTypes_Till")
+	require.NotContains(t, out, "go test -run")
+	files, err := filepath.Glob("*")
+	require.NoError(t, err)
+	require.Equal(t, []string{"go.mod", "shop.go"}, files)
+}
+
+func TestANoteOfATypeIsNeitherAFailureNorAPass(t *testing.T) {
+	need.Full(t)
+	enterCopyOfTypes(t, "testdata/types")
+	searchTypes(t, exitcode.NotStarted, "--seeds", "2", "--shrink", "0", "--run", "Printer")
+	out := searchTypes(t, 0, "--seeds", "2", "--shrink", "0", "--run", "Printer|Till")
+	require.Contains(t, out, "--- NOTE: ")
+	require.NoDirExists(t, "testdata")
+}
+
+func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
+	need.Full(t)
+	enterCopyOfTypes(t, "testdata/types")
+	out := searchTypes(t, exitcode.Failed, "--seeds", "8", "--run", "Stock|Door")
+	require.Regexp(t, `plain Go test: testdata/failures/Close(_2)?_Close`, out)
+	require.Regexp(t, `plain Go test: testdata/failures/(Add_Items|Items_Add)`, out)
+	require.NoFileExists(t, "written")
+
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	accepted, race := "format: 1\naccepted:\n", ""
+	for _, file := range files {
+		code, out := testCommandLine(t, "replay", file)
+		require.Equal(t, exitcode.Failed, code, out)
+		accepted += "  " + filepath.Base(file) + ": known\n"
+		if strings.Contains(file, "Items") {
+			race = file
+		}
+	}
+	require.NoError(t, os.WriteFile("testdata/failures/accepted.yaml", []byte(accepted), 0o600))
+	require.Contains(t, searchTypes(t, 0, "--seeds", "8", "--run", "Stock|Door"), "--- ACCEPTED: ")
+
+	source, err := os.ReadFile("shop.go")
+	require.NoError(t, err)
+	verify := func(want int, old, edited string) {
+		require.NoError(t, os.WriteFile("shop.go", []byte(strings.Replace(string(source), old, edited, 1)), 0o600))
+		code, out := testCommandLine(t, "verify", race, "--for", "20m")
+		require.Equal(t, want, code, out)
+	}
+	verify(exitcode.Failed, "has a reader without the lock", "is not thread-safe") // The stored test still runs.
+	verify(0, "\treturn s.items", "\ts.mu.Lock()\n\tdefer s.mu.Unlock()\n\treturn s.items")
+}
+
+func TestPlantedBugsOfTypesAreFoundWithoutTheirTests(t *testing.T) {
+	need.Full(t)
+	enterCopyOfTypes(t, "testdata/ops")
+	require.NoError(t, os.Remove("planted_test.go"))
+	out := searchTypes(t, exitcode.Failed, "--seeds", "20", "--shrink", "0")
+	for name := range strings.FieldsSeq(`LostWakeUp DoubleClose OffByOne SendInGoroutine LeakOnTimeout LockOrder
+		SendAfterClose StopDuringStart CheckThenAct StaleAfterReset LostUpdate CloseDuringSleep RestartBesideWait`) {
+		require.Contains(t, out, "--- FAIL: example.com/planted.TestTypes_"+name+":")
+	}
+	require.NotContains(t, out, "TestTypes_Correct")
+}
