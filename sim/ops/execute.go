@@ -240,12 +240,15 @@ func (r *run) await(caller *caller, i int) {
 	if i >= len(r.p.Before) {
 		role = program.Then
 	}
+	own := *caller // A call that is given up keeps the values, because it may return during a later one.
+	caller.owned = nil
 	startAs(role, func() {
-		caller.call(i)
+		own.call(i)
 		done <- struct{}{}
 	})
 	select {
 	case <-done:
+		caller.owned = own.owned
 	case <-time.After(r.c.patience):
 		r.waited = true
 	}

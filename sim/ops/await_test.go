@@ -1,0 +1,27 @@
+package ops
+
+import (
+	"reflect"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+// Otherwise the race detector reports a race of this package as a finding.
+func TestACallThatReturnsLateSharesNothingWithLaterCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		items := make(chan *int)
+		take := Named("Take", func(items chan *int) *int { return <-items })
+		c := newChecker(t, func() chan *int { return items }, []any{take})
+		require.NoError(t, c.validate("", 0))
+		r := c.newRun(program.Program{Before: []program.Call{{Operation: "Take"}}})
+		all := &caller{run: r, subject: reflect.ValueOf(items)}
+		r.await(all, 0)
+		items <- new(int)
+		synctest.Wait()
+		require.Empty(t, all.owned)
+	})
+}
