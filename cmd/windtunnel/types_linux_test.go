@@ -78,7 +78,7 @@ func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
 	require.NoError(t, err)
 	verify := func(want int, old, edited string) {
 		require.NoError(t, os.WriteFile("shop.go", []byte(strings.Replace(string(source), old, edited, 1)), 0o600))
-		code, out := testCommandLine(t, "verify", race, "--for", "20m")
+		code, out := testCommandLine(t, "verify", race, "--for", "20m", "--rarer", "2", "--seed", "1")
 		require.Equal(t, want, code, out)
 	}
 	verify(exitcode.Failed, "has a reader without the lock", "is not thread-safe") // The stored test still runs.

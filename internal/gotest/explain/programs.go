@@ -3,6 +3,7 @@ package explain
 import (
 	"context"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -67,13 +68,20 @@ func simplest(
 // firstFailing plays several programs and returns one that fails in the same way.
 func firstFailing(ctx context.Context, t run.Test, play run.Play, cause *explore.Failure) (program.Program, bool) {
 	for seed := range uint64(triesOfProgram) {
-		r, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(explore.SeedAt(seed, 0)), Play: play})
-		if err != nil {
-			return program.Program{}, false
-		}
-		if r.Program != nil && r.Failure.Same(cause) {
-			p, err := program.Parse(r.Program.Program)
-			return p, err == nil
+		for rest := play; len(rest.Programs) > 0; {
+			r, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(explore.SeedAt(seed, 0)), Play: rest})
+			if err != nil {
+				return program.Program{}, false
+			}
+			if r.Program == nil {
+				break
+			}
+			if r.Failure.Same(cause) {
+				p, err := program.Parse(r.Program.Program)
+				return p, err == nil
+			}
+			// Another failure has hidden the programs after its own.
+			rest.Programs = rest.Programs[max(slices.Index(rest.Programs, r.Program.Program), 0)+1:]
 		}
 	}
 	return program.Program{}, false

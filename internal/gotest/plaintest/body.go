@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/token"
 	"go/types"
 	"slices"
 	"strings"
@@ -41,10 +42,17 @@ type writer struct {
 	waits         bool
 }
 
+// ownNames has the variables and packages that the written statements may use.
+const ownNames = "before cancel end g got n possible ready release results returned " +
+	"atomic context errors fmt runtime sort strings time"
+
 // free returns a name like the given one that nothing in the file has.
 func (w *writer) free(name string) string {
 	if w.taken == nil {
-		w.taken = map[string]bool{endedContext: true, endingContext: true, "n": true}
+		w.taken = map[string]bool{endedContext: true, endingContext: true}
+		for own := range strings.FieldsSeq(ownNames) {
+			w.taken[own] = true
+		}
 		ast.Inspect(w.file, func(n ast.Node) bool {
 			if identifier, ok := n.(*ast.Ident); ok {
 				w.taken[identifier.Name] = true
@@ -53,7 +61,7 @@ func (w *writer) free(name string) string {
 		})
 	}
 	free := name
-	for n := 2; w.taken[free] || types.Universe.Lookup(free) != nil; n++ {
+	for n := 2; w.taken[free] || token.IsKeyword(free) || types.Universe.Lookup(free) != nil; n++ {
 		free = fmt.Sprintf("%s%d", name, n)
 	}
 	w.taken[free] = true
@@ -150,7 +158,11 @@ func (w *writer) declarations(b *strings.Builder, round string) {
 		}
 	}
 	for _, key := range w.Specification.Operations {
-		if o := w.operations[key]; o != nil && containsWord(round, o.name) {
+		o := w.operations[key]
+		if !slices.ContainsFunc(w.calls(), func(c *call) bool { return c.operation == o }) {
+			continue
+		}
+		if _, isLiteral := ast.Unparen(o.expression).(*ast.FuncLit); isLiteral {
 			fmt.Fprintf(b, "%s := %s\n", o.name, w.textOf(o.expression))
 		}
 	}
