@@ -55,7 +55,8 @@ func (s *suite) generate(p *typetest.Package, c search.Config) {
 		switch name := typetest.Prefix + test.Type; {
 		case len(gotest.Select(c.Pattern, []string{name})) == 0 || gotest.Skips(c.Without, name):
 		case test.Problem != nil:
-			s.untested = append(s.untested, search.Searchable{Package: p.Path, Test: name, Reason: test.Problem.Error()})
+			s.untested = append(s.untested,
+				search.Searchable{Package: p.Path, Test: name, Reason: test.Problem.Error()})
 		default:
 			s.tests[testKey(p.Path, name)] = generated{test, p}
 		}
@@ -103,7 +104,7 @@ func (s *suite) load(ctx context.Context, b *search.Build, patterns []string) ([
 	if v := b.Overlay.Toolchain.Version; strings.HasPrefix(v, "go1.25") { // It finds no package that an overlay adds.
 		return nil, fmt.Errorf("--types needs Go 1.26 or later, not %s: set GOTOOLCHAIN=%s", v, gotool.Newest())
 	}
-	if s.helper, err = confine.Build(ctx, b.Folder); err != nil {
+	if s.launcher, err = confine.Build(ctx, b.Folder); err != nil {
 		return nil, fmt.Errorf("--types must keep generated calls from files and programs: %w", err)
 	}
 	defer b.SayBuilding()()

@@ -30,7 +30,7 @@ import (
 // suite implements search.Generator. It does not change after its build.
 type suite struct {
 	search.GoTests
-	helper       confine.Helper
+	launcher     confine.Launcher
 	tests        map[string]generated // by testKey
 	raceBinaries map[string]string    // by the binary without the race detector
 	untested     []search.Searchable
@@ -147,7 +147,7 @@ func (s *suite) Source(t run.Test) string {
 func (s *suite) Untested() []search.Searchable { return s.untested }
 
 // Confine implements explain.Generator.
-func (s *suite) Confine(command *exec.Cmd) { s.helper.Confine(command) }
+func (s *suite) Confine(command *exec.Cmd) { s.launcher.Confine(command) }
 
 // WritePlain implements explain.Generator.
 func (s *suite) WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error) {

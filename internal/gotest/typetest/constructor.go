@@ -27,8 +27,9 @@ func shareable(t types.Type) (_ types.Type, operator string) {
 
 // learnedConstructor makes a value as a test does.
 func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
-	x, operator := &excerpt{writer: w}, ""
-	c.result, operator = shareable(v.object.Type())
+	x := &excerpt{writer: w}
+	shared, operator := shareable(v.object.Type())
+	c.result = shared
 	if v.value != nil {
 		c.spawns = w.effectsIn(v.value).does(spawns)
 		x.failed = w.rootOf(v.value) != nil || isLiteral(v.value) && w.hasConstructor()
@@ -104,7 +105,8 @@ func (w *writer) guessedConstructor() (constructor, error) {
 		if ok && w.hasNil && !w.isDraft {
 			return c, fmt.Errorf("no test constructs it in a way that can be copied, and %s needs a value of an "+
 				"interface", f.Name())
-		} else if ok {
+		}
+		if ok {
 			return c, nil
 		}
 	}
@@ -192,8 +194,9 @@ func (w *writer) callOf(function *types.Func, t *types.Named) (c constructor, ok
 	if signature == nil {
 		return c, false
 	}
-	results, operator := signature.Results(), ""
-	c.result, operator = shareable(results.At(0).Type())
+	results := signature.Results()
+	shared, operator := shareable(results.At(0).Type())
+	c.result = shared
 	c.spawns = w.effectsOf(w.declarations[function]).does(spawns)
 	call := fmt.Sprintf("%s(%s)", name, strings.Join(w.arguments(signature), ", "))
 	variables, check := "value"+strings.Repeat(", _", results.Len()-1), ""

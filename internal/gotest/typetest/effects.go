@@ -129,7 +129,7 @@ func (p *Package) noteWrite(e *effects, target ast.Expr) {
 	case *ast.SelectorExpr:
 		_, isVariable := x.X.(*ast.Ident)
 		_, isCopy := p.typeOf(x.X).Underlying().(*types.Struct)
-		if v, ok := p.info.Uses[x.Sel].(*types.Var); ok && v.IsField() && !(isVariable && isCopy) {
+		if v, ok := p.info.Uses[x.Sel].(*types.Var); ok && v.IsField() && (!isVariable || !isCopy) {
 			e.writes[v.Origin()] = true
 		}
 	case *ast.Ident:

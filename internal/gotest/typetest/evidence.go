@@ -14,8 +14,9 @@ const safeWords = `((thread|goroutine|concurren\w+)[- ]?safe|` +
 	`(safe|safely|used|called|intended|designed)( \w+){0,5} (concurrent|simultaneous|(multiple|several) go))`
 
 var (
-	promisingDoc  = regexp.MustCompile(`(?i)` + safeWords)
-	denyingDoc    = regexp.MustCompile(`(?i)(\bnot|n't|\bnon|never|cannot)[- *_]+(\w+ ){0,2}` + safeWords + `|unsafe for`)
+	promisingDoc = regexp.MustCompile(`(?i)` + safeWords)
+	denyingDoc   = regexp.MustCompile(
+		`(?i)(\bnot|n't|\bnon|never|cannot)[- *_]+(\w+ ){0,2}` + safeWords + `|unsafe for`)
 	restrictedDoc = regexp.MustCompile(`(?i)` +
 		`(must|should|may|can) (only )?be (called|set|used) (only )?(before|prior|from|by|after all)|` +
 		`(must|should) not (\w+ ){1,6}(while|concurrently|after)|(must|should) (hold|be held|be locked)|` +

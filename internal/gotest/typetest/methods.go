@@ -100,7 +100,8 @@ func (s *subject) roleOf(m method, all []method) role {
 	isSynchronized := slices.ContainsFunc(all, func(m method) bool { return m.does(synchronizes) })
 	switch {
 	case serveName.MatchString(name) && slices.ContainsFunc(m.tested, func(c testCall) bool { return c.isDetached }),
-		serveName.MatchString(name) && m.does(selects) && every(m.tested, func(c testCall) bool { return c.isConcurrent }):
+		serveName.MatchString(name) && m.does(selects) &&
+			every(m.tested, func(c testCall) bool { return c.isConcurrent }):
 		return serving
 	case startName.MatchString(name) && !isRestricted && (m.does(guards) || m.does(signals) && len(m.tested) == 0):
 		return restarting

@@ -7,6 +7,8 @@
 //
 // A test is in the package of the test from which it has its constructor. Without one, it is in a package of its own,
 // such as pool_test, unless it needs unexported names.
+//
+//simvet:outside it reads the source of packages
 package typetest
 
 import (

@@ -145,7 +145,8 @@ func (u *usage) valuesOf(p *Package, name *types.TypeName) (values []*variable) 
 		}
 	}
 	for _, v := range u.variables {
-		if _, isStruct := v.object.Type().Underlying().(*types.Struct); methods[v] != nil && (v.value != nil || isStruct) {
+		_, isStruct := v.object.Type().Underlying().(*types.Struct)
+		if methods[v] != nil && (v.value != nil || isStruct) {
 			values = append(values, v)
 		}
 	}

@@ -2,8 +2,8 @@
 // none. It guards against accidents, such as a generated call of a method that removes files, and not against an
 // attacker. The network is the job of package firewall.
 //
-// A process must restrict itself while it has a single thread that matters. So a small helper does that, and then
-// executes the program. The windtunnel command could be that helper, but its start takes longer than most runs.
+// Only a thread can restrict itself, and its new threads inherit that. So a small launcher does that, and then
+// executes the program. The windtunnel command could be that launcher, but its start takes longer than most runs.
 //
 //simvet:outside it builds and runs programs
 package confine
@@ -11,7 +11,7 @@ package confine
 import (
 	"bytes"
 	"context"
-	_ "embed" // for the source of the helper
+	_ "embed" // for the source of the launcher
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,19 +21,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
-//go:embed helper/main_linux.go
-var helperSource []byte
+//go:embed launcher/main_linux.go
+var launcherSource []byte
 
-// Helper is the path of the program that confines others.
-type Helper string
+// Launcher is the path of the program that confines others.
+type Launcher string
 
-// Build compiles the helper into a folder. It returns an error if this system cannot confine a program.
-func Build(ctx context.Context, folder string) (Helper, error) {
+// Build compiles the launcher into a folder. It returns an error if this system cannot confine a program.
+func Build(ctx context.Context, folder string) (Launcher, error) {
 	if runtime.GOOS != "linux" {
 		return "", fmt.Errorf("that needs Linux, not %s", runtime.GOOS)
 	}
 	path := filepath.Join(folder, "confine")
-	if err := os.WriteFile(path+".go", helperSource, 0o600); err != nil {
+	if err := os.WriteFile(path+".go", launcherSource, 0o600); err != nil {
 		return "", err
 	}
 	build := gotool.Command(ctx, folder, "build", "-ldflags=-s", "-o", path, path+".go")
@@ -46,10 +46,10 @@ func Build(ctx context.Context, folder string) (Helper, error) {
 	if out, err := probe.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("that needs Linux 6.2 with Landlock and seccomp: %s: %w", bytes.TrimSpace(out), err)
 	}
-	return Helper(path), nil
+	return Launcher(path), nil
 }
 
 // Confine changes a command so that it starts confined. Its environment must have TMPDIR.
-func (h Helper) Confine(command *exec.Cmd) {
-	command.Path, command.Args = string(h), append([]string{string(h), command.Path}, command.Args[1:]...)
+func (l Launcher) Confine(command *exec.Cmd) {
+	command.Path, command.Args = string(l), append([]string{string(l), command.Path}, command.Args[1:]...)
 }

@@ -19,13 +19,13 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 		return
 	}
 	need.Compiler(t)
-	helper, err := Build(t.Context(), t.TempDir())
+	launcher, err := Build(t.Context(), t.TempDir())
 	require.NoError(t, err)
 	file, own := filepath.Join(t.TempDir(), "kept"), t.TempDir()
 	require.NoError(t, os.WriteFile(file, []byte("kept"), 0o600))
 	command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	command.Env = append(os.Environ(), "CONFINED_BESIDE="+file, "TMPDIR="+own)
-	helper.Confine(command)
+	launcher.Confine(command)
 	out, err := command.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.FileExists(t, filepath.Join(own, "made"))

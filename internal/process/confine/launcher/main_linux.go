@@ -1,5 +1,9 @@
-// Command helper confines itself, and then executes its arguments, if it has any. See package confine. It is built on
-// the user's machine, so it imports only the standard library.
+// Command launcher confines itself, and then executes its arguments, if it has any.
+//
+// Landlock limits which files it writes and executes. A seccomp filter refuses what Landlock does not cover: new
+// processes, signals, and changes of a file's metadata. The program inherits both. Neither limits what it reads.
+//
+// Package confine builds it on the user's machine, so it imports only the standard library.
 //
 //simvet:outside it runs a program
 package main
@@ -149,7 +153,8 @@ func restrictCalls() error {
 		{Code: finish, K: allow},
 	}...)
 	filter := syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
-	_, _, errno := syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_SECCOMP, byFilter, uintptr(unsafe.Pointer(&filter)))
+	_, _, errno := syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_SECCOMP, byFilter,
+uintptr(unsafe.Pointer(&filter)))
 	if errno != 0 {
 		return os.NewSyscallError("seccomp", errno)
 	}
