@@ -154,7 +154,7 @@ func restrictCalls() error {
 	}...)
 	filter := syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	_, _, errno := syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_SECCOMP, byFilter,
-uintptr(unsafe.Pointer(&filter)))
+		uintptr(unsafe.Pointer(&filter)))
 	if errno != 0 {
 		return os.NewSyscallError("seccomp", errno)
 	}
