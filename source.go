@@ -10,7 +10,7 @@ import (
 //
 //go:embed go.mod internal/abi/*/*.go internal/races/driver/*.go internal/races/journey/*.go internal/db/*/*.go
 //go:embed internal/base/eventtext/*.go internal/base/peers/*.go internal/base/textfmt/*.go internal/base/urlroute/*.go
-//go:embed internal/base/tcptime/*.go
+//go:embed internal/base/tcptime/*.go internal/base/strictmath/*.go
 //go:embed core/*.go core/internal/bounds/*.go core/load/*.go core/load/*/*.go core/stats/*.go core/wire/*.go
 //go:embed sim/*.go sim/assert/*.go sim/check/*.go sim/check/model/*.go sim/choice/*.go sim/cluster/*.go
 //go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/frames/*.go sim/internal/goroutines/*.go

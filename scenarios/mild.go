@@ -192,8 +192,8 @@ func (m *mildRun) drawRound(env core.Env, label string) (faults []func()) {
 		}
 		f, from, until := check.Draw(m.Run, label, possible...), 0., length
 		if i > 0 {
-			until *= check.Draw(m.Run, label+" ends at", 1, 1, 0.1, 0.3, 0.6)
-			from = until * check.Draw(m.Run, label+" begins at", 0, 0, 0.5, 1)
+			until = float64(until * check.Draw(m.Run, label+" ends at", 1, 1, 0.1, 0.3, 0.6))
+			from = float64(until * check.Draw(m.Run, label+" begins at", 0, 0, 0.5, 1))
 		}
 		faults = append(faults, func() {
 			m.sleep(env, seconds(from))
@@ -214,7 +214,7 @@ func (m *mildRun) injectInPieces(env core.Env, label string, f mildFault, length
 	}
 	began := m.World.Now()
 	for i, end := range ends {
-		left := func() time.Duration { return max(began+seconds(end*length)-m.World.Now(), 0) }
+		left := func() time.Duration { return max(began+seconds(float64(end*length))-m.World.Now(), 0) }
 		if i > 0 {
 			m.sleep(env, min(gap, left()))
 			for before := m.entries; gap == 0 && m.entries == before && left() > poll; {

@@ -2,8 +2,9 @@ package sim
 
 import (
 	"fmt"
-	"math"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
 // Latency is the distribution of a packet's travel time: never less than Least, and above that as Shape says.
@@ -63,7 +64,7 @@ func (l Latency) at(level int) time.Duration {
 		return l.Least + l.Spread*time.Duration(level)/(latencyLevels-1)
 	case Exponential:
 		q := float64(level) / latencyLevels
-		return l.Least + time.Duration(-math.Log1p(-q)*float64(l.Spread))
+		return l.Least + time.Duration(-strictmath.Log(1-q)*float64(l.Spread))
 	case LongTailed: // the log-logistic's quantile with shape 1 is median * q/(1-q)
 		return l.Least + l.Spread*time.Duration(level)/time.Duration(latencyLevels-level)
 	}

@@ -114,7 +114,7 @@ func (s *segment) when(area uint128) uint64 {
 // estimate solves area(t) = area in floating point, for a ramp.
 func (s *segment) estimate(area uint128) uint64 {
 	from, slope, sum := float64(s.From), (float64(s.To)-float64(s.From))/float64(s.For), area.float()
-	t := sum / (from + math.Sqrt(max(0, from*from+slope*sum)))
+	t := sum / (from + math.Sqrt(max(0, float64(from*from)+float64(slope*sum))))
 	if !(t > 0) {
 		return 0
 	}

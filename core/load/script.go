@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
 // Script is the behavior of a Scripted engine's target. The zero value responds at once with 200.
@@ -59,7 +60,7 @@ func (s Script) validate() error {
 func (s Script) play(random *rand.Rand, start, planned, sent core.Instant, timeout time.Duration) Sample {
 	takes := s.Latency
 	if s.Tail > 0 {
-		takes += time.Duration(min(random.ExpFloat64(), 20) * float64(s.Tail))
+		takes += time.Duration(min(strictmath.ExpFloat64(random), 20) * float64(s.Tail))
 	}
 	sample := Sample{Planned: planned, Sent: sent, Outcome: stats.OK, Status: 200}
 	if s.Failed+s.Unknown+s.Unsent > 0 {

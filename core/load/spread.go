@@ -6,6 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load/generate"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
 // Spread makes the pauses of users random. The zero value does not.
@@ -40,7 +41,9 @@ func (s Spread) Pause(mean time.Duration, random *generate.Iteration) time.Durat
 	}
 	deviation := 2*random.Fraction() - 1
 	if s.Normal { // Box-Muller
-		deviation = math.Sqrt(-2*math.Log(1-random.Fraction())) * math.Cos(2*math.Pi*random.Fraction())
+		radius := math.Sqrt(-2 * strictmath.Log(1-random.Fraction()))
+		angle := float64(2 * math.Pi * random.Fraction())
+		deviation = float64(radius * strictmath.Cos(angle))
 	}
 	return min(max(mean+time.Duration(deviation*float64(s.Width)), 0), s.Max(mean))
 }

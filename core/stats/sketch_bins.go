@@ -3,6 +3,8 @@ package stats
 import (
 	"math"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
 // This file maps durations to the bins of a Sketch by the cubically interpolated mapping of Datadog's sketches-go
@@ -16,17 +18,15 @@ const (
 	linear    = 10.0 / 7
 )
 
-// logBase is the base of the logarithm that numbers the bins. Its exponent corrects the approximation's error.
-var logBase = math.Pow((1+RelativeError)/(1-RelativeError), 10*math.Ln2/7)
-
-// binsPerOctave is the number of bins from a duration to twice that duration.
-var binsPerOctave = 1 / math.Log2(logBase)
+// binsPerOctave is the number of bins from a duration to twice that duration: 0.7/ln((1+e)/(1-e)) for the RelativeError
+// e, as the library rounds it on amd64. With 0.7 in place of ln 2, it corrects the approximation's error.
+const binsPerOctave = 34.9988333022205
 
 // binOf returns the bin of a positive duration.
 func binOf(d time.Duration) int {
 	fraction, exponent := math.Frexp(float64(d))
 	s := 2*fraction - 1
-	log2 := ((cubic*s+quadratic)*s+linear)*s + float64(exponent-1)
+	log2 := float64((float64((float64(cubic*s)+quadratic)*s)+linear)*s) + float64(exponent-1)
 	return int(log2 * binsPerOctave)
 }
 
@@ -36,9 +36,8 @@ func valueOf(bin int) float64 {
 	exponent := math.Floor(log2)
 	// Cardano's formula solves the polynomial for the lower bound of the bin.
 	d0 := quadratic*quadratic - 3*cubic*linear
-	d1 := 2*quadratic*quadratic*quadratic - 9*cubic*quadratic*linear - 27*cubic*cubic*(log2-exponent)
-	p := math.Cbrt((d1 - math.Sqrt(d1*d1-4*d0*d0*d0)) / 2)
+	d1 := 2*quadratic*quadratic*quadratic - 9*cubic*quadratic*linear - float64(27*cubic*cubic*(log2-exponent))
+	p := strictmath.Cbrt((d1 - math.Sqrt(float64(d1*d1)-float64(4*d0*d0*d0))) / 2)
 	lower := math.Ldexp(-(quadratic+p+d0/p)/(3*cubic)+1, int(exponent))
-	accuracy := 1 - 2/(1+math.Exp(7.0/10*math.Log2(logBase)))
-	return lower * (1 + accuracy)
+	return float64(lower * (1 + RelativeError))
 }

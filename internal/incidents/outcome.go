@@ -114,8 +114,9 @@ const (
 func sentRange(share, fewerShards float64, t *timeline, disturbed [2]time.Duration) (least, most float64) {
 	length, short := (t.end - t.begin).Seconds(), max(t.span(t.begin, t.end), time.Millisecond).Seconds()
 	cut := (disturbed[1] - disturbed[0] - t.span(disturbed[0], disturbed[1])).Seconds()
-	missed, tolerance := (1-share)*length, max(shareTolerance, minTolerance.Seconds()/short)
-	return 1 - missed*max(fewerShards, 1)/short - tolerance, 1 - (missed-cut-realTolerance*length)/short + tolerance
+	missed, tolerance := float64((1-share)*length), max(shareTolerance, minTolerance.Seconds()/short)
+	return 1 - missed*max(fewerShards, 1)/short - tolerance,
+		1 - (missed-cut-float64(realTolerance*length))/short + tolerance
 }
 
 // disturbedTime returns the span of the plan in which the record explains that load is missing.

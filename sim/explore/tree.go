@@ -83,7 +83,7 @@ func (t *tree) covered() float64 {
 	share, width := 0.0, 1.0
 	for _, d := range t.path {
 		width /= float64(d.ready)
-		share += width * float64(d.taken)
+		share += float64(width * float64(d.taken))
 	}
 	return share
 }

@@ -73,7 +73,7 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 		case name == sim.FaultPartition.String():
 			for shape, weight := range shapeWeights {
 				f.Shape = uint8(shape)
-				forms = append(forms, WeightedForm{f.Form, f.Weight * weight, f.Long})
+				forms = append(forms, WeightedForm{f.Form, float64(f.Weight * weight), f.Long})
 			}
 		case name == gracefulRestart:
 			forms = append(forms, f)
@@ -82,7 +82,7 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 		case name == PowerCut && t.Timing != AfterSending && t.Timing != AfterReceiving:
 			for operation, weight := range operationWeights {
 				f.Operation = uint8(operation)
-				forms = append(forms, WeightedForm{f.Form, f.Weight * weight, f.Long})
+				forms = append(forms, WeightedForm{f.Form, float64(f.Weight * weight), f.Long})
 			}
 		default:
 			forms = append(forms, f)

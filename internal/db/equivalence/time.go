@@ -43,7 +43,7 @@ func parseUnixTime(word string, now time.Time) (time.Time, bool) {
 	}
 	whole, err := strconv.ParseInt(word, 10, 64)
 	for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond} {
-		nanoseconds := number * float64(unit)
+		nanoseconds := float64(number * float64(unit))
 		if distance := nanoseconds - float64(now.UnixNano()); max(distance, -distance) < float64(maxDistance) {
 			if err != nil {
 				return time.Unix(0, int64(nanoseconds)), true

@@ -51,7 +51,7 @@ func importRules() []importRule {
 			only: []string{
 				"core", "core/rpc", "core/wire", "internal/abi/control",
 				"internal/process/group", "internal/base/peers", "internal/base/netdial", "internal/base/errno",
-				"internal/abi/handshake", "internal/base/tcptime",
+				"internal/abi/handshake", "internal/base/tcptime", "internal/base/strictmath",
 				"internal/db/...", "internal/base/eventtext", "internal/findings", "internal/findings/account",
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall", "internal/process/portable",
@@ -151,7 +151,7 @@ func toolRules() []importRule {
 // worldless are the packages of the simulator that know no World.
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
-	"sim/internal/frames", "sim/internal/excerpt",
+	"sim/internal/frames", "sim/internal/excerpt", "internal/base/strictmath",
 	"internal/base/eventtext", "internal/base/outfile", "internal/findings/settings",
 }
 

@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 )
 
 // HighestRate is what a search for the highest rate has found: see `windtunnel run --find-rate`. Rates are per second.
@@ -66,7 +68,7 @@ func PerSecond(rate float64) string {
 	if rate <= 0 {
 		return "0/s"
 	}
-	unit := math.Pow10(2 - int(math.Floor(math.Log10(rate))))
+	unit := math.Pow10(2 - int(math.Floor(strictmath.Log(rate)/math.Ln10)))
 	return strconv.FormatFloat(math.Round(rate*unit)/unit, 'f', -1, 64) + "/s"
 }
 

@@ -58,7 +58,7 @@ func interval(batches []stats.Sketch, q float64) (low, high time.Duration, ok bo
 		parts[i] = Part{Hits: float64(batches[i].AtMost(value)), Requests: float64(batches[i].Count())}
 	}
 	n, known := Independent(parts)
-	deviation := normal * math.Sqrt(q*(1-q)/n)
+	deviation := float64(normal * math.Sqrt(q*(1-q)/n))
 	if !known || q-deviation < 0 || q+deviation > 1-0.5/float64(all.Count()) {
 		return 0, 0, false // beyond the fastest or the slowest request
 	}
@@ -92,8 +92,8 @@ func Independent(parts []Part) (n float64, known bool) {
 		}
 		known = true
 		for _, batch := range batches {
-			residual := batch.Hits - share*batch.Requests
-			squares += residual * residual
+			residual := batch.Hits - float64(share*batch.Requests)
+			squares += float64(residual * residual)
 		}
 		if variance := squares * b / (b - 1) / (n * n); variance > 0 {
 			width := studentT(b-1) / normal
@@ -121,5 +121,5 @@ func inBatches(parts []Part, count int) (out []Part) {
 // With 4 degrees of freedom or more, it is within 2 %.
 func studentT(degrees float64) float64 {
 	const z = normal
-	return z + (z*z*z+z)/(4*degrees) + (5*math.Pow(z, 5)+16*z*z*z+3*z)/(96*degrees*degrees)
+	return z + (z*z*z+z)/(4*degrees) + (5*z*z*z*z*z+16*z*z*z+3*z)/(96*degrees*degrees)
 }

@@ -97,14 +97,14 @@ func (s *Series) lines() []Line {
 
 // Rate returns n requests of point i as a number per second.
 func (s *Series) Rate(i int, n uint64) float64 {
-	length := min(s.StepMS, s.LengthMS-float64(i)*s.StepMS)
+	length := min(s.StepMS, s.LengthMS-float64(float64(i)*s.StepMS))
 	if i == 0 {
 		length -= s.LoadMS
 	}
 	if length <= 0 {
 		return 0
 	}
-	return float64(n) / length * 1000
+	return float64(float64(n) / length * 1000)
 }
 
 func pointOf(c *cell) Point {

@@ -205,7 +205,7 @@ func compareSketch(s *stats.Sketch, truth []time.Duration) error {
 	for _, q := range []float64{0, 0.5, 0.9, 0.95, 0.99, 1} {
 		exact := truth[max(1, int(math.Ceil(q*float64(len(truth)))))-1] // nearest rank
 		got := s.Quantile(q)
-		if off := (got - exact).Abs(); float64(off) > float64(exact)*stats.RelativeError+1 {
+		if off := (got - exact).Abs(); float64(off) > float64(float64(exact)*stats.RelativeError)+1 {
 			return fmt.Errorf("quantile %v is %v, the tap's %v", q, got, exact)
 		}
 	}

@@ -152,7 +152,7 @@ func highestRate(spec *protocol.JobSpec, changes []protocol.WorkflowChange) (sum
 				rate = max(rate, perSecond(c.Rate))
 			}
 		}
-		sum += rate * weightOf(p)
+		sum += float64(rate * weightOf(p))
 	}
 	return sum
 }

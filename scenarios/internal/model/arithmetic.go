@@ -66,16 +66,16 @@ func loadUntil(p *load.Plan, until time.Duration) (sum float64) {
 		}
 	}
 	advance(until)
-	return sum * weightOf(p)
+	return float64(sum * weightOf(p))
 }
 
 // unchangedLoad is loadUntil without changes and shares.
 func unchangedLoad(p *load.Plan, until time.Duration) float64 {
-	area := float64(p.Rate.Count) * until.Seconds()
+	area := float64(float64(p.Rate.Count) * until.Seconds())
 	for _, s := range p.Stages {
 		part := min(until, s.For).Seconds()
 		slope := (float64(s.To) - float64(s.From)) / s.For.Seconds()
-		area += part * (float64(s.From) + slope*part/2)
+		area += float64(part * (float64(s.From) + slope*part/2))
 		until = max(until-s.For, 0)
 	}
 	return area / p.Rate.Per.Seconds()

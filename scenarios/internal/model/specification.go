@@ -132,7 +132,7 @@ func usersOf(p *load.Plan) (users uint64) {
 func weightOf(p *load.Plan) float64 {
 	weight := 1.0
 	for _, s := range p.Shares {
-		weight *= float64(s.Width) / float64(s.Of)
+		weight = float64(float64(s.Width) / float64(s.Of) * weight)
 	}
 	return weight
 }

@@ -2,12 +2,12 @@ package race
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -41,7 +41,7 @@ func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	}
 	for i := range candidates {
 		for _, word := range candidates[i].shared {
-			candidates[i].score += math.Log1p(float64(len(candidates)) / float64(frequency[word]))
+			candidates[i].score += strictmath.Log(1 + float64(len(candidates))/float64(frequency[word]))
 		}
 		if failure.Who != "" && NodeOf(s.events[candidates[i].event].Lane) != NodeOf(failure.Who) {
 			candidates[i].score /= 2
