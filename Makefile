@@ -7,7 +7,7 @@ SEEDS  ?= 20000
 COMMIT ?= $(shell git rev-parse HEAD)
 NIGHT  ?= 5h
 
-.PHONY: help test system full arm64 generate pictures bench bugs score sim-commit sim-night sim-merge
+.PHONY: help test system full arm64 windows generate pictures bench bugs score sim-commit sim-night sim-merge
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -20,6 +20,8 @@ full: ## also the searches of hours and the measurements, with their logs
 arm64: ## searches and replays on an emulated arm64 machine; PARTS selects some of .ci/arm64/check
 	.ci/arm64/check record
 	.ci/arm64/emulate '.ci/arm64/check $(PARTS)'
+windows: ## the demo and the quick tests of HEAD under Wine, with a Windows toolchain
+	.ci/wine/check
 generate: ## bring generated files up to date
 	go generate ./...
 pictures: ## the pictures of the manual; needs Chromium

@@ -32,3 +32,28 @@ jobs:
       - name: allow the namespaces in which tests are isolated
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run
+
+  # The README's commands, and the search of ordinary tests, on the real systems.
+  native:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 90
+    env:
+      RAPID_SEED: 1
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: go run ./cmd/demo
+      - run: go test -timeout=30m ./...
+        if: ${{ !cancelled() }}
+      - run: go test -timeout=30m -count=1 ./internal/dev/e2e/portable
+        if: ${{ !cancelled() }}
+        env:
+          WINDTUNNEL_EFFORT: system

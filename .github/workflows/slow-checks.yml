@@ -1,6 +1,7 @@
 # Every night: the steps of `.ci/run` at full effort, and fuzzing. Step programs then runs the overlay's tests with each
 # supported release of Go, step mutants all mutants, and step clusters the nodes of all released versions.
 # Step realtime runs a cluster between network namespaces, for which it needs user namespaces, /dev/net/tun and etcd.
+# Step windows runs all tests under Wine.
 # A real arm64 machine runs the tests, and replays failures from amd64.
 name: slow-checks
 on:
@@ -20,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [build, tests, realtime, race, mutants, manual, command, clusters, programs, modules, fuzz]
+        step: [build, tests, realtime, race, mutants, manual, command, clusters, programs, windows, modules, fuzz]
     steps:
       - uses: actions/checkout@v4
         with:

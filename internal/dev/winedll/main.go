@@ -1,5 +1,11 @@
-// This program prints bcryptprimitives.dll, from which Go takes random numbers and which Wine lacks before 8.15. The
-// library has no code: it forwards ProcessPrng to RtlGenRandom, which has the same parameters.
+// Command winedll prints bcryptprimitives.dll for .ci/wine/run.
+//
+// Go's runtime takes random numbers from that library, which Wine lacks before 8.15. This one has no code: it forwards
+// ProcessPrng to RtlGenRandom, which has the same parameters.
+//
+// The file is a PE image for amd64 with two pages: the headers, and a section with the export directory.
+//
+//simvet:outside it is a tool of CI
 package main
 
 import (
@@ -38,8 +44,9 @@ func newHeaders() headers {
 	h.signatureOffset = uint32(unsafe.Offsetof(h.signature))
 	copy(h.signature[:], "PE")
 	h.file = pe.FileHeader{
-		Machine: pe.IMAGE_FILE_MACHINE_AMD64, NumberOfSections: 1, SizeOfOptionalHeader: uint16(binary.Size(h.optional)),
-		Characteristics: pe.IMAGE_FILE_DLL | pe.IMAGE_FILE_EXECUTABLE_IMAGE | pe.IMAGE_FILE_LARGE_ADDRESS_AWARE,
+		Machine: pe.IMAGE_FILE_MACHINE_AMD64, NumberOfSections: 1,
+		SizeOfOptionalHeader: uint16(binary.Size(h.optional)),
+		Characteristics:      pe.IMAGE_FILE_DLL | pe.IMAGE_FILE_EXECUTABLE_IMAGE | pe.IMAGE_FILE_LARGE_ADDRESS_AWARE,
 	}
 	h.optional = pe.OptionalHeader64{
 		Magic: 0x20b, ImageBase: 0x180000000, SectionAlignment: page, FileAlignment: page,
