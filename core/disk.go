@@ -38,7 +38,8 @@ type Disk interface {
 	Open(name string) (File, error)
 	// Rename gives a file another name, in one step. A file that had the name before is removed.
 	Rename(from, to string) error
-	// Remove removes a file. Who has it open can continue to use it, except on Windows, where Remove then fails.
+	// Remove removes a file. Who has it open can continue to use it. On Windows, file systems other than
+	// NTFS keep the name of an open file until it is closed, and cannot replace it.
 	Remove(name string) error
 	// Names returns the names of all files, sorted.
 	Names() ([]string, error)

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/load/datafile"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 )
 
 // Causes that this package sets itself.
@@ -148,7 +149,7 @@ func judge(ctx context.Context, err error, sample *load.Sample) {
 	case errors.Is(err, errPanic):
 		sample.Cause = causePanic
 	case errors.As(err, &system): // without the addresses, which differ
-		sample.Cause = system.Error()
+		sample.Cause = errno.Text(system)
 	case refused != nil:
 		sample.Cause = firstLine(refused.Err)
 	default:

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/windtunnel/windtunnel/core/envtest"
 	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"go.etcd.io/bbolt"
 )
 
@@ -66,11 +67,10 @@ func TestAFileThatWasNeverFinishedIsNoDamage(t *testing.T) {
 		require.NoError(t, f.Close())
 	})
 	t.Run("full disk", func(t *testing.T) {
+		need.Linux(t)
 		folder := t.TempDir()
 		path := filepath.Join(folder, FileName)
-		if err := os.Symlink("/dev/full", path); err != nil || runtime.GOOS != "linux" {
-			t.Skip("no /dev/full here")
-		}
+		require.NoError(t, os.Symlink("/dev/full", path))
 		_, err := Open(folder)
 		require.ErrorIs(t, err, syscall.ENOSPC)
 		require.NoFileExists(t, path, "the next start creates it")
@@ -152,7 +152,9 @@ func TestABackupIsALedgerAndReplacesNothing(t *testing.T) {
 	require.ErrorContains(t, f.Backup(copied), "exists: name a new file")
 	info, err := os.Stat(copied)
 	require.NoError(t, err)
-	require.Equal(t, os.FileMode(0o600), info.Mode().Perm())
+	if runtime.GOOS != "windows" { // It has no permission bits.
+		require.Equal(t, os.FileMode(0o600), info.Mode().Perm())
+	}
 }
 
 // Damage must be reported: a memory-mapped file whose end is missing would otherwise end the process.

@@ -6,12 +6,14 @@ import (
 	"io"
 	"net"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
@@ -63,7 +65,7 @@ func requireEnd(t *testing.T, socket net.Conn) {
 	t.Helper()
 	_, err := io.Copy(io.Discard, socket)
 	if err != nil {
-		require.ErrorContains(t, err, "connection reset")
+		require.True(t, errno.Is(err, syscall.ECONNRESET), "%v", err)
 	}
 }
 

@@ -3,6 +3,7 @@ package transport
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -39,7 +40,7 @@ func (f folder) open(name string, flags int) (core.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	opened, err := os.OpenFile(path, os.O_RDWR|flags, 0o600)
+	opened, err := openFile(path, os.O_RDWR|flags)
 	if err != nil {
 		return nil, explainDisk(err)
 	}
@@ -63,7 +64,7 @@ func (f folder) Rename(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return explainDisk(os.Rename(old, next))
+	return explainDisk(renameFile(old, next))
 }
 
 func (f folder) Remove(name string) error {
@@ -113,11 +114,8 @@ func (f file) WriteAt(p []byte, offset int64) (int, error) {
 func (f file) Truncate(size int64) error { return explainDisk(f.File.Truncate(size)) }
 
 func (f file) Size() (int64, error) {
-	info, err := f.Stat()
-	if err != nil {
-		return 0, explainDisk(err)
-	}
-	return info.Size(), nil
+	size, err := f.Seek(0, io.SeekEnd) // On Windows, Stat of a closed file does not return fs.ErrClosed.
+	return size, explainDisk(err)
 }
 
 func (f file) Sync() error { return explainDisk(f.File.Sync()) }

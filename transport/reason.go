@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 )
 
 // reason returns a short text that says why no connection could be made. err itself remains the Cause.
 func (e *endpoint) reason(err error, r *route) string {
 	var (
-		name  *net.DNSError
-		errno syscall.Errno
+		name   *net.DNSError
+		number syscall.Errno
 	)
 	switch {
 	case errors.As(err, &name) && name.IsNotFound:
@@ -29,8 +30,8 @@ func (e *endpoint) reason(err error, r *route) string {
 		return fmt.Sprintf("no response within %v%s", e.node.config.HandshakeTimeout, r.awaited())
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return "the connection was closed without a response"
-	case errors.As(err, &errno):
-		return errno.Error()
+	case errors.As(err, &number):
+		return errno.Text(number)
 	}
 	return err.Error()
 }

@@ -6,10 +6,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // Each shell that this machine has accepts its script, and bash completes with it.
 func TestShellsCompleteCommandsAndFlags(t *testing.T) {
+	need.Unix(t)
 	t.Parallel()
 	for shell, check := range map[string][]string{
 		"bash": {

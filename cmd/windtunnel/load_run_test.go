@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 )
 
@@ -84,6 +85,7 @@ func TestOneRequestNeedsNoJobFile(t *testing.T) {
 	require.Contains(t, out, "25 of 25 planned", "%d %s", code, problems)
 	require.Empty(t, problems)
 	require.NotZero(t, exported.Load(), "metrics are sent at the end at the latest")
+	need.Unix(t) // The target writes its report at SIGTERM.
 	require.Zero(t, target.stop())
 	require.EqualValues(t, 25, received(t, report).ByPath["/a"])
 }
@@ -134,6 +136,7 @@ func TestACrossedThresholdEndsTheRun(t *testing.T) {
 }
 
 func TestInterruptedRunCancelsItsJobAndLeavesNothingBehind(t *testing.T) {
+	need.Unix(t)
 	t.Parallel()
 	folder := t.TempDir()
 	out, report := filepath.Join(folder, "results.json"), filepath.Join(folder, "target.json")

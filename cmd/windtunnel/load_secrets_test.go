@@ -37,6 +37,7 @@ workflows:
 
 // A target repeats the secret in all parts of its answers. No output may have it, in any form.
 func TestSecretsAreShownNowhere(t *testing.T) {
+	need.Unix(t)
 	need.Long(t)
 	const secret = `k&y"7f3a9`
 	t.Setenv("KEY", secret)

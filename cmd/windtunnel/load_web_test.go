@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -84,7 +85,9 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	mistakes, err := promlint.New(strings.NewReader(text)).Lint()
 	require.NoError(t, err)
 	require.Empty(t, mistakes)
-	require.Zero(t, up.stop(), up.problems)
+	if runtime.GOOS != "windows" { // It has no SIGTERM.
+		require.Zero(t, up.stop(), up.problems)
+	}
 }
 
 // The page of a run is updated while it runs, and has the verdict at its end.

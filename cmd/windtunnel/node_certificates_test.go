@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -37,7 +38,9 @@ func (s *secureCluster) token(role, name string) string {
 	require.Zero(s.t, code, problems)
 	file, err := os.Stat(path)
 	require.NoError(s.t, err)
-	require.Zero(s.t, file.Mode().Perm()&0o077, "only its owner may read it")
+	if runtime.GOOS != "windows" { // It has no permission bits.
+		require.Zero(s.t, file.Mode().Perm()&0o077, "only its owner may read it")
+	}
 	return path
 }
 

@@ -152,7 +152,9 @@ func (n *node) stop() int {
 	if n.ProcessState != nil {
 		return n.ProcessState.ExitCode()
 	}
-	_ = n.Process.Signal(syscall.SIGTERM)
+	if n.Process.Signal(syscall.SIGTERM) != nil { // Windows has no such signal.
+		_ = n.Process.Kill()
+	}
 	_ = n.Wait()
 	return n.ProcessState.ExitCode()
 }

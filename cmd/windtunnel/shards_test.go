@@ -32,7 +32,7 @@ func withMutants(t *testing.T, ids ...string) string {
 	}
 	overlay, err := all.Apply("../..", t.TempDir())
 	require.NoError(t, err)
-	binary := filepath.Join(t.TempDir(), "windtunnel")
+	binary := filepath.Join(t.TempDir(), "windtunnel.exe")
 	out, err := exec.Command("go", "build", "-overlay", overlay, "-o", binary, ".").CombinedOutput()
 	require.NoError(t, err, string(out))
 	return binary

@@ -15,6 +15,7 @@ import (
 
 // One replay writes them all: it also searches similar schedules, which takes its time.
 func TestReplayExportsItsTrace(t *testing.T) {
+	need.Symlinks(t)
 	need.NoRaceDetector(t)
 	need.Long(t)
 	t.Parallel()

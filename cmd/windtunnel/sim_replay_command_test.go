@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
+	need.Unix(t)
 	folder := t.TempDir()
 	t.Chdir(folder)
 	require.NoError(t, os.MkdirAll("bank/testdata", 0o755))

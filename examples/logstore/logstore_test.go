@@ -1,6 +1,7 @@
 package logstore_test
 
 import (
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -10,6 +11,9 @@ import (
 )
 
 func TestRecordsAreThereWhenTheStoreIsOpenedAgain(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("the store syncs its folder, which needs Unix")
+	}
 	folder := t.TempDir()
 	want := map[uint64][]byte{}
 	for range 2 {

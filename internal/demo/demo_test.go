@@ -90,6 +90,7 @@ func TestAnInterruptedDemoLeavesNoPrograms(t *testing.T) {
 	require.NoError(t, err)
 	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
+	t.Setenv("TMP", temporary) // for Windows
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	require.ErrorIs(t, clone.Show(ctx, &Screen{Out: io.Discard}, Faults()), context.Canceled)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -36,6 +37,8 @@ var changedTests = []string{"a", "b", "cluster", "embeds", "execs", "reads", "up
 
 // commitSample returns a repository with changedSources. Its path has a symbolic link.
 func commitSample(t *testing.T) (folder string, o overlay.Overlay, packages []Package) {
+	need.Symlinks(t)
+	need.Program(t, "git")
 	folder = filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(t.TempDir(), folder))
 	for name, text := range changedSources {

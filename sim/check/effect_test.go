@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -209,6 +210,7 @@ func TestModelIsOnlyAskedForWhatItHas(t *testing.T) {
 }
 
 func TestSeenEffectsAreReplayedWithoutASearch(t *testing.T) {
+	need.FineClock(t)
 	h := check.NewHistory(nil)
 	writes := make([]*check.Operation, 60) // porcupine would have to rule out 2^60 subsets of them
 	for i := range writes {

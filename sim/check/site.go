@@ -57,7 +57,7 @@ func isUserCode(function string) bool {
 // inModule returns the file's path relative to the root of its module. ok is false for the standard library. In
 // a binary built with -trimpath, paths begin with the path of the module.
 func inModule(file string) (relative string, ok bool) {
-	if !filepath.IsAbs(file) {
+	if !filepath.IsAbs(file) && !strings.HasPrefix(file, "/") { // A binary for Windows may be built on Unix.
 		info, known := debug.ReadBuildInfo()
 		if !known {
 			return file, true

@@ -272,7 +272,7 @@ func (f *function) flows(line int, stack []check.Place) bool {
 }
 
 func (f *function) contains(place check.Place) bool {
-	return f.file == place.File && f.first <= place.Line && place.Line <= f.last
+	return filepath.ToSlash(f.file) == place.File && f.first <= place.Line && place.Line <= f.last
 }
 
 func (f *function) containsAny(stack []check.Place) bool {
@@ -291,6 +291,7 @@ func nearest(f *function, line int, stack []check.Place) int {
 
 // shortPath returns the name of a file relative to its module, as on the stack.
 func shortPath(stack []check.Place, path string) string {
+	path = filepath.ToSlash(path) // as the compiler records it
 	for _, place := range stack {
 		if filepath.Dir(place.File) == filepath.Dir(path) {
 			file := place.Short[:strings.LastIndexByte(place.Short, ':')]
@@ -300,10 +301,10 @@ func shortPath(stack []check.Place, path string) string {
 	for _, place := range stack {
 		file := place.Short[:strings.LastIndexByte(place.Short, ':')]
 		if inside, same := strings.CutPrefix(path, strings.TrimSuffix(place.File, file)); same && inside != path {
-			return filepath.ToSlash(inside)
+			return inside
 		}
 	}
-	if _, dependency, cached := strings.Cut(filepath.ToSlash(path), "/pkg/mod/"); cached {
+	if _, dependency, cached := strings.Cut(path, "/pkg/mod/"); cached {
 		return dependency
 	}
 	return path

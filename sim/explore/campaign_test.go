@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -169,6 +170,7 @@ func TestFailureEndsItsOwnScenarioOnly(t *testing.T) {
 }
 
 func TestTimeIsBoundedButEveryScenarioGetsItsLeast(t *testing.T) {
+	need.FineClock(t)
 	reports := campaign(t, explore.Campaign{
 		Scenarios: []explore.Scenario{safe, {Name: "toys/other", Body: safe.Body}},
 		For:       time.Nanosecond, AtLeast: 7,

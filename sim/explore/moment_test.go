@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -67,6 +68,7 @@ func TestStepsAtWhichTheShareOfFailuresJumpsAreTheMoments(t *testing.T) {
 }
 
 func TestAMomentHasSeveralStepsWhereTheSearchEndsEarly(t *testing.T) {
+	need.FineClock(t)
 	file, outcome := wentOff(t)
 	moments := explore.Moments{Runs: 40}.Decided(context.Background(), armed, file, outcome)
 	require.Len(t, moments, 1)

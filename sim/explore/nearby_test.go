@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -93,6 +94,7 @@ func TestWhatStillFailsIsNotLookedForNearby(t *testing.T) {
 }
 
 func TestSearchNearALargeFailureIsBoundedInMemoryAndTime(t *testing.T) {
+	need.FineClock(t)
 	file, _ := wentOff(t)
 	file.Choices = explore.Choices{}
 	for stream := range 2000 {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/check/model"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -264,6 +265,7 @@ func checked(j explore.Judged, i int) porcupine.Operation {
 }
 
 func TestLongHistoryIsExplainedWithinItsTrials(t *testing.T) {
+	need.FineClock(t)
 	j := judgedWithin(time.Nanosecond, model.Register(0), func(h *check.History) {
 		for i := range 10_000 {
 			write, read := h.Call(0, model.Write[int]{Value: i + 1}), h.Call(1, model.Read{})

@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestASearchWhoseTimeIsOverStillRunsAProgram(t *testing.T) {
+	need.FineClock(t)
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
 	if _, assigned := program.AssignedWork(); assigned {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -22,6 +23,7 @@ func TestCheckPassesWhenEveryScheduleHolds(t *testing.T) {
 }
 
 func TestBudgetGivesEveryScenarioItsLeast(t *testing.T) {
+	need.FineClock(t)
 	hold := func(r *check.Run) { race(r, true) }
 	scenarios := []simtest.Scenario{
 		{Name: "one", Body: hold}, {Name: "two", Body: hold}, {Name: "three", Body: hold},

@@ -1,6 +1,7 @@
 package simtest_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,7 +22,7 @@ func goTest(t *testing.T, folder, enabled string, args ...string) (output string
 	require.NoError(t, err)
 	command := exec.Command(self, append([]string{"-test.count=1"}, args...)...)
 	command.Dir = folder
-	command.Env = append(os.Environ(), fixtures+"="+enabled, "TMPDIR="+t.TempDir())
+	command.Env = append(os.Environ(), fixtures+"="+enabled, "TMPDIR="+t.TempDir(), "TMP="+t.TempDir())
 	text, err := command.CombinedOutput()
 	return string(text), err == nil
 }
@@ -103,8 +104,10 @@ func TestPictureThatCannotBeDrawnIsReported(t *testing.T) {
 	assert.Contains(t, output, "-sim.export chrome: must be FORMAT=FILE")
 	output, _ = goTest(t, folder, "race", "-test.run=^TestFixtureRace$", "-sim.out=found",
 		"-sim.export=porcupine=x", "-sim.trace=no/where")
-	assert.Contains(t, output, "no picture: "+folder+"/no/where: no such file")
-	assert.Contains(t, output, "no picture: "+folder+"/x: export: porcupine: the run judged no history\n")
+	_, missing := os.Stat(filepath.Join(folder, "no", "where"))
+	assert.Contains(t, output, "no picture: "+filepath.Join(folder, "no", "where")+": "+errors.Unwrap(missing).Error())
+	assert.Contains(t, output, "no picture: "+filepath.Join(folder, "x")+
+		": export: porcupine: the run judged no history\n")
 	assert.Contains(t, output, "replay: go test ", "the failure matters more")
 }
 

@@ -46,6 +46,7 @@ func TestAnotherFailureBesideAKeptOneIsReported(t *testing.T) {
 	s, m := newSuite(Options{}), &member{Scenario: failsAt(0, "new")}
 	s.members, s.pipeline.Source = []*member{m}, t.TempDir()
 	t.Setenv("TMPDIR", t.TempDir())
+	t.Setenv("TMP", t.TempDir()) // for Windows
 	_, err = reports[0].Found[0].File.Write(filepath.Join(s.pipeline.Source, "testdata", "failures"))
 	require.NoError(t, err)
 

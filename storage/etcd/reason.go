@@ -83,7 +83,10 @@ func connectionFailure(message string) string {
 		reason = strings.TrimPrefix(reason, layer)
 	}
 	// Which of these it is depends on how much was written before.
-	for _, end := range []string{"EOF", "connection reset by peer", "broken pipe"} {
+	for _, end := range []string{
+		"EOF", "connection reset by peer", "broken pipe",
+		"forcibly closed by the remote host.", "aborted by the software in your host machine.", // Windows
+	} {
 		if strings.HasSuffix(reason, end) {
 			return "it closes the connection at once: TLS is needed if its addresses begin with https, and only then"
 		}

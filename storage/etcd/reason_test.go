@@ -30,9 +30,11 @@ func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
 		}
 	}()
 	t.Cleanup(func() { _ = listener.Close() })
+	_, refused := net.Dial("tcp", closed.Addr().String())
+	require.Error(t, refused)
 	for _, c := range []struct{ want, address, password string }{
-		{closed.Addr().String() + ": connect: connection refused", closed.Addr().String(), ""},
-		{closed.Addr().String() + ": connect: connection refused", closed.Addr().String(), "secret"},
+		{refused.Error(), closed.Addr().String(), ""},
+		{refused.Error(), closed.Addr().String(), "secret"},
 		{"it closes the connection at once", listener.Addr().String(), ""},
 	} {
 		l, err := Open(Config{Endpoints: []string{c.address}, User: "me", Password: c.password})
@@ -56,6 +58,7 @@ func TestAClosedConnectionHasOneReason(t *testing.T) {
 		`latest balancer error: connection error: desc = "error reading server preface: EOF"`,
 		`connection error: desc = "error reading server preface: read tcp [::1]:1: read: connection reset by peer"`,
 		`connection error: desc = "write tcp 127.0.0.1:1->127.0.0.1:2: write: broken pipe"`,
+		`connection error: desc = "wsarecv: An existing connection was forcibly closed by the remote host."`,
 		`latest balancer error: write tcp 127.0.0.1:1->127.0.0.1:2: write: broken pipe`,
 	} {
 		require.Contains(t, connectionFailure(message), "it closes the connection at once", message)

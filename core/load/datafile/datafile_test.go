@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -189,7 +190,7 @@ func TestAFileThatIsTooLargeIsRefusedBeforeItIsRead(t *testing.T) {
 	_, err = datafile.Read(path, datafile.Options{})
 	require.ErrorContains(t, err, "1048576 MiB: must be at most 32 MiB")
 	_, err = datafile.Read(path+"x", datafile.Options{})
-	require.EqualError(t, err, "no such file or directory")
+	require.EqualError(t, err, syscall.ENOENT.Error())
 	_, err = datafile.Read(filepath.Dir(path), datafile.Options{})
 	require.Error(t, err)
 }

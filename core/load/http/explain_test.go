@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // explained sends 20 requests and returns the failures that a worker would report.
@@ -49,7 +51,9 @@ func TestTheFirstFailuresOfACauseHaveTheirAnswers(t *testing.T) {
 	require.Len(t, sum.Failures, stats.MaxFailuresOfCause)
 	for _, f := range sum.Failures {
 		require.Equal(t, stats.Cause{Outcome: stats.Failed, Status: 401, Count: 1}, f.Cause)
-		require.Positive(t, f.Took)
+		if runtime.GOOS != "windows" { // Its clock is too coarse.
+			require.Positive(t, f.Took)
+		}
 		require.Equal(t, stats.Exchange{
 			Method: "POST", URL: url + "/login?a=1", Status: 401,
 			Request: stats.Content{Body: "name=ann", Headers: []string{
@@ -101,7 +105,7 @@ func TestAFailureBeforeAnyAnswerSaysWhatIsKnown(t *testing.T) {
 	require.Len(t, sum.Failures, stats.MaxFailuresOfCause)
 	f := sum.Failures[0]
 	require.Equal(t, causeRefused, f.Cause.Name)
-	require.Contains(t, f.Cause.Example, "connection refused")
+	require.Contains(t, f.Cause.Example, "refused")
 	require.Equal(t, "http://"+l.Addr().String()+"/x", f.URL)
 	require.Equal(t, stats.Content{}, f.Answer)
 }
@@ -143,6 +147,7 @@ func TestBytesThatAreNoTextAreNotShown(t *testing.T) {
 
 // The phases of all requests add up to their response times, whatever happened to them.
 func TestPhasesAddUp(t *testing.T) {
+	need.FineClock(t)
 	redirecting := func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/" {
 			http.Redirect(w, r, "/next", http.StatusFound)
@@ -177,6 +182,7 @@ func TestPhasesAddUp(t *testing.T) {
 }
 
 func TestARequestOverAKeptConnectionHasNoPhaseOfConnecting(t *testing.T) {
+	need.FineClock(t)
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) {})
 	s := testClient(t, url)
 	first, second := s.client.Do(Call{Request: s.request}), s.client.Do(Call{Request: s.request})

@@ -2,13 +2,13 @@ package assertions
 
 import (
 	"os"
-	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/assert"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -115,9 +115,7 @@ func TestRunsAreCountedAndWhatNeverHeldIsListed(t *testing.T) {
 
 // This test's own binary has the one library, and not the other.
 func TestALogHasTheWholeLinesOfItsProcess(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("it needs /proc")
-	}
+	need.Linux(t)
 	assert.Sometimes(false, "in this test")
 	binary, err := os.Executable()
 	require.NoError(t, err)

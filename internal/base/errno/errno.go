@@ -37,3 +37,17 @@ func isOn(goos string, err error, unix syscall.Errno) bool {
 	matches := func(number syscall.Errno) bool { return errors.Is(err, number) }
 	return matches(unix) || goos == "windows" && slices.ContainsFunc(onWindows[unix], matches)
 }
+
+// Text returns the message that Unix has for an error number, so that nodes on all systems name a cause alike.
+func Text(number syscall.Errno) string { return textOn(runtime.GOOS, number) }
+
+func textOn(goos string, number syscall.Errno) string {
+	if goos == "windows" {
+		for unix, numbers := range onWindows {
+			if slices.Contains(numbers, number) {
+				return unix.Error()
+			}
+		}
+	}
+	return number.Error()
+}

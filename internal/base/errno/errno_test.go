@@ -15,3 +15,9 @@ func TestTheNumbersOfWindowsCountOnlyThere(t *testing.T) {
 	require.False(t, isOn("linux", full, syscall.ENOSPC))
 	require.True(t, Is(os.NewSyscallError("write", syscall.ENOSPC), syscall.ENOSPC))
 }
+
+func TestNumbersOfWindowsGetTheMessagesOfUnix(t *testing.T) {
+	require.Equal(t, "connection refused", textOn("windows", 10061))
+	require.Equal(t, syscall.Errno(112).Error(), textOn("linux", 112))
+	require.Equal(t, syscall.Errno(5).Error(), textOn("windows", 5))
+}

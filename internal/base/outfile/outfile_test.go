@@ -5,9 +5,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func contentOf(t *testing.T, path string) string {
@@ -29,7 +33,9 @@ func TestAWrittenFileKeepsItsPermissions(t *testing.T) {
 	require.Equal(t, "second", contentOf(t, path))
 	info, err := os.Stat(path)
 	require.NoError(t, err)
-	require.Equal(t, os.FileMode(0o640), info.Mode().Perm())
+	if runtime.GOOS != "windows" { // It has no permission bits.
+		require.Equal(t, os.FileMode(0o640), info.Mode().Perm())
+	}
 }
 
 func TestAFullDiskLeavesTheOldFileWhole(t *testing.T) {
@@ -50,6 +56,7 @@ func TestAFullDiskLeavesTheOldFileWhole(t *testing.T) {
 }
 
 func TestALinkStaysALink(t *testing.T) {
+	need.Symlinks(t)
 	folder := t.TempDir()
 	link, file := filepath.Join(folder, "latest.json"), filepath.Join(folder, "run-7.json")
 	require.NoError(t, os.Symlink("run-7.json", link))
@@ -70,12 +77,15 @@ func TestWhatCannotBeWrittenIsFoundBeforehand(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	for path, want := range map[string]string{
 		folder:                              "is a folder, must be a file",
-		filepath.Join(folder, "no", "file"): "no such file or directory",
-		filepath.Join(file, "below"):        "not a directory",
+		filepath.Join(folder, "no", "file"): syscall.ENOENT.Error(),
+		filepath.Join(file, "below"):        syscall.ENOTDIR.Error(),
 	} {
 		require.ErrorContains(t, Check(path), want)
 		require.Error(t, Write(path, nil))
 	}
+}
+
+func TestADeviceIsWrittenInPlace(t *testing.T) {
 	require.NoError(t, Check(os.DevNull))
 	require.NoError(t, Write(os.DevNull, []byte("gone")))
 }

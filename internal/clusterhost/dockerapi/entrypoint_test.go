@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestImagesAreKnownByRepositoryAndTag(t *testing.T) {
@@ -84,6 +86,7 @@ func TestServersGetTheirSafeArguments(t *testing.T) {
 }
 
 func TestDataThatOutlivesAContainerIsRefused(t *testing.T) {
+	need.Linux(t)
 	c := newContainer(t, "postgres", "")
 	c.host.Binds = []string{"/var/lib/postgresql/data", t.TempDir() + ":" + initFolder + ":ro"}
 	require.NoError(t, c.readMounts())

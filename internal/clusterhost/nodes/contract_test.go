@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -66,6 +67,7 @@ func sharedKinds() []sim.FaultKind {
 }
 
 func machinesWithDisks(t *testing.T, names ...string) (machines []*node) {
+	need.Linux(t)
 	for _, name := range names {
 		disk, err := nodedisk.New(t.TempDir(), name, nodedisk.Options{})
 		require.NoError(t, err)

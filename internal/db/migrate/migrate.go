@@ -115,8 +115,8 @@ func (r Reader) files(pattern string) ([]Migration, error) {
 
 func (r Reader) find(pattern string) ([]string, error) {
 	if !filepath.IsAbs(pattern) {
-		literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
-		pattern = filepath.Join(literal.Replace(r.Folder), pattern)
+		literal := strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", "[?]", "[", "[[]") // Windows has no escape character.
+		pattern = filepath.Join(literal.Replace(filepath.ToSlash(r.Folder)), pattern)
 	}
 	paths, err := filepath.Glob(pattern)
 	if err != nil {

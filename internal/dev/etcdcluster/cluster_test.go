@@ -32,6 +32,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestMembersEndWithAKilledOwner(t *testing.T) {
+	need.Unix(t)
 	need.Program(t, "etcd")
 	folder, err := os.MkdirTemp("", "own")
 	require.NoError(t, err)

@@ -46,6 +46,7 @@ func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
 }
 
 func TestAnEndlessLoopIsEnded(t *testing.T) {
+	need.Unix(t)
 	need.Long(t)
 	s := suite{binary: "sh"}
 	result, err := s.run(t.Context(), time.Second, activeVariable+"=0", "-c", "while :; do :; done")

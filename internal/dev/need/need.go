@@ -1,4 +1,4 @@
-// Package need is how a test says what it needs: time, a compiler, or an installed program.
+// Package need is how a test says what it needs: time, a compiler, an installed program, or an operating system.
 //
 // The variable WINDTUNNEL_EFFORT selects a level. Each level includes those before it.
 //

@@ -33,6 +33,7 @@ func outcomeOf(t *testing.T, mark func(testing.TB)) string {
 }
 
 func TestLevelAndMachineDecideWhetherATestRuns(t *testing.T) {
+	Linux(t) // The servers need it.
 	t.Setenv(deferredVariable, "")
 	t.Setenv("PATH", t.TempDir())
 	missing := func(t testing.TB) { Program(t, "need.go") }
@@ -56,6 +57,7 @@ func TestLevelAndMachineDecideWhetherATestRuns(t *testing.T) {
 }
 
 func TestOnlySystemTestsAreDeferred(t *testing.T) {
+	Linux(t) // The servers need it.
 	path := filepath.Join(t.TempDir(), "deferred")
 	t.Setenv(deferredVariable, path)
 	t.Setenv(effortVariable, "long")

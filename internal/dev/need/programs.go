@@ -31,9 +31,10 @@ func Program(t testing.TB, alternatives ...string) {
 	Installed(t, strings.Join(alternatives, " or "), found)
 }
 
-// CC marks a test that needs a C compiler, as every test with a guest does. Its level is system.
+// CC marks a test that needs Linux and a C compiler, as every test with a guest does. Its level is system.
 func CC(t testing.TB) {
 	t.Helper()
+	Linux(t)
 	skipBelowSystem(t)
 	Program(t, "cc")
 }

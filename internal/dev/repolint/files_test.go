@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // maxTracked is the size of a tracked file in bytes: every clone and every download of the module has it.
@@ -24,6 +26,7 @@ func TestNoBuiltProgramIsTracked(t *testing.T) {
 	if _, err := os.Stat(".git"); err != nil {
 		t.Skip("not a clone: nothing is tracked")
 	}
+	need.Program(t, "git")
 	listed, err := exec.Command("git", "ls-files", "-z").Output()
 	require.NoError(t, err)
 	names := strings.FieldsFunc(string(listed), func(r rune) bool { return r == 0 })

@@ -14,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/tools/go/packages"
 	"golang.org/x/tools/go/types/typeutil"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // simulators are the packages that, with their dependencies, decide the run of a seed.
@@ -24,6 +26,7 @@ var exactFunctions = strings.Fields(`Abs Ceil Copysign FMA Float32bits Float32fr
 	Frexp Inf IsInf IsNaN Ldexp Max Min Mod Modf NaN Nextafter Pow10 Round RoundToEven Signbit Sqrt Trunc`)
 
 func TestRunsDoNotDependOnTheProcessorsRounding(t *testing.T) {
+	need.Long(t)
 	roots, err := packages.Load(&packages.Config{Mode: packages.NeedImports | packages.NeedDeps}, simulators...)
 	require.NoError(t, err)
 	var paths []string

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -153,7 +154,7 @@ func TestASingleSearchHasAPageWithItsOwnNights(t *testing.T) {
 	found := search(1, fails).Findings[0]
 	require.Equal(t, New, found.Status)
 	require.FileExists(t, filepath.Join(folder, found.File))
-	require.Contains(t, pageText(t, folder), found.File+"</code>")
+	require.Regexp(t, regexp.QuoteMeta(found.File)+"('|&#39;)?</code>", pageText(t, folder)) // quoted on Windows
 	require.Equal(t, Known, search(2, fails).Findings[0].Status)
 	third := search(3, func(r *Recorder) { r.update(func(record *Record) { record.Passed = []string{found.File} }) })
 	require.Equal(t, Gone, third.Findings[0].Status)

@@ -71,7 +71,7 @@ func TestSearchWithoutResultsIsNoSuccess(t *testing.T) {
 	result, err := s.finish(s.conclude())
 	require.NoError(t, err)
 	require.True(t, result.Failed())
-	require.Contains(t, problems.String(), "example.com/a.TestX: there are runs without a result: fork/exec /does/not")
+	require.Regexp(t, "example.com/a.TestX: there are runs without a result: .*does.+not.+exist", problems.String())
 }
 
 func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {

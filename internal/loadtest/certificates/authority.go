@@ -69,8 +69,11 @@ func CreateAuthority(dir string, now func() time.Time) (*Authority, error) {
 			return nil, err
 		}
 	}
-	if err := os.Rename(made, dir); err != nil && !errors.Is(err, fs.ErrExist) { // another process may have been first
-		return nil, err
+	if err := os.Rename(made, dir); err != nil {
+		// Another process may have been first, which Windows reports as denied access.
+		if _, missing := os.Stat(dir); missing != nil {
+			return nil, err
+		}
 	}
 	return OpenAuthority(dir, now)
 }

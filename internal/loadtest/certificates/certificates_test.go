@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -317,7 +318,9 @@ func TestAnAuthorityIsMadeOnceAndOnlyForItsOwner(t *testing.T) {
 	for _, path := range []string{dir, filepath.Join(dir, keyFile)} {
 		info, err := os.Stat(path)
 		require.NoError(t, err)
-		require.Zero(t, info.Mode().Perm()&0o077, path)
+		if runtime.GOOS != "windows" { // It has no permission bits.
+			require.Zero(t, info.Mode().Perm()&0o077, path)
+		}
 	}
 	_, err = CreateAuthority(t.TempDir()+"/..", c.Now)
 	require.ErrorContains(t, err, "has other files, and no certificate authority: name a new directory")

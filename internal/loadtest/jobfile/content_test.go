@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -145,7 +146,7 @@ func TestMistakesInARequestAreExplained(t *testing.T) {
 		{"http: {basic: ann}", "http.basic: must be USER:PASSWORD"},
 		{`http: {basic: "a:${login.id}"}`, "http.basic: values of workflows cannot be encoded here"},
 		{"http: {basic: 'a:b', bearer: c}", "http.bearer: write one of basic and bearer"},
-		{"http: {body_file: none}", "none: no such file or directory"},
+		{"http: {body_file: none}", "none: " + syscall.ENOENT.Error()},
 		{"http: {multipart: {a: {name: b}}}", "http.multipart.a: must be a text, or {file: PATH}"},
 		{"http: {version: 3}", `http.version: "3": must be auto, 1.1 or 2`},
 		{"http: {certificate: a.bin}", "http.certificate: (failed to find any PEM data in certificate input): must"},

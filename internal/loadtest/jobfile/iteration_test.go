@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -83,7 +84,7 @@ func TestMistakesInIterationsAreExplained(t *testing.T) {
 	for _, c := range []struct{ lines, want string }{
 		{"data: users.csv", `data: "users.csv": must be keys with values: file, order`},
 		{"data: {order: random}", "data.file: missing: write file: users.csv"},
-		{"data: {file: none.csv}", "data.file: none.csv: no such file or directory"},
+		{"data: {file: none.csv}", "data.file: none.csv: " + syscall.ENOENT.Error()},
 		{"data: {file: users.csv, order: shuffle}", `data.order: "shuffle": must be sequential or random`},
 		{"data: {file: users.csv}", "data.file: users.csv: no request uses it: write ${name}"},
 		{"data: {file: users.csv, separator: ab}", `data.separator: "ab": must be one character`},

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -268,7 +269,7 @@ var ofValues = []mistake{
 	{second(whole + "http: {url: 'ftp://x'}"),
 		`f:19:17: workflows[1].http.url: "ftp://x": must be http://host or https://host`},
 	{second(whole + "http: {ca: none.pem}"),
-		"f:19:16: workflows[1].http.ca: open none.pem: no such file or directory"},
+		"f:19:16: workflows[1].http.ca: open none.pem: " + syscall.ENOENT.Error()},
 	{second(whole + "http: {ca: value.go}"),
 		"f:19:16: workflows[1].http.ca: (no certificate): must be PEM text with -----BEGIN CERTIFICATE-----"},
 	{second(whole + "http: {timeout: 1h}"), "f:19:21: workflows[1].http.timeout: 1h0m0s: must be 1ms to 10m"},

@@ -3,6 +3,7 @@ package jobfile
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 	"time"
 
@@ -91,7 +92,7 @@ func TestMistakesInFlagsNameTheFlag(t *testing.T) {
 		"-d: 1048577: must be at most 1048576 bytes": func(r *Request) { r.Body = string(make([]byte, 1<<20+1)) },
 		`--http: "3": must be auto, 1.1 or 2`:        func(r *Request) { r.HTTP = map[string]string{"version": "3"} },
 		"--user: must be USER:PASSWORD":              func(r *Request) { r.HTTP = map[string]string{"basic": "ann"} },
-		"-d: open none: no such file or directory":   func(r *Request) { r.Body = "@none" },
+		"-d: open none: " + syscall.ENOENT.Error():   func(r *Request) { r.Body = "@none" },
 	} {
 		request := Request{URL: "http://h", Rate: "1/s", For: "1s"}
 		change(&request)

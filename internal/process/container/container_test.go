@@ -10,13 +10,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // A shell function stands for docker, and prints its arguments.
 func TestAShellPassesTheArgumentsUnchanged(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("needs a POSIX shell")
-	}
+	need.Unix(t)
 	c := call{
 		goos: "darwin", version: "v1.2.3", folder: "/Users/ann/my shop/api",
 		mounts: []mount{{"/Users/ann/my shop", "/src"}},

@@ -3,16 +3,15 @@ package workspace
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestAServiceIsAGoPackageOrACommand(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("windtunnel races needs Linux")
-	}
+	need.Linux(t)
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.Mkdir("api", 0o700))
 	for name, mode := range map[string]os.FileMode{"api/main.go": 0o600, "app.py": 0o600, "serve": 0o700} {

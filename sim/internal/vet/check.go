@@ -108,11 +108,11 @@ func relative(dir, file string) string {
 	if err != nil {
 		return file
 	}
-	if root, err = filepath.EvalSymlinks(root); err != nil { // the go command resolves symbolic links
-		return file
-	}
-	if name, err := filepath.Rel(root, file); err == nil && filepath.IsLocal(name) {
-		return name
+	resolved, _ := filepath.EvalSymlinks(root) // The go command resolves symbolic links, unless PWD has them.
+	for _, folder := range []string{root, resolved} {
+		if name, err := filepath.Rel(folder, file); err == nil && filepath.IsLocal(name) {
+			return filepath.ToSlash(name)
+		}
 	}
 	return file
 }

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
@@ -73,7 +74,7 @@ type OutputUntilClosed struct {
 // Write writes to the output.
 func (o OutputUntilClosed) Write(p []byte) (int, error) {
 	n, err := o.Writer.Write(p)
-	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) { // a pipe, a terminal
+	if errno.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) { // a pipe, a terminal
 		o.closed()
 	}
 	return n, err

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strings"
+	"syscall"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/base/errno"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/transport"
 )
@@ -68,12 +69,12 @@ func GateFailure(gate core.Address, err error) error {
 }
 
 // withoutCall returns a network error without the name of the system call: "connection refused".
-func withoutCall(err error) error {
-	var call *os.SyscallError
-	if errors.As(err, &call) {
-		return call.Err
+func withoutCall(err error) string {
+	var number syscall.Errno
+	if errors.As(err, &number) {
+		return errno.Text(number)
 	}
-	return err
+	return err.Error()
 }
 
 // StartFailure returns why a node did not start, in one sentence. Without an error of the network, a flag has a value

@@ -14,6 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -83,7 +84,7 @@ func TestCampaignReportsACauseOnceAndContinues(t *testing.T) {
 	require.Len(t, file.Choices, 1, "it is not shrunk")
 	text, err := os.ReadFile(strings.TrimSuffix(kept[0], ".json") + ".txt")
 	require.NoError(t, err)
-	require.Contains(t, string(text), "replay: windtunnel replay "+kept[0])
+	require.Contains(t, string(text), "replay: windtunnel replay "+textfmt.ShellQuote(kept[0]))
 	require.Contains(t, problems, string(text))
 }
 
@@ -114,7 +115,7 @@ func TestNewFailureIsReportedAndStoredWhileTheCampaignRuns(t *testing.T) {
 failed: cmd/windtunnel/internal/searchcmd/sim_play_test.go:\d+, at .*
   .*late, by .*
 seed \d+ \(run \d+ from base 5\), strategy .*
-replay: windtunnel replay `+regexp.QuoteMeta(path)+"\n", printed)
+replay: windtunnel replay `+regexp.QuoteMeta(textfmt.ShellQuote(path))+"\n", printed)
 	require.Equal(t, 1, strings.Count(p.String(), "--- new failure"), "it has one cause")
 	require.Equal(t, 1, strings.Count(p.String(), "::error "), p.String())
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -41,7 +42,7 @@ func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
 	paths, err := filepath.Glob(filepath.Join(s.Out, "late-*.json"))
 	require.NoError(t, err)
 	require.Len(t, paths, 1)
-	require.Contains(t, problems.String(), "replay: windtunnel replay "+paths[0]+"\n")
+	require.Contains(t, problems.String(), "replay: windtunnel replay "+textfmt.ShellQuote(paths[0])+"\n")
 	file, err := explore.ReadFile(paths[0])
 	require.NoError(t, err)
 	require.Equal(t, explore.Choices{"stall n1#0/read 1": 3}, file.Choices)

@@ -93,6 +93,7 @@ func (s *shop) playGoWorkload(t *testing.T) {
 }
 
 func openShop(t *testing.T) *shop {
+	need.Unix(t)
 	s := &shop{folder: t.TempDir()}
 	bin := filepath.Join(s.folder, "bin") + string(filepath.Separator)
 	require.NoError(t, os.Mkdir(bin, 0o750))

@@ -1,0 +1,9 @@
+//go:build !windows
+
+package transport
+
+import "os"
+
+func openFile(path string, flags int) (*os.File, error) { return os.OpenFile(path, flags, 0o600) }
+
+func renameFile(from, to string) error { return os.Rename(from, to) }
