@@ -1,6 +1,7 @@
 package guide
 
 import (
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -41,7 +42,7 @@ func haystack(p Plan, races uint32) (r overlay.Result) {
 }
 
 func searchHaystack(bursts bool, races uint32) (g *Guide, plans []Plan, found bool) {
-	g = New(Options{Bursts: bursts, Module: "/m", Folder: "/m"})
+	g = New(Options{Bursts: bursts, Module: "/m", Folder: filepath.FromSlash("/m")})
 	for len(plans) < 40 && g.Ready() {
 		index, plan := g.Next(uint64(1 + len(plans)))
 		r := haystack(plan, races)

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -169,6 +170,7 @@ func TestADataRaceIsNamedAfterItsAccess(t *testing.T) {
 		return text + "==================\n"
 	}
 	loop, access := inProgram("loop", 5), records.Frame{Function: "m/a.Add", File: "/m/a b/add.go", Line: 40}
+	loop.File, access.File = filepath.FromSlash(loop.File), filepath.FromSlash(access.File)
 	log := records.Log{Race: []records.Frame{loop, access, inTesting("x"), inTest(9)}}
 	output := printed(inProgram("quoted", 1)) + printed(inTesting("x"), access, loop) + printed(inTest(3), loop)
 	for name, r := range map[string]overlay.Result{
