@@ -33,7 +33,8 @@
 // that names the task.
 //
 // sim does not detect data races between two interleaving points: use go test -race on package transport for
-// those. It does not promise the same trace from another build of the program, or on another architecture.
+// those. It does not promise the same trace from another build of the program. On another architecture, the
+// trace is the same unless the program's own floating-point results differ there.
 //
 //simvet:outside it is the World
 package sim

@@ -30,7 +30,8 @@ func goTest(t *testing.T, folder, enabled string, args ...string) (output string
 // module returns a folder with a go.mod, which is the root of relative paths in flags.
 func module(t *testing.T) string {
 	t.Helper()
-	folder := t.TempDir()
+	folder, err := filepath.EvalSymlinks(t.TempDir()) // as a process in it names it; on macOS, /var is a link
+	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte("module example\n"), 0o644))
 	return folder
 }

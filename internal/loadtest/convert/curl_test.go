@@ -192,6 +192,7 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 
 // The list of the installed curl has every option, and whether it needs a value.
 func TestEveryOptionOfCurlIsKnown(t *testing.T) {
+	need.Linux(t) // macOS and Windows come with other releases of curl.
 	help, err := exec.CommandContext(t.Context(), "curl", "--help", "all").Output()
 	need.Installed(t, "curl", err == nil)
 	line := regexp.MustCompile(`^ *(?:-(.), )? *--([^ ]+)( [<\[])?`)
