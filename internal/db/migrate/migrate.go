@@ -115,7 +115,7 @@ func (r Reader) files(pattern string) ([]Migration, error) {
 
 func (r Reader) find(pattern string) ([]string, error) {
 	if !filepath.IsAbs(pattern) {
-		literal := strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", "[?]", "[", "[[]") // Windows has no escape character.
+		literal := strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", "[?]", "[", "[[]") // Windows has no escapes.
 		pattern = filepath.Join(literal.Replace(filepath.ToSlash(r.Folder)), pattern)
 	}
 	paths, err := filepath.Glob(pattern)
