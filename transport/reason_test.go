@@ -45,12 +45,11 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 	n := newNode(t, transport.Config{Name: "n"})
 	e, gone := listen(t, n), listen(t, n)
 	hasty := listen(t, newNode(t, transport.Config{Name: "hasty", HandshakeTimeout: 50 * time.Millisecond}))
-	require.NoError(t, gone.Close())
 	web, secure := httptest.NewServer(http.NotFoundHandler()), httptest.NewTLSServer(http.NotFoundHandler())
 	defer web.Close()
 	defer secure.Close()
 	readAll := func(socket net.Conn) { _, _ = io.Copy(io.Discard, socket) }
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		from core.Endpoint
 		to   core.Address
 		want string
@@ -70,7 +69,9 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 			_, _ = s.Write(rawFrame(2, 0, 4, []byte("full")...))
 			readAll(s)
 		}), `the peer refuses the connection: "full"`},
-	} {
+	}
+	require.NoError(t, gone.Close()) // If it were closed earlier, one of the other servers could get its port.
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			err := c.from.Send(context.Background(), c.to, text("hello"))
 			require.ErrorIs(t, err, core.ErrUnreachable)

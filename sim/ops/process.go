@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
@@ -48,6 +49,9 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 	var exited *exec.ExitError
 	if err != nil && !errors.As(err, &exited) {
 		return played{}, fmt.Errorf("start %s again: %w", binary, err)
+	}
+	if os.Getenv(shm.GuardVariable) != "" && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
+		os.Exit(shm.ExitNeedsLinux) // The guard has ended the process, so that is no crash.
 	}
 	if output.Len() == maxOutput {
 		return played{}, fmt.Errorf("the operations print more than %d MB: turn their output off", maxOutput>>20)

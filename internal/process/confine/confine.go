@@ -16,9 +16,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
 //go:embed launcher/main_linux.go
@@ -29,8 +29,8 @@ type Launcher string
 
 // Build compiles the launcher into a folder. It returns an error if this system cannot confine a program.
 func Build(ctx context.Context, folder string) (Launcher, error) {
-	if runtime.GOOS != "linux" {
-		return "", fmt.Errorf("that needs Linux, not %s", runtime.GOOS)
+	if portable.On {
+		return "", fmt.Errorf("that %w", portable.NeedsLinux("it uses Landlock"))
 	}
 	path := filepath.Join(folder, "confine")
 	if err := os.WriteFile(path+".go", launcherSource, 0o600); err != nil {
