@@ -19,7 +19,10 @@ import (
 )
 
 // simulators are the packages that, with their dependencies, decide the run of a seed.
-var simulators = []string{"./scenarios", "./sim/simtest", "./sim/ops", "./sim/cluster", "./internal/clusterhost/..."}
+var simulators = []string{
+	"./scenarios", "./sim/simtest", "./sim/ops", "./sim/cluster", "./internal/clusterhost/...",
+	"./internal/gotest/guide",
+}
 
 // exactFunctions are the functions of package math that have the same result on every processor.
 var exactFunctions = strings.Fields(`Abs Ceil Copysign FMA Float32bits Float32frombits Float64bits Float64frombits Floor

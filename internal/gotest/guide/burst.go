@@ -145,7 +145,7 @@ func (b *bursts) pickParent(random *rand.Rand) burstParent {
 		return best
 	}
 	for _, p := range b.parents {
-		if score := b.promise(p) * (1 + random.Float64()); score > highest {
+		if score := float64(b.promise(p) * (1 + random.Float64())); score > highest {
 			best, highest = p, score
 		}
 	}
@@ -156,7 +156,7 @@ func (b *bursts) pickParent(random *rand.Rand) burstParent {
 func (b *bursts) ranked(races []mutation, random *rand.Rand) []mutation {
 	scores := make(map[Feature]float64, len(races))
 	for _, m := range races {
-		scores[m.feature] = b.priority(m) * (1 + random.Float64())
+		scores[m.feature] = float64(b.priority(m) * (1 + random.Float64()))
 	}
 	return slices.SortedStableFunc(slices.Values(races), func(x, y mutation) int {
 		return cmp.Compare(scores[y.feature], scores[x.feature])

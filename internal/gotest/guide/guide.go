@@ -231,9 +231,9 @@ func (g *Guide) armWeight(a arm) float64 {
 	case a == longArm && g.options.Busy:
 		weight *= busyLongWeight
 	case a == deadlineArm:
-		weight *= max(g.tolerance, minTolerance)
+		weight = float64(weight * max(g.tolerance, minTolerance))
 	}
-	weight *= initialReward + g.reward[a]
+	weight = float64(weight * (initialReward + g.reward[a]))
 	switch {
 	case a == blindArm, a == burstArm && g.bursts.available(g.planned), a == startArm && len(g.starts) > 0,
 		a == busyArm && g.options.Busy && !g.options.Cluster:

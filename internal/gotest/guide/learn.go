@@ -107,7 +107,7 @@ func (g *Guide) relevance(m mutation, r *run, simplest bool) float64 {
 	if newCode {
 		relevance = max(relevance, 1)
 	}
-	return relevance * depthWeight * inheritedWeight(r.weight)
+	return float64(relevance * depthWeight * inheritedWeight(r.weight))
 }
 
 // consider makes a mutation a candidate if no simpler run has offered it, or if it depends on the change of its run.
@@ -119,16 +119,16 @@ func (g *Guide) consider(m mutation, r *run, context uint64) {
 		return
 	}
 	if parent.depth() > 0 {
-		m.weight *= g.relevance(m, r, simplest)
+		m.weight = float64(m.weight * g.relevance(m, r, simplest))
 	}
 	if !parent.Quiet {
-		m.weight *= blindWeight
+		m.weight = float64(m.weight * blindWeight)
 	}
 	add := func(a arm, m mutation) { g.pools[a].add(newCandidate(m, parent, context)) }
 	if m.arm == aimArm {
 		for kind := range m.trigger.Kinds {
 			ofKind := m
-			ofKind.kind, ofKind.weight = kind, m.weight*m.trigger.KindWeight(kind)
+			ofKind.kind, ofKind.weight = kind, float64(m.weight*m.trigger.KindWeight(kind))
 			add(aimArm, ofKind)
 		}
 		return

@@ -96,8 +96,9 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 		}
 		m := mutation{
 			feature: featureOf(triggerFeature, choice.HashString(0, t.Name)), arm: aimArm, trigger: t,
-			weight: timingWeights[t.Timing] * inverseFrequency(t.Times), follows: len(p.Aims) > 0 && t.Times > t.Before,
-			times: t.Times,
+			weight:  float64(timingWeights[t.Timing] * inverseFrequency(t.Times)),
+			follows: len(p.Aims) > 0 && t.Times > t.Before,
+			times:   t.Times,
 		}
 		m.code = [2]Feature{m.feature, m.feature}
 		o.mutations = append(o.mutations, m)

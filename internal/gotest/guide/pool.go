@@ -62,7 +62,7 @@ func (p *pool) priority(c *candidate) float64 {
 	}
 	backoff := func(tries int) float64 { return 1 / float64(1+tries/places) }
 	elsewhere := math.Sqrt(math.Sqrt(backoff(p.tries[c.action])))
-	return c.weight * backoff(c.tries) * backoff(p.tries[c.inContext]) * elsewhere
+	return float64(c.weight * backoff(c.tries) * backoff(p.tries[c.inContext]) * elsewhere)
 }
 
 // hasUntried reports whether a candidate does what no run has done in its context.
@@ -80,7 +80,7 @@ func (p *pool) pick(random *rand.Rand) *candidate {
 	for _, c := range p.candidates {
 		// By action, so that one that many runs have offered is not picked more often for that.
 		jitter := float64(choice.Mix(seed, c.action)>>11) / (1 << 53)
-		score := p.priority(c) * (1 + jitter)
+		score := float64(p.priority(c) * (1 + jitter))
 		switch {
 		case mode == even:
 			score = jitter - float64(p.tries[c.action]) + p.priority(c)/(1<<20)

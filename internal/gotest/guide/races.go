@@ -110,7 +110,8 @@ func findRaces(p Plan, r overlay.Result, see view) []mutation {
 		m := &s.found[i] // sites that are frequent may seldom race
 		m.code = [2]Feature{featureOf(siteFeature, uint64(sites[0])), featureOf(siteFeature, uint64(sites[1]))}
 		slices.SortStableFunc(m.places, func(a, b place) int { return cmp.Compare(a.point, b.point) })
-		m.weight *= math.Sqrt(inverseFrequency(min(s.visits[sites[0]], s.visits[sites[1]])) * inverseFrequency(m.seen))
+		rarity := math.Sqrt(inverseFrequency(min(s.visits[sites[0]], s.visits[sites[1]])) * inverseFrequency(m.seen))
+		m.weight = float64(m.weight * rarity)
 	}
 	return s.found
 }
@@ -288,7 +289,7 @@ func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm
 		at, s.byFeature[f] = len(s.found), len(s.found)
 		s.found = append(s.found, mutation{
 			feature: f, arm: a, weight: accessWeight(*first, least, a),
-			longWeight: accessWeight(*first, least, longArm) * unawaitedWeight,
+			longWeight: float64(accessWeight(*first, least, longArm) * unawaitedWeight),
 			handoff:    isHandoff(first.Access, second.Access),
 		})
 		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})

@@ -101,10 +101,10 @@ func accessWeight(first access, least overlay.Kind, a arm) float64 {
 		weight *= releaseWeight
 	}
 	if first.Inner != 0 {
-		weight *= libraryCallWeight
+		weight = float64(weight * libraryCallWeight)
 	}
 	if least > nearStall && a != longArm && a != deadlineArm {
-		weight *= distantWeight
+		weight = float64(weight * distantWeight)
 	}
 	if a == siteArm {
 		weight *= siteWeight
