@@ -51,7 +51,7 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 		return played{}, fmt.Errorf("start %s again: %w", binary, err)
 	}
 	if os.Getenv(shm.GuardVariable) != "" && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
-		os.Exit(shm.ExitNeedsLinux) // The guard has ended the process, so that is no crash.
+		os.Exit(shm.ExitNeedsLinux) //nolint:gocritic // The guard has ended the child, and so ends this process.
 	}
 	if output.Len() == maxOutput {
 		return played{}, fmt.Errorf("the operations print more than %d MB: turn their output off", maxOutput>>20)

@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-//go:embed _program/known.go
+//go:embed testdata/known.go
 var program []byte
 
 // knownRuns has the first line that TestRace prints on Linux, by the seed of the run.

@@ -3,6 +3,8 @@
 // The portable overlay has not run on every system for which it is built. So before its first use with a toolchain, a
 // small program with a known race must give the known runs, and the guard must stop it where it leaves the process.
 //
+// Not promised: the self-check covers neither the race detector nor sockets in memory.
+//
 //simvet:outside it builds and runs programs
 package prepare
 

@@ -119,15 +119,9 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	stored := run.StoredIn(kept.File)
 	test = p.env.forFailure(test, stored.Failure)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
-	if test.NeedsLinux != nil {
-		p.omit(kept, "its test "+test.NeedsLinux.Error())
-		return
-	}
 	replayed, err := p.replayFile(test, kept, maxSimilarTests/5)
 	if err != nil {
-		if p.env.ctx.Err() == nil {
-			p.env.problem(err)
-		}
+		p.cannotReplay(test, kept, err)
 		return
 	}
 	recurs := p.recognize(test, scenario, stored, replayed)
@@ -169,6 +163,15 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	}
 	if !failure.passes {
 		p.recorder.record(failure.finding)
+	}
+}
+
+// cannotReplay handles an error of replayFile. A file that needs Linux is no problem of a search on another system.
+func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, err error) {
+	if test.NeedsLinux != nil {
+		p.omit(kept, "its test "+test.NeedsLinux.Error())
+	} else if p.env.ctx.Err() == nil {
+		p.env.problem(err)
 	}
 }
 

@@ -239,7 +239,7 @@ func (i *importer) Import(path string) (*types.Package, error) {
 		return nil, fmt.Errorf("%s does not build", path)
 	}
 	defer file.Close()
-	reader, err := gcexportdata.NewReader(file)
+	reader, err := gcexportdata.NewReader(file) //nolint:staticcheck // It reads those of all supported releases.
 	if err != nil {
 		return nil, err
 	}

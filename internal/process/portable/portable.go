@@ -1,6 +1,9 @@
 // Package portable says whether this program searches without the features that need Linux: nodes, installed servers,
 // run servers and the firewall. It does on macOS and Windows, and with the build tag windtunnel_portable.
 //
+// [On] selects the parts of the overlay and the way in which processes are isolated. What the portable search cannot do
+// is a [NeedsLinux], for which the command prints how to repeat the call in a container.
+//
 //simvet:outside it describes the real system
 package portable
 
