@@ -1,7 +1,6 @@
 package logstore_test
 
 import (
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,10 +10,7 @@ import (
 )
 
 func TestRecordsAreThereWhenTheStoreIsOpenedAgain(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("the store syncs its folder, which needs Unix")
-	}
-	folder := t.TempDir()
+	folder := syncableFolder(t)
 	want := map[uint64][]byte{}
 	for range 2 {
 		s, err := logstore.Open(folder, logstore.NoBug)
