@@ -96,7 +96,8 @@ func start(t *testing.T, args ...string) *node {
 	t.Helper()
 	for tries := 1; ; tries++ {
 		n := &node{Cmd: command(t, args...), problems: &bytes.Buffer{}}
-		n.Stderr = n.problems
+		// On Windows, a process that is killed while it starts a child leaves that suspended, with the pipe open.
+		n.Stderr, n.WaitDelay = n.problems, time.Minute
 		stdout, err := n.StdoutPipe()
 		require.NoError(t, err)
 		require.NoError(t, n.Start())
