@@ -31,7 +31,7 @@ func TestPackagesJudgesTheHeldFilesOfAModule(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, all, 4)
 	require.Contains(t, all[0].String(), "package variable Start: use ")
-	require.Equal(t, filepath.Join("free", "a.go")+":5:5", all[0].Position.String())
+	require.Equal(t, "free/a.go:5:5", all[0].Position.String())
 
 	ofWorld := func(path string, f *ast.File) bool {
 		require.Equal(t, "example.com/m/part", path)

@@ -2,6 +2,7 @@ package records
 
 import (
 	"encoding/binary"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,11 +19,12 @@ func encoded(t testing.TB, kind Kind, name, text, stack string) []byte {
 }
 
 func TestEntriesMayHaveAnyText(t *testing.T) {
+	file := filepath.FromSlash("C:/a b.go")
 	data := append(encoded(t, Failed, "TestX", "a\x00\n\tb", "p.F\tC:/a b.go:3\n"), encoded(t, Ended, "", "", "")...)
 	entries, err := decode(data)
 	require.NoError(t, err)
 	require.Equal(t, []Entry{
-		{Kind: Failed, At: 7, Name: "TestX", Text: "a\x00\n\tb", Stack: []Frame{{"p.F", "C:/a b.go", 3}}},
+		{Kind: Failed, At: 7, Name: "TestX", Text: "a\x00\n\tb", Stack: []Frame{{"p.F", file, 3}}},
 		{Kind: Ended, At: 7},
 	}, entries)
 }
