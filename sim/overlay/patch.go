@@ -128,7 +128,7 @@ func (e edit) apply(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, old, changed)[1:], nil
 }
 
-// partsOf returns the folders of _std and of patches that make up the overlay for a system, in the order in which they
+// partsOf returns the folders of _std and of patches that form the overlay for a system, in the order in which they
 // apply. It returns nil if there is none.
 func partsOf(goos string, isPortable bool) []string {
 	switch {
@@ -147,7 +147,7 @@ func editsOf(parts []string, release int) (all []edit, _ error) {
 	for _, part := range parts {
 		names, _ := fs.Glob(embedded, "patches/"+part+"/*.patch") // The pattern is valid.
 		for _, name := range names {
-			text, _ := embedded.ReadFile(name) // It exists.
+			text, _ := embedded.ReadFile(name) // Glob has found the file.
 			edits, err := parsePatch(string(text))
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)

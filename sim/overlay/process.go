@@ -27,7 +27,7 @@ func newMemory() (memory *os.File, release func(), err error) {
 	return memory, func() { memory.Close() }, err
 }
 
-// passMemory lets a command reach that file, and returns the value of shm.RunVariable.
+// passMemory gives a command the shared memory, and returns the value of shm.RunVariable.
 func passMemory(command *exec.Cmd, memory *os.File) string {
 	if portable.On {
 		return memory.Name()

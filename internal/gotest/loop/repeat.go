@@ -108,7 +108,7 @@ func mayBeKilled(state *os.ProcessState) bool {
 
 // execute runs a command, and sends it SIGABRT after a time. A Go program then prints its goroutines and exits.
 func (t Test) execute(command *exec.Cmd, limit time.Duration) (aborted bool, err error) {
-	if runtime.GOOS == "windows" { // It has no signals.
+	if runtime.GOOS == "windows" { // Windows has no signals.
 		command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
 	}
 	var timer *time.Timer

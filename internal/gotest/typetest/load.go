@@ -239,7 +239,7 @@ func (i *importer) Import(path string) (*types.Package, error) {
 		return nil, fmt.Errorf("%s does not build", path)
 	}
 	defer file.Close()
-	reader, err := gcexportdata.NewReader(file) //nolint:staticcheck // It reads those of all supported releases.
+	reader, err := gcexportdata.NewReader(file) //nolint:staticcheck // Deprecated only for Go 1.29 and later.
 	if err != nil {
 		return nil, err
 	}
