@@ -40,7 +40,7 @@
 // the output of the search, and fails the test with EveryServer. Faults has no default: without it, none are injected.
 // A FaultLimit keeps them to some servers at a time, and each Action of an operator is drawn like a fault.
 //
-// In half of the runs, the faults begin at once and disturb the first start of the servers. The first write then need
+// In one run of four, the faults begin at once and disturb the first start of the servers. The first write then need
 // not succeed until the faults have ended. A program that was started before their end is restarted if it exits.
 //
 //simvet:outside it serves tests, which run programs

@@ -19,7 +19,7 @@ type Set struct {
 
 	Faults    []Fault       // Faults are the kinds that are injected, as by Disturb.
 	Disturbed []*Node       // Disturbed are the only nodes that have faults. If it is empty, all do.
-	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 20 s.
+	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 2.5 to 20 s.
 
 	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
 	// Without it, the search only names such servers, because a follower may refuse requests by design.

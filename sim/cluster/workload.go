@@ -1,10 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -19,12 +19,11 @@ import (
 var ErrRefused = errors.New("the request was refused")
 
 const (
-	defaultWorkloadTime = 20 * time.Second
-	maxWorkloadTime     = 5 * time.Minute // The checks take quadratic time.
-	requestTimeout      = time.Second
-	maxThinkTime        = 500 * time.Millisecond // A client pauses up to this long between two requests.
-	recoveryTime        = 2 * time.Minute        // A cluster without faults must serve within this time.
-	retryInterval       = time.Second            // Reads that wait for servers to catch up are this far apart.
+	maxWorkloadTime = 5 * time.Minute // The checks take quadratic time.
+	requestTimeout  = time.Second
+	maxThinkTime    = 500 * time.Millisecond // A client pauses up to this long between two requests.
+	recoveryTime    = 2 * time.Minute        // A cluster without faults must serve within this time.
+	retryInterval   = time.Second            // Reads that wait for servers to catch up are this far apart.
 	// faultHeadStart is how long the first request waits if the faults begin before it. Without that time, hardly any
 	// fault would be in place when the request arrives.
 	faultHeadStart = 30 * time.Millisecond
@@ -43,9 +42,10 @@ type workload struct {
 	faultPlan
 	c         *Cluster
 	servers   []*Node
-	duration  time.Duration
 	clients   []client // Each server has each of them.
 	checkRead readCheck
+
+	shortest, longest time.Duration // The clients and the faults of a run last between these times.
 
 	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
 
@@ -73,8 +73,6 @@ func (c *Cluster) newWorkload(servers []*Node, plan faultPlan, d time.Duration, 
 		c.t.Fatal("cluster: a workload needs Servers and both of its functions")
 	case d < 0 || d > maxWorkloadTime:
 		c.t.Fatalf("cluster: For of a workload is %v, must be 0 to %v", d, maxWorkloadTime)
-	case d == 0:
-		d = defaultWorkloadTime
 	}
 	if err := plan.validate(); err != nil {
 		c.t.Fatalf("cluster: workload: %v", err)
@@ -82,7 +80,10 @@ func (c *Cluster) newWorkload(servers []*Node, plan faultPlan, d time.Duration, 
 	if len(plan.faults) == 0 && !singleCheck {
 		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", records.SetFaults)
 	}
-	return &workload{faultPlan: plan, c: c, servers: servers, duration: d}
+	return &workload{
+		faultPlan: plan, c: c, servers: servers,
+		shortest: cmp.Or(d, minWorkloadTime), longest: cmp.Or(d, defaultWorkloadTime),
+	}
 }
 
 // A prerequisite is a request that must succeed once before the clients begin. The test fails under the name otherwise.
@@ -99,6 +100,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 	if w.limit.Nodes > 0 {
 		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
 	}
+	length := w.drawLength()
 	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.kinds()).Absent
 	if !early {
 		for _, p := range first {
@@ -108,12 +110,12 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
 	awaitOperator := w.startOperator()
-	end := time.Now().Add(w.duration)
+	end := time.Now().Add(length)
 	served := !early || w.tryFirst(first, end)
 	if served {
 		writes, reads := len(w.history.writes), len(w.history.reads)
 		w.runClients(end)
-		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]})
+		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]}, length)
 	}
 	w.c.Calm()
 	awaitOperator()
@@ -162,7 +164,7 @@ func (w *workload) succeedsBy(r call, deadline time.Time) bool {
 func (w *workload) require(name string, r call, advice string) {
 	w.c.t.Helper()
 	w.c.Eventually(name, recoveryTime, func() error {
-		if err := w.ask(r, 1); err != nil {
+		if err := backOff(w.ask(r, 1)); err != nil {
 			return errors.Join(err, errors.New(advice))
 		}
 		return nil
@@ -197,7 +199,7 @@ func (w *workload) runClients(end time.Time) {
 					if err := client.call(server.name); err == errHalted { //nolint:errorlint // It is never wrapped.
 						return // The history has the other results.
 					}
-					time.Sleep(rand.N(client.maxPause))
+					time.Sleep(client.drawPause())
 				}
 			})
 		}
@@ -229,7 +231,7 @@ func (w *workload) readLast(read call, staleReads bool) {
 	}
 	w.c.Eventually(name, recoveryTime, func() error {
 		w.history.final = len(w.history.reads)
-		return w.ask(read, need)
+		return backOff(w.ask(read, need))
 	})
 }
 

@@ -1,6 +1,11 @@
 package cluster
 
-import "github.com/windtunnel/windtunnel/internal/abi/records"
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+)
 
 // workloadGap is something that the clients of a workload have not checked.
 type workloadGap struct{ what, why, remedy string }
@@ -22,12 +27,17 @@ func clientGaps(h history, writers int) (gaps []workloadGap) {
 	return gaps
 }
 
-// reportGaps tells the search what the concurrent clients have not checked.
-func (w *workload) reportGaps(h history) {
+// reportGaps tells the search what the concurrent clients have not checked. One fault can take all the time of a short
+// run, so only the longest runs and the run without faults count.
+func (w *workload) reportGaps(h history, length time.Duration) {
 	if singleCheck {
 		return
 	}
-	for _, gap := range clientGaps(h, len(w.servers)) {
+	gaps := clientGaps(h, len(w.servers))
+	if len(gaps) == 0 || length < w.longest && w.c.do(control.Request{Action: control.IsBaseline}).Absent {
+		return
+	}
+	for _, gap := range gaps {
 		records.Gap.Send(gap.what+" in "+w.c.t.Name()+", "+gap.why, gap.remedy)
 	}
 }

@@ -54,7 +54,7 @@ func (w *workload) checkRecovery(r recovery) {
 
 // resumeLoad gives the last power cut something to lose. A check drains a queue, and gives a late sync time to happen.
 func (w *workload) resumeLoad(r recovery) {
-	end := time.Now().Add(w.duration)
+	end := time.Now().Add(w.longest)
 	for want := len(successes(w.history.writes)) + r.backlog; len(successes(w.history.writes)) < want; {
 		if !w.succeedsBy(r.write, end) {
 			break

@@ -75,10 +75,20 @@ const (
 	HasDiskErrors Action = "has disk errors"
 	// LimitFaults lets the next disturbance have only Number faulty nodes at a time. Each recovers for the time By.
 	LimitFaults Action = "limit faults"
+	// DrawLength lets the run decide how long the next workload lasts, from Min to Max. Reply.Delayed has the result.
+	// The faults are spread over that time, and begin shortly after a Beat.
+	DrawLength Action = "draw length"
 	// NextAction waits until the run draws an action of the operator, for one of Nodes. Args has the error of the
 	// previous one, if that has failed. Reply.Output is its name, and Reply.Absent means that the faults have ended.
 	NextAction Action = "next action"
 )
+
+// Beat is the period at which the clients of a workload send their requests, so that these meet each other and the
+// faults. At random moments, few requests of some milliseconds would.
+const Beat = 250 * time.Millisecond
+
+// UntilBeat returns the time from a moment of the run to the next beat.
+func UntilBeat(passed time.Duration) time.Duration { return Beat - passed%Beat }
 
 // ActionPrefix precedes the name of an operator's action in Request.Faults.
 const ActionPrefix = "action "
@@ -150,7 +160,7 @@ type Reply struct {
 	Strict bool   `json:"strict,omitempty"` // the disk of the node that was added
 	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
 
-	Delayed time.Duration `json:"delayed,omitempty"` // see EndSlowReplies and EndOrder
+	Delayed time.Duration `json:"delayed,omitempty"` // see DrawLength, EndSlowReplies and EndOrder
 	Streams [][]byte      `json:"streams,omitempty"` // see Calls
 	Order   Order         `json:"order,omitzero"`    // see EndOrder
 
@@ -170,7 +180,7 @@ const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
 const SingleCheckVariable = "WINDTUNNEL_SINGLE_CHECK"
 
 // LateEndVariable is set in the environment of a test that replays a failure without the feature "early-end". The
-// clients of its workloads must then continue after a wrong response.
+// clients of its workloads must then pause at random, run for the whole time, and continue after a wrong response.
 const LateEndVariable = "WINDTUNNEL_LATE_END"
 
 const functionVariable = "WINDTUNNEL_FUNCTION"

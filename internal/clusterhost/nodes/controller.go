@@ -121,6 +121,8 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return h.c.starts.disturb(r)
 	case control.LimitFaults:
 		h.c.injector.limit = faultLimit{nodes: r.Number, recovery: r.By}
+	case control.DrawLength:
+		reply.Delayed = h.c.injector.drawLength(r, h.c.starts.isHolding())
 	case control.IsBaseline:
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
 	case control.HasDiskErrors:

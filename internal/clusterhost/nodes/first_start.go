@@ -59,6 +59,11 @@ func (fs *firstStarts) hold(n *node) bool {
 	return true
 }
 
+// isHolding reports whether a start is postponed.
+func (fs *firstStarts) isHolding() bool {
+	return slices.ContainsFunc(fs.unseen, func(s *firstStart) bool { return s.fault != nil })
+}
+
 // release starts the programs whose starts are postponed.
 func (fs *firstStarts) release() {
 	unseen := fs.unseen
@@ -74,7 +79,7 @@ func (fs *firstStarts) release() {
 func (fs *firstStarts) noteRequest(r control.Request) {
 	preparations := []control.Action{
 		control.Add, control.Start, control.Setenv, control.WriteFile, control.Disks, control.Latency,
-		control.LimitFaults,
+		control.LimitFaults, control.DrawLength,
 	}
 	isStarted := slices.ContainsFunc(fs.unseen, func(s *firstStart) bool { return s.Node == r.Node })
 	if r.Action != control.DisturbStart && r.Action != control.RestartOnExit &&
@@ -107,7 +112,7 @@ func (fs *firstStarts) countOperations() {
 	}
 }
 
-// disturb serves control.DisturbStart. The faults begin now if one is aimed at a first start, or in one run of two.
+// disturb serves control.DisturbStart. The faults begin now if one is aimed at a first start, or in one run of four.
 func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 	defer fs.release()
 	in := fs.injector
@@ -123,13 +128,13 @@ func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 			fs.offered = append(fs.offered, s)
 		}
 	}
-	if in.choices.choose(choice.Config, firstStartLabel, 2) == 0 && len(aimed) == 0 {
+	if in.choices.weighted(choice.Config, firstStartLabel, []uint32{3, 1}) == 0 && len(aimed) == 0 {
 		return control.Reply{Absent: true}, nil
 	}
+	in.supervisor = supervisor{until: never}
 	if err := in.disturbNodes(r); err != nil {
 		return control.Reply{}, err
 	}
-	in.supervisor = supervisor{until: never}
 	for _, e := range aimed {
 		in.begin(in.disturbed, e)
 	}

@@ -49,6 +49,10 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 		return subject, "its disk promises only what POSIX does"
 	case strings.HasPrefix(label, firstStartLabel):
 		return world, "faults may begin before the first request of the workload"
+	case strings.HasPrefix(label, lengthLabel):
+		return world, "the workload lasts longer"
+	case strings.HasPrefix(label, slotLabel):
+		return world, "a fault of each kind may begin every " + slotSize(answer).String()
 	case question.Kind == choice.Config:
 		return world, "faults may be of the kind " + strings.TrimSuffix(rest, "/on")
 	case strings.HasPrefix(rest, "disk/"):

@@ -69,6 +69,7 @@ type Guide struct {
 	kept     []Entry
 	novelty  Novelty
 
+	workload  bool // a run has had a ready workload
 	bursts    bursts
 	starts    []Plan // the plans of startArm that have not run
 	pools     [arms]pool
@@ -228,6 +229,8 @@ func (g *Guide) armWeight(a arm) float64 {
 	switch {
 	case (a == pairArm || a == dependencyArm) && g.options.Cluster:
 		weight *= clusterDelayWeight
+	case a == blindArm && g.workload:
+		weight *= workloadBlindWeight
 	case a == longArm && g.options.Busy:
 		weight *= busyLongWeight
 	case a == deadlineArm:

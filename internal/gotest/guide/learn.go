@@ -9,6 +9,7 @@ func (g *Guide) learn(r *run) {
 		g.bursts.locate(o.stacks, g.options)
 		g.bursts.learn(r.plan, o.races)
 	}
+	g.workload = g.workload || o.workload
 	if g.learned == quietRun {
 		g.starts = startPlans(r.plan.Seed, o.starts)
 	}

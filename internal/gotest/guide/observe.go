@@ -31,6 +31,7 @@ type Observation struct {
 	races     []mutation                  // that a burst can reverse
 	starts    []nodes.Trigger             // the first starts of its nodes
 	order     uint64                      // in which its goroutines ran; 0: not known
+	workload  bool                        // a ready workload has asked for its faults
 	held      bool                        // a goroutine was delayed until a timer fired
 	stacks    map[Feature][]overlay.Frame // of its sites, if its plan needs events
 }
@@ -90,6 +91,7 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 		}
 	}
 	for _, t := range triggers {
+		o.workload = o.workload || t.OfWorkload
 		if t.Operations > 0 {
 			o.starts = append(o.starts, t)
 			continue

@@ -30,6 +30,9 @@ var armWeights = [arms]float64{
 const (
 	// clusterDelayWeight scales pairArm and dependencyArm in a cluster, where more bugs need faults than delays.
 	clusterDelayWeight = 0.125
+	// workloadBlindWeight scales blindArm for a ready workload. That repeats its requests until random faults hit them,
+	// and the bugs that a replicated system has left mostly need several faults.
+	workloadBlindWeight = 8
 	// busyLongWeight scales longArm under Options.Busy, for the reason of busyArm.
 	busyLongWeight = 4
 	// exhaustedWeight scales an arm that has tried each of its mutations: only other lengths and places are left.

@@ -1,0 +1,81 @@
+package nodes
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// A pace spreads the faults of a ready workload evenly over its length. Growing slots would put most of them into the
+// first second, when the servers have no state yet. The zero value is for all other tests, whose length is unknown.
+//
+// Only the weights of its choices depend on each other, so shrinking can shorten a run without moving its faults.
+type pace struct {
+	length time.Duration // of the clients and the faults
+	slot   time.Duration // of each kind
+	gap    time.Duration // the mean time between two faults of any kind
+}
+
+const (
+	lengthLabel = "workload/length"
+	slotLabel   = "workload/slot"
+
+	slotSizes = 6 // Each is half of the one before, and the last is a control.Beat.
+	minGap    = 500 * time.Millisecond
+	maxGap    = 4 * time.Second
+	offsets   = 16 // A fault begins up to this many milliseconds after a beat, while its requests are in flight.
+)
+
+// drawLength serves control.DrawLength. Each length is twice the one before, and gets about the same virtual time in
+// a search, but the longest gets twice that. A run that interrupts a first start needs only the shortest.
+func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Duration {
+	weights := []uint32{1}
+	for r.Min > 0 && r.Min<<(len(weights)-1) < r.Max && !interruptsStart {
+		weights = slices.Insert(weights, 0, 1<<(len(weights)-1))
+	}
+	in.pace = pace{length: min(r.Min<<in.choices.weighted(choice.Config, lengthLabel, weights), r.Max)}
+	return in.pace.length
+}
+
+// drawSlot completes the pace for the number of kinds that a run injects.
+func (in *injector) drawSlot(kinds int) {
+	if p := &in.pace; p.length > 0 && kinds > 0 {
+		p.slot = slotSize(in.choices.weighted(choice.Config, slotLabel, slotWeights(p.length, kinds)))
+		p.gap = gapOf(p.slot, kinds)
+	}
+}
+
+func slotSize(answer int) time.Duration { return control.Beat << (slotSizes - 1 - answer) }
+
+// gapOf returns the mean time between two faults. Every second slot of a kind has one.
+func gapOf(slot time.Duration, kinds int) time.Duration { return 2 * slot / time.Duration(kinds) }
+
+// slotWeights allows the slots that give a run at least two faults, and the servers some time between them.
+func slotWeights(length time.Duration, kinds int) []uint32 {
+	weights := make([]uint32, slotSizes)
+	for answer := range weights {
+		gap := gapOf(slotSize(answer), kinds)
+		isLast := answer == slotSizes-1 || gap < 2*minGap
+		if isLast || gap <= min(maxGap, length/2) {
+			weights[answer] = 1
+		}
+		if isLast {
+			break
+		}
+	}
+	return weights
+}
+
+// episodeWeights returns the weights of the lengths of episodes. Frequent faults are mostly short, because a cluster
+// that is down all the time shows nothing. It returns nil if all lengths are equally likely.
+func (p pace) episodeWeights() (weights []uint32) {
+	for length := 0; length < lengths && p.slot > 0; length++ {
+		weights = append(weights, 1)
+		if shortest<<length <= 2*p.gap {
+			weights[length] = 3
+		}
+	}
+	return weights
+}

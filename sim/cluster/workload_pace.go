@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+const (
+	// A workload without For lasts from minWorkloadTime to defaultWorkloadTime.
+	minWorkloadTime     = defaultWorkloadTime / 8
+	defaultWorkloadTime = 20 * time.Second
+
+	// jitters is the number of bounds for the time between a beat and a request: 125 µs, 500 µs, and so on to 32 ms.
+	// So some requests overlap, and others begin right after a response.
+	jitters   = 5
+	minJitter = 125 * time.Microsecond
+)
+
+// drawLength returns how long the clients and the faults of this run last.
+func (w *workload) drawLength() time.Duration {
+	if !endsEarly {
+		return w.longest
+	}
+	reply, err := w.c.host.Send(control.Request{Action: control.DrawLength, Min: w.shortest, Max: w.longest})
+	if err != nil { // An older command does not know the action.
+		return w.longest
+	}
+	return reply.Delayed
+}
+
+// drawPause returns how long a client waits until its next request, which follows one of the next beats.
+func (c client) drawPause() time.Duration {
+	if !endsEarly {
+		return rand.N(c.maxPause)
+	}
+	jitter := rand.N(minJitter << (2 * rand.N(jitters)))
+	return min(control.UntilBeat(passed())+rand.N(c.maxPause).Truncate(control.Beat)+jitter, c.maxPause)
+}
+
+// backOff waits for the next beat after an error, and returns the error. Otherwise the polling during one election
+// would make more requests than the clients of a short run.
+func backOff(err error) error {
+	if err != nil && endsEarly {
+		time.Sleep(control.UntilBeat(passed() + pollInterval))
+	}
+	return err
+}
