@@ -259,7 +259,7 @@ func (c *cluster) gone(n *node) {
 	fails := !n.Off && !c.injector.crashedAtOperation(n) && (n.disk.Status().Cut || n.powerEnds)
 	if fails {
 		n.powerEnds = false
-		c.net.PowerOff(n.Endpoint)
+		c.replies.powerOff(n)
 	} else if !n.Off {
 		c.net.CloseAll(n.Endpoint, func(to *network.Endpoint, f frame) {
 			c.replies.transmit(n, c.roster.byAddress[to.Address], f)
@@ -325,7 +325,7 @@ func (c *cluster) cutPower(n *node) {
 	if n.Off {
 		return
 	}
-	c.net.PowerOff(n.Endpoint)
+	c.replies.powerOff(n)
 	c.end(n)
 	c.injector.powerFailed(n)
 }

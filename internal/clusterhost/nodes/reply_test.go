@@ -113,6 +113,27 @@ func TestAStallMayEndWhenItsClientSendsAgain(t *testing.T) {
 	require.Equal(t, "accept first@3s second@3s close@3s", received(c.roster.test, 1))
 }
 
+func TestADialGetsOneResponseAlthoughItsServerLosesPowerInAStall(t *testing.T) {
+	c, server, _ := threeServers(firstOf{"TCP handshake", 4})
+	c.net.MakeRealistic()
+	require.NoError(t, c.injector.disturb([]string{stalledReply}))
+	client := c.roster.test
+	c.replies.transmit(client, server, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1, Peer: client.Address})
+	for life := range time.Duration(3) {
+		if life > 0 {
+			c.replies.powerOff(server)
+			server.Off = false
+			advance(c, life*3*time.Second)
+		}
+		require.Contains(t, received(server, 1), "connect")
+		server.Pending = nil
+		accepted := frame{Kind: shm.FrameAccepted, At: c.clock.Now, Conn: 1, Peer: server.Address}
+		c.replies.transmit(server, client, accepted)
+	}
+	advance(c, time.Minute)
+	require.Equal(t, "accept@12s", received(client, 1))
+}
+
 func TestOnlyInstalledServersRunAfterTheTest(t *testing.T) {
 	c, db, app := threeServers(choice.NewSeeded(1))
 	db.program.Guest, db.Paused = &control.Guest{}, true
