@@ -42,3 +42,18 @@ func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
 	require.Equal(t, 1, strings.Count(faults, "the operator performs"), out)
 	require.Regexp(t, `a after \S+: the operator performs "snapshot"`, faults)
 }
+
+func TestClustersWorkloadsReportAShutdownThatHangs(t *testing.T) {
+	inClusterModule(t)
+	folder := t.TempDir()
+	_, out := testCommandLine(t, "test", "./operator", "--run", "^TestShutdown", "--seed", "1", "--seeds", "4",
+		"--for", "20m", "--shrink", "0", "--out", folder)
+	require.Equal(t, 1, strings.Count(out, "--- FAIL"), out)
+	require.Regexp(t, `(?s)--- FAIL: \S+MustNotHang.*every server shuts down.*serveUntilSignal is at operator`, out)
+	require.Contains(t, out, "the shutdown of b, which in some runs takes over 30s")
+	files, err := filepath.Glob(filepath.Join(folder, "*TestShutdown*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1, out)
+	_, out = testCommandLine(t, "test", "--replay", files[0])
+	require.Contains(t, out, "identical")
+}

@@ -21,7 +21,7 @@ type Counter struct {
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 2.5 to 20 s.
 
 	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
-	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	// Its shutdowns must end, too. Otherwise the search only names such servers: a follower may refuse by design.
 	EveryServer bool
 
 	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
@@ -34,7 +34,7 @@ type Counter struct {
 // ErrRefused.
 func (c *Cluster) CheckCounter(n Counter) {
 	c.t.Helper()
-	plan := faultPlan{n.Faults, n.Disturbed, n.Limit, n.Actions}
+	plan := faultPlan{n.Faults, n.Disturbed, n.Limit, n.Actions, n.EveryServer}
 	w := c.newWorkload(n.Servers, plan, n.For, n.Increment != nil && n.Read != nil)
 	increment := w.writer(func(ctx context.Context, server string, _ int) error { return n.Increment(ctx, server) })
 	read := w.numberReader(n.Read)
@@ -50,7 +50,7 @@ func (c *Cluster) CheckCounter(n Counter) {
 		return
 	}
 	w.checkRecovery(recovery{
-		write: increment, read: read, everyServer: n.EveryServer, staleReads: n.StaleReads,
+		write: increment, read: read, staleReads: n.StaleReads,
 		judge: func() { c.t.Helper(); w.judge(read, n.StaleReads, checkCounter) },
 	})
 }

@@ -24,7 +24,7 @@ type Queue struct {
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 2.5 to 20 s.
 
 	// EveryServer fails the test unless each server serves both calls again after the faults.
-	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	// Its shutdowns must end, too. Otherwise the search only names such servers: a follower may refuse by design.
 	EveryServer bool
 
 	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
@@ -39,7 +39,7 @@ type Queue struct {
 // elements are missing than that explains, the run is undecided, as with Linearizable.
 func (c *Cluster) CheckQueue(q Queue) {
 	c.t.Helper()
-	plan := faultPlan{q.Faults, q.Disturbed, q.Limit, q.Actions}
+	plan := faultPlan{q.Faults, q.Disturbed, q.Limit, q.Actions, q.EveryServer}
 	w := c.newWorkload(q.Servers, plan, q.For, q.Enqueue != nil && q.Dequeue != nil)
 	enqueue := w.writer(q.Enqueue)
 	dequeue := w.reader(func(ctx context.Context, server string) ([]int, error) {
@@ -59,7 +59,7 @@ func (c *Cluster) CheckQueue(q Queue) {
 	}
 	backlog, missing := len(undelivered(w.history)), 0
 	w.checkRecovery(recovery{
-		write: enqueue, read: dequeue, everyServer: q.EveryServer, backlog: backlog,
+		write: enqueue, read: dequeue, backlog: backlog,
 		judge: func() { c.t.Helper(); missing = w.judgeQueue(dequeue, q.AtLeastOnce, missing) },
 	})
 	w.requireDelivery(enqueue, dequeue)

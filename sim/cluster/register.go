@@ -22,7 +22,7 @@ type Register struct {
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 2.5 to 20 s.
 
 	// EveryServer fails the test unless each server serves both calls again after the faults.
-	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	// Its shutdowns must end, too. Otherwise the search only names such servers: a follower may refuse by design.
 	EveryServer bool
 
 	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
@@ -33,7 +33,7 @@ type Register struct {
 // unless the history is linearizable. It finds stale reads, lost writes and split brains.
 func (c *Cluster) CheckRegister(r Register) {
 	c.t.Helper()
-	plan := faultPlan{r.Faults, r.Disturbed, r.Limit, r.Actions}
+	plan := faultPlan{r.Faults, r.Disturbed, r.Limit, r.Actions, r.EveryServer}
 	w := c.newWorkload(r.Servers, plan, r.For, r.Write != nil && r.Read != nil)
 	write, read := w.writer(r.Write), w.numberReader(r.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, write}}, checkRegisterRead,
@@ -45,7 +45,7 @@ func (c *Cluster) CheckRegister(r Register) {
 		w.requireWrite(write)
 		return
 	}
-	w.checkRecovery(recovery{write: write, read: read, everyServer: r.EveryServer, judge: func() {
+	w.checkRecovery(recovery{write: write, read: read, judge: func() {
 		c.t.Helper()
 		w.readLast(read, false)
 		for _, final := range successes(w.history.reads[w.history.final:]) { // This report names the servers.

@@ -22,7 +22,7 @@ type Set struct {
 	For       time.Duration // For is how long clients and faults last, up to 5 minutes. 0 means 2.5 to 20 s.
 
 	// EveryServer fails the test unless each server serves both calls again after the faults, and all replicas agree.
-	// Without it, the search only names such servers, because a follower may refuse requests by design.
+	// Its shutdowns must end, too. Otherwise the search only names such servers: a follower may refuse by design.
 	EveryServer bool
 
 	Limit   FaultLimit // Limit bounds how many nodes have faults at a time.
@@ -34,7 +34,7 @@ type Set struct {
 // acknowledged or read before it began.
 func (c *Cluster) CheckSet(s Set) {
 	c.t.Helper()
-	plan := faultPlan{s.Faults, s.Disturbed, s.Limit, s.Actions}
+	plan := faultPlan{s.Faults, s.Disturbed, s.Limit, s.Actions, s.EveryServer}
 	w := c.newWorkload(s.Servers, plan, s.For, s.Add != nil && s.Read != nil)
 	add, read := w.writer(s.Add), w.reader(s.Read)
 	w.run([]prerequisite{{respondsBeforeFaults, add}}, checkSetRead(s.StaleReads),
@@ -45,7 +45,7 @@ func (c *Cluster) CheckSet(s Set) {
 		return
 	}
 	w.checkRecovery(recovery{
-		write: add, read: read, everyServer: s.EveryServer, staleReads: s.StaleReads,
+		write: add, read: read, staleReads: s.StaleReads,
 		judge: func() { c.t.Helper(); w.judge(read, s.StaleReads, checkSet) },
 	})
 }

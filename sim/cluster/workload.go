@@ -117,7 +117,11 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.runClients(end)
 		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]}, length)
 	}
-	w.c.Calm()
+	if w.everyServer {
+		w.c.do(control.Request{Action: control.Calm, By: recoveryTime})
+	} else {
+		w.c.Calm()
+	}
 	awaitOperator()
 	w.diskFailed = w.hasDiskErrors()
 	if !served {

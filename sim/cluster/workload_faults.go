@@ -36,12 +36,13 @@ const (
 	actionTimeout   = 10 * time.Second
 )
 
-// faultPlan has the fields by which all workloads describe their faults.
+// faultPlan has the fields by which all workloads describe their faults, and who must recover from them.
 type faultPlan struct {
-	faults    []Fault
-	disturbed []*Node
-	limit     FaultLimit
-	actions   []Action
+	faults      []Fault
+	disturbed   []*Node
+	limit       FaultLimit
+	actions     []Action
+	everyServer bool
 }
 
 func (p faultPlan) validate() error {

@@ -24,10 +24,10 @@ const (
 
 // recovery says how a workload checks its servers after the faults.
 type recovery struct {
-	write, read             call
-	judge                   func() // judge makes the final reads, and ends the test if the history is wrong.
-	backlog                 int    // backlog is the number of elements that judge takes out of a queue.
-	staleReads, everyServer bool
+	write, read call
+	judge       func() // judge makes the final reads, and ends the test if the history is wrong.
+	backlog     int    // backlog is the number of elements that judge takes out of a queue.
+	staleReads  bool
 }
 
 // checkRecovery checks the servers as the faults have left them, because a restart repairs a server that is stuck. With
@@ -70,12 +70,12 @@ func (w *workload) checkService(r recovery) {
 	r.judge() // It comes first, because a new write to a register would hide a lost one.
 	w.requireWrite(r.write)
 	silent := w.awaitServers(r, since)
-	if len(silent) > 0 && r.everyServer && w.diskFailed {
+	if len(silent) > 0 && w.everyServer && w.diskFailed {
 		w.restartAll((*Node).Kill)
 		silent = w.awaitServers(r, moment{order: w.events})
 	}
 	for _, s := range silent {
-		w.reportOrWarn(r, allRecover.brokenBy("%v after the faults\nits last request, %v, failed: %v",
+		w.reportOrWarn(allRecover.brokenBy("%v after the faults\nits last request, %v, failed: %v",
 			s, s.last, s.last.err), s.String())
 	}
 }
@@ -90,10 +90,10 @@ func (w *workload) checkReplicas(r recovery) {
 		return
 	}
 	// With stale reads, judge allows replicas to differ in the writes that have failed.
-	for end := time.Now().Add(r.patience()); ; {
+	for end := time.Now().Add(w.patience()); ; {
 		found := findDisagreement(w.history.reads[w.history.final:])
 		if found.rule == "" || !time.Now().Before(end) {
-			w.reportOrWarn(r, found, "the replicas differ in writes that have failed")
+			w.reportOrWarn(found, "the replicas differ in writes that have failed")
 			return
 		}
 		time.Sleep(retryInterval)
@@ -102,17 +102,17 @@ func (w *workload) checkReplicas(r recovery) {
 }
 
 // patience returns how long the workload waits for a single server.
-func (r recovery) patience() time.Duration {
-	if r.everyServer {
+func (w *workload) patience() time.Duration {
+	if w.everyServer {
 		return recoveryTime
 	}
 	return warningTime
 }
 
 // reportOrWarn handles an anomaly that some systems have by design. The summary is the same in each run that has it.
-func (w *workload) reportOrWarn(r recovery, found anomaly, summary string) {
+func (w *workload) reportOrWarn(found anomaly, summary string) {
 	w.c.t.Helper()
-	if r.everyServer {
+	if w.everyServer {
 		w.report(found)
 	} else if found.rule != "" {
 		// The test has not asked for this check, so the run still counts as a pass.
@@ -125,7 +125,7 @@ func (w *workload) reportOrWarn(r recovery, found anomaly, summary string) {
 // awaitServers repeats the requests that servers have not served since a moment, and returns the servers that remain.
 // Unless that can fail the test, it does not wait for requests that only a leader seems to serve.
 func (w *workload) awaitServers(r recovery, since moment) []silence {
-	for end := time.Now().Add(r.patience()); ; time.Sleep(retryInterval) {
+	for end := time.Now().Add(w.patience()); ; time.Sleep(retryInterval) {
 		for _, s := range w.history.silentSince(since, namesOf(w.servers)) {
 			if s.noRead {
 				_ = r.read(s.server) // The history has the result.
@@ -136,7 +136,7 @@ func (w *workload) awaitServers(r recovery, since moment) []silence {
 		}
 		silent := w.history.silentSince(since, namesOf(w.servers))
 		waits := slices.ContainsFunc(silent, func(s silence) bool {
-			return r.everyServer || s.noRead && isShared(w.history.reads) || s.noWrite && isShared(w.history.writes)
+			return w.everyServer || s.noRead && isShared(w.history.reads) || s.noWrite && isShared(w.history.writes)
 		})
 		if !waits || !time.Now().Before(end) {
 			return silent

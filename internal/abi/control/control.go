@@ -56,7 +56,7 @@ const (
 	RestartOnExit Action = "restart on exit" // the program of a node, if it exits with one of Codes
 
 	Disturb    Action = "disturb"     // the cluster, or only Nodes, by Faults
-	Calm       Action = "calm"        // the end of that
+	Calm       Action = "calm"        // the end of that; with By, shutdowns must end within that time
 	Disks      Action = "disks"       // of nodes that start later: Disk.Strict and Disk.Sector
 	BreakDisk  Action = "break disk"  // of a node, as Disk says
 	CutPower   Action = "cut power"   // of a node, at an operation that is Disk.Operation away

@@ -274,6 +274,8 @@ func (c *cluster) gone(n *node) {
 	switch {
 	case fails:
 		c.injector.powerFailed(n)
+	case n.shutdown != nil && n.shutdown.hangs:
+		c.outcome.failed, c.outcome.ended = true, c.endRecord(n, n.code)
 	case n.container != nil:
 		n.container.onExit()
 	case !n.ending:

@@ -135,6 +135,9 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return h.c.delays.endSlowReplies(), nil
 	case control.Calm:
 		h.c.injector.calm()
+		if r.By > 0 {
+			h.c.injector.requireShutdowns(r.By)
+		}
 	case control.Disks:
 		h.c.disks = nodedisk.Options{Strict: r.Disk.Strict, Sector: r.Disk.Sector}
 		return reply, h.c.disks.Validate()

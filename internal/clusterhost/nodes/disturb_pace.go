@@ -14,7 +14,7 @@ import (
 // Only the weights of its choices depend on each other, so shrinking can shorten a run without moving its faults.
 type pace struct {
 	length time.Duration // of the clients and the faults
-	slot   time.Duration // of each kind
+	slot   time.Duration // of each kind of fault
 	gap    time.Duration // the mean time between two faults of any kind
 }
 
@@ -39,12 +39,22 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 	return in.pace.length
 }
 
-// drawSlot completes the pace for the number of kinds that a run injects.
-func (in *injector) drawSlot(kinds int) {
-	if p := &in.pace; p.length > 0 && kinds > 0 {
-		p.slot = slotSize(in.choices.weighted(choice.Config, slotLabel, slotWeights(p.length, kinds)))
-		p.gap = gapOf(p.slot, kinds)
+// drawSlot completes the pace for the kinds of episodes that a run has.
+func (in *injector) drawSlot(kinds []string) {
+	if p := &in.pace; p.length > 0 && len(kinds) > 0 {
+		faults := max(len(slices.DeleteFunc(slices.Clone(kinds), isAction)), 1)
+		p.slot = slotSize(in.choices.weighted(choice.Config, slotLabel, slotWeights(p.length, faults)))
+		p.gap = gapOf(p.slot, faults)
 	}
+}
+
+// slotOf returns the slot of a kind, or 0 without a pace. Actions are more frequent than faults: they leave the servers
+// running, and most of their bugs need a fault at the same time.
+func (p pace) slotOf(kind string) time.Duration {
+	if isAction(kind) {
+		return min(p.slot, max(p.slot/4, 2*control.Beat))
+	}
+	return p.slot
 }
 
 func slotSize(answer int) time.Duration { return control.Beat << (slotSizes - 1 - answer) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -26,6 +27,8 @@ type shutdown struct {
 	disturbance *disturbance
 	downtime    time.Duration // downtime passes between the exit and the start, and again before the next node stops.
 	remaining   []*node       // remaining are the nodes that a rolling restart has yet to stop.
+	required    bool          // required says that the program is not killed, but must exit.
+	hangs       bool          // hangs says that it has failed to.
 }
 
 // restartGracefully begins a restart as a deployment does it. The episode ends by itself, so there is nothing to undo.
@@ -64,11 +67,39 @@ func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 	n.ending, n.shutdown = true, &s
 	in.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: in.clock.Now, Port: uint64(signal)})
 	in.clock.After(gracePeriod, func() {
-		if n.shutdown == &s && !in.roster.finished {
+		if n.shutdown == &s && !s.required && !in.roster.finished {
 			fault.Text += fmt.Sprintf("; it has not exited after %v, and is killed", gracePeriod)
+			in.outcome.addGap(fmt.Sprintf("the shutdown of %s, which in some runs takes over %v", n.Name, gracePeriod),
+				"in a ready workload, set EveryServer to make one that hangs a failure")
 			in.machines.end(n)
 		}
 	})
+}
+
+// requireShutdowns fails the run unless the programs that are shutting down as the faults end exit within a time.
+// Otherwise the kill would hide a deadlock. A Go program prints its goroutines first, unless it handles SIGQUIT.
+func (in *injector) requireShutdowns(within time.Duration) {
+	for _, n := range in.roster.nodes {
+		s := n.shutdown
+		if s == nil {
+			continue
+		}
+		s.required = true
+		in.clock.After(within, func() {
+			if n.shutdown != s {
+				return
+			}
+			_, signal := n.stopSignal()
+			s.hangs = true
+			in.outcome.entries = append(in.outcome.entries, records.Entry{
+				Kind: records.Broken, Name: "every server shuts down", At: in.clock.Passed(),
+				Text: fmt.Sprintf("%s has got %s, but has not exited %v after the faults", n.Name, signal, within),
+			})
+			at := in.clock.Now + int64(in.net.MinLatency) // The stacks do not displace the last lines in the report.
+			in.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: at, Port: uint64(syscall.SIGQUIT)})
+			in.clock.At(at+int64(time.Second), func() { in.machines.end(n) })
+		})
+	}
 }
 
 // endShutdown plans the start of a program that has ended during a graceful restart, for whatever reason.

@@ -28,5 +28,5 @@ func (o *outcome) noteHandlerPanic(n *node) {
 }
 
 func (o *outcome) addGap(what, remedy string) {
-	o.gaps = append(o.gaps, records.Entry{Kind: records.Gap, Name: what, Text: remedy})
+	o.entries = append(o.entries, records.Entry{Kind: records.Gap, Name: what, Text: remedy})
 }

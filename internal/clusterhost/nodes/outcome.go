@@ -24,8 +24,8 @@ type outcome struct {
 	results  []overlay.Result // of all processes, in the order of their ends
 	asserted []overlay.Assertion
 	faults   []*overlay.Fault
-	sought   []int // see overlay.Result; only the programs of a Service count
-	gaps     []records.Entry
+	sought   []int           // see overlay.Result; only the programs of a Service count
+	entries  []records.Entry // what the host adds to the records of the test
 }
 
 // fail ends the run with an error of the host or of its settings, which is no failure of the test.
@@ -67,7 +67,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		Sought: slices.Concat(test.Sought, o.sought), DockerCommand: test.DockerCommand, Records: test.Records,
 	}
 	all.Records.Node = o.ended
-	all.Records.Entries = append(slices.Clip(all.Records.Entries), o.gaps...)
+	all.Records.Entries = append(slices.Clip(all.Records.Entries), o.entries...)
 	for _, fault := range o.faults {
 		all.Faults = append(all.Faults, *fault)
 	}

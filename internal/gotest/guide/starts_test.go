@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 func TestEachOperationOfAStartIsTriedBeforeAnyIsRepeated(t *testing.T) {
@@ -23,4 +24,24 @@ func TestEachOperationOfAStartIsTriedBeforeAnyIsRepeated(t *testing.T) {
 	require.Len(t, plans, 20)
 	require.Len(t, distinct, 20)
 	require.Len(t, first, 5)
+}
+
+func TestAReadyWorkloadGetsMoreRunsWithRandomFaults(t *testing.T) {
+	blindRuns := func(ofWorkload bool) (blind int) {
+		g, kinds := New(Options{Cluster: true}), []string{"crash", nodes.PowerCut}
+		for seed := range uint64(100) {
+			require.True(t, g.Ready())
+			index, plan := g.Next(seed)
+			g.Ended(index, Observe(plan, overlay.Result{Passed: true}, []nodes.Trigger{
+				{Name: "a during its first start", Kinds: kinds, Operations: 64},
+				{Name: "a after sending GET / to b", Kinds: kinds, Times: 50, OfWorkload: ofWorkload},
+			}))
+			if plan.Blind() {
+				blind++
+			}
+		}
+		return blind
+	}
+	require.Less(t, blindRuns(false), 35)
+	require.Greater(t, blindRuns(true), 50)
 }

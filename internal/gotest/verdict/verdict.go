@@ -164,6 +164,9 @@ func (j judge) failedAt() time.Duration {
 // later may follow from it.
 func (j judge) brokenInvariant() *explore.Failure {
 	if broken, ok := j.log.First(records.Broken); ok {
+		if node := j.log.Node; node != nil && node.Log.Quit() { // The host has asked it where it hangs.
+			broken.Text = j.stacks(Deadlock, broken.Text, node.Log.Dump).Message
+		}
 		return &explore.Failure{Key: broken.Name, Invariant: true, Message: broken.Text, At: broken.At, Who: "test"}
 	}
 	at := slices.IndexFunc(j.run.Assertions, assertions.Broken)

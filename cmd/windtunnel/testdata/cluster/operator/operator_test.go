@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -89,3 +91,25 @@ func TestActions(t *testing.T) {
 	}
 	c.CheckSet(s)
 }
+
+// serveUntilSignal takes the time of its second argument to shut down.
+func serveUntilSignal() {
+	ctx, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	go serve()
+	<-ctx.Done()
+	takes, _ := time.ParseDuration(os.Args[2])
+	time.Sleep(takes)
+	os.Exit(0)
+}
+
+func shutDown(t *testing.T, takes string, everyServer bool) {
+	c := cluster.New(t)
+	s := set(c.StartFunc("a", serve, "a"))
+	s.Disturbed = []*cluster.Node{c.StartFunc("b", serveUntilSignal, "b", takes)}
+	s.Faults, s.EveryServer = []cluster.Fault{cluster.Restarts}, everyServer
+	c.CheckSet(s)
+}
+
+func TestShutdownSlow(t *testing.T)        { shutDown(t, "1m", true) }
+func TestShutdownMayHang(t *testing.T)     { shutDown(t, "1h", false) }
+func TestShutdownMustNotHang(t *testing.T) { shutDown(t, "1h", true) }

@@ -1,0 +1,24 @@
+package cluster
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+)
+
+func TestClientsSendTheirRequestsAfterBeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(runBegan))
+		for range 1000 {
+			time.Sleep(40 * time.Millisecond) // a request
+			pause := client{maxPause: maxThinkTime}.drawPause()
+			time.Sleep(pause)
+			require.LessOrEqual(t, pause, maxThinkTime)
+			require.Less(t, passed()%control.Beat, 32*time.Millisecond)
+		}
+	})
+}
