@@ -26,7 +26,7 @@ func (l *loop) play(ctx context.Context) {
 	defer l.affinity.unpin()
 	for l.roster.test.process != nil && !l.outcome.failed && l.outcome.err == nil && ctx.Err() == nil {
 		if time.Now().After(l.outcome.deadline) {
-			l.outcome.timedOut = true
+			l.outcome.timedOut, l.silence.explanation = true, l.explainTimeout()
 			return
 		}
 		if l.run.Horizon > 0 && l.clock.Passed() > l.run.Horizon && !l.roster.finished {

@@ -26,7 +26,7 @@ const (
 type silence struct {
 	began       int64  // began is when the test last ran.
 	workBefore  uint64 // workBefore is the work that the run had done when the silence reached minSilence.
-	explanation string // explanation is set when the wait has been judged to be endless.
+	explanation string // explanation is set when the wait has been judged to be endless, or the run has timed out.
 }
 
 // isTestStuck reports whether the test waits for ever. first is when a node runs next, and next is when the host acts.
@@ -70,6 +70,26 @@ func (l *loop) explainSilence(at int64) string {
 	}
 	return fmt.Sprintf("the test has waited for %s for %v of virtual time, while its nodes kept running\n"+
 		"the limit is %v, and then %d steps of the cluster\n%s", awaited, waited, minSilence, maxSilentSteps, remedy)
+}
+
+// explainTimeout says how far a run has come in its real time, and what its nodes are busy with. Nodes in a livelock
+// make virtual time so expensive that no time limit of the test is reached.
+func (l *loop) explainTimeout() string {
+	const lastLines = 8
+	var b strings.Builder
+	fmt.Fprintf(&b, "it has timed out after %v of virtual time; nodes that repeat themselves may be in a livelock",
+		l.clock.Passed().Round(time.Millisecond))
+	for _, n := range l.roster.nodes {
+		if n.output == nil {
+			continue
+		}
+		lines := slices.Collect(strings.Lines(string(n.printed())))
+		fmt.Fprintf(&b, "\n%s (messages: %d, lines of output: %d)", n.Name, n.Frames, len(lines))
+		for _, line := range lines[max(len(lines)-lastLines, 0):] {
+			fmt.Fprintf(&b, "\n  %.200s", strings.TrimSpace(line))
+		}
+	}
+	return b.String()
 }
 
 // awaitedByTest names what could wake the test: the programs that it waits for, and the peers of its connections.

@@ -1,6 +1,9 @@
 package nodes
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,4 +65,19 @@ func TestARunIsAbandonedAtItsHorizon(t *testing.T) {
 	defer c.loop.affinity.release()
 	c.loop.play(t.Context())
 	require.ErrorIs(t, c.outcome.err, ErrHorizon)
+}
+
+func TestARunThatTimesOutSaysWhatItsNodesAreBusyWith(t *testing.T) {
+	c, a, _ := threeServers(choice.NewSeeded(1))
+	var err error
+	a.output, err = os.Create(filepath.Join(t.TempDir(), "a.out"))
+	require.NoError(t, err)
+	defer a.output.Close()
+	_, err = a.output.WriteString("started\n" + strings.Repeat("installing a snapshot\n", 99))
+	require.NoError(t, err)
+	advance(c, 47*time.Second)
+	c.outcome.deadline = time.Time{}
+	c.loop.play(t.Context())
+	require.True(t, c.outcome.timedOut)
+	require.Regexp(t, `after 47s .*\na \(.*: 100\)(\n  installing a snapshot){8}$`, c.loop.silence.explanation)
 }

@@ -30,6 +30,9 @@ func (j judge) end() *explore.Failure {
 		return f
 	case j.run.Exhausted:
 		return j.stacks(OutOfSteps, "the test does not end; its goroutines:", j.log.Dump)
+	case j.run.TimedOut && j.run.Stuck != "": // The output of a cluster's test ends with its registers.
+		message := j.stacks(OutOfSteps, j.run.Stuck, j.log.Dump).Message
+		return &explore.Failure{Key: noEnd, Message: message, Blocked: true}
 	case j.run.TimedOut:
 		message := cmp.Or(gotest.LastLines(j.printed(), 10), "it prints nothing")
 		return &explore.Failure{Key: noEnd, Message: message, Blocked: true}

@@ -1,0 +1,13 @@
+package verdict
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTheTimeoutOfAClusterShowsItsNodesAndNoRegisters(t *testing.T) {
+	r := failing()
+	r.TimedOut, r.Stuck, r.Output = true, "a is busy", []byte("rip    0x40ba6c\n")
+	require.Equal(t, "a is busy", failureOf(r).Message)
+}
