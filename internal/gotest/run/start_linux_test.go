@@ -34,7 +34,7 @@ func TestRunServer(t *testing.T) {
 		"generated programs": checkGenerated, "obstacles": checkObstacles, "failures": checkRepeats,
 		"starts": checkStartsVary, "limits": checkLimits, "firewall": checkFirewall, "cancel": checkCancel,
 		"given rank": checkGivenRank, "one schedule": checkAlone, "first runs": checkFirstRuns,
-		"arguments": checkArguments,
+		"arguments": checkArguments, "other tests": checkOtherTestsStayServed,
 	} {
 		t.Run(name, func(t *testing.T) { check(t, p) })
 	}
@@ -173,6 +173,26 @@ func checkObstacles(t *testing.T, p gotest.Package) {
 	r := startProcess(t, process)
 	require.True(t, r.Passed && !r.Sharing.Served)
 	require.Contains(t, process.Sharing.Pool.Cost(p.Binary).Obstacle, "starts a process")
+}
+
+// Neither a short limit nor an obstacle of one test takes the server from the others.
+func checkOtherTestsStayServed(t *testing.T, p gotest.Package) {
+	process := unusualRun(t, p, "TestProcess", "-start=announce")
+	other := process
+	other.Test, other.Sharing.Test, other.ClockShift = "^TestStart$", "TestStart", 0
+	other.Sharing.NewProcess = true // Its first served run would have a short limit.
+	startProcess(t, other)
+	other.Sharing.NewProcess = false
+	before := startProcess(t, other)
+	require.False(t, startProcess(t, process).Sharing.Served)
+	hurried := other
+	hurried.Seed, hurried.Timeout = 1, time.Nanosecond
+	for range 2 { // The second request starts a server.
+		require.True(t, startProcess(t, hurried).TimedOut)
+	}
+	after := startProcess(t, other)
+	require.True(t, after.Sharing.Served)
+	require.Equal(t, string(before.Output), string(after.Output), "it has the ID of the server")
 }
 
 func checkRepeats(t *testing.T, p gotest.Package) {

@@ -20,6 +20,9 @@ func KillMarked(command *exec.Cmd, variable string) {
 	for sweep, found := 0, command.Process != nil; found && sweep < maxSweeps; sweep++ {
 		found = false
 		for _, pid := range startedAfter(command.Process.Pid) {
+			if leader, _ := syscall.Getpgid(pid); leader == command.Process.Pid {
+				continue
+			}
 			environment, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // It may have ended.
 			if slices.Contains(strings.Split(string(environment), "\x00"), variable) {
 				found = syscall.Kill(pid, syscall.SIGKILL) == nil || found

@@ -54,17 +54,25 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, ok bool
 	}
 	if s.used == 0 {
 		if err := s.start(ctx, r); err != nil {
-			p.discard(ctx, s, r.Test, func(h *history) { h.binary.obstacle = cmp.Or(h.binary.obstacle, err.Error()) })
+			p.discard(ctx, s, r.Test, func(h *history) {
+				if !errors.Is(err, errTooLong) || r.Timeout >= maxRunTime { // A short limit concerns only this run.
+					h.binary.obstacle = cmp.Or(h.binary.obstacle, err.Error())
+				}
+			})
 			return response, false
 		}
 	}
 	response, err := s.run(ctx, r, min(r.Timeout, limit))
+	_, obstructed := errors.AsType[obstacleError](err)
 	switch {
 	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime: // A new process will show the cause.
 		p.discard(ctx, s, r.Test, func(h *history) { h.long = true })
-	case err != nil && !errors.Is(err, obstacleError(shm.ObstacleRank)):
+	case err != nil && (!obstructed || !s.cleanUp()):
 		p.discard(ctx, s, r.Test, func(h *history) { h.obstacle = cmp.Or(h.obstacle, err.Error()) })
 	default:
+		if obstructed && !errors.Is(err, obstacleError(shm.ObstacleRank)) { // The server remains for the other tests.
+			p.Exclude(r.Test, err.Error())
+		}
 		for _, evicted := range p.put(s, r.Test, err == nil) {
 			evicted.close()
 		}

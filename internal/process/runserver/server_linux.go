@@ -129,6 +129,15 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	}, r.Read(s.memory.File)
 }
 
+// cleanUp removes what a run with an obstacle has left, and reports whether the server can make another run.
+func (s *server) cleanUp() (ok bool) {
+	if s.memory.Value.Start.Obstacle != shm.ObstacleRank { // Such a run ends before its test begins.
+		group.KillMarked(s.command, "TMPDIR="+s.folder)
+	}
+	s.wall.Reset()
+	return s.waiting && s.clearFolder() == nil
+}
+
 // reset gives the shared memory and the temporary folder the state that they had after the start.
 func (s *server) reset() error {
 	shared := s.memory.Value

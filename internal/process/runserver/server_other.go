@@ -18,3 +18,5 @@ func (*server) run(context.Context, Request, time.Duration) (Response, error) {
 }
 
 func (*server) close() {}
+
+func (*server) cleanUp() (ok bool) { return false }

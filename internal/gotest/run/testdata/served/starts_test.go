@@ -34,6 +34,8 @@ func TestMain(m *testing.M) {
 		for range os.Getpid() % 997 {
 			go func() {}()
 		}
+	case "announce":
+		println(startPid)
 	case "read":
 		os.ReadFile("go.mod")
 	case "write":
