@@ -34,6 +34,9 @@ func (p Package) Files() Files {
 		if entry.IsDir() && path != root && shards.IsFolder(path) {
 			return fs.SkipDir // searches write there, not tests
 		}
+		if entry.IsDir() && path == filepath.Join(root, ".git") {
+			return fs.SkipDir // Commands that only read, such as git status, refresh its index.
+		}
 		if info, err := entry.Info(); err == nil && !entry.IsDir() {
 			files[path] = fileState{info.Size(), info.ModTime()}
 		}

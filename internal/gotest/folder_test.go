@@ -14,6 +14,8 @@ func TestFilesThatTestsWriteAreNoticed(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Dir(kept), 0o700))
 	require.NoError(t, os.WriteFile(kept, []byte("a"), 0o600))
 	before := p.Files()
+	require.NoError(t, os.Mkdir(filepath.Join(p.Folder, ".git"), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(p.Folder, ".git", "index"), nil, 0o600))
 	require.Empty(t, p.Written(before))
 	require.NoError(t, os.WriteFile(kept, []byte("ab"), 0o600))
 	require.Equal(t, filepath.Join("testdata", "kept.txt"), p.Written(before))
