@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -23,6 +24,8 @@ type Explainer struct {
 	Overtime bool
 	// Progress is called with every smaller failure. It may be nil.
 	Progress func(explore.Progress)
+	// Built is called after each build for plain go test. It may be nil.
+	Built func(p gotest.Package, took time.Duration)
 }
 
 // MinShrinkRuns is explore.Shrinking.MinRuns for a test, each of whose runs is a process.

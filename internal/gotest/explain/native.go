@@ -58,6 +58,9 @@ func (w *watchedOutput) Write(data []byte) (int, error) {
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
 ) (native, error) {
+	if x.Built != nil {
+		defer func(began time.Time) { x.Built(p, time.Since(began)) }(time.Now())
+	}
 	n := native{binary: filepath.Join(folder, "native.test"), copies: map[string]string{}}
 	changed, err := withPauses(p, pauses)
 	if err != nil {
@@ -261,19 +264,28 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: !passed && limited.Err() != nil}
 }
 
-// PassesPlainly reports whether a test passes a run of plain go test, as it is.
-func (x Explainer) PassesPlainly(ctx context.Context, t run.Test) (bool, error) {
+// PlainBuilds has the binaries of PassesPlainly, one for each package. The zero value is ready.
+type PlainBuilds struct{ byPackage map[string]native }
+
+// PassesPlainly reports whether a test passes a run of plain go test, as it is. Unless builds has its package, it
+// builds that below a folder, which the caller removes.
+func (x Explainer) PassesPlainly(ctx context.Context, t run.Test, builds *PlainBuilds, below string) (bool, error) {
 	if err := cannotIsolate(t); err != nil {
 		return false, err
 	}
-	folder, err := os.MkdirTemp("", "windtunnel-native-")
-	if err != nil {
-		return false, err
-	}
-	defer os.RemoveAll(folder)
-	built, err := x.buildNative(ctx, t.Package, folder, nil, nil)
-	if err != nil {
-		return false, err
+	built, ok := builds.byPackage[t.Package.Path]
+	if !ok {
+		folder, err := os.MkdirTemp(below, "native-")
+		if err != nil {
+			return false, err
+		}
+		if built, err = x.buildNative(ctx, t.Package, folder, nil, nil); err != nil {
+			return false, err
+		}
+		if builds.byPackage == nil {
+			builds.byPackage = map[string]native{}
+		}
+		builds.byPackage[t.Package.Path] = built
 	}
 	t.Timeout = nativeTimeout
 	plain := built.run(ctx, t, nil)

@@ -101,6 +101,9 @@ const minTimeout = time.Minute
 // otherSchedules is the number of schedules that a test which fails without delays gets to pass.
 const otherSchedules = 40
 
+// minOtherTime is the time for these schedules if the limit of a run is shorter.
+const minOtherTime = time.Second
+
 // Examine runs the test twice without delays, each time for at most limit. If the simulated date or the sockets in
 // memory may keep it from passing, it is also examined with the real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
@@ -108,6 +111,13 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	b := t.examineDates(ctx, limit)
 	b.Aside = b.settle(*t.failing)
 	return b
+}
+
+// Reexamine is Examine as a control, which shows whether the problem of a baseline has disappeared. A test that has
+// failed under all other schedules does not get them again.
+func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Duration) Baseline {
+	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && t.Ignore == nil
+	return t.Examine(ctx, limit)
 }
 
 // examineDates returns the baseline with the better date.
@@ -167,10 +177,10 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 		return b.obstructed(Differs, "two runs with one seed were different")
 	case first.Failure == nil:
 		return b.measured(first)
-	case t.realSockets: // Real sockets have not helped.
+	case t.realSockets, t.noOtherSchedules: // The other schedules have been tried before.
 		return b.obstructed(AlwaysFails, first.Failure.Key)
 	}
-	if passed, ok := t.findPassing(ctx, first, limit); ok {
+	if passed, ok := t.findPassing(ctx, first, max(limit, minOtherTime)); ok {
 		b = b.measured(passed)
 		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
 		if t.Ignores(first.Failure) {
@@ -295,7 +305,7 @@ func (t Test) found(r Result, choices explore.Choices) *explore.Found {
 // findPassing looks for a schedule under which a test passes that has failed without delays. If there is one, the test
 // has a race. Otherwise it is broken, or needs something that the simulation lacks. No run begins after limit.
 func (t Test) findPassing(ctx context.Context, failed Result, limit time.Duration) (_ Result, ok bool) {
-	t.Points, t.MaxSteps = failed.Points, SpareSteps+100*failed.Steps
+	t.Points, t.MaxSteps, t.Timeout = failed.Points, SpareSteps+100*failed.Steps, limit
 	for i, began := 0, time.Now(); i < otherSchedules && time.Since(began) < limit; i++ {
 		r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(explore.SeedAt(1, i))})
 		if err != nil {

@@ -48,6 +48,8 @@ type Test struct {
 	failing    *account.Account // gets each run that fails, as started; nil if runs may be concurrent
 	probed     account.Account  // the same for the first run of ForReplay
 	isBaseline bool
+
+	noOtherSchedules bool // see Reexamine
 }
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.

@@ -63,5 +63,5 @@ func TestEarlierRunsNeedTheSameBaselineAndANewRun(t *testing.T) {
 	shared := Campaign{}.open()
 	shared.add([]Searched{{Alone: true, Before: Progress{Runs: 50}}})
 	require.False(t, shared.tests[0].finished())
-	require.True(t, shared.tests[0].lacksRuns(time.Second))
+	require.True(t, focus{enoughWithin: time.Second}.has(0, &shared.tests[0]))
 }

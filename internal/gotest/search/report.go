@@ -38,6 +38,18 @@ type reducer struct {
 	failing  failingRuns
 	delays   []overlay.Taken // those that explain a failure by themselves
 	overtime time.Duration   // see explain.Explanation; later failures do not pay for it
+	built    []string        // the packages that have been built for plain go test
+}
+
+// explainer returns an Explainer whose first build of each package counts as overtime: it compiles all dependencies.
+func (r *reducer) explainer() explain.Explainer {
+	x := r.build.explainer()
+	x.Built = func(p gotest.Package, took time.Duration) {
+		if !slices.Contains(r.built, p.Path) {
+			r.built, r.overtime = append(r.built, p.Path), r.overtime+took
+		}
+	}
+	return x
 }
 
 // foundFailure is a failure of the search before it is reduced.
@@ -191,7 +203,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	}
 	var e explain.Explanation
 	reduced := r.env.Suite.IsEnumerated(found.File.Choices)
-	explainer := r.build.explainer()
+	explainer := r.explainer()
 	explainer.Share = max(limit, 1)
 	if reduced {
 		e = r.unreduced(test, found.Found)
@@ -366,7 +378,7 @@ func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
 	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || r.env.isGenerated() { // Check would start a process.
 		return
 	}
-	native, err := r.build.explainer().Confirm(r.env.ctx, e.Test, e.Narrative, e.Cause)
+	native, err := r.explainer().Confirm(r.env.ctx, e.Test, e.Narrative, e.Cause)
 	if err != nil {
 		f.NotTried = err.Error()
 		return
@@ -382,7 +394,7 @@ func (r *reducer) writePlain(f *explain.Finding, test run.Test, a narrative.Narr
 		path = filepath.Join(r.env.Folder, "testdata", filepath.Base(path))
 		r.env.warn(os.MkdirAll(filepath.Dir(path), 0o755)) // WritePlain then fails, too.
 	}
-	plain, err := r.build.explainer().WritePlain(r.env.ctx, test, a, path)
+	plain, err := r.explainer().WritePlain(r.env.ctx, test, a, path)
 	if err != nil {
 		f.NotWritten = err.Error()
 		return false

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -33,6 +34,8 @@ type roster struct {
 	excluded     int          // see maxExcluded
 	unchecked    []string     // tests that could not run, and that go test skips
 	triedPlainly int          // see maxPlain
+	plainBuilds  explain.PlainBuilds
+	broken       []*candidate // see reportBroken
 	said         []string     // see sayOnce
 }
 
@@ -82,6 +85,10 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		test, b := c.test, *c.baseline
 		r.noteSeen(test, b)
 		if b.Obstacle == run.AlwaysFails {
+			if r.env.Goal == nil && len(r.enumerated[test.ScenarioName()]) == 0 && r.canTryPlainly(test, b) {
+				r.broken = append(r.broken, c)
+				continue
+			}
 			b = r.judgeBroken(test, b)
 		}
 		if b.Obstacle != run.NoObstacle && len(r.enumerated[test.ScenarioName()]) > 0 {
@@ -186,49 +193,6 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 		r.unchecked = append(r.unchecked, test.ScenarioName())
 	}
 	r.exclude(excluded)
-}
-
-// judgeBroken returns the baseline of a test that fails in every run, with what plain go test says. If that fails, too,
-// and the search is for the failure of this whole test, it has found it.
-func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
-	if r.env.isGenerated() {
-		b.Problem = "it cannot be constructed: " + b.Problem
-		return b
-	}
-	remark, fails := r.plainly(test, b)
-	remark = "it fails when it runs alone, under every schedule that was tried" + remark
-	b.Problem = remark + ": " + b.Problem
-	if fails && r.env.Goal != nil && test.Name == topOf(test.Name) && !b.Divisible {
-		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
-		if b.Found != nil {
-			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
-			b.Obstacle = run.NoObstacle
-		}
-	}
-	return b
-}
-
-// maxPlain is how many tests that always fail are tried with plain go test. Each needs a build.
-const maxPlain = 10
-
-// plainly says what plain go test does with a test that fails in every simulated run.
-func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bool) {
-	switch cause := likelyCause(b); {
-	case cause != "":
-		return cause, false
-	case test.With != nil || b.UsesEthernet || r.triedPlainly == maxPlain:
-		return "", false
-	}
-	r.triedPlainly++
-	switch passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test); {
-	case err != nil:
-		return "", false
-	case passes:
-		return ", but passes with plain go test, so it needs something that is not simulated", false
-	case b.ListsTestdata && hasFailuresInTestdata(test.Package):
-		return ", and also with plain go test, perhaps because it reads testdata/failures (see --failures)", true
-	}
-	return ", and also with plain go test", true
 }
 
 // maxExcluded is how many tests that are not searched are printed.
@@ -431,19 +395,19 @@ const maxLeft = 10
 
 // leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
 // reports them.
-func (r *roster) leftBehind(searched []Searched) {
+func (r *roster) leftBehind(examined []*candidate) {
 	if r.env.Leaks {
 		return
 	}
 	tests := map[string][]string{} // by place
 	var places []string
-	for _, test := range searched {
-		for _, place := range r.examined[test.Test.ScenarioName()].Left {
-			place = test.Test.Package.Path + ": " + place
+	for _, c := range examined {
+		for _, place := range r.examined[c.test.ScenarioName()].Left {
+			place = c.test.Package.Path + ": " + place
 			if tests[place] == nil {
 				places = append(places, place)
 			}
-			tests[place] = append(tests[place], test.Test.Name)
+			tests[place] = append(tests[place], c.test.Name)
 		}
 	}
 	if len(places) == 0 {

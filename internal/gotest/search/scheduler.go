@@ -1,21 +1,12 @@
 package search
 
 import (
-	"cmp"
 	"fmt"
-	"math/rand/v2"
-	"runtime"
 	"slices"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // scheduler divides the time of a search between the first runs of tests and their campaigns.
@@ -34,6 +25,10 @@ type scheduler struct {
 	began     time.Time         // when Config.For began
 	built     time.Duration     // the time spent on building programs by then
 	took      time.Duration     // the time of the campaigns
+
+	all    []*candidate // tests and subtests
+	shared *sharing     // the campaign of the candidates that were admitted
+	pace   pace
 }
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
@@ -41,9 +36,8 @@ func (s *scheduler) left() time.Duration {
 	return s.env.For + s.build.Programs.Took() - s.built - time.Since(s.began)
 }
 
-// searchTests examines tests and searches those that can be searched. If the time is too short to examine all at once,
-// those that wait keep their share of it. Otherwise the tests first get the runs with which they count as searched,
-// then so do the subtests of suites, and all share the rest.
+// searchTests examines tests and searches those that can be searched. The tests first get the runs with which they
+// count as searched, then so do the subtests of suites, and all share the rest.
 func (s *scheduler) searchTests(all []run.Test) {
 	s.began, s.built = time.Now(), s.build.Programs.Took()
 	s.env.Recorder.OnSave(func() error {
@@ -52,68 +46,139 @@ func (s *scheduler) searchTests(all []run.Test) {
 	})
 	s.watch.started, s.watch.printed = s.began, s.began
 	s.watch.settleKnown(all)
-	waiting := s.candidates(s.enumerate(all))
-	campaign := s.campaign().open()
-	for first := true; len(waiting) > 0 && (first || s.left() > 0); first = false {
-		s.examine(waiting, first)
-		if s.env.ctx.Err() != nil {
-			break
+	tests := s.candidates(s.enumerate(all))
+	s.all, s.shared = tests, s.campaign().open()
+	s.admitAll(tests, minLastLimit)
+	s.describeBaselines(tests)
+	s.searchEnough()
+	if s.env.ctx.Err() == nil && !slices.ContainsFunc(tests, s.isUntried) {
+		parts := s.candidates(s.splitter.split(tests, s.memory, s.left()/3))
+		parts = slices.DeleteFunc(parts, s.isSettledPart)
+		s.all = slices.Concat(tests, parts)
+		if len(parts) > 0 {
+			s.admitAll(parts, 0)
+			s.searchEnough()
 		}
-		tried := slices.Clone(waiting)
-		waiting = slices.DeleteFunc(waiting, func(c *candidate) bool { return !c.waits() })
-		campaign.add(s.admit(slices.DeleteFunc(slices.Clone(tried), (*candidate).waits)))
-		searched, untried := len(campaign.tests), len(slices.DeleteFunc(slices.Clone(waiting), (*candidate).slow))
-		if !slices.ContainsFunc(waiting, func(c *candidate) bool { return !c.part && !c.slow() }) {
-			untried = min(untried, searched) // Thousands of subtests must leave time for runs.
-		}
-		if untried > 0 {
-			s.search(campaign, s.left()/time.Duration(searched+untried)*time.Duration(searched), false)
-		} else {
-			s.search(campaign, s.left()*3/4, true)
-		}
-		parts := s.candidates(s.splitter.split(tried, s.memory, s.left()/3))
-		if len(waiting) == len(tried) && len(parts) == 0 {
-			break
-		}
-		waiting = slices.DeleteFunc(append(waiting, parts...), func(c *candidate) bool {
-			return c.part && s.watch.isSettled(c.test)
-		})
 	}
 	limit := max(s.left(), time.Millisecond)
 	if len(s.roster.orders) == 0 { // The first runs may have taken all the time.
 		limit = max(limit, s.env.For/4-s.took)
 	}
-	s.search(campaign, limit, false)
-	reports := campaign.finish(s.env.ctx)
+	s.search(limit, focus{})
+	reports := s.shared.finish(s.env.ctx)
 	s.roster.reports = append(s.roster.reports, reports...)
 	s.remember(reports)
-	for _, c := range waiting {
-		s.roster.unexamined(c)
+	for _, c := range s.all {
+		if !c.admitted && !s.isSettledPart(c) {
+			s.roster.unexamined(c)
+		}
 	}
 }
 
-// admit returns the examined tests that can be searched, and prints what the first runs of top-level tests have shown.
-func (s *scheduler) admit(examined []*candidate) []Searched {
+func (s *scheduler) isSettledPart(c *candidate) bool { return c.part && s.watch.isSettled(c.test) }
+
+func (s *scheduler) isUntried(c *candidate) bool { return c.baseline == nil && !s.isSettledPart(c) }
+
+// admitAll makes the baselines of tests. They take turns with the runs of the tests that have one, so that a failure
+// is found early, and a search that is too short for all tests still completes some. Slow tests come last. grace is
+// how long a run may take in any case if no other test waits for that time.
+func (s *scheduler) admitAll(tests []*candidate, grace time.Duration) {
+	share := max(s.left()/2, grace) * time.Duration(s.shared.Parallel) / time.Duration(max(len(tests), 1))
+	share = max(share, s.env.traits.MinLimit)
+	for b := (batch{share: share, grace: grace, length: firstBatch}); ; b.grace, b.length = 0, 2*b.length {
+		began := time.Now()
+		examined := s.examineBatch(only(tests, s.isUntried), b)
+		s.admit(examined)
+		if !slices.ContainsFunc(tests, s.isUntried) || s.env.ctx.Err() != nil {
+			break
+		}
+		turn := time.Since(began)
+		s.search(min(turn, s.left())/3, focus{maxRun: turn / 8})
+		// While others have had no time, a test gets twice its share at most, or twice the mean time of a baseline.
+		each := max(s.left()/time.Duration(len(tests)), turn/time.Duration(max(len(examined), 1)))
+		s.searchCheapest(min(turn/2, s.left()), min(2*each*time.Duration(s.shared.Parallel), maxCheapNeed))
+		if s.left() < 2*minQuickLimit {
+			return
+		}
+	}
+	s.search(s.left()/2, focus{enoughWithin: maxCheapNeed, onlyFirst: true}) // No run finds more than the first.
+	s.admitSlow(tests, share, grace)
+}
+
+// admitSlow gives longer limits to the tests that have exceeded their first one, after the others have had their turn.
+func (s *scheduler) admitSlow(tests []*candidate, share, grace time.Duration) {
+	slow := only(tests, func(c *candidate) bool { return c.slow() && !s.isSettledPart(c) })
+	if len(slow) == 0 {
+		return
+	}
+	s.searchCheapest(s.left()*3/4, maxCheapNeed)
+	// A cluster cannot wait: without its baseline, the search ends with an error.
+	if !slices.ContainsFunc(slow, func(c *candidate) bool { return c.baseline.OwnCluster }) {
+		s.search(s.left()/3, focus{maxRun: minFirstLimit})
+		if !s.shared.finished() {
+			grace = 0
+		}
+	}
+	s.admit(s.examineSlow(slow, share, grace))
+}
+
+// only returns the tests for which keep is true.
+func only(tests []*candidate, keep func(*candidate) bool) []*candidate {
+	return slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return !keep(c) })
+}
+
+// admit adds the examined tests that can be searched to the campaign, and accounts for the others.
+func (s *scheduler) admit(examined []*candidate) {
+	if s.env.ctx.Err() != nil {
+		return
+	}
+	for _, c := range examined {
+		c.admitted = true
+	}
 	examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
 	for _, c := range examined {
 		c.before = s.memory[c.test.Package.Path].resume(c.test.Name, *c.baseline)
 	}
-	searched := s.roster.admit(examined)
+	s.shared.add(s.roster.admit(examined))
 	for _, c := range examined {
 		s.watch.recordBaseline(c)
 	}
-	examined = slices.DeleteFunc(examined, func(c *candidate) bool { return c.part })
+}
+
+// describeBaselines prints what the first runs of tests have shown.
+func (s *scheduler) describeBaselines(tests []*candidate) {
+	examined := only(tests, func(c *candidate) bool { return c.admitted })
 	if !s.env.traits.ShowsFirstRuns && len(examined) > 0 {
 		s.env.printf("%s\n", describeRepeats(examined))
 	}
-	s.roster.leftBehind(slices.DeleteFunc(slices.Clone(searched), func(t Searched) bool { return t.part }))
-	return searched
+	s.roster.leftBehind(examined)
 }
 
-// search continues a campaign for some time.
-func (s *scheduler) search(campaign *sharing, limit time.Duration, onlyEnough bool) {
+// searchEnough continues the campaign until each test counts as searched, unless that would take much of the time.
+func (s *scheduler) searchEnough() {
+	reserved := s.left() / 4
+	within := reserved * time.Duration(s.shared.Parallel)
+	s.searchCheapest(s.left()-reserved, maxCheapNeed)
+	s.search(s.left()-reserved, focus{enoughWithin: within})
+}
+
+// searchCheapest completes as many under-explored tests as it can within some time. It leaves out those that need
+// more than maxNeed. A need is an estimate, so each round plans only half of what is left.
+func (s *scheduler) searchCheapest(limit, maxNeed time.Duration) {
+	for until := time.Now().Add(limit); ; limit = time.Until(until) {
+		before := s.watch.runs
+		among := cheapest(s.shared.tests, limit*time.Duration(s.shared.Parallel)/2)
+		s.search(limit, focus{enoughWithin: maxNeed, among: among})
+		if s.watch.runs == before {
+			return
+		}
+	}
+}
+
+// search continues the campaign for some time.
+func (s *scheduler) search(limit time.Duration, f focus) {
 	started := time.Now()
-	campaign.explore(s.env.ctx, limit, onlyEnough)
+	s.shared.explore(s.env.ctx, limit, f)
 	s.took += time.Since(started)
 }
 
@@ -165,191 +230,4 @@ func (s *scheduler) remember(reports []Report) {
 			return
 		}
 	}
-}
-
-// candidate is a test that waits for its baseline.
-type candidate struct {
-	test       run.Test
-	baseline   *run.Baseline // nil until the first run
-	part       bool          // it is a subtest of a suite
-	before     Progress      // of earlier calls
-	tookBefore time.Duration // by a run of their baseline
-	limit      time.Duration // of the latest run
-	maxLimit   time.Duration // 0: only the time of the search bounds it
-}
-
-// slow reports whether the test has not ended within its limit. It may get a longer one.
-func (c *candidate) slow() bool {
-	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
-}
-
-func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
-
-// The limits of a run of the baseline.
-const (
-	minFirstLimit = time.Second
-	minLastLimit  = 10 * time.Second // even the shortest search lets a run take that long
-	limitGrowth   = 4
-)
-
-// nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
-// the time, so that a slow test cannot keep quick ones from being examined.
-func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
-	limit := max(limitGrowth*max(c.limit, c.tookBefore), share, minFirstLimit)
-	limit = min(limit, longest, cmp.Or(c.maxLimit, longest))
-	if !c.waits() || limit < 2*c.limit || limit <= 0 {
-		return 0
-	}
-	return limit
-}
-
-// candidates returns the tests with what earlier calls know of them.
-func (s *scheduler) candidates(all []run.Test) []*candidate {
-	candidates := make([]*candidate, len(all))
-	for i, test := range all {
-		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
-		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
-			candidates[i].tookBefore, candidates[i].before = r.Examined.Took, r.Progress
-		}
-	}
-	return candidates
-}
-
-// examine runs tests without delays, for about half of the time that is left. It works in rounds: a test that is too
-// slow for one gets a longer limit in the next. Its first call may take longer, as the first test must have a chance.
-func (s *scheduler) examine(tests []*candidate, first bool) {
-	reserved := s.left() / 2
-	left := func() time.Duration { return s.left() - reserved }
-	longest := left
-	if first {
-		longest = func() time.Duration { return max(left(), minLastLimit) }
-	}
-	before := map[string]gotest.Files{}
-	for _, p := range s.build.Packages {
-		before[p.Path] = p.Files()
-	}
-	order := shuffle(tests, s.env.Base)
-	if s.env.traits.Ordered {
-		slices.Sort(order)
-	}
-	share := longest() * time.Duration(cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0))) / time.Duration(len(tests))
-	share = max(share, s.env.traits.MinLimit)
-	var ran atomic.Bool
-	for again := true; again; again = ran.Swap(false) {
-		inParallel(s.env.Parallel, len(tests), func(i int) {
-			c := tests[order[i]]
-			if limit := c.nextLimit(share, longest()); limit > 0 && left() > 0 && s.env.ctx.Err() == nil {
-				b := c.test.Examine(s.env.ctx, limit)
-				if c.baseline != nil {
-					b.Aside = b.Aside.Plus(c.baseline.Aside)
-				}
-				c.baseline, c.limit = &b, limit
-				ran.Store(true)
-				s.watch.sawBaseline(c.test, b)
-			}
-		})
-	}
-	for _, p := range s.build.Packages {
-		s.examineAlone(p, p.Written(before[p.Path]), tests)
-	}
-}
-
-// shuffle returns a random order, so that another call reaches other tests if there is no time for all. The tests of a
-// package stay together, for its run servers, except that those which earlier calls have searched come last.
-func shuffle(tests []*candidate, seed uint64) []int {
-	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
-	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
-	searched := func(i int) int { return min(tests[i].before.Runs/enoughAloneRuns, 1) }
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Or(searched(a)-searched(b), cmp.Compare(rank(a), rank(b)))
-	})
-	return order
-}
-
-// examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
-// or if a test has written a file in the folder of the package, the tests run one at a time from now on.
-func (s *scheduler) examineAlone(p gotest.Package, written string, tests []*candidate) {
-	hadCompany := len(tests) > 1
-	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
-	if len(tests) == 0 || tests[0].test.Package.OneAtATime != nil {
-		return
-	}
-	memory := s.memory[p.Path]
-	reason := memory.Alone
-	if written != "" {
-		reason = fmt.Sprintf("its tests write files in its folder (%s)", written)
-	}
-	for _, c := range tests {
-		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
-			continue
-		}
-		again, before := c.test.Examine(s.env.ctx, c.limit), c.baseline.Aside
-		if isUndisturbed(again) {
-			failed := before.Started
-			if c.baseline.Found != nil {
-				failed++
-			}
-			before = account.OfAside(account.NotRepeated, failed)
-			if hadCompany {
-				before = account.OfAside(account.OnlyTogether, failed)
-			}
-			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
-		}
-		c.baseline.Aside = before.Plus(again.Aside)
-	}
-	if reason == "" {
-		return
-	}
-	s.env.printf("%s: %s, so they run one at a time\n", p.Path, reason)
-	p.OneAtATime, memory.Alone = &sync.Mutex{}, reason
-	if memory.Tests != nil {
-		s.memory[p.Path] = memory
-	}
-	for _, c := range tests {
-		c.test.Package = p
-	}
-}
-
-// mayBeDisturbed reports whether a baseline has a problem that another test may have caused.
-func mayBeDisturbed(b run.Baseline) bool {
-	return b.Obstacle == run.Differs || b.Diverges && !b.Children || b.Obstacle == run.AlwaysFails ||
-		b.Found != nil && b.Steps > 0 && !b.OwnCluster
-}
-
-// isUndisturbed reports whether a baseline has no problem at all.
-func isUndisturbed(b run.Baseline) bool {
-	return b.Obstacle == run.NoObstacle && b.Found == nil && !mayBeDisturbed(b)
-}
-
-// describeRepeats says how many of the examined tests are deterministic, and why that is not known of the others.
-func describeRepeats(examined []*candidate) string {
-	var repeat, differ, skipped, failing, unable int
-	for _, c := range examined {
-		switch b := c.baseline; {
-		case b.Obstacle == run.Differs, b.Obstacle == run.NoObstacle && b.Diverges:
-			differ++
-		case b.Obstacle == run.Skips:
-			skipped++
-		case b.Obstacle == run.AlwaysFails, b.Found != nil && b.Steps == 0:
-			failing++
-		case b.Obstacle != run.NoObstacle:
-			unable++
-		default:
-			repeat++
-		}
-	}
-	var others []string
-	for i, count := range []int{skipped, failing, unable} {
-		if count > 0 {
-			others = append(others, fmt.Sprint(count, " ", []string{"skipped", "failing", "unable to run"}[i]))
-		}
-	}
-	if repeat+differ == 0 {
-		return "no test was checked for determinism: " + strings.Join(others, ", ")
-	}
-	line := fmt.Sprintf("%d of %d tests repeat exactly", repeat, repeat+differ)
-	if len(others) > 0 {
-		line += "; not compared: " + strings.Join(others, ", ")
-	}
-	return line
 }

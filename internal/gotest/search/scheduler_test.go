@@ -18,7 +18,7 @@ import (
 func TestASlowTestGetsLongerLimitsInTurns(t *testing.T) {
 	c, longest := &candidate{}, 40*time.Second
 	var limits []time.Duration
-	for limit := c.nextLimit(time.Millisecond, longest); limit > 0; limit = c.nextLimit(time.Millisecond, longest) {
+	for limit := c.nextLimit(time.Second, longest); limit > 0; limit = c.nextLimit(time.Second, longest) {
 		limits = append(limits, limit/time.Second)
 		c.baseline, c.limit = &run.Baseline{Obstacle: run.TooSlow}, limit
 	}

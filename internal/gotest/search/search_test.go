@@ -84,7 +84,8 @@ func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
 			test := run.Test{Package: gotest.Package{Path: "example.com/a"}, Name: "Test" + "ABC"[i:i+1]}
 			all = append(all, &candidate{test: test, baseline: b})
 		}
-		s.roster.leftBehind(s.roster.admit(all))
+		s.roster.admit(all)
+		s.roster.leftBehind(all)
 		said := strings.Contains(out.String(), "\n  example.com/a: "+place+", by TestA and 1 more test\n")
 		require.Equal(t, !leaks, said, out.String())
 		require.Equal(t, leaks, s.roster.tests["example.com/a.TestA"].EndsAll, "a leak is a failure then")
@@ -154,4 +155,12 @@ func TestFailuresThatShrinkToOneKeyAreOne(t *testing.T) {
 	require.Len(t, all, 2)
 	require.Equal(t, 3, all[0].Times)
 	require.NoFileExists(t, second)
+}
+
+func TestOnlyTheFirstPlainBuildOfAPackageIsOvertime(t *testing.T) {
+	r := New(t.Context(), Config{}).reducer
+	for _, path := range []string{"a", "a", "b"} {
+		r.explainer().Built(gotest.Package{Path: path}, time.Minute)
+	}
+	require.Equal(t, 2*time.Minute, r.overtime)
 }

@@ -1,6 +1,10 @@
 package search
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // Progress says how much a test was searched.
 type Progress struct {
@@ -100,23 +104,60 @@ func divide(tests []contender, total time.Duration) time.Duration {
 	return total / time.Duration(max(others+partShares+alone/alonePerShare, 1))
 }
 
-// lacksRuns reports whether a test is under-explored, and would no longer be after some time.
-func (c *contender) lacksRuns(within time.Duration) bool {
+// need estimates the time after which an under-explored test counts as searched. It is 0 for other tests.
+func (c *contender) need() time.Duration {
 	enough := enoughRuns
 	if c.sequential() {
 		enough = enoughAloneRuns
 	}
-	each := (c.Spent + c.took) / time.Duration(c.Runs+1)
-	return c.onlyEarlier && c.Runs >= enough && each <= within ||
-		c.Runs+c.active < enough && each*time.Duration(enough) <= within
+	runs := max(enough-c.Runs-c.active, 0)
+	if c.onlyEarlier {
+		runs = max(runs, 1)
+	}
+	return max((c.Spent+c.took)/time.Duration(c.Runs+1), 1) * time.Duration(runs)
+}
+
+// maxCheapNeed is the most time for which a test is preferred because it then counts as searched. Slower tests, such as
+// clusters, share their time equally: the first runs of a test find more failures than its twentieth.
+const maxCheapNeed = 2 * time.Second
+
+// cheapest returns for each test whether it is among those with the least needs, which fit into some time together.
+func cheapest(tests []contender, total time.Duration) []bool {
+	var open []int
+	for i := range tests {
+		if !tests[i].finished() {
+			open = append(open, i)
+		}
+	}
+	slices.SortStableFunc(open, func(a, b int) int { return cmp.Compare(tests[a].need(), tests[b].need()) })
+	fits := make([]bool, len(tests))
+	for _, i := range open {
+		total -= tests[i].need()
+		fits[i] = total >= 0
+	}
+	return fits
+}
+
+// focus selects the tests that get runs. The zero value selects all.
+type focus struct {
+	enoughWithin time.Duration // only under-explored tests with at most this need
+	maxRun       time.Duration // only tests whose run takes at most this long
+	onlyFirst    bool          // only tests that have had no run in this search
+	among        []bool        // only these, by index
+}
+
+func (f focus) has(test int, c *contender) bool {
+	if f.among != nil && !f.among[test] || f.maxRun > 0 && c.took > f.maxRun || f.onlyFirst && c.begun > 0 {
+		return false
+	}
+	return f.enoughWithin == 0 || c.need() > 0 && c.need() <= f.enoughWithin
 }
 
 // budget is the time of a search, for all its parallel runs together.
 type budget struct {
 	share time.Duration // Each test gets this much time.
 	left  time.Duration
-	// enoughWithin, if it is set, leaves out the tests for which lacksRuns is false.
-	enoughWithin time.Duration
+	focus focus
 }
 
 // next returns which of the open tests gets the next run, or -1 if none needs one. Tests that have had no time come
@@ -126,7 +167,7 @@ func next(open []int, tests []contender, b budget) int {
 	best, slow, reserved := -1, -1, time.Duration(0)
 	for _, i := range open {
 		switch {
-		case tests[i].finished(), b.enoughWithin > 0 && !tests[i].lacksRuns(b.enoughWithin):
+		case tests[i].finished(), !b.focus.has(i, &tests[i]):
 		case tests[i].Runs+tests[i].begun == 0 && tests[i].took > b.share:
 			reserved += b.share
 			if slow < 0 || tests[i].took < tests[slow].took {

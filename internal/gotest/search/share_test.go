@@ -106,7 +106,8 @@ func TestFirstPassOnlyEndsUnderExploration(t *testing.T) {
 		{took: 60 * ms},
 		{took: 40 * ms, Progress: Progress{Runs: enoughRuns - 1, Spent: 760 * ms}},
 	}
-	open, b := []int{0, 1, 2, 3}, budget{share: time.Second, left: time.Minute, enoughWithin: time.Second}
+	open := []int{0, 1, 2, 3}
+	b := budget{share: time.Second, left: time.Minute, focus: focus{enoughWithin: time.Second}}
 	require.Equal(t, 3, next(open, tests, b))
 	tests[3].active = 1
 	require.Equal(t, -1, next(open, tests, b))

@@ -56,13 +56,17 @@ func (w *searchWatch) sawBaseline(test run.Test, b run.Baseline) {
 	}
 }
 
-// recordBaseline records the failure that an admitted test has without delays, if it has one.
+// recordBaseline records and prints the failure that an admitted test has without delays, if it has one.
 func (w *searchWatch) recordBaseline(c *candidate) {
 	if found, name := c.baseline.Found, w.splitter.owner(c.test.ScenarioName()); found != nil {
 		w.env.Recorder.Saw(explore.Ran{Scenario: name, Outcome: found.Outcome})
 		if w.known.Find(name, found.Outcome.Failure) == nil {
 			w.settle(name, findingOf(c.test, found.Outcome.Failure, nil))
-			w.recorder.recordEarly(c.test, *found, w.learning.repeatCommand(c.test, *found))
+			repeat := w.learning.repeatCommand(c.test, *found)
+			w.recorder.recordEarly(c.test, *found, repeat)
+			if !w.env.traits.ShowsFirstRuns && w.env.Goal == nil {
+				w.announce(c.test, found.Outcome.Failure, repeat)
+			}
 		}
 	}
 }
@@ -98,6 +102,12 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	w.settle(owner, findingOf(test, cause, nil))
 	repeat := w.learning.repeatCommand(test, found)
 	w.recorder.recordEarly(test, found, repeat)
+	w.announce(test, cause, repeat)
+}
+
+// announce prints a failure with the command that repeats it, unless its package has had the same key.
+func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat string) {
+	scenario := test.ScenarioName()
 	if place := test.Package.Path + " " + cause.Key; !w.noticed[place] {
 		w.noticed[place] = true
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")

@@ -1,0 +1,292 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// candidate is a test that waits for its baseline.
+type candidate struct {
+	test       run.Test
+	baseline   *run.Baseline // nil until the first run
+	admitted   bool          // its baseline is final, and has been accounted for
+	part       bool          // it is a subtest of a suite
+	before     Progress      // of earlier calls
+	tookBefore time.Duration // by a run of their baseline
+	limit      time.Duration // of the latest run
+	maxLimit   time.Duration // 0: only the time of the search bounds it
+}
+
+// slow reports whether the test has not ended within its limit. It may get a longer one.
+func (c *candidate) slow() bool {
+	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
+}
+
+func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
+
+// The limits of a run of the baseline.
+const (
+	minFirstLimit = time.Second
+	minQuickLimit = 250 * time.Millisecond // replaces minFirstLimit among many quick tests
+	minLastLimit  = 10 * time.Second       // even the shortest search lets a run take that long
+	limitGrowth   = 4
+)
+
+// nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
+// the time, so that a slow test cannot keep quick ones from being examined.
+func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
+	limit := max(limitGrowth*max(c.limit, c.tookBefore), share)
+	limit = min(limit, longest, cmp.Or(c.maxLimit, longest))
+	if !c.waits() || limit < 2*c.limit || limit <= 0 {
+		return 0
+	}
+	return limit
+}
+
+// candidates returns the tests with what earlier calls know of them.
+func (s *scheduler) candidates(all []run.Test) []*candidate {
+	candidates := make([]*candidate, len(all))
+	for i, test := range all {
+		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
+		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
+			candidates[i].tookBefore, candidates[i].before = r.Examined.Took, r.Progress
+		}
+	}
+	return candidates
+}
+
+// pace has how long the baselines of each package have taken. It is safe for concurrent use.
+type pace struct {
+	mu    sync.Mutex
+	tests map[string]int
+	total map[string]time.Duration
+}
+
+func (p *pace) add(path string, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.tests == nil {
+		p.tests, p.total = map[string]int{}, map[string]time.Duration{}
+	}
+	p.tests[path]++
+	p.total[path] += took
+}
+
+// minLimit returns the shortest first limit for a test of a package. It follows the mean, so that only outliers have
+// to wait, however slow the package or the machine is.
+func (p *pace) minLimit(path string) time.Duration {
+	const minTests = 8
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.tests[path] < minTests {
+		return minFirstLimit
+	}
+	return min(max(limitGrowth*p.total[path]/time.Duration(p.tests[path]), minQuickLimit), minFirstLimit)
+}
+
+// A batch is one turn of baselines. It ends after its length once it has minBatch tests, or after half of the time.
+type batch struct {
+	share  time.Duration // the time for each test
+	grace  time.Duration // A run may take this long although less time is left.
+	length time.Duration
+}
+
+const (
+	firstBatch = time.Second // Each later batch is twice as long, because cores are idle at the end of a batch.
+	minBatch   = 32
+)
+
+// examineBatch gives some of the tests their first limit, and returns the tests whose baselines have ended within it.
+func (s *scheduler) examineBatch(tests []*candidate, b batch) []*candidate {
+	began := s.left()
+	var begun atomic.Int64
+	return s.examine(tests, func(c *candidate) time.Duration {
+		left := s.left()
+		if c.baseline != nil || left <= began/2 || begun.Load() >= minBatch && began-left > b.length {
+			return 0
+		}
+		begun.Add(1)
+		return c.nextLimit(max(b.share, s.pace.minLimit(c.test.Package.Path)), max(left/2, b.grace))
+	})
+}
+
+// examineSlow gives tests longer and longer limits, for about half of the time that is left. It returns the tests
+// whose baselines have ended.
+func (s *scheduler) examineSlow(tests []*candidate, share, grace time.Duration) []*candidate {
+	reserved := s.left() / 2
+	return s.examine(tests, func(c *candidate) time.Duration {
+		if left := s.left() - reserved; left > 0 {
+			return c.nextLimit(max(share, minFirstLimit), max(left, grace))
+		}
+		return 0
+	})
+}
+
+// examine runs tests without delays, in rounds, until limitOf is 0 for all. It returns the tests that no longer wait.
+func (s *scheduler) examine(tests []*candidate, limitOf func(*candidate) time.Duration) []*candidate {
+	before := map[string]gotest.Files{}
+	for _, c := range tests {
+		if p := c.test.Package; before[p.Path] == nil {
+			before[p.Path] = p.Files()
+		}
+	}
+	order := shuffle(tests, s.env.Base)
+	if s.env.traits.Ordered {
+		slices.Sort(order)
+	}
+	var ran atomic.Bool
+	for again := true; again; again = ran.Swap(false) {
+		inParallel(s.env.Parallel, len(tests), func(i int) {
+			c := tests[order[i]]
+			if limit := limitOf(c); limit > 0 && s.env.ctx.Err() == nil {
+				s.examineOne(c, limit)
+				ran.Store(true)
+			}
+		})
+	}
+	tests = only(tests, func(c *candidate) bool { return c.baseline != nil })
+	for _, p := range s.build.Packages {
+		s.examineAlone(p, before[p.Path], tests)
+	}
+	return slices.DeleteFunc(tests, (*candidate).waits)
+}
+
+func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
+	began := time.Now()
+	b := c.test.Examine(s.env.ctx, limit)
+	s.pace.add(c.test.Package.Path, time.Since(began))
+	if c.baseline != nil {
+		b.Aside = b.Aside.Plus(c.baseline.Aside)
+	}
+	c.baseline, c.limit = &b, limit
+	s.watch.sawBaseline(c.test, b)
+}
+
+// shuffle returns a random order, so that another call reaches other tests if there is no time for all. The tests of a
+// package stay together, for its run servers, except that those which earlier calls have searched come last.
+func shuffle(tests []*candidate, seed uint64) []int {
+	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
+	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
+	searched := func(i int) int { return min(tests[i].before.Runs/enoughAloneRuns, 1) }
+	slices.SortStableFunc(order, func(a, b int) int {
+		return cmp.Or(searched(a)-searched(b), cmp.Compare(rank(a), rank(b)))
+	})
+	return order
+}
+
+// examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
+// or if a test has written a file in the folder of the package, the tests run one at a time from now on.
+func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*candidate) {
+	hadCompany := len(tests) > 1
+	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
+	if len(tests) == 0 || tests[0].test.Package.OneAtATime != nil {
+		return
+	}
+	memory := s.memory[p.Path]
+	reason := memory.Alone
+	if written := p.Written(files); written != "" {
+		reason = fmt.Sprintf("its tests write files in its folder (%s)", written)
+	}
+	for _, c := range tests {
+		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
+			continue
+		}
+		again, before := c.test.Reexamine(s.env.ctx, *c.baseline, max(c.limit, minFirstLimit)), c.baseline.Aside
+		if isUndisturbed(again) {
+			failed := before.Started
+			if c.baseline.Found != nil {
+				failed++
+			}
+			before = account.OfAside(account.NotRepeated, failed)
+			if hadCompany {
+				before = account.OfAside(account.OnlyTogether, failed)
+			}
+			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
+		}
+		c.baseline.Aside = before.Plus(again.Aside)
+	}
+	if reason == "" {
+		return
+	}
+	s.env.printf("%s: %s, so they run one at a time\n", p.Path, reason)
+	memory.Alone = reason
+	if memory.Tests != nil {
+		s.memory[p.Path] = memory
+	}
+	s.serialize(p.Path)
+}
+
+// serialize lets the tests of a package run one at a time, including the tests of earlier batches.
+func (s *scheduler) serialize(path string) {
+	lock := &sync.Mutex{}
+	locked := func(t run.Test) run.Test {
+		if t.Package.Path == path {
+			t.Package.OneAtATime = lock
+		}
+		return t
+	}
+	for _, c := range s.all {
+		c.test = locked(c.test)
+	}
+	for name, t := range s.roster.tests {
+		s.roster.tests[name] = locked(t)
+	}
+	for i := range s.shared.seen {
+		s.shared.seen[i].test = locked(s.shared.seen[i].test)
+	}
+}
+
+// mayBeDisturbed reports whether a baseline has a problem that another test may have caused.
+func mayBeDisturbed(b run.Baseline) bool {
+	return b.Obstacle == run.Differs || b.Diverges && !b.Children || b.Obstacle == run.AlwaysFails ||
+		b.Found != nil && b.Steps > 0 && !b.OwnCluster
+}
+
+// isUndisturbed reports whether a baseline has no problem at all.
+func isUndisturbed(b run.Baseline) bool {
+	return b.Obstacle == run.NoObstacle && b.Found == nil && !mayBeDisturbed(b)
+}
+
+// describeRepeats says how many of the examined tests are deterministic, and why that is not known of the others.
+func describeRepeats(examined []*candidate) string {
+	var repeat, differ, skipped, failing, unable int
+	for _, c := range examined {
+		switch b := c.baseline; {
+		case b.Obstacle == run.Differs, b.Obstacle == run.NoObstacle && b.Diverges:
+			differ++
+		case b.Obstacle == run.Skips:
+			skipped++
+		case b.Obstacle == run.AlwaysFails, b.Found != nil && b.Steps == 0:
+			failing++
+		case b.Obstacle != run.NoObstacle:
+			unable++
+		default:
+			repeat++
+		}
+	}
+	var others []string
+	for i, count := range []int{skipped, failing, unable} {
+		if count > 0 {
+			others = append(others, fmt.Sprint(count, " ", []string{"skipped", "failing", "unable to run"}[i]))
+		}
+	}
+	if repeat+differ == 0 {
+		return "no test was checked for determinism: " + strings.Join(others, ", ")
+	}
+	line := fmt.Sprintf("%d of %d tests repeat exactly", repeat, repeat+differ)
+	if len(others) > 0 {
+		line += "; not compared: " + strings.Join(others, ", ")
+	}
+	return line
+}
