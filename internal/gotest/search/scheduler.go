@@ -111,9 +111,10 @@ func (s *scheduler) admitSlow(tests []*candidate, share, grace time.Duration) {
 	if len(slow) == 0 {
 		return
 	}
-	s.searchCheapest(s.left()*3/4, maxCheapNeed)
-	// A cluster cannot wait: without its baseline, the search ends with an error.
-	if !slices.ContainsFunc(slow, func(c *candidate) bool { return c.baseline.OwnCluster }) {
+	if slices.ContainsFunc(slow, func(c *candidate) bool { return c.baseline.OwnCluster }) {
+		s.searchCheapest(s.left()/8, maxCheapNeed) // Without the baseline of a cluster, the search ends with an error.
+	} else {
+		s.searchCheapest(s.left()*3/4, maxCheapNeed)
 		s.search(s.left()/3, focus{maxRun: minFirstLimit})
 		if !s.shared.finished() {
 			grace = 0
