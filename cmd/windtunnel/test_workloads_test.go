@@ -22,16 +22,13 @@ func searchWorkloads(t *testing.T, flags ...string) (out string, failures map[st
 		var line struct {
 			Type, Test, Key string
 			Runs            int
-			Also            []string
 		}
 		if json.Unmarshal([]byte(text), &line) != nil {
 			continue // a message for people
 		}
 		switch line.Type {
 		case "failure":
-			for _, name := range append(line.Also, line.Test) {
-				failures[name] += line.Key + "\n"
-			}
+			failures[line.Test] += line.Key + "\n" // Each test has its own report.
 		case "test":
 			runs[line.Test] = line.Runs
 		}

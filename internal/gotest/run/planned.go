@@ -30,11 +30,18 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 			r.Replaced = r.Replaced.Plus(account.OfAside(account.NotRepeated, 1))
 		}
 	})
-	if p.Index%twinEvery == 0 && !p.Test.Inexact {
-		diverged = p.explore(body, 1).Diverged
-	} else {
-		p.Outcome = body(choice.NewSeeded(p.Seed), false)
+	p.Outcome = body(choice.NewSeeded(p.Seed), false)
+	// Record repeats a new failure anyway, and the failing runs of a cluster are its most expensive ones.
+	if p.Index%twinEvery != 0 || p.Test.Inexact || p.Test.Cluster && p.Outcome.Failure != nil {
+		return r, nil
 	}
+	calls := 0
+	diverged = p.explore(func(chooser choice.Chooser, keep bool) explore.Outcome {
+		if calls++; calls == 1 {
+			return p.Outcome
+		}
+		return body(chooser, keep)
+	}, 1).Diverged
 	return r, diverged
 }
 

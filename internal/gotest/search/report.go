@@ -13,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
@@ -94,7 +95,9 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 				continue
 			}
 			f := &foundFailure{Found: found, scenario: report.Scenario, runs: report.Runs}
-			if explain.KindOf(cause, nil) <= explain.Leak && !verdict.InTestCode(cause) {
+			// The checks of all workloads have the same names, whatever servers they are about.
+			isCheck := cause.Invariant && cause.Who == nodes.TestName && test.Races == ""
+			if explain.KindOf(cause, nil) <= explain.Leak && !verdict.InTestCode(cause) && !isCheck {
 				place := test.Package.Path + " " + cause.Key
 				if first := byPlace[place]; first != nil {
 					first.add(test, found, report)
