@@ -16,16 +16,22 @@ type pace struct {
 	length time.Duration // of the clients and the faults
 	slot   time.Duration // of each kind of fault
 	gap    time.Duration // the mean time between two faults of any kind
+	// focus selects the node that gets most faults and actions, or is 0. Many bugs need several on one node, such as
+	// a shutdown during a snapshot on a slow disk, while the other nodes continue to serve.
+	focus int
 }
 
 const (
 	lengthLabel = "workload/length"
 	slotLabel   = "workload/slot"
+	focusLabel  = "workload/focus"
 
 	slotSizes = 6 // Each is half of the one before, and the last is a control.Beat.
 	minGap    = 500 * time.Millisecond
 	maxGap    = 4 * time.Second
 	offsets   = 16 // A fault begins up to this many milliseconds after a beat, while its requests are in flight.
+
+	spreadEvery = 4 // With a focus, one episode in this many may still hit any node.
 )
 
 // drawLength serves control.DrawLength. Each length is twice the one before, and gets about the same virtual time in
@@ -39,12 +45,15 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 	return in.pace.length
 }
 
-// drawSlot completes the pace for the kinds of episodes that a run has.
-func (in *injector) drawSlot(kinds []string) {
+// drawPace completes the pace for the kinds of episodes that a run has.
+func (in *injector) drawPace(kinds []string) {
 	if p := &in.pace; p.length > 0 && len(kinds) > 0 {
 		faults := max(len(slices.DeleteFunc(slices.Clone(kinds), isAction)), 1)
 		p.slot = slotSize(in.choices.weighted(choice.Config, slotLabel, slotWeights(p.length, faults)))
 		p.gap = gapOf(p.slot, faults)
+		if in.choices.choose(choice.Config, focusLabel, 2) == 1 {
+			p.focus = 1 + in.choices.choose(choice.Config, focusLabel+" node", places)
+		}
 	}
 }
 

@@ -85,3 +85,23 @@ func TestEachWorkloadHasASlot(t *testing.T) {
 		}
 	}
 }
+
+func TestSomeWorkloadsFocusTheirFaultsOnOneNode(t *testing.T) {
+	focused := map[string]int{}
+	for seed := range uint64(60) {
+		c, _, _ := threeServers(choice.NewSeeded(seed))
+		do(t, c, control.Request{Action: control.DrawLength, Min: 5 * time.Minute, Max: 5 * time.Minute})
+		do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut"}})
+		advance(c, 5*time.Minute)
+		hits, most := map[string]int{}, "none"
+		for _, fault := range c.outcome.faults {
+			if hits[fault.Node]++; 3*hits[fault.Node] > 2*len(c.outcome.faults) {
+				most = fault.Node
+			}
+		}
+		require.Len(t, hits, 3)
+		focused[most]++
+	}
+	require.Len(t, focused, 4)
+	require.InDelta(t, 30, focused["none"], 12)
+}

@@ -51,6 +51,8 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 		return world, "faults may begin before the first request of the workload"
 	case strings.HasPrefix(label, lengthLabel):
 		return world, "the workload lasts longer"
+	case strings.HasPrefix(label, focusLabel):
+		return world, "most faults hit one node"
 	case strings.HasPrefix(label, slotLabel):
 		return world, "a fault of each kind may begin every " + slotSize(answer).String()
 	case question.Kind == choice.Config:
