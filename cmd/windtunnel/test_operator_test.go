@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -56,4 +58,47 @@ func TestClustersWorkloadsReportAShutdownThatHangs(t *testing.T) {
 	require.Len(t, files, 1, out)
 	_, out = testCommandLine(t, "test", "--replay", files[0])
 	require.Contains(t, out, "identical")
+}
+
+func TestClustersGiveATestTheLongestWorkloadIfItReliesOnThat(t *testing.T) {
+	inClusterModule(t)
+	flags := []string{"--seed", "1", "--seeds", "3", "--for", "20m", "--shrink", "0", "--out", t.TempDir()}
+	code, out := testCommandLine(t, append([]string{"test", "./operator", "--run", "^TestLengthOf"}, flags...)...)
+	require.Zero(t, code, out)
+	require.Contains(t, out, "set aside: ", "the short runs have failed")
+	_, out = testCommandLine(t, append([]string{"test", "./operator", "--run", "^TestLengthBeyond"}, flags...)...)
+	require.Regexp(t, `(?s)--- FAIL.*too short`, out)
+}
+
+// interrupter interrupts a command when that prints a text.
+type interrupter struct {
+	text      string
+	interrupt func()
+}
+
+func (i interrupter) Write(printed []byte) (int, error) {
+	if strings.Contains(string(printed), i.text) {
+		i.interrupt()
+	}
+	return len(printed), nil
+}
+
+func TestClustersMakeNoRunAfterAnInterruptAndKeepTheirFailure(t *testing.T) {
+	inClusterModule(t)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var out strings.Builder
+	c := &console.Console{
+		Ctx: ctx, StopNow: t.Context(), Interrupt: interrupt, Out: &out, Data: &out,
+		Err: interrupter{"new failure", interrupt},
+	}
+	folder := t.TempDir()
+	execute(c, []string{"test", "./operator", "--run", "^TestActions", "--seed", "1", "--for", "20m", "--out", folder})
+	require.Contains(t, out.String(), "not shrunk to the delays that matter: interrupted")
+	require.NotContains(t, out.String(), "what goes wrong on its machines", "that needs another run")
+	files, err := filepath.Glob(filepath.Join(folder, "*TestActions*.json"))
+	require.NoError(t, err)
+	require.Len(t, files, 1, out.String())
+	_, replayed := testCommandLine(t, "test", "--replay", files[0])
+	require.Contains(t, replayed, "identical")
 }

@@ -45,7 +45,8 @@ type workload struct {
 	clients   []client // Each server has each of them.
 	checkRead readCheck
 
-	shortest, longest time.Duration // The clients and the faults of a run last between these times.
+	length            time.Duration // length is how long the clients and the faults of this run last.
+	shortest, longest time.Duration // These are its bounds.
 
 	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
 
@@ -100,7 +101,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 	if w.limit.Nodes > 0 {
 		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
 	}
-	length := w.drawLength()
+	w.length = w.drawLength()
 	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.kinds()).Absent
 	if !early {
 		for _, p := range first {
@@ -110,12 +111,12 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
 	awaitOperator := w.startOperator()
-	end := time.Now().Add(length)
+	end := time.Now().Add(w.length)
 	served := !early || w.tryFirst(first, end)
 	if served {
 		writes, reads := len(w.history.writes), len(w.history.reads)
 		w.runClients(end)
-		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]}, length)
+		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]})
 	}
 	if w.everyServer {
 		w.c.do(control.Request{Action: control.Calm, By: recoveryTime})

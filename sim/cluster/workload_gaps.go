@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"time"
-
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
@@ -29,12 +27,12 @@ func clientGaps(h history, writers int) (gaps []workloadGap) {
 
 // reportGaps tells the search what the concurrent clients have not checked. One fault can take all the time of a short
 // run, so only the longest runs and the run without faults count.
-func (w *workload) reportGaps(h history, length time.Duration) {
+func (w *workload) reportGaps(h history) {
 	if singleCheck {
 		return
 	}
 	gaps := clientGaps(h, len(w.servers))
-	if len(gaps) == 0 || length < w.longest && w.c.do(control.Request{Action: control.IsBaseline}).Absent {
+	if len(gaps) == 0 || w.length < w.longest && w.c.do(control.Request{Action: control.IsBaseline}).Absent {
 		return
 	}
 	for _, gap := range gaps {

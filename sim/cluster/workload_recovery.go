@@ -50,6 +50,9 @@ func (w *workload) checkRecovery(r recovery) {
 	default:
 		w.checkReplicas(r)
 	}
+	if w.length < w.longest && !w.c.t.Failed() {
+		w.c.do(control.Request{Action: control.EndShortWorkload})
+	}
 }
 
 // resumeLoad gives the last power cut something to lose. A check drains a queue, and gives a late sync time to happen.

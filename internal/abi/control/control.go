@@ -78,6 +78,8 @@ const (
 	// DrawLength lets the run decide how long the next workload lasts, from Min to Max. Reply.Delayed has the result.
 	// The faults are spread over that time, and begin shortly after a Beat.
 	DrawLength Action = "draw length"
+	// EndShortWorkload says that a workload has passed in less than Max. The test may have relied on that time.
+	EndShortWorkload Action = "end short workload"
 	// NextAction waits until the run draws an action of the operator, for one of Nodes. Args has the error of the
 	// previous one, if that has failed. Reply.Output is its name, and Reply.Absent means that the faults have ended.
 	NextAction Action = "next action"

@@ -123,6 +123,10 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		h.c.injector.limit = faultLimit{nodes: r.Number, recovery: r.By}
 	case control.DrawLength:
 		reply.Delayed = h.c.injector.drawLength(r, h.c.starts.isHolding())
+	case control.EndShortWorkload:
+		if h.c.run.Short != nil {
+			*h.c.run.Short = true
+		}
 	case control.IsBaseline:
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
 	case control.HasDiskErrors:

@@ -42,6 +42,10 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 		weights = slices.Insert(weights, 0, 1<<(len(weights)-1))
 	}
 	in.pace = pace{length: min(r.Min<<in.choices.weighted(choice.Config, lengthLabel, weights), r.Max)}
+	if in.run.Short == nil { // The pace stays, so that the run has the same faults as the short one.
+		return r.Max
+	}
+	*in.run.Short = false
 	return in.pace.length
 }
 

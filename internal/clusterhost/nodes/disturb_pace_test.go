@@ -17,6 +17,7 @@ func pacedFaults(
 	t *testing.T, chooser choice.Chooser, shortest time.Duration, kinds ...string,
 ) (length time.Duration, begins map[string][]time.Duration) {
 	c, _, _ := threeServers(chooser)
+	c.run.Short = new(bool)
 	advance(c, 77*time.Millisecond)
 	length = do(t, c, control.Request{Action: control.DrawLength, Min: shortest, Max: 20 * time.Second}).Delayed
 	do(t, c, control.Request{Action: control.DisturbWorkload, Faults: kinds})

@@ -39,7 +39,8 @@ const (
 	BadVariant   Reason = "ended while trying variants"
 	Refused      Reason = "needed what is not simulated"
 	RareResult   Reason = "had a rare random result"
-	// Environment means that a control run with another date, clock, start, or kind of sockets or process has passed.
+	// Environment means that a control run has passed with another date, clock, start, length of a workload, or kind
+	// of sockets or process.
 	Environment Reason = "failed only in another environment"
 )
 

@@ -113,3 +113,17 @@ func shutDown(t *testing.T, takes string, everyServer bool) {
 func TestShutdownSlow(t *testing.T)        { shutDown(t, "1m", true) }
 func TestShutdownMayHang(t *testing.T)     { shutDown(t, "1h", false) }
 func TestShutdownMustNotHang(t *testing.T) { shutDown(t, "1h", true) }
+
+// lastsFor fails unless a workload without For lasts for some time.
+func lastsFor(t *testing.T, d time.Duration) {
+	c, began := cluster.New(t), time.Now()
+	s := set(c.StartFunc("a", serve, "a"))
+	s.For = 0
+	c.CheckSet(s)
+	if time.Since(began) < d {
+		t.Fatal("too short")
+	}
+}
+
+func TestLengthOfARelease(t *testing.T) { lastsFor(t, 20*time.Second) }
+func TestLengthBeyond(t *testing.T)     { lastsFor(t, time.Minute) }
