@@ -24,6 +24,7 @@ type Operation struct {
 	first   bool // before the goroutines start
 	last    bool // no call of the same goroutine follows
 	end     bool // when the goroutines have returned
+	always  bool // if no Last operation is called, this one ends the program
 	returns bool // a call that never returns is always a finding
 }
 
@@ -51,6 +52,12 @@ func First(operation any) Operation {
 // others may. When it has returned, the type must not have goroutines any more.
 func Last(operation any) Operation {
 	return with(operation, func(o *Operation) { o.once, o.last = true, true })
+}
+
+// Finally is a Last operation that also ends each program which has no other call of one. Use it if the goroutines of a
+// value poll until it is closed: under `windtunnel test`, they would slow down all later runs of their process.
+func Finally(operation any) Operation {
+	return with(Last(operation), func(o *Operation) { o.always = true })
 }
 
 // End is an operation that is called at most once, when all goroutines have returned.

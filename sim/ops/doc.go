@@ -32,6 +32,7 @@
 //
 //	Check                        the test
 //	Once, First, Last, End       when an operation may be called
+//	Finally                      what ends every program
 //	Returns, Named               what it promises, how it is called in reports
 //	Arg                          arguments of a type
 //	Beside                       which operations programs aim at

@@ -2,6 +2,7 @@ package ops
 
 import (
 	"math/rand/v2"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
@@ -65,16 +66,21 @@ func (c *checker) generate(seed, number uint64) program.Program {
 			}
 		}
 	}
-	p.After = g.after()
+	p.After = g.after(p)
 	return p
 }
 
-// after generates the calls that are made when the goroutines have returned.
-func (g *generator) after() (calls []program.Call) {
+// after generates the calls that are made when the goroutines of a program have returned.
+func (g *generator) after(p program.Program) (calls []program.Call) {
 	for range g.rand.IntN(maxAfter + 1) {
 		if call, _, ok := g.call(func(o Operation) bool { return !o.first }); ok {
 			calls = append(calls, call)
 		}
+	}
+	isLast := func(call program.Call) bool { return g.c.operation(call.Operation).last }
+	final := slices.IndexFunc(g.c.operations, func(o Operation) bool { return o.always })
+	if final >= 0 && !slices.ContainsFunc(append(p.Calls(), calls...), isLast) {
+		calls = append(calls, g.with(g.c.operations[final]))
 	}
 	return calls
 }

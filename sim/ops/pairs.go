@@ -45,6 +45,6 @@ func (g *generator) aimed() (p program.Program) {
 		p.Beside, g.use = append(p.Beside, []program.Call{g.with(o)}), append(g.use, o)
 	}
 	p.Before = g.before()
-	p.After = g.after()
+	p.After = g.after(p)
 	return p
 }

@@ -27,3 +27,13 @@ func TestBesideAimsHalfOfTheProgramsAtItsPairs(t *testing.T) {
 		require.ErrorContains(t, checkerWith(Beside("Clear", other)).validate("", 0), other)
 	}
 }
+
+func TestEveryProgramCallsAFinallyOperationOnce(t *testing.T) {
+	c := newChecker(t, func() *sync.Map { return &sync.Map{} },
+		[]any{(*sync.Map).Load, (*sync.Map).Store, Finally((*sync.Map).Clear), Beside("Store", "Load")})
+	require.NoError(t, c.validate("", 0))
+	for i := range uint64(200) {
+		text := c.generate(1, i).String()
+		require.Equal(t, 1, strings.Count(text, "Clear"), text)
+	}
+}

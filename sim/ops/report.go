@@ -2,6 +2,7 @@ package ops
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -12,6 +13,10 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 	text := c.describeAll(p, o.results)
 	if f.Kind == program.Leak {
 		return fmt.Sprintf("%s%d more goroutines are left than after any sequential order\n", text, o.left-s.left)
+	}
+	waits := func(r sequentialRun) bool { return r.covers(o, running) }
+	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) { // See Returns.
+		return text + "this also happens when the calls follow each other\n"
 	}
 	text += "no sequential order gives this"
 	if possible := c.possible(p, s.runs[0].results, o.results); possible != "" {

@@ -1,9 +1,11 @@
 package ops
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"reflect"
+	"runtime"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
@@ -38,4 +40,19 @@ func (r *run) construct() (subject reflect.Value) {
 	r.included(func() { subject = r.c.construct.Call(nil)[0] })
 	r.c.refused = false
 	return subject
+}
+
+// maxValueBytes bounds what the constructor of a generated test allocates. Each process makes hundreds of values.
+const maxValueBytes = 16 << 20
+
+// tryConstructor makes a value, and returns an error if that is too large.
+func (c *checker) tryConstructor() error {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	c.construct.Call(nil)
+	runtime.ReadMemStats(&after)
+	if after.TotalAlloc-before.TotalAlloc > maxValueBytes {
+		return fmt.Errorf("a value takes more than %d MiB; add an Example with a smaller one", maxValueBytes>>20)
+	}
+	return nil
 }

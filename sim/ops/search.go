@@ -160,9 +160,9 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 		w.Programs, w.Repeats, w.Runs = []string{text}, true, 1
 	case w.Count == 0:
 		if w.Specify { // Without a program, that asks only whether a value can be made.
-			c.construct.Call(nil)
+			err = c.tryConstructor()
 		}
-		return nil, progress{}, nil
+		return nil, progress{}, err
 	}
 	found, total := c.play(w)
 	if found == nil && !w.Specify && (total.runs.Passed == 0 || total.runs.Missing() != 0) {
