@@ -61,7 +61,7 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []by
 	case s == DataRace:
 		// Either access may come first, and other races may precede this one.
 		return slices.ContainsFunc(raceAccess.FindAllString(output, -1), func(stack string) bool {
-			return j.locate(DataRace, framesOf(stack, raceFrame)).Same(cause)
+			return j.locate(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)).Same(cause)
 		})
 	case s == Leak:
 		return strings.Contains(output, "found unexpected goroutines") // goleak's message

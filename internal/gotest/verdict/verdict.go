@@ -25,6 +25,7 @@ type Verdict struct {
 	CheckFailed   bool
 	Skipped       []Skip   // Skipped has the test or the subtests that have skipped themselves.
 	LeftAt        []string // LeftAt has each place at which goroutines were left.
+	LeftAtLocks   bool     // Goroutines were left, and each of them waits for a mutex.
 	PlaysPrograms bool     // the test has called ops.Check
 	Throttled     bool     // see records.Throttled
 	// Internal is set if Failure is a crash of the simulator, in the process of the test or of a node.
@@ -33,11 +34,14 @@ type Verdict struct {
 	formerKeys []string // see HadKey
 }
 
-// Details come with some failures. At most one is set.
+// Details come with some failures. At most one of the first three is set.
 type Details struct {
 	Program   *program.Finding      `json:"-"`                    // a program of package sim/ops has failed
 	Store     *control.StoreFailure `json:"store,omitempty"`      // cluster.Store has failed
 	EndedNode string                `json:"ended_node,omitempty"` // its program has exited unexpectedly, or crashed
+	// Accesses has the two stacks of a data race in a Program, each beginning with its innermost call.
+	Accesses    [][]records.Frame `json:"-"`
+	OutOfMemory bool              `json:"-"` // the process of a Program has crashed for that reason
 }
 
 // Skip is a test or subtest that has skipped itself.
@@ -67,7 +71,8 @@ type judge struct {
 // Of returns the verdict of a run of a test of a package.
 func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 	j := judge{pkg: p, run: r, log: withReleasedLibraries(r)}
-	v := Verdict{Skipped: skips(j.log), LeftAt: j.leftAt(), PlaysPrograms: playsPrograms(j.log)}
+	v := Verdict{Skipped: skips(j.log), PlaysPrograms: playsPrograms(j.log)}
+	v.LeftAt, v.LeftAtLocks = j.leftAt()
 	v.Throttled = j.log.Has(records.Throttled)
 	_, v.CheckFailed = j.failedCheck()
 	v.Internal = j.internalError(j.log)
@@ -109,17 +114,20 @@ func (j judge) describe(v *Verdict) {
 		v.formerKeys = []string{nodeEnds(node)}
 		if SymptomOf(v.Failure) == DataRace {
 			v.formerKeys = append(v.formerKeys, j.locate(DataRace, node.Log.Race).Key)
+			v.formerKeys = append(v.formerKeys, j.ofNode(node).wrapperKeys()...)
 		}
 		return
 	}
 	v.Failure, v.formerKeys = j.processFailure()
+	v.formerKeys = append(v.formerKeys, j.wrapperKeys()...)
 	released := j
 	released.released = true
 	if end := released.end(); end != nil {
 		v.formerKeys = append(v.formerKeys, end.Key)
 	}
 	if found := j.programFailure(v.Failure); found != nil {
-		v.Program = found
+		v.Program, v.Accesses = found, j.accesses()
+		v.OutOfMemory = strings.HasPrefix(j.log.Dump, "fatal error: windtunnel: out of memory")
 		return
 	}
 	if entry, ok := j.log.First(records.Store); ok && SymptomOf(v.Failure) == "" {
@@ -189,7 +197,7 @@ func (j judge) brokenInvariant() *explore.Failure {
 
 // nodeFailure describes a node that has exited unexpectedly, has crashed, or has had a data race.
 func (j judge) nodeFailure(node *records.Node) *explore.Failure {
-	own := judge{pkg: j.pkg, run: overlay.Result{Output: []byte(node.Output)}, log: node.Log}
+	own := j.ofNode(node)
 	name := "node " + node.Name
 	ends := fmt.Sprintf("%s has ended by itself, exit code %d\n", name, node.Code)
 	var f *explore.Failure
@@ -207,6 +215,10 @@ func (j judge) nodeFailure(node *records.Node) *explore.Failure {
 	}
 	f.Who, f.At = node.Name, node.At
 	return f
+}
+
+func (j judge) ofNode(node *records.Node) judge {
+	return judge{pkg: j.pkg, run: overlay.Result{Output: []byte(node.Output)}, log: node.Log}
 }
 
 func nodeEnds(node *records.Node) string { return "node " + node.Name + " ends" }
