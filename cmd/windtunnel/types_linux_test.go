@@ -14,6 +14,7 @@ import (
 
 // enterCopyOfTypes changes to a copy of a module that cannot import windtunnel.
 func enterCopyOfTypes(t *testing.T, folder string) {
+	need.Landlock(t)
 	module := t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS(folder)))
 	t.Chdir(module)
@@ -31,7 +32,11 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	need.CC(t)
 	enterCopyOfTypes(t, "testdata/types")
 	out := searchTypes(t, exitcode.Failed, "--seeds", "4", "--shrink", "0", "--out", t.TempDir())
-	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Stock: data race")
+	require.Equal(t, 1, strings.Count(out, "--- FAIL: example.com/shop.TestTypes_Stock: data race"), out)
+	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Cart: deadlock")
+	require.Contains(t, out, "this also happens when the calls follow each other")
+	require.Contains(t, out, "--- NOTE: example.com/shop.TestTypes_Belt")
+	require.Regexp(t, `not searched: example.com/shop.TestTypes_Depot: .*more than 16 MiB`, out)
 	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Door: crash")
 	require.Regexp(t, `--- NOTE: example.com/shop.TestTypes_Printer: .*\n.*\n.*also fail one after the other`, out)
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Scanner: .*NewScanner needs`, out)
@@ -41,6 +46,17 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	files, err := filepath.Glob("*")
 	require.NoError(t, err)
 	require.Equal(t, []string{"go.mod", "shop.go"}, files)
+}
+
+// The sample has the format "type test v1". Never write it again.
+func TestAStoredTestOfATypeIsReplayed(t *testing.T) {
+	need.CC(t)
+	sample, err := filepath.Abs("testdata/type-test-v1.json")
+	require.NoError(t, err)
+	enterCopyOfTypes(t, "testdata/types")
+	code, out := testCommandLine(t, "replay", sample)
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Regexp(t, `--- FAIL: example.com/shop.TestTypes_Stock/.*: data race`, out)
 }
 
 func TestANoteOfATypeIsNeitherAFailureNorAPass(t *testing.T) {
@@ -55,13 +71,17 @@ func TestANoteOfATypeIsNeitherAFailureNorAPass(t *testing.T) {
 func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
 	need.Full(t)
 	enterCopyOfTypes(t, "testdata/types")
-	out := searchTypes(t, exitcode.Failed, "--seeds", "8", "--run", "Stock|Door")
+	out := searchTypes(t, exitcode.Failed, "--seeds", "8", "--run", "Stock|Door|Cart")
+	require.Contains(t, out, "plain Go test: testdata/failures/Pay")
 	require.Regexp(t, `plain Go test: testdata/failures/Close(_2)?_Close`, out)
 	require.Regexp(t, `plain Go test: testdata/failures/(Add_Items|Items_Add)`, out)
 	require.NoFileExists(t, "written")
 
 	files, err := filepath.Glob("testdata/failures/*.json")
 	require.NoError(t, err)
+	plain, err := filepath.Glob("testdata/failures/*_test.go")
+	require.NoError(t, err)
+	require.Equal(t, []int{3, 3}, []int{len(files), len(plain)}, "one of each for a cause")
 	accepted, race := "format: 1\naccepted:\n", ""
 	for _, file := range files {
 		code, out := testCommandLine(t, "replay", file)
@@ -72,7 +92,7 @@ func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
 		}
 	}
 	require.NoError(t, os.WriteFile("testdata/failures/accepted.yaml", []byte(accepted), 0o600))
-	require.Contains(t, searchTypes(t, 0, "--seeds", "8", "--run", "Stock|Door"), "--- ACCEPTED: ")
+	require.Contains(t, searchTypes(t, 0, "--seeds", "8", "--run", "Stock|Door|Cart"), "--- ACCEPTED: ")
 
 	source, err := os.ReadFile("shop.go")
 	require.NoError(t, err)

@@ -192,6 +192,9 @@ func (w *writer) round(compare bool) string {
 	}
 	b.WriteString(w.construction())
 	calls := w.callStatements(compare)
+	if !slices.ContainsFunc(w.calls(), func(c *call) bool { return slices.Contains(c.arguments, w.subjectName) }) {
+		fmt.Fprintf(&b, "_ = %s\n", w.subjectName)
+	}
 	if containsWord(calls, endedContext) {
 		fmt.Fprintf(&b, "%s, cancel := context.WithCancel(context.Background())\ncancel()\n", endedContext)
 	}

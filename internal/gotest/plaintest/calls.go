@@ -17,6 +17,7 @@ type operation struct {
 	expression ast.Expr
 	signature  *types.Signature
 	name       string // of the variable that has the function literal
+	mustReturn bool   // it has the rule Returns
 }
 
 // argumentFunction makes the arguments of a type. It is the function of ops.Arg.
@@ -52,14 +53,16 @@ func (w *writer) operationsOf() error {
 		if named, ok := w.pkg.TypesInfo.TypeOf(argument).(*types.Named); ok && named.Obj().Name() == "Setting" {
 			continue
 		}
-		function := w.withoutRules(argument)
+		function, mustReturn := w.withoutRules(argument)
 		signature, ok := w.pkg.TypesInfo.TypeOf(function).Underlying().(*types.Signature)
 		if !ok || next == len(w.Specification.Operations) {
 			return errors.New("the operations are not written in the call of ops.Check")
 		}
 		key := w.Specification.Operations[next]
 		next++
-		w.operations[key] = &operation{expression: function, signature: signature, name: w.free(lowerFirst(key))}
+		w.operations[key] = &operation{
+			expression: function, signature: signature, name: w.free(lowerFirst(key)), mustReturn: mustReturn,
+		}
 	}
 	return nil
 }
@@ -78,18 +81,18 @@ func (w *writer) argOption(argument ast.Expr) (types.Type, ast.Expr, bool) {
 }
 
 // withoutRules returns the function in ops.Once(function) or ops.Named("Put", function).
-func (w *writer) withoutRules(e ast.Expr) ast.Expr {
+func (w *writer) withoutRules(e ast.Expr) (_ ast.Expr, mustReturn bool) {
 	for {
 		rule, ok := e.(*ast.CallExpr)
 		if !ok || len(rule.Args) == 0 || !w.isRule(rule.Fun) {
-			return e
+			return e, mustReturn
 		}
-		e = rule.Args[len(rule.Args)-1]
+		e, mustReturn = rule.Args[len(rule.Args)-1], mustReturn || w.isOps(rule.Fun, "Returns")
 	}
 }
 
 func (w *writer) isRule(function ast.Expr) bool {
-	for _, name := range []string{"Once", "First", "Last", "End", "Returns", "Named"} {
+	for _, name := range []string{"Once", "First", "Last", "Finally", "End", "Returns", "Named"} {
 		if w.isOps(function, name) {
 			return true
 		}

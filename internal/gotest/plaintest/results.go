@@ -78,7 +78,9 @@ func (f textForm) expected(t types.Type, text string) string {
 func (w *writer) possible() ([]string, error) {
 	calls := w.calls()
 	for _, results := range w.Possible {
-		w.waits = w.waits || slices.ContainsFunc(results, func(values []string) bool { return values == nil })
+		for i, values := range results {
+			w.waits = w.waits || values == nil && (w.Kind != program.Hang || !calls[i].operation.mustReturn)
+		}
 	}
 	if w.waits && w.Kind == program.Hang {
 		return nil, errors.New("some of its calls wait also when they are made one after the other")

@@ -52,7 +52,7 @@ func (s *suite) generate(p *typetest.Package, c search.Config) {
 		return
 	}
 	for _, test := range p.Tests() {
-		switch name := typetest.Prefix + test.Type; {
+		switch name := test.Name; {
 		case len(gotest.Select(c.Pattern, []string{name})) == 0 || gotest.Skips(c.Without, name):
 		case test.Problem != nil:
 			s.untested = append(s.untested,
@@ -80,7 +80,7 @@ func (s *suite) Open(ctx context.Context, b *search.Build, file explore.File) er
 	}
 	name, _, _ = strings.Cut(name, "/")
 	test.Test = test.pkg.Stored(name, []byte(settings.Read(file.Config).TypeTest))
-	s.tests[testKey(importPath, name)] = test
+	s.tests[testKey(importPath, name)], s.isStored = test, true
 	if err := s.compile(ctx, b); err != nil {
 		return err
 	}

@@ -2,10 +2,12 @@ package typesearch
 
 import (
 	"context"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // Doubt implements search.Generator.
@@ -15,6 +17,8 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string
 		return "a call or a goroutine keeps running, which a generated argument may have asked for"
 	case f.Kind == explain.TestRace, f.Kind == explain.TestCrash:
 		return "it is in a stub of the package's tests, which need not be meant for these calls"
+	case f.OutOfMemory:
+		return "the values of earlier runs may have used up the memory"
 	case f.Program == nil:
 		return "it is no failure of the generated calls, but of the code that was copied from a test"
 	}
@@ -22,8 +26,12 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string
 	if err != nil {
 		return err.Error()
 	}
-	if doubt := s.tests[testKey(f.Package, f.Test)].Doubt(f.Program.Kind, p); doubt != "" {
+	test := s.testOf(f)
+	if doubt := test.Doubt(f.Program.Kind, p, test.pkg.Accesses(f.Accesses)); doubt != "" {
 		return doubt
+	}
+	if f.Program.Kind == program.Hang && test.OnlyLocks && waitsByDesign(ctx, t, *f.Program) {
+		return "a call also waits when the calls follow each other, and not only for a mutex"
 	}
 	// Check cannot compare what ends its process with the sequential orders, so a control run does.
 	if f.Program.Kind == program.Crash || f.Program.Kind == program.Race {
@@ -32,4 +40,15 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string
 		}
 	}
 	return ""
+}
+
+// waitsByDesign reports whether a call of a program does not return in a sequential order either, unless all goroutines
+// then wait for mutexes, which nothing can unlock any more.
+func waitsByDesign(ctx context.Context, t run.Test, f program.Finding) bool {
+	play := run.Play{Test: f.Test, Programs: []string{f.Program}, Specify: true}
+	if r, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(1), Play: play}); err != nil || r.LeftAtLocks {
+		return false
+	}
+	control, _ := explain.Specify(ctx, t, f) // After an error it has no results.
+	return slices.ContainsFunc(slices.Concat(control.Possible...), func(results []string) bool { return results == nil })
 }

@@ -35,6 +35,7 @@ type suite struct {
 	raceBinaries map[string]string    // by the binary without the race detector
 	untested     []search.Searchable
 	gaps         account.Account
+	isStored     bool // its only test is that of a failure file
 }
 
 // generated is the test of a type.
@@ -67,7 +68,7 @@ func SuiteOf(file explore.File) search.Suite {
 // Traits implements search.Suite.
 func (s *suite) Traits() search.Traits {
 	traits := s.GoTests.Traits()
-	traits.Noun, traits.Accounts = "type", s.accounts
+	traits.Noun, traits.Accounts = "generated test", s.accounts
 	return traits
 }
 
@@ -113,13 +114,30 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.
 	case !t.Programs: // The baseline shows whether the constructor works.
 		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
-	case p.Seed%2 == 1:
-		p.Binary = s.WithRaceDetector(t).Package.Binary
+	default:
+		p = s.withPrograms(t, p)
 	}
 	p.MaxSteps = min(p.MaxSteps, maxSteps)
 	p.Prepare, p.Sharing.Pool = s.Confine, nil // A run server would replace the only folder that it may write to.
 	t.Assertions = nil                         // Their log is outside of that folder.
 	return s.GoTests.Start(ctx, t, p, o)
+}
+
+// withPrograms chooses the binary of a run that generates programs, and their number.
+func (s *suite) withPrograms(t run.Test, p overlay.Run) overlay.Run {
+	hasDetector := p.Seed%2 == 1
+	if hasDetector {
+		p.Binary = s.WithRaceDetector(t).Package.Binary
+	}
+	if s.tests[testKey(t.Package.Path, t.Name)].MayPoll {
+		// Each run pays for the goroutines that the earlier runs of its process have left, so a process gets few.
+		work := program.Work{Seeded: true, Seed: p.Seed, Count: 4, Runs: 12}
+		if hasDetector { // It needs no exact schedule.
+			work.Runs = 4
+		}
+		p.Env, p.Sharing.CommonStart, p.Sharing.Variable = append(slices.Clip(p.Env), work.Variable()), false, ""
+	}
+	return p
 }
 
 // Describe implements search.Suite. It removes the advice of Check, which is about a test that the user does not have.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
-	"path"
 	"slices"
 	"strings"
 )
@@ -34,6 +33,9 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 		c.spawns = w.effectsIn(v.value).does(spawns)
 		x.failed = w.rootOf(v.value) != nil || isLiteral(v.value) && w.hasConstructor()
 	}
+	if v.value == nil || isLiteral(v.value) { // No user can write the literal of an unexported type.
+		x.failed = x.failed || !w.object.Exported() && w.isExposed()
+	}
 	x.declare(v.object, 0)
 	last := len(x.statements)
 	x.addSetup(v, func(name string) bool {
@@ -57,31 +59,32 @@ func isLiteral(e ast.Expr) bool {
 }
 
 func (w *writer) hasConstructor() bool {
-	return slices.ContainsFunc(w.constructors(), func(f *types.Func) bool { return w.rankOfConstructor(f) > 0 })
+	return slices.ContainsFunc(w.constructorsOf(w.object),
+		func(f *types.Func) bool { return rankOfConstructor(f, w.object) > 0 })
 }
 
-// constructors returns the functions that return a fresh value of the subject, the most usual ones first.
-func (w *writer) constructors() (found []*types.Func) {
+// constructorsOf returns the functions that return a fresh value of a type, the most usual ones first.
+func (w *writer) constructorsOf(t *types.TypeName) (found []*types.Func) {
 	for _, name := range w.types.Scope().Names() {
 		f, ok := w.types.Scope().Lookup(name).(*types.Func)
 		if !ok || f.Signature().Results().Len() == 0 || w.isInTest(f.Pos()) || !f.Exported() && !w.IsOwn {
 			continue
 		}
 		result := f.Signature().Results().At(0).Type()
-		if namedOf(result) != nil && (isInstanceOf(result, w.object) || w.returns(f, w.object, maxCallDepth)) &&
+		if namedOf(result) != nil && (isInstanceOf(result, t) || w.returns(f, t, maxCallDepth)) &&
 			!w.effectsOf(w.declarations[f]).does(registers) {
 			found = append(found, f)
 		}
 	}
 	slices.SortStableFunc(found, func(a, b *types.Func) int {
-		return cmp.Compare(w.rankOfConstructor(b), w.rankOfConstructor(a))
+		return cmp.Compare(rankOfConstructor(b, t), rankOfConstructor(a, t))
 	})
 	return found
 }
 
-func (w *writer) rankOfConstructor(f *types.Func) int {
+func rankOfConstructor(f *types.Func, t *types.TypeName) int {
 	switch name := f.Name(); {
-	case f.Exported() && strings.EqualFold(name, "New"+w.object.Name()):
+	case f.Exported() && strings.EqualFold(name, "New"+t.Name()):
 		return 4
 	case name == "New":
 		return 3
@@ -95,16 +98,19 @@ func (w *writer) rankOfConstructor(f *types.Func) int {
 
 // guessedConstructor makes a value that no test shows.
 func (w *writer) guessedConstructor() (constructor, error) {
+	if w.isPackage() {
+		return constructor{result: types.NewPointer(w.named.Underlying()), body: "{ return nil }"}, nil
+	}
 	t, err := instantiate(w.named)
 	if err != nil {
 		return constructor{}, err
 	}
-	for _, f := range w.constructors() {
+	for _, f := range w.constructorsOf(w.object) {
 		w.inside = w.inside || !f.Exported()
 		c, ok := w.callOf(f, t)
 		if ok && w.hasNil && !w.isDraft {
-			return c, fmt.Errorf("no test constructs it in a way that can be copied, and %s needs a value of an "+
-				"interface", f.Name())
+			return c, fmt.Errorf("no test constructs it in a way that can be copied, and %s needs an argument "+
+				"that cannot be guessed", f.Name())
 		}
 		if ok {
 			return c, nil
@@ -232,96 +238,4 @@ func (w *writer) instance(function *types.Func, t *types.Named) (*types.Signatur
 	}
 	signature, _ = instance.(*types.Signature)
 	return signature, name + "[" + strings.Join(texts, ", ") + "]"
-}
-
-func (w *writer) arguments(signature *types.Signature) (texts []string) {
-	for i := range signature.Params().Len() {
-		if signature.Variadic() && i == signature.Params().Len()-1 {
-			break
-		}
-		texts = append(texts, w.argument(signature.Params().At(i).Type()))
-	}
-	return texts
-}
-
-// argument returns a value that functions are likely to accept.
-func (w *writer) argument(t types.Type) string {
-	for _, known := range []struct{ of, path, value string }{
-		{"time.Duration", "time", "time.Minute"},
-		{"time.Time", "time", "time.Now()"},
-		{"context.Context", "context", "context.Background()"},
-		{"io.Writer", "io", "io.Discard"},
-		{"*log/slog.Logger", "log/slog", "slog.New(slog.DiscardHandler)"},
-		{"testing.TB", "testing", "t"},
-		{"*testing.T", "testing", "t"},
-	} {
-		if t.String() == known.of {
-			w.imports[known.path] = path.Base(known.path)
-			return known.value
-		}
-	}
-	if config := w.configuration(t); config != "" {
-		return config
-	}
-	switch u := t.Underlying().(type) {
-	case *types.Basic:
-		switch {
-		case u.Info()&types.IsNumeric != 0:
-			return "2"
-		case u.Info()&types.IsString != 0:
-			return `"a"`
-		case u.Info()&types.IsBoolean != 0:
-			return "false"
-		}
-	case *types.Struct, *types.Array, *types.Map:
-		return w.name(t) + "{}"
-	case *types.Chan:
-		return fmt.Sprintf("make(%s, 100)", w.name(types.NewChan(types.SendRecv, u.Elem())))
-	case *types.Pointer:
-		return "new(" + w.name(u.Elem()) + ")"
-	case *types.Signature:
-		return w.function(u)
-	}
-	w.hasNil = w.hasNil || types.IsInterface(t)
-	return "nil"
-}
-
-// configuration returns a struct such as Config with its sizes and callbacks, which are often required, or "".
-func (w *writer) configuration(t types.Type) string {
-	named := namedOf(t)
-	if named == nil || named.Obj().Pkg() != w.types || !strings.HasSuffix(named.Obj().Name(), "Config") {
-		return ""
-	}
-	u, ok := named.Underlying().(*types.Struct)
-	if !ok {
-		return ""
-	}
-	text := strings.Replace(w.name(t), "*"+w.name(named), "&"+w.name(named), 1) + "{\n"
-	for field := range u.Fields() {
-		_, isFunction := field.Type().Underlying().(*types.Signature)
-		if basic, ok := field.Type().(*types.Basic); field.Exported() &&
-			(isFunction || ok && basic.Info()&types.IsInteger != 0) {
-			text += field.Name() + ": " + w.argument(field.Type()) + ",\n"
-		}
-	}
-	return text + "}"
-}
-
-// function returns a function literal that returns zero values.
-func (w *writer) function(s *types.Signature) string {
-	var parameters, results []string
-	for parameter := range s.Params().Variables() {
-		parameters = append(parameters, w.name(parameter.Type()))
-	}
-	if last := len(parameters) - 1; s.Variadic() {
-		parameters[last] = "..." + strings.TrimPrefix(parameters[last], "[]")
-	}
-	for result := range s.Results().Variables() {
-		results = append(results, "_ "+w.name(result.Type()))
-	}
-	text := "func(" + strings.Join(parameters, ", ") + ")"
-	if len(results) == 0 {
-		return text + " {}"
-	}
-	return text + " (" + strings.Join(results, ", ") + ") { return }"
 }

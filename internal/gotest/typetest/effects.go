@@ -21,13 +21,19 @@ const (
 	joins                        // waits for a WaitGroup
 	spawns                       // starts a goroutine
 	sleeps                       // waits for a timer
+	ticks                        // starts a ticker or a timer
 	sweeps                       // synchronizes for each of several parts, such as shards
 	registers                    // stores something in a variable of the package
+	locks                        // locks a mutex
+	unlocks                      // unlocks a mutex
+	blocks                       // may wait for something else than a mutex, or returns with one locked
+	varies                       // has a result that depends on the scheduler by design, as TryLock has
+	stores                       // creates files
 
 	synchronizes = guards | signals
 )
 
-// fields is a set of struct fields. It does not tell the values of a type apart.
+// fields is a set of struct fields or of variables. It does not tell the values of a type apart.
 type fields map[*types.Var]bool
 
 func (f fields) meets(other fields) bool {
@@ -43,7 +49,12 @@ func (f fields) meets(other fields) bool {
 type effects struct {
 	actions         action
 	touches, writes fields
+	uses, assigns   fields          // variables of the package
 	calls, repeated []*ast.FuncDecl // repeated has those that it calls for each element of something
+}
+
+func newEffects() effects {
+	return effects{touches: fields{}, writes: fields{}, uses: fields{}, assigns: fields{}}
 }
 
 func (e effects) does(a action) bool { return e.actions&a != 0 }
@@ -58,7 +69,7 @@ func (p *Package) effectsOf(roots ...*ast.FuncDecl) effects {
 }
 
 func (p *Package) sumEffects(roots []*ast.FuncDecl) effects {
-	sum, seen := effects{touches: fields{}, writes: fields{}}, map[*ast.FuncDecl]bool{nil: true}
+	sum, seen := newEffects(), map[*ast.FuncDecl]bool{nil: true}
 	for queue := slices.Clone(roots); len(queue) > 0; queue = queue[1:] {
 		if seen[queue[0]] {
 			continue
@@ -68,6 +79,8 @@ func (p *Package) sumEffects(roots []*ast.FuncDecl) effects {
 		sum.actions, sum.repeated = sum.actions|e.actions, append(sum.repeated, e.repeated...)
 		maps.Copy(sum.touches, e.touches)
 		maps.Copy(sum.writes, e.writes)
+		maps.Copy(sum.uses, e.uses)
+		maps.Copy(sum.assigns, e.assigns)
 		queue = append(queue, e.calls...)
 	}
 	return sum
@@ -77,7 +90,7 @@ func (p *Package) directEffects(f *ast.FuncDecl) effects {
 	if e, ok := p.effects[f]; ok {
 		return e
 	}
-	e := effects{touches: fields{}, writes: fields{}}
+	e := newEffects()
 	ast.PreorderStack(f.Body, nil, func(n ast.Node, stack []ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.GoStmt:
@@ -86,28 +99,61 @@ func (p *Package) directEffects(f *ast.FuncDecl) effects {
 		case *ast.SelectStmt:
 			e.actions |= selects
 		case *ast.SendStmt:
-			e.actions |= signals
+			e.actions |= channelAction(n, stack)
+		case *ast.RangeStmt:
+			if _, isChannel := p.typeOf(n.X).Underlying().(*types.Chan); isChannel {
+				e.actions |= blocks
+			}
 		case *ast.UnaryExpr:
 			if n.Op == token.ARROW {
-				e.actions |= signals
+				e.actions |= channelAction(n, stack)
 			}
 		case *ast.Ident:
 			if v, ok := p.info.Uses[n].(*types.Var); ok && v.IsField() {
 				e.touches[v.Origin()] = true
+			} else if ok && v.Parent() == p.types.Scope() {
+				e.uses[v] = true
 			}
 		case *ast.IncDecStmt:
 			p.noteWrite(&e, n.X)
 		case *ast.AssignStmt:
 			for _, target := range n.Lhs {
-				p.noteWrite(&e, target)
+				if !p.isDerived(f, p.rootOf(target)) {
+					p.noteWrite(&e, target)
+				}
 			}
 		case *ast.CallExpr:
 			p.noteCall(&e, n, slices.ContainsFunc(stack, isIteration))
 		}
 		return true
 	})
+	if e.does(locks) && !e.does(unlocks) {
+		e.actions |= blocks
+	}
 	p.effects[f] = e
 	return e
+}
+
+// channelAction returns the action of a send or a receive. It does not block as a case of a select with a default.
+func channelAction(n ast.Node, stack []ast.Node) action {
+	isDefault := func(s ast.Stmt) bool { return s.(*ast.CommClause).Comm == nil }
+	for i, outer := range stack {
+		if c, ok := outer.(*ast.CommClause); ok && n.Pos() < c.Colon &&
+			slices.ContainsFunc(stack[i-1].(*ast.BlockStmt).List, isDefault) {
+			return signals
+		}
+	}
+	return signals | blocks
+}
+
+// isDerived reports whether an object is a local variable of a method that has the type of the receiver, such as the
+// copy that With of a logger returns.
+func (p *Package) isDerived(f *ast.FuncDecl, o types.Object) bool {
+	if f.Recv == nil || f.Type.Results == nil || o == nil || !contains(f.Body, o.Pos()) {
+		return false
+	}
+	receiver := namedOf(p.typeOf(f.Recv.List[0].Type))
+	return receiver != nil && isInstanceOf(o.Type(), receiver.Obj())
 }
 
 // isIteration reports whether a node is a loop over elements, and not one that retries or waits.
@@ -133,7 +179,8 @@ func (p *Package) noteWrite(e *effects, target ast.Expr) {
 			e.writes[v.Origin()] = true
 		}
 	case *ast.Ident:
-		if v := p.info.Uses[x]; v != nil && v.Parent() == p.types.Scope() {
+		if v, ok := p.info.Uses[x].(*types.Var); ok && v.Parent() == p.types.Scope() {
+			e.assigns[v] = true
 			switch v.Type().Underlying().(type) {
 			case *types.Map, *types.Pointer:
 				e.actions |= registers
@@ -170,7 +217,7 @@ func (p *Package) noteCall(e *effects, call *ast.CallExpr, isRepeated bool) {
 			e.actions |= sweeps
 		}
 		switch selector, ok := call.Fun.(*ast.SelectorExpr); {
-		case !ok || !changingName.MatchString(callee.Name()):
+		case !ok || !changingName.MatchString(callee.Name()) || callee.FullName() == "(*sync.Pool).Put":
 		case callee.Signature().Recv() != nil:
 			p.noteWrite(e, selector.X)
 		case len(call.Args) > 0:
@@ -203,19 +250,35 @@ func actionOf(f *types.Func) action {
 		return signals
 	case "(*sync.Pool).Get", "(*sync.Pool).Put", "(error).Error":
 		return 0
-	case "time.AfterFunc", "context.AfterFunc":
+	case "time.NewTicker", "time.Tick":
+		return ticks
+	case "time.AfterFunc":
+		return spawns | ticks
+	case "context.AfterFunc":
 		return spawns
 	case "time.Sleep", "time.After", "time.NewTimer":
 		return sleeps
+	case "(*sync.Mutex).Lock", "(*sync.RWMutex).Lock", "(*sync.RWMutex).RLock", "(sync.Locker).Lock":
+		return guards | locks
+	case "(*sync.Mutex).Unlock", "(*sync.RWMutex).Unlock", "(*sync.RWMutex).RUnlock", "(sync.Locker).Unlock":
+		return guards | unlocks
+	case "(*sync.Mutex).TryLock", "(*sync.RWMutex).TryLock", "(*sync.RWMutex).TryRLock":
+		return guards | varies
+	case "(*sync.Cond).Wait":
+		return guards | blocks
+	case "os.Create", "os.OpenFile", "os.Mkdir", "os.MkdirAll", "os.WriteFile", "io/ioutil.WriteFile":
+		return stores
 	}
 	switch receiver := f.Signature().Recv(); {
 	case isSyncPackage(f.Pkg()):
 		return guards
+	case slices.Contains([]string{"io", "bufio", "net", "net/http"}, f.Pkg().Path()):
+		return blocks
 	case receiver == nil || isStandard(f.Pkg().Path()): // A logger or a file guards only itself.
 	case f.Name() == "Wait" && hasSyncField(receiver.Type(), maxFieldDepth):
 		return signals | joins
 	case hasSyncField(receiver.Type(), maxFieldDepth):
-		return guards
+		return guards | blocks
 	}
 	return 0
 }
@@ -258,11 +321,15 @@ func (p *Package) yields(e ast.Expr, name *types.TypeName, depth int) bool {
 	if tuple, ok := t.(*types.Tuple); ok && tuple.Len() > 0 {
 		t = tuple.At(0).Type()
 	}
-	if call, ok := e.(*ast.CallExpr); ok && types.IsInterface(t) && depth > 0 && !isInstanceOf(t, name) {
-		callee := typeutil.StaticCallee(p.info, call)
-		return callee != nil && p.returns(callee, name, depth-1)
+	call, isCall := e.(*ast.CallExpr)
+	if !isCall || !types.IsInterface(t) || depth == 0 || isInstanceOf(t, name) {
+		return isInstanceOf(t, name)
 	}
-	return isInstanceOf(t, name)
+	if p.info.Types[call.Fun].IsType() && len(call.Args) == 1 {
+		return p.yields(call.Args[0], name, depth)
+	}
+	callee := typeutil.StaticCallee(p.info, call)
+	return callee != nil && p.returns(callee, name, depth-1)
 }
 
 // returns reports whether the first result of a function may have a type.
@@ -290,4 +357,15 @@ func (p *Package) effectsIn(code ast.Node) effects {
 		}
 	}
 	return p.effectsOf(called...)
+}
+
+// hasTimers reports whether any code of the package, outside of its tests, sleeps or starts a timer.
+func (p *Package) hasTimers() bool {
+	for name, object := range p.info.Uses {
+		if f, ok := object.(*types.Func); ok && f.Pkg() != nil && f.Pkg().Path() == "time" &&
+			actionOf(f)&(sleeps|ticks) != 0 && !p.isInTest(name.Pos()) {
+			return true
+		}
+	}
+	return false
 }

@@ -37,12 +37,15 @@ func (x *excerpt) body(result string) string {
 func (x *excerpt) copy(code ast.Node) string {
 	var b strings.Builder
 	from := code.Pos()
-	ast.Inspect(code, func(n ast.Node) bool {
+	ast.PreorderStack(code, []ast.Node{nil}, func(n ast.Node, stack []ast.Node) bool {
 		e, ok := n.(ast.Expr)
 		if !ok {
 			return true
 		}
-		text := x.replacement(e, code)
+		text := x.temporaryPath(x.destinationOf(e, stack[len(stack)-1]))
+		if text == "" {
+			text = x.replacement(e, code)
+		}
 		if text != "" {
 			b.WriteString(x.text(from, e.Pos()) + text)
 			from = e.End()
@@ -54,22 +57,13 @@ func (x *excerpt) copy(code ast.Node) string {
 
 // replacement returns what stands for an expression within some code, or "" if it stays.
 func (x *excerpt) replacement(e ast.Expr, code ast.Node) string {
-	value, t, root := x.info.Types[e].Value, x.typeOf(e), x.rootOf(e)
-	_, isBasic := t.Underlying().(*types.Basic)
-	if value != nil && t.String() == "time.Duration" {
-		// Tests keep their intervals short. A run lasts a minute of virtual time, in which such a ticker is costly.
-		if d, _ := constant.Int64Val(value); d >= int64(time.Microsecond) && d < int64(time.Second) {
-			return x.qualified("time", "Second")
-		}
+	root := x.rootOf(e)
+	if text := x.duration(e); text != "" {
+		return text
 	}
 	if isLocal(root) && !contains(code, root.Pos()) {
-		switch _, isConstant := root.(*types.Const); {
-		case isConstant && value != nil:
-			return x.name(types.Default(t)) + "(" + value.ExactString() + ")"
-		case t.String() == "*testing.T", t.String() == "testing.TB":
-			return "t"
-		case x.usage.byObject[root] == nil && isBasic: // a parameter, or a row of a table
-			return x.argument(t)
+		if text := x.inlined(e, root); text != "" {
+			return text
 		}
 	}
 	switch e := e.(type) {
@@ -89,6 +83,70 @@ func (x *excerpt) replacement(e ast.Expr, code ast.Node) string {
 		}
 	}
 	return ""
+}
+
+// duration returns a constant duration in whole seconds, or "" if the expression stays. Tests keep their intervals
+// short. A run lasts a minute of virtual time, in which such a ticker is costly.
+func (x *excerpt) duration(e ast.Expr) string {
+	value := x.info.Types[e].Value
+	if _, isFactor := e.(*ast.BasicLit); isFactor || value == nil || x.typeOf(e).String() != "time.Duration" {
+		return ""
+	}
+	d, _ := constant.Int64Val(value)
+	switch _, isProduct := e.(*ast.BinaryExpr); {
+	case d >= int64(time.Microsecond) && d < int64(2*time.Second):
+		return x.qualified("time", "Second")
+	case d > int64(time.Second) && isProduct:
+		return fmt.Sprint(d/int64(time.Second), " * ", x.qualified("time", "Second"))
+	}
+	return ""
+}
+
+// maxExampleDepth bounds the steps from a name to an example of its value.
+const maxExampleDepth = 8
+
+// inlined returns a value for an expression whose root is a local name that no statement can declare, or "".
+func (x *excerpt) inlined(e ast.Expr, root types.Object) string {
+	value, t := x.info.Types[e].Value, x.typeOf(e)
+	switch _, isConstant := root.(*types.Const); {
+	case isConstant && value != nil:
+		return x.name(types.Default(t)) + "(" + value.ExactString() + ")"
+	case t.String() == "*testing.T", t.String() == "testing.TB":
+		return "t"
+	case x.usage.byObject[root] != nil:
+		return ""
+	}
+	_, isBasic := t.Underlying().(*types.Basic)
+	switch example := x.usage.exampleOf(x.Package, e, maxExampleDepth); {
+	case isBasic && types.Identical(t, types.Typ[types.Int]): // A small size reaches the limits of the type.
+	case example != nil && !x.usesLocals(example, example):
+		if _, isBinary := example.(*ast.BinaryExpr); isBinary {
+			return "(" + x.copy(example) + ")"
+		}
+		return x.copy(example)
+	case !isBasic:
+		return ""
+	}
+	return x.argument(t)
+}
+
+// destinationOf returns the field or the parameter of the package that gets an expression within a node, or nil.
+func (x *excerpt) destinationOf(e ast.Expr, parent ast.Node) (destination *types.Var) {
+	switch parent := parent.(type) {
+	case *ast.KeyValueExpr:
+		if parent.Value == e {
+			destination, _ = x.rootOf(parent.Key).(*types.Var)
+		}
+	case *ast.CallExpr:
+		f, ok := x.typeOf(parent.Fun).(*types.Signature)
+		if at := slices.Index(parent.Args, e); ok && at >= 0 && at < f.Params().Len() {
+			destination = f.Params().At(at)
+		}
+	}
+	if destination == nil || destination.Pkg() != x.types {
+		return nil
+	}
+	return destination
 }
 
 func isLocal(o types.Object) bool {
@@ -124,6 +182,8 @@ func (x *excerpt) declare(object types.Object, until token.Pos) {
 	v := x.usage.byObject[object]
 	// A value from a registry would carry its state from one run to the next.
 	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(registers)
+	// A WaitGroup expects the calls of its own test.
+	x.failed = x.failed || strings.TrimPrefix(object.Type().String(), "*") == "sync.WaitGroup"
 	if x.failed || slices.Contains(x.declared, object) {
 		return
 	}
@@ -156,14 +216,15 @@ func endsWithError(results *types.Tuple) bool {
 	return results.Len() > 1 && results.At(results.Len()-1).Type().String() == "error"
 }
 
-// setsFieldOf reports whether a statement assigns to an exported field of a variable, as a user could.
+// setsFieldOf reports whether a statement assigns to an exported field of a variable, as a user could, or to any
+// field of a zero value.
 func (x *excerpt) setsFieldOf(s ast.Stmt, object types.Object) bool {
 	assignment, ok := s.(*ast.AssignStmt)
 	if !ok || len(assignment.Lhs) != 1 {
 		return false
 	}
 	field, ok := assignment.Lhs[0].(*ast.SelectorExpr)
-	return ok && field.Sel.IsExported() && x.rootOf(field) == object
+	return ok && (field.Sel.IsExported() || x.usage.byObject[object].value == nil) && x.rootOf(field) == object
 }
 
 // addSetup adds the statements that prepare a variable, up to the first call of an ordinary method.
@@ -175,10 +236,12 @@ func (x *excerpt) addSetup(v *variable, isSetup func(method string) bool) {
 		case x.setsFieldOf(s, v.object):
 			x.add(x.copy(s))
 		case at < 0 || isDeferred:
-		case isSetup(x.usage.calls[at].method.Name()):
-			x.add(x.copy(x.usage.calls[at].CallExpr))
-		default:
+		case !isSetup(x.usage.calls[at].method.Name()):
 			return
+		case s.Pos() == x.usage.calls[at].Pos(): // The call may begin a chain.
+			x.add(x.copy(s))
+		default:
+			x.add(x.copy(x.usage.calls[at].CallExpr))
 		}
 	}
 }

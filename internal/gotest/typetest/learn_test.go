@@ -53,21 +53,22 @@ func TestTestsAreLearnedFromThePackage(t *testing.T) {
 	} {
 		p, err := program.Parse(c.program)
 		require.NoError(t, err)
-		require.Regexp(t, c.want, c.test.Doubt(c.kind, p), c.program)
+		require.Regexp(t, c.want, c.test.Doubt(c.kind, p, nil), c.program)
 	}
 }
 
 func TestCommentsPromiseOrRestrictConcurrentUse(t *testing.T) {
 	for doc, want := range map[string][2]bool{
-		"It is safe for concurrent use.":                 {true, false},
-		"Cache is a thread-safe LRU cache.":              {true, false},
-		"It may be called from multiple goroutines.":     {true, false},
-		"LRU is a non-thread safe cache.":                {false, true},
-		"It is not safe to call it concurrently.":        {false, true},
-		"It must be called before Start.":                {false, true},
-		"The limit must not be modified while they run.": {false, true},
-		"The caller must hold the lock.":                 {false, true},
-		"Get does not block.":                            {false, false},
+		"It is safe for concurrent use.":                  {true, false},
+		"Cache is a thread-safe LRU cache.":               {true, false},
+		"It may be called from multiple goroutines.":      {true, false},
+		"LRU is a non-thread safe cache.":                 {false, true},
+		"It is not safe to call it concurrently.":         {false, true},
+		"It must be called before Start.":                 {false, true},
+		"The limit must not be modified while they run.":  {false, true},
+		"The caller must hold the lock.":                  {false, true},
+		"Calling it concurrently with Read is undefined.": {false, true},
+		"Get does not block.":                             {false, false},
 	} {
 		require.Equal(t, want, [2]bool{promises(doc), restricts(doc)}, doc)
 	}

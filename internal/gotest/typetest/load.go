@@ -48,6 +48,7 @@ type Package struct {
 	functions       []*ast.FuncDecl // those with a body, in the order of the source
 	declarations    map[types.Object]*ast.FuncDecl
 	effects         map[*ast.FuncDecl]effects // a cache of the direct ones
+	features        map[string]bool           // nil until isFeature is called
 }
 
 // Load reads the packages that match patterns in a folder. flags are for go list. It compiles only their imports, and
@@ -62,7 +63,7 @@ func Load(ctx context.Context, folder string, flags, patterns []string) ([]*Pack
 	if err != nil {
 		return nil, err
 	}
-	imports := []string{"context", "io", "testing", "time"} // Generated code may add these.
+	imports := []string{"context", "io", "strings", "testing", "time"} // Generated code may add these.
 	for i := range found {
 		l := &found[i]
 		if !l.Module.Main { // No test of the user can use the helpers of these tests.
@@ -211,7 +212,9 @@ func Check(t, construct any, operations ...any)
 func Once(any) Operation
 func First(any) Operation
 func Last(any) Operation
+func Finally(any) Operation
 func End(any) Operation
+func Returns(any) Operation
 func Named(string, any) Operation
 func Arg[T any](func(int) T) Setting { return nil }
 func Beside(string, ...string) Setting

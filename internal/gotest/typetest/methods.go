@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // role says when programs call a method.
@@ -20,7 +21,8 @@ const (
 	closingSafe      // the same, by two goroutines
 	joining          // after the other calls
 	configuring      // only as the test that has constructed the value does
-	forbidden        // never
+	forbidden        // never, because its caller locks
+	fatal            // never, because it ends the process
 )
 
 // method is a method with what is known about its use.
@@ -42,12 +44,20 @@ func (m method) isConcurrent() bool {
 
 func (m method) isClosing() bool { return m.role == closing || m.role == closingSafe }
 
+func (m method) isFatal() bool { return fatalName.MatchString(m.Name()) }
+
+// does reports whether any method has one of some actions.
+func (s *subject) does(a action) bool {
+	return slices.ContainsFunc(s.methods, func(m method) bool { return m.does(a) })
+}
+
 var (
 	// formatName matches methods whose callers treat them in their own way.
-	formatName  = regexp.MustCompile(`^(GoString|Error|Format|Unmarshal.*|GobDecode)$`)
-	printName   = regexp.MustCompile(`^(String|Marshal(JSON|Text))$`)
+	formatName  = regexp.MustCompile(`^(GoString|Format|Unmarshal.*|GobDecode)$`)
+	printName   = regexp.MustCompile(`^(String|Error|Marshal(JSON|Text))$`)
 	unsafeName  = regexp.MustCompile(`Unsafe|...(Locked|Unlocked|NoLock|WithoutLock)$|^(Try)?R?(Lock|Unlock)$`)
-	setupName   = regexp.MustCompile(`^(Init|Setup|Configure|With)`)
+	fatalName   = regexp.MustCompile(`^(Fatal|Panic)(f|ln|w|Fn)?$|^Exit$`)
+	setupName   = regexp.MustCompile(`^(Init|Setup|Configure)`)
 	startName   = regexp.MustCompile(`^(Start|Open)$`)
 	serveName   = regexp.MustCompile(`^(Start|Run|Serve|Listen|Loop)`)
 	closeName   = regexp.MustCompile(`^(Close|Stop|Shut[dD]own|Quit|Destroy)((And)?Wait|Now|WithError)?$`)
@@ -99,10 +109,14 @@ func (s *subject) roleOf(m method, all []method) role {
 	name, isRestricted := m.Name(), restricts(m.doc)
 	isSynchronized := slices.ContainsFunc(all, func(m method) bool { return m.does(synchronizes) })
 	switch {
+	case m.isFatal():
+		return fatal
 	case serveName.MatchString(name) && slices.ContainsFunc(m.tested, func(c testCall) bool { return c.isDetached }),
 		serveName.MatchString(name) && m.does(selects) &&
 			every(m.tested, func(c testCall) bool { return c.isConcurrent }):
 		return serving
+	case name == "Open" && m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
+		return anyTime
 	case startName.MatchString(name) && !isRestricted && (m.does(guards) || m.does(signals) && len(m.tested) == 0):
 		return restarting
 	case startName.MatchString(name):
@@ -127,12 +141,17 @@ func (s *subject) roleOf(m method, all []method) role {
 }
 
 // takesTask reports whether a method adds a function to a group. Like a WaitGroup, a group forbids that during Wait.
-func takesTask(m method) bool {
-	return m.does(signals|guards) && slices.ContainsFunc(slices.Collect(m.Signature().Params().Variables()),
-		func(v *types.Var) bool {
-			_, ok := v.Type().Underlying().(*types.Signature)
-			return ok
-		})
+func takesTask(m method) bool { return m.does(signals|guards) && takesFunction(m) }
+
+func takesFunction(m method) bool {
+	return slices.ContainsFunc(slices.Collect(m.Signature().Params().Variables()), func(v *types.Var) bool {
+		t := v.Type()
+		if several, ok := t.(*types.Slice); ok {
+			t = several.Elem()
+		}
+		_, ok := t.Underlying().(*types.Signature)
+		return ok
+	})
 }
 
 // isSetter reports whether a method changes the configuration, which needs no lock before the value is shared. One that
@@ -147,7 +166,7 @@ func (s *subject) isSetter(m method, all []method) bool {
 			maps.Copy(state, other.writes)
 		}
 	}
-	return setupName.MatchString(m.Name()) ||
+	return setupName.MatchString(m.Name()) || strings.HasPrefix(m.Name(), "With") && takesFunction(m) ||
 		len(m.writes) > 0 && (!m.writes.meets(state) || every(m.tested, s.usage.isFirstCall))
 }
 

@@ -9,11 +9,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 )
 
-func TestAPlainTestCompilesWhateverItsOperationsAreNamed(t *testing.T) {
+func TestAPlainTestCompilesWhateverItsOperationsAre(t *testing.T) {
 	found, err := Load(t.Context(), "testdata", nil, []string{"./learned"})
 	require.NoError(t, err)
 	source := []byte(`package learned; import ("testing"; "` + opsPath + `"); func TestNames(t *testing.T) { ` +
-		`ops.Check(t, NewCursor, func(*Cursor) {}, func(*Cursor) {}, (*Cursor).Next) }`)
+		`ops.Check(t, NewCursor, func() {}, func() {}, (*Cursor).Next) }`)
 	checked, err := found[0].Check(source)
 	require.NoError(t, err)
 	plain, err := plaintest.WriteChecked(checked, source, plaintest.Finding{

@@ -36,9 +36,15 @@ type Test struct {
 	LeftOut []string // the methods that it does not call concurrently, each with the reason
 
 	ComparesResults bool
+	// OnlyLocks reports that the methods seem to wait for nothing but mutexes. So the test also fails for a call that
+	// never returns in a sequential order.
+	OnlyLocks bool
+	MayPoll   bool // a value may leave goroutines behind that wake up again and again
 
-	promise promise
-	methods map[string]method // by their keys in programs
+	call      string // of Check
+	hasStream bool   // the type has an exported channel
+	promise   promise
+	methods   map[string]method // by their keys in programs
 }
 
 // WithAnyResult returns the source with the setting ops.AnyResult. Its lines keep their numbers.
@@ -59,7 +65,7 @@ func (t Test) WithAnyResult() []byte {
 // Prefix begins the names of the tests of Package.Tests. They must differ from those that a user has kept.
 const Prefix = "TestTypes_"
 
-// Tests returns a test for each type of the package that may be meant for concurrent use.
+// Tests returns the tests of each type of the package that may be meant for concurrent use, and of its functions.
 func (p *Package) Tests() (tests []Test) {
 	usage := p.readUsage()
 	for _, name := range p.typeNames() {
@@ -67,8 +73,14 @@ func (p *Package) Tests() (tests []Test) {
 			continue
 		}
 		if s := newSubject(p, usage, name); s.promise() != noPromise {
-			tests = append(tests, s.write(Prefix+name.Name()))
+			// Types behind one interface may share their constructors.
+			tests = append(tests, slices.DeleteFunc(s.write(Prefix+name.Name()), func(t Test) bool {
+				return t.Problem == nil && slices.ContainsFunc(tests, func(other Test) bool { return other.call == t.call })
+			})...)
 		}
+	}
+	if s := packageSubject(p, usage); slices.ContainsFunc(s.methods, method.isConcurrent) {
+		tests = append(tests, s.write(Prefix+packageName)...)
 	}
 	return tests
 }
@@ -109,6 +121,33 @@ func Write(folder, name string) ([]byte, error) {
 	if !p.IsOwn && strings.Contains("/"+p.Path+"/", "/internal/") {
 		return nil, fmt.Errorf("package %s is internal to another module: no test of yours can use it", p.Path)
 	}
+	return p.draft(typeName)
+}
+
+// draft returns the test that Tests names after a type, such as Pool or Pool_2, for a user to keep.
+func (p *Package) draft(name string) ([]byte, error) {
+	typeName := name
+	if p.types.Scope().Lookup(name) == nil {
+		typeName = strings.TrimSuffix(strings.TrimRight(name, "0123456789"), "_")
+	}
+	s, err := p.subjectOf(typeName)
+	if err != nil {
+		return nil, err
+	}
+	s.isDraft = true
+	first, size := utf8.DecodeRuneInString(s.object.Name())
+	for i, test := range s.write(fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:])) {
+		if numbered(typeName, i) == name {
+			return test.Source, test.Problem
+		}
+	}
+	return nil, fmt.Errorf("%s is no type, and no configuration of %s", name, typeName)
+}
+
+func (p *Package) subjectOf(typeName string) (*subject, error) {
+	if typeName == packageName {
+		return packageSubject(p, p.readUsage()), nil
+	}
 	object, ok := p.types.Scope().Lookup(typeName).(*types.TypeName)
 	if !ok || !p.IsOwn && !object.Exported() {
 		return nil, fmt.Errorf("package %s has no type %s; it has %s", p.Path, typeName, p.listTypes())
@@ -116,11 +155,7 @@ func Write(folder, name string) ([]byte, error) {
 	if _, ok := types.Unalias(object.Type()).(*types.Named); !ok {
 		return nil, fmt.Errorf("%s has no methods", typeName)
 	}
-	s := newSubject(p, p.readUsage(), object)
-	s.isDraft = true
-	first, size := utf8.DecodeRuneInString(s.object.Name())
-	test := s.write(fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:]))
-	return test.Source, test.Problem
+	return newSubject(p, p.readUsage(), object), nil
 }
 
 // typeNames returns the types that the package declares outside of its tests.
@@ -157,32 +192,6 @@ func newSubject(p *Package, u *usage, name *types.TypeName) *subject {
 	s := &subject{Package: p, usage: u, named: namedOf(name.Type())}
 	s.object, s.methods = s.named.Obj(), s.methodsOf(s.named)
 	return s
-}
-
-// maxAttempts bounds the constructions from tests that are type-checked.
-const maxAttempts = 12
-
-// write returns the first test that type-checks: with a value as a test constructs it, or else with a guessed one.
-func (s *subject) write(name string) Test {
-	if len(s.methods) == 0 {
-		return Test{Type: s.object.Name(), Problem: fmt.Errorf("%s has no exported methods", s.object.Name())}
-	}
-	attempts := 0
-	for _, v := range s.usage.valuesOf(s.Package, s.object) {
-		w := s.newWriter(s.isInside(v.object.Pos()))
-		if c, ok := w.learnedConstructor(v); ok && attempts < maxAttempts {
-			attempts++
-			if test := w.checkedTest(name, c); test.Problem == nil {
-				return test
-			}
-		}
-	}
-	w := s.newWriter(!s.object.Exported() || s.types.Name() == "main")
-	c, err := w.guessedConstructor()
-	if err != nil {
-		return Test{Type: s.object.Name(), Problem: err}
-	}
-	return w.checkedTest(name, c)
 }
 
 // typeArguments returns the types that are tried for the parameters of a generic type.

@@ -5,13 +5,18 @@ import (
 	"go/ast"
 	"go/types"
 	"slices"
+
+	"golang.org/x/tools/go/types/typeutil"
 )
 
 // usage is what the tests and Examples of a package do.
 type usage struct {
-	variables []*variable // the local ones, in the order of the source
-	byObject  map[types.Object]*variable
-	calls     []testCall
+	variables     []*variable // the local ones, in the order of the source
+	byObject      map[types.Object]*variable
+	calls         []testCall // of methods
+	functionCalls []testCall
+	passed        map[types.Object]ast.Expr // the first argument for each parameter of a helper
+	ranged        map[types.Object]ast.Expr // what the variable of a loop is an element of
 }
 
 // variable is a local variable of a test.
@@ -22,7 +27,7 @@ type variable struct {
 	following []ast.Stmt // the rest of the block
 }
 
-// testCall is a call of a method in a test.
+// testCall is a call of a method or a function in a test.
 type testCall struct {
 	*ast.CallExpr
 	method       *types.Func
@@ -34,7 +39,10 @@ type testCall struct {
 }
 
 func (p *Package) readUsage() *usage {
-	u := &usage{byObject: map[types.Object]*variable{}}
+	u := &usage{
+		byObject: map[types.Object]*variable{},
+		passed:   map[types.Object]ast.Expr{}, ranged: map[types.Object]ast.Expr{},
+	}
 	for _, f := range p.functions {
 		if !p.isInTest(f.Pos()) {
 			continue
@@ -51,7 +59,12 @@ func (p *Package) readUsage() *usage {
 				for i, name := range n.Names {
 					u.assign(p.info.Defs[name], i, len(n.Names), n.Values, statementsAfter(n, stack))
 				}
+			case *ast.RangeStmt:
+				if name, ok := n.Value.(*ast.Ident); ok && p.info.Defs[name] != nil {
+					u.ranged[p.info.Defs[name]] = n.X
+				}
 			case *ast.CallExpr:
+				u.addFunctionCall(p, f, n, stack)
 				u.addCall(p, f, n, stack)
 			}
 			return true
@@ -103,6 +116,66 @@ func (u *usage) addCall(p *Package, test *ast.FuncDecl, call *ast.CallExpr, stac
 		return startsGoroutine(n) && !contains(n, root.Pos())
 	})
 	u.calls = append(u.calls, c)
+}
+
+func (u *usage) addFunctionCall(p *Package, test *ast.FuncDecl, call *ast.CallExpr, stack []ast.Node) {
+	f := typeutil.StaticCallee(p.info, call)
+	if f == nil || f.Signature().Recv() != nil || p.declarations[f] == nil {
+		return
+	}
+	u.functionCalls = append(u.functionCalls,
+		testCall{CallExpr: call, method: f, test: test, isConcurrent: slices.ContainsFunc(stack, startsGoroutine)})
+	for i, parameter := range slices.Collect(f.Signature().Params().Variables()) {
+		if u.passed[parameter] == nil && i < len(call.Args) &&
+			types.AssignableTo(p.typeOf(call.Args[i]), parameter.Type()) {
+			u.passed[parameter] = call.Args[i]
+		}
+	}
+}
+
+// exampleOf returns an expression for one value of a helper's parameter, of a loop's variable, or of a field of these,
+// as in a table of cases. It returns nil if it finds none.
+func (u *usage) exampleOf(p *Package, e ast.Expr, depth int) ast.Expr {
+	if depth == 0 {
+		return nil
+	}
+	switch e := e.(type) {
+	case *ast.Ident:
+		object := p.info.Uses[e]
+		if v := u.byObject[object]; v != nil && v.of == 1 {
+			return u.exampleOf(p, v.value, depth-1)
+		}
+		if table, ok := u.exampleOf(p, u.ranged[object], depth-1).(*ast.CompositeLit); ok && len(table.Elts) > 0 {
+			return u.exampleOf(p, table.Elts[0], depth-1)
+		}
+		if isLocal(object) {
+			return u.exampleOf(p, u.passed[object], depth-1)
+		}
+	case *ast.KeyValueExpr:
+		return e.Value
+	case *ast.SelectorExpr:
+		if selection := p.info.Selections[e]; selection != nil {
+			row, _ := u.exampleOf(p, e.X, depth-1).(*ast.CompositeLit)
+			return fieldOf(row, selection)
+		}
+	}
+	return e
+}
+
+// fieldOf returns the value of a field in a literal, which may be nil.
+func fieldOf(row *ast.CompositeLit, field *types.Selection) ast.Expr {
+	if row == nil || field.Kind() != types.FieldVal {
+		return nil
+	}
+	for i, element := range row.Elts {
+		switch pair, isKeyed := element.(*ast.KeyValueExpr); {
+		case isKeyed && types.ExprString(pair.Key) == field.Obj().Name():
+			return pair.Value
+		case !isKeyed && slices.Equal(field.Index(), []int{i}):
+			return element
+		}
+	}
+	return nil
 }
 
 func startsGoroutine(n ast.Node) bool {

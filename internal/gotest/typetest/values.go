@@ -18,10 +18,11 @@ import (
 // values finds the arguments of the operations of a test.
 type values struct {
 	*writer
-	learns   bool       // arguments are copied from tests
-	shared   types.Type // of the value under test
-	settings []string   // the calls of ops.Arg
-	made     []types.Type
+	learns       bool       // arguments are copied from tests
+	shared       types.Type // of the value under test
+	construction string     // the body of its constructor
+	settings     []string   // the calls of ops.Arg
+	made         []types.Type
 }
 
 // callable returns the operations that programs may call and have arguments for. It adds the others to leftOut.
@@ -47,6 +48,8 @@ func (v *values) obstacle(o operation, all []operation) string {
 	switch {
 	case o.role == forbidden:
 		return "its caller locks"
+	case o.role == fatal:
+		return "it may end the process"
 	case o.role == configuring && restricts(o.doc):
 		return "its comment restricts it"
 	case o.role == configuring:
@@ -120,7 +123,7 @@ func (v *values) bodies(arguments []ast.Expr) (bodies []string) {
 // provide reports whether programs have arguments of a type. It adds a setting if they need one.
 func (v *values) provide(t types.Type, all []operation) bool {
 	isSame := func(other types.Type) bool { return types.Identical(t, other) }
-	if plaintest.HasArgument(t) || isSame(v.shared) || slices.ContainsFunc(v.made, isSame) ||
+	if isSame(v.shared) || slices.ContainsFunc(v.made, isSame) ||
 		slices.ContainsFunc(all, func(o operation) bool { return isSame(o.receiver) }) {
 		return true
 	}
@@ -131,6 +134,12 @@ func (v *values) provide(t types.Type, all []operation) bool {
 				arguments = append(arguments, v.argumentsOf(o, i)...)
 			}
 		}
+	}
+	if plaintest.HasArgument(t) {
+		if names := v.bodies(slices.DeleteFunc(arguments, v.isUnconfigured)); len(names) > 0 {
+			v.addArg(t, append(names[:min(len(names), program.Choices-1)], `{ return "a" }`))
+		}
+		return true
 	}
 	if isReturned(t, all) && (len(arguments) == 0 || slices.ContainsFunc(arguments, v.isResultOfSubject)) {
 		return true
@@ -143,8 +152,20 @@ func (v *values) provide(t types.Type, all []operation) bool {
 		}
 		bodies = []string{"{ return " + guess + " }"}
 	}
-	v.made, v.settings = append(v.made, t), append(v.settings, v.ops("Arg", chooser(v.name(t), bodies)))
+	v.addArg(t, bodies)
 	return true
+}
+
+func (v *values) addArg(t types.Type, bodies []string) {
+	v.made, v.settings = append(v.made, t), append(v.settings, v.ops("Arg", chooser(v.name(t), bodies)))
+}
+
+// isUnconfigured reports false for a name that the constructor has, too, such as a table or an event. The type probably
+// refuses generated names.
+func (v *values) isUnconfigured(e ast.Expr) bool {
+	value := v.info.Types[e].Value
+	return value == nil || value.Kind() != constant.String || constant.StringVal(value) == "" ||
+		!slices.Contains(wordsOf(v.construction), types.ExprString(e))
 }
 
 // isResultOfSubject reports whether an argument of a test comes from a method of the type.
@@ -182,10 +203,14 @@ func (v *values) fixed(o operation, index int) string {
 	if t.String() == "time.Duration" && (o.role == serving || setsInterval.MatchString(o.Name())) {
 		return v.qualified("time", "Second")
 	}
-	if !plaintest.HasArgument(t) || !every(arguments, func(e ast.Expr) bool { return v.isSpecial(o, t, e) }) {
+	if path := v.temporaryPath(o.signature.Params().At(index)); path != "" {
+		return path
+	}
+	special := slices.DeleteFunc(slices.Clone(arguments), func(e ast.Expr) bool { return !v.isSpecial(o, t, e) })
+	if !plaintest.HasArgument(t) || 2*len(special) <= len(arguments) { // Tests also pass invalid values.
 		return ""
 	}
-	bodies := v.bodies(arguments)
+	bodies := v.bodies(special)
 	if len(bodies) == 0 {
 		return ""
 	}
@@ -222,14 +247,22 @@ func (v *values) expression(o operation) string {
 		}
 		arguments = append(arguments, argument)
 	}
-	call, results := "value."+o.Name()+"("+strings.Join(arguments, ", ")+")", []string(nil)
+	callee, isFunction, isComplete := "value."+o.Name(), o.Signature().Recv() == nil, len(parameters) > len(all)
+	if isFunction && v.isPackage() {
+		callee, parameters = v.objectName(o.Func), parameters[1:]
+	} else if isFunction {
+		callee, arguments = v.objectName(o.Func), slices.Insert(arguments, 0, "value")
+	}
+	call, results := callee+"("+strings.Join(arguments, ", ")+")", []string(nil)
 	needsElement := o.signature.Variadic() && len(all) == o.signature.Params().Len() && !isData(all[len(all)-1])
 	switch {
 	case o.role == serving:
 		call = "go " + call + "; " + v.qualified("time", "Sleep(20 * ") + v.qualified("time", "Millisecond)")
-	case len(parameters) > len(all) && !needsElement && types.IsInterface(o.receiver):
+	case isComplete && !needsElement && isFunction:
+		return callee
+	case isComplete && !needsElement && types.IsInterface(o.receiver):
 		return v.named(o, v.name(o.receiver)+"."+o.Name())
-	case len(parameters) > len(all) && !needsElement:
+	case isComplete && !needsElement:
 		return v.named(o, "("+v.name(o.receiver)+")."+o.Name())
 	case o.signature.Results().Len() > 0:
 		call = "return " + call

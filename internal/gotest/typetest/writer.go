@@ -1,6 +1,7 @@
 package typetest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -22,7 +23,7 @@ type writer struct {
 	*subject
 	imports map[string]string // the name for each path; the test need not use all
 	inside  bool              // the test is in the package of the type
-	hasNil  bool              // argument has returned nil for an interface
+	hasNil  bool              // argument has returned nil where a value is probably needed
 }
 
 func (s *subject) newWriter(inside bool) *writer {
@@ -68,9 +69,11 @@ func (w *writer) ops(function string, arguments ...string) string {
 func (w *writer) checkedTest(name string, c constructor) (test Test) {
 	for _, learns := range []bool{true, false} {
 		test = Test{Type: w.object.Name(), Name: name, promise: w.promise(), methods: map[string]method{}}
+		test.hasStream = hasStream(w.named)
 		lines := w.operations(&test, c, learns)
 		if len(test.methods) == 0 {
-			test.Problem = errors.New("none of its methods can be called: " + strings.Join(test.LeftOut, ", "))
+			test.Problem = errors.New("none of its methods can be called: " +
+				cmp.Or(strings.Join(test.LeftOut, ", "), "its interface has none of them"))
 			return test
 		}
 		for _, left := range test.LeftOut {
@@ -82,6 +85,7 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 			_, err = w.Check(source)
 		}
 		if err == nil {
+			test.call = call
 			test.Source, test.Problem = w.file(name, call)
 			return test
 		}
@@ -134,6 +138,8 @@ func (w *writer) operationsOf(receiver types.Type, methods []method) (operations
 		found, _, _ := types.LookupFieldOrMethod(receiver, false, w.types, m.Name())
 		if f, ok := found.(*types.Func); ok {
 			operations = append(operations, operation{m, receiver, f.Signature()})
+		} else if m.Signature().Recv() == nil {
+			operations = append(operations, operation{m, receiver, m.Signature()})
 		}
 	}
 	return operations
@@ -142,7 +148,7 @@ func (w *writer) operationsOf(receiver types.Type, methods []method) (operations
 // withHandles adds the methods of the values that operations return, such as Release of a pool's resource.
 func (w *writer) withHandles(operations []operation) []operation {
 	seen := []*types.TypeName{w.object}
-	isSynchronized := slices.ContainsFunc(w.methods, func(m method) bool { return m.does(synchronizes) })
+	isSynchronized := w.does(synchronizes)
 	for _, o := range slices.Clone(operations) {
 		for result := range o.signature.Results().Variables() {
 			t := namedOf(result.Type())
@@ -175,11 +181,24 @@ const minAimed = 6
 func (w *writer) operations(test *Test, c constructor, learns bool) string {
 	var lines []string
 	var own []method
-	values := &values{writer: w, learns: learns, shared: c.result}
-	test.ComparesResults = !c.spawns
-	for _, o := range values.callable(w.withHandles(w.operationsOf(c.result, w.methods)), &test.LeftOut) {
+	values := &values{writer: w, learns: learns, shared: c.result, construction: c.body}
+	test.ComparesResults = !c.spawns && !w.isPackage()
+	all := w.withHandles(append(w.operationsOf(c.result, w.methods), w.functionsOn(c.result)...))
+	test.OnlyLocks = test.ComparesResults &&
+		!slices.ContainsFunc(all, func(o operation) bool { return o.does(blocks | joins | sleeps | spawns) })
+	all = values.callable(all, &test.LeftOut)
+	isActive := func(o operation) bool { return o.does(spawns) || o.role == serving }
+	test.MayPoll = (c.spawns || slices.ContainsFunc(all, isActive)) && w.hasTimers()
+	needsEnd := test.MayPoll
+	for _, o := range all {
 		for _, rule := range rules[o.role] {
+			if needsEnd && o.isClosing() {
+				rule, needsEnd = "Finally", false
+			}
 			text, key := values.expression(o), program.Key(o.Name())
+			if test.OnlyLocks && o.does(locks) {
+				text = w.ops("Returns", text)
+			}
 			if rule != "" {
 				text = w.ops(rule, text)
 			}
@@ -191,7 +210,7 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		if o.receiver == c.result {
 			own = append(own, o.method)
 		}
-		test.ComparesResults = test.ComparesResults && !o.does(spawns|sweeps) && o.role != serving
+		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o)
 	}
 	lines = append(lines, values.settings...)
 	if len(test.methods) >= minAimed {

@@ -68,14 +68,38 @@ func (p *Printer) Print(pages int) {
 // Scanner needs a value that no test shows.
 type Scanner struct {
 	mu sync.Mutex
-	in io.Reader
+	in io.ReadCloser
 }
 
-func NewScanner(in io.Reader) *Scanner { return &Scanner{in: in} }
-func (s *Scanner) Scan()               { s.mu.Lock(); defer s.mu.Unlock(); _, _ = s.in.Read(nil) }
+func NewScanner(in io.ReadCloser) *Scanner { return &Scanner{in: in} }
+func (s *Scanner) Scan()                   { s.mu.Lock(); defer s.mu.Unlock(); _, _ = s.in.Read(nil) }
 
 // Safe refuses a guessed argument.
 type Safe struct{ mu sync.Mutex }
 
 func NewSafe(code string) (*Safe, error) { return nil, errors.New("wrong code") }
 func (s *Safe) Check()                   { s.mu.Lock(); defer s.mu.Unlock() }
+
+// Cart locks its mutex twice.
+type Cart struct{ mu sync.Mutex }
+
+func (c *Cart) Empty() { c.mu.Lock(); defer c.mu.Unlock() }
+func (c *Cart) Pay()   { c.mu.Lock(); defer c.mu.Unlock(); c.Empty() }
+
+// Belt waits for a reader by design, behind a function value.
+type Belt struct {
+	mu    sync.Mutex
+	write func([]byte) (int, error)
+}
+
+func NewBelt() *Belt { _, out := io.Pipe(); return &Belt{write: out.Write} }
+func (b *Belt) Put() { b.mu.Lock(); defer b.mu.Unlock(); _, _ = b.write(nil) }
+
+// Depot is too large.
+type Depot struct {
+	mu   sync.Mutex
+	room []byte
+}
+
+func NewDepot() *Depot  { return &Depot{room: make([]byte, 20<<20)} }
+func (d *Depot) Check() { d.mu.Lock(); defer d.mu.Unlock() }

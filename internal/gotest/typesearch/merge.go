@@ -1,0 +1,78 @@
+package typesearch
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
+)
+
+// Merge implements search.Suite. A data race is named after the access that comes second, so one missing lock gives a
+// failure for each line that it races with. And each configuration of a type has its own key for a hang.
+func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
+	if s.isStored { // The caller looks for one key.
+		return all, nil
+	}
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b explain.Finding) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(s.rank(a), s.rank(b)))
+	})
+	for _, f := range all {
+		at := slices.IndexFunc(kept, func(k explain.Finding) bool { return s.explains(k, f) })
+		if at < 0 || f.Known { // The file of a merged finding is removed.
+			kept = append(kept, f)
+			continue
+		}
+		kept[at].Message = strings.TrimRight(kept[at].Message, "\n") + "\nprobably the same cause: " + f.Key
+		merged = append(merged, f)
+	}
+	// The name of a file does not tell the configurations of a type apart.
+	merged = slices.DeleteFunc(merged, func(f explain.Finding) bool {
+		return f.File != "" && slices.ContainsFunc(kept, func(k explain.Finding) bool { return k.File == f.File })
+	})
+	for _, f := range merged {
+		if f.Plain != nil {
+			_ = os.Remove(f.Plain.File) // It does no harm if it stays.
+		}
+	}
+	return kept, merged
+}
+
+// rank puts the findings first that best stand for others.
+func (s *suite) rank(f explain.Finding) int {
+	const unshrunk, note = 3, 6
+	switch suspects := len(s.suspects(f)); {
+	case f.Known:
+		return -1
+	case f.IsNote:
+		return note + suspects
+	case f.Remark != "":
+		return unshrunk + suspects
+	default:
+		return suspects
+	}
+}
+
+func (s *suite) testOf(f explain.Finding) generated { return s.tests[testKey(f.Package, f.Test)] }
+
+func (s *suite) suspects(f explain.Finding) []typetest.Access {
+	return typetest.Suspects(s.testOf(f).pkg.Accesses(f.Accesses))
+}
+
+// explains reports whether a kept finding probably has the cause of another one. A note explains only notes.
+func (s *suite) explains(kept, f explain.Finding) bool {
+	switch {
+	case kept.Package != f.Package, kept.IsNote && !f.IsNote, kept.Program == nil, f.Program == nil:
+		return false
+	case f.Program.Kind == program.Race:
+		return slices.ContainsFunc(s.suspects(f), func(a typetest.Access) bool {
+			return slices.ContainsFunc(s.suspects(kept), a.SharesCause)
+		})
+	}
+	return s.testOf(kept).Type == s.testOf(f).Type && kept.Program.Test != f.Program.Test &&
+		kept.Program.Kind == f.Program.Kind && kept.Function == f.Function
+}

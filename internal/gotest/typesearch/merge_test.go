@@ -1,0 +1,52 @@
+package typesearch
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
+)
+
+func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
+	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./varied"})
+	require.NoError(t, err)
+	file := filepath.Join(found[0].Folder, "varied.go")
+	source, err := os.ReadFile(file)
+	require.NoError(t, err)
+	// The key has the comments of the two lines, which also stand for their functions.
+	race := func(key string) explain.Finding {
+		f := explain.Finding{Key: key}
+		f.Program = &program.Finding{Kind: program.Race}
+		for comment := range strings.FieldsSeq(key) {
+			before, _, _ := strings.Cut(string(source), "// "+comment)
+			f.Accesses = append(f.Accesses,
+				[]records.Frame{{Function: comment, File: file, Line: strings.Count(before, "\n") + 1}})
+		}
+		return f
+	}
+	s := &suite{tests: map[string]generated{testKey("", ""): {pkg: found[0]}}}
+	keys := func(all ...explain.Finding) (keys []string) {
+		kept, merged := s.Merge(all)
+		require.Len(t, all, len(kept)+len(merged))
+		for _, f := range kept {
+			keys = append(keys, f.Key)
+		}
+		return keys
+	}
+	first, twin := race("locked unlocked"), race("unlocked locked")
+	require.Equal(t, []string{first.Key}, keys(first, twin, race("shared unlocked")))
+	require.Len(t, keys(first, race("locked shared")), 2, "they share only the access that is correct")
+
+	twin.Known = true
+	require.Equal(t, []string{twin.Key}, keys(first, twin))
+	require.Len(t, keys(twin, twin), 2, "the files of a user stay")
+	twin.IsNote = true
+	require.Len(t, keys(first, twin), 2, "a note hides no failure")
+}

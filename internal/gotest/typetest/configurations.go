@@ -1,0 +1,123 @@
+package typetest
+
+import (
+	"fmt"
+	"go/scanner"
+	"go/token"
+	"go/types"
+	"slices"
+)
+
+const (
+	maxConfigurations = 3  // from the package's tests; they share the time of a search
+	maxAttempts       = 12 // the constructions from tests that are type-checked
+)
+
+// candidate is a way to construct the subject.
+type candidate struct {
+	*writer
+	constructor
+	features []string // the names in the constructor that no chosen one has
+}
+
+// write returns a test for each of several configurations, or one with a Problem. The first has the given name, and the
+// value on which a test calls the most methods. Each further one adds the most options, fields and helpers to those.
+func (s *subject) write(name string) (tests []Test) {
+	if len(s.methods) == 0 {
+		problem := fmt.Errorf("%s has no exported methods", s.object.Name())
+		return []Test{{Type: s.object.Name(), Name: name, Problem: problem}}
+	}
+	left, hasSmallSize := s.candidates(), false
+	for attempt := 0; attempt < maxAttempts && len(left) > 0 && len(tests) < maxConfigurations; attempt++ {
+		chosen := left[0]
+		left = left[1:]
+		if test := chosen.checkedTest(numbered(name, len(tests)), chosen.constructor); test.Problem == nil {
+			tests, left = append(tests, test), byNovelty(left, chosen)
+			hasSmallSize = hasSmallSize ||
+				slices.ContainsFunc(wordsOf(chosen.body), func(word string) bool { return word == "1" || word == "2" })
+		}
+	}
+	if len(tests) > 0 && tests[0].promise == possible { // Most of its failures are only notes.
+		return tests[:1]
+	}
+	w := s.newWriter(!s.object.Exported() && !s.isPackage() || s.types.Name() == "main")
+	c, err := w.guessedConstructor()
+	switch {
+	case len(tests) == 0 && err != nil:
+		return []Test{{Type: s.object.Name(), Name: name, Problem: err}}
+	case len(tests) == 0, err == nil && w.takesOnlySize() && !hasSmallSize:
+		return append(tests, w.checkedTest(numbered(name, len(tests)), c))
+	}
+	return tests
+}
+
+// numbered returns the name of the test of a configuration, counted from 0.
+func numbered(name string, index int) string {
+	if index == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s_%d", name, index+1)
+}
+
+// candidates returns the constructions of the package's tests that can be copied.
+func (s *subject) candidates() (all []candidate) {
+	for _, v := range s.usage.valuesOf(s.Package, s.object) {
+		w := s.newWriter(s.isInside(v.object.Pos()))
+		if c, ok := w.learnedConstructor(v); ok {
+			features := slices.DeleteFunc(wordsOf(c.body), func(word string) bool { return !s.isFeature(word) })
+			all = append(all, candidate{w, c, features})
+		}
+	}
+	return all
+}
+
+// isFeature reports whether a word of a constructor may select a behavior: it is a function or a field of the package.
+func (p *Package) isFeature(word string) bool {
+	if p.features == nil {
+		p.features = map[string]bool{}
+		for name, object := range p.info.Defs {
+			if _, isFunction := object.(*types.Func); isFunction || name.IsExported() && !p.isInTest(name.Pos()) {
+				p.features[name.Name] = true
+			}
+		}
+	}
+	return p.features[word]
+}
+
+// byNovelty returns the candidates that have features which a chosen one lacks, the one with the most first.
+func byNovelty(all []candidate, chosen candidate) (novel []candidate) {
+	for _, c := range all {
+		c.features = slices.DeleteFunc(c.features, func(f string) bool { return slices.Contains(chosen.features, f) })
+		if len(c.features) > 0 {
+			novel = append(novel, c)
+		}
+	}
+	slices.SortStableFunc(novel, func(a, b candidate) int { return len(b.features) - len(a.features) })
+	return novel
+}
+
+// takesOnlySize reports whether the usual constructor needs just one integer. Tests choose sizes that the few calls of
+// a program do not fill, so the guessed size is a further configuration.
+func (w *writer) takesOnlySize() bool {
+	all := w.constructorsOf(w.object)
+	if len(all) == 0 || !all[0].Exported() || len(w.arguments(all[0].Signature())) != 1 {
+		return false
+	}
+	size, ok := all[0].Signature().Params().At(0).Type().(*types.Basic)
+	return ok && size.Info()&types.IsInteger != 0
+}
+
+// wordsOf returns the names and literals of some code, each once.
+func wordsOf(code string) (words []string) {
+	var s scanner.Scanner
+	s.Init(token.NewFileSet().AddFile("", -1, len(code)), []byte(code), nil, 0)
+	for {
+		_, kind, word := s.Scan()
+		if kind == token.EOF {
+			return words
+		}
+		if kind.IsLiteral() && !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+}

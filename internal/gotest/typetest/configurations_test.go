@@ -1,0 +1,47 @@
+package typetest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
+	found, err := Load(t.Context(), "testdata", nil, []string{"./varied"})
+	require.NoError(t, err)
+	tests := map[string]Test{}
+	for _, test := range found[0].Tests() {
+		tests[strings.TrimPrefix(test.Name, Prefix)] = test
+	}
+	for name, parts := range map[string][]string{
+		"Store": {
+			`Open(Options{Dir: t.TempDir(), Table: "users"})`, `case 0: return "users"`,
+			"(*Store).WithPrefix, ops.Finally((*Store).Close), Rows,", "left out: Fatal",
+		},
+		"Store_2": {"Open(Options{Flush: 3 * time.Second})"},
+		"ring":    {"NewRing(1000)", "ops.Returns(Ring.Turn)"},
+		"ring_2":  {"NewRing(2)"},
+		"package": {"varied.Register, varied.Drivers, ops.AnyResult(), // left out: Forget (setup)"},
+	} {
+		require.NoError(t, tests[name].Problem, name)
+		draft, err := found[0].draft(name)
+		require.NoError(t, err)
+		for _, part := range parts {
+			require.Contains(t, strings.Join(strings.Fields(string(tests[name].Source)), " "), part)
+			require.Contains(t, strings.Join(strings.Fields(string(draft)), " "), part)
+		}
+	}
+	require.NotContains(t, tests, "Store_3", "it would add no option")
+	_, err = found[0].draft("Store_3")
+	require.ErrorContains(t, err, "no configuration of Store")
+	require.ErrorContains(t, tests["Index"].Problem, "cannot be guessed")
+
+	p, err := program.Parse("Register;Drivers")
+	require.NoError(t, err)
+	require.Empty(t, tests["package"].Doubt(program.Race, p, []Access{{protection: exclusive}, {}}))
+	require.Contains(t, tests["package"].Doubt(program.Race, p, []Access{{}, {}}), "neither access")
+	require.Contains(t, tests["package"].Doubt(program.Hang, p, nil), "an earlier run")
+}

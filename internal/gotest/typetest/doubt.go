@@ -1,0 +1,120 @@
+package typetest
+
+import (
+	"go/types"
+	"regexp"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+func isStream(v *types.Var) bool {
+	channel, ok := v.Type().Underlying().(*types.Chan)
+	return ok && channel.Elem().String() != "struct{}" && (v.Exported() || !v.IsField())
+}
+
+// hasStream reports whether a type, which may be nil, is a struct with an exported channel of values.
+func hasStream(t *types.Named) bool {
+	if t == nil {
+		return false
+	}
+	u, ok := t.Underlying().(*types.Struct)
+	return ok && slices.ContainsFunc(slices.Collect(u.Fields()), isStream)
+}
+
+// returnsStream reports whether a method returns a channel of values, or a struct with one.
+func returnsStream(m method) bool {
+	return slices.ContainsFunc(slices.Collect(m.Signature().Results().Variables()),
+		func(result *types.Var) bool { return isStream(result) || hasStream(namedOf(result.Type())) })
+}
+
+// takesOwnType reports whether programs pass the receiver of a method as an argument, too.
+func takesOwnType(m method) bool {
+	if m.Signature().Recv() == nil {
+		return false
+	}
+	return slices.ContainsFunc(slices.Collect(m.Signature().Params().Variables()), func(v *types.Var) bool {
+		return types.NewMethodSet(v.Type()).Len() > 0 && types.AssignableTo(m.Signature().Recv().Type(), v.Type())
+	})
+}
+
+var releaseName = regexp.MustCompile(`^(Release|Return|Close|Commit|Abort|Rollback|Done)`)
+
+// countUnreleased returns how many more calls of a program return a resource than release one.
+func (t Test) countUnreleased(p program.Program) (count int) {
+	for _, call := range p.Calls() {
+		switch m := t.methods[call.Operation]; {
+		case m.Func == nil || m.isClosing():
+		case releaseName.MatchString(m.Name()):
+			count--
+		case m.Signature().Results().Len() > 0 && isResource(m.Signature().Results().At(0).Type()):
+			count += max(call.Repeat, 1)
+		}
+	}
+	return count
+}
+
+func isResource(t types.Type) bool {
+	if several, ok := t.(*types.Slice); ok {
+		t = several.Elem()
+	}
+	return slices.ContainsFunc(slices.Collect(types.NewMethodSet(t).Methods()),
+		func(m *types.Selection) bool { return releaseName.MatchString(m.Obj().Name()) })
+}
+
+// includes reports whether one of some calls is that of a method with a property.
+func (t Test) includes(calls []program.Call, holds func(method) bool) bool {
+	return slices.ContainsFunc(calls, func(c program.Call) bool {
+		m, ok := t.methods[c.Operation]
+		return ok && holds(m)
+	})
+}
+
+// Doubt returns why the failure of a program of the test may be no bug, or "". Only a data race has accesses.
+func (t Test) Doubt(kind program.Kind, p program.Program, accesses []Access) string {
+	switch {
+	case len(p.Beside) > 1 && t.promise < implied:
+		return "no comment or test says that " + t.Type + " is safe for concurrent use, and it has few locks of its own"
+	case kind == program.Race:
+		return t.doubtRace(p, accesses)
+	case t.Type == packageName:
+		return "the variables of the package keep their values, so the calls of an earlier run may be the cause"
+	case kind == program.Hang, kind == program.Leak:
+		return t.doubtWait(kind, p)
+	case (kind == program.WrongResult || kind == program.WrongState) &&
+		t.includes(slices.Concat(p.Beside...), func(m method) bool { return measureName.MatchString(m.Name()) }):
+		return "a size or a statistic is often allowed to be inexact while other calls run"
+	}
+	return ""
+}
+
+func (t Test) doubtRace(p program.Program, accesses []Access) string {
+	switch {
+	case len(p.Beside) < 2 || t.promise == stated:
+	case !t.includes(slices.Concat(p.Beside...), func(m method) bool { return m.does(guards | joins) }):
+		return "none of these methods takes a lock, and no comment or test says that they may run concurrently"
+	case t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected }):
+		return "neither access holds a lock, so these functions may be meant for setup"
+	}
+	return ""
+}
+
+// doubtWait judges a call or a goroutine that never ends.
+func (t Test) doubtWait(kind program.Kind, p program.Program) string {
+	isRepeated := slices.ContainsFunc(p.Before, func(c program.Call) bool { return c.Repeat > 1 })
+	takesTime := func(m method) bool { return m.does(sleeps) || takesFunction(m) }
+	switch {
+	case t.hasStream, t.includes(p.Calls(), returnsStream):
+		return "the type has or returns a channel, and the program receives nothing from it"
+	case kind == program.Leak && t.includes(p.Before, func(m method) bool { return m.role == serving }):
+		return "the program may stop the loop before its goroutine has begun"
+	case kind == program.Leak:
+	case t.includes(p.Calls(), takesOwnType):
+		return "the value is an argument of its own method"
+	case t.countUnreleased(p) > 1:
+		return "the program acquires resources that it does not release, and a call may wait for those"
+	case p.Crowd(), isRepeated && t.includes(slices.Concat(p.Beside...), takesTime):
+		return "it needs many calls, so the last one may only wait long for its turn"
+	}
+	return ""
+}

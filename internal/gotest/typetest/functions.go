@@ -1,0 +1,88 @@
+package typetest
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// packageName stands for a type in the test of a package's functions. It is a keyword, so no type has that name.
+const packageName = "package"
+
+func (s *subject) isPackage() bool { return s.object.Name() == packageName }
+
+// packageSubject returns the functions that use a mutex in a variable of the package, and those that read what these
+// assign, as the methods of a type.
+func packageSubject(p *Package, u *usage) *subject {
+	s := &subject{Package: p, usage: u, object: types.NewTypeName(token.NoPos, p.types, packageName, nil)}
+	s.named = types.NewNamed(s.object, types.NewStruct(nil, nil), nil)
+	isLocking := func(m method) bool { return slices.ContainsFunc(slices.Collect(maps.Keys(m.uses)), isMutex) }
+	all, state := s.exportedFunctions(), fields{}
+	for _, m := range all {
+		if isLocking(m) {
+			maps.Copy(state, m.assigns)
+		}
+	}
+	for _, m := range all {
+		switch {
+		case !isLocking(m) && !m.uses.meets(state):
+			continue
+		case m.isFatal():
+			m.role = fatal
+		case restricts(m.doc), !isLocking(m) && len(m.assigns) > 0, unsafeName.MatchString(m.Name()):
+			m.role = configuring
+		}
+		m.touches, m.writes = m.uses, m.assigns
+		s.methods = append(s.methods, m)
+	}
+	return s
+}
+
+// isMutex reports whether a variable is a mutex, or a struct without a name that has one.
+func isMutex(v *types.Var) bool {
+	if s, ok := v.Type().(*types.Struct); ok {
+		return slices.ContainsFunc(slices.Collect(s.Fields()), isMutex)
+	}
+	named := namedOf(v.Type())
+	return named != nil && isSyncPackage(named.Obj().Pkg()) && strings.HasSuffix(named.Obj().Name(), "Mutex")
+}
+
+// exportedFunctions returns the exported functions that are not generic, without roles.
+func (s *subject) exportedFunctions() (all []method) {
+	for _, declaration := range s.functions {
+		f, _ := s.info.Defs[declaration.Name].(*types.Func)
+		if declaration.Recv != nil || !f.Exported() || s.isInTest(f.Pos()) || f.Signature().TypeParams().Len() > 0 {
+			continue
+		}
+		tested := slices.DeleteFunc(slices.Clone(s.usage.functionCalls), func(c testCall) bool { return c.method != f })
+		all = append(all, method{Func: f, effects: s.effectsOf(declaration), doc: s.docOf(f), tested: tested})
+	}
+	return all
+}
+
+// functionsOn returns the functions that are methods in all but syntax: their first parameter is a pointer to the
+// subject, and they use its fields.
+func (s *subject) functionsOn(receiver types.Type) (operations []operation) {
+	own := fields{}
+	if u, ok := s.named.Underlying().(*types.Struct); ok {
+		for field := range u.Fields() {
+			own[field] = true
+		}
+	}
+	for _, m := range s.exportedFunctions() {
+		parameters := slices.Collect(m.Signature().Params().Variables())
+		if len(parameters) == 0 || !types.Identical(parameters[0].Type(), receiver) ||
+			!s.directEffects(s.declarations[m.Func]).touches.meets(own) || s.roleOf(m, s.methods) != anyTime {
+			continue
+		}
+		for i, c := range m.tested {
+			m.tested[i].CallExpr = &ast.CallExpr{Fun: c.Fun, Args: c.Args[min(1, len(c.Args)):], Ellipsis: c.Ellipsis}
+		}
+		operations = append(operations, operation{m, receiver, types.NewSignatureType(nil, nil, nil,
+			types.NewTuple(parameters[1:]...), m.Signature().Results(), m.Signature().Variadic())})
+	}
+	return operations
+}
