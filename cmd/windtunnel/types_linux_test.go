@@ -36,6 +36,7 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Cart: deadlock")
 	require.Contains(t, out, "this also happens when the calls follow each other")
 	require.Contains(t, out, "--- NOTE: example.com/shop.TestTypes_Belt")
+	require.Contains(t, out, "--- NOTE: example.com/shop.TestTypes_Lift")
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Depot: .*more than 16 MiB`, out)
 	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Door: crash")
 	require.Regexp(t, `--- NOTE: example.com/shop.TestTypes_Printer: .*\n.*\n.*also fail one after the other`, out)

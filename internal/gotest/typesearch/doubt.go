@@ -3,6 +3,8 @@ package typesearch
 import (
 	"context"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
@@ -30,25 +32,57 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string
 	if doubt := test.Doubt(f.Program.Kind, p, test.pkg.Accesses(f.Accesses)); doubt != "" {
 		return doubt
 	}
-	if f.Program.Kind == program.Hang && test.OnlyLocks && waitsByDesign(ctx, t, *f.Program) {
+	return control{ctx, t, *f.Program}.doubt(test, p, strings.Contains(f.Test, "/"))
+}
+
+// control makes further runs of a program that has failed.
+type control struct {
+	ctx   context.Context
+	test  run.Test
+	found program.Finding
+}
+
+// doubt returns what control runs say against the failure, or "". isAlone reports that its process had no other program.
+func (c control) doubt(test generated, p program.Program, isAlone bool) string {
+	switch kind := c.found.Kind; {
+	case kind == program.Hang && (test.OnlyLocks || test.Sleeps(p)) && c.waitsByDesign():
 		return "a call also waits when the calls follow each other, and not only for a mutex"
-	}
-	// Check cannot compare what ends its process with the sequential orders, so a control run does.
-	if f.Program.Kind == program.Crash || f.Program.Kind == program.Race {
-		if control, err := explain.Specify(ctx, t, *f.Program); err == nil && control.Problem != "" {
+	case kind == program.Leak && !isAlone && test.MayPoll && !c.recursAlone():
+		return "it does not recur alone, so the value of an earlier program may have started these goroutines"
+	case kind == program.Crash, kind == program.Race: // Check cannot compare these with the sequential orders.
+		if sequential, err := explain.Specify(c.ctx, c.test, c.found); err == nil && sequential.Problem != "" {
 			return "the same calls also fail one after the other, so their order or an argument may not be allowed"
 		}
 	}
 	return ""
 }
 
-// waitsByDesign reports whether a call of a program does not return in a sequential order either, unless all goroutines
-// then wait for mutexes, which nothing can unlock any more.
-func waitsByDesign(ctx context.Context, t run.Test, f program.Finding) bool {
-	play := run.Play{Test: f.Test, Programs: []string{f.Program}, Specify: true}
-	if r, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(1), Play: play}); err != nil || r.LeftAtLocks {
+func (c control) run(seed uint64, isSequential bool) (run.Result, error) {
+	play := run.Play{Test: c.found.Test, Programs: []string{c.found.Program}, Specify: isSequential}
+	return c.test.Run(c.ctx, run.Options{Chooser: choice.NewSeeded(seed), Play: play})
+}
+
+// longWait is a time for which no generated argument makes a call wait. Some of them add up to the patience of Check.
+const longWait = 3 * time.Second
+
+// waitsByDesign reports whether a call waits long in a sequential order, too, as that of a limiter does. It reports
+// false if all goroutines then wait for mutexes, which nothing can unlock any more.
+func (c control) waitsByDesign() bool {
+	if r, err := c.run(1, true); err != nil || r.LeftAtLocks {
 		return false
 	}
-	control, _ := explain.Specify(ctx, t, f) // After an error it has no results.
-	return slices.ContainsFunc(slices.Concat(control.Possible...), func(results []string) bool { return results == nil })
+	sequential, _ := explain.Specify(c.ctx, c.test, c.found) // After an error it has no results.
+	return sequential.Specification.Took > longWait ||
+		slices.ContainsFunc(slices.Concat(sequential.Possible...), func(results []string) bool { return results == nil })
+}
+
+// recursAlone reports whether the program fails in the same way in a process of its own.
+func (c control) recursAlone() bool {
+	const maxSeeds = 10
+	for seed := range uint64(maxSeeds) {
+		if r, err := c.run(seed, false); err != nil || r.Program != nil && r.Program.Kind == c.found.Kind {
+			return true
+		}
+	}
+	return false
 }

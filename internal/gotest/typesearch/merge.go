@@ -19,7 +19,7 @@ func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 	}
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b explain.Finding) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(s.rank(a), s.rank(b)))
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(s.rank(a), s.rank(b)), cmp.Compare(b.Times, a.Times))
 	})
 	for _, f := range all {
 		at := slices.IndexFunc(kept, func(k explain.Finding) bool { return s.explains(k, f) })

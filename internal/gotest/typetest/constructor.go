@@ -31,7 +31,7 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	c.result = shared
 	if v.value != nil {
 		c.spawns = w.effectsIn(v.value).does(spawns)
-		x.failed = w.rootOf(v.value) != nil || isLiteral(v.value) && w.hasConstructor()
+		x.failed = w.rootOf(v.value) != nil || (isLiteral(v.value) || w.isAssembled(v.value)) && w.hasConstructor()
 	}
 	if v.value == nil || isLiteral(v.value) { // No user can write the literal of an unexported type.
 		x.failed = x.failed || !w.object.Exported() && w.isExposed()
@@ -56,6 +56,20 @@ func isLiteral(e ast.Expr) bool {
 	}
 	_, ok := e.(*ast.CompositeLit)
 	return ok
+}
+
+// isAssembled reports whether an expression calls a helper of the tests that has a literal of the subject.
+func (w *writer) isAssembled(e ast.Expr) bool {
+	at := slices.IndexFunc(w.usage.functionCalls, func(c testCall) bool { return c.CallExpr == e })
+	if at < 0 {
+		return false
+	}
+	for n := range ast.Preorder(w.declarations[w.usage.functionCalls[at].method]) {
+		if literal, ok := n.(*ast.CompositeLit); ok && w.isInTest(n.Pos()) && isInstanceOf(w.typeOf(literal), w.object) {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *writer) hasConstructor() bool {

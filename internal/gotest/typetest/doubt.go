@@ -70,6 +70,11 @@ func (t Test) includes(calls []program.Call, holds func(method) bool) bool {
 	})
 }
 
+// Sleeps reports whether a call of a program may wait for a timer.
+func (t Test) Sleeps(p program.Program) bool {
+	return t.includes(p.Calls(), func(m method) bool { return m.does(sleeps) })
+}
+
 // Doubt returns why the failure of a program of the test may be no bug, or "". Only a data race has accesses.
 func (t Test) Doubt(kind program.Kind, p program.Program, accesses []Access) string {
 	switch {

@@ -103,3 +103,18 @@ type Depot struct {
 
 func NewDepot() *Depot  { return &Depot{room: make([]byte, 20<<20)} }
 func (d *Depot) Check() { d.mu.Lock(); defer d.mu.Unlock() }
+
+// Lift is a correct limiter. Calls that come together wait longer than those that follow each other.
+type Lift struct {
+	mu      sync.Mutex
+	waiting time.Duration
+}
+
+func (l *Lift) Ride() { time.Sleep(l.add(15 * time.Second)); l.add(-15 * time.Second) }
+
+func (l *Lift) add(d time.Duration) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waiting += d
+	return l.waiting
+}

@@ -29,3 +29,10 @@ func TestRing(t *testing.T) {
 	r := NewRing(1000)
 	r.Turn()
 }
+
+func partialRing() *ring { return &ring{} }
+
+func TestPartialRing(t *testing.T) {
+	r := partialRing()
+	r.Turn()
+}
