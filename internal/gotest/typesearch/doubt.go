@@ -50,11 +50,28 @@ func (c control) doubt(test generated, p program.Program, isAlone bool) string {
 	case kind == program.Leak && !isAlone && test.MayPoll && !c.recursAlone():
 		return "it does not recur alone, so the value of an earlier program may have started these goroutines"
 	case kind == program.Crash, kind == program.Race: // Check cannot compare these with the sequential orders.
-		if sequential, err := explain.Specify(c.ctx, c.test, c.found); err == nil && sequential.Problem != "" {
+		if c.failsSequentially() && !c.needsConcurrencyWithoutRepeats(p) {
 			return "the same calls also fail one after the other, so their order or an argument may not be allowed"
 		}
 	}
 	return ""
+}
+
+func (c control) failsSequentially() bool {
+	sequential, err := explain.Specify(c.ctx, c.test, c.found)
+	return err == nil && sequential.Problem != ""
+}
+
+// needsConcurrencyWithoutRepeats reports whether the program still fails if it makes each call once, and then only
+// concurrently. A call that is repeated may overfill the value.
+func (c control) needsConcurrencyWithoutRepeats(p program.Program) bool {
+	original := c.found.Program
+	p.Before = slices.Clone(p.Before)
+	for i := range p.Before {
+		p.Before[i].Repeat = 0
+	}
+	c.found.Program = p.String()
+	return c.found.Program != original && !c.failsSequentially() && c.recursAlone()
 }
 
 func (c control) run(seed uint64, isSequential bool) (run.Result, error) {
