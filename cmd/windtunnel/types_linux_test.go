@@ -57,7 +57,7 @@ func TestAStoredTestOfATypeIsReplayed(t *testing.T) {
 	enterCopyOfTypes(t, "testdata/types")
 	code, out := testCommandLine(t, "replay", sample)
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Regexp(t, `--- FAIL: example.com/shop.TestTypes_Stock/.*: data race`, out)
+	require.Contains(t, out, "failed: data race at shop.go:19")
 }
 
 func TestANoteOfATypeIsNeitherAFailureNorAPass(t *testing.T) {

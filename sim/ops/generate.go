@@ -2,6 +2,7 @@ package ops
 
 import (
 	"math/rand/v2"
+	"reflect"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -19,10 +20,11 @@ const (
 
 // generator makes up one program.
 type generator struct {
-	c    *checker
-	rand *rand.Rand
-	use  []Operation // a few of the operations: others in each program
-	used map[string]bool
+	c         *checker
+	rand      *rand.Rand
+	use       []Operation // a few of the operations: others in each program
+	used      map[string]bool
+	hasOneKey bool // calls agree in their first argument, so that they meet at one entry of the value
 }
 
 // generate makes up a program. It follows from the two numbers and the operations.
@@ -31,6 +33,7 @@ func (c *checker) generate(seed, number uint64) program.Program {
 	for _, i := range g.rand.Perm(len(c.operations))[:min(len(c.operations), 2+g.rand.IntN(4))] {
 		g.use = append(g.use, c.operations[i])
 	}
+	g.hasOneKey = len(c.pairs) > 0 && g.rand.IntN(2) == 0
 	if len(c.pairs) > 0 && g.rand.IntN(2) == 0 {
 		return g.aimed()
 	}
@@ -119,9 +122,14 @@ func (g *generator) call(may func(Operation) bool) (program.Call, Operation, boo
 func (g *generator) with(o Operation) program.Call {
 	g.used[o.key] = true
 	call := program.Call{Operation: o.key}
+	needsKey := g.hasOneKey
 	for _, t := range g.c.parameters(o) {
 		choice := 0
-		if !g.c.isSubject(o, t) {
+		switch {
+		case g.c.isSubject(o, t):
+		case needsKey && t != contextType && t.Kind() != reflect.Func:
+			needsKey = false
+		default:
 			choice = g.rand.IntN(program.Choices)
 		}
 		call.Choices = append(call.Choices, choice)

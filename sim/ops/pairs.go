@@ -9,7 +9,7 @@ import (
 
 // Beside aims half of the programs at pairs of operations: one goroutine calls the operation with the given name, and
 // another calls one of the others. Use it if a type has so many operations that random programs seldom have the pairs
-// that share state.
+// that share state. In half of all programs, the calls then also have the same first argument, which is often a key.
 func Beside(name string, others ...string) Setting {
 	return func(c *checker) {
 		for _, other := range others {

@@ -37,3 +37,15 @@ func TestEveryProgramCallsAFinallyOperationOnce(t *testing.T) {
 		require.Equal(t, 1, strings.Count(text, "Clear"), text)
 	}
 }
+
+func TestWithBesideHalfOfTheProgramsHaveOneKey(t *testing.T) {
+	c := newChecker(t, func() *sync.Map { return &sync.Map{} }, []any{(*sync.Map).Load, Beside("Load", "Load")})
+	require.NoError(t, c.validate("", 0))
+	agreeing := 0
+	for i := range uint64(200) {
+		if !strings.Contains(c.generate(1, i).String(), ".") {
+			agreeing++
+		}
+	}
+	require.InDelta(t, 100, agreeing, 30)
+}

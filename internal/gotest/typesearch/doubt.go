@@ -42,7 +42,7 @@ type control struct {
 	found program.Finding
 }
 
-// doubt returns what control runs say against the failure, or "". isAlone reports that its process had no other program.
+// doubt returns what control runs say against the failure, or "". isAlone reports that no other program has run.
 func (c control) doubt(test generated, p program.Program, isAlone bool) string {
 	switch kind := c.found.Kind; {
 	case kind == program.Hang && (test.OnlyLocks || test.Sleeps(p)) && c.waitsByDesign():
@@ -90,7 +90,7 @@ func (c control) waitsByDesign() bool {
 	}
 	sequential, _ := explain.Specify(c.ctx, c.test, c.found) // After an error it has no results.
 	return sequential.Specification.Took > longWait ||
-		slices.ContainsFunc(slices.Concat(sequential.Possible...), func(results []string) bool { return results == nil })
+		slices.ContainsFunc(slices.Concat(sequential.Possible...), func(values []string) bool { return values == nil })
 }
 
 // recursAlone reports whether the program fails in the same way in a process of its own.

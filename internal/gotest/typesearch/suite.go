@@ -105,8 +105,9 @@ func (s *suite) List(ctx context.Context, t run.Test, pattern string) ([]string,
 	}), err
 }
 
-// maxSteps ends a run within seconds if a generated argument makes a goroutine spin. Check needs about half of it.
-const maxSteps = 5_000_000
+// maxSteps ends a run within seconds if a generated argument makes a goroutine spin. Check begins no run after a
+// million steps, and judges the last one within another million.
+const maxSteps = 2_500_000
 
 // Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.
 func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {

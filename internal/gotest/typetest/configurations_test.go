@@ -19,7 +19,8 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 	for name, parts := range map[string][]string{
 		"Store": {
 			`Open(Options{Dir: t.TempDir(), Table: "users"})`, `case 0: return "users"`,
-			"(*Store).WithPrefix, ops.Finally((*Store).Close), Rows,", "left out: Fatal",
+			"(*Store).WithPrefix, ops.Finally((*Store).Close), (*Store).Prefix, Rows,", "left out: Fatal",
+			`ops.Beside("Touch", "Touch"`,
 		},
 		"Store_2": {"Open(Options{Flush: 3 * time.Second})"},
 		"ring":    {"NewRing(1000)", "ops.Returns(Ring.Turn)"},

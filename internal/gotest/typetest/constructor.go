@@ -65,7 +65,8 @@ func (w *writer) isAssembled(e ast.Expr) bool {
 		return false
 	}
 	for n := range ast.Preorder(w.declarations[w.usage.functionCalls[at].method]) {
-		if literal, ok := n.(*ast.CompositeLit); ok && w.isInTest(n.Pos()) && isInstanceOf(w.typeOf(literal), w.object) {
+		literal, ok := n.(*ast.CompositeLit)
+		if ok && w.isInTest(n.Pos()) && isInstanceOf(w.typeOf(literal), w.object) {
 			return true
 		}
 	}

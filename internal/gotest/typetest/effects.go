@@ -25,6 +25,7 @@ const (
 	sweeps                       // synchronizes for each of several parts, such as shards
 	registers                    // stores something in a variable of the package
 	locks                        // locks a mutex
+	shares                       // locks a mutex for reading
 	unlocks                      // unlocks a mutex
 	blocks                       // may wait for something else than a mutex, or returns with one locked
 	varies                       // has a result that depends on the scheduler by design, as TryLock has
@@ -258,8 +259,10 @@ func actionOf(f *types.Func) action {
 		return spawns
 	case "time.Sleep", "time.After", "time.NewTimer":
 		return sleeps
-	case "(*sync.Mutex).Lock", "(*sync.RWMutex).Lock", "(*sync.RWMutex).RLock", "(sync.Locker).Lock":
+	case "(*sync.Mutex).Lock", "(*sync.RWMutex).Lock", "(sync.Locker).Lock":
 		return guards | locks
+	case "(*sync.RWMutex).RLock":
+		return guards | locks | shares
 	case "(*sync.Mutex).Unlock", "(*sync.RWMutex).Unlock", "(*sync.RWMutex).RUnlock", "(sync.Locker).Unlock":
 		return guards | unlocks
 	case "(*sync.Mutex).TryLock", "(*sync.RWMutex).TryLock", "(*sync.RWMutex).TryRLock":

@@ -60,7 +60,7 @@ var (
 	setupName   = regexp.MustCompile(`^(Init|Setup|Configure)`)
 	startName   = regexp.MustCompile(`^(Start|Open)$`)
 	serveName   = regexp.MustCompile(`^(Start|Run|Serve|Listen|Loop)`)
-	closeName   = regexp.MustCompile(`^(Close|Stop|Shut[dD]own|Quit|Destroy)((And)?Wait|Now|WithError)?$`)
+	closeName   = regexp.MustCompile(`^(Close|Stop|Shut[dD]own|Quit|Destroy|Finish)((And)?Wait|Now|WithError)?$`)
 	joinName    = regexp.MustCompile(`^Wait`)
 	measureName = regexp.MustCompile(`Stat(s|istics)?$|Metric|Count|Len|Size|Rate|Snapshot|Empty|Full|String`)
 )
@@ -176,11 +176,14 @@ type pair struct {
 	rank int // higher ranks come first
 }
 
-const maxPairs = 24
+const maxPairs, topRank = 24, 5
 
 // pairsOf returns the most promising pairs of methods that no test calls concurrently.
 func pairsOf(methods []method) (pairs []pair) {
 	for i, a := range methods {
+		if a.role == anyTime && a.does(shares) && len(a.writes) > 0 { // It may write under a read lock.
+			pairs = append(pairs, pair{a.Name(), a.Name(), topRank})
+		}
 		for _, b := range methods[:i] {
 			rank := rankOf(a, b)
 			if rank > 0 && a.isConcurrent() && b.isConcurrent() && !areTestedTogether(a, b) {
@@ -196,7 +199,7 @@ func rankOf(a, b method) int {
 	conflicts := a.writes.meets(b.touches) || b.writes.meets(a.touches)
 	switch {
 	case conflicts && a.does(guards) != b.does(guards):
-		return 5
+		return topRank
 	case a.isClosing() || b.isClosing():
 		return 4
 	case conflicts && min(len(a.writes), len(b.writes)) == 0:

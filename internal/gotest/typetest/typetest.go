@@ -75,7 +75,8 @@ func (p *Package) Tests() (tests []Test) {
 		if s := newSubject(p, usage, name); s.promise() != noPromise {
 			// Types behind one interface may share their constructors.
 			tests = append(tests, slices.DeleteFunc(s.write(Prefix+name.Name()), func(t Test) bool {
-				return t.Problem == nil && slices.ContainsFunc(tests, func(other Test) bool { return other.call == t.call })
+				return t.Problem == nil &&
+					slices.ContainsFunc(tests, func(other Test) bool { return other.call == t.call })
 			})...)
 		}
 	}

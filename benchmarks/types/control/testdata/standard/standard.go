@@ -1,5 +1,5 @@
-// Package standard wraps the controls of the standard library, because `windtunnel test --types` tests only the types of
-// a main module. The methods are the operations of standard_test.go.
+// Package standard wraps the controls of the standard library, because `windtunnel test --types` tests only the types
+// of a main module. The methods are the operations of standard_test.go.
 package standard
 
 import (

@@ -43,6 +43,7 @@ func (s *Store) Touch() {
 func (s *Store) WithPrefix(p string) *Store { c := &Store{}; c.prefix = p; return c }
 func (s *Store) Fatal()                     { os.Exit(1) }
 func (s *Store) Close()                     {}
+func (s *Store) Prefix() string             { return s.prefix }
 func Rows(s *Store) int                     { return s.rows }
 
 // Index needs a Store whose zero value is invalid.
