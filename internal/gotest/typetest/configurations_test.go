@@ -23,6 +23,7 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 			`ops.Beside("Touch", "Touch"`,
 		},
 		"Store_2": {"Open(Options{Flush: 3 * time.Second})"},
+		"View":    {"(*View).Scan, ops.AnyResult()"},
 		"ring":    {"NewRing(1000)", "ops.Returns(Ring.Turn)"},
 		"ring_2":  {"NewRing(2)"},
 		"package": {"varied.Register, varied.Drivers, ops.AnyResult(), // left out: Forget (setup)"},

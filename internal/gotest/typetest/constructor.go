@@ -30,7 +30,6 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	shared, operator := shareable(v.object.Type())
 	c.result = shared
 	if v.value != nil {
-		c.spawns = w.effectsIn(v.value).does(spawns)
 		x.failed = w.rootOf(v.value) != nil || (isLiteral(v.value) || w.isAssembled(v.value)) && w.hasConstructor()
 	}
 	if v.value == nil || isLiteral(v.value) { // No user can write the literal of an unexported type.
@@ -46,6 +45,10 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 		x.statements, result = x.statements[:last-1], x.copy(v.value)
 	}
 	c.body = x.body(result)
+	c.spawns = slices.ContainsFunc(x.declared, func(o types.Object) bool {
+		value := w.usage.byObject[o].value
+		return value != nil && w.effectsIn(value).does(spawns)
+	})
 	return c, !x.failed && namedOf(c.result) != nil
 }
 

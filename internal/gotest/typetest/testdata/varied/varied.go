@@ -52,6 +52,12 @@ type Index struct{ mu sync.Mutex }
 func NewIndex(*Store) *Index { return &Index{} }
 func (i *Index) Build()      { i.mu.Lock(); defer i.mu.Unlock() }
 
+// View depends on the goroutine of its Store.
+type View struct{ mu sync.Mutex }
+
+func (s *Store) view() *View { return &View{} }
+func (v *View) Scan()        { v.mu.Lock(); defer v.mu.Unlock() }
+
 type Ring interface{ Turn() }
 type ring struct{ mu sync.Mutex }
 

@@ -36,3 +36,9 @@ func TestPartialRing(t *testing.T) {
 	r := partialRing()
 	r.Turn()
 }
+
+func TestView(t *testing.T) {
+	s := Open(Options{})
+	v := s.view()
+	v.Scan()
+}
