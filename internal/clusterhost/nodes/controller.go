@@ -124,9 +124,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.DrawLength:
 		reply.Delayed = h.c.injector.drawLength(r, h.c.starts.isHolding())
 	case control.EndShortWorkload:
-		if h.c.run.Short != nil {
-			*h.c.run.Short = true
-		}
+		h.c.run.noteShort(true)
 	case control.IsBaseline:
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
 	case control.HasDiskErrors:
@@ -139,9 +137,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		return h.c.delays.endSlowReplies(), nil
 	case control.Calm:
 		h.c.injector.calm()
-		if r.By > 0 {
-			h.c.injector.requireShutdowns(r.By)
-		}
+		h.c.injector.requireShutdowns(r.By)
 	case control.Disks:
 		h.c.disks = nodedisk.Options{Strict: r.Disk.Strict, Sector: r.Disk.Sector}
 		return reply, h.c.disks.Validate()

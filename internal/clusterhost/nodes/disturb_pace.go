@@ -45,8 +45,14 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 	if in.run.Short == nil { // The pace stays, so that the run has the same faults as the short one.
 		return r.Max
 	}
-	*in.run.Short = false
+	in.run.noteShort(false)
 	return in.pace.length
+}
+
+func (r *Run) noteShort(hasPassed bool) {
+	if r.Short != nil {
+		*r.Short = hasPassed
+	}
 }
 
 // drawPace completes the pace for the kinds of episodes that a run has.

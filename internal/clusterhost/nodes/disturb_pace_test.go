@@ -96,7 +96,8 @@ func TestSomeWorkloadsFocusTheirFaultsOnOneNode(t *testing.T) {
 		advance(c, 5*time.Minute)
 		hits, most := map[string]int{}, "none"
 		for _, fault := range c.outcome.faults {
-			if hits[fault.Node]++; 3*hits[fault.Node] > 2*len(c.outcome.faults) {
+			hits[fault.Node]++
+			if 3*hits[fault.Node] > 2*len(c.outcome.faults) {
 				most = fault.Node
 			}
 		}

@@ -78,10 +78,11 @@ func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 
 // requireShutdowns fails the run unless the programs that are shutting down as the faults end exit within a time.
 // Otherwise the kill would hide a deadlock. A Go program prints its goroutines first, unless it handles SIGQUIT.
+// With 0, the programs keep their grace periods.
 func (in *injector) requireShutdowns(within time.Duration) {
 	for _, n := range in.roster.nodes {
 		s := n.shutdown
-		if s == nil {
+		if s == nil || within == 0 {
 			continue
 		}
 		s.required = true

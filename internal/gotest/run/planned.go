@@ -37,7 +37,8 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 	}
 	calls := 0
 	diverged = p.explore(func(chooser choice.Chooser, keep bool) explore.Outcome {
-		if calls++; calls == 1 {
+		calls++
+		if calls == 1 {
 			return p.Outcome
 		}
 		return body(chooser, keep)
