@@ -38,10 +38,11 @@ func (c Config) forFailure(t run.Test, cause *explore.Failure) run.Test {
 
 func isNote(f explain.Finding) bool { return f.IsNote }
 
-// weigh turns the failure of a generated test into a note if the evidence for it is weak.
+// weigh turns the failure of a generated test into a note if the evidence for it is weak. Its few control runs are
+// made after an interrupt, too.
 func (e *env) weigh(t run.Test, f *explain.Finding) {
-	if g, ok := e.Suite.(Generator); ok && f.Accepted == "" && e.ctx.Err() == nil {
-		f.Accepted = g.Doubt(e.ctx, t, *f)
+	if g, ok := e.Suite.(Generator); ok && f.Accepted == "" {
+		f.Accepted = g.Doubt(context.WithoutCancel(e.ctx), t, *f)
 		f.IsNote = f.Accepted != ""
 	}
 }

@@ -18,6 +18,7 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 		tryChanges(t, file)
 		return
 	}
+	need.Landlock(t)
 	need.Compiler(t)
 	launcher, err := Build(t.Context(), t.TempDir())
 	require.NoError(t, err)
