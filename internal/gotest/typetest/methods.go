@@ -2,6 +2,7 @@ package typetest
 
 import (
 	"cmp"
+	"go/ast"
 	"go/types"
 	"maps"
 	"regexp"
@@ -123,9 +124,9 @@ func (s *subject) roleOf(m method, all []method) role {
 		return starting
 	case closeName.MatchString(name) && isRestricted:
 		return joining
-	case closeName.MatchString(name) && m.does(guards|selects):
+	case closeName.MatchString(name) && (m.does(guards|selects) || s.isIdempotent(m)):
 		return closingSafe
-	case closeName.MatchString(name):
+	case closeName.MatchString(name), stopsBackground(m, all):
 		return closing
 	case joinName.MatchString(name) && m.does(joins) &&
 		(len(m.tested) > 0 && !m.isTestedConcurrently() || slices.ContainsFunc(all, takesTask)):
@@ -138,6 +139,32 @@ func (s *subject) roleOf(m method, all []method) role {
 		return configuring
 	}
 	return anyTime
+}
+
+// isIdempotent reports whether a method begins by testing a field that it changes, and so expects a second call.
+func (s *subject) isIdempotent(m method) bool {
+	for _, f := range s.bodiesOf(m.Func) {
+		if len(f.Body.List) == 0 {
+			continue
+		}
+		first, ok := f.Body.List[0].(*ast.IfStmt)
+		if !ok {
+			continue
+		}
+		for n := range ast.Preorder(first.Cond) {
+			name, _ := n.(*ast.Ident)
+			if v, ok := s.info.Uses[name].(*types.Var); ok && m.writes[v.Origin()] {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// stopsBackground reports whether a method such as StopJanitor is the only way to end the goroutines of its type.
+func stopsBackground(m method, all []method) bool {
+	return strings.HasPrefix(m.Name(), "Stop") && m.does(signals) && m.Signature().Params().Len() == 0 &&
+		!slices.ContainsFunc(all, func(other method) bool { return closeName.MatchString(other.Name()) })
 }
 
 // takesTask reports whether a method adds a function to a group. Like a WaitGroup, a group forbids that during Wait.

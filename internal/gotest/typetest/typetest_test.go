@@ -112,6 +112,8 @@ func TestTestsOfAllKindsOfTypesCompile(t *testing.T) {
 		"./kinds.Embedding":  {"(*kinds.Embedding).Len", "(*kinds.Embedding).Add,\n\t)"},
 		"./kinds.Überblick":  {"func TestÜberblickOperations("},
 		"./kinds.Value":      {"value := kinds.MakeValue()", "return &value"},
+		"./kinds.Idempotent": {"ops.Last((*kinds.Idempotent).Close),\n\t\tops.Last((*kinds.Idempotent).Close)"},
+		"./kinds.Swept":      {"ops.Last((*Swept).StopJanitor)"},
 		"./internal/in.Lock": {"(*in.Lock).Lock"},
 		"./program.server":   {"package main\n", "(*server).handle"},
 	} {

@@ -110,3 +110,18 @@ type Überblick struct{}
 
 // Get returns nothing.
 func (*Überblick) Get() {}
+
+// Idempotent expects a second call of Close.
+type Idempotent struct{ done chan struct{} }
+
+func (i *Idempotent) Close() {
+	if i.done != nil {
+		close(i.done)
+		i.done = nil
+	}
+}
+
+// Swept has no Close.
+type Swept struct{ stop chan bool }
+
+func (s *Swept) StopJanitor() { s.stop <- true }
