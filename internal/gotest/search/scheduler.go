@@ -33,7 +33,7 @@ type scheduler struct {
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
 func (s *scheduler) left() time.Duration {
-	return s.env.For + s.build.Programs.Took() - s.built - time.Since(s.began)
+	return s.env.For + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
 }
 
 // searchTests examines tests and searches those that can be searched. The tests first get the runs with which they
@@ -46,8 +46,9 @@ func (s *scheduler) searchTests(all []run.Test) {
 	})
 	s.watch.started, s.watch.printed = s.began, s.began
 	s.watch.settleKnown(all)
+	s.shared = s.campaign().open()
 	tests := s.candidates(s.enumerate(all))
-	s.all, s.shared = tests, s.campaign().open()
+	s.all = tests
 	s.admitAll(tests, minLastLimit)
 	s.describeBaselines(tests)
 	s.searchEnough()
@@ -179,6 +180,7 @@ func (s *scheduler) searchCheapest(limit, maxNeed time.Duration) {
 // search continues the campaign for some time.
 func (s *scheduler) search(limit time.Duration, f focus) {
 	started := time.Now()
+	s.shared.minSlice = minSliceOf(len(s.all), s.env.For)
 	s.shared.explore(s.env.ctx, limit, f)
 	s.took += time.Since(started)
 }
