@@ -21,6 +21,9 @@ func (c *checker) newBudget() stepBudget {
 	if !c.seeded {
 		return stepBudget{}
 	}
+	if isGenerated() {
+		return stepBudget{until: records.Steps() + program.GeneratedBudget}
+	}
 	return stepBudget{until: records.Steps() + budgetSteps}
 }
 

@@ -116,6 +116,7 @@ type checker struct {
 	spoiled bool
 	seeded  bool // the process runs under the seeded scheduler of `windtunnel test`
 	budget  stepBudget
+	survey  *survey         // nil unless the process generates programs for a generated test
 	runs    account.Account // of the latest call of play
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool

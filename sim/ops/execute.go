@@ -48,6 +48,9 @@ type run struct {
 	calls []callRecord
 	clock int64
 
+	blocked      []int // the calls of the goroutines that have outlasted the patience in a sequential order
+	knownBlocked []int // the same in an earlier run of that order
+
 	waited     bool   // a call did not return for as long as the patience lasts
 	early      bool   // the same, of a call that is made before the goroutines start
 	concurrent bool   // goroutines may be delayed

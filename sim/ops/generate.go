@@ -22,28 +22,47 @@ const (
 type generator struct {
 	c         *checker
 	rand      *rand.Rand
+	all       []Operation
+	pairs     [][2]string
 	use       []Operation // a few of the operations: others in each program
 	used      map[string]bool
+	rarity    int  // how much rarer than usual crowds and repeated calls are
 	hasOneKey bool // calls agree in their first argument, so that they meet at one entry of the value
 }
 
 // generate makes up a program. It follows from the two numbers and the operations.
 func (c *checker) generate(seed, number uint64) program.Program {
 	g := &generator{c: c, rand: rand.New(rand.NewPCG(seed, number)), used: map[string]bool{}}
-	for _, i := range g.rand.Perm(len(c.operations))[:min(len(c.operations), 2+g.rand.IntN(4))] {
-		g.use = append(g.use, c.operations[i])
+	limit := maxConcurrent
+	g.all, g.pairs, g.rarity = c.operations, c.pairs, 1
+	if c.survey != nil {
+		g.all, g.pairs, g.rarity, limit = c.survey.operations, c.survey.pairs, surveyRarity, surveyConcurrent
 	}
-	g.hasOneKey = len(c.pairs) > 0 && g.rand.IntN(2) == 0
-	if len(c.pairs) > 0 && g.rand.IntN(2) == 0 {
-		return g.aimed()
+	for _, i := range g.rand.Perm(len(g.all))[:min(len(g.all), 2+g.rand.IntN(4))] {
+		g.use = append(g.use, g.all[i])
 	}
+	g.hasOneKey = (len(g.pairs) > 0 || c.survey != nil) && g.rand.IntN(2) == 0
 	var p program.Program
+	if len(g.pairs) > 0 && g.rand.IntN(2) == 0 {
+		p = g.aimed()
+	} else {
+		p = g.random(limit)
+	}
+	if c.survey != nil {
+		p = g.prepare(p, c.survey)
+	}
+	p.After = g.after(p)
+	return p
+}
+
+// random generates a program with at most limit concurrent calls, or with a crowd. It lacks its last calls.
+func (g *generator) random(limit int) (p program.Program) {
 	p.Before = g.before()
 	total := 0
 	for range 2 + g.rand.IntN(3)/2 {
 		var calls []program.Call
 		for range 1 + g.rand.IntN(maxOfGoroutine) {
-			if total == maxConcurrent {
+			if total == limit {
 				break
 			}
 			call, o, ok := g.call(func(o Operation) bool { return !o.first && !o.end })
@@ -60,7 +79,7 @@ func (c *checker) generate(seed, number uint64) program.Program {
 			p.Beside = append(p.Beside, calls)
 		}
 	}
-	if g.rand.IntN(10) == 0 {
+	if g.rand.IntN(10*g.rarity) == 0 {
 		call, _, ok := g.call(func(o Operation) bool { return !o.once })
 		if ok {
 			p.Beside = nil
@@ -69,7 +88,6 @@ func (c *checker) generate(seed, number uint64) program.Program {
 			}
 		}
 	}
-	p.After = g.after(p)
 	return p
 }
 
@@ -90,7 +108,7 @@ func (g *generator) after(p program.Program) (calls []program.Call) {
 
 // before makes up the calls that are made first.
 func (g *generator) before() (calls []program.Call) {
-	for _, o := range g.c.operations {
+	for _, o := range g.all {
 		if o.first && g.rand.IntN(4) > 0 {
 			calls = append(calls, g.with(o))
 		}
@@ -100,7 +118,7 @@ func (g *generator) before() (calls []program.Call) {
 		if !ok {
 			continue
 		}
-		if g.rand.IntN(12) == 0 && !o.once {
+		if g.rand.IntN(12*g.rarity) == 0 && !o.once {
 			call.Repeat = manyTimes
 			clear(call.Choices) // functions that take no time, above all
 		}
@@ -127,7 +145,7 @@ func (g *generator) with(o Operation) program.Call {
 		choice := 0
 		switch {
 		case g.c.isSubject(o, t):
-		case needsKey && t != contextType && t.Kind() != reflect.Func:
+		case needsKey && t != contextType && t != durationType && t.Kind() != reflect.Func:
 			needsKey = false
 		default:
 			choice = g.rand.IntN(program.Choices)

@@ -3,3 +3,5 @@
 package ops
 
 const raceDetector = false
+
+func hasRaced() bool { return false }

@@ -9,7 +9,8 @@ import (
 
 // Beside aims half of the programs at pairs of operations: one goroutine calls the operation with the given name, and
 // another calls one of the others. Use it if a type has so many operations that random programs seldom have the pairs
-// that share state. In half of all programs, the calls then also have the same first argument, which is often a key.
+// that share state. Earlier pairs get more programs. In half of all programs, the calls then also have the same first
+// argument, which is often a key.
 func Beside(name string, others ...string) Setting {
 	return func(c *checker) {
 		for _, other := range others {
@@ -38,13 +39,13 @@ func (c *checker) validatePairs() error {
 	return nil
 }
 
-// aimed generates a program whose concurrent calls are a pair of Beside.
+// aimed generates a program whose concurrent calls are a pair of Beside. It lacks its last calls.
 func (g *generator) aimed() (p program.Program) {
-	for _, name := range g.c.pairs[g.rand.IntN(len(g.c.pairs))] {
-		o := g.c.operations[g.c.concurrentOperation(name)]
+	pair := g.pairs[g.rand.IntN(1+g.rand.IntN(len(g.pairs)))]
+	for _, i := range g.rand.Perm(len(pair)) { // Without a delay, the first goroutine runs first.
+		o := g.c.operations[g.c.concurrentOperation(pair[i])]
 		p.Beside, g.use = append(p.Beside, []program.Call{g.with(o)}), append(g.use, o)
 	}
 	p.Before = g.before()
-	p.After = g.after(p)
 	return p
 }

@@ -13,16 +13,17 @@ func TestBesideAimsHalfOfTheProgramsAtItsPairs(t *testing.T) {
 		return newChecker(t, func() *sync.Map { return &sync.Map{} },
 			[]any{(*sync.Map).Load, (*sync.Map).Store, Once((*sync.Map).Clear), First((*sync.Map).Swap), s})
 	}
-	c, aimed := checkerWith(Beside("Clear", "Load")), 0
+	c, aimed := checkerWith(Beside("Clear", "Load")), map[string]int{}
 	require.NoError(t, c.validate("", 0))
 	for i := range uint64(200) {
-		text := c.generate(1, i).String()
-		require.LessOrEqual(t, strings.Count(text, "Clear"), 1, text)
-		if strings.Contains(text, "Clear;Load") {
-			aimed++
+		p := c.generate(1, i)
+		require.LessOrEqual(t, strings.Count(p.String(), "Clear"), 1, p)
+		if len(p.Beside) == 2 {
+			aimed[p.Beside[0][0].Operation+";"+p.Beside[1][0].Operation]++
 		}
 	}
-	require.InDelta(t, 110, aimed, 30)
+	require.InDelta(t, 55, aimed["Clear;Load"], 20)
+	require.InDelta(t, 55, aimed["Load;Clear"], 20)
 	for _, other := range []string{"Missing", "Swap", "Clear"} {
 		require.ErrorContains(t, checkerWith(Beside("Clear", other)).validate("", 0), other)
 	}

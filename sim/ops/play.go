@@ -83,7 +83,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	}
 	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit && !c.spoiled && !c.refused {
 		p, ok := c.next(w, done.Programs)
-		if !ok {
+		if !ok || c.isSurveyOver() {
 			break
 		}
 		done.Programs++
@@ -157,9 +157,16 @@ func (c *checker) playProgram(
 	started := time.Now()
 	more := func() bool {
 		return (w.Runs == 0 || runs < w.Runs) && (w.Each == 0 || runs < minRuns || time.Since(started) < w.Each) &&
-			!c.spoiled && !c.refused
+			!c.spoiled && !c.refused && !c.isSurveyOver()
 	}
 	var first []outcome
+	if c.survey != nil && c.anyResult {
+		first, runs = c.screen(p, w.Runs)
+		if first == nil {
+			return nil, runs
+		}
+		runs++
+	}
 	if w.Repeats {
 		out.Report(program.ConcurrentWord, true)
 		for ; runs < firstRuns && more(); runs++ {
@@ -170,7 +177,7 @@ func (c *checker) playProgram(
 	if !ok {
 		c.runs.Started++
 		c.runs.SetAside(account.NoOrder, 1+len(first))
-		return nil, 0
+		return nil, runs - len(first)
 	}
 	out.Report(program.ConcurrentWord, true)
 	concurrent := time.Now()

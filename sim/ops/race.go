@@ -2,4 +2,8 @@
 
 package ops
 
+import "runtime"
+
 const raceDetector = true
+
+func hasRaced() bool { return runtime.RaceErrors() > 0 }

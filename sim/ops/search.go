@@ -163,6 +163,8 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 			err = c.tryConstructor()
 		}
 		return nil, progress{}, err
+	case isGenerated():
+		w = c.beginSurvey(w)
 	}
 	found, total := c.play(w)
 	if found == nil && !w.Specify && (total.runs.Passed == 0 || total.runs.Missing() != 0) {

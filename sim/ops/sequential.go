@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -24,7 +25,15 @@ const (
 // sequential runs the program's calls one after the other. order lists the goroutines whose next call it is. If a call
 // does not return, it is left waiting, and the next one of another goroutine follows.
 func (c *checker) sequential(p program.Program, order []int, mode sequentialMode) outcome {
-	r := c.newRun(p)
+	return c.newRun(p).inOrder(order, mode)
+}
+
+// blockTime is how long a sequential run waits for a call that is known to block. It is longer than the usual pauses
+// within a call, and shorter than the deadlines in arguments.
+const blockTime = 100 * time.Millisecond
+
+func (r *run) inOrder(order []int, mode sequentialMode) outcome {
+	p := r.p
 	return r.play(func() {
 		s := newSequence(r)
 		if mode == oneGoroutine {
@@ -118,11 +127,15 @@ func (s *sequence) round(order []int, mode sequentialMode) (later []int) {
 			l.caller.call(i)
 			l.done <- struct{}{}
 		}()
+		patience := s.run.c.patience
+		if slices.Contains(s.run.knownBlocked, i) {
+			patience = min(patience, blockTime)
+		}
 		select {
 		case <-l.done:
 			l.busy = false
-		case <-time.After(s.run.c.patience):
-			s.run.waited = true
+		case <-time.After(patience):
+			s.run.waited, s.run.blocked = true, append(s.run.blocked, i)
 		}
 		s.run.rest(mode)
 	}

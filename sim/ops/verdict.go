@@ -38,17 +38,26 @@ type sequentialRun struct {
 func (c *checker) specify(p program.Program) (s *specification, ok bool) {
 	s = &specification{c: c, p: p, orders: p.Orders(), anyOrder: c.anyResult || c.takeTime(p)}
 	for _, order := range s.orders {
-		o := c.sequential(p, order, atRest)
-		if c.misuse == "" && o.has(panicked) {
-			c.misuse = c.describeAll(p, o.results)
-		}
-		if o.end != ended || c.refused || o.early || o.has(panicked) || s.repeatedWaits(o) {
+		if !s.tryOrder(order) {
 			return nil, false
 		}
-		s.add(o, order)
-		s.left = max(s.left, o.left)
 	}
 	return s, true
+}
+
+// tryOrder adds the run of one sequential order. It reports false if specify is then not ok.
+func (s *specification) tryOrder(order []int) bool {
+	c := s.c
+	o := c.sequential(s.p, order, atRest)
+	if c.misuse == "" && o.has(panicked) {
+		c.misuse = c.describeAll(s.p, o.results)
+	}
+	if o.end != ended || c.refused || o.early || o.has(panicked) || s.repeatedWaits(o) {
+		return false
+	}
+	s.add(o, order)
+	s.left = max(s.left, o.left)
+	return true
 }
 
 func (s *specification) add(o outcome, order []int) {
@@ -99,7 +108,7 @@ func (s *specification) judge(o outcome) program.Kind {
 		return program.Hang
 	case o.has(running) || o.has(notMade) || o.end != ended || o.waited:
 		return ""
-	case !s.c.mayLeak && s.hasLast() && o.left > s.left && s.leaks(o):
+	case s.mayHaveLeaked(o) && s.leaks(o):
 		return program.Leak
 	case s.c.anyResult || s.waits || s.explains(o):
 		return ""
@@ -122,7 +131,33 @@ func (s *specification) explainsState(o outcome, state callState) bool {
 		return true
 	}
 	s.runWithoutDelay()
-	return slices.ContainsFunc(s.runs, covered)
+	return slices.ContainsFunc(s.runs, covered) || state == running && s.waitsBeforeDeadline(o)
+}
+
+// waitsBeforeDeadline reports whether a sequential order leaves the same calls waiting if no deadline passes while a
+// call blocks. In the other sequential runs, the call that would unblock it comes only after the whole patience.
+func (s *specification) waitsBeforeDeadline(o outcome) bool {
+	setsDeadline := slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool {
+		return slices.Contains(s.c.parameters(s.c.operation(call.Operation)), timeType)
+	})
+	if !s.waits || !setsDeadline && !s.c.takeTime(s.p) && !isGenerated() { // Generated values have short timeouts.
+		return false
+	}
+	return slices.ContainsFunc(s.orders, func(order []int) bool {
+		var blocked []int
+		for range s.p.Calls() { // Each run may reach another call that blocks.
+			r := s.c.newRun(s.p)
+			r.knownBlocked = blocked
+			if again := r.inOrder(order, noDelay); again.end != ended || again.covers(o, running) {
+				return again.end == ended
+			}
+			if slices.Equal(r.blocked, blocked) {
+				break
+			}
+			blocked = r.blocked
+		}
+		return false
+	})
 }
 
 // runWithoutDelay runs the orders without time between the calls: a limiter has fewer tokens then, for example. What an
@@ -151,8 +186,10 @@ func (s *specification) brokenPromise(o outcome) bool {
 	return false
 }
 
-func (s *specification) hasLast() bool {
-	return slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
+// mayHaveLeaked reports whether a run has closed the value, and has left more goroutines than the sequential runs.
+func (s *specification) mayHaveLeaked(o outcome) bool {
+	return !s.c.mayLeak && o.left > s.left &&
+		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
 }
 
 // leaks reports whether a run has left more goroutines than sequential ones do. The numbers in outcomes may be wrong,

@@ -64,6 +64,12 @@ type Specification struct {
 // would change the scheduling points of all runs.
 func (w Work) IsRareControl() bool { return w.Seeded && w.Only == WrongResult }
 
+// The steps of a process of a generated test.
+const (
+	SurveySteps     = 4_000   // after which it generates no further program
+	GeneratedBudget = 300_000 // after which it begins no run; it has as many again to judge the last one
+)
+
 const workVariable = "WINDTUNNEL_OPS"
 
 // Variable returns the work as an environment variable: NAME=VALUE.

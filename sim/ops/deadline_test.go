@@ -1,0 +1,30 @@
+package ops
+
+import (
+	"net"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+func TestAWaitThatNeedsAnOpenDeadlineIsNoHang(t *testing.T) {
+	type pipe struct{ in, out net.Conn }
+	c := newChecker(t, func() *pipe { in, out := net.Pipe(); return &pipe{in, out} }, []any{
+		Named("Limit", func(p *pipe, at time.Time) error { return p.in.SetDeadline(at) }),
+		Named("Read", func(p *pipe) (int, error) { return p.in.Read(make([]byte, 1)) }),
+		Named("Write", func(p *pipe) (int, error) { return p.out.Write([]byte{1}) }),
+	})
+	require.NoError(t, c.validate("", 0))
+	p, err := program.Parse("before:Limit.0.3;Write,Write;Read")
+	require.NoError(t, err)
+	s, ok := c.specify(p)
+	require.True(t, ok)
+	o := c.concurrent(p)
+	require.Equal(t, running, o.results[2].State, "nothing reads the second write")
+	require.Empty(t, s.judge(o))
+	o.results[3].State = running
+	require.Equal(t, program.Hang, s.judge(o), "the read returns in every order")
+}

@@ -1,0 +1,160 @@
+package ops
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+)
+
+// An author lists a few operations, and each program gets many schedules. A test of `windtunnel test --types` has all
+// methods of a type, so the right program is harder to find than its schedule. A survey therefore runs many small
+// programs a few times each. The programs of other tests cannot change, because released failure files depend on them.
+
+const (
+	surveyPrograms   = 64 // of a process
+	surveyRuns       = 6  // of a program
+	surveyRaceRuns   = 2  // the same with the race detector, which needs no exact schedule
+	surveyConcurrent = 4  // calls, which have at most 12 sequential orders
+	surveyRarity     = 3  // see generator.rarity
+	maxWarmUp        = 6  // calls
+)
+
+// isGenerated reports whether this is the copy of the package that --types adds to a build. An environment variable
+// would add scheduling points to all other tests.
+func isGenerated() bool {
+	return strings.HasPrefix(reflect.TypeFor[checker]().PkgPath(), program.Relocated)
+}
+
+// survey is the work of one process on a generated test.
+type survey struct {
+	operations []Operation // without sleep
+	pairs      [][2]string
+	sleep      Operation // time.Sleep, if the test has it
+}
+
+// newSurvey chooses the operations of a process. A process reports only its first failure, so half of the seeds leave
+// out half of the operations: a frequent failure then cannot hide the others (swarm testing).
+func (c *checker) newSurvey(seed uint64) *survey {
+	const minSwarm = 6
+	s, random := &survey{}, rand.New(rand.NewPCG(seed, surveyPrograms))
+	omitted := random.Perm(len(c.operations))[:len(c.operations)/2]
+	if len(c.operations) < minSwarm || random.IntN(2) == 0 {
+		omitted = nil
+	}
+	for i, o := range c.operations {
+		if o.function.Pointer() == reflect.ValueOf(time.Sleep).Pointer() {
+			s.sleep = o
+		} else if o.first || !slices.Contains(omitted, i) {
+			s.operations = append(s.operations, o)
+		}
+	}
+	isOmitted := func(name string) bool { return slices.Contains(omitted, c.concurrentOperation(name)) }
+	s.pairs = slices.DeleteFunc(slices.Clone(c.pairs),
+		func(pair [2]string) bool { return slices.ContainsFunc(pair[:], isOmitted) })
+	return s
+}
+
+// beginSurvey returns the work of a process that surveys.
+func (c *checker) beginSurvey(w program.Work) program.Work {
+	c.survey, w.Count = c.newSurvey(w.Seed), surveyPrograms
+	if raceDetector {
+		// A frequent leak must not end each process before its data race.
+		w.Runs, c.mayLeak = surveyRaceRuns, c.mayLeak || w.Seed%8 > 1
+	} else if c.anyResult {
+		w.Runs = surveyRuns
+	}
+	return w
+}
+
+// isSurveyOver reports whether a new process would be the better place for the next run: this one has had a data race,
+// or its earlier runs have left goroutines that poll.
+func (c *checker) isSurveyOver() bool {
+	return c.survey != nil && (hasRaced() || c.runs.Passed > 0 && records.Steps() > program.SurveySteps)
+}
+
+// screen runs a program whose results are not compared, until a run needs the sequential orders to be judged. It
+// returns that run, if there is one, and the number of the runs that have passed. One sequential order comes first,
+// which keeps out most programs that misuse the type.
+func (c *checker) screen(p program.Program, maxRuns int) (suspect []outcome, passed int) {
+	s := &specification{c: c, p: p}
+	if !s.tryOrder(p.Orders()[0]) {
+		c.runs = c.runs.Plus(account.OfAside(account.NoOrder, 1))
+		return nil, 0
+	}
+	for passed < maxRuns && (passed == 0 || !c.isSurveyOver()) {
+		o := c.concurrent(p)
+		if o.end != ended || o.has(panicked) || o.has(running) || !o.has(returned) || s.mayHaveLeaked(o) {
+			return []outcome{o}, passed
+		}
+		s.noteCalls(o)
+		c.runs.Passed++
+		passed++
+	}
+	return nil, passed
+}
+
+// prepare adds calls before the goroutines of a program, so that they meet a value that is in use.
+func (g *generator) prepare(p program.Program, s *survey) program.Program {
+	if g.rand.IntN(2) == 0 {
+		p.Before = append(p.Before, g.warmUp()...)
+	}
+	for i, calls := range p.Beside {
+		if producer, ok := g.producerFor(calls[0]); ok && !p.Crowd() {
+			p.Beside[i] = []program.Call{producer, calls[0]}
+		}
+	}
+	// After a second, entries have expired, and the calls meet a tick of the value's goroutines.
+	if s.sleep.key != "" && g.rand.IntN(3) == 0 {
+		second := slices.Index(program.Durations[:], time.Second)
+		p.Before = append(p.Before, program.Call{Operation: s.sleep.key, Choices: []int{second}})
+	}
+	return p
+}
+
+// warmUp generates calls of any operations. It prefers those with many parameters, which tend to store something.
+func (g *generator) warmUp() (calls []program.Call) {
+	for range 1 + g.rand.IntN(maxWarmUp) {
+		o, other := g.all[g.rand.IntN(len(g.all))], g.all[g.rand.IntN(len(g.all))]
+		if other.function.Type().NumIn() > o.function.Type().NumIn() {
+			o = other
+		}
+		if o.once {
+			continue
+		}
+		call := g.with(o)
+		for i, t := range g.c.parameters(o) {
+			if t.Kind() == reflect.Func {
+				call.Choices[i] = 0 // It takes no time.
+			}
+		}
+		calls = append(calls, call)
+	}
+	return calls
+}
+
+// producerFor generates a call that returns the receiver of another one, such as Acquire for Release.
+func (g *generator) producerFor(call program.Call) (_ program.Call, ok bool) {
+	consumer := g.c.operation(call.Operation)
+	for _, t := range g.c.parameters(consumer) {
+		if g.c.isSubject(consumer, t) || g.c.values[t] != nil {
+			continue
+		}
+		if _, _, isMade := g.c.argument(t, 0); isMade {
+			continue
+		}
+		producers := slices.DeleteFunc(slices.Clone(g.c.operations), func(o Operation) bool {
+			return o.once || !slices.Contains(slices.Collect(o.function.Type().Outs()), t) ||
+				slices.Contains(g.c.parameters(o), t)
+		})
+		if len(producers) > 0 {
+			return g.with(producers[g.rand.IntN(len(producers))]), true
+		}
+	}
+	return program.Call{}, false
+}
