@@ -46,7 +46,19 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	require.NotContains(t, out, "go test -run")
 	files, err := filepath.Glob("*")
 	require.NoError(t, err)
-	require.Equal(t, []string{"go.mod", "shop.go"}, files)
+	require.Equal(t, []string{"go.mod", "shop.go", "spin"}, files)
+}
+
+func TestOnlyALivelockThatNeedsConcurrencyIsAFailure(t *testing.T) {
+	need.CC(t)
+	enterCopyOfTypes(t, "testdata/types")
+	out := searchTypes(t, exitcode.Failed, "./spin", "--seeds", "6", "--shrink", "0")
+	require.Contains(t, out, "--- FAIL: example.com/shop/spin.TestTypes_Counter: no end")
+	require.Regexp(t, `--- NOTE: \S+_Spinlock: no end.*\n.*\n.*may spin while it waits`, out)
+	require.Regexp(t, `--- NOTE: \S+_Flag: no end.*\n.*\n.*keeps running`, out)
+	require.Contains(t, out, "data races in the longest runs of TestTypes_")
+	require.Contains(t, out, "--- FAIL: example.com/shop/spin.TestTypes_Names: data race")
+	require.Equal(t, 4, strings.Count(out, "\n--- "), out)
 }
 
 // The sample has the format "type test v1". Never write it again.
@@ -115,5 +127,6 @@ func TestPlantedBugsOfTypesAreFoundWithoutTheirTests(t *testing.T) {
 		SendAfterClose StopDuringStart CheckThenAct StaleAfterReset LostUpdate CloseDuringSleep RestartBesideWait`) {
 		require.Contains(t, out, "--- FAIL: example.com/planted.TestTypes_"+name+":")
 	}
+	require.Contains(t, out, "as for a WaitGroup that grows")
 	require.NotContains(t, out, "TestTypes_Correct")
 }

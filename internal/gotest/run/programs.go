@@ -29,6 +29,9 @@ type Play struct {
 	rareControl bool // see program.Work.IsRareControl
 }
 
+// IsSequential reports whether a process makes hundreds of sequential runs.
+func (p Play) IsSequential() bool { return p.Specify || p.rareControl }
+
 // work returns what Check does in a run.
 func (t Test) work(seed uint64, play Play) program.Work {
 	w := program.Work{Seeded: true, Seed: seed}

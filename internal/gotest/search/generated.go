@@ -19,6 +19,8 @@ type Generator interface {
 	Source(t run.Test) string
 	// WithRaceDetector returns the test with the race detector in all of its runs.
 	WithRaceDetector(t run.Test) run.Test
+	// Weight returns the share of a test in the time of the search, relative to the others.
+	Weight(t run.Test) int
 	// Doubt returns why a failure of a test may be no bug, or "".
 	Doubt(ctx context.Context, t run.Test, f explain.Finding) string
 }
@@ -34,6 +36,14 @@ func (c Config) forFailure(t run.Test, cause *explore.Failure) run.Test {
 		return g.WithRaceDetector(t)
 	}
 	return t
+}
+
+// weightOf returns contender.weight.
+func weightOf(t run.Test) int {
+	if g, ok := t.Harness.(Generator); ok {
+		return g.Weight(t)
+	}
+	return 1
 }
 
 func isNote(f explain.Finding) bool { return f.IsNote }

@@ -46,6 +46,7 @@ type contender struct {
 	alone  bool // its baseline has one schedule
 	part   bool // it is a subtest of a suite
 	rivals int  // the number of other subtests with which it has one share
+	weight int  // how many times the time of another test it gets; 0 means 1
 	capped bool // all its orders were run, so it gets no more runs than most
 	most   int
 	over   bool          // it has had its seeds, its runs have nothing new, or it is settled
@@ -70,7 +71,7 @@ func (c *contender) finished() bool {
 // wait returns how long a test can wait for its next run: the time that it has had, longer if few runs had a new order.
 // One with a single schedule waits until others of its speed were searched, and then as one whose runs repeat.
 func (c *contender) wait() float64 {
-	spent := (c.Spent + time.Duration(c.active)*c.took) * time.Duration(1+c.rivals)
+	spent := (c.Spent + time.Duration(c.active)*c.took) * time.Duration(1+c.rivals) / time.Duration(max(c.weight, 1))
 	switch {
 	case c.sequential():
 		return float64(c.took)*enoughRuns + float64(spent)/minNewness

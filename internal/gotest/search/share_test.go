@@ -121,3 +121,11 @@ func TestThousandsOfSubtestsGetHalfOfTheTime(t *testing.T) {
 	require.Equal(t, time.Second, divide(tests, 20*time.Second))
 	require.InDelta(t, 200, tests[10].wait()/tests[0].wait(), 0.01)
 }
+
+func TestTimeFollowsTheWeights(t *testing.T) {
+	tests := []contender{{weight: 1}, {weight: 4}}
+	for range 10 {
+		tests[next([]int{0, 1}, tests, budget{})].Spent += time.Second
+	}
+	require.Equal(t, 4*tests[0].Spent, tests[1].Spent)
+}

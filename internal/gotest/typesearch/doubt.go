@@ -7,18 +7,23 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
+const keepsRunning = "a call or a goroutine keeps running, which a generated argument may have asked for"
+
 // Doubt implements search.Generator.
 func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string {
 	switch {
-	case f.Kind == explain.NoEnd:
-		return "a call or a goroutine keeps running, which a generated argument may have asked for"
+	case f.Kind == explain.NoEnd && (f.Program == nil || s.testOf(f).MayPoll):
+		return keepsRunning
+	case f.Kind == explain.TestRace && slices.ContainsFunc(f.Accesses, isInPackageSync):
+		return "the race detector names no line of the type, as for a WaitGroup that grows while a call waits for it"
 	case f.Kind == explain.TestRace, f.Kind == explain.TestCrash:
-		return "it is in a stub of the package's tests, which need not be meant for these calls"
+		return "it is in the code of a test, such as a stub, which need not be meant for these calls"
 	case f.OutOfMemory:
 		return "the values of earlier runs may have used up the memory"
 	case f.Program == nil:
@@ -32,7 +37,16 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string
 	if doubt := test.Doubt(f.Program.Kind, p, test.pkg.Accesses(f.Accesses)); doubt != "" {
 		return doubt
 	}
-	return control{ctx, t, *f.Program}.doubt(test, p, strings.Contains(f.Test, "/"))
+	c := control{ctx, t, *f.Program}
+	if f.Kind == explain.NoEnd {
+		return c.doubtLivelock()
+	}
+	return c.doubt(test, p, strings.Contains(f.Test, "/"))
+}
+
+// isInPackageSync reports whether package sync has announced an access. Its stack then lacks the calling function.
+func isInPackageSync(stack []records.Frame) bool {
+	return len(stack) > 0 && (stack[0].Function == "runtime.raceread" || stack[0].Function == "runtime.racewrite")
 }
 
 // control makes further runs of a program that has failed.
@@ -45,7 +59,7 @@ type control struct {
 // doubt returns what control runs say against the failure, or "". isAlone reports that no other program has run.
 func (c control) doubt(test generated, p program.Program, isAlone bool) string {
 	switch kind := c.found.Kind; {
-	case kind == program.Hang && (test.OnlyLocks || test.Sleeps(p)) && c.waitsByDesign():
+	case kind == program.Hang && (test.OnlyLocks || test.MayWait(p)) && c.waitsByDesign():
 		return "a call also waits when the calls follow each other, and not only for a mutex"
 	case kind == program.Leak && !isAlone && test.MayPoll && !c.recursAlone():
 		return "it does not recur alone, so the value of an earlier program may have started these goroutines"
@@ -55,6 +69,28 @@ func (c control) doubt(test generated, p program.Program, isAlone bool) string {
 		}
 	}
 	return ""
+}
+
+// doubtLivelock judges a process that has used up its steps. It is a livelock if a hundred sequential runs of the
+// program fit into these steps without a wait, while a few concurrent ones exceed several times as many.
+func (c control) doubtLivelock() string {
+	c.test.MaxSteps = quickSteps
+	if sequential, err := explain.Specify(c.ctx, c.test, c.found); err != nil || sequential.Problem != "" {
+		return keepsRunning
+	} else if waits(sequential.Specification, time.Millisecond) {
+		return "a call takes time, and another one may spin while it waits for that"
+	}
+	c.test.MaxSteps = maxSteps
+	if !c.recursAlone() {
+		return "it does not recur alone and with more steps"
+	}
+	return ""
+}
+
+// waits reports whether a call of a sequential order takes longer than some time.
+func waits(s program.Specification, limit time.Duration) bool {
+	return s.Took > limit ||
+		slices.ContainsFunc(slices.Concat(s.Possible...), func(values []string) bool { return values == nil })
 }
 
 func (c control) failsSequentially() bool {
@@ -89,8 +125,7 @@ func (c control) waitsByDesign() bool {
 		return false
 	}
 	sequential, _ := explain.Specify(c.ctx, c.test, c.found) // After an error it has no results.
-	return sequential.Specification.Took > longWait ||
-		slices.ContainsFunc(slices.Concat(sequential.Possible...), func(values []string) bool { return values == nil })
+	return waits(sequential.Specification, longWait)
 }
 
 // recursAlone reports whether the program fails in the same way in a process of its own.

@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
@@ -24,7 +23,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
 	"github.com/windtunnel/windtunnel/internal/process/confine"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // suite implements search.Generator. It does not change after its build.
@@ -105,42 +103,6 @@ func (s *suite) List(ctx context.Context, t run.Test, pattern string) ([]string,
 	}), err
 }
 
-// maxSteps ends a run within seconds if a generated argument makes a goroutine spin. Check begins no run after a
-// million steps, and judges the last one within another million.
-const maxSteps = 2_500_000
-
-// Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.
-func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
-	switch {
-	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.
-	case !t.Programs: // The baseline shows whether the constructor works.
-		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
-	default:
-		p = s.withPrograms(t, p)
-	}
-	p.MaxSteps = min(p.MaxSteps, maxSteps)
-	p.Prepare, p.Sharing.Pool = s.Confine, nil // A run server would replace the only folder that it may write to.
-	t.Assertions = nil                         // Their log is outside of that folder.
-	return s.GoTests.Start(ctx, t, p, o)
-}
-
-// withPrograms chooses the binary of a run that generates programs, and their number.
-func (s *suite) withPrograms(t run.Test, p overlay.Run) overlay.Run {
-	hasDetector := p.Seed%2 == 1
-	if hasDetector {
-		p.Binary = s.WithRaceDetector(t).Package.Binary
-	}
-	if s.tests[testKey(t.Package.Path, t.Name)].MayPoll {
-		// Each run pays for the goroutines that the earlier runs of its process have left, so a process gets few.
-		work := program.Work{Seeded: true, Seed: p.Seed, Count: 4, Runs: 12}
-		if hasDetector { // It needs no exact schedule.
-			work.Runs = 4
-		}
-		p.Env, p.Sharing.CommonStart, p.Sharing.Variable = append(slices.Clip(p.Env), work.Variable()), false, ""
-	}
-	return p
-}
-
 // Describe implements search.Suite. It removes the advice of Check, which is about a test that the user does not have.
 func (s *suite) Describe(f *explain.Finding) error {
 	if f.Program != nil {
@@ -161,6 +123,9 @@ func (s *suite) WithRaceDetector(t run.Test) run.Test {
 func (s *suite) Source(t run.Test) string {
 	return string(s.tests[testKey(t.Package.Path, t.Name)].Source)
 }
+
+// Weight implements search.Generator.
+func (s *suite) Weight(t run.Test) int { return s.tests[testKey(t.Package.Path, t.Name)].Weight }
 
 // Untested implements search.Generator.
 func (s *suite) Untested() []search.Searchable { return s.untested }

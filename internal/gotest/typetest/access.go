@@ -39,6 +39,8 @@ func (p *Package) Accesses(stacks [][]records.Frame) (accesses []Access) {
 			if f, at := p.functionAt(frame); f != nil && !p.isInTest(at) {
 				a.function, a.entry = cmp.Or(a.function, frame.Function), frame.Function
 				a.protection = max(a.protection, p.protectionAt(f, at))
+			} else if a.function == "" && strings.Contains(frame.Function, "."+Prefix) { // see exposesState
+				a.function, a.entry = Prefix, Prefix
 			}
 		}
 		accesses = append(accesses, a)

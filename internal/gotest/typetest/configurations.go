@@ -27,14 +27,20 @@ func (s *subject) write(name string) (tests []Test) {
 		problem := fmt.Errorf("%s has no exported methods", s.object.Name())
 		return []Test{{Type: s.object.Name(), Name: name, Problem: problem}}
 	}
-	left, hasSmallSize := s.candidates(), false
-	for attempt := 0; attempt < maxAttempts && len(left) > 0 && len(tests) < maxConfigurations; attempt++ {
-		chosen := left[0]
+	var chosen []candidate
+	add := func(c candidate) Test {
+		test := c.checkedTest(numbered(name, len(tests)), c.constructor)
+		if test.Problem == nil {
+			tests, chosen = append(tests, test), append(chosen, c)
+		}
+		return test
+	}
+	left := s.candidates()
+	for tried := 0; tried < maxAttempts && len(left) > 0 && len(tests) < maxConfigurations; tried++ {
+		next := left[0]
 		left = left[1:]
-		if test := chosen.checkedTest(numbered(name, len(tests)), chosen.constructor); test.Problem == nil {
-			tests, left = append(tests, test), byNovelty(left, chosen)
-			hasSmallSize = hasSmallSize ||
-				slices.ContainsFunc(wordsOf(chosen.body), func(word string) bool { return word == "1" || word == "2" })
+		if add(next).Problem == nil {
+			left = byNovelty(left, next)
 		}
 	}
 	if len(tests) > 0 && tests[0].promise == possible { // Most of its failures are only notes.
@@ -42,13 +48,20 @@ func (s *subject) write(name string) (tests []Test) {
 	}
 	w := s.newWriter(!s.object.Exported() && !s.isPackage() || s.types.Name() == "main")
 	c, err := w.guessedConstructor()
-	switch {
-	case len(tests) == 0 && err != nil:
+	if err == nil && (len(tests) == 0 || w.takesSize() && !slices.ContainsFunc(chosen, candidate.isSmall)) {
+		err = add(candidate{writer: w, constructor: c}).Problem
+	}
+	if len(tests) == 0 {
 		return []Test{{Type: s.object.Name(), Name: name, Problem: err}}
-	case len(tests) == 0, err == nil && w.takesOnlySize() && !hasSmallSize:
-		return append(tests, w.checkedTest(numbered(name, len(tests)), c))
+	}
+	if c, ok := chosen[0].derived(chosen[0].constructor); ok {
+		add(candidate{writer: chosen[0].writer, constructor: c})
 	}
 	return tests
+}
+
+func (c candidate) isSmall() bool {
+	return slices.ContainsFunc(wordsOf(c.body), func(word string) bool { return word == "1" || word == "2" })
 }
 
 // numbered returns the name of the test of a configuration, counted from 0.
@@ -96,11 +109,11 @@ func byNovelty(all []candidate, chosen candidate) (novel []candidate) {
 	return novel
 }
 
-// takesOnlySize reports whether the usual constructor needs just one integer. Tests choose sizes that the few calls of
+// takesSize reports whether the usual constructor first takes an integer. Tests choose sizes that the few calls of
 // a program do not fill, so the guessed size is a further configuration.
-func (w *writer) takesOnlySize() bool {
+func (w *writer) takesSize() bool {
 	all := w.constructorsOf(w.object)
-	if len(all) == 0 || !all[0].Exported() || len(w.arguments(all[0].Signature())) != 1 {
+	if len(all) == 0 || !all[0].Exported() || len(w.arguments(all[0].Signature())) == 0 {
 		return false
 	}
 	size, ok := all[0].Signature().Params().At(0).Type().(*types.Basic)

@@ -23,7 +23,8 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 			`ops.Beside("Touch", "Touch"`,
 		},
 		"Store_2": {"Open(Options{Flush: 3 * time.Second})"},
-		"View":    {"(*View).Scan, ops.AnyResult()"},
+		"Store_3": {`return root.WithPrefix("a")`},
+		"View":    {"(*View).Scan, ops.First(time.Sleep), ops.AnyResult()"},
 		"ring":    {"NewRing(1000)", "ops.Returns(Ring.Turn)"},
 		"ring_2":  {"NewRing(2)"},
 		"package": {"varied.Register, varied.Drivers, ops.AnyResult(), // left out: Forget (setup)"},
@@ -36,8 +37,8 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 			require.Contains(t, strings.Join(strings.Fields(string(draft)), " "), part)
 		}
 	}
-	require.NotContains(t, tests, "Store_3", "it would add no option")
-	_, err = found[0].draft("Store_3")
+	require.NotContains(t, tests, "Store_4", "it would add no option")
+	_, err = found[0].draft("Store_4")
 	require.ErrorContains(t, err, "no configuration of Store")
 	require.ErrorContains(t, tests["Index"].Problem, "cannot be guessed")
 

@@ -46,10 +46,10 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	}
 	c.body = x.body(result)
 	c.spawns = slices.ContainsFunc(x.declared, func(o types.Object) bool {
-		value := w.usage.byObject[o].value
-		return value != nil && w.effectsIn(value).does(spawns)
+		v := w.usage.byObject[o]
+		return v != nil && v.value != nil && w.effectsIn(v.value).does(spawns)
 	})
-	return c, !x.failed && namedOf(c.result) != nil
+	return c, !x.failed && namedOf(c.result) != nil && c.result.String() != "error"
 }
 
 // isLiteral reports whether an expression is T{...} or &T{...}. Tests often fill in only the fields that they need.
@@ -198,18 +198,11 @@ func (w *writer) isAssigned(field *types.Var) (assigned bool) {
 
 // implementing lists the types of the package that implement an interface.
 func (w *writer) implementing(t *types.Named) string {
-	wanted, _ := t.Underlying().(*types.Interface)
 	var names []string
-	for _, name := range w.types.Scope().Names() {
-		object, ok := w.types.Scope().Lookup(name).(*types.TypeName)
-		if ok && !types.IsInterface(object.Type()) && types.Implements(types.NewPointer(object.Type()), wanted) {
-			names = append(names, name)
-		}
+	for _, object := range w.implementations(t) {
+		names = append(names, object.Name())
 	}
-	if len(names) == 0 {
-		return "this package has none"
-	}
-	return strings.Join(names, ", ")
+	return cmp.Or(strings.Join(names, ", "), "this package has none")
 }
 
 // callOf makes a value by a call of a function with guessed arguments.

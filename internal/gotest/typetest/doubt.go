@@ -70,9 +70,10 @@ func (t Test) includes(calls []program.Call, holds func(method) bool) bool {
 	})
 }
 
-// Sleeps reports whether a call of a program may wait for a timer.
-func (t Test) Sleeps(p program.Program) bool {
-	return t.includes(p.Calls(), func(m method) bool { return m.does(sleeps) })
+// MayWait reports whether a call of a program may wait by design: for a timer, or because the value has been closed.
+func (t Test) MayWait(p program.Program) bool {
+	return t.includes(p.Calls(), func(m method) bool { return m.does(sleeps) }) ||
+		t.includes(slices.Concat(p.Beside...), method.isClosing)
 }
 
 // Doubt returns why the failure of a program of the test may be no bug, or "". Only a data race has accesses.

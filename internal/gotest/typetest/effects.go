@@ -25,11 +25,11 @@ const (
 	sweeps                       // synchronizes for each of several parts, such as shards
 	registers                    // stores something in a variable of the package
 	locks                        // locks a mutex
-	shares                       // locks a mutex for reading
 	unlocks                      // unlocks a mutex
 	blocks                       // may wait for something else than a mutex, or returns with one locked
 	varies                       // has a result that depends on the scheduler by design, as TryLock has
 	stores                       // creates files
+	measures                     // reads the clock, or compares times
 
 	synchronizes = guards | signals
 )
@@ -50,12 +50,15 @@ func (f fields) meets(other fields) bool {
 type effects struct {
 	actions         action
 	touches, writes fields
-	uses, assigns   fields          // variables of the package
-	calls, repeated []*ast.FuncDecl // repeated has those that it calls for each element of something
+	uses, assigns   fields              // variables of the package
+	targets         map[*ast.Ident]bool // where the function itself writes or assigns
+	calls, repeated []*ast.FuncDecl     // repeated has those that it calls for each element of something
 }
 
 func newEffects() effects {
-	return effects{touches: fields{}, writes: fields{}, uses: fields{}, assigns: fields{}}
+	return effects{
+		touches: fields{}, writes: fields{}, uses: fields{}, assigns: fields{}, targets: map[*ast.Ident]bool{},
+	}
 }
 
 func (e effects) does(a action) bool { return e.actions&a != 0 }
@@ -177,11 +180,11 @@ func (p *Package) noteWrite(e *effects, target ast.Expr) {
 		_, isVariable := x.X.(*ast.Ident)
 		_, isCopy := p.typeOf(x.X).Underlying().(*types.Struct)
 		if v, ok := p.info.Uses[x.Sel].(*types.Var); ok && v.IsField() && (!isVariable || !isCopy) {
-			e.writes[v.Origin()] = true
+			e.writes[v.Origin()], e.targets[x.Sel] = true, true
 		}
 	case *ast.Ident:
 		if v, ok := p.info.Uses[x].(*types.Var); ok && v.Parent() == p.types.Scope() {
-			e.assigns[v] = true
+			e.assigns[v], e.targets[x] = true, true
 			switch v.Type().Underlying().(type) {
 			case *types.Map, *types.Pointer:
 				e.actions |= registers
@@ -253,16 +256,16 @@ func actionOf(f *types.Func) action {
 		return 0
 	case "time.NewTicker", "time.Tick":
 		return ticks
+	case "time.Now", "time.Since", "time.Until", "(time.Time).After", "(time.Time).Before":
+		return measures
 	case "time.AfterFunc":
 		return spawns | ticks
 	case "context.AfterFunc":
 		return spawns
 	case "time.Sleep", "time.After", "time.NewTimer":
 		return sleeps
-	case "(*sync.Mutex).Lock", "(*sync.RWMutex).Lock", "(sync.Locker).Lock":
+	case "(*sync.Mutex).Lock", "(*sync.RWMutex).Lock", "(*sync.RWMutex).RLock", "(sync.Locker).Lock":
 		return guards | locks
-	case "(*sync.RWMutex).RLock":
-		return guards | locks | shares
 	case "(*sync.Mutex).Unlock", "(*sync.RWMutex).Unlock", "(*sync.RWMutex).RUnlock", "(sync.Locker).Unlock":
 		return guards | unlocks
 	case "(*sync.Mutex).TryLock", "(*sync.RWMutex).TryLock", "(*sync.RWMutex).TryRLock":
@@ -362,13 +365,12 @@ func (p *Package) effectsIn(code ast.Node) effects {
 	return p.effectsOf(called...)
 }
 
-// hasTimers reports whether any code of the package, outside of its tests, sleeps or starts a timer.
-func (p *Package) hasTimers() bool {
+// usesTime returns what the package does with time, outside of its tests.
+func (p *Package) usesTime() (all action) {
 	for name, object := range p.info.Uses {
-		if f, ok := object.(*types.Func); ok && f.Pkg() != nil && f.Pkg().Path() == "time" &&
-			actionOf(f)&(sleeps|ticks) != 0 && !p.isInTest(name.Pos()) {
-			return true
+		if f, ok := object.(*types.Func); ok && f.Pkg() != nil && f.Pkg().Path() == "time" && !p.isInTest(name.Pos()) {
+			all |= actionOf(f)
 		}
 	}
-	return false
+	return all
 }

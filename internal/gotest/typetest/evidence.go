@@ -21,6 +21,7 @@ var (
 		`(must|should) not (\w+ ){1,6}(while|concurrently|after)|(must|should) (hold|be held|be locked)|` +
 		`(single|same) (consumer |producer )?goroutine|(do not|don't) call|only (call|use) (this|it)|` +
 		`concurrently (\w+ ){1,8}(unpredictable|undefined)`)
+	aliasDoc     = regexp.MustCompile(`(?i)underlying|internal|alias|synchroni|valid (only )?until|no(t a)? copy`)
 	exclusiveDoc = regexp.MustCompile(`(?i)single[- ](producer|consumer|reader|writer)`)
 )
 
@@ -110,7 +111,7 @@ func (s *subject) promise() promise {
 	case len(methods) == 0, denyingDoc.MatchString(doc), exclusiveDoc.MatchString(doc),
 		strings.Contains(strings.ToLower(s.object.Name()), "unsafe"):
 		return noPromise
-	case promises(doc), isTested:
+	case promises(doc), isTested, every(methods, method.isHandler):
 		return stated
 	case synchronized == 0, !s.isExposed():
 		return noPromise

@@ -164,11 +164,11 @@ func (x *excerpt) usesLocals(code, outside ast.Node) bool {
 	return false
 }
 
-// stub replaces a callback that uses variables of its test: it counts calls, checks them or blocks, and does so only
-// for the calls of that test. The stub keeps the last results, if it can.
+// stub replaces a callback that waits, or uses variables of its test: it counts calls, checks them or blocks, and does
+// so only for the calls of that test. The stub keeps the last results, if it can.
 func (x *excerpt) stub(f *ast.FuncLit) string {
 	signature, ok := x.typeOf(f).(*types.Signature)
-	if !ok || signature.Results().Len() > 0 && !x.usesLocals(f.Body, f) || len(f.Body.List) == 0 {
+	if !ok || signature.Results().Len() > 0 && !x.usesLocals(f.Body, f) && !receives(f) || len(f.Body.List) == 0 {
 		return ""
 	}
 	if last, ok := f.Body.List[len(f.Body.List)-1].(*ast.ReturnStmt); ok && !x.usesLocals(last, last) {
@@ -177,9 +177,24 @@ func (x *excerpt) stub(f *ast.FuncLit) string {
 	return x.function(signature)
 }
 
+// receives reports whether some code receives from a channel.
+func receives(code ast.Node) bool {
+	for n := range ast.Preorder(code) {
+		if e, ok := n.(*ast.UnaryExpr); ok && e.Op == token.ARROW {
+			return true
+		}
+	}
+	return false
+}
+
 // declare adds the declaration of a variable, and the assignments to its fields before a position.
 func (x *excerpt) declare(object types.Object, until token.Pos) {
 	v := x.usage.byObject[object]
+	if object.Type().String() == "net.Conn" && !slices.Contains(x.declared, object) { // Its peer is not copied.
+		x.declared = append(x.declared, object)
+		x.add(object.Name() + " := " + x.standardValue(object.Type()))
+		return
+	}
 	// A value from a registry would carry its state from one run to the next.
 	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(registers)
 	// A WaitGroup expects the calls of its own test.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"go/types"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,22 +21,40 @@ func (w *writer) arguments(signature *types.Signature) (texts []string) {
 	return texts
 }
 
+// pipe is a connection whose peer reads everything, and sends nothing.
+const pipe = "func() {net}.Conn {\nconn, peer := {net}.Pipe()\ngo {io}.Copy({io}.Discard, peer)\nreturn conn\n}()"
+
+// standardValues has an expression for types of the standard library, with import paths in braces.
+var standardValues = map[string]string{
+	"time.Duration":           "{time}.Second",
+	"time.Time":               "{time}.Now()",
+	"context.Context":         "{context}.Background()",
+	"io.Writer":               "{io}.Discard",
+	"io.Reader":               `{strings}.NewReader("abc")`,
+	"io.WriteCloser":          pipe,
+	"io.ReadWriteCloser":      pipe,
+	"net.Conn":                pipe,
+	"net/http.Handler":        "{net/http}.NotFoundHandler()",
+	"net/http.ResponseWriter": "{net/http/httptest}.NewRecorder()",
+	"*net/http.Request":       `{net/http/httptest}.NewRequest("GET", "/", nil)`,
+	"*log.Logger":             `{log}.New({io}.Discard, "", 0)`,
+	"*log/slog.Logger":        "{log/slog}.New({log/slog}.DiscardHandler)",
+	"testing.TB":              "t",
+	"*testing.T":              "t",
+}
+
+var importInBraces = regexp.MustCompile(`{[a-z/]+}\.`)
+
+// standardValue returns a value of a type of the standard library, or "".
+func (w *writer) standardValue(t types.Type) string {
+	return importInBraces.ReplaceAllStringFunc(standardValues[t.String()],
+		func(match string) string { return w.qualified(strings.Trim(match, "{}."), "") })
+}
+
 // argument returns a value that functions are likely to accept.
 func (w *writer) argument(t types.Type) string {
-	for _, known := range []struct{ of, path, value string }{
-		{"time.Duration", "time", "time.Minute"},
-		{"time.Time", "time", "time.Now()"},
-		{"context.Context", "context", "context.Background()"},
-		{"io.Writer", "io", "io.Discard"},
-		{"io.Reader", "strings", `strings.NewReader("abc")`},
-		{"*log/slog.Logger", "log/slog", "slog.New(slog.DiscardHandler)"},
-		{"testing.TB", "testing", "t"},
-		{"*testing.T", "testing", "t"},
-	} {
-		if t.String() == known.of {
-			w.imports[known.path] = path.Base(known.path)
-			return known.value
-		}
+	if text := w.standardValue(t); text != "" {
+		return text
 	}
 	call, hasConstructor := w.constructed(t)
 	if text := cmp.Or(call, w.configuration(t)); text != "" {
@@ -55,6 +72,10 @@ func (w *writer) argument(t types.Type) string {
 		}
 	case *types.Struct, *types.Array, *types.Map:
 		return w.name(t) + "{}"
+	case *types.Slice:
+		if _, isStruct := u.Elem().Underlying().(*types.Struct); isStruct {
+			return w.name(t) + "{{}}"
+		}
 	case *types.Chan:
 		return fmt.Sprintf("make(%s, 100)", w.name(types.NewChan(types.SendRecv, u.Elem())))
 	case *types.Pointer:
@@ -95,26 +116,33 @@ func (w *writer) configuration(t types.Type) string {
 
 // function returns a function literal that returns zero values. A factory returns a new object, as pools refuse nil.
 func (w *writer) function(s *types.Signature) string {
-	var parameters, results []string
+	if s.Results().Len() > 0 {
+		if u, ok := s.Results().At(0).Type().Underlying().(*types.Interface); ok && u.Empty() {
+			return w.literal(s, 0, "made", "made = new(int)")
+		}
+	}
+	return w.literal(s, 0, "_", "")
+}
+
+// literal returns a function literal with a statement, which may set the one result that has a name.
+func (w *writer) literal(s *types.Signature, result int, name, statement string) string {
+	var parameters []string
 	for parameter := range s.Params().Variables() {
 		parameters = append(parameters, w.name(parameter.Type()))
 	}
 	if last := len(parameters) - 1; s.Variadic() {
 		parameters[last] = "..." + strings.TrimPrefix(parameters[last], "[]")
 	}
-	body := "return"
-	for result := range s.Results().Variables() {
-		name := "_"
-		if u, ok := result.Type().Underlying().(*types.Interface); ok && u.Empty() && len(results) == 0 {
-			name, body = "made", "made = new(int); return"
-		}
-		results = append(results, name+" "+w.name(result.Type()))
-	}
 	text := "func(" + strings.Join(parameters, ", ") + ")"
-	if len(results) == 0 {
+	if s.Results().Len() == 0 {
 		return text + " {}"
 	}
-	return text + " (" + strings.Join(results, ", ") + ") { " + body + " }"
+	results := slices.Repeat([]string{"_"}, s.Results().Len())
+	results[result] = name
+	for i := range results {
+		results[i] += " " + w.name(s.Results().At(i).Type())
+	}
+	return text + " (" + strings.Join(results, ", ") + ") { " + strings.TrimPrefix(statement+"; return", "; ") + " }"
 }
 
 var (
@@ -135,6 +163,9 @@ func (w *writer) temporaryPath(v *types.Var) string {
 	return ""
 }
 
+// maxNesting bounds the constructors within each other in a guessed argument.
+const maxNesting = 2
+
 // constructed returns a call of a function that returns a type of the package, or "". It reports whether the type has a
 // constructor at all, so that its zero value is probably invalid.
 func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
@@ -143,14 +174,29 @@ func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
 		return "", false
 	}
 	all := w.constructorsOf(named.Obj())
+	for _, name := range w.implementations(named) {
+		if name != w.object {
+			all = append(all, w.constructorsOf(name)...)
+		}
+	}
 	for _, f := range all {
-		s := f.Signature()
-		isSimple := !slices.ContainsFunc(slices.Collect(s.Params().Variables()), func(v *types.Var) bool {
-			return namedOf(v.Type()) != nil && namedOf(v.Type()).Obj().Pkg() == w.types
-		})
-		if isSimple && f.Exported() && s.Results().Len() == 1 && types.Identical(s.Results().At(0).Type(), t) {
-			return w.objectName(f) + "(" + strings.Join(w.arguments(s), ", ") + ")", true
+		s, inner := f.Signature(), *w
+		if w.nesting == maxNesting || !f.Exported() || s.TypeParams().Len() > 0 || s.Results().Len() != 1 ||
+			!types.AssignableTo(s.Results().At(0).Type(), t) {
+			continue
+		}
+		inner.nesting, inner.hasNil = w.nesting+1, false
+		if arguments := inner.arguments(s); !inner.hasNil {
+			return w.objectName(f) + "(" + strings.Join(arguments, ", ") + ")", true
 		}
 	}
 	return "", len(all) > 0
+}
+
+// implementations returns the types of the package that implement a type, if that is an interface with methods.
+func (w *writer) implementations(t *types.Named) []*types.TypeName {
+	wanted, ok := t.Underlying().(*types.Interface)
+	return slices.DeleteFunc(w.typeNames(), func(name *types.TypeName) bool {
+		return !ok || wanted.Empty() || !types.Implements(types.NewPointer(name.Type()), wanted)
+	})
 }

@@ -48,7 +48,8 @@ type Package struct {
 	functions       []*ast.FuncDecl // those with a body, in the order of the source
 	declarations    map[types.Object]*ast.FuncDecl
 	effects         map[*ast.FuncDecl]effects // a cache of the direct ones
-	features        map[string]bool           // nil until isFeature is called
+	locksets        map[*types.Func]*lockset
+	features        map[string]bool // nil until isFeature is called
 }
 
 // Load reads the packages that match patterns in a folder. flags are for go list. It compiles only their imports, and
@@ -63,7 +64,7 @@ func Load(ctx context.Context, folder string, flags, patterns []string) ([]*Pack
 	if err != nil {
 		return nil, err
 	}
-	imports := []string{"context", "io", "strings", "testing", "time"} // Generated code may add these.
+	imports := []string{"testing"}
 	for i := range found {
 		l := &found[i]
 		if !l.Module.Main { // No test of the user can use the helpers of these tests.
@@ -72,19 +73,29 @@ func Load(ctx context.Context, folder string, flags, patterns []string) ([]*Pack
 		imports = slices.Concat(imports, l.Imports, l.TestImports, l.XTestImports)
 	}
 	slices.Sort(imports)
-	compiled, err := list("-export -deps -json=ImportPath,Export", slices.Compact(imports))
 	exports := map[string]string{}
-	for _, l := range compiled {
-		exports[l.ImportPath] = l.Export
+	compile := func(paths ...string) error {
+		compiled, err := list("-export -deps -json=ImportPath,Export", paths)
+		for _, l := range compiled {
+			exports[l.ImportPath] = l.Export
+		}
+		return err
+	}
+	err = compile(slices.Compact(imports)...)
+	exportOf := func(path string) string {
+		if _, ok := exports[path]; !ok { // Generated code imports it.
+			_ = compile(path) // The importer reports the missing file.
+		}
+		return exports[path]
 	}
 	var all []*Package
 	for _, l := range found {
-		all = append(all, newPackage(l, exports))
+		all = append(all, newPackage(l, exportOf))
 	}
 	return all, err
 }
 
-func newPackage(l listed, exports map[string]string) *Package {
+func newPackage(l listed, exportOf func(string) string) *Package {
 	p := &Package{
 		Path: l.ImportPath, Folder: l.Dir, GoVersion: l.Module.GoVersion, IsOwn: l.Module.Main,
 		positions: token.NewFileSet(), texts: map[string][]byte{}, info: newInfo(),
@@ -94,7 +105,7 @@ func newPackage(l listed, exports map[string]string) *Package {
 		p.Problem = errors.New(strings.TrimSpace(l.Error.Err))
 		return p
 	}
-	p.importer = &importer{p.positions, exports, map[string]*types.Package{"unsafe": types.Unsafe}}
+	p.importer = &importer{p.positions, exportOf, map[string]*types.Package{"unsafe": types.Unsafe}}
 	p.inside, p.outside = p.parse(slices.Concat(l.GoFiles, l.CgoFiles, l.TestGoFiles)), p.parse(l.XTestGoFiles)
 	var err error
 	p.types, err = p.check(p.Path, p.inside, p.info, func(at token.Pos) bool {
@@ -224,7 +235,7 @@ func AnyResult() Setting
 // importer reads the types of compiled packages.
 type importer struct {
 	positions *token.FileSet
-	exports   map[string]string // the file of each import path
+	exportOf  func(path string) string // returns the file with the types
 	known     map[string]*types.Package
 }
 
@@ -237,7 +248,7 @@ func (i *importer) Import(path string) (*types.Package, error) {
 		file, _ := parser.ParseFile(i.positions, "ops.go", opsInterface, 0) // The source is valid.
 		return new(types.Config).Check(path, i.positions, []*ast.File{file}, nil)
 	}
-	file, err := os.Open(i.exports[path])
+	file, err := os.Open(i.exportOf(path))
 	if err != nil {
 		return nil, fmt.Errorf("%s does not build", path)
 	}

@@ -45,6 +45,13 @@ func (m method) isConcurrent() bool {
 
 func (m method) isClosing() bool { return m.role == closing || m.role == closingSafe }
 
+// isHandler reports whether a method changes something, and net/http calls it concurrently.
+func (m method) isHandler() bool {
+	parameters := m.Signature().Params()
+	return m.Name() == "ServeHTTP" && len(m.writes)+len(m.assigns) > 0 && parameters.Len() == 2 &&
+		parameters.At(1).Type().String() == "*net/http.Request"
+}
+
 func (m method) isFatal() bool { return fatalName.MatchString(m.Name()) }
 
 // does reports whether any method has one of some actions.
@@ -112,13 +119,11 @@ func (s *subject) roleOf(m method, all []method) role {
 	switch {
 	case m.isFatal():
 		return fatal
-	case serveName.MatchString(name) && slices.ContainsFunc(m.tested, func(c testCall) bool { return c.isDetached }),
-		serveName.MatchString(name) && m.does(selects) &&
-			every(m.tested, func(c testCall) bool { return c.isConcurrent }):
+	case m.isLoop():
 		return serving
 	case name == "Open" && m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
 		return anyTime
-	case startName.MatchString(name) && !isRestricted && (m.does(guards) || m.does(signals) && len(m.tested) == 0):
+	case startName.MatchString(name) && !isRestricted && (s.expectsRestart(m) || m.does(signals) && len(m.tested) == 0):
 		return restarting
 	case startName.MatchString(name):
 		return starting
@@ -131,6 +136,10 @@ func (s *subject) roleOf(m method, all []method) role {
 	case joinName.MatchString(name) && m.does(joins) &&
 		(len(m.tested) > 0 && !m.isTestedConcurrently() || slices.ContainsFunc(all, takesTask)):
 		return joining
+	case m.isHandler():
+		return anyTime
+	case !isSynchronized && slices.ContainsFunc(all, method.isHandler):
+		return configuring
 	case !isSynchronized:
 		return anyTime
 	case unsafeName.MatchString(name) && len(all) > 2:
@@ -139,6 +148,35 @@ func (s *subject) roleOf(m method, all []method) role {
 		return configuring
 	}
 	return anyTime
+}
+
+// isLoop reports whether a method runs until the value is closed.
+func (m method) isLoop() bool {
+	isDetached := func(c testCall) bool { return c.isDetached }
+	if !serveName.MatchString(m.Name()) {
+		return m.does(selects) && m.does(sleeps|ticks) && m.Signature().Params().Len() == 0 &&
+			!closeName.MatchString(m.Name()) && slices.ContainsFunc(m.tested, isDetached)
+	}
+	// A test may also call it directly, with an argument that it refuses.
+	direct := slices.DeleteFunc(slices.Clone(m.tested), func(c testCall) bool { return c.isConcurrent })
+	return slices.ContainsFunc(m.tested, isDetached) || m.does(selects) && 2*len(direct) < len(m.tested)
+}
+
+// expectsRestart reports whether a method such as Start synchronizes, and not only in the functions that it starts.
+func (s *subject) expectsRestart(m method) bool {
+	own := newEffects()
+	for _, f := range s.bodiesOf(m.Func) {
+		ast.Inspect(f.Body, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.FuncLit, *ast.GoStmt:
+				return false
+			case *ast.CallExpr:
+				s.noteCall(&own, n, false)
+			}
+			return true
+		})
+	}
+	return own.does(guards) || s.effectsOf(own.calls...).does(guards)
 }
 
 // isIdempotent reports whether a method begins by testing a field that it changes, and so expects a second call.
@@ -195,53 +233,4 @@ func (s *subject) isSetter(m method, all []method) bool {
 	}
 	return setupName.MatchString(m.Name()) || strings.HasPrefix(m.Name(), "With") && takesFunction(m) ||
 		len(m.writes) > 0 && (!m.writes.meets(state) || every(m.tested, s.usage.isFirstCall))
-}
-
-// pair is two methods that programs should call at the same time.
-type pair struct {
-	a, b string
-	rank int // higher ranks come first
-}
-
-const maxPairs, topRank = 24, 5
-
-// pairsOf returns the most promising pairs of methods that no test calls concurrently.
-func pairsOf(methods []method) (pairs []pair) {
-	for i, a := range methods {
-		if a.role == anyTime && a.does(shares) && len(a.writes) > 0 { // It may write under a read lock.
-			pairs = append(pairs, pair{a.Name(), a.Name(), topRank})
-		}
-		for _, b := range methods[:i] {
-			rank := rankOf(a, b)
-			if rank > 0 && a.isConcurrent() && b.isConcurrent() && !areTestedTogether(a, b) {
-				pairs = append(pairs, pair{a.Name(), b.Name(), rank})
-			}
-		}
-	}
-	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.rank, a.rank) })
-	return pairs[:min(len(pairs), maxPairs)]
-}
-
-func rankOf(a, b method) int {
-	conflicts := a.writes.meets(b.touches) || b.writes.meets(a.touches)
-	switch {
-	case conflicts && a.does(guards) != b.does(guards):
-		return topRank
-	case a.isClosing() || b.isClosing():
-		return 4
-	case conflicts && min(len(a.writes), len(b.writes)) == 0:
-		return 3
-	case conflicts:
-		return 2
-	case a.does(synchronizes) && b.does(synchronizes) && a.touches.meets(b.touches):
-		return 1
-	}
-	return 0
-}
-
-func areTestedTogether(a, b method) bool {
-	return slices.ContainsFunc(a.tested, func(x testCall) bool {
-		return x.isConcurrent &&
-			slices.ContainsFunc(b.tested, func(y testCall) bool { return y.isConcurrent && x.test == y.test })
-	})
 }

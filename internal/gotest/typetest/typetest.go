@@ -34,6 +34,7 @@ type Test struct {
 	Source  []byte   // a whole file; nil if there is a Problem
 	Problem error    // why the type has no test
 	LeftOut []string // the methods that it does not call concurrently, each with the reason
+	Weight  int      // its share of the time of a search, relative to other tests
 
 	ComparesResults bool
 	// OnlyLocks reports that the methods seem to wait for nothing but mutexes. So the test also fails for a call that

@@ -68,7 +68,7 @@ import (
 
 func TestPoolOperations(t *testing.T) {
 	ops.Check(t, func() *pool.Pool {
-		value, err := pool.New(2, time.Minute, io.Discard)
+		value, err := pool.New(2, time.Second, io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}

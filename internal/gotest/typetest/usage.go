@@ -15,7 +15,7 @@ type usage struct {
 	byObject      map[types.Object]*variable
 	calls         []testCall // of methods
 	functionCalls []testCall
-	passed        map[types.Object]ast.Expr // the first argument for each parameter of a helper
+	passed        map[types.Object]ast.Expr // the first value of a helper's parameter, or of a loop's key
 	ranged        map[types.Object]ast.Expr // what the variable of a loop is an element of
 }
 
@@ -60,9 +60,7 @@ func (p *Package) readUsage() *usage {
 					u.assign(p.info.Defs[name], i, len(n.Names), n.Values, statementsAfter(n, stack))
 				}
 			case *ast.RangeStmt:
-				if name, ok := n.Value.(*ast.Ident); ok && p.info.Defs[name] != nil {
-					u.ranged[p.info.Defs[name]] = n.X
-				}
+				u.addLoop(p, n)
 			case *ast.CallExpr:
 				u.addFunctionCall(p, f, n, stack)
 				u.addCall(p, f, n, stack)
@@ -71,6 +69,18 @@ func (p *Package) readUsage() *usage {
 		})
 	}
 	return u
+}
+
+func (u *usage) addLoop(p *Package, loop *ast.RangeStmt) {
+	if name, ok := loop.Value.(*ast.Ident); ok && p.info.Defs[name] != nil {
+		u.ranged[p.info.Defs[name]] = loop.X
+	}
+	key, _ := loop.Key.(*ast.Ident)
+	if table, ok := u.exampleOf(p, loop.X, maxExampleDepth).(*ast.CompositeLit); ok && len(table.Elts) > 0 {
+		if first, ok := table.Elts[0].(*ast.KeyValueExpr); ok && p.info.Defs[key] != nil {
+			u.passed[p.info.Defs[key]] = first.Key
+		}
+	}
 }
 
 func statementsAfter(n ast.Node, stack []ast.Node) []ast.Stmt {

@@ -18,7 +18,7 @@ import (
 // values finds the arguments of the operations of a test.
 type values struct {
 	*writer
-	learns       bool       // arguments are copied from tests
+	learns       bool       // arguments are copied from tests, and callbacks may fail
 	shared       types.Type // of the value under test
 	construction string     // the body of its constructor
 	settings     []string   // the calls of ops.Arg
@@ -73,6 +73,9 @@ func parametersOf(o operation) (all []types.Type) {
 	}
 	if last := len(all) - 1; o.signature.Variadic() {
 		all[last] = all[last].(*types.Slice).Elem()
+		if u, ok := all[last].Underlying().(*types.Interface); ok && u.Empty() && last == 0 && o.derives() {
+			return append(all, all[last]) // a key and a value
+		}
 		if !every(o.tested, func(c testCall) bool { return len(c.Args) > last && !c.Ellipsis.IsValid() }) &&
 			!isData(all[last]) {
 			return all[:last]
@@ -136,12 +139,16 @@ func (v *values) provide(t types.Type, all []operation) bool {
 		}
 	}
 	if plaintest.HasArgument(t) {
+		if callbacks := v.callbacks(t); callbacks != nil {
+			v.addArg(t, callbacks)
+		}
 		if names := v.bodies(slices.DeleteFunc(arguments, v.isUnconfigured)); len(names) > 0 {
 			v.addArg(t, append(names[:min(len(names), program.Choices-1)], `{ return "a" }`))
 		}
 		return true
 	}
-	if isReturned(t, all) && (len(arguments) == 0 || slices.ContainsFunc(arguments, v.isResultOfSubject)) {
+	if !v.isPackage() && isReturned(t, all) &&
+		(len(arguments) == 0 || slices.ContainsFunc(arguments, v.isResultOfSubject)) {
 		return true
 	}
 	bodies := v.bodies(arguments)
@@ -154,6 +161,28 @@ func (v *values) provide(t types.Type, all []operation) bool {
 	}
 	v.addArg(t, bodies)
 	return true
+}
+
+// callbacks returns bodies for ops.Arg if a type is a function that ends with an error or a bool. They take as long as
+// the functions of Check, but one of them fails or returns true.
+func (v *values) callbacks(t types.Type) (bodies []string) {
+	s, ok := t.Underlying().(*types.Signature)
+	if !ok || !v.learns || s.Results().Len() == 0 {
+		return nil
+	}
+	other := map[string]string{"error": v.qualified("errors", `New("failed")`), "bool": "true"}
+	result := other[s.Results().At(s.Results().Len()-1).Type().String()]
+	if result == "" {
+		return nil
+	}
+	sleep := v.qualified("time", "Sleep(")
+	for _, statement := range []string{
+		"", sleep + "10 * " + v.qualified("time", "Millisecond)"), "last = " + result,
+		sleep + v.qualified("time", "Second)"),
+	} {
+		bodies = append(bodies, "{ return "+v.literal(s, s.Results().Len()-1, "last", statement)+" }")
+	}
+	return bodies
 }
 
 func (v *values) addArg(t types.Type, bodies []string) {
@@ -203,7 +232,7 @@ func (v *values) fixed(o operation, index int) string {
 	if t.String() == "time.Duration" && (o.role == serving || setsInterval.MatchString(o.Name())) {
 		return v.qualified("time", "Second")
 	}
-	if path := v.temporaryPath(o.signature.Params().At(index)); path != "" {
+	if path := v.temporaryPath(o.signature.Params().At(min(index, o.signature.Params().Len()-1))); path != "" {
 		return path
 	}
 	special := slices.DeleteFunc(slices.Clone(arguments), func(e ast.Expr) bool { return !v.isSpecial(o, t, e) })
@@ -254,10 +283,14 @@ func (v *values) expression(o operation) string {
 		callee, arguments = v.objectName(o.Func), slices.Insert(arguments, 0, "value")
 	}
 	call, results := callee+"("+strings.Join(arguments, ", ")+")", []string(nil)
-	needsElement := o.signature.Variadic() && len(all) == o.signature.Params().Len() && !isData(all[len(all)-1])
+	needsElement := o.signature.Variadic() && len(all) >= o.signature.Params().Len() && !isData(all[len(all)-1])
 	switch {
 	case o.role == serving:
 		call = "go " + call + "; " + v.qualified("time", "Sleep(20 * ") + v.qualified("time", "Millisecond)")
+	case v.exposesState(o):
+		call = "result := " + call + "\nfor _, element := range result {\n" +
+			v.qualified("runtime", "KeepAlive(element)") + "\n}\nreturn result"
+		results = []string{v.name(o.signature.Results().At(0).Type())}
 	case isComplete && !needsElement && isFunction:
 		return callee
 	case isComplete && !needsElement && types.IsInterface(o.receiver):
@@ -280,4 +313,27 @@ func (v *values) named(o operation, expression string) string {
 		return expression
 	}
 	return v.ops("Named", strconv.Quote(o.Name()), expression)
+}
+
+// exposesState reports whether an operation takes a lock, and returns a map or a slice of its value without a copy. Its
+// caller reads that without the lock, unless a comment may warn against it.
+func (v *values) exposesState(o operation) bool {
+	if o.signature.Results().Len() != 1 || !o.does(locks) || aliasDoc.MatchString(o.doc) {
+		return false
+	}
+	switch o.signature.Results().At(0).Type().Underlying().(type) {
+	case *types.Map, *types.Slice:
+	default:
+		return false
+	}
+	for _, f := range v.bodiesOf(o.Func) {
+		for n := range ast.Preorder(f.Body) {
+			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) == 1 {
+				if _, isField := r.Results[0].(*ast.SelectorExpr); isField {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }

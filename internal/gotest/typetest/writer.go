@@ -12,7 +12,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -24,6 +23,7 @@ type writer struct {
 	imports map[string]string // the name for each path; the test need not use all
 	inside  bool              // the test is in the package of the type
 	hasNil  bool              // argument has returned nil where a value is probably needed
+	nesting int               // see maxNesting
 }
 
 func (s *subject) newWriter(inside bool) *writer {
@@ -152,7 +152,8 @@ func (w *writer) withHandles(operations []operation) []operation {
 	for _, o := range slices.Clone(operations) {
 		for result := range o.signature.Results().Variables() {
 			t := namedOf(result.Type())
-			if _, isPointer := types.Unalias(result.Type()).(*types.Pointer); !isPointer || t == nil ||
+			if _, operator := shareable(result.Type()); operator != "" || t == nil ||
+				types.AssignableTo(o.receiver, result.Type()) ||
 				t.Obj().Pkg() != w.types || slices.Contains(seen, t.Obj()) || !t.Obj().Exported() && !w.inside {
 				continue
 			}
@@ -166,6 +167,17 @@ func (w *writer) withHandles(operations []operation) []operation {
 		}
 	}
 	return operations
+}
+
+// showsClock reports whether the results of an operation may show a delay of microseconds, as the tokens of a limiter
+// do. No sequential order has that delay.
+func (o operation) showsClock() bool {
+	isFloat := func(v *types.Var) bool {
+		basic, ok := v.Type().Underlying().(*types.Basic)
+		return ok && basic.Info()&types.IsFloat != 0
+	}
+	return o.does(measures) && (slices.ContainsFunc(slices.Collect(o.signature.Results().Variables()), isFloat) ||
+		slices.ContainsFunc(parametersOf(o), func(t types.Type) bool { return t.String() == "time.Time" }))
 }
 
 // rules has the functions of package sim/ops for a role. The method is listed once for each.
@@ -188,7 +200,7 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		!slices.ContainsFunc(all, func(o operation) bool { return o.does(blocks | joins | sleeps | spawns) })
 	all = values.callable(all, &test.LeftOut)
 	isActive := func(o operation) bool { return o.does(spawns) || o.role == serving }
-	test.MayPoll = (c.spawns || slices.ContainsFunc(all, isActive)) && w.hasTimers()
+	test.MayPoll = (c.spawns || slices.ContainsFunc(all, isActive)) && w.usesTime() != 0
 	needsEnd := test.MayPoll
 	for _, o := range all {
 		for _, rule := range rules[o.role] {
@@ -207,29 +219,22 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 			}
 			lines, test.methods[key] = append(lines, text), o.method
 		}
-		if o.receiver == c.result {
+		if !slices.ContainsFunc(own, func(m method) bool { return m.Name() == o.Name() }) { // Beside takes the first.
 			own = append(own, o.method)
 		}
-		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o)
+		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o) && !o.showsClock()
+	}
+	if test.MayPoll || w.does(measures) {
+		lines = append(lines, w.ops("First", w.qualified("time", "Sleep")))
 	}
 	lines = append(lines, values.settings...)
+	pairs := w.pairsOf(own)
+	test.Weight = weightOf(*test, pairs)
 	if len(test.methods) >= minAimed {
-		lines = append(lines, w.aims(own)...)
+		lines = append(lines, w.aims(pairs)...)
 	}
 	if !test.ComparesResults {
 		lines = append(lines, w.ops("AnyResult"))
 	}
 	return strings.Join(lines, ",\n") + ",\n"
-}
-
-// aims returns the settings that aim programs at pairs of methods.
-func (w *writer) aims(methods []method) (settings []string) {
-	partners := map[string][]string{}
-	for _, p := range pairsOf(methods) {
-		partners[p.a] = append(partners[p.a], strconv.Quote(p.b))
-	}
-	for _, name := range slices.Sorted(maps.Keys(partners)) {
-		settings = append(settings, w.ops("Beside", strconv.Quote(name), strings.Join(partners[name], ", ")))
-	}
-	return settings
 }

@@ -37,6 +37,8 @@ func (j judge) programFailure(f *explore.Failure) *program.Finding {
 		}
 		if SymptomOf(f) == DataRace {
 			found.Kind = program.Race
+		} else if SymptomOf(f) == OutOfSteps {
+			found.Kind = program.Hang
 		}
 		f.Message = found.Details()
 		return &found

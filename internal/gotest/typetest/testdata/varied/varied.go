@@ -46,11 +46,11 @@ func (s *Store) Close()                     {}
 func (s *Store) Prefix() string             { return s.prefix }
 func Rows(s *Store) int                     { return s.rows }
 
-// Index needs a Store whose zero value is invalid.
+// Index needs a value that no function of the package returns.
 type Index struct{ mu sync.Mutex }
 
-func NewIndex(*Store) *Index { return &Index{} }
-func (i *Index) Build()      { i.mu.Lock(); defer i.mu.Unlock() }
+func NewIndex(*Store, os.Signal) *Index { return &Index{} }
+func (i *Index) Build()                 { i.mu.Lock(); defer i.mu.Unlock() }
 
 // View depends on the goroutine of its Store.
 type View struct{ mu sync.Mutex }

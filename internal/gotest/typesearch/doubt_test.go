@@ -1,0 +1,46 @@
+package typesearch
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// passing is a test whose control runs pass.
+type passing struct{ run.GoTest }
+
+func (passing) Start(context.Context, run.Test, overlay.Run, run.Options) (run.Result, error) {
+	return run.Result{Result: overlay.Result{Passed: true}}, nil
+}
+
+func TestWhatEarlierProgramsMayHaveCausedIsANote(t *testing.T) {
+	c := control{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.Leak}}
+	polling := generated{Test: typetest.Test{MayPoll: true}}
+	require.Contains(t, c.doubt(polling, program.Program{}, false), "does not recur alone")
+	require.Empty(t, c.doubt(polling, program.Program{}, true))
+
+	var f explain.Finding
+	f.OutOfMemory = true
+	require.Contains(t, new(suite).Doubt(t.Context(), c.test, f), "used up the memory")
+}
+
+func TestAShortRunKeepsItsDataRace(t *testing.T) {
+	exhausted := run.Result{Result: overlay.Result{Ran: true, Exhausted: true}}
+	short := cutShort(exhausted, "TestA")
+	require.Nil(t, verdict.Of(gotest.Package{}, short.Result, verdict.Rules{}).Failure)
+	require.True(t, short.Records.Has(records.Unjudged), "it is no pass")
+
+	exhausted.Records.Race = []records.Frame{{Function: "a.F", File: "a.go", Line: 1}}
+	v := verdict.Of(gotest.Package{}, cutShort(exhausted, "TestA").Result, verdict.Rules{})
+	require.Equal(t, verdict.DataRace, verdict.SymptomOf(v.Failure))
+}

@@ -1,0 +1,63 @@
+package typesearch
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// These limits end a process in which a goroutine spins. Generated arguments often cause that.
+const (
+	// quickSteps suffices without goroutines that poll. In a long call, each of program.SurveySteps counts 17 times.
+	quickSteps = 25 * program.SurveySteps
+	maxSteps   = 3 * program.GeneratedBudget
+	raceCost   = 8 // about how many times as long a step takes with the race detector
+	maxSpin    = 2 * time.Second
+)
+
+// Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.
+func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
+	switch {
+	case p.MaxSteps <= maxSteps: // A replay or a control run has chosen it.
+	case o.Play.IsSequential(), s.tests[testKey(t.Package.Path, t.Name)].MayPoll:
+		p.MaxSteps = maxSteps
+	default:
+		p.MaxSteps = quickSteps
+	}
+	p.MaxSpin = maxSpin
+	p.Prepare, p.Sharing.Pool = s.Confine, nil // A run server would replace the only folder that it may write to.
+	t.Assertions = nil                         // Their log is outside of that folder.
+	switch {
+	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.
+	case !t.Programs: // The baseline shows whether the constructor works.
+		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
+	case p.Seed%2 == 1:
+		p.Binary, p.MaxSteps = s.WithRaceDetector(t).Package.Binary, p.MaxSteps/raceCost
+		r, err := s.GoTests.Start(ctx, t, p, o)
+		if r.Exhausted {
+			r = cutShort(r, t.Name)
+		}
+		return r, err
+	}
+	return s.GoTests.Start(ctx, t, p, o)
+}
+
+// cutShort returns the result of a process that has used up the few steps which it has with the race detector. That is
+// neither a failure nor a pass. The runs without the detector have enough steps to show a livelock.
+func cutShort(r run.Result, test string) run.Result {
+	r.Exhausted = false
+	if len(r.Records.Race) == 0 {
+		r.Passed, r.Records = true, records.Log{Uses: r.Records.Uses, Entries: []records.Entry{
+			{Kind: records.Ended, Name: test},
+			{Kind: records.Unjudged, Name: test},
+			{Kind: records.Gap, Name: "data races in the longest runs of " + test, Text: "use --race"},
+		}}
+	}
+	return r
+}

@@ -1,0 +1,52 @@
+package typetest
+
+import (
+	"fmt"
+	"go/ast"
+	"go/types"
+	"regexp"
+	"strings"
+)
+
+var deriveName = regexp.MustCompile(`^(With|Named|New|Child|Sub|Tagged)`)
+
+// derives reports whether an operation returns another value of its receiver's type, as With of a logger does.
+func (o operation) derives() bool {
+	results := o.signature.Results()
+	return o.role == anyTime && o.Signature().Recv() != nil && deriveName.MatchString(o.Name()) &&
+		results.Len() == 1 && types.Identical(results.At(0).Type(), o.receiver)
+}
+
+// derived returns the constructor of a value that is derived from that of another one. It is derived three times: a
+// slice that grows by append then has spare capacity, which all further values share unless they copy it.
+func (w *writer) derived(c constructor) (_ constructor, ok bool) {
+	for _, o := range w.operationsOf(c.result, w.methods) {
+		var arguments []string
+		w.hasNil = false
+		for _, t := range parametersOf(o) {
+			arguments = append(arguments, w.argument(t))
+		}
+		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && !w.hasNil {
+			call := "." + o.Name() + "(" + strings.Join(arguments, ", ") + ")"
+			c.body = fmt.Sprintf("{\nroot := func() %s %s()\nreturn root%s\n}",
+				w.name(c.result), c.body, strings.Repeat(call, 3))
+			return c, true
+		}
+	}
+	return c, false
+}
+
+// returnsReceiver reports whether a method only allows a chain of calls.
+func (p *Package) returnsReceiver(m method) bool {
+	return every(p.bodiesOf(m.Func), func(f *ast.FuncDecl) bool {
+		if len(f.Body.List) == 0 {
+			return false
+		}
+		last, ok := f.Body.List[len(f.Body.List)-1].(*ast.ReturnStmt)
+		if !ok || len(last.Results) != 1 {
+			return false
+		}
+		result := p.rootOf(last.Results[0])
+		return result != nil && contains(f.Recv, result.Pos())
+	})
+}

@@ -1,0 +1,99 @@
+package typetest
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+)
+
+// pair is two methods that programs should call at the same time.
+type pair struct {
+	a, b string
+	rank int // higher ranks come first
+}
+
+const (
+	maxPairs    = 32
+	suspectRank = 5 // The source shows a variable that their locks do not protect.
+	maxPartners = 2 // of a method at that rank: one is enough to show its missing lock
+)
+
+// pairsOf returns the most promising pairs of methods: those that seem to lack a lock, and those that no test calls
+// concurrently.
+func (p *Package) pairsOf(methods []method) (pairs []pair) {
+	methods = slices.DeleteFunc(slices.Clone(methods), func(m method) bool { return !m.isConcurrent() })
+	add := func(a, b method, rank int) bool {
+		isNew := rank > 0 && !slices.ContainsFunc(pairs, func(old pair) bool {
+			return old.a == a.Name() && old.b == b.Name() || old.a == b.Name() && old.b == a.Name()
+		})
+		if isNew {
+			pairs = append(pairs, pair{a.Name(), b.Name(), rank})
+		}
+		return isNew
+	}
+	for _, a := range methods {
+		partners := 0
+		for _, b := range methods {
+			if partners < maxPartners && (a.Func != b.Func || a.role == anyTime) &&
+				p.locksetOf(a.Func).lacksLock(p.locksetOf(b.Func)) && add(a, b, suspectRank) {
+				partners++
+			}
+		}
+	}
+	for i, a := range methods {
+		for _, b := range methods[:i] {
+			if !areTestedTogether(a, b) {
+				add(a, b, rankOf(a, b))
+			}
+		}
+	}
+	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(b.rank, a.rank) })
+	return pairs[:min(len(pairs), maxPairs)]
+}
+
+// weightOf returns Test.Weight. More operations have more programs, and a test that mostly gives notes gets little.
+func weightOf(t Test, pairs []pair) int {
+	const maxOperations = 8
+	weight := min(len(t.methods), maxOperations)
+	switch {
+	case t.promise < implied:
+		return 1
+	case len(pairs) > 0 && pairs[0].rank == suspectRank:
+		return 2 * weight
+	}
+	return weight
+}
+
+func rankOf(a, b method) int {
+	conflicts := a.writes.meets(b.touches) || b.writes.meets(a.touches)
+	switch {
+	case a.isClosing() || b.isClosing():
+		return 4
+	case conflicts && min(len(a.writes), len(b.writes)) == 0:
+		return 3
+	case conflicts:
+		return 2
+	case a.does(synchronizes) && b.does(synchronizes) && a.touches.meets(b.touches):
+		return 1
+	}
+	return 0
+}
+
+func areTestedTogether(a, b method) bool {
+	return slices.ContainsFunc(a.tested, func(x testCall) bool {
+		return x.isConcurrent &&
+			slices.ContainsFunc(b.tested, func(y testCall) bool { return y.isConcurrent && x.test == y.test })
+	})
+}
+
+// aims returns the settings that aim programs at pairs of methods, in the order of the pairs.
+func (w *writer) aims(pairs []pair) (settings []string) {
+	for len(pairs) > 0 {
+		first, names := pairs[0], []string{strconv.Quote(pairs[0].a)}
+		for ; len(pairs) > 0 && pairs[0].a == first.a; pairs = pairs[1:] {
+			names = append(names, strconv.Quote(pairs[0].b))
+		}
+		settings = append(settings, w.ops("Beside", names...))
+	}
+	return settings
+}
