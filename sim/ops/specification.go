@@ -4,10 +4,14 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
 // moreSequentialRuns is how often each sequential order is run for a Specification.
 const moreSequentialRuns = 10
+
+// specifySteps bounds the further runs of a generated test. It is enough for a few hundred.
+const specifySteps = 20_000
 
 // specifyPlain reports what a program does sequentially, for a test that does without this package. There are two
 // reports, of which the second has more results: some programs end the process when no time passes between their calls.
@@ -22,6 +26,9 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 		found.Problem = "its calls cannot be made one after the other"
 		report(found)
 		return
+	}
+	if isGenerated() { // Goroutines that poll would use up the steps of the process.
+		c.budget.until = records.Steps() + specifySteps
 	}
 	s.findVarying()
 	found.Varies = s.varies

@@ -63,6 +63,8 @@ func (c control) doubt(test generated, p program.Program, isAlone bool) string {
 		return "a call also waits when the calls follow each other, and not only for a mutex"
 	case kind == program.Leak && !isAlone && test.MayPoll && !c.recursAlone():
 		return "it does not recur alone, so the value of an earlier program may have started these goroutines"
+	case kind == program.Panics && c.panicsByClosing(test, p):
+		return "a call waits until the value is closed, and the same calls also panic when they follow that"
 	case kind == program.Crash, kind == program.Race: // Check cannot compare these with the sequential orders.
 		if c.failsSequentially() && !c.needsConcurrencyWithoutRepeats(p) {
 			return "the same calls also fail one after the other, so their order or an argument may not be allowed"
@@ -96,6 +98,19 @@ func waits(s program.Specification, limit time.Duration) bool {
 func (c control) failsSequentially() bool {
 	sequential, err := explain.Specify(c.ctx, c.test, c.found)
 	return err == nil && sequential.Problem != ""
+}
+
+// panicsByClosing reports whether a program that closes its value in the end panics only with that call, and also if
+// that call comes first.
+func (c control) panicsByClosing(test generated, p program.Program) bool {
+	closed, ok := test.ClosingFirst(p)
+	c.found.Program = closed.String()
+	if !ok || !c.failsSequentially() {
+		return false
+	}
+	p.After = closed.After
+	c.found.Program = p.String()
+	return !c.recursAlone()
 }
 
 // needsConcurrencyWithoutRepeats reports whether the program still fails if it makes each call once, and then only

@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/types"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -26,7 +27,8 @@ func (w *writer) derived(c constructor) (_ constructor, ok bool) {
 		for _, t := range parametersOf(o) {
 			arguments = append(arguments, w.argument(t))
 		}
-		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && !w.hasNil {
+		hasSize := slices.Contains(arguments, "2") // The parent may not allow it.
+		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && !w.hasNil && !hasSize {
 			call := "." + o.Name() + "(" + strings.Join(arguments, ", ") + ")"
 			c.body = fmt.Sprintf("{\nroot := func() %s %s()\nreturn root%s\n}",
 				w.name(c.result), c.body, strings.Repeat(call, 3))

@@ -13,19 +13,19 @@ func isStream(v *types.Var) bool {
 	return ok && channel.Elem().String() != "struct{}" && (v.Exported() || !v.IsField())
 }
 
-// hasStream reports whether a type, which may be nil, is a struct with an exported channel of values.
-func hasStream(t *types.Named) bool {
+// hasField reports whether a type, which may be nil, is a struct with a field that has a property.
+func hasField(t *types.Named, holds func(*types.Var) bool) bool {
 	if t == nil {
 		return false
 	}
 	u, ok := t.Underlying().(*types.Struct)
-	return ok && slices.ContainsFunc(slices.Collect(u.Fields()), isStream)
+	return ok && slices.ContainsFunc(slices.Collect(u.Fields()), holds)
 }
 
-// returnsStream reports whether a method returns a channel of values, or a struct with one.
+// returnsStream reports whether a method returns a channel of values, or a struct with one, that nothing reads.
 func returnsStream(m method) bool {
-	return slices.ContainsFunc(slices.Collect(m.Signature().Results().Variables()),
-		func(result *types.Var) bool { return isStream(result) || hasStream(namedOf(result.Type())) })
+	return !m.isDrained() && slices.ContainsFunc(slices.Collect(m.Signature().Results().Variables()),
+		func(result *types.Var) bool { return isStream(result) || hasField(namedOf(result.Type()), isStream) })
 }
 
 // takesOwnType reports whether programs pass the receiver of a method as an argument, too.
@@ -76,10 +76,21 @@ func (t Test) MayWait(p program.Program) bool {
 		t.includes(slices.Concat(p.Beside...), method.isClosing)
 }
 
+// ClosingFirst returns a program that closes the value before its concurrent calls, if it does so after them.
+func (t Test) ClosingFirst(p program.Program) (_ program.Program, ok bool) {
+	at := slices.IndexFunc(p.After, func(c program.Call) bool { return t.methods[c.Operation].isClosing() })
+	if at < 0 {
+		return p, false
+	}
+	p.Before, p.After = append(slices.Clip(p.Before), p.After[at]), p.After[:at]
+	return p, true
+}
+
 // Doubt returns why the failure of a program of the test may be no bug, or "". Only a data race has accesses.
 func (t Test) Doubt(kind program.Kind, p program.Program, accesses []Access) string {
+	allLock := t.ownsMutex && !t.includes(slices.Concat(p.Beside...), func(m method) bool { return !m.does(locks) })
 	switch {
-	case len(p.Beside) > 1 && t.promise < implied:
+	case len(p.Beside) > 1 && t.promise < implied && !(allLock && kind == program.Race):
 		return "no comment or test says that " + t.Type + " is safe for concurrent use, and it has few locks of its own"
 	case kind == program.Race:
 		return t.doubtRace(p, accesses)
@@ -114,6 +125,8 @@ func (t Test) doubtWait(kind program.Kind, p program.Program) string {
 		return "the type has or returns a channel, and the program receives nothing from it"
 	case kind == program.Leak && t.includes(p.Before, func(m method) bool { return m.role == serving }):
 		return "the program may stop the loop before its goroutine has begun"
+	case kind == program.Leak && t.includes(p.Calls(), method.isDrained):
+		return "the goroutines that receive from the returned channels may be the ones that are left"
 	case kind == program.Leak:
 	case t.includes(p.Calls(), takesOwnType):
 		return "the value is an argument of its own method"

@@ -23,7 +23,15 @@ type excerpt struct {
 func (w *writer) copyValue(e ast.Expr) (body string, ok bool) {
 	x := &excerpt{writer: w}
 	text := x.copy(e)
-	return x.body(text), !x.failed && w.isInside(e.Pos()) == w.inside
+	return x.body(text), !x.failed && w.isInside(e.Pos()) == w.inside && !w.alwaysPanics(w.typeOf(e))
+}
+
+// alwaysPanics reports whether a type is a stub whose only method begins with a panic.
+func (p *Package) alwaysPanics(t types.Type) bool {
+	named := namedOf(t)
+	return named != nil && named.NumMethods() == 1 && every(p.bodiesOf(named.Method(0)), func(f *ast.FuncDecl) bool {
+		return len(f.Body.List) > 0 && strings.HasPrefix(p.text(f.Body.List[0].Pos(), f.End()), "panic(")
+	})
 }
 
 func (x *excerpt) body(result string) string {

@@ -144,7 +144,7 @@ func (s *subject) roleOf(m method, all []method) role {
 		return anyTime
 	case unsafeName.MatchString(name) && len(all) > 2:
 		return forbidden
-	case isRestricted, s.isSetter(m, all):
+	case isRestricted, s.isSetter(m, all), s.callsSetup(m, all):
 		return configuring
 	}
 	return anyTime
@@ -233,4 +233,13 @@ func (s *subject) isSetter(m method, all []method) bool {
 	}
 	return setupName.MatchString(m.Name()) || strings.HasPrefix(m.Name(), "With") && takesFunction(m) ||
 		len(m.writes) > 0 && (!m.writes.meets(state) || every(m.tested, s.usage.isFirstCall))
+}
+
+// callsSetup reports whether a method takes no lock, and calls one whose comment restricts its use.
+func (s *subject) callsSetup(m method, all []method) bool {
+	return !m.does(locks) && slices.ContainsFunc(all, func(other method) bool {
+		return every(s.bodiesOf(m.Func), func(f *ast.FuncDecl) bool {
+			return slices.Contains(s.directEffects(f).calls, s.declarations[other.Origin()])
+		}) && restricts(other.doc)
+	})
 }

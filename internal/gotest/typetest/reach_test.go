@@ -25,6 +25,7 @@ func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
 		},
 		"Counter": {"httptest.NewRecorder()", "left out: SetLimit (setup)"},
 		"Meter":   {"NewMeter(func(done chan bool) int { return 1 })", "ops.AnyResult()"},
+		"Bus":     {"result, result2 := value.Subscribe() go func() { for range result", "NewAlways()", "Pipe (setup)"},
 		"Session": {
 			"go io.Copy(io.Discard, peer)", `windows["small"]) }, ops.First((*Session).Start), (*Session).Send`,
 			"go value.KeepAlive()",
@@ -36,7 +37,18 @@ func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
 		}
 	}
 	require.Equal(t, []int{2, 16}, []int{tests["Log"].Weight, tests["Table"].Weight})
-	p, err := program.Parse("Merge")
-	require.NoError(t, err)
-	require.Contains(t, tests["Table"].Doubt(program.Hang, p, nil), "an argument of its own method")
+	parse := func(text string) program.Program {
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		return p
+	}
+	require.Contains(t, tests["Table"].Doubt(program.Hang, parse("Merge"), nil), "an argument of its own method")
+	bus := tests["Bus"]
+	require.Empty(t, bus.Doubt(program.Race, parse("Send;Send"), nil), "both calls lock")
+	require.Contains(t, bus.Doubt(program.Race, parse("Send;Len"), nil), "few locks")
+	require.Empty(t, bus.Doubt(program.Hang, parse("Subscribe,Send"), nil))
+	require.Contains(t, bus.Doubt(program.Leak, parse("Subscribe,Close"), nil), "returned channels")
+	require.True(t, bus.MayWait(parse("Send;Close")))
+	closed, _ := bus.ClosingFirst(parse("Send;after:Len,Close"))
+	require.Equal(t, "before:Close;Send;after:Len", closed.String())
 }

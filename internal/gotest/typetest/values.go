@@ -284,13 +284,15 @@ func (v *values) expression(o operation) string {
 	}
 	call, results := callee+"("+strings.Join(arguments, ", ")+")", []string(nil)
 	needsElement := o.signature.Variadic() && len(all) >= o.signature.Params().Len() && !isData(all[len(all)-1])
-	switch {
+	for result := range o.signature.Results().Variables() {
+		results = append(results, v.name(result.Type()))
+	}
+	switch consuming := v.consuming(o, call); {
 	case o.role == serving:
+		results = nil
 		call = "go " + call + "; " + v.qualified("time", "Sleep(20 * ") + v.qualified("time", "Millisecond)")
-	case v.exposesState(o):
-		call = "result := " + call + "\nfor _, element := range result {\n" +
-			v.qualified("runtime", "KeepAlive(element)") + "\n}\nreturn result"
-		results = []string{v.name(o.signature.Results().At(0).Type())}
+	case consuming != "":
+		call = consuming
 	case isComplete && !needsElement && isFunction:
 		return callee
 	case isComplete && !needsElement && types.IsInterface(o.receiver):
@@ -299,9 +301,6 @@ func (v *values) expression(o operation) string {
 		return v.named(o, "("+v.name(o.receiver)+")."+o.Name())
 	case o.signature.Results().Len() > 0:
 		call = "return " + call
-		for result := range o.signature.Results().Variables() {
-			results = append(results, v.name(result.Type()))
-		}
 	}
 	return v.ops("Named", strconv.Quote(o.Name()),
 		fmt.Sprintf("func(%s) (%s) { %s }", strings.Join(parameters, ", "), strings.Join(results, ", "), call))
@@ -313,27 +312,4 @@ func (v *values) named(o operation, expression string) string {
 		return expression
 	}
 	return v.ops("Named", strconv.Quote(o.Name()), expression)
-}
-
-// exposesState reports whether an operation takes a lock, and returns a map or a slice of its value without a copy. Its
-// caller reads that without the lock, unless a comment may warn against it.
-func (v *values) exposesState(o operation) bool {
-	if o.signature.Results().Len() != 1 || !o.does(locks) || aliasDoc.MatchString(o.doc) {
-		return false
-	}
-	switch o.signature.Results().At(0).Type().Underlying().(type) {
-	case *types.Map, *types.Slice:
-	default:
-		return false
-	}
-	for _, f := range v.bodiesOf(o.Func) {
-		for n := range ast.Preorder(f.Body) {
-			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) == 1 {
-				if _, isField := r.Results[0].(*ast.SelectorExpr); isField {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }

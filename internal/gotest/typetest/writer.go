@@ -69,7 +69,7 @@ func (w *writer) ops(function string, arguments ...string) string {
 func (w *writer) checkedTest(name string, c constructor) (test Test) {
 	for _, learns := range []bool{true, false} {
 		test = Test{Type: w.object.Name(), Name: name, promise: w.promise(), methods: map[string]method{}}
-		test.hasStream = hasStream(w.named)
+		test.hasStream, test.ownsMutex = hasField(w.named, isStream), hasField(w.named, isMutex)
 		lines := w.operations(&test, c, learns)
 		if len(test.methods) == 0 {
 			test.Problem = errors.New("none of its methods can be called: " +
@@ -222,7 +222,8 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		if !slices.ContainsFunc(own, func(m method) bool { return m.Name() == o.Name() }) { // Beside takes the first.
 			own = append(own, o.method)
 		}
-		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o) && !o.showsClock()
+		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o) &&
+			!o.showsClock() && !o.isDrained()
 	}
 	if test.MayPoll || w.does(measures) {
 		lines = append(lines, w.ops("First", w.qualified("time", "Sleep")))

@@ -31,7 +31,7 @@ func (q *Queue) Push(j Job)            { q.mu.Lock(); defer q.mu.Unlock(); q.job
 func (q *Queue) Plan(string) error     { q.Push(Job{}); return nil }
 func (q *Queue) Len() int              { return len(q.jobs) }
 func (q *Queue) Clear()                { q.jobs = nil }
-func (q *Queue) Watch() <-chan Job     { q.mu.Lock(); defer q.mu.Unlock(); return nil }
+func (q *Queue) Watch() chan Job       { q.mu.Lock(); defer q.mu.Unlock(); return nil }
 func (q *Queue) Close()                { close(q.stop) }
 
 type Slot struct{ free chan struct{} }

@@ -89,3 +89,19 @@ type Meter struct {
 func NewMeter(read func(done chan bool) int) *Meter { return &Meter{} }
 
 func (m *Meter) Age() float64 { m.mu.Lock(); defer m.mu.Unlock(); return time.Since(m.began).Seconds() }
+
+type Bus struct {
+	mu      sync.Mutex
+	events  chan int
+	waits   bool
+	pending int
+}
+
+// SetWaiting must be called before Send.
+func (b *Bus) SetWaiting()                    { b.waits = true }
+func (b *Bus) Pipe()                          { b.SetWaiting(); b.pending = 0 }
+func (b *Bus) Subscribe() (<-chan int, error) { return b.events, nil }
+func (b *Bus) Send(Policy)                    { b.mu.Lock(); defer b.mu.Unlock(); b.pending++ }
+func (b *Bus) Len() int                       { return b.pending }
+func (b *Bus) Empty() bool                    { return b.pending == 0 }
+func (b *Bus) Close()                         { close(b.events) }

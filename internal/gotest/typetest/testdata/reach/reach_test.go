@@ -19,3 +19,12 @@ func TestMeter(t *testing.T) {
 	m := NewMeter(func(done chan bool) int { <-done; return 1 })
 	m.Age()
 }
+
+type broken struct{}
+
+func (broken) Allows() bool { panic("broken") }
+
+func TestBus(t *testing.T) {
+	b := &Bus{}
+	b.Send(broken{})
+}

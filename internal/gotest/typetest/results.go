@@ -1,0 +1,58 @@
+package typetest
+
+import (
+	"go/ast"
+	"go/types"
+	"strconv"
+	"strings"
+)
+
+// consuming returns statements that make a call, use its first result as a caller would, and return its results. It
+// returns "" if the result needs no use.
+func (v *values) consuming(o operation, call string) string {
+	use := ""
+	switch {
+	case o.isDrained():
+		use = "go func() {\nfor range result {\n}\n}()"
+	case v.exposesState(o):
+		use = "for _, element := range result {\n" + v.qualified("runtime", "KeepAlive(element)") + "\n}"
+	default:
+		return ""
+	}
+	names := []string{"result"}
+	for i := 1; i < o.signature.Results().Len(); i++ {
+		names = append(names, "result"+strconv.Itoa(i+1))
+	}
+	list := strings.Join(names, ", ")
+	return list + " := " + call + "\n" + use + "\nreturn " + list
+}
+
+// isDrained reports whether a goroutine receives from the channel that a method returns, as a subscriber does.
+func (m method) isDrained() bool {
+	results := m.Signature().Results()
+	return results.Len() > 0 && m.role == anyTime && isStream(results.At(0)) &&
+		results.At(0).Type().Underlying().(*types.Chan).Dir() == types.RecvOnly
+}
+
+// exposesState reports whether an operation takes a lock, and returns a map or a slice of its value without a copy. Its
+// caller reads that without the lock, unless a comment may warn against it.
+func (v *values) exposesState(o operation) bool {
+	if o.signature.Results().Len() != 1 || !o.does(locks) || aliasDoc.MatchString(o.doc) {
+		return false
+	}
+	switch o.signature.Results().At(0).Type().Underlying().(type) {
+	case *types.Map, *types.Slice:
+	default:
+		return false
+	}
+	for _, f := range v.bodiesOf(o.Func) {
+		for n := range ast.Preorder(f.Body) {
+			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) == 1 {
+				if _, isField := r.Results[0].(*ast.SelectorExpr); isField {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
