@@ -57,8 +57,28 @@ func (j judge) race() *explore.Failure {
 		frames = slices.DeleteFunc(slices.Clone(frames), isWrapper)
 	}
 	f := j.locate(DataRace, frames)
-	f.Message = "data race" + clipStacks(program.WithoutInternals(report))
+	f.Message = "data race" + clipStacks(program.WithoutInternals(report)) + j.laterRaces(report)
 	return f
+}
+
+// laterRaces returns a line for each further report in a text. A race that every run has would otherwise hide them.
+func (j judge) laterRaces(text string) string {
+	const maxLines = 5
+	var lines []string
+	for _, report := range strings.Split(text, raceWarning)[1:] {
+		var positions []string
+		stacks := strings.SplitN(report, "\n\n", 3)
+		for _, stack := range stacks[:min(len(stacks), 2)] {
+			if frame, ok := j.programFrame(slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)); ok {
+				positions = append(positions, j.position(frame))
+			}
+		}
+		line := "\nthis run has another data race at " + strings.Join(positions, " and ")
+		if len(positions) > 0 && len(lines) < maxLines && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "")
 }
 
 // isWrapper reports whether the compiler has generated the function of a frame, as it does for atomic operations.

@@ -181,6 +181,7 @@ func TestADataRaceIsNamedAfterItsAccess(t *testing.T) {
 		require.Equal(t, "data race at a b/add.go:40", v.Failure.Key, name)
 		require.Equal(t, "a.Add", v.Failure.Function, name)
 		require.NotContains(t, v.Failure.Message, "quoted", name)
+		require.Regexp(t, `\nthis run has another data race at \S+_test.go:3$`, v.Failure.Message, name)
 		require.True(t, v.HadKey("data race at queue/queue.go:5"), name)
 	}
 }
