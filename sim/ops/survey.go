@@ -80,10 +80,11 @@ func (c *checker) isSurveyOver() bool {
 
 // screen runs a program whose results are not compared, until a run needs the sequential orders to be judged. It
 // returns that run, if there is one, and the number of the runs that have passed. One sequential order comes first,
-// which keeps out most programs that misuse the type.
+// which keeps out most programs that misuse the type. The first program of a process has none, because what is
+// initialized lazily can race only once.
 func (c *checker) screen(p program.Program, maxRuns int) (suspect []outcome, passed int) {
 	s := &specification{c: c, p: p}
-	if !s.tryOrder(p.Orders()[0]) {
+	if c.runs.Started > 0 && !s.tryOrder(p.Orders()[0]) {
 		c.runs = c.runs.Plus(account.OfAside(account.NoOrder, 1))
 		return nil, 0
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 func newMap() *sync.Map { return &sync.Map{} }
@@ -62,15 +63,16 @@ func TestASurveyRunsAllOrdersOnlyForASuspect(t *testing.T) {
 	p, err := program.Parse("Use,Use;Use,Use")
 	require.NoError(t, err)
 	for _, want := range []struct {
-		panicsIn, values int
-		kind             program.Kind
-	}{{0, 1 + surveyRuns, ""}, {1, 1, ""}, {3, 0, program.Panics}} {
+		earlier, panicsIn, values int
+		kind                      program.Kind
+	}{{0, 0, surveyRuns, ""}, {1, 0, 1 + surveyRuns, ""}, {1, 1, 1, ""}, {1, 3, 0, program.Panics}} {
 		values := 0
 		c := surveying(t, 1, func() *int { values++; return new(values) }, AnyResult(), Named("Use", func(value *int) {
 			if *value == want.panicsIn {
 				panic("in use")
 			}
 		}))
+		c.runs = account.Account{Started: want.earlier, Passed: want.earlier}
 		found, _ := c.playProgram(p, program.Work{Runs: surveyRuns}, program.Reporter{Out: io.Discard})
 		require.Zero(t, c.runs.Missing())
 		if want.kind != "" {

@@ -68,6 +68,8 @@ func (s *suite) explains(kept, f explain.Finding) bool {
 	switch {
 	case kept.Package != f.Package, kept.IsNote && !f.IsNote, kept.Program == nil, f.Program == nil:
 		return false
+	case kept.IsNote && kept.Accepted == f.Accepted && kept.Kind == f.Kind && s.testOf(kept).Type == s.testOf(f).Type:
+		return true
 	case f.Program.Kind == program.Race:
 		return slices.ContainsFunc(s.suspects(f), func(a typetest.Access) bool {
 			return slices.ContainsFunc(s.suspects(kept), a.SharesCause)

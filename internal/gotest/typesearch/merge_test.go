@@ -49,4 +49,7 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 	require.Len(t, keys(twin, twin), 2, "the files of a user stay")
 	twin.IsNote = true
 	require.Len(t, keys(first, twin), 2, "a note hides no failure")
+	other := race("locked shared")
+	other.IsNote = true
+	require.Len(t, keys(twin, other), 1, "notes with one reason are listed together")
 }

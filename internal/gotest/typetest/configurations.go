@@ -5,7 +5,9 @@ import (
 	"go/scanner"
 	"go/token"
 	"go/types"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 const (
@@ -72,6 +74,8 @@ func numbered(name string, index int) string {
 	return fmt.Sprintf("%s_%d", name, index+1)
 }
 
+var offName = regexp.MustCompile(`^(With)?(Omit|Disable|Without|No|Skip)[A-Z]`)
+
 // candidates returns the constructions of the package's tests that can be copied.
 func (s *subject) candidates() (all []candidate) {
 	for _, v := range s.usage.valuesOf(s.Package, s.object) {
@@ -81,13 +85,23 @@ func (s *subject) candidates() (all []candidate) {
 			all = append(all, candidate{w, c, features})
 		}
 	}
+	for i := 1; i < len(all); i++ { // An option may also turn something off.
+		for _, feature := range all[0].features {
+			if offName.MatchString(feature) && !slices.Contains(all[i].features, feature) {
+				all[i].features = append(all[i].features, "without "+feature)
+			}
+		}
+	}
 	return all
 }
+
+// interval is the word of a duration. Without one, a value often has no background work.
+const interval = "Second"
 
 // isFeature reports whether a word of a constructor may select a behavior: it is a function or a field of the package.
 func (p *Package) isFeature(word string) bool {
 	if p.features == nil {
-		p.features = map[string]bool{}
+		p.features = map[string]bool{interval: true}
 		for name, object := range p.info.Defs {
 			if _, isFunction := object.(*types.Func); isFunction || name.IsExported() && !p.isInTest(name.Pos()) {
 				p.features[name.Name] = true
@@ -105,8 +119,19 @@ func byNovelty(all []candidate, chosen candidate) (novel []candidate) {
 			novel = append(novel, c)
 		}
 	}
-	slices.SortStableFunc(novel, func(a, b candidate) int { return len(b.features) - len(a.features) })
+	slices.SortStableFunc(novel, func(a, b candidate) int { return b.novelty() - a.novelty() })
 	return novel
+}
+
+// novelty counts the features. One that adds background work outweighs several options.
+func (c candidate) novelty() (sum int) {
+	for _, feature := range c.features {
+		sum++
+		if feature == interval || strings.HasPrefix(feature, "without ") {
+			sum += 3
+		}
+	}
+	return sum
 }
 
 // takesSize reports whether the usual constructor first takes an integer. Tests choose sizes that the few calls of

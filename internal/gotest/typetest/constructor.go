@@ -103,15 +103,23 @@ func (w *writer) constructorsOf(t *types.TypeName) (found []*types.Func) {
 func rankOfConstructor(f *types.Func, t *types.TypeName) int {
 	switch name := f.Name(); {
 	case f.Exported() && strings.EqualFold(name, "New"+t.Name()):
-		return 4
+		return 5
 	case name == "New":
-		return 3
+		return 4
 	case strings.HasPrefix(name, "New"):
+		return 3
+	case f.Exported() && every(slices.Collect(f.Signature().Params().Variables()), isEasyToGuess):
 		return 2
 	case strings.HasPrefix(name, "new"):
 		return 1
 	}
 	return 0
+}
+
+// isEasyToGuess reports whether most values of a parameter are valid. A text or a reader may have a syntax.
+func isEasyToGuess(v *types.Var) bool {
+	basic, ok := v.Type().Underlying().(*types.Basic)
+	return ok && basic.Info()&types.IsString == 0 || v.Type().String() == "io.Writer"
 }
 
 // guessedConstructor makes a value that no test shows.

@@ -4,6 +4,7 @@ import (
 	"go/types"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
@@ -88,7 +89,7 @@ func (t Test) ClosingFirst(p program.Program) (_ program.Program, ok bool) {
 
 // Doubt returns why the failure of a program of the test may be no bug, or "". Only a data race has accesses.
 func (t Test) Doubt(kind program.Kind, p program.Program, accesses []Access) string {
-	allLock := t.ownsMutex && !t.includes(slices.Concat(p.Beside...), func(m method) bool { return !m.does(locks) })
+	allLock := t.ownsMutex && !t.includes(t.racingCalls(p, accesses), func(m method) bool { return !m.does(locks) })
 	switch {
 	case len(p.Beside) > 1 && t.promise < implied && !(allLock && kind == program.Race):
 		return "no comment or test says that " + t.Type + " is safe for concurrent use, and it has few locks of its own"
@@ -105,10 +106,29 @@ func (t Test) Doubt(kind program.Kind, p program.Program, accesses []Access) str
 	return ""
 }
 
+// racingCalls returns the calls that make the accesses of a data race, or all concurrent ones if that is not known.
+func (t Test) racingCalls(p program.Program, accesses []Access) (racing []program.Call) {
+	all := slices.Concat(p.Beside...)
+	for _, a := range accesses {
+		if at := slices.IndexFunc(all, func(c program.Call) bool {
+			m, ok := t.methods[c.Operation]
+			return ok && strings.HasSuffix(a.entry, "."+m.Name())
+		}); at >= 0 {
+			racing = append(racing, all[at])
+		}
+	}
+	if len(racing) < 2 {
+		return all
+	}
+	return racing
+}
+
 func (t Test) doubtRace(p program.Program, accesses []Access) string {
+	racing := t.racingCalls(p, accesses)
 	switch {
 	case len(p.Beside) < 2 || t.promise == stated:
-	case !t.includes(slices.Concat(p.Beside...), func(m method) bool { return m.does(guards | joins) }):
+	case every(racing, func(c program.Call) bool { return t.methods[c.Operation].isConstructor() }):
+	case !t.includes(racing, func(m method) bool { return m.does(guards | joins) }):
 		return "none of these methods takes a lock, and no comment or test says that they may run concurrently"
 	case t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected }):
 		return "neither access holds a lock, so these functions may be meant for setup"

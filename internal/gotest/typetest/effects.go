@@ -30,6 +30,7 @@ const (
 	varies                       // has a result that depends on the scheduler by design, as TryLock has
 	stores                       // creates files
 	measures                     // reads the clock, or compares times
+	reflects                     // asks for the type of a value
 
 	synchronizes = guards | signals
 )
@@ -258,6 +259,8 @@ func actionOf(f *types.Func) action {
 		return ticks
 	case "time.Now", "time.Since", "time.Until", "(time.Time).After", "(time.Time).Before":
 		return measures
+	case "reflect.TypeOf", "reflect.ValueOf":
+		return reflects
 	case "time.AfterFunc":
 		return spawns | ticks
 	case "context.AfterFunc":

@@ -50,6 +50,7 @@ func (x *excerpt) copy(code ast.Node) string {
 		if !ok {
 			return true
 		}
+		x.failed = x.failed || x.needsItsTest(e)
 		text := x.temporaryPath(x.destinationOf(e, stack[len(stack)-1]))
 		if text == "" {
 			text = x.replacement(e, code)
@@ -61,6 +62,24 @@ func (x *excerpt) copy(code ast.Node) string {
 		return text == ""
 	})
 	return b.String() + x.text(from, code.End())
+}
+
+// needsItsTest reports whether an expression needs a file, a server or a command line that only its own test has.
+func (x *excerpt) needsItsTest(e ast.Expr) bool {
+	call, ok := e.(*ast.CallExpr)
+	if !ok || len(call.Args) == 0 {
+		_, isSelector := e.(*ast.SelectorExpr)
+		return isSelector && types.ExprString(e) == "os.Args"
+	}
+	switch path := x.info.Types[call.Args[0]].Value; types.ExprString(call.Fun) {
+	case "os.Create", "os.OpenFile":
+		return path != nil
+	case "os.Open":
+		return path != nil && !strings.Contains(path.String(), "testdata")
+	case "http.Get", "net.Dial":
+		return true
+	}
+	return false
 }
 
 // replacement returns what stands for an expression within some code, or "" if it stays.

@@ -14,8 +14,8 @@ const packageName = "package"
 
 func (s *subject) isPackage() bool { return s.object.Name() == packageName }
 
-// packageSubject returns the functions that use a mutex in a variable of the package, and those that read what these
-// assign, as the methods of a type.
+// packageSubject returns the functions that use a mutex in a variable of the package, those that read what these
+// assign, and the constructors that assign to a variable, as the methods of a type.
 func packageSubject(p *Package, u *usage) *subject {
 	s := &subject{Package: p, usage: u, object: types.NewTypeName(token.NoPos, p.types, packageName, nil)}
 	s.named = types.NewNamed(s.object, types.NewStruct(nil, nil), nil)
@@ -28,6 +28,7 @@ func packageSubject(p *Package, u *usage) *subject {
 	}
 	for _, m := range all {
 		switch {
+		case m.isConstructor() && len(m.assigns) > 0 && !restricts(m.doc):
 		case !isLocking(m) && !m.uses.meets(state):
 			continue
 		case m.isFatal():
@@ -39,6 +40,12 @@ func packageSubject(p *Package, u *usage) *subject {
 		s.methods = append(s.methods, m)
 	}
 	return s
+}
+
+// isConstructor reports whether a function returns a new value. Callers expect that they need no lock for that.
+func (m method) isConstructor() bool {
+	return m.Func != nil && m.Signature().Recv() == nil && strings.HasPrefix(m.Name(), "New") &&
+		!strings.Contains(m.Name(), "Global") && !strings.Contains(m.Name(), "Regist")
 }
 
 // isMutex reports whether a variable is a mutex, or a struct without a name that has one.

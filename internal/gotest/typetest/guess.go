@@ -194,9 +194,9 @@ func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
 }
 
 // implementations returns the types of the package that implement a type, if that is an interface with methods.
-func (w *writer) implementations(t *types.Named) []*types.TypeName {
+func (p *Package) implementations(t *types.Named) []*types.TypeName {
 	wanted, ok := t.Underlying().(*types.Interface)
-	return slices.DeleteFunc(w.typeNames(), func(name *types.TypeName) bool {
+	return slices.DeleteFunc(p.typeNames(), func(name *types.TypeName) bool {
 		return !ok || wanted.Empty() || !types.Implements(types.NewPointer(name.Type()), wanted)
 	})
 }

@@ -10,7 +10,7 @@ import (
 // lockset has the weakest protection with which a method reads and writes each field and variable of the package. It
 // tells neither locks nor values apart, so it only aims programs: the race detector decides.
 type lockset struct {
-	reads, writes map[*types.Var]protection // A write counts as a read, too.
+	reads, writes map[*types.Var]protection // A plain write counts as a read, too.
 	visited       map[*ast.FuncDecl]protection
 }
 
@@ -72,6 +72,7 @@ func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection
 				if callee, ok := typeutil.Callee(p.info, n).(*types.Func); ok && callee.Pkg() == p.types {
 					p.addAccesses(l, callee, heldAt(n))
 				} else if ok && isSyncPackage(callee.Pkg()) {
+					p.addAtomicWrites(l, n, direct)
 					return false
 				}
 			case *ast.Ident:
@@ -84,5 +85,14 @@ func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection
 			}
 			return true
 		})
+	}
+}
+
+// addAtomicWrites adds what a call of package sync or atomic changes. A plain read of that lacks a lock.
+func (p *Package) addAtomicWrites(l *lockset, call *ast.CallExpr, direct effects) {
+	for name := range direct.targets {
+		if v, ok := p.info.Uses[name].(*types.Var); ok && contains(call, name.Pos()) {
+			weaken(l.writes, v.Origin(), exclusive)
+		}
 	}
 }

@@ -119,9 +119,9 @@ func (s *subject) roleOf(m method, all []method) role {
 	switch {
 	case m.isFatal():
 		return fatal
-	case m.isLoop():
+	case s.isLoop(m):
 		return serving
-	case name == "Open" && m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
+	case startName.MatchString(name) && m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
 		return anyTime
 	case startName.MatchString(name) && !isRestricted && (s.expectsRestart(m) || m.does(signals) && len(m.tested) == 0):
 		return restarting
@@ -151,11 +151,11 @@ func (s *subject) roleOf(m method, all []method) role {
 }
 
 // isLoop reports whether a method runs until the value is closed.
-func (m method) isLoop() bool {
-	isDetached := func(c testCall) bool { return c.isDetached }
+func (s *subject) isLoop(m method) bool {
+	isDetached := func(c testCall) bool { return c.isDetached && c.method.Name() == m.Name() }
 	if !serveName.MatchString(m.Name()) {
 		return m.does(selects) && m.does(sleeps|ticks) && m.Signature().Params().Len() == 0 &&
-			!closeName.MatchString(m.Name()) && slices.ContainsFunc(m.tested, isDetached)
+			!closeName.MatchString(m.Name()) && slices.ContainsFunc(s.usage.calls, isDetached)
 	}
 	// A test may also call it directly, with an argument that it refuses.
 	direct := slices.DeleteFunc(slices.Clone(m.tested), func(c testCall) bool { return c.isConcurrent })
@@ -227,7 +227,7 @@ func (s *subject) isSetter(m method, all []method) bool {
 	}
 	state := fields{}
 	for _, other := range all {
-		if other.does(synchronizes) {
+		if other.does(synchronizes) && !s.isLoop(other) { // A loop may begin by setting the defaults.
 			maps.Copy(state, other.writes)
 		}
 	}

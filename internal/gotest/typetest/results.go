@@ -3,6 +3,7 @@ package typetest
 import (
 	"go/ast"
 	"go/types"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -27,11 +28,17 @@ func (v *values) consuming(o operation, call string) string {
 	return list + " := " + call + "\n" + use + "\nreturn " + list
 }
 
+// signalName matches the methods whose channel is only ever closed.
+var signalName = regexp.MustCompile(`Done|Close|Stop|Ready|Wait|Shutdown`)
+
 // isDrained reports whether a goroutine receives from the channel that a method returns, as a subscriber does.
 func (m method) isDrained() bool {
 	results := m.Signature().Results()
-	return results.Len() > 0 && m.role == anyTime && isStream(results.At(0)) &&
-		results.At(0).Type().Underlying().(*types.Chan).Dir() == types.RecvOnly
+	if results.Len() == 0 || m.role != anyTime {
+		return false
+	}
+	channel, ok := results.At(0).Type().Underlying().(*types.Chan)
+	return ok && channel.Dir() == types.RecvOnly && (isStream(results.At(0)) || !signalName.MatchString(m.Name()))
 }
 
 // exposesState reports whether an operation takes a lock, and returns a map or a slice of its value without a copy. Its

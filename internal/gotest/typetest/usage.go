@@ -213,9 +213,20 @@ func (p *Package) rootOf(e ast.Expr) types.Object {
 // callsOn returns the calls whose receiver has a type, also behind an interface.
 func (u *usage) callsOn(p *Package, name *types.TypeName) []testCall {
 	return slices.DeleteFunc(slices.Clone(u.calls), func(c testCall) bool {
-		return !isInstanceOf(c.on, name) &&
+		return !isInstanceOf(c.on, name) && !p.isOnlyImplementation(name, c.on) &&
 			(c.receiver == nil || c.receiver.value == nil || !p.yields(c.receiver.value, name, maxCallDepth))
 	})
+}
+
+// isOnlyImplementation reports whether a type is the only one of its package with the methods of an
+// interface. Those of the standard library do not count, because they have many implementations elsewhere.
+func (p *Package) isOnlyImplementation(name *types.TypeName, t types.Type) bool {
+	named := namedOf(t)
+	if named == nil || !types.IsInterface(t) || named.Obj().Pkg() == nil ||
+		named.Obj().Pkg() != p.types && isStandard(named.Obj().Pkg().Path()) {
+		return false
+	}
+	return types.AssignableTo(types.NewPointer(name.Type()), t) && len(p.implementations(named)) == 1
 }
 
 // valuesOf returns the variables of a type. Those come first on which a test calls the most methods: they are valid,

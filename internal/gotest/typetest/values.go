@@ -240,6 +240,9 @@ func (v *values) fixed(o operation, index int) string {
 		return ""
 	}
 	bodies := v.bodies(special)
+	if types.IsInterface(t) { // Its type may be a topic. The first calls of all methods tend to be in one test.
+		bodies = append(v.bodies(special[:1]), bodies...)
+	}
 	if len(bodies) == 0 {
 		return ""
 	}
@@ -256,6 +259,8 @@ func (v *values) isSpecial(o operation, parameter types.Type, e ast.Expr) bool {
 		switch v.typeOf(e).Underlying().(type) {
 		case *types.Signature, *types.Pointer, *types.Chan:
 			return u.NumMethods() == 0 && !v.isResultOfSubject(e)
+		case *types.Struct:
+			return u.NumMethods() == 0 && o.does(reflects)
 		}
 		return false
 	}
@@ -295,7 +300,7 @@ func (v *values) expression(o operation) string {
 		call = consuming
 	case isComplete && !needsElement && isFunction:
 		return callee
-	case isComplete && !needsElement && types.IsInterface(o.receiver):
+	case isComplete && !needsElement && !strings.HasPrefix(v.name(o.receiver), "*"):
 		return v.named(o, v.name(o.receiver)+"."+o.Name())
 	case isComplete && !needsElement:
 		return v.named(o, "("+v.name(o.receiver)+")."+o.Name())

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 )
 
 // writer writes one test.
@@ -151,10 +152,8 @@ func (w *writer) withHandles(operations []operation) []operation {
 	isSynchronized := w.does(synchronizes)
 	for _, o := range slices.Clone(operations) {
 		for result := range o.signature.Results().Variables() {
-			t := namedOf(result.Type())
-			if _, operator := shareable(result.Type()); operator != "" || t == nil ||
-				types.AssignableTo(o.receiver, result.Type()) ||
-				t.Obj().Pkg() != w.types || slices.Contains(seen, t.Obj()) || !t.Obj().Exported() && !w.inside {
+			t := w.handleOf(o, result.Type())
+			if t == nil || slices.Contains(seen, t.Obj()) {
 				continue
 			}
 			seen = append(seen, t.Obj())
@@ -167,6 +166,25 @@ func (w *writer) withHandles(operations []operation) []operation {
 		}
 	}
 	return operations
+}
+
+// handleOf returns the type of the package that has the methods of a result, or nil.
+func (w *writer) handleOf(o operation, result types.Type) *types.Named {
+	t := namedOf(result)
+	switch {
+	case t == nil, !t.Obj().Exported() && !w.inside, plaintest.HasArgument(result),
+		types.AssignableTo(o.receiver, result):
+		return nil
+	case t.Obj().Pkg() == w.types:
+		return t
+	}
+	// For an interface of another package, it is the implementation whose fields the operation sets.
+	for _, name := range w.implementations(t) {
+		if hasField(namedOf(name.Type()), func(field *types.Var) bool { return o.touches[field] }) {
+			return namedOf(name.Type())
+		}
+	}
+	return nil
 }
 
 // showsClock reports whether the results of an operation may show a delay of microseconds, as the tokens of a limiter
