@@ -41,24 +41,30 @@ func takesOwnType(m method) bool {
 
 var releaseName = regexp.MustCompile(`^(Release|Return|Close|Commit|Abort|Rollback|Done)`)
 
-// countUnreleased returns how many more calls of a program return a resource than release one.
+// countUnreleased returns how many calls of a program return a resource that their goroutine does not release.
 func (t Test) countUnreleased(p program.Program) (count int) {
-	for _, call := range p.Calls() {
-		switch m := t.methods[call.Operation]; {
-		case m.Func == nil || m.isClosing():
-		case releaseName.MatchString(m.Name()):
-			count--
-		case m.Signature().Results().Len() > 0 && isResource(m.Signature().Results().At(0).Type()):
-			count += max(call.Repeat, 1)
+	for _, calls := range append([][]program.Call{p.Before, p.After}, p.Beside...) {
+		held := 0
+		for _, call := range calls {
+			switch m := t.methods[call.Operation]; {
+			case m.Func == nil || m.isClosing():
+			case releaseName.MatchString(m.Name()):
+				held = max(held-1, 0) // Without a resource, the call is not made.
+			case m.Signature().Results().Len() > 0:
+				result := m.Signature().Results().At(0).Type()
+				if several, ok := result.(*types.Slice); ok && isResource(several.Elem()) {
+					count += 2 // No call gets the elements.
+				} else if isResource(result) {
+					held += max(call.Repeat, 1)
+				}
+			}
 		}
+		count += held
 	}
 	return count
 }
 
 func isResource(t types.Type) bool {
-	if several, ok := t.(*types.Slice); ok {
-		t = several.Elem()
-	}
 	return slices.ContainsFunc(slices.Collect(types.NewMethodSet(t).Methods()),
 		func(m *types.Selection) bool { return releaseName.MatchString(m.Obj().Name()) })
 }

@@ -47,6 +47,7 @@ func TestTestsAreLearnedFromThePackage(t *testing.T) {
 		{queue, program.Hang, "12@Push", "many calls"},
 		{queue, program.Leak, "before:Run;Close", "has begun"},
 		{queue, program.Hang, "Lease;Lease", "does not release"},
+		{queue, program.Hang, "Release,Lease;Lease", "does not release"},
 		{queue, program.Hang, "Lease,Release;Lease", "^$"},
 		{cursor, program.Race, "Next;Next", "few locks of its own"},
 		{cursor, program.Race, "Next", "^$"},
