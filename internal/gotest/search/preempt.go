@@ -59,9 +59,11 @@ func (s *sharing) refund(test int, slice, took time.Duration) {
 // completePreempted makes the runs that have been stopped, because each of them may be a failure.
 func (s *sharing) completePreempted(ctx context.Context) {
 	s.minSlice = 0
-	inParallel(s.Parallel, len(s.tests), func(test int) {
-		for ran, ok := s.resume(ctx, test); ok; ran, ok = s.resume(ctx, test) {
-			s.run(ctx, test, ran)
+	inParallel(s.Parallel, s.Parallel, func(int) {
+		for test := range s.tests {
+			for ran, ok := s.resume(ctx, test); ok; ran, ok = s.resume(ctx, test) {
+				s.run(ctx, test, ran)
+			}
 		}
 	})
 }
@@ -73,6 +75,7 @@ func (s *sharing) resume(ctx context.Context, test int) (_ run.Planned, ok bool)
 	t, seen := &s.tests[test], &s.seen[test]
 	if len(t.preempted) == 0 || s.done || seen.closed || ctx.Err() != nil {
 		seen.account.SetAside(account.Interrupted, len(t.preempted))
+		t.preempted = nil
 		return run.Planned{}, false
 	}
 	return s.begin(test), true

@@ -76,3 +76,14 @@ func TestARunThatCannotBeRepeatedExtendsTheSearch(t *testing.T) {
 	require.Greater(t, quick.Progress.Spent, 50*time.Second)
 	require.Len(t, slow.Found, 1)
 }
+
+func TestTheEndOfASearchLosesNoPreemptedRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shared := Campaign{Parallel: 2}.open()
+		shared.minSlice = time.Second
+		shared.add([]Searched{{Test: run.Test{Name: "TestSpin", Harness: timed{takes: time.Hour}}}})
+		shared.explore(t.Context(), time.Millisecond, focus{})
+		require.Empty(t, shared.seen[0].failures)
+		require.Len(t, shared.finish(t.Context())[0].Found, 1)
+	})
+}
