@@ -34,6 +34,19 @@ func TestWhatEarlierProgramsMayHaveCausedIsANote(t *testing.T) {
 	require.Contains(t, new(suite).Doubt(t.Context(), c.test, f), "used up the memory")
 }
 
+func TestAPanicThatNeedsALateCloseIsANote(t *testing.T) {
+	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./reach"})
+	require.NoError(t, err)
+	bus := generated{Test: found[0].Stored(typetest.Prefix+"Bus", nil)}
+	// The sequential control reports no results, as after a panic.
+	c := control{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.Panics}}
+	for text, want := range map[string]string{"Send;Send;after:Close": "is closed", "Send;Close": "^$"} {
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		require.Regexp(t, want, c.doubt(bus, p, true), text)
+	}
+}
+
 func TestAShortRunKeepsItsDataRace(t *testing.T) {
 	exhausted := run.Result{Result: overlay.Result{Ran: true, Exhausted: true}}
 	short := cutShort(exhausted, "TestA")

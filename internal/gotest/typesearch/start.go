@@ -18,7 +18,7 @@ const (
 	quickSteps = 25 * program.SurveySteps
 	maxSteps   = 3 * program.GeneratedBudget
 	raceCost   = 8 // about how many times as long a step takes with the race detector
-	maxSpin    = 2 * time.Second
+	maxSpin    = 5 * time.Second
 )
 
 // Start implements run.Harness. The seed is a recorded choice, so a replay gets the same binary.

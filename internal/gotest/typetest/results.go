@@ -11,7 +11,7 @@ import (
 // consuming returns statements that make a call, use its first result as a caller would, and return its results. It
 // returns "" if the result needs no use.
 func (v *values) consuming(o operation, call string) string {
-	use := ""
+	var use string
 	switch {
 	case o.isDrained():
 		use = "go func() {\nfor range result {\n}\n}()"
