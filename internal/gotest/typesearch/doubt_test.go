@@ -47,11 +47,15 @@ func TestAPanicThatNeedsALateCloseIsANote(t *testing.T) {
 	}
 }
 
-func TestAShortRunKeepsItsDataRace(t *testing.T) {
+func TestAShortRunKeepsItsFailure(t *testing.T) {
 	exhausted := run.Result{Result: overlay.Result{Ran: true, Exhausted: true}}
 	short := cutShort(exhausted, "TestA")
 	require.Nil(t, verdict.Of(gotest.Package{}, short.Result, verdict.Rules{}).Failure)
 	require.True(t, short.Records.Has(records.Unjudged), "it is no pass")
+
+	failed := exhausted
+	failed.Records.Entries = []records.Entry{{Kind: records.Failed, Name: "TestA"}}
+	require.NotNil(t, verdict.Of(gotest.Package{}, cutShort(failed, "TestA").Result, verdict.Rules{}).Failure)
 
 	exhausted.Records.Race = []records.Frame{{Function: "a.F", File: "a.go", Line: 1}}
 	v := verdict.Of(gotest.Package{}, cutShort(exhausted, "TestA").Result, verdict.Rules{})

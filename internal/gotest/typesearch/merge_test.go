@@ -44,6 +44,13 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 	require.Equal(t, []string{first.Key}, keys(first, twin, race("shared unlocked")))
 	require.Len(t, keys(first, race("locked shared")), 2, "they share only the access that is correct")
 
+	readBy := func(closure string) explain.Finding {
+		f := race("locked")
+		f.Accesses = append(f.Accesses, []records.Frame{{Function: "varied." + typetest.Prefix + "Store." + closure}})
+		return f
+	}
+	require.Len(t, keys(readBy("func1"), readBy("func1"), readBy("func2")), 2, "two methods return their maps")
+
 	twin.Known = true
 	require.Equal(t, []string{twin.Key}, keys(first, twin))
 	require.Len(t, keys(twin, twin), 2, "the files of a user stay")

@@ -40,7 +40,7 @@ func (p *Package) Accesses(stacks [][]records.Frame) (accesses []Access) {
 				a.function, a.entry = cmp.Or(a.function, frame.Function), frame.Function
 				a.protection = max(a.protection, p.protectionAt(f, at))
 			} else if a.function == "" && strings.Contains(frame.Function, "."+Prefix) { // see exposesState
-				a.function, a.entry = Prefix, Prefix
+				a.function, a.entry = frame.Function, frame.Function
 			}
 		}
 		accesses = append(accesses, a)

@@ -95,7 +95,8 @@ func (s *subject) candidates() (all []candidate) {
 	return all
 }
 
-// interval is the word of a duration. Without one, a value often has no background work.
+// interval is the word by which a copied constructor shows a duration, as in time.Second.
+// Without a duration, a value often has no background work.
 const interval = "Second"
 
 // isFeature reports whether a word of a constructor may select a behavior: it is a function or a field of the package.

@@ -44,7 +44,7 @@ type Test struct {
 
 	call      string // of Check
 	hasStream bool   // the type has an exported channel
-	ownsMutex bool   // it has one as a field
+	ownsMutex bool   // the type has a mutex as a field
 	promise   promise
 	methods   map[string]method // by their keys in programs
 }
