@@ -6,4 +6,4 @@ resources:
 images:
   - name: windtunnel
     newName: registry.example.com/windtunnel
-    newTag: e6bd2031
+    newTag: 80e9fd14

@@ -19,8 +19,7 @@ import (
 
 // Whatever a release exports must keep working, so only the supported packages may export more. Fields and the
 // constants of a package's types are exempt, because messages and stored records have to grow. With -record, the test
-// saves the exports for a new release. It cannot read the release's *.api, whose format needs a later
-// golang.org/x/tools than this module requires.
+// saves the exports for a new release.
 func TestOnlySupportedPackagesGainExports(t *testing.T) {
 	now := map[string][]string{} // by folder
 	for _, s := range ours(t) {

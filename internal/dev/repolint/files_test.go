@@ -45,8 +45,7 @@ func unwanted(name string) string {
 		return "" // removed, but not yet committed
 	}
 	defer file.Close()
-	isAPI := strings.HasPrefix(name, "testdata/released/") && strings.HasSuffix(name, ".api") // compressed already
-	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > maxTracked && !isAPI {
+	if info, err := file.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > maxTracked {
 		return "it is larger than 2 MiB"
 	}
 	start := make([]byte, 8)

@@ -35,7 +35,11 @@ func TestNodesOfTheFifthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, rel
 
 func TestNodesOfTheSixthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "f39a7f30")) }
 
-func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "e6bd2031")) }
+func TestNodesOfTheSeventhReleaseWorkWithOurs(t *testing.T) {
+	worksWithOurs(t, released(t, "e6bd2031"))
+}
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "80e9fd14")) }
 
 // The gate is what stores jobs: it is upgraded under a job with steps.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
