@@ -3,6 +3,8 @@
 // Count a run as started where it starts, and as passed, failed or set aside where it is judged. A run that is lost in
 // between leaves the account unbalanced, and the verdict is then [CannotTell].
 //
+// A failure stops counting only if a [Control] shows that windtunnel has caused it.
+//
 // The package knows no kind of run, and has no effects.
 package account
 
@@ -14,54 +16,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
-
-// A Reason says why a run is neither a pass nor a failure. JSON has these values, so they must not change.
-type Reason string
-
-// For these reasons, a rule or a control run has shown that the run is no failure of the test. The other runs then
-// decide the verdict.
-const (
-	Skipped      Reason = "skipped"
-	Throttled    Reason = "throttled"
-	Interrupted  Reason = "interrupted"
-	LongDelay    Reason = "failed after a long delay"
-	OnlyAlone    Reason = "failed only without its suite"
-	OtherMessage Reason = "failed with another message"
-	LoopArtifact Reason = "failed because of the loop"
-	TooSlow      Reason = "too slow for the loop"
-	NotRun       Reason = "did not reach the test"
-	OutOfTime    Reason = "exceeded a first time limit"
-	Inconclusive Reason = "could not be judged"
-	NoOrder      Reason = "had no sequential order to compare with"
-	Probed       Reason = "only showed which lines are reached"
-	Unsearchable Reason = "failed in a test that never passed"
-	OnlyTogether Reason = "failed only beside other tests"
-	BadVariant   Reason = "ended while trying variants"
-	Refused      Reason = "needed what is not simulated"
-	RareResult   Reason = "had a rare random result"
-	// Environment means that a control run has passed with another date, clock, start, length of a workload, or kind
-	// of sockets or process.
-	Environment Reason = "failed only in another environment"
-)
-
-// For these reasons, the run may be a failure of the test, however many other runs pass.
-const (
-	NoResult    Reason = "ended without a result"
-	TimedOut    Reason = "timed out"
-	NotRepeated Reason = "failed but did not fail again"
-	NeverPassed Reason = "failed in a loop that never passed"
-	Diverged    Reason = "differed when repeated"
-	NearReplay  Reason = "failed beside a replay that passed"
-)
-
-// isExplained reports whether a run is known to be no failure. That is false for a reason that is not listed.
-func (r Reason) isExplained() bool {
-	return r.isExplainedByReuse() || slices.Contains([]Reason{
-		Skipped, Throttled, Interrupted, LongDelay, OnlyAlone, OtherMessage, LoopArtifact, TooSlow, NotRun,
-		OutOfTime, Inconclusive, NoOrder, Probed, Unsearchable, OnlyTogether, BadVariant, Refused, Environment,
-		RareResult,
-	}, r)
-}
 
 // Account counts runs. The zero value has none, and a copy is independent of its original.
 type Account struct {
@@ -147,7 +101,12 @@ func (a Account) Missing() int {
 
 // Doubts describes the runs that may be failures although they do not count as such. It is empty if there are none.
 func (a Account) Doubts() string {
-	parts := describe(slices.DeleteFunc(slices.Clone(a.Aside), func(s Aside) bool { return s.Reason.isExplained() }))
+	var parts []string
+	for _, s := range a.Aside {
+		if s.Reason.Effect() == Doubtful {
+			parts = append(parts, s.describe())
+		}
+	}
 	if missing := a.Missing(); missing != 0 {
 		parts = append(parts, fmt.Sprintf("%s started, but %d were counted",
 			textfmt.Plural(a.Started, "run"), a.Started-missing))
@@ -207,8 +166,12 @@ const (
 
 // Lines returns at most three lines: one for the runs that were set aside, if there are any, and two for the gaps.
 func (a Account) Lines() (lines []string) {
-	if len(a.Aside) > 0 {
-		lines = append(lines, "set aside: "+strings.Join(describe(a.Aside), ", "))
+	var aside []string
+	for _, s := range a.Aside {
+		aside = append(aside, fmt.Sprintf("%s (%s)", s.describe(), s.Reason.Effect()))
+	}
+	if len(aside) > 0 {
+		lines = append(lines, "set aside: "+strings.Join(aside, ", "))
 	}
 	parts := a.describeGaps()
 	for line := range slices.Chunk(parts, max(1, (len(parts)+maxGapLines-1)/maxGapLines)) {
@@ -237,9 +200,4 @@ func (a Account) describeGaps() (parts []string) {
 	return parts
 }
 
-func describe(all []Aside) (parts []string) {
-	for _, s := range all {
-		parts = append(parts, textfmt.Plural(s.Runs, "run")+" "+string(s.Reason))
-	}
-	return parts
-}
+func (s Aside) describe() string { return textfmt.Plural(s.Runs, "run") + " " + string(s.Reason) }

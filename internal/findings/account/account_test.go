@@ -46,8 +46,10 @@ func TestEqualLinesAreMerged(t *testing.T) {
 	a.SetAside(TimedOut, 1)
 	a.SetAside(Skipped, 2)
 	a.AddGap("data races", "add --race")
-	require.Equal(t, []string{"set aside: 4 runs skipped, 2 runs timed out", "not checked: data races (add --race)"},
-		a.Plus(a).Lines())
+	require.Equal(t, []string{
+		"set aside: 4 runs skipped (checked nothing), 2 runs timed out (cannot tell)",
+		"not checked: data races (add --race)",
+	}, a.Plus(a).Lines())
 }
 
 func TestGapsWithOneRemedyShareALine(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -30,12 +31,12 @@ type Finding struct {
 	Key      string `json:"key"`                // identifies the failure by a position and what happened there
 	Message  string `json:"message"`
 	Known    bool   `json:"known"` // The failure file existed before the search.
-	// Accepted is the reason for which it does not make the search fail. It is empty if it does.
+	// Accepted is the user's reason for which it does not make the search fail. It is empty if it does.
 	Accepted string `json:"accepted,omitempty"`
-	// IsNote reports that no user has accepted it, but that Accepted says why the evidence for it is weak.
-	IsNote bool `json:"note,omitempty"`
-	Times  int  `json:"times"` // So many runs have failed with it.
-	Runs   int  `json:"runs"`
+	// Note says why the failure of a generated test may be no bug. The search then cannot tell, unless it is accepted.
+	Note  account.Reason `json:"note_reason,omitempty"`
+	Times int            `json:"times"` // So many runs have failed with it.
+	Runs  int            `json:"runs"`
 	// Delays make the test fail. If it needs none, PassesWith has a delay that makes it pass, if one was found.
 	Delays     []narrative.Delay `json:"held,omitempty"`
 	PassesWith []narrative.Delay `json:"passes_with,omitempty"`
@@ -80,6 +81,9 @@ type Finding struct {
 // Name returns the name of the subtest, or else of the test.
 func (f Finding) Name() string { return cmp.Or(f.Subtest, f.Test) }
 
+// Counts reports whether the finding makes the search fail.
+func (f Finding) Counts() bool { return f.Accepted == "" && f.Note == "" }
+
 // Describe adds the narrative of a failing run.
 func (f *Finding) Describe(a narrative.Narrative) {
 	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
@@ -103,8 +107,8 @@ const maxStackLine = 16
 func (f Finding) Text() string {
 	var b strings.Builder
 	f.heading(&b)
-	if f.IsNote {
-		indent(&b, "not counted: "+f.Accepted)
+	if f.Note != "" {
+		indent(&b, fmt.Sprintf("%s: %s", account.Doubtful, f.Note))
 		indent(&b, f.Message)
 		f.reproduction(&b)
 		return b.String()
@@ -147,7 +151,7 @@ func (f Finding) Summary() string {
 		lines[maxLines] = "..."
 	}
 	indent(&b, strings.Join(lines, "\n"))
-	if f.Accepted == "" { // An accepted failure is not explained.
+	if f.Counts() { // Another failure is not explained.
 		f.machines(&b)
 		f.Conditions.Print(&b)
 		f.delays(&b)
@@ -158,7 +162,7 @@ func (f Finding) Summary() string {
 // heading writes the test, the kind and the key.
 func (f Finding) heading(b *strings.Builder) {
 	status := "FAIL"
-	if f.IsNote {
+	if f.Note != "" {
 		status = "NOTE"
 	} else if f.Accepted != "" {
 		status = "ACCEPTED"

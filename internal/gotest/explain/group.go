@@ -12,7 +12,7 @@ import (
 // delayedLines identifies the lines at which goroutines must be delayed for a finding, or to make its test pass. It is
 // empty if the finding is shown by itself.
 func (f Finding) delayedLines() string {
-	if f.Accepted != "" || f.Remark != "" || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() ||
+	if !f.Counts() || f.Remark != "" || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() ||
 		len(f.Delays) > narrative.MaxDelays {
 		return ""
 	}

@@ -2,7 +2,6 @@ package search
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -140,8 +139,8 @@ func (e *env) printAccount(a account.Account) {
 	}
 }
 
-// printVerdict ends the output of a search whose findings, if it has any, are accepted. It returns an error unless the
-// account supports a success.
+// printVerdict ends the output of a search whose findings, if it has any, are accepted or notes. It returns an error
+// unless the account supports a success.
 func (e *Engine) printVerdict() error {
 	a, accepted := e.result.Account(), len(e.result.Findings) > 0
 	if e.env.traits.SuggestsFlags {
@@ -150,8 +149,10 @@ func (e *Engine) printVerdict() error {
 	if !accepted {
 		e.env.printf("%s\n", e.result.conclusion(e.env.traits.Noun))
 	}
-	if a.Passed == 0 && slices.ContainsFunc(e.result.Findings, isNote) {
-		return errors.New("the search has no verdict: it has notes, and no run has passed")
+	if at := slices.IndexFunc(e.result.Findings, isNote); at >= 0 {
+		f := e.result.Findings[at]
+		e.env.printf("cannot tell: %s may be a bug; fix it, or accept its file\n", f.Key)
+		return fmt.Errorf("the search has no verdict: %s: %s", f.Key, f.Note)
 	}
 	// A merge judges the sum of its shards, and an accepted failure may have had only its replay.
 	mayBeVacuous := e.env.Shard.Count() > 1 || e.roster.onlySkips() || accepted

@@ -3,6 +3,7 @@ package search
 import (
 	"context"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -22,7 +23,7 @@ type Generator interface {
 	// Weight returns the share of a test in the time of the search, relative to the others.
 	Weight(t run.Test) int
 	// Doubt returns why a failure of a test may be no bug, or "".
-	Doubt(ctx context.Context, t run.Test, f explain.Finding) string
+	Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason
 }
 
 func (c Config) isGenerated() bool {
@@ -46,13 +47,12 @@ func weightOf(t run.Test) int {
 	return 1
 }
 
-func isNote(f explain.Finding) bool { return f.IsNote }
+func isNote(f explain.Finding) bool { return f.Note != "" }
 
 // weigh turns the failure of a generated test into a note if the evidence for it is weak. Its few control runs are
 // made after an interrupt, too.
 func (e *env) weigh(t run.Test, f *explain.Finding) {
 	if g, ok := e.Suite.(Generator); ok && f.Accepted == "" {
-		f.Accepted = g.Doubt(context.WithoutCancel(e.ctx), t, *f)
-		f.IsNote = f.Accepted != ""
+		f.Note = g.Doubt(context.WithoutCancel(e.ctx), t, *f)
 	}
 }

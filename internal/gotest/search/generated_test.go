@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 )
@@ -13,7 +14,7 @@ import (
 // doubting is a Generator whose control runs speak against each failure, if they can be made.
 type doubting struct{ Generator }
 
-func (doubting) Doubt(ctx context.Context, _ run.Test, _ explain.Finding) string {
+func (doubting) Doubt(ctx context.Context, _ run.Test, _ explain.Finding) account.Reason {
 	if ctx.Err() != nil {
 		return ""
 	}
@@ -25,5 +26,5 @@ func TestAnInterruptMakesNoFindingOfANote(t *testing.T) {
 	interrupt()
 	var f explain.Finding
 	(&env{Config: Config{Suite: doubting{}}, ctx: ctx}).weigh(run.Test{}, &f)
-	require.True(t, f.IsNote)
+	require.NotEmpty(t, f.Note)
 }

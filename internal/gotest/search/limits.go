@@ -82,7 +82,7 @@ func hasCall(folder, suffix, function string) bool {
 // acceptedGaps returns a gap for each test with an accepted failure, because a run reports only its first failure.
 func (r Result) acceptedGaps() (a account.Account) {
 	for _, f := range r.Findings {
-		if f.IsNote {
+		if isNote(f) {
 			a.AddGap("what else fails with "+f.Key, "a note hides it; edit the test that `windtunnel ops` prints")
 		} else if f.Accepted != "" {
 			a.AddGap("what else fails at or after "+f.Key+" in "+f.Test, "an accepted failure hides it; fix that")

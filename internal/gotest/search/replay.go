@@ -145,7 +145,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		failure.finding = p.replayed(test, replayed)
 	}
 	if accepted != "" {
-		failure.finding.Accepted, failure.finding.IsNote = accepted, false
+		failure.finding.Accepted, failure.finding.Note = accepted, ""
 	}
 	known := p.known.Find(scenario, cause)
 	switch {
@@ -157,8 +157,8 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		known, _ = p.known.Add(scenario, cause)
 		*known = failure
 	case inFolder: // the folder has no list of accepted failures, and may have a copy of one
-		failure.finding.Accepted = known.finding.Accepted
-	case known.finding.Accepted != "" && !failure.passes: // of several files, one that fails the search is reported
+		failure.finding.Accepted, failure.finding.Note = known.finding.Accepted, known.finding.Note
+	case !known.finding.Counts() && !failure.passes: // of several files, one that fails the search is reported
 		*known = failure
 	}
 	if !failure.passes {

@@ -243,11 +243,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	f.Undescribed = r.env.ctx.Err() != nil && !e.Narrative.Run.Ran
 	describe(&f, e.Narrative, e.File.Choices)
 	r.env.weigh(test, &f)
-	if f.IsNote { // Its file would hide the failures with the same key from later searches.
-		f.Replay = r.learning.repeatCommand(test, found.Found)
-	} else {
-		r.keep(&f, test, e, reduced, limit)
-	}
+	r.keep(&f, test, e, reduced, limit)
 	r.env.warn(r.env.Suite.Describe(&f))
 	return f
 }

@@ -197,10 +197,8 @@ func (r Result) nameSubtests() {
 
 // Failed reports whether anything failed, known failures included, but not those that are accepted.
 func (r Result) Failed() bool {
-	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, counts)
+	return len(r.Problems) > 0 || slices.ContainsFunc(r.Findings, explain.Finding.Counts)
 }
-
-func counts(f explain.Finding) bool { return f.Accepted == "" }
 
 // Runs returns the number of runs of all tests and subtests.
 func (r Result) Runs() (runs int) {
@@ -268,9 +266,10 @@ func JSON(out io.Writer, r Result) (err error) {
 	}
 	for _, f := range r.Findings {
 		err = cmp.Or(err, encoder.Encode(struct {
-			Type string `json:"type"`
+			Type   string `json:"type"`
+			IsNote bool   `json:"note,omitempty"`
 			explain.Finding
-		}{"failure", f}))
+		}{"failure", isNote(f), f}))
 	}
 	demanded, _ := assertions.Split(r.Assertions)
 	for _, a := range demanded {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -16,7 +17,11 @@ import (
 const keepsRunning = "a call or a goroutine keeps running, which a generated argument may have asked for"
 
 // Doubt implements search.Generator.
-func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) string {
+func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason {
+	return account.Reason(s.doubt(ctx, t, f))
+}
+
+func (s *suite) doubt(ctx context.Context, t run.Test, f explain.Finding) string {
 	switch {
 	case f.Kind == explain.NoEnd && (f.Program == nil || s.testOf(f).MayPoll):
 		return keepsRunning

@@ -48,7 +48,7 @@ func (s *suite) rank(f explain.Finding) int {
 	switch suspects := len(s.suspects(f)); {
 	case f.Known:
 		return -1
-	case f.IsNote:
+	case f.Note != "":
 		return note + suspects
 	case f.Remark != "":
 		return unshrunk + suspects
@@ -66,9 +66,9 @@ func (s *suite) suspects(f explain.Finding) []typetest.Access {
 // explains reports whether a kept finding probably has the cause of another one. A note explains only notes.
 func (s *suite) explains(kept, f explain.Finding) bool {
 	switch {
-	case kept.Package != f.Package, kept.IsNote && !f.IsNote, kept.Program == nil, f.Program == nil:
+	case kept.Package != f.Package, kept.Note != "" && f.Note == "", kept.Program == nil, f.Program == nil:
 		return false
-	case kept.IsNote && kept.Accepted == f.Accepted && kept.Kind == f.Kind && s.testOf(kept).Type == s.testOf(f).Type:
+	case kept.Note != "" && kept.Note == f.Note && kept.Kind == f.Kind && s.testOf(kept).Type == s.testOf(f).Type:
 		return true
 	case f.Program.Kind == program.Race:
 		return slices.ContainsFunc(s.suspects(f), func(a typetest.Access) bool {

@@ -54,9 +54,9 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 	twin.Known = true
 	require.Equal(t, []string{twin.Key}, keys(first, twin))
 	require.Len(t, keys(twin, twin), 2, "the files of a user stay")
-	twin.IsNote = true
+	twin.Note = "it is in a stub"
 	require.Len(t, keys(first, twin), 2, "a note hides no failure")
 	other := race("locked shared")
-	other.IsNote = true
+	other.Note = "it is in a stub"
 	require.Len(t, keys(twin, other), 1, "notes with one reason are listed together")
 }

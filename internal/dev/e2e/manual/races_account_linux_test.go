@@ -36,7 +36,7 @@ func TestTheShopAccountsForEachEndOfALibrary(t *testing.T) {
 	require.Positive(t, accounts["age"].Count(account.Discarded), printed)
 	verdict, _ := accounts["refuse"].Verdict()
 	require.Equal(t, account.Passes, verdict, printed)
-	require.Regexp(t, `set aside: .* failed only in a reused cluster, .* throttled`, printed)
+	require.Regexp(t, `set aside: .* failed only in a reused cluster .* throttled`, printed)
 }
 
 func TestTheShopRunsTheMailsAndSecretsOfALibrary(t *testing.T) {

@@ -1,0 +1,113 @@
+package account
+
+import "slices"
+
+// A Reason says why a run is neither a pass nor a failure. JSON has these values, so they must not change.
+type Reason string
+
+// The reasons. The table below explains them.
+const (
+	Skipped      Reason = "skipped"
+	Throttled    Reason = "throttled"
+	Interrupted  Reason = "interrupted"
+	NotRun       Reason = "did not reach the test"
+	TooSlow      Reason = "too slow for the loop"
+	OutOfTime    Reason = "exceeded a first time limit"
+	Inconclusive Reason = "could not be judged"
+	NoOrder      Reason = "had no sequential order to compare with"
+	Probed       Reason = "only showed which lines are reached"
+	BadVariant   Reason = "ended while trying variants"
+	Discarded    Reason = "discarded with a reused cluster"
+	Refused      Reason = "needed what is not simulated"
+	Unsearchable Reason = "failed in a test that never passed"
+	OtherMessage Reason = "failed with another message"
+
+	LongDelay    Reason = "failed after a long delay"
+	Environment  Reason = "failed only in another environment"
+	OnlyAlone    Reason = "failed only without its suite"
+	OnlyTogether Reason = "failed only beside other tests"
+	OnlyReused   Reason = "failed only in a reused cluster"
+	LoopArtifact Reason = "failed because of the loop"
+	RareResult   Reason = "had a rare random result"
+
+	NoResult      Reason = "ended without a result"
+	TimedOut      Reason = "timed out"
+	NotRepeated   Reason = "failed but did not fail again"
+	Unconfirmed   Reason = "failed and could not be repeated"
+	AlwaysFails   Reason = "failed under every schedule"
+	NeverPassed   Reason = "failed in a loop that never passed"
+	ShortWorkload Reason = "failed only after a short workload"
+	Diverged      Reason = "differed when repeated"
+	NearReplay    Reason = "failed beside a replay that passed"
+)
+
+// An Effect is what a reason means for the verdict.
+type Effect string
+
+// The effects.
+const (
+	// Unchecked says that the run has shown nothing about the test. The other runs decide.
+	Unchecked Effect = "checked nothing"
+	// Caused says that the run has failed, and that a Control has shown that windtunnel was the cause.
+	Caused Effect = "caused by windtunnel"
+	// Doubtful says that the run may be a failure of the test, however many other runs pass.
+	Doubtful Effect = "cannot tell"
+)
+
+// A row explains a reason. The meaning of a Caused one names its control run.
+type row struct {
+	reason  Reason
+	effect  Effect
+	meaning string
+}
+
+// table has all reasons. The manual's table is generated from it.
+var table = []row{
+	{Skipped, Unchecked, "The test has skipped itself."},
+	{Throttled, Unchecked, "A rate limiter has kept the concurrent requests apart."},
+	{Interrupted, Unchecked, "The search has ended during the run."},
+	{NotRun, Unchecked, "The process or the subtest has not started."},
+	{TooSlow, Unchecked, "The loop of `--flaky` has left the test to the simulation."},
+	{OutOfTime, Unchecked, "A baseline was stopped, and needs that time when it is repeated with a longer limit."},
+	{Inconclusive, Unchecked, "A check of a cluster, of a history or of `ops.Check` was undecided."},
+	{NoOrder, Unchecked, "The calls of a program of `ops.Check` do not return in any sequential order."},
+	{Probed, Unchecked, "`verify` has run the test with probes at the lines of the failure."},
+	{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
+	{Discarded, Unchecked, "The memory of the service may have affected the run, so its group has begun again."},
+	{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
+	{Unsearchable, Unchecked, "A test that windtunnel has written does not work, and is listed as not searched."},
+	{OtherMessage, Unchecked, "`--flaky` looks for the failure of the log first. Without that, it reports this one."},
+
+	{LongDelay, Caused, "The same run does not fail without the delay that has made a timeout expire."},
+	{Environment, Caused, "The same run does not fail with one of these: the present date, the real clock, real " +
+		"sockets, a new process, a start without preemption, or plain `go test`."},
+	{OnlyAlone, Caused, "The subtest does not fail beside the others, with delays at the same operations."},
+	{OnlyTogether, Caused, "The same run does not fail while no other test runs."},
+	{OnlyReused, Caused, "The same order of requests does not fail in a new cluster."},
+	{LoopArtifact, Caused, "Plain `go test` does not fail with a single process, or with one round in each process."},
+	{RareResult, Caused, "The same calls also have this result without concurrency."},
+
+	{NoResult, Doubtful, "The output names the error."},
+	{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
+	{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file or another process."},
+	{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
+	{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried. Fix the test, or use `--skip`."},
+	{NeverPassed, Doubtful, "No run of plain `go test` has passed."},
+	{ShortWorkload, Doubtful, "The test passes after the longest workload. Set `For` to the time that it needs."},
+	{Diverged, Doubtful, "Two runs with one seed were different."},
+	{NearReplay, Doubtful, "A schedule that is similar to that of a failure file has another failure."},
+}
+
+// row returns the row of a reason. A reason that is not listed, such as one of a later version, is Doubtful.
+func (r Reason) row() row {
+	if at := slices.IndexFunc(table, func(row row) bool { return row.reason == r }); at >= 0 {
+		return table[at]
+	}
+	return row{reason: r, effect: Doubtful}
+}
+
+// Effect returns what the reason means for the verdict.
+func (r Reason) Effect() Effect { return r.row().effect }
+
+// Meaning explains the reason in full sentences.
+func (r Reason) Meaning() string { return r.row().meaning }
