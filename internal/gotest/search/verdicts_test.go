@@ -1,0 +1,117 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// scripted is a suite whose processes end as a script says.
+type scripted struct {
+	GoTests
+	folder string
+	names  []string
+	ends   map[string][]string // of each test's next processes; the last one repeats
+}
+
+// scriptOf reads lines such as "TestA: pass*3 crash pass".
+func scriptOf(input, folder string) *scripted {
+	s := &scripted{folder: folder, ends: map[string][]string{}}
+	for line := range strings.Lines(input) {
+		name, words, _ := strings.Cut(line, ":")
+		s.names = append(s.names, name)
+		for word := range strings.FieldsSeq(words) {
+			end, count, _ := strings.Cut(word, "*")
+			times, _ := strconv.Atoi(count)
+			for range max(times, 1) {
+				s.ends[name] = append(s.ends[name], end)
+			}
+		}
+	}
+	return s
+}
+
+func (s *scripted) Build(_ context.Context, b *Build) error {
+	b.Packages = []gotest.Package{{Path: "shop", Folder: s.folder}}
+	return nil
+}
+
+func (s *scripted) List(context.Context, run.Test, string) ([]string, error) { return s.names, nil }
+
+func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
+	end := s.ends[t.Name][0]
+	if len(s.ends[t.Name]) > 1 {
+		s.ends[t.Name] = s.ends[t.Name][1:]
+	}
+	r.Ran, r.Steps, r.Records.Completed, r.Records.Uses = true, 1, 1, shm.UsesGoroutines
+	r.Records.Entries = []records.Entry{{Kind: records.Ended}}
+	r.UsesEthernet = true // This rules out a build for plain go test.
+	takes := time.Millisecond
+	switch end {
+	case "pass":
+		r.Passed = true
+	case "slow":
+		r.Passed, takes = true, 3*time.Minute/2
+	case "spin":
+		takes = 24 * time.Hour
+	case "skip":
+		r.Passed, r.Records.Completed = true, 0
+		r.Records.Entries = append(r.Records.Entries, records.Entry{Kind: records.Skipped, Name: t.Name})
+	case "crash":
+		r.Records.Dump = "panic: no"
+	case "refused":
+		r.Records.Dump, r.Notes = "panic: no", []string{"refused tcp 192.0.2.1:80"}
+	case "expired": // A delay has made a timeout expire.
+		r.Delays = []overlay.Taken{{Delay: overlay.Delay{Point: 1, Kind: overlay.Deadline}}}
+	default:
+		return run.Result{}, errors.New("no memory")
+	}
+	select {
+	case <-ctx.Done():
+		return run.Result{}, ctx.Err()
+	case <-time.After(min(takes, p.Timeout)):
+	}
+	r.TimedOut = takes > p.Timeout
+	r.Passed = r.Passed && !r.TimedOut
+	return r, nil
+}
+
+var verdictLine = regexp.MustCompile(`(?m)^(set aside:|--- |no failures|cannot tell|nothing was checked).*\n`)
+
+// The scripts give the processes of each test in their order. The first two are its baseline, and the first run of its
+// search is made twice.
+func TestVerdicts(t *testing.T) {
+	datadriven.RunTest(t, "testdata/verdicts.txt", func(t *testing.T, d *datadriven.TestData) string {
+		var out strings.Builder
+		c := Config{
+			Suite: scriptOf(d.Input, t.TempDir()), Base: 1, Seeds: 4, For: 5 * time.Minute, Parallel: 1,
+			Out: &out, Err: io.Discard, Warn: func(error) {},
+		}
+		var r Result
+		var err error
+		synctest.Test(t, func(t *testing.T) { r, err = New(t.Context(), c).Search() })
+		code, a := 0, r.Account()
+		if r.Failed() {
+			code = 1
+		} else if err != nil {
+			code = 3
+		}
+		return fmt.Sprintf("%d started, %d passed, %d failed\n%sexit code %d\n", a.Started, a.Passed, a.Failed,
+			strings.Join(verdictLine.FindAllString(out.String(), -1), ""), code)
+	})
+}
