@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -35,18 +36,21 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	require.Equal(t, 1, strings.Count(out, "--- FAIL: example.com/shop.TestTypes_Stock: data race"), out)
 	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Cart: deadlock")
 	require.Contains(t, out, "this also happens when the calls follow each other")
-	require.Contains(t, out, "--- NOTE: example.com/shop.TestTypes_Belt")
-	require.Contains(t, out, "--- NOTE: example.com/shop.TestTypes_Lift")
+	require.NotRegexp(t, `--- \w+: example.com/shop.TestTypes_(Belt|Lift|Line)`, out, "these are correct")
+	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Orders: deadlock")
+	require.Contains(t, out, "--- NOTE: example.com/shop.TestTypes_Till: data race")
+	require.Contains(t, out, "to decide it, edit its test: windtunnel ops --write example.com/shop.Till")
+	require.Regexp(t, `the goroutine that shop.\(\*Alarm\).Ring has started at shop.go:\d+ \(chan receive\)`, out)
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Depot: .*more than 16 MiB`, out)
 	require.Contains(t, out, "--- FAIL: example.com/shop.TestTypes_Door: crash")
 	require.Regexp(t, `--- NOTE: example.com/shop.TestTypes_Printer: .*\n.*\n.*also fail one after the other`, out)
-	require.Regexp(t, `not searched: example.com/shop.TestTypes_Scanner: .*NewScanner needs`, out)
+	require.Regexp(t, `not searched: example.com/shop.TestTypes_Scanner: .*needs a value of reflect.Type`, out)
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Safe: it cannot be constructed: .*wrong code`, out)
-	require.NotContains(t, out, "TestTypes_Till")
+	require.NotRegexp(t, `TestTypes_Till.*constructed|FAIL: \S+_Till`, out)
 	require.NotContains(t, out, "go test -run")
 	files, err := filepath.Glob("*")
 	require.NoError(t, err)
-	require.Equal(t, []string{"go.mod", "shop.go", "spin"}, files)
+	require.Equal(t, []string{"go.mod", "scanner.go", "shop.go", "spin"}, files)
 }
 
 func TestOnlyALivelockThatNeedsConcurrencyIsAFailure(t *testing.T) {
@@ -72,13 +76,67 @@ func TestAStoredTestOfATypeIsReplayed(t *testing.T) {
 	require.Contains(t, out, "failed: data race at shop.go:19")
 }
 
-func TestANoteOfATypeIsNeitherAFailureNorAPass(t *testing.T) {
+func TestEachSearchReplaysAFileAgainstItsOwnTest(t *testing.T) {
+	need.CC(t)
+	sample, err := os.ReadFile("testdata/type-test-v1.json")
+	require.NoError(t, err)
+	enterCopyOfTypes(t, "testdata/types")
+	source, err := os.ReadFile("shop.go")
+	require.NoError(t, err)
+	const items = "func (s *Stock) Items"
+	require.NoError(t, os.MkdirAll("testdata/failures", 0o700))
+	for name, text := range map[string]string{
+		"testdata/failures/stock.json": string(sample),
+		"spin/spin_test.go":            "package spin\n\nimport \"testing\"\n\nfunc TestNothing(*testing.T) {}\n",
+		// The test that is generated now leaves out the method that races.
+		"shop.go": strings.Replace(string(source), "\n"+items, "// Do not call it.\n"+items, 1),
+	} {
+		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+	const replayed = "replayed testdata/failures/stock.json: it still fails"
+	require.Contains(t, searchTypes(t, exitcode.Failed, "--seeds", "2", "--run", "Stock"), replayed)
+	code, out := testCommandLine(t, "test", "./...", "--seeds", "2", "--for", "20m")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, replayed)
+}
+
+func TestADraftRunsWithoutAChangeOfTheModule(t *testing.T) {
+	need.CC(t)
+	enterCopyOfTypes(t, "testdata/types")
+	module, err := os.ReadFile("go.mod")
+	require.NoError(t, err)
+	for _, want := range []int{0, exitcode.NotWritten} {
+		code, out := testCommandLine(t, "ops", "--write", "example.com/shop.Door")
+		require.Equal(t, want, code, out)
+		require.FileExists(t, "door_ops_test.go")
+	}
+	code, out := testCommandLine(t, "test", "--seed", "1", "--seeds", "8", "--for", "20m")
+	require.Equal(t, exitcode.Failed, code, out)
+	require.Contains(t, out, "--- FAIL: example.com/shop.TestDoorOperations")
+	require.Contains(t, out, "plain Go test: testdata/failures/Close")
+	for _, command := range []string{"test ./...", "mod tidy"} {
+		out, err := exec.Command("go", strings.Fields(command)...).CombinedOutput()
+		require.NoError(t, err, "%s", out)
+	}
+	after, err := os.ReadFile("go.mod")
+	require.NoError(t, err)
+	require.Equal(t, string(module), string(after))
+}
+
+func TestANoteOfATypeIsNoPassUntilItIsAccepted(t *testing.T) {
 	need.Full(t)
 	enterCopyOfTypes(t, "testdata/types")
-	searchTypes(t, exitcode.NotStarted, "--seeds", "2", "--shrink", "0", "--run", "Printer")
-	out := searchTypes(t, 0, "--seeds", "2", "--shrink", "0", "--run", "Printer|Till")
-	require.Contains(t, out, "--- NOTE: ")
-	require.NoDirExists(t, "testdata")
+	args := []string{"--seeds", "4", "--shrink", "0", "--run", "Till"}
+	require.Contains(t, searchTypes(t, exitcode.NotStarted, args...), "--- NOTE: ")
+	require.Contains(t, searchTypes(t, exitcode.NotStarted, args...), "--- NOTE: ", "its file is replayed")
+	files, err := filepath.Glob("testdata/failures/*.json")
+	require.NoError(t, err)
+	accepted := "format: 1\naccepted:\n"
+	for _, file := range files {
+		accepted += "  " + filepath.Base(file) + ": it is setup\n"
+	}
+	require.NoError(t, os.WriteFile("testdata/failures/accepted.yaml", []byte(accepted), 0o600))
+	require.Contains(t, searchTypes(t, 0, args...), "--- ACCEPTED: ")
 }
 
 func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
@@ -123,8 +181,7 @@ func TestPlantedBugsOfTypesAreFoundWithoutTheirTests(t *testing.T) {
 	enterCopyOfTypes(t, "testdata/ops")
 	require.NoError(t, os.Remove("planted_test.go"))
 	out := searchTypes(t, exitcode.Failed, "--seeds", "20", "--shrink", "0")
-	for name := range strings.FieldsSeq(`LostWakeUp DoubleClose OffByOne SendInGoroutine LeakOnTimeout LockOrder
-		SendAfterClose StopDuringStart CheckThenAct StaleAfterReset LostUpdate CloseDuringSleep RestartBesideWait`) {
+	for _, name := range plantedTypes {
 		require.Contains(t, out, "--- FAIL: example.com/planted.TestTypes_"+name+":")
 	}
 	require.Contains(t, out, "as for a WaitGroup that grows")

@@ -5,11 +5,12 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
 // bubbleEnd says how a bubble ended.
@@ -92,29 +93,8 @@ func awaitBubble(done <-chan bool) (clean bool, end bubbleEnd) {
 	return false, endless
 }
 
-// bubbleGoroutine is the first line of a stack: its state and its bubble. Profiler labels may follow.
-var bubbleGoroutine = regexp.MustCompile(`^goroutine \d+ \[([^\],]+)[^\]]*synctest bubble (\d+)`)
-
 // examineNewestBubble returns why the newest bubble does not end.
 func examineNewestBubble() bubbleEnd { return examineStacks(allStacks()) }
-
-// newestBubble returns the number of the newest bubble with goroutines, and how many it has.
-func newestBubble() (number, goroutines int) {
-	for stack := range strings.SplitSeq(allStacks(), "\n\n") {
-		found := bubbleGoroutine.FindStringSubmatch(stack)
-		if found == nil {
-			continue
-		}
-		bubble, _ := strconv.Atoi(found[2]) // it consists of digits
-		if bubble > number {
-			number, goroutines = bubble, 0
-		}
-		if bubble == number {
-			goroutines++
-		}
-	}
-	return number, goroutines
-}
 
 func allStacks() string {
 	stacks := make([]byte, 64<<10)
@@ -133,23 +113,18 @@ var inCollector = regexp.MustCompile(`^goroutine \d+ \[(runnable|semacquire|GC a
 
 func examineStacks(stacks string) bubbleEnd {
 	newest, end := 0, endless
-	for stack := range strings.SplitSeq(stacks, "\n\n") {
-		found := bubbleGoroutine.FindStringSubmatch(stack)
-		if found == nil && inCollector.MatchString(stack) {
+	for _, g := range program.Goroutines(stacks) {
+		if g.Bubble == 0 && inCollector.MatchString(g.Stack) {
 			return endless
 		}
-		if found == nil {
+		if g.Bubble == 0 || g.Bubble < newest {
 			continue
 		}
-		number, _ := strconv.Atoi(found[2]) // it consists of digits
-		if number < newest {
-			continue
+		if g.Bubble > newest {
+			newest, end = g.Bubble, deadlock
 		}
-		if number > newest {
-			newest, end = number, deadlock
-		}
-		own := strings.Contains(stack, "testing.tRunner(") || strings.Contains(stack, "testing/synctest.")
-		switch state := found[1]; {
+		own := strings.Contains(g.Stack, "testing.tRunner(") || strings.Contains(g.Stack, "testing/synctest.")
+		switch state := g.State; {
 		case !hasPrefix(state, "sync.", "synctest", "chan ", "select", "sleep", "coroutine"):
 			return endless // The goroutine continues without the help of another.
 		case !own && hasPrefix(state, "sleep", "select", "chan receive", "sync.Cond.Wait"):

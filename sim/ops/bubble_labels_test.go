@@ -11,7 +11,7 @@ func TestGoroutinesWithProfilerLabelsBelongToTheirBubble(t *testing.T) {
 		"1.26": `goroutine 7 [sync.Mutex.Lock, synctest bubble 12 labels:{"job": "a"}]:`,
 		"1.27": `goroutine 7 [sync.Mutex.Lock, synctest bubble 12] {job: a}:`,
 	} {
-		require.Subset(t, bubbleGoroutine.FindStringSubmatch(header), []string{"sync.Mutex.Lock", "12"}, release)
+		require.Equal(t, deadlock, examineStacks(header), release)
 	}
 }
 

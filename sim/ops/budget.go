@@ -21,7 +21,7 @@ func (c *checker) newBudget() stepBudget {
 	if !c.seeded {
 		return stepBudget{}
 	}
-	if isGenerated() {
+	if c.isGenerated() {
 		return stepBudget{until: records.Steps() + program.GeneratedBudget}
 	}
 	return stepBudget{until: records.Steps() + budgetSteps}
@@ -43,17 +43,21 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 	defer func() { c.budget = outer }()
 	c.budget = c.newBudget()
 	kind := s.judge(o)
-	if s.isRareResult(kind, o) {
+	isOurs := kind == program.Hang && s.isOurHang(o)
+	if isOurs || s.isRareResult(kind, o) {
 		kind = ""
 	}
 	s.noteCalls(o)
 	switch {
 	case kind == program.Hang, kind != "" && !c.budget.spent:
 		c.runs.Failed++
+		if kind == program.Hang || kind == program.Leak {
+			s.sendStuck()
+		}
 		return kind
 	case o.end == endless:
 		c.runs.SetAside(account.TimedOut, 1)
-	case c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running), !o.has(returned):
+	case isOurs, c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running), !o.has(returned):
 		c.runs.SetAside(account.Inconclusive, 1)
 	default:
 		c.runs.Passed++

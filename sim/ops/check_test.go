@@ -479,21 +479,3 @@ func TestCallsThatHangAfterUnfinishedWorkAreNoFinding(t *testing.T) {
 	require.Nil(t, found)
 	require.Equal(t, 20, done.Runs)
 }
-
-// A goroutine that is just ending may count or not.
-func TestGoroutinesAreCountedOneByOneBeforeTheyAreALeak(t *testing.T) {
-	c := newChecker(t, func() *starter { return &starter{} }, []any{(*starter).Start, Last((*starter).Close)})
-	require.NoError(t, c.validate("", 0))
-	p, err := program.Parse("Start;Close")
-	require.NoError(t, err)
-	s, ok := c.specify(p)
-	require.True(t, ok)
-	s.left = 0
-	require.Empty(t, s.judge(c.concurrent(p)), "each order leaves one")
-}
-
-// starter leaves a goroutine behind, whatever is called.
-type starter struct{}
-
-func (*starter) Start() { go func() { select {} }() }
-func (*starter) Close() {}

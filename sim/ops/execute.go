@@ -14,6 +14,7 @@ import (
 
 // outcome is what a program did in one run.
 type outcome struct {
+	run     *run
 	results []result // of its calls, in the order of Program.Calls
 	end     bubbleEnd
 	left    int  // goroutines that are alive in the end, without those of calls that never return
@@ -56,6 +57,8 @@ type run struct {
 	concurrent bool   // goroutines may be delayed
 	own        uint64 // goroutines that the run has started to make calls
 	new        uint64 // goroutines that have started during the run
+	earlier    uint64 // goroutines that have started before the run
+	bubble     int    // of package synctest; 0 in a seeded process
 }
 
 // callRecord is written by the goroutine that makes the call. Others read the rest only if state says that it has
@@ -80,15 +83,18 @@ func (c *checker) newRun(p program.Program) *run {
 // play runs f, which makes the calls, in a bubble.
 func (r *run) play(f func()) outcome {
 	if !r.c.allowsRun() {
-		return outcome{end: endless, results: make([]result, len(r.calls))}
+		return outcome{run: r, end: endless, results: make([]result, len(r.calls))}
 	}
 	end, left := r.c.inBubble(func() {
-		before := goroutinesStarted()
+		if !r.c.seeded {
+			r.bubble = thisGoroutine().Bubble
+		}
+		r.earlier = goroutinesStarted()
 		f()
 		time.Sleep(r.c.endTime()) // what the calls have set in motion ends
-		r.new = goroutinesStarted() - before
+		r.new = goroutinesStarted() - r.earlier
 	})
-	o := outcome{end: end, left: left, waited: r.waited, early: r.early}
+	o := outcome{run: r, end: end, left: left, waited: r.waited, early: r.early}
 	for i := range r.calls {
 		call := &r.calls[i]
 		state := callState(atomic.LoadUint32(&call.state))

@@ -12,7 +12,12 @@ import (
 func (c *checker) describe(p program.Program, f *program.Finding, s *specification, o outcome) string {
 	text := c.describeAll(p, o.results)
 	if f.Kind == program.Leak {
-		return fmt.Sprintf("%s%d more goroutines are left than after any sequential order\n", text, o.left-s.left)
+		text += fmt.Sprintf("%d more goroutines are left than after any sequential order\n", len(s.stuck))
+		var names []string
+		for _, g := range s.stuck {
+			names = appendNew(names, g.Name()+"\n")
+		}
+		return text + strings.Join(names, "")
 	}
 	waits := func(r sequentialRun) bool { return r.covers(o, running) }
 	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) { // See Returns.

@@ -163,7 +163,7 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 			err = c.tryConstructor()
 		}
 		return nil, progress{}, err
-	case isGenerated():
+	case c.isGenerated():
 		w = c.beginSurvey(w)
 	}
 	found, total := c.play(w)

@@ -27,7 +27,7 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 		report(found)
 		return
 	}
-	if isGenerated() { // Goroutines that poll would use up the steps of the process.
+	if c.isGenerated() { // Goroutines that poll would use up the steps of the process.
 		c.budget.until = records.Steps() + specifySteps
 	}
 	s.findVarying()

@@ -25,10 +25,11 @@ const (
 	maxWarmUp        = 6  // calls
 )
 
-// isGenerated reports whether this is the copy of the package that --types adds to a build. An environment variable
-// would add scheduling points to all other tests.
-func isGenerated() bool {
-	return strings.HasPrefix(reflect.TypeFor[checker]().PkgPath(), program.Relocated)
+// isGenerated reports whether --types has written the test. It then has the copy of the package that the command adds
+// to a build, as a draft may, too. An environment variable would add scheduling points to all other tests.
+func (c *checker) isGenerated() bool {
+	return strings.HasPrefix(reflect.TypeFor[checker]().PkgPath(), program.Relocated) &&
+		strings.HasPrefix(c.t.Name(), program.GeneratedPrefix)
 }
 
 // survey is the work of one process on a generated test.

@@ -24,6 +24,8 @@ type specification struct {
 	// are random, or in the order of a map. They are not compared.
 	varies []bool
 
+	stuck []program.Goroutine // those that the latest leak or hang has left
+
 	hasNotedResults bool // see noteUncompared
 }
 
@@ -140,7 +142,7 @@ func (s *specification) waitsBeforeDeadline(o outcome) bool {
 	setsDeadline := slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool {
 		return slices.Contains(s.c.parameters(s.c.operation(call.Operation)), timeType)
 	})
-	if !s.waits || !setsDeadline && !s.c.takeTime(s.p) && !isGenerated() { // Generated values have short timeouts.
+	if !s.waits || !setsDeadline && !s.c.takeTime(s.p) && !s.c.isGenerated() { // Its values have short timeouts.
 		return false
 	}
 	return slices.ContainsFunc(s.orders, func(order []int) bool {
@@ -184,37 +186,6 @@ func (s *specification) brokenPromise(o outcome) bool {
 		}
 	}
 	return false
-}
-
-// mayHaveLeaked reports whether a run has closed the value, and has left more goroutines than the sequential runs.
-func (s *specification) mayHaveLeaked(o outcome) bool {
-	return !s.c.mayLeak && o.left > s.left &&
-		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
-}
-
-// leaks reports whether a run has left more goroutines than sequential ones do. The numbers in outcomes may be wrong,
-// because a goroutine that is just ending may count or not, and so may those that earlier runs have left behind, if
-// they start others. So the sequential runs are repeated now.
-func (s *specification) leaks(o outcome) bool {
-	bubble, left := 0, o.left
-	if !s.c.seeded { // here each run has a bubble, in which goroutines are counted one by one
-		bubble, left = newestBubble()
-	}
-	for _, order := range s.orders {
-		also := s.c.sequential(s.p, order, atRest).left
-		if !s.c.seeded {
-			var next int
-			next, also = newestBubble()
-			if next == bubble {
-				continue
-			}
-		}
-		if also >= left {
-			s.left = max(s.left, also)
-			return false
-		}
-	}
-	return true
 }
 
 func (s *specification) explains(o outcome) bool {

@@ -7,6 +7,9 @@ const module = "github.com/windtunnel/windtunnel/"
 // Relocated begins the import paths of the copy of the library that `windtunnel test --types` adds to a build.
 const Relocated = "windtunnel/"
 
+// GeneratedPrefix begins the names of the tests that --types generates.
+const GeneratedPrefix = "TestTypes_"
+
 // Internal reports whether a function of a stack belongs to what makes the calls of programs, not to what is tested.
 func Internal(function, file string) bool {
 	_, own := cutPackage(function)

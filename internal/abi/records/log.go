@@ -64,6 +64,8 @@ const (
 	Unreached Kind = Held + 40
 	// Reached has the name of an Unreached that the run has checked.
 	Reached Kind = Held + 41
+	// Stuck has as its text the stacks of the goroutines that a hang or a leak of ops.Check has left.
+	Stuck Kind = Held + 60
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

@@ -16,8 +16,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/gotest/opslib"
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -73,6 +75,8 @@ func (x Explainer) WritePlain(
 		if finding.Kind == program.Race {
 			x.Flags = append(slices.Clip(x.Flags), "-race")
 		}
+	} else if text, _ := os.ReadFile(finding.File); opslib.IsDraft(text) { // Write reports a file that cannot be read.
+		source, err = typetest.WritePlain(ctx, text, x.Flags, finding)
 	} else {
 		source, err = plaintest.Write(ctx, t.Package.Folder, x.Flags, finding)
 	}

@@ -62,6 +62,7 @@ func Write(ctx context.Context, folder string, flags []string, f Finding) (Sourc
 func WriteChecked(pkg *packages.Package, text []byte, f Finding) (Source, error) {
 	c := &check{pkg: pkg, file: pkg.Syntax[0], text: text}
 	c.find(f.Line)
+	c.isAlone = true
 	if f.Problem != "" || c.call == nil {
 		return Source{}, errors.New(cmp.Or(f.Problem, "the test does not call ops.Check"))
 	}
@@ -89,6 +90,7 @@ type check struct {
 	function *ast.FuncDecl // the test
 	call     *ast.CallExpr
 	others   []*ast.CallExpr // of Check in the same test
+	isAlone  bool            // go test does not build its file, whose declarations must be copied
 }
 
 // findCheck finds the call of Check in the source of a package's tests.
@@ -189,14 +191,19 @@ func (w *writer) source(body string) (Source, error) {
 	}
 	function.Write(w.text[from:w.offset(w.function.Body.End())])
 
-	s := Source{Name: w.unusedName(), Needs: w.needs(function.String())}
+	s, code := Source{Name: w.unusedName()}, function.String()
+	if w.isAlone {
+		code = w.withDeclarations(code, s.Name)
+	} else {
+		s.Needs = w.needs(code)
+	}
 	var text bytes.Buffer
-	fmt.Fprintf(&text, "package %s\n\nimport (\n%s)\n\n", w.file.Name.Name, w.importLines(function.String()))
+	fmt.Fprintf(&text, "package %s\n\nimport (\n%s)\n\n", w.file.Name.Name, w.importLines(code))
 	fmt.Fprintf(&text, "// %s fails when its calls do what no sequential order of them does:\n//\n", s.Name)
 	for line := range strings.Lines(strings.TrimSpace(w.Text)) {
 		fmt.Fprintf(&text, "//\t%s\n", strings.TrimSpace(line))
 	}
-	fmt.Fprintf(&text, "func %s%s %s\n", s.Name, w.textOf(w.function.Type.Params), function.String())
+	fmt.Fprintf(&text, "func %s%s %s\n", s.Name, w.textOf(w.function.Type.Params), code)
 	formatted, err := format.Source(text.Bytes())
 	if err != nil {
 		return Source{}, fmt.Errorf("the test cannot be written: %w", err)

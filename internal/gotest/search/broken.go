@@ -1,6 +1,8 @@
 package search
 
 import (
+	"strings"
+
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -16,8 +18,8 @@ func (r *roster) reportBroken() {
 // judgeBroken returns the baseline of a test that fails in every run, with what plain go test says. If that fails, too,
 // and the search is for the failure of this whole test, it has found it.
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
-	if r.env.isGenerated() {
-		b.Problem = "it cannot be constructed: " + b.Problem
+	if g, ok := r.env.Suite.(Generator); ok {
+		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
 		return b
 	}
 	remark, fails := r.plainly(test, b)

@@ -35,7 +35,8 @@ type Build struct {
 	Folder   string // temporary, for the binaries
 	Overlay  overlay.Overlay
 	Packages []gotest.Package
-	Programs *nodes.Programs // what tests start on nodes
+	Selected []gotest.Package // those that the patterns match, also without tests; only for their failure files
+	Programs *nodes.Programs  // what tests start on nodes
 
 	env       *env
 	cache     string          // the folder for what calls share
@@ -113,7 +114,11 @@ func (b *Build) build(patterns []string) error {
 	if err != nil {
 		return err
 	}
-	return b.Compile(gotest.InWorkspace(WorkingFolder(), modules, patterns))
+	patterns = gotest.InWorkspace(WorkingFolder(), modules, patterns)
+	if err := b.addDrafts(patterns); err != nil {
+		return err
+	}
+	return b.Compile(patterns)
 }
 
 // Compile sets Packages to those that match patterns, and compiles their tests with Overlay.

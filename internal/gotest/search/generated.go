@@ -22,6 +22,8 @@ type Generator interface {
 	WithRaceDetector(t run.Test) run.Test
 	// Weight returns the share of a test in the time of the search, relative to the others.
 	Weight(t run.Test) int
+	// Advice names the command that writes a test as a draft.
+	Advice(t run.Test) string
 	// Doubt returns why a failure of a test may be no bug, or "".
 	Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason
 }

@@ -83,7 +83,7 @@ func hasCall(folder, suffix, function string) bool {
 func (r Result) acceptedGaps() (a account.Account) {
 	for _, f := range r.Findings {
 		if isNote(f) {
-			a.AddGap("what else fails with "+f.Key, "a note hides it; edit the test that `windtunnel ops` prints")
+			a.AddGap("what else fails with "+f.Key, "a note hides it; decide that in a test of your own")
 		} else if f.Accepted != "" {
 			a.AddGap("what else fails at or after "+f.Key+" in "+f.Test, "an accepted failure hides it; fix that")
 		}

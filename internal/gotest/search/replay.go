@@ -245,7 +245,8 @@ func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[stri
 	kept, unreadable := findings.Read(folder)
 	p.env.problem(unreadable...)
 	for _, k := range kept {
-		if test, scenario, ok := testOfKept(all, k.File.Scenario); ok && p.env.ctx.Err() == nil {
+		if test, scenario, ok := testOfKept(all, k.File.Scenario); ok && p.env.ctx.Err() == nil &&
+			!p.env.needsOwnBuild(all, k) {
 			p.replayOne(test, scenario, k, accepted[k.Path])
 		}
 	}

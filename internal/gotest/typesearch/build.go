@@ -1,29 +1,23 @@
 package typesearch
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"go/version"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel"
-	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/opslib"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
 	"github.com/windtunnel/windtunnel/internal/process/confine"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // Build implements search.Suite.
@@ -34,6 +28,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	}
 	for _, p := range packages {
 		s.generate(p, b.Config())
+		b.Selected = append(b.Selected, gotest.Package{Path: p.Path, Folder: p.Folder})
 	}
 	if len(s.tests) > 0 {
 		return s.compile(ctx, b)
@@ -55,8 +50,8 @@ func (s *suite) generate(p *typetest.Package, c search.Config) {
 		switch name := test.Name; {
 		case len(gotest.Select(c.Pattern, []string{name})) == 0 || gotest.Skips(c.Without, name):
 		case test.Problem != nil:
-			s.untested = append(s.untested,
-				search.Searchable{Package: p.Path, Test: name, Reason: test.Problem.Error()})
+			reason := fmt.Sprintf("%v; %s", test.Problem, draftAdvice(p.Path, name))
+			s.untested = append(s.untested, search.Searchable{Package: p.Path, Test: name, Reason: reason})
 		default:
 			s.tests[testKey(p.Path, name)] = generated{test, p}
 		}
@@ -95,14 +90,14 @@ func (s *suite) load(ctx context.Context, b *search.Build, patterns []string) ([
 	c := b.Config()
 	if c.Debug || c.Outside || c.With.IsSet() {
 		return nil, errors.New("generated tests run without --debug, --outside and --with; " +
-			"to use these, keep the test that `windtunnel ops` prints")
+			"to use these, keep the test with `windtunnel ops --write`")
 	}
 	modules, err := b.PrepareOverlay(".")
 	if err != nil {
 		return nil, err
 	}
-	if v := b.Overlay.Toolchain.Version; strings.HasPrefix(v, "go1.25") { // It finds no package that an overlay adds.
-		return nil, fmt.Errorf("--types needs Go 1.26 or later, not %s: set GOTOOLCHAIN=%s", v, gotool.Newest())
+	if err := opslib.Check(b.Overlay.Toolchain); err != nil {
+		return nil, fmt.Errorf("--types %w", err)
 	}
 	if s.launcher, err = confine.Build(ctx, b.Folder); err != nil {
 		return nil, fmt.Errorf("--types must keep generated calls from files and programs: %w", err)
@@ -153,11 +148,8 @@ func (s *suite) compile(ctx context.Context, b *search.Build) error {
 
 // addFiles adds the tests and their library to the overlay. With the race detector, they compare no results: to confirm
 // a wrong one would take many seconds there.
-func (s *suite) addFiles(b *search.Build, race bool) error {
-	files, err := libraryFiles(b.Overlay.Toolchain.Root)
-	if err != nil {
-		return err
-	}
+func (s *suite) addFiles(b *search.Build, race bool) (err error) {
+	files := map[string][]byte{}
 	for _, test := range s.tests {
 		source := test.Source
 		if race {
@@ -165,69 +157,8 @@ func (s *suite) addFiles(b *search.Build, race bool) error {
 		}
 		// The go command refuses two names that differ only in case, and takes an end such as _linux for a constraint.
 		name := fmt.Sprintf("windtunnel_%08x_test.go", uint32(choice.HashString(0, test.Name)))
-		files[filepath.Join(test.pkg.Folder, name)] = append([]byte(languageLine(test.pkg)), relocate(source)...)
+		files[filepath.Join(test.pkg.Folder, name)] = append([]byte(opslib.LanguageLine(test.pkg.GoVersion)), source...)
 	}
-	b.Overlay, err = withFiles(b.Overlay, files, filepath.Join(b.Folder, fmt.Sprint("types-", race)))
+	b.Overlay, err = opslib.Add(b.Overlay, files, filepath.Join(b.Folder, fmt.Sprint("types-", race)))
 	return err
-}
-
-// languageLine returns the line that lets a file of an old module call a generic function, or "".
-func languageLine(p *typetest.Package) string {
-	if version.Compare("go"+p.GoVersion, "go1.21") < 0 {
-		return "//go:build go1.21\n\n"
-	}
-	return ""
-}
-
-// library has package sim/ops and its imports.
-var library = []string{
-	"sim/ops", "internal/abi/handshake", "internal/abi/program", "internal/abi/records", "internal/abi/shm",
-	"internal/base/textfmt", "internal/findings/account",
-}
-
-// libraryFiles returns the library as packages of a toolchain's standard library. There every module can import it,
-// whatever its go.mod, its workspace and its vendor folder have, and all share one compilation.
-func libraryFiles(goRoot string) (map[string][]byte, error) {
-	source := windtunnel.DriverSource() //nolint:staticcheck // deprecated for users; only the root package can embed it
-	files := map[string][]byte{}
-	for _, folder := range library {
-		names, _ := fs.Glob(source, folder+"/*.go") // The pattern is valid.
-		for _, name := range slices.DeleteFunc(names, gotest.IsTestFile) {
-			text, err := fs.ReadFile(source, name)
-			if err != nil {
-				return nil, err
-			}
-			files[filepath.Join(goRoot, "src", filepath.FromSlash(program.Relocated+name))] = relocate(text)
-		}
-	}
-	return files, nil
-}
-
-// relocate makes a file import the packages of libraryFiles.
-func relocate(text []byte) []byte {
-	for _, folder := range library {
-		text = bytes.ReplaceAll(text,
-			[]byte(`"github.com/windtunnel/windtunnel/`+folder+`"`), []byte(`"`+program.Relocated+folder+`"`))
-	}
-	return text
-}
-
-// withFiles adds files to an overlay as if GOFLAGS had named them, so that every build and go list sees them.
-func withFiles(o overlay.Overlay, files map[string][]byte, scratch string) (overlay.Overlay, error) {
-	plain, errPlain := o.Toolchain.Replaced()
-	seeded, errSeeded := gotool.ReadOverlay(o.File, ".")
-	if err := errors.Join(errPlain, errSeeded, os.MkdirAll(filepath.Join(scratch, "seeded"), 0o700)); err != nil {
-		return o, err
-	}
-	for path, text := range files {
-		copied := filepath.Join(scratch, fmt.Sprintf("%016x.go", choice.HashString(0, path)))
-		if err := os.WriteFile(copied, text, 0o600); err != nil {
-			return o, err
-		}
-		plain[path], seeded[path] = copied, copied
-	}
-	list, errPlain := gotool.WriteOverlay(plain, scratch)
-	o.Toolchain.Flags = string(gotool.Defaults(o.Toolchain.Flags).With("overlay", list))
-	o.File, errSeeded = gotool.WriteOverlay(seeded, filepath.Join(scratch, "seeded"))
-	return o, errors.Join(errPlain, errSeeded)
 }

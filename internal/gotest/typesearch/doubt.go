@@ -3,7 +3,6 @@ package typesearch
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
@@ -11,42 +10,56 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-const keepsRunning = "a call or a goroutine keeps running, which a generated argument may have asked for"
+// The doubts that follow from the kind of a failure, or from further runs. Like those of package typetest, they mean
+// "cannot tell", and never a pass.
+const (
+	keepsRunning  account.Reason = "a call or a goroutine keeps running, which a generated argument may have asked for"
+	spinsInWait   account.Reason = "a call takes time, and another one may spin while it waits for that"
+	needsOthers   account.Reason = "it does not recur alone and with more steps"
+	inPackageSync account.Reason = "the race detector names no line of the type, as for a WaitGroup that grows " +
+		"while a call waits for it"
+	inTestCode   account.Reason = "it is in the code of a test, such as a stub, which need not be meant for these calls"
+	outOfMemory  account.Reason = "the values of earlier runs may have used up the memory"
+	outsideCalls account.Reason = "it is no failure of the generated calls, but of the code that was copied from a test"
+	lateClose    account.Reason = "a call waits until the value is closed, and the calls also panic after that"
+	sequential   account.Reason = "the same calls also fail one after the other, so their order or an argument " +
+		"may not be allowed"
+)
 
 // Doubt implements search.Generator.
 func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason {
-	return account.Reason(s.doubt(ctx, t, f))
-}
-
-func (s *suite) doubt(ctx context.Context, t run.Test, f explain.Finding) string {
+	test := s.testOf(f)
 	switch {
-	case f.Kind == explain.NoEnd && (f.Program == nil || s.testOf(f).MayPoll):
+	case f.Kind == explain.NoEnd && (f.Program == nil || test.MayPoll):
 		return keepsRunning
 	case f.Kind == explain.TestRace && slices.ContainsFunc(f.Accesses, isInPackageSync):
-		return "the race detector names no line of the type, as for a WaitGroup that grows while a call waits for it"
+		return inPackageSync
 	case f.Kind == explain.TestRace, f.Kind == explain.TestCrash:
-		return "it is in the code of a test, such as a stub, which need not be meant for these calls"
+		return inTestCode
 	case f.OutOfMemory:
-		return "the values of earlier runs may have used up the memory"
+		return outOfMemory
 	case f.Program == nil:
-		return "it is no failure of the generated calls, but of the code that was copied from a test"
+		return outsideCalls
 	}
 	p, err := program.Parse(f.Program.Program)
 	if err != nil {
-		return err.Error()
+		return outsideCalls
 	}
-	test := s.testOf(f)
-	if doubt := test.Doubt(f.Program.Kind, p, test.pkg.Accesses(f.Accesses)); doubt != "" {
+	failure := typetest.Failure{
+		Kind: f.Program.Kind, Program: p, Accesses: test.pkg.Accesses(f.Accesses), Stuck: f.Stuck,
+	}
+	if doubt := test.pkg.Doubt(test.Test, failure); doubt != "" {
 		return doubt
 	}
 	c := control{ctx, t, *f.Program}
 	if f.Kind == explain.NoEnd {
 		return c.doubtLivelock()
 	}
-	return c.doubt(test, p, strings.Contains(f.Test, "/"))
+	return c.doubt(test.Test, p)
 }
 
 // isInPackageSync reports whether package sync has announced an access. Its stack then lacks the calling function.
@@ -61,98 +74,83 @@ type control struct {
 	found program.Finding
 }
 
-// doubt returns what control runs say against the failure, or "". isAlone reports that no other program has run.
-func (c control) doubt(test generated, p program.Program, isAlone bool) string {
-	switch kind := c.found.Kind; {
-	case kind == program.Hang && (test.OnlyLocks || test.MayWait(p)) && c.waitsByDesign():
-		return "a call also waits when the calls follow each other, and not only for a mutex"
-	case kind == program.Leak && !isAlone && test.MayPoll && !c.recursAlone():
-		return "it does not recur alone, so the value of an earlier program may have started these goroutines"
-	case kind == program.Panics && c.panicsByClosing(test, p):
-		return "a call waits until the value is closed, and the same calls also panic when they follow that"
-	case kind == program.Crash, kind == program.Race: // Check cannot compare these with the sequential orders.
-		if c.failsSequentially() && !c.needsConcurrencyWithoutRepeats(p) {
-			return "the same calls also fail one after the other, so their order or an argument may not be allowed"
+// doubt returns what further runs say against the failure, or "".
+func (c control) doubt(test typetest.Test, p program.Program) account.Reason {
+	switch c.found.Kind {
+	case program.WrongResult, program.WrongState:
+		if writers, ok := test.WithoutObservers(p); ok && !c.with(writers).recursAlone() {
+			return typetest.Observed
 		}
+	case program.Panics:
+		if c.panicsByClosing(test, p) {
+			return lateClose
+		}
+	case program.Crash, program.Race: // Check cannot compare these with the sequential orders.
+		if c.failsSequentially() && !c.needsConcurrencyWithoutRepeats(p) {
+			return sequential
+		}
+	default:
 	}
 	return ""
+}
+
+func (c control) with(p program.Program) control {
+	c.found.Program = p.String()
+	return c
 }
 
 // doubtLivelock judges a process that has used up its steps. It is a livelock if a hundred sequential runs of the
 // program fit into these steps without a wait, while a few concurrent ones exceed several times as many.
-func (c control) doubtLivelock() string {
+func (c control) doubtLivelock() account.Reason {
 	c.test.MaxSteps = quickSteps
-	if sequential, err := explain.Specify(c.ctx, c.test, c.found); err != nil || sequential.Problem != "" {
+	if s, err := explain.Specify(c.ctx, c.test, c.found); err != nil || s.Problem != "" {
 		return keepsRunning
-	} else if waits(sequential.Specification, time.Millisecond) {
-		return "a call takes time, and another one may spin while it waits for that"
+	} else if waits(s.Specification) {
+		return spinsInWait
 	}
 	c.test.MaxSteps = maxSteps
 	if !c.recursAlone() {
-		return "it does not recur alone and with more steps"
+		return needsOthers
 	}
 	return ""
 }
 
-// waits reports whether a call of a sequential order takes longer than some time.
-func waits(s program.Specification, limit time.Duration) bool {
-	return s.Took > limit ||
+// waits reports whether a call of a sequential order takes time.
+func waits(s program.Specification) bool {
+	return s.Took > time.Millisecond ||
 		slices.ContainsFunc(slices.Concat(s.Possible...), func(values []string) bool { return values == nil })
 }
 
 func (c control) failsSequentially() bool {
-	sequential, err := explain.Specify(c.ctx, c.test, c.found)
-	return err == nil && sequential.Problem != ""
+	s, err := explain.Specify(c.ctx, c.test, c.found)
+	return err == nil && s.Problem != ""
 }
 
 // panicsByClosing reports whether a program that closes its value in the end panics only with that call, and also if
 // that call comes first.
-func (c control) panicsByClosing(test generated, p program.Program) bool {
+func (c control) panicsByClosing(test typetest.Test, p program.Program) bool {
 	closed, ok := test.ClosingFirst(p)
-	c.found.Program = closed.String()
-	if !ok || !c.failsSequentially() {
-		return false
-	}
 	p.After = closed.After
-	c.found.Program = p.String()
-	return !c.recursAlone()
+	return ok && c.with(closed).failsSequentially() && !c.with(p).recursAlone()
 }
 
 // needsConcurrencyWithoutRepeats reports whether the program still fails if it makes each call once, and then only
 // concurrently. A call that is repeated may overfill the value.
 func (c control) needsConcurrencyWithoutRepeats(p program.Program) bool {
-	original := c.found.Program
 	p.Before = slices.Clone(p.Before)
 	for i := range p.Before {
 		p.Before[i].Repeat = 0
 	}
-	c.found.Program = p.String()
-	return c.found.Program != original && !c.failsSequentially() && c.recursAlone()
-}
-
-func (c control) run(seed uint64, isSequential bool) (run.Result, error) {
-	play := run.Play{Test: c.found.Test, Programs: []string{c.found.Program}, Specify: isSequential}
-	return c.test.Run(c.ctx, run.Options{Chooser: choice.NewSeeded(seed), Play: play})
-}
-
-// longWait is a time for which no generated argument makes a call wait. Some of them add up to the patience of Check.
-const longWait = 3 * time.Second
-
-// waitsByDesign reports whether a call waits long in a sequential order, too, as that of a limiter does. It reports
-// false if all goroutines then wait for mutexes, which nothing can unlock any more.
-func (c control) waitsByDesign() bool {
-	if r, err := c.run(1, true); err != nil || r.LeftAtLocks {
-		return false
-	}
-	sequential, _ := explain.Specify(c.ctx, c.test, c.found) // After an error it has no results.
-	return waits(sequential.Specification, longWait)
+	return p.String() != c.found.Program && !c.with(p).failsSequentially() && c.with(p).recursAlone()
 }
 
 // recursAlone reports whether the program fails in the same way in a process of its own.
 func (c control) recursAlone() bool {
 	const maxSeeds = 10
+	play := run.Play{Test: c.found.Test, Programs: []string{c.found.Program}}
 	for seed := range uint64(maxSeeds) {
-		if r, err := c.run(seed, false); err != nil || r.Program != nil && r.Program.Kind == c.found.Kind {
+		r, err := c.test.Run(c.ctx, run.Options{Chooser: choice.NewSeeded(seed), Play: play})
+		if err != nil || r.Program != nil && r.Program.Kind == c.found.Kind {
 			return true
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -24,26 +25,35 @@ func (passing) Start(context.Context, run.Test, overlay.Run, run.Options) (run.R
 }
 
 func TestWhatEarlierProgramsMayHaveCausedIsANote(t *testing.T) {
-	c := control{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.Leak}}
-	polling := generated{Test: typetest.Test{MayPoll: true}}
-	require.Contains(t, c.doubt(polling, program.Program{}, false), "does not recur alone")
-	require.Empty(t, c.doubt(polling, program.Program{}, true))
-
 	var f explain.Finding
 	f.OutOfMemory = true
-	require.Contains(t, new(suite).Doubt(t.Context(), c.test, f), "used up the memory")
+	require.Equal(t, outOfMemory, new(suite).Doubt(t.Context(), run.Test{}, f))
+}
+
+func TestOnlyAWrongResultThatNeedsAnObserverIsANote(t *testing.T) {
+	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./evidence"})
+	require.NoError(t, err)
+	library := found[0].Stored(typetest.Prefix+"Library", nil)
+	c := control{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.WrongResult}}
+	for text, want := range map[string]account.Reason{
+		"Lend;Lend": "", "Lend;Lend;after:Total": "", "Count;Total": "", "Lend;Total": typetest.Observed,
+	} {
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		require.Equal(t, want, c.doubt(library, p), text)
+	}
 }
 
 func TestAPanicThatNeedsALateCloseIsANote(t *testing.T) {
 	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./reach"})
 	require.NoError(t, err)
-	bus := generated{Test: found[0].Stored(typetest.Prefix+"Bus", nil)}
+	bus := found[0].Stored(typetest.Prefix+"Bus", nil)
 	// The sequential control reports no results, as after a panic.
 	c := control{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.Panics}}
 	for text, want := range map[string]string{"Send;Send;after:Close": "is closed", "Send;Close": "^$"} {
 		p, err := program.Parse(text)
 		require.NoError(t, err)
-		require.Regexp(t, want, c.doubt(bus, p, true), text)
+		require.Regexp(t, want, c.doubt(bus, p), text)
 	}
 }
 

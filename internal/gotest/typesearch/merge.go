@@ -60,13 +60,18 @@ func (s *suite) rank(f explain.Finding) int {
 func (s *suite) testOf(f explain.Finding) generated { return s.tests[testKey(f.Package, f.Test)] }
 
 func (s *suite) suspects(f explain.Finding) []typetest.Access {
-	return typetest.Suspects(s.testOf(f).pkg.Accesses(f.Accesses))
+	test := s.testOf(f)
+	if test.pkg == nil { // Only a failure file has that test.
+		return nil
+	}
+	return typetest.Suspects(test.pkg.Accesses(f.Accesses))
 }
 
 // explains reports whether a kept finding probably has the cause of another one. A note explains only notes.
 func (s *suite) explains(kept, f explain.Finding) bool {
 	switch {
-	case kept.Package != f.Package, kept.Note != "" && f.Note == "", kept.Program == nil, f.Program == nil:
+	case kept.Package != f.Package, kept.Note != "" && f.Note == "", kept.Program == nil, f.Program == nil,
+		s.testOf(kept).pkg == nil:
 		return false
 	case kept.Note != "" && kept.Note == f.Note && kept.Kind == f.Kind && s.testOf(kept).Type == s.testOf(f).Type:
 		return true

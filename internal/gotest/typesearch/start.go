@@ -51,7 +51,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 // cutShort returns the result of a process that has used up the few steps which it has with the race detector. That is
 // neither a failure nor a pass, but an earlier failure stays. The runs without the detector show a livelock.
 func cutShort(r run.Result, test string) run.Result {
-	const remedy = "keep the test that `windtunnel ops` prints, and search it with --race"
+	const remedy = "keep the test with `windtunnel ops --write`, and search it with --race"
 	r.Exhausted = false
 	if len(r.Records.Race) == 0 && !r.Records.Has(records.Failed) {
 		r.Passed, r.Records = true, records.Log{Uses: r.Records.Uses, Entries: []records.Entry{

@@ -2,8 +2,8 @@
 // without a change to the user's files.
 //
 // Each package is built twice, and half of the runs have the race detector. The others are faster, and can compare
-// results by the real-time order of their calls. Every process is confined. A failure for which the evidence is weak
-// becomes a note.
+// results by the real-time order of their calls. Every process is confined. A failure that may follow from a guess
+// of the generator gets no verdict: it is a note, with the command that writes its test as a draft.
 //
 //simvet:outside it builds and runs programs
 package typesearch
@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/opslib"
 	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
@@ -78,7 +79,10 @@ func (s *suite) accounts(all []search.Searchable) []account.Account {
 		if !ok {
 			continue
 		}
-		const remedy = "edit the test that `windtunnel ops` prints"
+		remedy := "edit the test that `windtunnel ops --write TYPE` writes"
+		if test.LacksValues { // With a remedy of its own, the type is not one of many.
+			remedy = draftAdvice(one.Package, one.Test)
+		}
 		accounts[i] = accounts[i].Plus(s.gaps)
 		if !test.ComparesResults {
 			accounts[i].AddGap("the results of "+test.Type, remedy)
@@ -89,6 +93,15 @@ func (s *suite) accounts(all []search.Searchable) []account.Account {
 	}
 	return accounts
 }
+
+// draftAdvice names the command that writes a generated test, whose name may have a program, into its package.
+func draftAdvice(importPath, test string) string {
+	top, _, _ := strings.Cut(test, "/")
+	return "edit its test: windtunnel ops --write " + importPath + "." + strings.TrimPrefix(top, typetest.Prefix)
+}
+
+// Advice implements search.Generator.
+func (s *suite) Advice(t run.Test) string { return draftAdvice(t.Package.Path, t.Name) }
 
 // Arguments implements search.Suite.
 func (s *suite) Arguments(packages, flags string) string {
@@ -107,6 +120,9 @@ func (s *suite) List(ctx context.Context, t run.Test, pattern string) ([]string,
 func (s *suite) Describe(f *explain.Finding) error {
 	if f.Program != nil {
 		f.Message = f.Program.Text
+	}
+	if f.Note != "" {
+		f.Message = strings.TrimRight(f.Message, "\n") + "\nto decide it, " + draftAdvice(f.Package, f.Test)
 	}
 	return nil
 }
@@ -136,10 +152,6 @@ func (s *suite) Confine(command *exec.Cmd) { s.launcher.Confine(command) }
 // WritePlain implements explain.Generator.
 func (s *suite) WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error) {
 	test := s.tests[testKey(t.Package.Path, t.Name)]
-	checked, err := test.pkg.Check(test.Source)
-	if err != nil {
-		return plaintest.Source{}, err
-	}
-	f.Line -= strings.Count(languageLine(test.pkg), "\n")
-	return plaintest.WriteChecked(checked, test.Source, f)
+	f.Line -= strings.Count(opslib.LanguageLine(test.pkg.GoVersion), "\n")
+	return test.pkg.WritePlain(test.Source, f)
 }

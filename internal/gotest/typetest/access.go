@@ -36,7 +36,7 @@ func (p *Package) Accesses(stacks [][]records.Frame) (accesses []Access) {
 			if strings.HasPrefix(frame.Function, "sync/atomic.") {
 				a.protection = exclusive
 			}
-			if f, at := p.functionAt(frame); f != nil && !p.isInTest(at) {
+			if f, at := p.functionAt(frame.File, frame.Line); f != nil && !p.isInTest(at) {
 				a.function, a.entry = cmp.Or(a.function, frame.Function), frame.Function
 				a.protection = max(a.protection, p.protectionAt(f, at))
 			} else if a.function == "" && strings.Contains(frame.Function, "."+Prefix) { // see exposesState
@@ -48,13 +48,12 @@ func (p *Package) Accesses(stacks [][]records.Frame) (accesses []Access) {
 	return accesses
 }
 
-// functionAt returns the function of the package that has the line of a frame, or nil, and the start of that line.
-func (p *Package) functionAt(frame records.Frame) (*ast.FuncDecl, token.Pos) {
+// functionAt returns the function of the package that has a line, or nil, and the start of that line.
+func (p *Package) functionAt(name string, line int) (*ast.FuncDecl, token.Pos) {
 	for _, f := range p.functions {
 		file := p.positions.File(f.Pos())
-		if file.Name() == frame.File && file.Line(f.Pos()) <= frame.Line && frame.Line <= file.Line(f.End()) &&
-			frame.Line <= file.LineCount() {
-			return f, file.LineStart(frame.Line)
+		if file.Name() == name && file.Line(f.Pos()) <= line && line <= file.Line(f.End()) && line <= file.LineCount() {
+			return f, file.LineStart(line)
 		}
 	}
 	return nil, token.NoPos

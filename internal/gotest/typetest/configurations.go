@@ -45,7 +45,7 @@ func (s *subject) write(name string) (tests []Test) {
 			left = byNovelty(left, next)
 		}
 	}
-	if len(tests) > 0 && tests[0].promise == possible { // Most of its failures are only notes.
+	if len(tests) > 0 && tests[0].promise < implied { // Most of its failures get no verdict.
 		return tests[:1]
 	}
 	w := s.newWriter(!s.object.Exported() && !s.isPackage() || s.types.Name() == "main")
@@ -59,7 +59,27 @@ func (s *subject) write(name string) (tests []Test) {
 	if c, ok := chosen[0].derived(chosen[0].constructor); ok {
 		add(candidate{writer: chosen[0].writer, constructor: c})
 	}
+	if slices.ContainsFunc(s.methods, method.needsOtherTest) {
+		other := *chosen[0].writer
+		other.isOther = true
+		add(candidate{writer: &other, constructor: chosen[0].constructor})
+	}
 	return tests
+}
+
+// needsOtherTest reports whether a method keeps a test from checking the others: a frequent failure of a doubtful call
+// hides theirs, a result that varies keeps theirs from being compared, and a loop cannot be started twice.
+func (m method) needsOtherTest() bool {
+	return m.launches || m.doubt != "" || m.isConcurrent() && m.does(varies)
+}
+
+// omits reports whether another test of the type calls an operation in place of this test.
+func (w *writer) omits(o operation) bool {
+	if !w.isOther {
+		return o.launches
+	}
+	return o.needsOtherTest() && !o.launches ||
+		o.role == serving && slices.ContainsFunc(w.methods, func(m method) bool { return m.launches })
 }
 
 func (c candidate) isSmall() bool {

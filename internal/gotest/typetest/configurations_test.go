@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
@@ -34,17 +35,19 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 		require.NoError(t, err)
 		for _, part := range parts {
 			require.Contains(t, strings.Join(strings.Fields(string(tests[name].Source)), " "), part)
-			require.Contains(t, strings.Join(strings.Fields(string(draft)), " "), part)
+			require.Contains(t, strings.Join(strings.Fields(string(draft.Source)), " "), part)
 		}
 	}
 	require.NotContains(t, tests, "Store_4", "it would add no option")
 	_, err = found[0].draft("Store_4")
 	require.ErrorContains(t, err, "no configuration of Store")
-	require.ErrorContains(t, tests["Index"].Problem, "cannot be guessed")
+	require.Contains(t, string(tests["Index"].Source), "new(stub1ForTestTypes_Index)")
 
-	p, err := program.Parse("Register;Drivers")
-	require.NoError(t, err)
-	require.Empty(t, tests["package"].Doubt(program.Race, p, []Access{{protection: exclusive}, {}}))
-	require.Contains(t, tests["package"].Doubt(program.Race, p, []Access{{}, {}}), "neither access")
-	require.Contains(t, tests["package"].Doubt(program.Hang, p, nil), "an earlier run")
+	global := func(kind program.Kind, accesses ...Access) account.Reason {
+		f := Failure{Kind: kind, Program: parse(t, "Register;Drivers"), Accesses: accesses}
+		return found[0].Doubt(tests["package"], f)
+	}
+	require.Empty(t, global(program.Race, Access{protection: exclusive}, Access{}))
+	require.Equal(t, unlocked, global(program.Race, Access{}, Access{}))
+	require.Contains(t, global(program.Hang), "an earlier run")
 }

@@ -38,7 +38,9 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	x.declare(v.object, 0)
 	last := len(x.statements)
 	x.addSetup(v, func(name string) bool {
-		return slices.ContainsFunc(w.methods, func(m method) bool { return m.Name() == name && m.role == configuring })
+		return slices.ContainsFunc(w.methods, func(m method) bool {
+			return m.Name() == name && (m.role == configuring || m.doubt == setter)
+		})
 	})
 	result := operator + v.object.Name()
 	if !x.failed && len(x.statements) == last && v.of == 1 && operator == "" { // It needs no variable.
@@ -131,16 +133,22 @@ func (w *writer) guessedConstructor() (constructor, error) {
 	if err != nil {
 		return constructor{}, err
 	}
+	var lack error
 	for _, f := range w.constructorsOf(w.object) {
-		w.inside = w.inside || !f.Exported()
-		c, ok := w.callOf(f, t)
-		if ok && w.hasNil && !w.isDraft {
-			return c, fmt.Errorf("no test constructs it in a way that can be copied, and %s needs an argument "+
-				"that cannot be guessed", f.Name())
+		if lack != nil && !f.Exported() { // It may leave out what the exported one adds.
+			continue
 		}
-		if ok {
+		w.inside, w.missing = w.inside || !f.Exported(), ""
+		switch c, ok := w.callOf(f, t); {
+		case ok && (w.missing == "" || w.isDraft):
 			return c, nil
+		case ok && lack == nil:
+			lack = fmt.Errorf("no test constructs it in a way that can be copied, and %s needs a value of %s",
+				f.Name(), w.missing)
 		}
+	}
+	if lack != nil {
+		return constructor{}, lack
 	}
 	if types.IsInterface(t) {
 		return constructor{}, fmt.Errorf("%s is an interface, and no function of its package returns one; name a "+
@@ -149,7 +157,7 @@ func (w *writer) guessedConstructor() (constructor, error) {
 	return w.literalOf(t)
 }
 
-// literalOf makes a value that has no constructor. It fills in the maps and channels that no method makes.
+// literalOf makes a value that has no constructor. It fills in the fields that would stay nil.
 func (w *writer) literalOf(t *types.Named) (constructor, error) {
 	var filled []string
 	if u, ok := t.Underlying().(*types.Struct); ok && w.IsOwn {
@@ -157,16 +165,26 @@ func (w *writer) literalOf(t *types.Named) (constructor, error) {
 			if w.isAssigned(field) {
 				continue
 			}
+			value := ""
 			switch field.Type().Underlying().(type) {
-			case *types.Map, *types.Chan:
+			case *types.Map, *types.Chan, *types.Interface, *types.Signature:
 				w.inside = true
-				filled = append(filled, field.Name()+": "+w.argument(field.Type()))
-			case *types.Pointer, *types.Interface, *types.Signature:
-				if !w.isDraft {
-					return constructor{}, fmt.Errorf("no function returns a new one, no test constructs it in a way "+
-						"that can be copied, and its field %s needs a value", field.Name())
+				value = w.argument(field.Type())
+			case *types.Pointer: // The zero value behind it is seldom valid.
+				w.inside = true
+				call, _ := w.constructed(field.Type())
+				value = cmp.Or(w.standardValue(field.Type()), call)
+				if value == "" {
+					value = w.lacking(field.Type())
 				}
+			default:
+				continue
 			}
+			if w.missing != "" && !w.isDraft {
+				return constructor{}, fmt.Errorf("no function returns a new one, no test constructs it in a way "+
+					"that can be copied, and its field %s needs a value of %s", field.Name(), w.missing)
+			}
+			filled = append(filled, field.Name()+": "+value)
 		}
 	}
 	value := "new(" + w.name(t) + ")"

@@ -23,12 +23,12 @@ func (o operation) derives() bool {
 func (w *writer) derived(c constructor) (_ constructor, ok bool) {
 	for _, o := range w.operationsOf(c.result, w.methods) {
 		var arguments []string
-		w.hasNil = false
+		w.missing = ""
 		for _, t := range parametersOf(o) {
 			arguments = append(arguments, w.argument(t))
 		}
 		hasSize := slices.Contains(arguments, "2") // The parent may not allow it.
-		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && !w.hasNil && !hasSize {
+		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && w.missing == "" && !hasSize {
 			call := "." + o.Name() + "(" + strings.Join(arguments, ", ") + ")"
 			c.body = fmt.Sprintf("{\nroot := func() %s %s()\nreturn root%s\n}",
 				w.name(c.result), c.body, strings.Repeat(call, 3))

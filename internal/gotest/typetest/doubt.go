@@ -1,13 +1,109 @@
 package typetest
 
 import (
+	"go/ast"
 	"go/types"
-	"regexp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
+
+// The doubts that follow from the source and from the failing run. They mean "cannot tell", and never a pass.
+const (
+	unpromised account.Reason = "nothing says that the type is safe for concurrent use, and few of its methods lock"
+	deniedUse  account.Reason = "the type synchronizes, but its comment or its name denies concurrent use"
+	restricted account.Reason = "a method synchronizes, but its comment or its name restricts its use"
+	setter     account.Reason = "a method without a lock writes what no locking method writes, so it may be setup"
+	unlocked   account.Reason = "neither access is synchronized, and nothing says that these calls may be concurrent"
+	global     account.Reason = "the variables of the package keep their values, so an earlier run may be the cause"
+	unread     account.Reason = "a goroutine waits to send, and the program does not receive from the type's channel"
+	unreleased account.Reason = "the program acquires resources that it does not release, and a call may wait for those"
+	ourLeak    account.Reason = "the test itself has started the goroutines that are left, for a loop or a channel"
+	// Observed applies to a wrong result that does not recur in the program of Test.WithoutObservers.
+	Observed account.Reason = "a call only reads while others write several fields, so it may be an inexact statistic"
+)
+
+// Failure is what has happened in a failing run of a test.
+type Failure struct {
+	Kind     program.Kind
+	Program  program.Program
+	Accesses []Access            // of a data race
+	Stuck    []program.Goroutine // what a hang or a leak has left
+}
+
+// Doubt returns why a failure of a test of the package may be no bug, or "".
+func (p *Package) Doubt(t Test, f Failure) account.Reason {
+	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
+	isConcurrent := len(f.Program.Beside) > 1
+	if at := slices.IndexFunc(calls, func(m method) bool { return m.doubt != "" }); at >= 0 && isConcurrent {
+		return calls[at].doubt
+	}
+	allLock := t.ownsMutex && every(calls, func(m method) bool { return m.does(locks) })
+	switch {
+	case isConcurrent && t.promise == disputed:
+		return deniedUse
+	case isConcurrent && t.promise < implied && !(allLock && (f.Kind == program.Race || waitForMutexes(f.Stuck))):
+		return unpromised
+	case f.Kind == program.Race && isConcurrent && t.mayLackNoLock(calls, f.Accesses):
+		return unlocked
+	case f.Kind == program.Race:
+	case t.Type == packageName:
+		return global
+	case (t.hasStream || slices.ContainsFunc(t.methodsOf(f.Program.Calls()), returnsStream)) &&
+		slices.ContainsFunc(f.Stuck, p.waitsToSend):
+		return unread
+	case f.Kind == program.Leak && every(f.Stuck, func(g program.Goroutine) bool {
+		return strings.Contains(g.Creator, "."+t.Name+".")
+	}):
+		return ourLeak
+	case f.Kind == program.Hang && t.countUnreleased(f.Program) > 1:
+		return unreleased
+	}
+	return ""
+}
+
+func waitForMutexes(stuck []program.Goroutine) bool {
+	return every(stuck, program.Goroutine.WaitsForMutex)
+}
+
+// methodsOf returns the methods of some calls. A call of time.Sleep has none.
+func (t Test) methodsOf(calls []program.Call) (methods []method) {
+	for _, c := range calls {
+		if m, ok := t.methods[c.Operation]; ok {
+			methods = append(methods, m)
+		}
+	}
+	return methods
+}
+
+// racingCalls returns the calls that make the accesses of a data race, or all concurrent ones if that is not known.
+func (t Test) racingCalls(p program.Program, accesses []Access) (racing []program.Call) {
+	all := slices.Concat(p.Beside...)
+	for _, a := range accesses {
+		if at := slices.IndexFunc(all, func(c program.Call) bool {
+			m, ok := t.methods[c.Operation]
+			return ok && strings.HasSuffix(a.entry, "."+m.Name())
+		}); at >= 0 {
+			racing = append(racing, all[at])
+		}
+	}
+	if len(racing) < 2 {
+		return all
+	}
+	return racing
+}
+
+// mayLackNoLock reports whether nothing shows that the methods of a data race are meant to run beside each other.
+func (t Test) mayLackNoLock(racing []method, accesses []Access) bool {
+	if t.promise == stated || every(racing, method.isConstructor) {
+		return false
+	}
+	return !slices.ContainsFunc(racing, func(m method) bool { return m.does(guards | joins) }) ||
+		t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected })
+}
 
 func isStream(v *types.Var) bool {
 	channel, ok := v.Type().Underlying().(*types.Chan)
@@ -29,33 +125,38 @@ func returnsStream(m method) bool {
 		func(result *types.Var) bool { return isStream(result) || hasField(namedOf(result.Type()), isStream) })
 }
 
-// takesOwnType reports whether programs pass the receiver of a method as an argument, too.
-func takesOwnType(m method) bool {
-	if m.Signature().Recv() == nil {
-		return false
+// waitsToSend reports whether a goroutine waits in a send, or in a select that may have one.
+func (p *Package) waitsToSend(g program.Goroutine) bool {
+	f, _ := p.functionAt(g.File, g.Line)
+	if g.State != "select" || f == nil {
+		return g.State == "select" || g.State == "chan send"
 	}
-	return slices.ContainsFunc(slices.Collect(m.Signature().Params().Variables()), func(v *types.Var) bool {
-		return types.NewMethodSet(v.Type()).Len() > 0 && types.AssignableTo(m.Signature().Recv().Type(), v.Type())
-	})
+	for n := range ast.Preorder(f.Body) {
+		if s, ok := n.(*ast.SelectStmt); ok && p.positions.Position(s.Pos()).Line == g.Line {
+			return slices.ContainsFunc(s.Body.List, func(clause ast.Stmt) bool {
+				_, isSend := clause.(*ast.CommClause).Comm.(*ast.SendStmt)
+				return isSend
+			})
+		}
+	}
+	return true
 }
 
-var releaseName = regexp.MustCompile(`^(Release|Return|Close|Commit|Abort|Rollback|Done)`)
-
-// countUnreleased returns how many calls of a program return a resource that their goroutine does not release.
+// countUnreleased returns how many values the calls of a program return whose methods their goroutine does not call.
 func (t Test) countUnreleased(p program.Program) (count int) {
 	for _, calls := range append([][]program.Call{p.Before, p.After}, p.Beside...) {
 		held := 0
 		for _, call := range calls {
-			switch m := t.methods[call.Operation]; {
-			case m.Func == nil || m.isClosing():
-			case releaseName.MatchString(m.Name()):
-				held = max(held-1, 0) // Without a resource, the call is not made.
-			case m.Signature().Results().Len() > 0:
-				result := m.Signature().Results().At(0).Type()
-				if several, ok := result.(*types.Slice); ok && isResource(several.Elem()) {
-					count += 2 // No call gets the elements.
-				} else if isResource(result) {
-					held += max(call.Repeat, 1)
+			m := t.methods[call.Operation]
+			if m.Func == nil {
+				continue
+			}
+			if m.isOfHandle || slices.ContainsFunc(slices.Collect(m.Signature().Params().Variables()), t.isHandle) {
+				held = max(held-1, 0) // Without a value, the call is not made.
+			} else if results := m.Signature().Results(); results.Len() > 0 && t.isHandle(results.At(0)) {
+				held += max(call.Repeat, 1)
+				if _, isSlice := results.At(0).Type().(*types.Slice); isSlice { // No call gets the elements.
+					count += 2
 				}
 			}
 		}
@@ -64,23 +165,31 @@ func (t Test) countUnreleased(p program.Program) (count int) {
 	return count
 }
 
-func isResource(t types.Type) bool {
-	return slices.ContainsFunc(slices.Collect(types.NewMethodSet(t).Methods()),
-		func(m *types.Selection) bool { return releaseName.MatchString(m.Obj().Name()) })
+// isHandle reports whether a variable has one or more values whose methods the test calls, such as a pool's resources.
+func (t Test) isHandle(v *types.Var) bool {
+	of := v.Type()
+	if several, ok := of.(*types.Slice); ok {
+		of = several.Elem()
+	}
+	return namedOf(of) != nil && slices.Contains(t.handles, namedOf(of).Obj())
 }
 
-// includes reports whether one of some calls is that of a method with a property.
-func (t Test) includes(calls []program.Call, holds func(method) bool) bool {
-	return slices.ContainsFunc(calls, func(c program.Call) bool {
-		m, ok := t.methods[c.Operation]
-		return ok && holds(m)
-	})
-}
-
-// MayWait reports whether a call of a program may wait by design: for a timer, or because the value has been closed.
-func (t Test) MayWait(p program.Program) bool {
-	return t.includes(p.Calls(), func(m method) bool { return m.does(sleeps) }) ||
-		t.includes(slices.Concat(p.Beside...), method.isClosing)
+// WithoutObservers returns a program without its concurrent calls that only read. It is not ok if there are none, or if
+// the other calls write at most one field, which such a call then sees before or after each write.
+func (t Test) WithoutObservers(p program.Program) (_ program.Program, ok bool) {
+	written, beside := fields{}, p.Beside
+	p.Beside = nil
+	for _, calls := range beside {
+		kept := slices.DeleteFunc(slices.Clone(calls), func(c program.Call) bool {
+			maps.Copy(written, t.methods[c.Operation].writes)
+			return t.methods[c.Operation].isObserver()
+		})
+		ok = ok || len(kept) < len(calls)
+		if len(kept) > 0 {
+			p.Beside = append(p.Beside, kept)
+		}
+	}
+	return p, ok && len(written) > 1
 }
 
 // ClosingFirst returns a program that closes the value before its concurrent calls, if it does so after them.
@@ -91,75 +200,4 @@ func (t Test) ClosingFirst(p program.Program) (_ program.Program, ok bool) {
 	}
 	p.Before, p.After = append(slices.Clip(p.Before), p.After[at]), p.After[:at]
 	return p, true
-}
-
-// Doubt returns why the failure of a program of the test may be no bug, or "". Only a data race has accesses.
-func (t Test) Doubt(kind program.Kind, p program.Program, accesses []Access) string {
-	allLock := t.ownsMutex && !t.includes(t.racingCalls(p, accesses), func(m method) bool { return !m.does(locks) })
-	switch {
-	case len(p.Beside) > 1 && t.promise < implied && !(allLock && kind == program.Race):
-		return "no comment or test says that " + t.Type + " is safe for concurrent use, and it has few locks of its own"
-	case kind == program.Race:
-		return t.doubtRace(p, accesses)
-	case t.Type == packageName:
-		return "the variables of the package keep their values, so the calls of an earlier run may be the cause"
-	case kind == program.Hang, kind == program.Leak:
-		return t.doubtWait(kind, p)
-	case (kind == program.WrongResult || kind == program.WrongState) &&
-		t.includes(slices.Concat(p.Beside...), func(m method) bool { return measureName.MatchString(m.Name()) }):
-		return "a size or a statistic is often allowed to be inexact while other calls run"
-	}
-	return ""
-}
-
-// racingCalls returns the calls that make the accesses of a data race, or all concurrent ones if that is not known.
-func (t Test) racingCalls(p program.Program, accesses []Access) (racing []program.Call) {
-	all := slices.Concat(p.Beside...)
-	for _, a := range accesses {
-		if at := slices.IndexFunc(all, func(c program.Call) bool {
-			m, ok := t.methods[c.Operation]
-			return ok && strings.HasSuffix(a.entry, "."+m.Name())
-		}); at >= 0 {
-			racing = append(racing, all[at])
-		}
-	}
-	if len(racing) < 2 {
-		return all
-	}
-	return racing
-}
-
-func (t Test) doubtRace(p program.Program, accesses []Access) string {
-	racing := t.racingCalls(p, accesses)
-	switch {
-	case len(p.Beside) < 2 || t.promise == stated:
-	case every(racing, func(c program.Call) bool { return t.methods[c.Operation].isConstructor() }):
-	case !t.includes(racing, func(m method) bool { return m.does(guards | joins) }):
-		return "none of these methods takes a lock, and no comment or test says that they may run concurrently"
-	case t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected }):
-		return "neither access holds a lock, so these functions may be meant for setup"
-	}
-	return ""
-}
-
-// doubtWait judges a call or a goroutine that never ends.
-func (t Test) doubtWait(kind program.Kind, p program.Program) string {
-	isRepeated := slices.ContainsFunc(p.Before, func(c program.Call) bool { return c.Repeat > 1 })
-	takesTime := func(m method) bool { return m.does(sleeps) || takesFunction(m) }
-	switch {
-	case t.hasStream, t.includes(p.Calls(), returnsStream):
-		return "the type has or returns a channel, and the program receives nothing from it"
-	case kind == program.Leak && t.includes(p.Before, func(m method) bool { return m.role == serving }):
-		return "the program may stop the loop before its goroutine has begun"
-	case kind == program.Leak && t.includes(p.Calls(), method.isDrained):
-		return "the goroutines that receive from the returned channels may be the ones that are left"
-	case kind == program.Leak:
-	case t.includes(p.Calls(), takesOwnType):
-		return "the value is an argument of its own method"
-	case t.countUnreleased(p) > 1:
-		return "the program acquires resources that it does not release, and a call may wait for those"
-	case p.Crowd(), isRepeated && t.includes(slices.Concat(p.Beside...), takesTime):
-		return "it needs many calls, so the last one may only wait long for its turn"
-	}
-	return ""
 }

@@ -31,6 +31,9 @@ const (
 	stores                       // creates files
 	measures                     // reads the clock, or compares times
 	reflects                     // asks for the type of a value
+	awaits                       // waits for a channel, a Cond or a WaitGroup
+	closes                       // closes a channel
+	escapes                      // panics, or calls code that may end the process
 
 	synchronizes = guards | signals
 )
@@ -51,6 +54,7 @@ func (f fields) meets(other fields) bool {
 type effects struct {
 	actions         action
 	touches, writes fields
+	undone, tests   fields              // see transient.go
 	uses, assigns   fields              // variables of the package
 	targets         map[*ast.Ident]bool // where the function itself writes or assigns
 	calls, repeated []*ast.FuncDecl     // repeated has those that it calls for each element of something
@@ -59,6 +63,7 @@ type effects struct {
 func newEffects() effects {
 	return effects{
 		touches: fields{}, writes: fields{}, uses: fields{}, assigns: fields{}, targets: map[*ast.Ident]bool{},
+		undone: fields{}, tests: fields{},
 	}
 }
 
@@ -85,6 +90,8 @@ func (p *Package) sumEffects(roots []*ast.FuncDecl) effects {
 		maps.Copy(sum.touches, e.touches)
 		maps.Copy(sum.writes, e.writes)
 		maps.Copy(sum.uses, e.uses)
+		maps.Copy(sum.undone, e.undone)
+		maps.Copy(sum.tests, e.tests)
 		maps.Copy(sum.assigns, e.assigns)
 		queue = append(queue, e.calls...)
 	}
@@ -107,7 +114,7 @@ func (p *Package) directEffects(f *ast.FuncDecl) effects {
 			e.actions |= channelAction(n, stack)
 		case *ast.RangeStmt:
 			if _, isChannel := p.typeOf(n.X).Underlying().(*types.Chan); isChannel {
-				e.actions |= blocks
+				e.actions |= blocks | awaits
 			}
 		case *ast.UnaryExpr:
 			if n.Op == token.ARROW {
@@ -135,6 +142,7 @@ func (p *Package) directEffects(f *ast.FuncDecl) effects {
 	if e.does(locks) && !e.does(unlocks) {
 		e.actions |= blocks
 	}
+	e.undone, e.tests = p.undoneIn(f), p.testedIn(f)
 	p.effects[f] = e
 	return e
 }
@@ -148,7 +156,7 @@ func channelAction(n ast.Node, stack []ast.Node) action {
 			return signals
 		}
 	}
-	return signals | blocks
+	return signals | blocks | awaits
 }
 
 // isDerived reports whether an object is a local variable of a method that has the type of the receiver, such as the
@@ -205,9 +213,16 @@ func (p *Package) noteCall(e *effects, call *ast.CallExpr, isRepeated bool) {
 			p.noteWrite(e, call.Args[0])
 		}
 		if callee.Name() == "close" {
-			e.actions |= signals
+			e.actions |= signals | closes
+		} else if callee.Name() == "panic" {
+			e.actions |= escapes
 		}
+	case *types.Var:
+		e.actions |= escapes
 	case *types.Func:
+		if p.declarations[callee.Origin()] == nil && p.mayExit(callee) {
+			e.actions |= escapes
+		}
 		if callee.Pkg() == p.types {
 			bodies := p.bodiesOf(callee)
 			e.calls = append(e.calls, bodies...)
@@ -231,6 +246,12 @@ func (p *Package) noteCall(e *effects, call *ast.CallExpr, isRepeated bool) {
 	}
 }
 
+// mayExit reports whether a function may end the process, if its source is not known.
+func (p *Package) mayExit(f *types.Func) bool {
+	return f.Pkg() != nil && (f.Pkg() == p.types || !isStandard(f.Pkg().Path()) ||
+		slices.Contains([]string{"os", "syscall", "log", "runtime", "testing"}, f.Pkg().Path()))
+}
+
 // bodiesOf returns the declaration of a function. For a method of an interface, it returns all methods of that name.
 func (p *Package) bodiesOf(function *types.Func) (bodies []*ast.FuncDecl) {
 	if f := p.declarations[function.Origin()]; f != nil {
@@ -248,7 +269,7 @@ func (p *Package) bodiesOf(function *types.Func) (bodies []*ast.FuncDecl) {
 func actionOf(f *types.Func) action {
 	switch f.FullName() {
 	case "(*sync.WaitGroup).Wait":
-		return signals | joins
+		return signals | joins | awaits
 	case "(*sync.WaitGroup).Go":
 		return signals | spawns
 	case "(*sync.WaitGroup).Add", "(*sync.WaitGroup).Done":
@@ -274,7 +295,7 @@ func actionOf(f *types.Func) action {
 	case "(*sync.Mutex).TryLock", "(*sync.RWMutex).TryLock", "(*sync.RWMutex).TryRLock":
 		return guards | varies
 	case "(*sync.Cond).Wait":
-		return guards | blocks
+		return guards | blocks | awaits
 	case "os.Create", "os.OpenFile", "os.Mkdir", "os.MkdirAll", "os.WriteFile", "io/ioutil.WriteFile":
 		return stores
 	}

@@ -25,12 +25,14 @@ var (
 	exclusiveDoc = regexp.MustCompile(`(?i)single[- ](producer|consumer|reader|writer)`)
 )
 
-// promises reports whether a comment allows concurrent use.
-func promises(doc string) bool { return promisingDoc.MatchString(doc) && !denyingDoc.MatchString(doc) }
+// promises reports whether a comment allows concurrent use, whatever else it denies.
+func promises(doc string) bool {
+	return promisingDoc.MatchString(denyingDoc.ReplaceAllString(doc, "."))
+}
 
 // restricts reports whether the comment of a method limits when it may be called.
 func restricts(doc string) bool {
-	return denyingDoc.MatchString(doc) || restrictedDoc.MatchString(doc) && !promises(doc)
+	return (denyingDoc.MatchString(doc) || restrictedDoc.MatchString(doc)) && !promises(doc)
 }
 
 // docOf returns the comment of a type or a method in one line.
@@ -80,6 +82,8 @@ type promise int
 
 const (
 	noPromise promise = iota
+	denied            // some methods synchronize, but its comment or its name denies concurrent use
+	disputed          // implied by its code, and denied by its comment or its name
 	possible          // some methods synchronize, perhaps only with the type's own goroutines
 	implied           // half of the methods with changing state do
 	stated            // its comment says so, or tests use it so
@@ -88,7 +92,9 @@ const (
 func (s *subject) promise() promise {
 	var concurrent, guarded, synchronized int
 	doc, isTested := s.docOf(s.object), false
-	methods := slices.DeleteFunc(slices.Clone(s.methods), func(m method) bool { return !m.isConcurrent() })
+	methods := slices.DeleteFunc(slices.Clone(s.methods), func(m method) bool {
+		return !m.isConcurrent() || m.doubt == setter
+	})
 	state := fields{}
 	for _, m := range methods {
 		maps.Copy(state, m.writes)
@@ -105,18 +111,21 @@ func (s *subject) promise() promise {
 			synchronized++
 		}
 	}
+	isImplied := s.ownsSynchronization() && (2*guarded >= concurrent || synchronized == concurrent)
+	isDenied := denyingDoc.MatchString(doc) || exclusiveDoc.MatchString(doc) ||
+		strings.Contains(strings.ToLower(s.object.Name()), "unsafe")
 	switch {
 	case s.isPackage():
 		return implied
-	case len(methods) == 0, denyingDoc.MatchString(doc), exclusiveDoc.MatchString(doc),
-		strings.Contains(strings.ToLower(s.object.Name()), "unsafe"):
-		return noPromise
-	case promises(doc), isTested, every(methods, method.isHandler):
+	case promises(doc) && len(s.methods) > 0, isTested && !isDenied, every(methods, method.isHandler) && !isDenied:
 		return stated
-	case synchronized == 0, !s.isExposed():
+	case synchronized == 0, !s.isExposed() && !isTested:
 		return noPromise
-	case strings.HasSuffix(s.object.Name(), "Iterator"): // Its calls make sense only in a sequence.
-	case s.ownsSynchronization() && (2*guarded >= concurrent || synchronized == concurrent):
+	case isDenied && isImplied:
+		return disputed
+	case isDenied:
+		return denied
+	case isImplied:
 		return implied
 	}
 	return possible

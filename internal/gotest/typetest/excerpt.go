@@ -17,13 +17,14 @@ type excerpt struct {
 	statements []string
 	declared   []types.Object
 	failed     bool // the code needs something that cannot be copied
+	waits      bool // the code calls a function that waits for another goroutine
 }
 
 // copyValue returns the body of a function that returns an expression of a test.
 func (w *writer) copyValue(e ast.Expr) (body string, ok bool) {
 	x := &excerpt{writer: w}
 	text := x.copy(e)
-	return x.body(text), !x.failed && w.isInside(e.Pos()) == w.inside && !w.alwaysPanics(w.typeOf(e))
+	return x.body(text), !x.failed && !x.waits && w.isInside(e.Pos()) == w.inside && !w.alwaysPanics(w.typeOf(e))
 }
 
 // alwaysPanics reports whether a type is a stub whose only method begins with a panic.
@@ -51,6 +52,12 @@ func (x *excerpt) copy(code ast.Node) string {
 			return true
 		}
 		x.failed = x.failed || x.needsItsTest(e)
+		if !slices.ContainsFunc(stack, isFunctionLiteral) && !isFunctionLiteral(e) { // The sender is not copied.
+			receive, ok := e.(*ast.UnaryExpr)
+			x.failed = x.failed || ok && receive.Op == token.ARROW
+			call, ok := e.(*ast.CallExpr)
+			x.waits = x.waits || ok && x.effectsIn(call).does(awaits)
+		}
 		text := x.temporaryPath(x.destinationOf(e, stack[len(stack)-1]))
 		if text == "" {
 			text = x.replacement(e, code)
@@ -62,6 +69,11 @@ func (x *excerpt) copy(code ast.Node) string {
 		return text == ""
 	})
 	return b.String() + x.text(from, code.End())
+}
+
+func isFunctionLiteral(n ast.Node) bool {
+	_, ok := n.(*ast.FuncLit)
+	return ok
 }
 
 // needsItsTest reports whether an expression needs a file, a server or a command line that only its own test has.
@@ -95,7 +107,7 @@ func (x *excerpt) replacement(e ast.Expr, code ast.Node) string {
 	}
 	switch e := e.(type) {
 	case *ast.FuncLit:
-		return x.stub(e)
+		return x.callback(e)
 	case *ast.SelectorExpr:
 		if _, isName := e.X.(*ast.Ident); isName {
 			if _, isPackage := root.(*types.PkgName); isPackage && x.info.Uses[e.Sel] != nil {
@@ -191,9 +203,9 @@ func (x *excerpt) usesLocals(code, outside ast.Node) bool {
 	return false
 }
 
-// stub replaces a callback that waits, or uses variables of its test: it counts calls, checks them or blocks, and does
-// so only for the calls of that test. The stub keeps the last results, if it can.
-func (x *excerpt) stub(f *ast.FuncLit) string {
+// callback replaces a literal that waits, or uses variables of its test: it counts calls, checks them or blocks, and
+// does so only for the calls of that test. The stub keeps the last results, if it can.
+func (x *excerpt) callback(f *ast.FuncLit) string {
 	signature, ok := x.typeOf(f).(*types.Signature)
 	if !ok || signature.Results().Len() > 0 && !x.usesLocals(f.Body, f) && !receives(f) || len(f.Body.List) == 0 {
 		return ""

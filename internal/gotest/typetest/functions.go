@@ -33,8 +33,11 @@ func packageSubject(p *Package, u *usage) *subject {
 			continue
 		case m.isFatal():
 			m.role = fatal
-		case restricts(m.doc), !isLocking(m) && len(m.assigns) > 0, unsafeName.MatchString(m.Name()):
+		case !isLocking(m) && (m.isRestricted() || len(m.assigns) > 0),
+			m.isRestricted() && m.does(locks) != m.does(unlocks):
 			m.role = configuring
+		case m.isRestricted():
+			m.doubt = restricted
 		}
 		m.touches, m.writes = m.uses, m.assigns
 		s.methods = append(s.methods, m)
@@ -85,6 +88,7 @@ func (s *subject) functionsOn(receiver types.Type) (operations []operation) {
 			!s.directEffects(s.declarations[m.Func]).touches.meets(own) || s.roleOf(m, s.methods) != anyTime {
 			continue
 		}
+		s.adjust(&m, s.methods)
 		for i, c := range m.tested {
 			m.tested[i].CallExpr = &ast.CallExpr{Fun: c.Fun, Args: c.Args[min(1, len(c.Args)):], Ellipsis: c.Ellipsis}
 		}

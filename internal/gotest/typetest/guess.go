@@ -24,6 +24,10 @@ func (w *writer) arguments(signature *types.Signature) (texts []string) {
 // pipe is a connection whose peer reads everything, and sends nothing.
 const pipe = "func() {net}.Conn {\nconn, peer := {net}.Pipe()\ngo {io}.Copy({io}.Discard, peer)\nreturn conn\n}()"
 
+// listener is one to which nobody connects.
+const listener = "func() {net}.Listener {\nlistener, err := {net}.Listen(\"tcp\", \"127.0.0.1:0\")" + checkError +
+	"\nreturn listener\n}()"
+
 // standardValues has an expression for types of the standard library, with import paths in braces.
 var standardValues = map[string]string{
 	"time.Duration":           "{time}.Second",
@@ -33,6 +37,7 @@ var standardValues = map[string]string{
 	"io.Reader":               `{strings}.NewReader("abc")`,
 	"io.WriteCloser":          pipe,
 	"io.ReadWriteCloser":      pipe,
+	"net.Listener":            listener,
 	"net.Conn":                pipe,
 	"net/http.Handler":        "{net/http}.NotFoundHandler()",
 	"net/http.ResponseWriter": "{net/http/httptest}.NewRecorder()",
@@ -86,10 +91,24 @@ func (w *writer) argument(t types.Type) string {
 		if u.Empty() {
 			return `"a"`
 		}
+		if value := w.stubOf(t, u); value != "" {
+			return value
+		}
 	case *types.Signature:
 		return w.function(u)
 	}
-	w.hasNil = w.hasNil || hasConstructor || types.IsInterface(t)
+	if hasConstructor || types.IsInterface(t) {
+		return w.lacking(t)
+	}
+	return "nil"
+}
+
+// lacking notes that no value of a type is known, and returns what stands for it.
+func (w *writer) lacking(t types.Type) string {
+	w.missing = cmp.Or(w.missing, shortName(t))
+	if w.isDraft {
+		return "nil /* EDIT: a value of " + shortName(t) + " */"
+	}
 	return "nil"
 }
 
@@ -181,13 +200,17 @@ func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
 	}
 	for _, f := range all {
 		s, inner := f.Signature(), *w
-		if w.nesting == maxNesting || !f.Exported() || s.TypeParams().Len() > 0 || s.Results().Len() != 1 ||
+		if w.nesting == maxNesting || !f.Exported() && !w.inside || s.TypeParams().Len() > 0 ||
 			!types.AssignableTo(s.Results().At(0).Type(), t) {
 			continue
 		}
-		inner.nesting, inner.hasNil = w.nesting+1, false
-		if arguments := inner.arguments(s); !inner.hasNil {
-			return w.objectName(f) + "(" + strings.Join(arguments, ", ") + ")", true
+		inner.nesting, inner.missing = w.nesting+1, ""
+		switch c, _ := inner.callOf(f, named); {
+		case inner.missing != "":
+		case s.Results().Len() == 1:
+			return w.objectName(f) + "(" + strings.Join(inner.arguments(s), ", ") + ")", true
+		case types.AssignableTo(c.result, t):
+			return "func() " + w.name(t) + " " + c.body + "()", true
 		}
 	}
 	return "", len(all) > 0

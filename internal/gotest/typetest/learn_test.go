@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 func TestTestsAreLearnedFromThePackage(t *testing.T) {
@@ -14,8 +15,12 @@ func TestTestsAreLearnedFromThePackage(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, found[0].Problem)
 	tests := found[0].Tests()
-	require.Len(t, tests, 3, "Buffer and Plain promise no concurrent use")
-	cursor, queue := tests[0], tests[1]
+	var names []string
+	for _, test := range tests {
+		names = append(names, strings.TrimPrefix(test.Name, Prefix))
+	}
+	require.Equal(t, []string{"Buffer", "Cursor", "Queue", "Slot"}, names, "Plain promises no concurrent use")
+	buffer, cursor, queue := tests[0], tests[1], tests[2]
 	require.NoError(t, queue.Problem)
 	source := strings.Join(strings.Fields(string(queue.Source)), " ")
 	for _, part := range []string{
@@ -35,41 +40,44 @@ func TestTestsAreLearnedFromThePackage(t *testing.T) {
 	require.NoError(t, err)
 
 	for _, c := range []struct {
-		test          Test
-		kind          program.Kind
-		program, want string
+		test    Test
+		kind    program.Kind
+		program string
+		stuck   program.Goroutine
+		want    account.Reason
 	}{
-		{queue, program.Race, "Len;Push", "^$"},
-		{queue, program.Hang, "Close;Push", "^$"},
-		{queue, program.WrongResult, "Plan;Plan;after:Len", "^$"},
-		{queue, program.WrongResult, "Len;Push", "a size"},
-		{queue, program.Hang, "before:Watch;Push;Push", "returns a channel"},
-		{queue, program.Hang, "12@Push", "many calls"},
-		{queue, program.Leak, "before:Run;Close", "has begun"},
-		{queue, program.Hang, "Lease;Lease", "does not release"},
-		{queue, program.Hang, "Release,Lease;Lease", "does not release"},
-		{queue, program.Hang, "Lease,Release;Lease", "^$"},
-		{cursor, program.Race, "Next;Next", "few locks of its own"},
-		{cursor, program.Race, "Next", "^$"},
+		{test: queue, kind: program.Race, program: "Len;Push"},
+		{test: queue, kind: program.Hang, program: "Close;Push"},
+		{test: queue, kind: program.WrongResult, program: "Len;Push"},
+		{queue, program.Hang, "before:Watch;Push;Push", program.Goroutine{State: "chan send"}, unread},
+		{queue, program.Hang, "before:Watch;Push;Push", program.Goroutine{State: "sync.Mutex.Lock"}, ""},
+		{queue, program.Leak, "before:Run;Close", program.Goroutine{Creator: "learned.TestTypes_Queue.func2"}, ourLeak},
+		{queue, program.Leak, "before:Run;Close", program.Goroutine{Creator: "learned.(*Queue).Run"}, ""},
+		{test: queue, kind: program.Hang, program: "Lease;Lease", want: unreleased},
+		{test: queue, kind: program.Hang, program: "Release,Lease;Lease", want: unreleased},
+		{test: queue, kind: program.Hang, program: "Lease,Release;Lease"},
+		{test: buffer, kind: program.Race, program: "Grow;Grow", want: deniedUse},
+		{test: cursor, kind: program.Race, program: "Next;Next", want: unpromised},
+		{test: cursor, kind: program.Race, program: "Next"},
 	} {
-		p, err := program.Parse(c.program)
-		require.NoError(t, err)
-		require.Regexp(t, c.want, c.test.Doubt(c.kind, p, nil), c.program)
+		failure := Failure{Kind: c.kind, Program: parse(t, c.program), Stuck: []program.Goroutine{c.stuck}}
+		require.Equal(t, c.want, found[0].Doubt(c.test, failure), c.program)
 	}
 }
 
 func TestCommentsPromiseOrRestrictConcurrentUse(t *testing.T) {
 	for doc, want := range map[string][2]bool{
-		"It is safe for concurrent use.":                  {true, false},
-		"Cache is a thread-safe LRU cache.":               {true, false},
-		"It may be called from multiple goroutines.":      {true, false},
-		"LRU is a non-thread safe cache.":                 {false, true},
-		"It is not safe to call it concurrently.":         {false, true},
-		"It must be called before Start.":                 {false, true},
-		"The limit must not be modified while they run.":  {false, true},
-		"The caller must hold the lock.":                  {false, true},
-		"Calling it concurrently with Read is undefined.": {false, true},
-		"Get does not block.":                             {false, false},
+		"It is safe for concurrent use.":                            {true, false},
+		"Cache is a thread-safe LRU cache.":                         {true, false},
+		"It may be called from multiple goroutines.":                {true, false},
+		"LRU is a non-thread safe cache.":                           {false, true},
+		"It is not safe to call it concurrently.":                   {false, true},
+		"It must be called before Start.":                           {false, true},
+		"The limit must not be modified while they run.":            {false, true},
+		"The caller must hold the lock.":                            {false, true},
+		"Calling it concurrently with Read is undefined.":           {false, true},
+		"It is thread-safe, but its iterators are not thread-safe.": {true, false},
+		"Get does not block.":                                       {false, false},
 	} {
 		require.Equal(t, want, [2]bool{promises(doc), restricts(doc)}, doc)
 	}

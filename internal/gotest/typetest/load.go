@@ -230,6 +230,8 @@ func Named(string, any) Operation
 func Arg[T any](func(int) T) Setting { return nil }
 func Beside(string, ...string) Setting
 func AnyResult() Setting
+func MayLeak() Setting
+func Patience(any) Setting
 `
 
 // importer reads the types of compiled packages.

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
 
 // role says when programs call a method.
@@ -17,6 +19,8 @@ const (
 	anyTime     role = iota
 	starting         // before the other calls
 	restarting       // before the other calls, and once beside them
+	mayStart         // before the other calls, and at any time
+	mayClose         // as the last call of a goroutine, and at any time
 	serving          // in a goroutine of its own, before the other calls
 	closing          // once, as the last call of a goroutine
 	closingSafe      // the same, by two goroutines
@@ -24,6 +28,7 @@ const (
 	configuring      // only as the test that has constructed the value does
 	forbidden        // never, because its caller locks
 	fatal            // never, because it ends the process
+	formatting       // never, because fmt or a decoder calls it
 )
 
 // method is a method with what is known about its use.
@@ -33,6 +38,10 @@ type method struct {
 	doc    string
 	tested []testCall
 	role   role
+	// doubt says why concurrent calls may not be allowed, although programs make them. It is empty if they are.
+	doubt      account.Reason
+	isOfHandle bool // its receiver is a value that the subject returns
+	launches   bool // it starts a method that is serving, so a program has only one of the two
 }
 
 func (m method) isTestedConcurrently() bool {
@@ -40,7 +49,7 @@ func (m method) isTestedConcurrently() bool {
 }
 
 func (m method) isConcurrent() bool {
-	return m.role == anyTime || m.role == restarting || m.isClosing()
+	return m.role == anyTime || m.role == restarting || m.role == mayStart || m.role == mayClose || m.isClosing()
 }
 
 func (m method) isClosing() bool { return m.role == closing || m.role == closingSafe }
@@ -52,25 +61,39 @@ func (m method) isHandler() bool {
 		parameters.At(1).Type().String() == "*net/http.Request"
 }
 
-func (m method) isFatal() bool { return fatalName.MatchString(m.Name()) }
+func (m method) isFatal() bool { return fatalName.MatchString(m.Name()) && m.does(escapes) }
+
+// isObserver reports whether a method takes no argument and changes nothing, as one does that returns a size.
+func (m method) isObserver() bool {
+	return m.Func != nil && m.Signature().Params().Len() == 0 && m.Signature().Results().Len() > 0 &&
+		len(m.writes)+len(m.assigns) == 0 && !m.does(signals|spawns)
+}
+
+// returnsData reports whether a method has a result that is no error.
+func (m method) returnsData() bool {
+	return m.Signature().Results().Len() > 0 && m.Signature().Results().At(0).Type().String() != "error"
+}
+
+// isRestricted reports whether the name or the comment of a method limits its use.
+func (m method) isRestricted() bool { return restricts(m.doc) || unsafeName.MatchString(m.Name()) }
 
 // does reports whether any method has one of some actions.
 func (s *subject) does(a action) bool {
 	return slices.ContainsFunc(s.methods, func(m method) bool { return m.does(a) })
 }
 
+// A name or a comment keeps a method from concurrent calls only if its code agrees.
 var (
 	// formatName matches methods whose callers treat them in their own way.
-	formatName  = regexp.MustCompile(`^(GoString|Format|Unmarshal.*|GobDecode)$`)
-	printName   = regexp.MustCompile(`^(String|Error|Marshal(JSON|Text))$`)
-	unsafeName  = regexp.MustCompile(`Unsafe|...(Locked|Unlocked|NoLock|WithoutLock)$|^(Try)?R?(Lock|Unlock)$`)
-	fatalName   = regexp.MustCompile(`^(Fatal|Panic)(f|ln|w|Fn)?$|^Exit$`)
-	setupName   = regexp.MustCompile(`^(Init|Setup|Configure)`)
-	startName   = regexp.MustCompile(`^(Start|Open)$`)
-	serveName   = regexp.MustCompile(`^(Start|Run|Serve|Listen|Loop)`)
-	closeName   = regexp.MustCompile(`^(Close|Stop|Shut[dD]own|Quit|Destroy|Finish)((And)?Wait|Now|WithError)?$`)
-	joinName    = regexp.MustCompile(`^Wait`)
-	measureName = regexp.MustCompile(`Stat(s|istics)?$|Metric|Count|Len|Size|Rate|Snapshot|Empty|Full|String`)
+	formatName = regexp.MustCompile(`^(GoString|Format|Unmarshal.*|GobDecode)$`)
+	printName  = regexp.MustCompile(`^(String|Error|Marshal(JSON|Text))$`)
+	unsafeName = regexp.MustCompile(`Unsafe|...(Locked|Unlocked|NoLock|WithoutLock)$|^(Try)?R?(Lock|Unlock)$`)
+	fatalName  = regexp.MustCompile(`^(Fatal|Panic)(f|ln|w|Fn)?$|^Exit$`)
+	setupName  = regexp.MustCompile(`^(Init|Setup|Configure)`)
+	startName  = regexp.MustCompile(`^(Start|Open)$`)
+	serveName  = regexp.MustCompile(`^(Start|Run|Serve|Listen|Loop)`)
+	closeName  = regexp.MustCompile(`^(Close|Stop|Shut[dD]own|Quit|Destroy|Finish)((And)?Wait|Now|WithError)?$`)
+	joinName   = regexp.MustCompile(`^Wait`)
 )
 
 // methodsOf returns the exported methods of a type, with their roles. If it has none, it returns the others.
@@ -84,15 +107,71 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 		m := method{Func: f, effects: s.effectsOf(s.bodiesOf(f)...), doc: s.docOfMethod(f)}
 		m.tested = slices.DeleteFunc(slices.Clone(tested), func(c testCall) bool { return c.method.Name() != f.Name() })
 		isCallable := f.Exported() || !hasExported && !t.Obj().Exported()
-		if isCallable && !s.isInTest(f.Pos()) && !formatName.MatchString(f.Name()) &&
-			(!printName.MatchString(f.Name()) || m.does(guards)) {
+		if isCallable && !s.isInTest(f.Pos()) {
 			methods = append(methods, m)
 		}
 	}
+	written, undone := fields{}, fields{}
+	for _, m := range methods {
+		maps.Copy(written, m.writes)
+		maps.Copy(undone, m.undone)
+	}
+	methods = slices.DeleteFunc(methods, func(m method) bool { // Such a method has nothing to race with.
+		return printName.MatchString(m.Name()) && !m.does(synchronizes) && !m.touches.meets(written)
+	})
 	for i, m := range methods {
 		methods[i].role = s.roleOf(m, methods)
+		if m.Signature().Results().Len() > 0 && m.tests.meets(undone) || m.isObserver() && m.touches.meets(undone) {
+			methods[i].actions |= varies
+		}
+	}
+	for i := range methods {
+		s.adjust(&methods[i], methods)
 	}
 	return methods
+}
+
+// adjust completes the role of a method by those of the others.
+func (s *subject) adjust(m *method, all []method) {
+	m.launches = m.role != serving && slices.ContainsFunc(all, func(loop method) bool {
+		return loop.role == serving && s.startsInBackground(s.bodiesOf(m.Func), loop)
+	})
+	switch {
+	case m.launches && m.role == anyTime:
+		m.role = starting
+	case m.role == anyTime && m.does(closes) && m.Signature().Params().Len() == 0 && s.startsGoroutines(all) &&
+		!slices.ContainsFunc(all, method.isClosing):
+		m.role = mayClose // Leaks are looked for only after such a call.
+	}
+	switch {
+	case !m.isConcurrent():
+	case m.isRestricted() && m.does(synchronizes):
+		m.doubt = restricted
+	case m.role == anyTime && s.isSetter(*m, all) && !m.writes.meets(s.stateOf(all)):
+		m.doubt = setter
+	}
+}
+
+// startsGoroutines reports whether a method or a constructor has a go statement.
+func (s *subject) startsGoroutines(all []method) bool {
+	return slices.ContainsFunc(all, func(m method) bool { return m.does(spawns) }) ||
+		slices.ContainsFunc(s.newWriter(true).constructorsOf(s.object), func(f *types.Func) bool {
+			return s.effectsOf(s.declarations[f]).does(spawns)
+		})
+}
+
+// startsInBackground reports whether one of some functions, outside of the tests, calls a method in a go statement.
+func (p *Package) startsInBackground(functions []*ast.FuncDecl, m method) (found bool) {
+	for _, f := range functions {
+		ast.PreorderStack(f.Body, nil, func(n ast.Node, stack []ast.Node) bool {
+			if name, ok := n.(*ast.Ident); ok {
+				used, ok := p.info.Uses[name].(*types.Func)
+				found = found || ok && used.Origin() == m.Origin() && slices.ContainsFunc(stack, startsGoroutine)
+			}
+			return !found && !p.isInTest(f.Pos())
+		})
+	}
+	return found
 }
 
 // promoted returns the methods of embedded fields whose types are in the same package. Those of others, such as Lock of
@@ -114,24 +193,20 @@ func every[T any](list []T, holds func(T) bool) bool {
 
 // roleOf decides when a method is called, given all methods of its type.
 func (s *subject) roleOf(m method, all []method) role {
-	name, isRestricted := m.Name(), restricts(m.doc)
+	name := m.Name()
 	isSynchronized := slices.ContainsFunc(all, func(m method) bool { return m.does(synchronizes) })
 	switch {
 	case m.isFatal():
 		return fatal
+	case formatName.MatchString(name) && !m.does(synchronizes):
+		return formatting
 	case s.isLoop(m):
 		return serving
-	case startName.MatchString(name) && m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
-		return anyTime
-	case startName.MatchString(name) && !isRestricted && (s.expectsRestart(m) || m.does(signals) && len(m.tested) == 0):
-		return restarting
 	case startName.MatchString(name):
-		return starting
-	case closeName.MatchString(name) && isRestricted:
-		return joining
-	case closeName.MatchString(name) && (m.does(guards|selects) || s.isIdempotent(m)):
-		return closingSafe
-	case closeName.MatchString(name), stopsBackground(m, all):
+		return s.roleOfStart(m)
+	case closeName.MatchString(name):
+		return s.roleOfClose(m)
+	case stopsBackground(m, all):
 		return closing
 	case joinName.MatchString(name) && m.does(joins) &&
 		(len(m.tested) > 0 && !m.isTestedConcurrently() || slices.ContainsFunc(all, takesTask)):
@@ -142,12 +217,45 @@ func (s *subject) roleOf(m method, all []method) role {
 		return configuring
 	case !isSynchronized:
 		return anyTime
-	case unsafeName.MatchString(name) && len(all) > 2:
+	case unsafeName.MatchString(name) && len(all) > 2 &&
+		(!m.does(synchronizes) || m.does(locks|varies) != m.does(unlocks)):
 		return forbidden
-	case isRestricted, s.isSetter(m, all), s.callsSetup(m, all):
+	case !m.does(synchronizes) && (restricts(m.doc) || s.callsSetup(m, all) || s.converts(m)),
+		s.isSetter(m, all) && s.isSetup(m, all):
 		return configuring
 	}
 	return anyTime
+}
+
+// roleOfStart returns the role of a method with a name such as Start.
+func (s *subject) roleOfStart(m method) role {
+	switch {
+	case m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
+		return anyTime
+	case s.expectsRestart(m) && !m.does(spawns):
+		return mayStart
+	case s.expectsRestart(m), m.does(signals) && len(m.tested) == 0:
+		return restarting
+	}
+	return starting
+}
+
+// roleOfClose returns the role of a method with a name such as Close.
+func (s *subject) roleOfClose(m method) role {
+	isRepeated := func(c testCall) bool {
+		return c.receiver != nil && slices.ContainsFunc(m.tested, func(other testCall) bool {
+			return other.receiver == c.receiver && other.CallExpr != c.CallExpr
+		})
+	}
+	switch {
+	case restricts(m.doc) && !m.does(synchronizes):
+		return joining
+	case m.does(spawns) && !m.does(awaits|closes), m.does(guards|selects) && m.returnsData():
+		return mayClose
+	case m.does(guards | selects), s.isIdempotent(m), slices.ContainsFunc(m.tested, isRepeated):
+		return closingSafe
+	}
+	return closing
 }
 
 // isLoop reports whether a method runs until the value is closed.
@@ -159,7 +267,8 @@ func (s *subject) isLoop(m method) bool {
 	}
 	// A test may also call it directly, with an argument that it refuses.
 	direct := slices.DeleteFunc(slices.Clone(m.tested), func(c testCall) bool { return c.isConcurrent })
-	return slices.ContainsFunc(m.tested, isDetached) || m.does(selects) && 2*len(direct) < len(m.tested)
+	return slices.ContainsFunc(m.tested, isDetached) || m.does(selects) && 2*len(direct) < len(m.tested) ||
+		m.does(awaits) && !m.returnsData() && len(direct) == 0 && s.startsInBackground(s.functions, m)
 }
 
 // expectsRestart reports whether a method such as Start synchronizes, and not only in the functions that it starts.
@@ -219,25 +328,50 @@ func takesFunction(m method) bool {
 	})
 }
 
-// isSetter reports whether a method changes the configuration, which needs no lock before the value is shared. One that
-// changes what synchronized methods change, too, has more probably forgotten its lock.
+// isSetter reports whether a method changes something without synchronization, while nothing shows that it may run
+// beside others. It is either setup, or has forgotten its lock.
 func (s *subject) isSetter(m method, all []method) bool {
-	if m.does(synchronizes) || m.isTestedConcurrently() || promises(m.doc) {
-		return false
-	}
-	state := fields{}
-	for _, other := range all {
-		if other.does(synchronizes) && !s.isLoop(other) { // A loop may begin by setting the defaults.
-			maps.Copy(state, other.writes)
-		}
-	}
-	return setupName.MatchString(m.Name()) || strings.HasPrefix(m.Name(), "With") && takesFunction(m) ||
-		len(m.writes) > 0 && (!m.writes.meets(state) || every(m.tested, s.usage.isFirstCall))
+	return !m.does(synchronizes) && !m.isTestedConcurrently() && !promises(m.doc) && len(m.writes) > 0 &&
+		slices.ContainsFunc(all, func(other method) bool { return other.does(synchronizes) })
 }
 
-// callsSetup reports whether a method takes no lock, and calls one whose comment restricts its use.
+// stateOf returns the fields that synchronized methods change.
+func (s *subject) stateOf(all []method) fields {
+	state := fields{}
+	for _, m := range all {
+		if m.does(synchronizes) && !s.isLoop(m) { // A loop may begin by setting the defaults.
+			maps.Copy(state, m.writes)
+		}
+	}
+	return state
+}
+
+// isSetup reports whether a setter is an option of a builder, has a name such as Init, or is called by tests only
+// before the synchronized methods.
+func (s *subject) isSetup(m method, all []method) bool {
+	isEarly := func(c testCall) bool {
+		return c.receiver != nil && !slices.ContainsFunc(all, func(other method) bool {
+			return other.does(synchronizes) && slices.ContainsFunc(other.tested, func(before testCall) bool {
+				return before.receiver == c.receiver && before.Pos() < c.Pos() && !before.isDeferred
+			})
+		})
+	}
+	isOption := strings.HasPrefix(m.Name(), "With") && takesFunction(m) || s.returnsReceiver(m)
+	return setupName.MatchString(m.Name()) || isOption || every(m.tested, isEarly)
+}
+
+// converts reports whether a method is a step of a builder that continues with another type of the package.
+func (s *subject) converts(m method) bool {
+	if !strings.HasPrefix(m.Name(), "With") || !m.returnsData() {
+		return false
+	}
+	result := namedOf(m.Signature().Results().At(0).Type())
+	return result != nil && result.Obj().Pkg() == s.types && result.Obj() != s.object && !types.IsInterface(result)
+}
+
+// callsSetup reports whether a method calls one whose comment restricts its use.
 func (s *subject) callsSetup(m method, all []method) bool {
-	return !m.does(locks) && slices.ContainsFunc(all, func(other method) bool {
+	return slices.ContainsFunc(all, func(other method) bool {
 		return every(s.bodiesOf(m.Func), func(f *ast.FuncDecl) bool {
 			return slices.Contains(s.directEffects(f).calls, s.declarations[other.Origin()])
 		}) && restricts(other.doc)

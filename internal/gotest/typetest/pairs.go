@@ -51,7 +51,7 @@ func (p *Package) pairsOf(methods []method) (pairs []pair) {
 	return pairs[:min(len(pairs), maxPairs)]
 }
 
-// weightOf returns Test.Weight. More operations have more programs, and a test that mostly gives notes gets little.
+// weightOf returns Test.Weight. More operations have more programs, and a test that seldom has a verdict gets little.
 func weightOf(t Test, pairs []pair) int {
 	const maxOperations = 8
 	weight := min(len(t.methods), maxOperations)

@@ -11,7 +11,7 @@ import (
 )
 
 // testsWith returns the tests of a package by their names, and checks that their sources have some parts.
-func testsWith(t *testing.T, pattern string, want map[string][]string) map[string]Test {
+func testsWith(t *testing.T, pattern string, want map[string][]string) (*Package, map[string]Test) {
 	found, err := Load(t.Context(), "testdata", nil, []string{pattern})
 	require.NoError(t, err)
 	tests := map[string]Test{}
@@ -24,7 +24,7 @@ func testsWith(t *testing.T, pattern string, want map[string][]string) map[strin
 			assert.Contains(t, strings.Join(strings.Fields(string(tests[name].Source)), " "), part)
 		}
 	}
-	return tests
+	return found[0], tests
 }
 
 func parse(t *testing.T, text string) program.Program {
@@ -34,28 +34,32 @@ func parse(t *testing.T, text string) program.Program {
 }
 
 func TestUsefulConstructionsAndRolesAreChosen(t *testing.T) {
-	tests := testsWith(t, "./choice", map[string][]string{
+	p, tests := testsWith(t, "./choice", map[string][]string{
 		"reporter": {
 			"value.Emit(started{})", "return io.Discard", "io.Closer.Close", " Gauge.Add,",
 			"result := value.Next()", "Reporter.Done,", `}), ops.Beside("Total", "Add"`,
 		},
 		"reporter_2": {"time.Second"},
 		"reporter_3": {"open(Options{}, 0)"},
-		"Screen":     {"ScreenOn(io.Discard)", " (*choice.Screen).Start,", "go value.Render()", "SetWidth (setup)"},
+		"Screen":     {"ScreenOn(io.Discard)", " (*choice.Screen).Start,", "go value.Render()", "that SetWidth may"},
 		"package":    {"choice.New,"},
 	})
-	require.Empty(t, tests["package"].Doubt(program.Race, parse(t, "New;New"), []Access{{}, {}}))
-	unlocked := Access{entry: "choice.(*Screen).Width"}
-	doubt := tests["Screen"].Doubt(program.Race, parse(t, "Width,Start;Width"), []Access{unlocked, unlocked})
-	require.Contains(t, doubt, "none of these methods takes a lock")
+	require.Empty(t, p.Doubt(tests["package"], race(t, "New;New", Access{}, Access{})))
+	width := Access{entry: "choice.(*Screen).Width"}
+	require.Equal(t, unlocked, p.Doubt(tests["Screen"], race(t, "Width,Start;Width", width, width)))
+}
+
+func race(t *testing.T, text string, accesses ...Access) Failure {
+	return Failure{Kind: program.Race, Program: parse(t, text), Accesses: accesses}
 }
 
 func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
-	tests := testsWith(t, "./reach", map[string][]string{
+	p, tests := testsWith(t, "./reach", map[string][]string{
 		"Log_2": {`return root.With("a", "a").With("a", "a").With("a", "a")`, "value.With(arg1, arg2)"},
 		"Table": {
 			"reach.NewTable(reach.NewAlways())", "reach.Entry.Drop", "ops.First(time.Sleep)", `last = errors.New(`,
 			"result := value.All() for _, element := range result", "(*reach.Table).Raw",
+			"value.Merge(func() *reach.Table { return reach.NewTable(",
 			`}), ops.Beside("Hit", "Hit"), ops.Beside("Len", "Put", "Drop"),`,
 		},
 		"Counter": {"httptest.NewRecorder()", "left out: SetLimit (setup)"},
@@ -67,13 +71,9 @@ func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
 		},
 	})
 	require.Equal(t, []int{2, 16}, []int{tests["Log"].Weight, tests["Table"].Weight})
-	require.Contains(t, tests["Table"].Doubt(program.Hang, parse(t, "Merge"), nil), "an argument of its own method")
 	bus := tests["Bus"]
-	require.Empty(t, bus.Doubt(program.Race, parse(t, "Send;Send"), nil), "both calls lock")
-	require.Contains(t, bus.Doubt(program.Race, parse(t, "Send;Len"), nil), "few locks")
-	require.Empty(t, bus.Doubt(program.Hang, parse(t, "Subscribe,Send"), nil))
-	require.Contains(t, bus.Doubt(program.Leak, parse(t, "Subscribe,Close"), nil), "returned channels")
-	require.True(t, bus.MayWait(parse(t, "Send;Close")))
+	require.Empty(t, p.Doubt(bus, race(t, "Send;Send")), "both calls lock")
+	require.Equal(t, unpromised, p.Doubt(bus, race(t, "Send;Len")))
 	closed, _ := bus.ClosingFirst(parse(t, "Send;after:Len,Close"))
 	require.Equal(t, "before:Close;Send;after:Len", closed.String())
 }

@@ -12,40 +12,46 @@
 package typetest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 )
 
 const opsPath = "github.com/windtunnel/windtunnel/sim/ops"
 
 // Test is the test of a type.
 type Test struct {
-	Type    string
-	Name    string   // of the test function
-	Source  []byte   // a whole file; nil if there is a Problem
-	Problem error    // why the type has no test
-	LeftOut []string // the methods that it does not call concurrently, each with the reason
-	Weight  int      // its share of the time of a search, relative to other tests
+	Type        string
+	Name        string   // of the test function
+	Source      []byte   // a whole file; nil if there is a Problem
+	Problem     error    // why the type has no test
+	LeftOut     []string // the methods that it does not call concurrently, each with the reason
+	LacksValues bool     // a method is left out because there is no argument for it
+	Weight      int      // its share of the time of a search, relative to other tests
 
 	ComparesResults bool
-	// OnlyLocks reports that the methods seem to wait for nothing but mutexes. So the test also fails for a call that
-	// never returns in a sequential order.
-	OnlyLocks bool
-	MayPoll   bool // a value may leave goroutines behind that wake up again and again
+	MayPoll         bool // a value may leave goroutines behind that wake up again and again
 
 	call      string // of Check
 	hasStream bool   // the type has an exported channel
 	ownsMutex bool   // the type has a mutex as a field
 	promise   promise
+	handles   []*types.TypeName // of the values that it returns, and whose methods are called
 	methods   map[string]method // by their keys in programs
 }
 
@@ -65,7 +71,7 @@ func (t Test) WithAnyResult() []byte {
 }
 
 // Prefix begins the names of the tests of Package.Tests. They must differ from those that a user has kept.
-const Prefix = "TestTypes_"
+const Prefix = program.GeneratedPrefix
 
 // Tests returns the tests of each type of the package that may be meant for concurrent use, and of its functions.
 func (p *Package) Tests() (tests []Test) {
@@ -74,7 +80,13 @@ func (p *Package) Tests() (tests []Test) {
 		if _, isNamed := name.Type().(*types.Named); !isNamed || types.IsInterface(name.Type()) {
 			continue
 		}
-		if s := newSubject(p, usage, name); s.promise() != noPromise {
+		s := newSubject(p, usage, name)
+		switch s.promise() {
+		case noPromise:
+		case denied:
+			problem := errors.New("its comment or its name denies concurrent use, and few of its methods lock")
+			tests = append(tests, Test{Type: name.Name(), Name: Prefix + name.Name(), Problem: problem})
+		default:
 			// Types behind one interface may share their constructors.
 			tests = append(tests, slices.DeleteFunc(s.write(Prefix+name.Name()), func(t Test) bool {
 				return t.Problem == nil &&
@@ -88,7 +100,8 @@ func (p *Package) Tests() (tests []Test) {
 	return tests
 }
 
-// Stored returns a test of Tests with the source that it once had.
+// Stored returns a test of Tests with the source that it once had. It has only the doubts that this source states, so
+// that a later comment cannot weaken the verdict of a failure file.
 func (p *Package) Stored(name string, source []byte) Test {
 	test := Test{Type: strings.TrimPrefix(name, Prefix), Name: name, ComparesResults: true, promise: stated}
 	for _, now := range p.Tests() {
@@ -96,55 +109,101 @@ func (p *Package) Stored(name string, source []byte) Test {
 			test = now
 		}
 	}
+	if test.promise < implied && !bytes.Contains(source, []byte(unpromisedRemark)) {
+		test.promise = implied
+	}
+	for key, m := range test.methods {
+		if !bytes.Contains(source, []byte(m.remark())) {
+			m.doubt = ""
+			test.methods[key] = m
+		}
+	}
 	test.Source = source
 	return test
 }
 
-// Write returns the source of a test file for a type of a package. The name is that of the type, after a package as for
-// go list: "./pool.Pool", "example.com/pool.Pool", or "Pool" for the package in the folder.
-func Write(folder, name string) ([]byte, error) {
+// Draft is the test of a type for a user to edit.
+type Draft struct {
+	Package, Name string // the import path, and the test function
+	Source        []byte
+	Path          string // of its file; empty if the type belongs to another module
+	// CanImport reports that the module requires windtunnel, so that go test can build the file.
+	CanImport bool
+}
+
+// Write returns the draft for a type of a package. The name is that of the type, after a package as for go list:
+// "./pool.Pool", "example.com/pool.Pool", or "Pool" for the package in the folder.
+func Write(folder, name string) (d Draft, _ error) {
 	pattern, typeName := ".", name
 	if at := strings.LastIndexByte(name, '.'); at > strings.LastIndexByte(name, '/') && at > 0 {
 		pattern, typeName = name[:at], name[at+1:]
 	}
 	if strings.Contains(typeName, "/") {
-		return nil, fmt.Errorf("%s has no type: write it after the package, as in ./pool.Pool", name)
+		return d, fmt.Errorf("%s has no type: write it after the package, as in ./pool.Pool", name)
 	}
 	found, err := Load(context.Background(), folder, nil, []string{pattern})
 	if err != nil {
-		return nil, err
+		return d, err
 	}
 	if len(found) != 1 {
-		return nil, fmt.Errorf("%s is %d packages, must be one", pattern, len(found))
+		return d, fmt.Errorf("%s is %d packages, must be one", pattern, len(found))
 	}
 	p := found[0]
 	if p.Problem != nil {
-		return nil, fmt.Errorf("%s: %w", pattern, p.Problem)
+		return d, fmt.Errorf("%s: %w", pattern, p.Problem)
 	}
 	if !p.IsOwn && strings.Contains("/"+p.Path+"/", "/internal/") {
-		return nil, fmt.Errorf("package %s is internal to another module: no test of yours can use it", p.Path)
+		return d, fmt.Errorf("package %s is internal to another module: no test of yours can use it", p.Path)
 	}
-	return p.draft(typeName)
+	if p.IsOwn {
+		d.Path = filepath.Join(p.Folder, strings.ToLower(strings.TrimLeft(typeName, "_"))+"_ops_test.go")
+		list := gotool.Command(context.Background(), p.Folder, "list", "-mod=readonly", "-deps", opsPath)
+		d.CanImport = list.Run() == nil
+	}
+	test, err := p.draft(typeName)
+	d.Package, d.Name, d.Source = p.Path, test.Name, test.Source
+	return d, err
+}
+
+// WritePlain is plaintest.Write for a draft that go test does not build. flags are for go list.
+func WritePlain(ctx context.Context, draft []byte, flags []string, f plaintest.Finding) (plaintest.Source, error) {
+	found, err := Load(ctx, filepath.Dir(f.File), flags, []string{"."})
+	if err != nil {
+		return plaintest.Source{}, err
+	}
+	if found[0].Problem != nil {
+		return plaintest.Source{}, found[0].Problem
+	}
+	return found[0].WritePlain(draft, f)
+}
+
+// WritePlain is plaintest.Write for a test of the package that go test does not build.
+func (p *Package) WritePlain(source []byte, f plaintest.Finding) (plaintest.Source, error) {
+	checked, err := p.Check(source)
+	if err != nil {
+		return plaintest.Source{}, err
+	}
+	return plaintest.WriteChecked(checked, source, f)
 }
 
 // draft returns the test that Tests names after a type, such as Pool or Pool_2, for a user to keep.
-func (p *Package) draft(name string) ([]byte, error) {
+func (p *Package) draft(name string) (Test, error) {
 	typeName := name
 	if p.types.Scope().Lookup(name) == nil {
 		typeName = strings.TrimSuffix(strings.TrimRight(name, "0123456789"), "_")
 	}
 	s, err := p.subjectOf(typeName)
 	if err != nil {
-		return nil, err
+		return Test{}, err
 	}
 	s.isDraft = true
 	first, size := utf8.DecodeRuneInString(s.object.Name())
 	for i, test := range s.write(fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:])) {
 		if numbered(typeName, i) == name {
-			return test.Source, test.Problem
+			return test, test.Problem
 		}
 	}
-	return nil, fmt.Errorf("%s is no type, and no configuration of %s", name, typeName)
+	return Test{}, fmt.Errorf("%s is no type, and no configuration of %s", name, typeName)
 }
 
 func (p *Package) subjectOf(typeName string) (*subject, error) {
@@ -193,7 +252,8 @@ type subject struct {
 
 func newSubject(p *Package, u *usage, name *types.TypeName) *subject {
 	s := &subject{Package: p, usage: u, named: namedOf(name.Type())}
-	s.object, s.methods = s.named.Obj(), s.methodsOf(s.named)
+	s.object = s.named.Obj()
+	s.methods = s.methodsOf(s.named)
 	return s
 }
 

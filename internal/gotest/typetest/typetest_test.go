@@ -53,7 +53,7 @@ func TestTestsAreWrittenForMethodsAndTheirResults(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 
-	text, err := Write(folder, "Pool")
+	draft, err := Write(folder, "Pool")
 	require.NoError(t, err)
 	require.Equal(t, `package pool_test
 
@@ -79,11 +79,13 @@ func TestPoolOperations(t *testing.T) {
 		(*pool.Resource).Release,
 	)
 }
-`, string(text))
+`, string(draft.Source))
+	require.Equal(t, "pool_ops_test.go", filepath.Base(draft.Path))
+	require.False(t, draft.CanImport)
 
-	text, err = Write(folder, "example.com/pool.Cache")
+	draft, err = Write(folder, "example.com/pool.Cache")
 	require.NoError(t, err)
-	require.Contains(t, string(text), "func() *pool.Cache[int, int] { return pool.NewCache[int, int]() },\n"+
+	require.Contains(t, string(draft.Source), "func() *pool.Cache[int, int] { return pool.NewCache[int, int]() },\n"+
 		"\t\t(*pool.Cache[int, int]).Get,\n")
 
 	for name, problem := range map[string]string{
@@ -117,13 +119,13 @@ func TestTestsOfAllKindsOfTypesCompile(t *testing.T) {
 		"./internal/in.Lock": {"(*in.Lock).Lock"},
 		"./program.server":   {"package main\n", "(*server).handle"},
 	} {
-		text, err := Write(root, name)
+		draft, err := Write(root, name)
 		require.NoError(t, err, name)
 		for _, part := range contains {
-			require.Contains(t, string(text), part)
+			require.Contains(t, string(draft.Source), part)
 		}
 		copied := filepath.Join(t.TempDir(), "written.go")
-		require.NoError(t, os.WriteFile(copied, text, 0o600))
+		require.NoError(t, os.WriteFile(copied, draft.Source, 0o600))
 		folder, typeName := name[:strings.LastIndexByte(name, '.')], name[strings.LastIndexByte(name, '.')+1:]
 		replace[filepath.Join(root, folder, typeName+"_test.go")] = copied
 	}

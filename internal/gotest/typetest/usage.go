@@ -36,6 +36,7 @@ type testCall struct {
 	test         *ast.FuncDecl
 	isConcurrent bool // another goroutine than the one that has made the receiver makes it
 	isDetached   bool // as in go v.Run()
+	isDeferred   bool
 }
 
 func (p *Package) readUsage() *usage {
@@ -122,6 +123,7 @@ func (u *usage) addCall(p *Package, test *ast.FuncDecl, call *ast.CallExpr, stac
 		c.receiver = u.byObject[root]
 	}
 	_, c.isDetached = stack[len(stack)-1].(*ast.GoStmt)
+	_, c.isDeferred = stack[len(stack)-1].(*ast.DeferStmt)
 	c.isConcurrent = root != nil && slices.ContainsFunc(stack, func(n ast.Node) bool {
 		return startsGoroutine(n) && !contains(n, root.Pos())
 	})
@@ -246,11 +248,4 @@ func (u *usage) valuesOf(p *Package, name *types.TypeName) (values []*variable) 
 	}
 	slices.SortStableFunc(values, func(a, b *variable) int { return cmp.Compare(len(methods[b]), len(methods[a])) })
 	return values
-}
-
-// isFirstCall reports whether no call of another method on the same variable precedes a call.
-func (u *usage) isFirstCall(c testCall) bool {
-	return c.receiver != nil && !slices.ContainsFunc(u.calls, func(other testCall) bool {
-		return other.receiver == c.receiver && other.Pos() < c.Pos() && other.method.Name() != c.method.Name()
-	})
 }

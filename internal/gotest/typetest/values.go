@@ -25,14 +25,18 @@ type values struct {
 	made         []types.Type
 }
 
-// callable returns the operations that programs may call and have arguments for. It adds the others to leftOut.
-func (v *values) callable(all []operation, leftOut *[]string) []operation {
+// callable returns the operations that programs may call and have arguments for. The test names the others.
+func (v *values) callable(all []operation, test *Test) []operation {
 	for { // An operation that is left out may have returned the argument of another.
 		v.settings, v.made = nil, nil
 		kept := slices.DeleteFunc(slices.Clone(all), func(o operation) bool {
-			reason := v.obstacle(o, all)
+			reason := o.exclusion()
+			if reason == "" {
+				reason = v.lack(o, all)
+				test.LacksValues = test.LacksValues || reason != ""
+			}
 			if reason != "" {
-				*leftOut = append(*leftOut, o.Name()+" ("+reason+")")
+				test.LeftOut = append(test.LeftOut, o.Name()+" ("+reason+")")
 			}
 			return reason != ""
 		})
@@ -43,8 +47,8 @@ func (v *values) callable(all []operation, leftOut *[]string) []operation {
 	}
 }
 
-// obstacle returns why an operation cannot be called, or "".
-func (v *values) obstacle(o operation, all []operation) string {
+// exclusion returns why programs may not call an operation, or "".
+func (o operation) exclusion() string {
 	switch {
 	case o.role == forbidden:
 		return "its caller locks"
@@ -54,16 +58,26 @@ func (v *values) obstacle(o operation, all []operation) string {
 		return "its comment restricts it"
 	case o.role == configuring:
 		return "setup"
-	case o.receiver != v.shared && !isReturned(o.receiver, all):
-		return "no receiver"
+	case o.role == formatting:
+		return "it formats or decodes without a lock"
+	}
+	return ""
+}
+
+// lack names the value that is missing for the calls of an operation, or returns "".
+func (v *values) lack(o operation, all []operation) string {
+	if o.receiver != v.shared && !isReturned(o.receiver, all) {
+		return "no value of " + shortName(o.receiver)
 	}
 	for i, t := range parametersOf(o) {
 		if v.fixed(o, i) == "" && !v.provide(t, all) {
-			return "no value of " + types.TypeString(t, (*types.Package).Name)
+			return "no value of " + shortName(t)
 		}
 	}
 	return ""
 }
+
+func shortName(t types.Type) string { return types.TypeString(t, (*types.Package).Name) }
 
 // parametersOf returns the types of the arguments of a call. A variadic parameter has one, unless it is for options,
 // which some test leaves out.
@@ -232,6 +246,9 @@ func (v *values) fixed(o operation, index int) string {
 	if t.String() == "time.Duration" && (o.role == serving || setsInterval.MatchString(o.Name())) {
 		return v.qualified("time", "Second")
 	}
+	if o.does(locks) && v.isSubject(t) { // Check would pass the receiver, whose lock the method may then take twice.
+		return "func() " + v.name(v.shared) + " " + v.construction + "()"
+	}
 	if path := v.temporaryPath(o.signature.Params().At(min(index, o.signature.Params().Len()-1))); path != "" {
 		return path
 	}
@@ -250,6 +267,12 @@ func (v *values) fixed(o operation, index int) string {
 		return strings.TrimSuffix(single, " }")
 	}
 	return "func() " + v.name(t) + " " + bodies[0] + "()"
+}
+
+// isSubject reports whether Check passes the value under test for a parameter of a type.
+func (v *values) isSubject(t types.Type) bool {
+	return !v.isPackage() && types.NewMethodSet(t).Len() > 0 && types.AssignableTo(v.shared, t) &&
+		!plaintest.HasArgument(t)
 }
 
 // isSpecial reports whether an argument has a form that generated values of its parameter lack: a function or a pointer

@@ -23,12 +23,16 @@ type writer struct {
 	*subject
 	imports map[string]string // the name for each path; the test need not use all
 	inside  bool              // the test is in the package of the type
-	hasNil  bool              // argument has returned nil where a value is probably needed
+	isOther bool              // see omits
+	missing string            // the first type for which argument has returned nil, although a value is probably needed
+	stubs   map[string]*stub  // by the interface; the test need not use all
 	nesting int               // see maxNesting
 }
 
 func (s *subject) newWriter(inside bool) *writer {
-	return &writer{subject: s, inside: inside, imports: map[string]string{"testing": "testing"}}
+	return &writer{
+		subject: s, inside: inside, imports: map[string]string{"testing": "testing"}, stubs: map[string]*stub{},
+	}
 }
 
 // importName returns the name under which the test imports a package.
@@ -77,6 +81,7 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 				cmp.Or(strings.Join(test.LeftOut, ", "), "its interface has none of them"))
 			return test
 		}
+		lines += test.remarks()
 		for _, left := range test.LeftOut {
 			lines += "// left out: " + left + "\n"
 		}
@@ -95,9 +100,28 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 	return test
 }
 
+// remarks returns the comments of a test about its doubtful guesses.
+func (t Test) remarks() (lines string) {
+	if t.promise > noPromise && t.promise < implied {
+		lines = unpromisedRemark
+	}
+	for _, key := range slices.Sorted(maps.Keys(t.methods)) {
+		if m := t.methods[key]; m.doubt != "" && !strings.Contains(lines, m.remark()) {
+			lines += m.remark()
+		}
+	}
+	return lines
+}
+
+const unpromisedRemark = "// EDIT: check that goroutines may share this type.\n"
+
+func (m method) remark() string {
+	return "// EDIT: check that " + m.Name() + " may run beside other calls.\n"
+}
+
 // file returns a file with a test, and with the imports that its only statement uses.
 func (w *writer) file(name, call string) ([]byte, error) {
-	function := fmt.Sprintf("func %s(t *testing.T) {\n%s\n}\n", name, call)
+	function := w.withStubs(fmt.Sprintf("func %s(t *testing.T) {\n%s\n}\n", name, call), name)
 	syntax, err := parser.ParseFile(token.NewFileSet(), "", "package p\n"+function, 0)
 	if err != nil {
 		return nil, err
@@ -159,7 +183,7 @@ func (w *writer) withHandles(operations []operation) []operation {
 			seen = append(seen, t.Obj())
 			for _, handle := range w.operationsOf(result.Type(), w.methodsOf(t)) {
 				if handle.isConcurrent() && (handle.does(synchronizes) || !isSynchronized) {
-					handle.role = anyTime
+					handle.role, handle.isOfHandle, handle.launches = anyTime, true, false
 					operations = append(operations, handle)
 				}
 			}
@@ -202,6 +226,7 @@ func (o operation) showsClock() bool {
 var rules = map[role][]string{
 	anyTime: {""}, starting: {"First"}, restarting: {"Once", "First"}, serving: {"First"},
 	closing: {"Last"}, closingSafe: {"Last", "Last"}, joining: {"End"},
+	mayStart: {"", "First"}, mayClose: {"", "Last"},
 }
 
 // minAimed is the number of operations from which random programs seldom have a given pair.
@@ -214,9 +239,11 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 	values := &values{writer: w, learns: learns, shared: c.result, construction: c.body}
 	test.ComparesResults = !c.spawns && !w.isPackage()
 	all := w.withHandles(append(w.operationsOf(c.result, w.methods), w.functionsOn(c.result)...))
-	test.OnlyLocks = test.ComparesResults &&
+	all = slices.DeleteFunc(all, w.omits)
+	// If the methods wait for nothing but mutexes, a call that never returns is a bug in a sequential order, too.
+	onlyLocks := test.ComparesResults &&
 		!slices.ContainsFunc(all, func(o operation) bool { return o.does(blocks | joins | sleeps | spawns) })
-	all = values.callable(all, &test.LeftOut)
+	all = values.callable(all, test)
 	isActive := func(o operation) bool { return o.does(spawns) || o.role == serving }
 	test.MayPoll = (c.spawns || slices.ContainsFunc(all, isActive)) && w.usesTime() != 0
 	needsEnd := test.MayPoll
@@ -226,7 +253,7 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 				rule, needsEnd = "Finally", false
 			}
 			text, key := values.expression(o), program.Key(o.Name())
-			if test.OnlyLocks && o.does(locks) {
+			if onlyLocks && o.does(locks) {
 				text = w.ops("Returns", text)
 			}
 			if rule != "" {
@@ -239,6 +266,9 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		}
 		if !slices.ContainsFunc(own, func(m method) bool { return m.Name() == o.Name() }) { // Beside takes the first.
 			own = append(own, o.method)
+		}
+		if o.isOfHandle {
+			test.handles = append(test.handles, namedOf(o.receiver).Obj())
 		}
 		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o) &&
 			!o.showsClock() && !o.isDrained()

@@ -129,16 +129,12 @@ func (j judge) leftGoroutines() *explore.Failure {
 	return j.locate(Leak, framesOf(j.left(), stackFrame))
 }
 
-// leftAt returns where the goroutines are that the test has left behind, each place once. onlyLocks reports that
-// there are some, and that all wait for mutexes.
-func (j judge) leftAt() (places []string, onlyLocks bool) {
-	left := j.goroutines(j.left())
-	onlyLocks = len(left) > 0
-	for _, g := range left {
-		onlyLocks = onlyLocks && strings.Contains(g.state, "Mutex.")
+// leftAt returns where the goroutines are that the test has left behind, each place once.
+func (j judge) leftAt() (places []string) {
+	for _, g := range j.goroutines(j.left()) {
 		if place := g.function + " at " + g.position; !slices.Contains(places, place) {
 			places = append(places, place)
 		}
 	}
-	return places, onlyLocks
+	return places
 }

@@ -25,7 +25,6 @@ type Verdict struct {
 	CheckFailed   bool
 	Skipped       []Skip   // Skipped has the test or the subtests that have skipped themselves.
 	LeftAt        []string // LeftAt has each place at which goroutines were left.
-	LeftAtLocks   bool     // Goroutines were left, and each of them waits for a mutex.
 	PlaysPrograms bool     // the test has called ops.Check
 	Throttled     bool     // see records.Throttled
 	// Internal is set if Failure is a crash of the simulator, in the process of the test or of a node.
@@ -40,8 +39,9 @@ type Details struct {
 	Store     *control.StoreFailure `json:"store,omitempty"`      // cluster.Store has failed
 	EndedNode string                `json:"ended_node,omitempty"` // its program has exited unexpectedly, or crashed
 	// Accesses has the two stacks of a data race in a Program, each beginning with its innermost call.
-	Accesses    [][]records.Frame `json:"-"`
-	OutOfMemory bool              `json:"-"` // the process of a Program has crashed for that reason
+	Accesses    [][]records.Frame   `json:"-"`
+	Stuck       []program.Goroutine `json:"-"` // what the hang or the leak of a Program has left
+	OutOfMemory bool                `json:"-"` // the process of a Program has crashed for that reason
 }
 
 // Skip is a test or subtest that has skipped itself.
@@ -72,7 +72,7 @@ type judge struct {
 func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 	j := judge{pkg: p, run: r, log: withReleasedLibraries(r)}
 	v := Verdict{Skipped: skips(j.log), PlaysPrograms: playsPrograms(j.log)}
-	v.LeftAt, v.LeftAtLocks = j.leftAt()
+	v.LeftAt = j.leftAt()
 	v.Throttled = j.log.Has(records.Throttled)
 	_, v.CheckFailed = j.failedCheck()
 	v.Internal = j.internalError(j.log)
@@ -126,7 +126,8 @@ func (j judge) describe(v *Verdict) {
 		v.formerKeys = append(v.formerKeys, end.Key)
 	}
 	if found := j.programFailure(v.Failure); found != nil {
-		v.Program, v.Accesses = found, j.accesses()
+		stuck, _ := j.log.First(records.Stuck)
+		v.Program, v.Accesses, v.Stuck = found, j.accesses(), program.Goroutines(stuck.Text)
 		v.OutOfMemory = strings.HasPrefix(j.log.Dump, "fatal error: windtunnel: out of memory")
 		return
 	}

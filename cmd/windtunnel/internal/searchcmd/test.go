@@ -137,7 +137,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
-		Failures: t.Failures, Overtime: t.overtime, MinSearched: t.MinDone,
+		Failures: t.Failures, Overtime: t.overtime, MinSearched: t.MinDone, SuiteOf: typesearch.SuiteOf,
 	}, c)
 	if t.JSON {
 		config.Out = config.Err

@@ -35,7 +35,7 @@ func (d *Door) Close() {
 	}
 }
 
-// Till is correct, but only if it can start no program and can write to its own folder.
+// Till has a setter without a lock. It is constructed only if it can start no program and can write to its own folder.
 type Till struct {
 	mu   sync.Mutex
 	name string
@@ -64,15 +64,6 @@ func (p *Printer) Print(pages int) {
 	defer p.mu.Unlock()
 	go func() { _ = make([]int, pages-100) }()
 }
-
-// Scanner needs a value that no test shows.
-type Scanner struct {
-	mu sync.Mutex
-	in io.ReadCloser
-}
-
-func NewScanner(in io.ReadCloser) *Scanner { return &Scanner{in: in} }
-func (s *Scanner) Scan()                   { s.mu.Lock(); defer s.mu.Unlock(); _, _ = s.in.Read(nil) }
 
 // Safe refuses a guessed argument.
 type Safe struct{ mu sync.Mutex }
@@ -118,3 +109,41 @@ func (l *Lift) add(d time.Duration) time.Duration {
 	l.waiting += d
 	return l.waiting
 }
+
+// Line is correct. Its goroutines end by themselves, some time after a run.
+type Line struct{ mu sync.Mutex }
+
+func NewLine() *Line {
+	for i := 0; i < 4; i++ {
+		go time.Sleep(30 * time.Second)
+	}
+	return &Line{}
+}
+
+func (l *Line) Send()  { l.mu.Lock(); defer l.mu.Unlock() }
+func (l *Line) Wait()  { l.Send(); time.Sleep(time.Minute) }
+func (l *Line) Close() { l.Send() }
+
+// Alarm leaves a goroutine if Close comes during Ring.
+type Alarm struct {
+	mu     sync.Mutex
+	closed bool
+}
+
+func (a *Alarm) isClosed() bool { a.mu.Lock(); defer a.mu.Unlock(); return a.closed }
+func (a *Alarm) Close()         { a.mu.Lock(); defer a.mu.Unlock(); a.closed = true }
+
+func (a *Alarm) Ring() {
+	if !a.isClosed() && a.isClosed() {
+		go func() { <-make(chan int) }()
+	}
+}
+
+// Orders locks two mutexes in opposite orders. Nothing waits for its channel.
+type Orders struct {
+	Events      chan string
+	stock, sold sync.Mutex
+}
+
+func (o *Orders) Sell()   { o.stock.Lock(); o.sold.Lock(); o.sold.Unlock(); o.stock.Unlock() }
+func (o *Orders) Refund() { o.sold.Lock(); o.stock.Lock(); o.stock.Unlock(); o.sold.Unlock() }

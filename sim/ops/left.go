@@ -1,0 +1,192 @@
+package ops
+
+import (
+	"iter"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+)
+
+// thisGoroutine returns the ID and the bubble of the calling goroutine.
+func thisGoroutine() program.Goroutine {
+	header := make([]byte, 100)
+	return program.Goroutines(string(header[:runtime.Stack(header, false)]))[0]
+}
+
+// census has the goroutines that are alive.
+type census struct {
+	all []program.Goroutine // the caller first
+	// offset is the ID of a goroutine minus the number of those that have started before it. It is constant only in a
+	// seeded process, which has one processor and one bubble. In others, each run has a bubble of its own.
+	offset   int
+	isSeeded bool
+}
+
+func (c *checker) takeCensus() census {
+	// Unlike a go statement, a coroutine takes no step of the schedule.
+	next, stop := iter.Pull(func(yield func(int) bool) { yield(thisGoroutine().ID) })
+	newest, _ := next()
+	stop()
+	return census{offset: newest - int(goroutinesStarted()), all: program.Goroutines(allStacks()), isSeeded: c.seeded}
+}
+
+// of returns the goroutines that a run has started. What an earlier run has left may have started others meanwhile.
+func (c census) of(r *run) []program.Goroutine {
+	isNew := func(id int) bool { return id > c.offset+int(r.earlier) && id <= c.offset+int(r.earlier+r.new) }
+	return slices.DeleteFunc(slices.Clone(c.all), func(g program.Goroutine) bool {
+		if !c.isSeeded {
+			return g.Bubble != r.bubble || strings.HasPrefix(g.Creator, "testing")
+		}
+		return !isNew(g.ID) || g.Parent != 0 && g.Parent != c.all[0].ID && !isNew(g.Parent)
+	})
+}
+
+// surplus returns the goroutines of the type for which the others have none from the same go statement.
+func surplus(left, others []program.Goroutine) (more []program.Goroutine) {
+	others = slices.Clone(others)
+	for _, g := range left {
+		at := slices.IndexFunc(others, func(o program.Goroutine) bool {
+			return o.Creator == g.Creator && o.Origin == g.Origin
+		})
+		if at >= 0 {
+			others = slices.Delete(others, at, at+1)
+		} else if !g.MakesCalls() {
+			more = append(more, g)
+		}
+	}
+	return more
+}
+
+// mayHaveLeaked reports whether a run has closed the value, and has left more goroutines than the sequential runs. The
+// numbers only spare most runs a census: they include what earlier runs have left.
+func (s *specification) mayHaveLeaked(o outcome) bool {
+	return !s.c.mayLeak && o.left > s.left &&
+		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
+}
+
+// leaks reports whether a run has left goroutines that no sequential order leaves, and sets s.stuck to them. The orders
+// are run again, so that their goroutines have had less time to end.
+func (s *specification) leaks(o outcome) bool {
+	var orders []*run
+	for _, order := range s.orders {
+		again := s.c.sequential(s.p, order, atRest)
+		if s.c.seeded && again.left >= o.left {
+			s.left = max(s.left, again.left)
+			return false
+		}
+		orders = append(orders, again.run)
+	}
+	alive := s.c.takeCensus()
+	s.stuck = nil
+	for _, order := range orders {
+		more := surplus(alive.of(o.run), alive.of(order))
+		if len(more) == 0 {
+			s.left = max(s.left, len(alive.of(order)))
+			return false
+		}
+		if s.stuck == nil || len(more) < len(s.stuck) {
+			s.stuck = more
+		}
+	}
+	return true
+}
+
+// longWait is a time for which no generated argument makes a call wait. Some of them add up to the patience.
+const longWait = 3 * time.Second
+
+// maxPatiences is how many times the patience a call of a generated test gets to wait for its turn.
+const maxPatiences = 100
+
+// isOurHang reports whether a guess of the generator has made a hang of a run, and sets s.stuck. No author has chosen
+// the patience of a generated test, or has promised that its calls return.
+func (s *specification) isOurHang(o outcome) bool {
+	if !s.c.isGenerated() {
+		return false
+	}
+	if s.mayWaitForTurn() && o.run.returnsLater() {
+		s.c.runs.AddGap("the longest waits in "+s.c.t.Name(), "keep the test, and add ops.Patience")
+		return true
+	}
+	s.stuck = s.c.takeCensus().of(o.run)
+	isSequential := slices.ContainsFunc(s.runs, func(r sequentialRun) bool {
+		return r.covers(o, running) || s.c.overdraws(s.p) && slices.Equal(r.waitingOperations(), o.waitingOperations())
+	})
+	return isSequential && slices.ContainsFunc(s.stuck, func(g program.Goroutine) bool {
+		return g.MakesCalls() && !g.WaitsForMutex()
+	})
+}
+
+// overdraws reports whether a program gets several more values, such as the resources of a pool, than it passes on.
+// Which of its calls then waits for ever is a matter of chance.
+func (c *checker) overdraws(p program.Program) bool {
+	held := 0
+	for _, call := range p.Calls() {
+		o := c.operation(call.Operation)
+		isHandle := func(t reflect.Type) bool {
+			return c.values[t] == nil && t != contextType && t != errorType && !c.isSubject(o, t) &&
+				(t.Kind() == reflect.Pointer || t.Kind() == reflect.Interface && t.NumMethod() > 0) &&
+				slices.ContainsFunc(c.operations,
+					func(consumer Operation) bool { return slices.Contains(c.parameters(consumer), t) })
+		}
+		if slices.ContainsFunc(c.parameters(o), isHandle) {
+			held--
+		} else if slices.ContainsFunc(slices.Collect(o.function.Type().Outs()), isHandle) {
+			held++
+		}
+	}
+	return held > 1
+}
+
+// waitingOperations returns the sorted operations of the calls that have never returned.
+func (o outcome) waitingOperations() (keys []string) {
+	for i, r := range o.results {
+		if r.State == running {
+			keys = append(keys, o.run.calls[i].Operation)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// mayWaitForTurn reports whether a program has a call that takes long, or many calls that may take time.
+func (s *specification) mayWaitForTurn() bool {
+	limit := longWait
+	if slices.ContainsFunc(s.p.Before, func(c program.Call) bool { return c.Repeat > 1 }) {
+		limit = 0
+	}
+	return s.p.Crowd() ||
+		slices.ContainsFunc(s.runs, func(r sequentialRun) bool { return !r.waited && r.longest > limit })
+}
+
+// returnsLater lets a run that has ended go on, and reports whether all its calls then return.
+func (r *run) returnsLater() bool {
+	for i, waits := 0, 0; i < len(r.calls); {
+		if callState(atomic.LoadUint32(&r.calls[i].state)) != running {
+			i++
+			continue
+		}
+		if waits == maxPatiences || r.c.budget.until > 0 && records.Steps() > r.c.budget.until {
+			return false
+		}
+		waits++
+		time.Sleep(r.c.patience)
+	}
+	return true
+}
+
+// sendStuck tells `windtunnel test` who waits for what in a finding.
+func (s *specification) sendStuck() {
+	var dump strings.Builder
+	for _, g := range s.stuck {
+		dump.WriteString(g.Stack + "\n\n")
+	}
+	if dump.Len() > 0 {
+		records.Stuck.Send(s.c.t.Name(), dump.String())
+	}
+}

@@ -1,0 +1,65 @@
+package ops
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+// A goroutine that is just ending may count or not.
+func TestGoroutinesAreComparedOneByOneBeforeTheyAreALeak(t *testing.T) {
+	c := newChecker(t, func() *starter { return &starter{} }, []any{(*starter).Start, Last((*starter).Close)})
+	require.NoError(t, c.validate("", 0))
+	p, err := program.Parse("Start;Close")
+	require.NoError(t, err)
+	s, ok := c.specify(p)
+	require.True(t, ok)
+	s.left = 0
+	o := c.concurrent(p)
+	require.Empty(t, s.judge(o), "each order leaves one")
+	left := c.takeCensus().of(o.run)
+	require.Len(t, left, 1)
+	require.Regexp(t, `^the goroutine that ops.\(\*starter\).Start has started at left_test.go:\d+ `, left[0].Name())
+}
+
+// starter leaves a goroutine behind, whatever is called.
+type starter struct{}
+
+func (*starter) Start() { go func() { select {} }() }
+func (*starter) Close() {}
+
+func TestASeededRunHasOnlyItsOwnGoroutines(t *testing.T) {
+	test, earlier := program.Goroutine{ID: 5}, program.Goroutine{ID: 9, Parent: 5}
+	own := []program.Goroutine{{ID: 13, Parent: 5}, {ID: 15, Parent: 14}, {ID: 16}}
+	others := []program.Goroutine{test, earlier, {ID: 17, Parent: earlier.ID}, {ID: 18, Parent: test.ID}}
+	alive := census{all: append(others, own...), offset: 2, isSeeded: true}
+	require.Equal(t, own, alive.of(&run{earlier: 10, new: 5}))
+}
+
+func TestOnlyAGoroutineFromTheSameStatementExplainsAnother(t *testing.T) {
+	worker, janitor := program.Goroutine{Origin: "a.go:1"}, program.Goroutine{Origin: "a.go:2"}
+	left := []program.Goroutine{worker, worker, janitor}
+	require.Equal(t, left[:1], surplus(left, []program.Goroutine{janitor, janitor, worker}))
+	require.Empty(t, surplus(left, left))
+}
+
+type (
+	lender struct{}
+	loan   struct{}
+)
+
+func (*lender) Lend(context.Context) (*loan, error) { return &loan{}, nil }
+func (*loan) Return()                               {}
+
+func TestAProgramOverdrawsIfItKeepsSeveralValues(t *testing.T) {
+	c := newChecker(t, func() *lender { return &lender{} }, []any{(*lender).Lend, (*loan).Return})
+	require.NoError(t, c.validate("", 0))
+	for text, want := range map[string]bool{"Lend;Lend": true, "Lend,Return;Lend": false} {
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		require.Equal(t, want, c.overdraws(p), text)
+	}
+}
