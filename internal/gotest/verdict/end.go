@@ -34,7 +34,8 @@ func (j judge) end() *explore.Failure {
 		message := j.stacks(OutOfSteps, j.run.Stuck, j.log.Dump).Message
 		return &explore.Failure{Key: noEnd, Message: message, Blocked: true}
 	case j.run.TimedOut:
-		message := cmp.Or(gotest.LastLines(j.printed(), 10), "it prints nothing")
+		printed := string(program.WithoutReports([]byte(j.printed())))
+		message := cmp.Or(gotest.LastLines(printed, 10), "it prints nothing")
 		return &explore.Failure{Key: noEnd, Message: message, Blocked: true}
 	case len(j.log.Race) > 0:
 		return j.race()

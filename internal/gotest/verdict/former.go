@@ -19,8 +19,21 @@ type Stored struct {
 }
 
 // MayHaveFormerKey reports whether the failure may have another key now. 78240dc7 has named a data race after the
-// outermost line of its goroutine.
-func (s Stored) MayHaveFormerKey() bool { return s.Guessed || SymptomOf(s.Failure) == DataRace }
+// outermost line of its goroutine, and 80e9fd14 each exit of a node after the node.
+func (s Stored) MayHaveFormerKey() bool {
+	return s.Guessed || SymptomOf(s.Failure) == DataRace || isNodeEnd(s.Failure)
+}
+
+func isNodeEnd(f *explore.Failure) bool { return !f.Invariant && nodeEndKey.MatchString(f.Key) }
+
+// wordingOf returns the wording of the line that tells a failure from others of its symptom.
+func wordingOf(f *explore.Failure) string {
+	message := strings.TrimSpace(nodeEndLine.ReplaceAllString(f.Message, ""))
+	if SymptomOf(f) == Exits || isNodeEnd(f) { // The program has said why in the end.
+		message = message[strings.LastIndexByte(message, '\n')+1:]
+	}
+	return findings.Wording(message)
+}
 
 // FormerKeys returns the keys that the version of the file may have given to the failure of a run with an output.
 func (s Stored) FormerKeys(v Verdict, output []byte) []string {
@@ -31,6 +44,8 @@ func (s Stored) FormerKeys(v Verdict, output []byte) []string {
 	case s.Guessed:
 		return append([]string{v.Failure.Key}, v.formerKeys...)
 	case SymptomOf(v.Failure) == DataRace && strings.Contains(s.Message, v.Failure.Function+"()"):
+		return v.formerKeys
+	case isNodeEnd(s.Failure) && SymptomOf(v.Failure) == Exits && wordingOf(s.Failure) == wordingOf(v.Failure):
 		return v.formerKeys
 	}
 	return nil
@@ -43,11 +58,13 @@ func (s Stored) Is(f *explore.Failure, formerKeys []string) bool {
 		return false
 	}
 	file, line, _ := findings.Position(f)
-	return s.Guessed || strings.Contains(s.Message, "/"+path.Base(file)+":"+line+" ")
+	return s.Guessed || isNodeEnd(s.Failure) || strings.Contains(s.Message, "/"+path.Base(file)+":"+line+" ")
 }
 
 var (
 	lineNumber    = regexp.MustCompile(`:\d+\b`)
+	nodeEndKey    = regexp.MustCompile(`^node \S+ ends$`)
+	nodeEndLine   = regexp.MustCompile(`^node \S+ has ended by itself.*`)
 	closureNumber = regexp.MustCompile(`\.func[\d.]+$`)
 )
 
@@ -63,9 +80,9 @@ func (s Stored) MayBe(f *explore.Failure, formerKeys []string) bool {
 	case s.Invariant || f.Invariant || SymptomOf(s.Failure) != SymptomOf(f):
 		return false
 	case SymptomOf(f) == "":
-		return s.Guessed || findings.Wording(s.Message) == findings.Wording(f.Message)
+		return s.Guessed || wordingOf(s.Failure) == wordingOf(f)
 	case SymptomOf(f) == DataRace: // All races have one wording.
 		return closureNumber.ReplaceAllString(s.Function, "") == closureNumber.ReplaceAllString(f.Function, "")
 	}
-	return moved(f.Key) && findings.Wording(s.Message) == findings.Wording(f.Message)
+	return moved(f.Key) && wordingOf(s.Failure) == wordingOf(f)
 }

@@ -35,3 +35,21 @@ func TestAStoredFailureIsToldFromOthers(t *testing.T) {
 		require.Equal(t, c.mayBe, c.stored.MayBe(c.now, former), name)
 	}
 }
+
+func TestTheEndsOfANodeAreToldApartByTheirMessages(t *testing.T) {
+	const ends = "node a has ended by itself, exit code 1\n"
+	of := func(key, message string) *explore.Failure {
+		return CauseOf(explore.File{Failure: explore.FileFailure{Key: key, Message: ends + message}})
+	}
+	for stored, now := range map[string]string{
+		"panic at a.go:8": "panic at a.go:10", "exit at a.go:8": "exit at a.go:10", "node a ends": "exit at a.go:10",
+	} {
+		s := Stored{Failure: of(stored, "no settings")}
+		for message, want := range map[string]bool{"no settings": true, "the data is corrupt": false} {
+			f := of(now, message)
+			former := s.FormerKeys(Verdict{Failure: f, formerKeys: []string{"node a ends"}}, nil)
+			require.Equal(t, want, s.MayBe(f, former), "%s: %s", stored, message)
+			require.Equal(t, want && stored == "node a ends", s.MayHaveFormerKey() && s.Is(f, former), stored)
+		}
+	}
+}

@@ -212,7 +212,12 @@ func (j judge) nodeFailure(node *records.Node) *explore.Failure {
 		f = own.race()
 		f.Message = name + ": " + f.Message
 	default:
-		f = &explore.Failure{Key: nodeEnds(node), Message: ends + gotest.LastLines(node.Output, 10)}
+		f = &explore.Failure{Key: nodeEnds(node)}
+		exit, _ := node.Log.First(records.Exit)
+		if frame, ok := own.programFrame(exit.Stack); ok && !InFramework(frame.Function, frame.File) {
+			f = own.locate(Exits, exit.Stack)
+		}
+		f.Message = ends + gotest.LastLines(node.Output, 10)
 	}
 	f.Who, f.At = node.Name, node.At
 	return f

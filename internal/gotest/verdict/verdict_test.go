@@ -89,8 +89,11 @@ func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
 
 func TestTheEndOfANodeNamesTheNode(t *testing.T) {
 	for key, log := range map[string]records.Log{
-		"node a ends":                            {},
-		"panic at queue/queue.go:31":             {Dump: panicDump},
+		"node a ends":                {},
+		"panic at queue/queue.go:31": {Dump: panicDump},
+		"exit at queue/queue.go:12": {
+			Entries: []records.Entry{{Kind: records.Exit, Stack: []records.Frame{inProgram("Len", 12)}}},
+		},
 		"data race at queue/queue.go:12":         {Race: []records.Frame{inProgram("Len", 12)}},
 		"wait in real time at queue/queue.go:50": {Dump: "SIGQUIT: quit\n" + deadlockDump},
 	} {
