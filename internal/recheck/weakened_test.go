@@ -48,7 +48,7 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 	require.Contains(t, older.gapsSince(settings.TestFiles{}).Lines()[0], "--before")
 
 	file.Config = settings.Config{CheckHashes: evidence.CheckHashes(module, older.lines)}.AddTo(file.Config)
-	require.Equal(t, "4b463c41 3752b1e5", file.Config["check v1 hashes"], "stored files have these hashes")
+	require.Equal(t, "4b463c41 3752b1e5", file.Config["check v2 hashes"], "stored files have these hashes")
 	verdict := func(replacement settings.Line) Status {
 		lines := linesOf(file)
 		lines.replacement = replacement
@@ -78,6 +78,39 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 		write(strings.NewReplacer(c.edit...).Replace(checkingTest))
 		require.Equal(t, c.want, verdict(settings.Line{}), c.edit)
 		require.Equal(t, Fixed, verdict(settings.Line{File: "a_test.go", Number: 6}), "with --check: %q", c.edit)
+	}
+}
+
+func TestAWeakenedHelperOfAnotherPackageIsNoFix(t *testing.T) {
+	const (
+		test    = "package a\nimport \"m/util\"\nfunc TestA(t *testing.T) {\nutil.Equal(t, count(), 2)\n}\n"
+		outer   = "package util\nimport \"m/util/deep\"\nfunc Equal(t testing.TB, a, b int) { deep.Same(t, a, b) }\n"
+		inner   = "package deep\nfunc Same(t TestingT, a, b int) { if a != b { t.Errorf(\"no\") } }\n"
+		product = "package a\nfunc Equal(a, b int) { if a > b { log.Fatal(a) } }\n"
+	)
+	module := t.TempDir()
+	write := func(edit ...string) {
+		for name, text := range map[string]string{
+			"go.mod": "module m\n", "a_test.go": test, "a.go": product, "util/a.go": outer, "util/deep/a.go": inner,
+		} {
+			path := filepath.Join(module, filepath.FromSlash(name))
+			require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+			require.NoError(t, os.WriteFile(path, []byte(strings.NewReplacer(edit...).Replace(text)), 0o600))
+		}
+	}
+	write()
+	lines := []settings.Line{
+		{Role: settings.Failing, File: "util/deep/a.go", Number: 2},
+		{Role: settings.Failing, File: "a_test.go", Number: 4},
+	}
+	hashes := evidence.CheckHashes(module, lines)
+	require.Equal(t, "92d54939 24ce5b79 3752b1e5", strings.Join(hashes, " "), "stored files have these hashes")
+	for edit, isKept := range map[[2]string]bool{
+		{"t.Errorf", "t.Logf"}: false, {"a != b", "a > b+1"}: false, {"Same(t, a, b) }", "Same(t, b, b) }"}: false,
+		{`"no"`, `"differs"`}: true, {"a > b", "a >= b"}: true,
+	} {
+		write(edit[:]...)
+		require.Equal(t, isKept, evidence.HasChecks(module, lines[1:], hashes), edit)
 	}
 }
 

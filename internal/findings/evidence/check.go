@@ -26,10 +26,10 @@ var (
 	assertion = regexp.MustCompile(`(^|\.)([rR]equire|[aA]ssert|Expect)`)
 )
 
-// CheckHashes returns a hash for each statement of the test files that has noticed a failure: those at its failing
-// lines, and the checks in the helpers that the first line calls. A hash covers the statement, the conditions and loops
-// around it, the jumps that can bypass it, and the last assignment of each variable that these use. So it stays the
-// same if an edit only adds a wait or a lock.
+// CheckHashes returns a hash for each statement that has noticed a failure: those at its failing lines in test files,
+// and the checks in the helpers that the first of these calls, in any package of the module. A hash covers the
+// statement, the conditions and loops around it, the jumps that can bypass it, and the last assignment of each variable
+// that these use. So it stays the same if an edit only adds a wait or a lock.
 func CheckHashes(module string, lines []settings.Line) []string {
 	all := checkHashes(module, lines)
 	return all[:min(len(all), maxCheckHashes)]
@@ -42,7 +42,7 @@ func HasChecks(module string, lines []settings.Line, recorded []string) bool {
 }
 
 func checkHashes(module string, lines []settings.Line) (hashes []string) {
-	for i, l := range lines {
+	for _, l := range lines {
 		if l.Role != settings.Failing || !strings.HasSuffix(l.File, "_test.go") {
 			continue
 		}
@@ -51,21 +51,28 @@ func checkHashes(module string, lines []settings.Line) (hashes []string) {
 		if failing == nil {
 			continue
 		}
-		checks := []statement{failing}
-		if i == 0 { // The other lines are callers of this one.
-			checks = tests.withHelpers(failing)
+		checks := []check{{tests, failing}}
+		if len(hashes) == 0 { // The other lines are callers of this one.
+			checks = withHelpers(checks[0], parseHelpers(module, path.Dir(l.File), tests))
 		}
-		for _, check := range checks {
-			hash := sha256.Sum256([]byte(tests.describe(check)))
+		for _, c := range checks {
+			hash := sha256.Sum256([]byte(c.files.describe(c.statement)))
 			hashes = append(hashes, hex.EncodeToString(hash[:4]))
 		}
 	}
 	return hashes
 }
 
-// withHelpers returns a check, and the checks in the functions that it calls directly or through other checks.
-func (t testSyntax) withHelpers(check statement) []statement {
-	checks, visited := []statement{check}, map[string]bool{}
+// check is a statement that can fail a test, with the files that have it.
+type check struct {
+	files testSyntax
+	statement
+}
+
+// withHelpers returns a check of a test file, and the checks in the functions that it calls directly or through other
+// checks. The other files also have the code under test, so there only a function that has a test is a helper.
+func withHelpers(first check, others []testSyntax) []check {
+	checks, visited := []check{first}, map[string]bool{}
 	for i := 0; i < len(checks); i++ {
 		function, _ := callOf(checks[i].node())
 		name := function[strings.LastIndex(function, ".")+1:]
@@ -73,13 +80,27 @@ func (t testSyntax) withHelpers(check statement) []statement {
 			continue
 		}
 		visited[name] = true
-		for _, s := range t.statements {
-			if helper, ok := s[0].(*ast.FuncDecl); ok && helper.Name.Name == name && canFailTest(s.node()) {
-				checks = append(checks, s)
+		for at, files := range append([]testSyntax{first.files}, others...) {
+			for _, s := range files.statements {
+				helper, ok := s[0].(*ast.FuncDecl)
+				if ok && helper.Name.Name == name && canFailTest(s.node()) && (at == 0 || files.hasTest(helper)) {
+					checks = append(checks, check{files, s})
+				}
 			}
 		}
 	}
 	return checks
+}
+
+// testType matches the type of a test: that of package testing, or an interface such as TestingT or TB.
+var testType = regexp.MustCompile(`(?i:testing)|\bTB?$`)
+
+// hasTest reports whether a function gets a test as an argument, or is a method in a package that knows tests.
+func (t testSyntax) hasTest(function *ast.FuncDecl) bool {
+	return function.Recv != nil && slices.Contains(t.imports, "testing") ||
+		slices.ContainsFunc(function.Type.Params.List, func(parameter *ast.Field) bool {
+			return testType.MatchString(types.ExprString(parameter.Type))
+		})
 }
 
 // callOf returns the function and the arguments of a statement that is only a call.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,11 +17,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
-// testSyntax has the parsed test files of a folder.
+// testSyntax has parsed files of one folder.
 type testSyntax struct {
 	positions  *token.FileSet
 	sources    map[string][]byte // by the path within the module
-	statements []statement       // in the order of the source
+	imports    []string
+	statements []statement // in the order of the source
 }
 
 // statement is the path from a top-level declaration down to a statement, or to the declaration of a value.
@@ -28,13 +30,43 @@ type statement []ast.Node
 
 func (s statement) node() ast.Node { return s[len(s)-1] }
 
-// parseTests leaves out the files that cannot be read or parsed.
-func parseTests(module, folder string) testSyntax {
+func parseTests(module, folder string) testSyntax { return parseFiles(module, folder, true) }
+
+// parseHelpers returns the other files of the tests' folder, and those of each package of the module that these import,
+// directly or not.
+func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
+	definition, _ := os.ReadFile(filepath.Join(module, "go.mod")) // Without it, no import is of the module.
+	prefix := ""
+	if name := moduleLine.FindSubmatch(definition); name != nil {
+		prefix = string(name[1]) + "/"
+	}
+	folders := []string{folder}
+	follow := func(s testSyntax) {
+		for _, imported := range s.imports {
+			below, ok := strings.CutPrefix(imported+"/", prefix)
+			if ok && prefix != "" && !slices.Contains(folders, path.Clean(below)) {
+				folders = append(folders, path.Clean(below))
+			}
+		}
+	}
+	follow(tests)
+	for i := 0; i < len(folders); i++ {
+		all = append(all, parseFiles(module, folders[i], false))
+		follow(all[i])
+	}
+	return all
+}
+
+var moduleLine = regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`)
+
+// parseFiles parses the test files of a folder, or its other Go files. It leaves out those that cannot be read or
+// parsed.
+func parseFiles(module, folder string, tests bool) testSyntax {
 	t := testSyntax{positions: token.NewFileSet(), sources: map[string][]byte{}}
 	entries, _ := os.ReadDir(filepath.Join(module, filepath.FromSlash(folder)))
 	for _, entry := range entries {
 		name := path.Join(folder, entry.Name())
-		if !strings.HasSuffix(name, "_test.go") {
+		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") != tests {
 			continue
 		}
 		source, err := os.ReadFile(filepath.Join(module, filepath.FromSlash(name)))
@@ -46,6 +78,9 @@ func parseTests(module, folder string) testSyntax {
 			continue
 		}
 		t.sources[name] = source
+		for _, imported := range file.Imports {
+			t.imports = append(t.imports, strings.Trim(imported.Path.Value, "\"`"))
+		}
 		ast.PreorderStack(file, nil, func(n ast.Node, outer []ast.Node) bool {
 			switch n.(type) {
 			case *ast.BlockStmt:

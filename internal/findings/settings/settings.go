@@ -9,6 +9,7 @@
 package settings
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -59,27 +60,28 @@ type Copies struct {
 type Server struct{ Node, Program string }
 
 const (
-	machineKey  = "machine model"
-	featuresKey = "machine features"
-	inexactKey  = "inexact"
-	socketsKey  = "real sockets"
-	beginsKey   = "clock begins"
-	serverKey   = "server " // followed by the name of the node
-	guestKey    = "guest model"
-	withKey     = "with"
-	racesKey    = "races"
-	incidentKey = "incident"
-	loopKey     = "loop"
-	typeTestKey = "type test v1"
-	tagsKey     = "build tags"
-	shortKey    = "short tests"
-	filesKey    = "test files"
-	subtestKey  = "failing subtest"
-	copiesKey   = "copies of the check"
-	hashesKey   = "check v1 hashes"
-	rateKey     = "failure rate"
-	ratedKey    = "failure rate of"
-	busyKey     = "failure rate on a busy machine"
+	machineKey   = "machine model"
+	featuresKey  = "machine features"
+	inexactKey   = "inexact"
+	socketsKey   = "real sockets"
+	beginsKey    = "clock begins"
+	serverKey    = "server " // followed by the name of the node
+	guestKey     = "guest model"
+	withKey      = "with"
+	racesKey     = "races"
+	incidentKey  = "incident"
+	loopKey      = "loop"
+	typeTestKey  = "type test v1"
+	tagsKey      = "build tags"
+	shortKey     = "short tests"
+	filesKey     = "test files"
+	subtestKey   = "failing subtest"
+	copiesKey    = "copies of the check"
+	hashesKey    = "check v2 hashes"
+	oldHashesKey = "check v1 hashes" // lacks the helpers outside of test files
+	rateKey      = "failure rate"
+	ratedKey     = "failure rate of"
+	busyKey      = "failure rate on a busy machine"
 )
 
 // IsModel reports whether a key names the version of a part of the simulation.
@@ -99,7 +101,7 @@ func Read(config map[string]string) Config {
 	if count, err := strconv.Atoi(copies); err == nil {
 		c.Copies = Copies{count, after}
 	}
-	c.CheckHashes = slices.Collect(strings.FieldsSeq(config[hashesKey]))
+	c.CheckHashes = slices.Collect(strings.FieldsSeq(cmp.Or(config[hashesKey], config[oldHashesKey])))
 	c.TestFiles.Hash, c.TestFiles.Folder, _ = strings.Cut(config[filesKey], " ")
 	c.MachineModel, _ = strconv.Atoi(config[machineKey])
 	c.Begins, _ = time.Parse(time.RFC3339, config[beginsKey])

@@ -16,7 +16,7 @@ var stored = map[string]string{
 	"failure rate": "3/500", "failure rate of": "TestType", "failure rate on a busy machine": "true",
 	"machine features": "monotonic", "inexact": "true", "real sockets": "true",
 	"build tags": "a,b", "short tests": "true", "test files": "0123456789abcdef bank",
-	"check v1 hashes": "01234567 89abcdef",
+	"check v2 hashes": "01234567 89abcdef",
 
 	"failing line 1":             `bank/a_test.go:10 TestAdd: t.Fatal("lost: one")`,
 	"racing line 1":              "bank/a_test.go:4 account.add: a.mu.Lock()",
@@ -86,4 +86,8 @@ func TestTheManualHasEveryKeyAndFeature(t *testing.T) {
 	for _, name := range names {
 		require.Contains(t, string(page), "`"+name+"`")
 	}
+}
+
+func TestTheHashesOfTheFirstVersionAreRead(t *testing.T) {
+	require.Equal(t, []string{"01234567"}, Read(map[string]string{"check v1 hashes": "01234567"}).CheckHashes)
 }
