@@ -36,7 +36,7 @@ func runIsolated(t run.Test, command *exec.Cmd) error {
 			return err
 		}
 		defer os.RemoveAll(folder)
-		command.Env = append(command.Env, "TMPDIR="+folder)
+		command.Env = append(command.Env, group.TempVariables(folder)...)
 		g.Confine(command)
 	}
 	defer group.KillMarked(command, mark)

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
@@ -49,7 +50,9 @@ func Build(ctx context.Context, folder string) (Launcher, error) {
 	return Launcher(path), nil
 }
 
-// Confine changes a command so that it starts confined. Its environment must have TMPDIR.
+// Confine changes a command so that it starts confined. Its environment must have TMPDIR. Only behind a
+// firewall.Firewall can it change the modes, owners and times of the files there.
 func (l Launcher) Confine(command *exec.Cmd) {
+	command.Env = append(command.Environ(), firewall.Confined)
 	command.Path, command.Args = string(l), append([]string{string(l), command.Path}, command.Args[1:]...)
 }

@@ -1,6 +1,9 @@
 package confine
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
@@ -22,34 +27,60 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 	need.Compiler(t)
 	launcher, err := Build(t.Context(), t.TempDir())
 	require.NoError(t, err)
-	file, own := filepath.Join(t.TempDir(), "kept"), t.TempDir()
-	require.NoError(t, os.WriteFile(file, []byte("kept"), 0o600))
-	command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-	command.Env = append(os.Environ(), "CONFINED_BESIDE="+file, "TMPDIR="+own)
-	launcher.Confine(command)
-	out, err := command.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	require.FileExists(t, filepath.Join(own, "made"))
+	for _, isSupervised := range []bool{false, firewall.Check() == nil} {
+		file, own := filepath.Join(t.TempDir(), "kept"), t.TempDir()
+		require.NoError(t, os.WriteFile(file, []byte("kept"), 0o600))
+		command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		t.Setenv("GOTMPDIR", filepath.Dir(file))
+		command.Env = append(os.Environ(), "CONFINED_BESIDE="+file, fmt.Sprint("SUPERVISED=", isSupervised))
+		command.Env = append(command.Env, group.TempVariables(own)...)
+		var out bytes.Buffer
+		command.Stdout, command.Stderr = &out, &out
+		launcher.Confine(command)
+		var wall firewall.Firewall
+		start := (*exec.Cmd).Start
+		if isSupervised {
+			start = wall.Start
+		}
+		require.NoError(t, group.RunWith(command, start), "%s", &out)
+		require.FileExists(t, filepath.Join(own, "made"))
+		if refused := wall.Close(); isSupervised {
+			require.ElementsMatch(t, []string{
+				"refused write " + file, "refused write " + file + "2", "refused mkdir " + file + "3",
+				"refused chmod " + file, "refused chtimes " + file, "refused remove " + file, "refused a signal",
+			}, refused)
+		}
+	}
 }
 
 func tryChanges(t *testing.T, file string) {
 	made := filepath.Join(os.TempDir(), "made")
 	require.NoError(t, os.WriteFile(made, nil, 0o600))
 	require.NoError(t, os.Symlink(file, made+".symlink"))
+	require.DirExists(t, t.TempDir())
+	if os.Getenv("SUPERVISED") == "true" {
+		own, err := os.Open(made)
+		require.NoError(t, err)
+		require.NoError(t, errors.Join(own.Chmod(0o644), os.Chmod(made, 0o640), os.Chown(made, os.Getuid(), -1),
+			os.Chtimes(made, time.Unix(1, 0), time.Unix(1, 0)), own.Close()))
+	}
+	require.NoError(t, syscall.Tgkill(os.Getpid(), os.Getpid(), 0))
 	require.Error(t, os.Link(file, made+".link"))
 	for name, err := range map[string]error{
-		"write":     os.WriteFile(file, nil, 0o600),
-		"by a link": os.WriteFile(made+".symlink", nil, 0o600),
-		"create":    os.WriteFile(file+"2", nil, 0o600),
-		"mkdir":     os.Mkdir(file+"3", 0o700),
-		"truncate":  os.Truncate(file, 0),
-		"chmod":     os.Chmod(file, 0),
-		"chtimes":   os.Chtimes(file, time.Unix(1, 0), time.Unix(1, 0)),
-		"rename":    os.Rename(file, made),
-		"remove":    os.Remove(file),
-		"start":     exec.Command(os.Args[0], "-test.run=^$").Run(),
-		"exec":      syscall.Exec("/bin/false", []string{"false"}, nil),
-		"signal":    syscall.Kill(os.Getppid(), 0),
+		"write":           os.WriteFile(file, nil, 0o600),
+		"by a link":       os.WriteFile(made+".symlink", nil, 0o600),
+		"create":          os.WriteFile(file+"2", nil, 0o600),
+		"mkdir":           os.Mkdir(file+"3", 0o700),
+		"truncate":        os.Truncate(file, 0),
+		"chmod":           os.Chmod(file, 0),
+		"chmod by a link": os.Chmod(made+".symlink", 0),
+		"tgkill":          syscall.Tgkill(os.Getppid(), os.Getppid(), 0),
+		"chtimes":         os.Chtimes(file, time.Unix(1, 0), time.Unix(1, 0)),
+		"rename":          os.Rename(file, made),
+		"remove":          os.Remove(file),
+		"start":           exec.Command(os.Args[0], "-test.run=^$").Run(),
+		"exec":            syscall.Exec("/bin/false", []string{"false"}, nil),
+		"signal":          syscall.Kill(os.Getppid(), 0),
 	} {
 		require.ErrorIs(t, err, os.ErrPermission, name)
 	}

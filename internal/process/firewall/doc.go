@@ -4,6 +4,8 @@
 // asks this process, which lets the call continue or fails it; see seccomp_unotify(2). That needs neither privileges
 // nor namespaces, and unlike a network namespace it also covers Unix sockets with a path.
 //
+// For a command of package confine, it also allows changes of metadata below its TMPDIR, and names what is refused.
+//
 // It prevents accidents, and is no defence against a hostile program: another thread can change an address after it was
 // checked, and io_uring and 32-bit programs are not filtered.
 //

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -16,6 +17,7 @@ type Firewall struct {
 	Sockets map[string]func(conn *os.File)
 
 	thread *thread
+	folder string // the TMPDIR of a confined command, without symbolic links
 
 	mu       sync.Mutex // guards the fields below
 	inodes   set        // The command has used the sockets with these inodes.
@@ -28,7 +30,7 @@ type Firewall struct {
 func Check() error { return check() }
 
 var check = sync.OnceValue(func() error {
-	t, err := takeThread()
+	t, err := takeThread(false)
 	if err == nil {
 		t.release()
 	}
@@ -37,7 +39,8 @@ var check = sync.OnceValue(func() error {
 
 // Start is command.Start behind the firewall. Call Close when the command has ended, or has failed to start.
 func (f *Firewall) Start(command *exec.Cmd) (err error) {
-	if f.thread, err = takeThread(); err != nil {
+	f.supervise(command.Env)
+	if f.thread, err = takeThread(f.folder != ""); err != nil {
 		return err
 	}
 	f.thread.firewall.Store(f)
@@ -70,6 +73,7 @@ func (f *Firewall) Reset() (refused []string) {
 type thread struct {
 	commands chan *exec.Cmd
 	results  chan error
+	confines bool                     // Its filter also has the confinedProgram.
 	firewall atomic.Pointer[Firewall] // decides on the calls of the thread's descendants
 }
 
@@ -79,15 +83,15 @@ var idle struct {
 	threads []*thread
 }
 
-func takeThread() (*thread, error) {
+func takeThread(confines bool) (*thread, error) {
 	idle.Lock()
 	defer idle.Unlock()
-	if last := len(idle.threads) - 1; last >= 0 {
-		t := idle.threads[last]
-		idle.threads = idle.threads[:last]
+	if at := slices.IndexFunc(idle.threads, func(t *thread) bool { return t.confines == confines }); at >= 0 {
+		t := idle.threads[at]
+		idle.threads = slices.Delete(idle.threads, at, at+1)
 		return t, nil
 	}
-	t := &thread{commands: make(chan *exec.Cmd), results: make(chan error)}
+	t := &thread{commands: make(chan *exec.Cmd), results: make(chan error), confines: confines}
 	t.firewall.Store(&Firewall{})
 	go t.run()
 	if err := <-t.results; err != nil {
@@ -106,7 +110,7 @@ func (t *thread) release() {
 
 func (t *thread) run() {
 	runtime.LockOSThread() // never unlocked: no other goroutine may run under the filter
-	listener, err := installFilter()
+	listener, err := installFilter(t.confines)
 	if err != nil {
 		t.results <- err
 		return

@@ -26,6 +26,14 @@ var standInAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
 func (f *Firewall) handle(c call) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if change, ok := fileCalls[c.number]; ok {
+		f.handleChange(c, change)
+		return
+	} else if c.number == syscall.SYS_KILL { // Only a confined command is suspended for it.
+		f.note("a signal")
+		c.finish(syscall.EPERM)
+		return
+	}
 	addresses, err := c.addresses()
 	if err != nil {
 		f.note("a call on a socket whose address cannot be read")

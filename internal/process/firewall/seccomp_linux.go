@@ -71,7 +71,7 @@ func filterProgram() []syscall.SockFilter {
 type listener uintptr
 
 // installFilter puts the calling thread under the filter.
-func installFilter() (listener, error) {
+func installFilter(confines bool) (listener, error) {
 	if abi.arch == 0 {
 		return 0, fmt.Errorf("%s is not supported", runtime.GOARCH)
 	}
@@ -80,6 +80,9 @@ func installFilter() (listener, error) {
 		return 0, fmt.Errorf("kernel.yama.ptrace_scope is %s, and must be at most 1", s)
 	}
 	program := filterProgram()
+	if confines {
+		program = append(confinedProgram(), program...)
+	}
 	filter := &syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	flags := uintptr(seccompFilterFlagNewListener | seccompFilterFlagSpecAllow | seccompFilterFlagWaitKillableRecv)
 	install := func() (uintptr, syscall.Errno) {
@@ -127,7 +130,7 @@ type notification struct {
 	args      [6]uint64
 }
 
-// A call is a suspended system call on a socket. Its first argument is the descriptor.
+// A call is a suspended system call. The first argument of one on a socket is the descriptor.
 type call struct {
 	notification
 	listener listener

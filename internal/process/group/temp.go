@@ -32,10 +32,14 @@ func RunName() string {
 
 // TempVariables returns the environment by which a process has a folder as its os.TempDir.
 func TempVariables(folder string) []string {
+	variables := []string{"TMPDIR=" + folder}
 	if runtime.GOOS == "windows" {
-		return []string{"TMPDIR=" + folder, "TMP=" + folder, "TEMP=" + folder}
+		variables = append(variables, "TMP="+folder, "TEMP="+folder)
 	}
-	return []string{"TMPDIR=" + folder}
+	if os.Getenv("GOTMPDIR") != "" { // T.TempDir prefers it.
+		variables = append(variables, "GOTMPDIR="+folder)
+	}
+	return variables
 }
 
 func base36(n uint64) string { return strconv.FormatUint(n, 36) }

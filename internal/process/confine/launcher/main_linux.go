@@ -2,6 +2,7 @@
 //
 // Landlock limits which files it writes and executes. A seccomp filter refuses what Landlock does not cover: new
 // processes, signals, and changes of a file's metadata. The program inherits both. Neither limits what it reads.
+// The calls that a firewall supervises are left to that.
 //
 // Package confine builds it on the user's machine, so it imports only the standard library.
 //
@@ -40,7 +41,11 @@ func run(command []string) error {
 	if err := restrictFiles(rules); err != nil {
 		return err
 	}
-	if err := restrictCalls(); err != nil || len(command) == 0 {
+	const variable = "WINDTUNNEL_CONFINED" // see firewall.Confined
+	if err := restrictCalls(os.Getenv(variable) == "supervised"); err != nil || len(command) == 0 {
+		return err
+	}
+	if err := os.Unsetenv(variable); err != nil {
 		return err
 	}
 	return os.NewSyscallError("execve", syscall.Exec(command[0], command, os.Environ()))
@@ -112,13 +117,16 @@ func restrictFiles(rules map[string]uint64) error {
 
 // refusedCalls returns the system calls that start or signal a process, and those that change the mode, owner, times or
 // attributes of a file. Landlock does not cover these.
-func refusedCalls() []uint32 {
+func refusedCalls(isSupervised bool) []uint32 {
 	const pidfdSendSignal, ioUringSetup, fchmodat2, setxattrat, removexattrat = 424, 425, 452, 463, 466
 	calls := []uint32{
-		syscall.SYS_KILL, pidfdSendSignal, ioUringSetup, syscall.SYS_FCHMOD, syscall.SYS_FCHMODAT, fchmodat2,
-		syscall.SYS_FCHOWN, syscall.SYS_FCHOWNAT, syscall.SYS_UTIMENSAT,
-		syscall.SYS_SETXATTR, syscall.SYS_LSETXATTR, syscall.SYS_FSETXATTR, setxattrat,
-		syscall.SYS_REMOVEXATTR, syscall.SYS_LREMOVEXATTR, syscall.SYS_FREMOVEXATTR, removexattrat,
+		syscall.SYS_TKILL, syscall.SYS_RT_SIGQUEUEINFO, syscall.SYS_RT_TGSIGQUEUEINFO, pidfdSendSignal, ioUringSetup,
+		syscall.SYS_LREMOVEXATTR, setxattrat, removexattrat,
+	}
+	if !isSupervised {
+		calls = append(calls, syscall.SYS_KILL, syscall.SYS_FCHMOD, syscall.SYS_FCHMODAT, fchmodat2,
+			syscall.SYS_FCHOWN, syscall.SYS_FCHOWNAT, syscall.SYS_UTIMENSAT, syscall.SYS_SETXATTR,
+			syscall.SYS_LSETXATTR, syscall.SYS_FSETXATTR, syscall.SYS_REMOVEXATTR, syscall.SYS_FREMOVEXATTR)
 	}
 	if runtime.GOARCH == "amd64" {
 		const fork, vfork, chmod, chown, lchown, utime, utimes, futimesat = 57, 58, 90, 92, 94, 132, 235, 261
@@ -127,8 +135,9 @@ func refusedCalls() []uint32 {
 	return calls
 }
 
-// restrictCalls installs a seccomp filter that refuses refusedCalls, and each clone that makes no thread.
-func restrictCalls() error {
+// restrictCalls installs a seccomp filter that refuses refusedCalls, each clone that makes no thread, and each tgkill
+// for another process.
+func restrictCalls(isSupervised bool) error {
 	const (
 		load     = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS
 		ifEqual  = syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K
@@ -137,19 +146,21 @@ func restrictCalls() error {
 		allow    = 0x7fff0000
 		fail     = 0x50000
 		clone3   = 435
-		flagsAt  = 16 // the first argument in struct seccomp_data
+		firstAt  = 16 // the first argument in struct seccomp_data
 		byFilter = 2
 	)
 	refuse := syscall.SockFilter{Code: finish, K: fail | uint32(syscall.EPERM)}
 	program := []syscall.SockFilter{{Code: load}}
-	for _, call := range refusedCalls() {
+	for _, call := range refusedCalls(isSupervised) {
 		program = append(program, syscall.SockFilter{Code: ifEqual, K: call, Jf: 1}, refuse)
 	}
 	program = append(program, []syscall.SockFilter{
+		{Code: ifEqual, K: syscall.SYS_TGKILL, Jf: 4},
+		{Code: load, K: firstAt}, {Code: ifEqual, K: uint32(os.Getpid()), Jt: 1}, refuse, {Code: finish, K: allow},
 		// A filter cannot read the flags of clone3. With this error, the C library falls back to clone.
 		{Code: ifEqual, K: clone3, Jf: 1}, {Code: finish, K: fail | uint32(syscall.ENOSYS)},
 		{Code: ifEqual, K: syscall.SYS_CLONE, Jf: 3},
-		{Code: load, K: flagsAt}, {Code: ifSet, K: syscall.CLONE_THREAD, Jt: 1}, refuse,
+		{Code: load, K: firstAt}, {Code: ifSet, K: syscall.CLONE_THREAD, Jt: 1}, refuse,
 		{Code: finish, K: allow},
 	}...)
 	filter := syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
