@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -60,12 +61,12 @@ func TestClustersWorkloadsReportAShutdownThatHangs(t *testing.T) {
 	require.Contains(t, out, "identical")
 }
 
-func TestClustersGiveATestTheLongestWorkloadIfItReliesOnThat(t *testing.T) {
+func TestClustersCannotTellIfATestReliesOnTheLongestWorkload(t *testing.T) {
 	inClusterModule(t)
 	flags := []string{"--seed", "1", "--seeds", "3", "--for", "20m", "--shrink", "0", "--out", t.TempDir()}
 	code, out := testCommandLine(t, append([]string{"test", "./operator", "--run", "^TestLengthOf"}, flags...)...)
-	require.Zero(t, code, out)
-	require.Contains(t, out, "set aside: ", "the short runs have failed")
+	require.Equal(t, exitcode.NotStarted, code, out)
+	require.Regexp(t, `(?s)set For.*cannot tell: .* failed only after a short workload`, out)
 	_, out = testCommandLine(t, append([]string{"test", "./operator", "--run", "^TestLengthBeyond"}, flags...)...)
 	require.Regexp(t, `(?s)--- FAIL.*too short`, out)
 }

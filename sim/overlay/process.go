@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -46,6 +48,27 @@ func (r Run) checkSockets() error {
 		return fmt.Errorf("the test needs real sockets, but %w", firewall.Check())
 	}
 	return nil
+}
+
+// limit returns a context that ends when the process has used up its Timeout. It may change Started for that.
+func (r *Run) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	timeout, started := cmp.Or(r.Timeout, defaultTimeout), r.Started
+	if !r.IgnoresLoad {
+		return context.WithTimeout(ctx, timeout)
+	}
+	limited, cancel := context.WithCancel(ctx)
+	r.Started = func(p *os.Process) {
+		leader := p.Pid
+		go func() {
+			if group.Await(limited, leader, timeout) {
+				cancel()
+			}
+		}()
+		if started != nil {
+			started(p)
+		}
+	}
+	return limited, cancel
 }
 
 // execute runs the command of a run, and returns the connections that the firewall has refused.

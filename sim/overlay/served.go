@@ -73,15 +73,16 @@ func (r Run) obstacle() string {
 	return r.Sharing.Obstacle
 }
 
-// serve has a run server make the run. If that is not ok, it needs a new process. A described run always does, so that
+// serve has a run server make the run. After an error, it needs a new process. A described run always does, so that
 // no report rests on a server.
-func (r Run) serve(ctx context.Context) (result Result, ok bool) {
+func (r Run) serve(ctx context.Context) (result Result, _ error) {
 	if r.Sharing.Pool == nil || r.Sharing.NewProcess || r.obstacle() != "" ||
 		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil {
-		return result, false
+		return result, runserver.ErrNoServer
 	}
 	seed, _ := r.seeds()
-	response, ok := r.Sharing.Pool.Serve(ctx, runserver.Request{
+	began := time.Now()
+	response, err := r.Sharing.Pool.Serve(ctx, runserver.Request{
 		Test: runserver.Test{Binary: r.Binary, Pattern: r.Test},
 		Start: fmt.Sprintf("%q %q %q %q %d %d %d %t",
 			r.Folder, r.startPattern(), r.Args, r.Env, seed, r.Memory, r.flags(), r.Sharing.Twin),
@@ -96,9 +97,9 @@ func (r Run) serve(ctx context.Context) (result Result, ok bool) {
 			return err
 		},
 	})
-	result.Passed, result.Output, result.Sharing.Served = response.Passed, response.Output, ok
-	result.Notes = append(result.Notes, response.Refused...)
-	return result, ok
+	result.Passed, result.Output, result.Sharing.Served = response.Passed, response.Output, err == nil
+	result.Notes, result.CPU = append(result.Notes, response.Refused...), time.Since(began)
+	return result, err
 }
 
 // observe tells the pool about a new process that has ended.

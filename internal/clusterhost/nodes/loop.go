@@ -25,7 +25,7 @@ type loop struct {
 func (l *loop) play(ctx context.Context) {
 	defer l.affinity.unpin()
 	for l.roster.test.process != nil && !l.outcome.failed && l.outcome.err == nil && ctx.Err() == nil {
-		if time.Now().After(l.outcome.deadline) {
+		if time.Now().After(l.outcome.deadline) && !l.extendsForLoad() {
 			l.outcome.timedOut, l.silence.explanation = true, l.explainTimeout()
 			return
 		}
@@ -47,6 +47,32 @@ func (l *loop) play(ctx context.Context) {
 			l.window(first, second, next)
 		}
 	}
+}
+
+// extendsForLoad extends the time limit, and reports that, if the nodes have had little of a core within it.
+func (l *loop) extendsForLoad() bool {
+	const (
+		share         = 4  // On an idle machine, the nodes compute for more than this part of the time.
+		maxExtensions = 80 // Nodes that sleep in the kernel never use up their share.
+	)
+	o := l.outcome
+	if o.cpuLimit == 0 || o.extensions == maxExtensions {
+		return false
+	}
+	var used time.Duration
+	for _, ended := range o.results {
+		used += ended.CPU
+	}
+	for _, n := range l.roster.nodes {
+		if n.process != nil {
+			used += n.process.usage().CPU
+		}
+	}
+	if used >= o.cpuLimit/share {
+		return false
+	}
+	o.deadline, o.extensions = time.Now().Add(o.cpuLimit/share), o.extensions+1
+	return true
 }
 
 // nextStep begins a step of the run: a window, or an action of the host.

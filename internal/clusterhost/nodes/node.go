@@ -74,16 +74,17 @@ func (n *node) isTest() bool { return n.Name == TestName }
 
 // process is one life of a node.
 type process struct {
-	link    runner
-	others  [2]*os.File // others are the ends of the link's pipes that the process inherits.
-	memory  memory
-	log     *assertions.Log
-	command *exec.Cmd // command may be read by other goroutines once the process has ended.
-	started atomic.Pointer[os.Process]
-	began   int64
-	ended   chan struct{}
-	result  overlay.Result
-	err     error
+	link        runner
+	others      [2]*os.File // others are the ends of the link's pipes that the process inherits.
+	memory      memory
+	log         *assertions.Log
+	command     *exec.Cmd // command may be read by other goroutines once the process has ended.
+	started     atomic.Pointer[os.Process]
+	guestLeader atomic.Int64 // the process group of an installed program, which has no started
+	began       int64
+	ended       chan struct{}
+	result      overlay.Result
+	err         error
 }
 
 const firstPid = 5_000_000 // above every real process ID, so that a stray signal hits nobody

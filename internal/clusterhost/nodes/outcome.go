@@ -15,17 +15,19 @@ import (
 
 // outcome collects what the result of a run is made of, and the reasons to end it early.
 type outcome struct {
-	record   *record
-	deadline time.Time // in real time
-	timedOut bool
-	err      error
-	failed   bool             // whether a node has broken an assertion or ended by itself
-	ended    *records.Node    // the node that has ended by itself, or nil
-	results  []overlay.Result // of all processes, in the order of their ends
-	asserted []overlay.Assertion
-	faults   []*overlay.Fault
-	sought   []int           // see overlay.Result; only the programs of a Service count
-	entries  []records.Entry // what the host adds to the records of the test
+	record     *record
+	deadline   time.Time     // in real time
+	cpuLimit   time.Duration // the Timeout of a test with IgnoresLoad, or 0
+	extensions int           // of deadline, for the load of the machine
+	timedOut   bool
+	err        error
+	failed     bool             // whether a node has broken an assertion or ended by itself
+	ended      *records.Node    // the node that has ended by itself, or nil
+	results    []overlay.Result // of all processes, in the order of their ends
+	asserted   []overlay.Assertion
+	faults     []*overlay.Fault
+	sought     []int           // see overlay.Result; only the programs of a Service count
+	entries    []records.Entry // what the host adds to the records of the test
 }
 
 // fail ends the run with an error of the host or of its settings, which is no failure of the test.
@@ -75,6 +77,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		all.Hash = choice.Mix(all.Hash, r.Hash)
 		all.Order = choice.Mix(all.Order, r.Order)
 		all.Steps += r.Steps
+		all.CPU += r.CPU
 		all.Points += r.Points
 		all.Changes += r.Changes
 		all.Blocked += r.Blocked

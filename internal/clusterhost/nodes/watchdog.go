@@ -1,22 +1,19 @@
 package nodes
 
 import (
-	"bytes"
 	"context"
-	"fmt"
-	"os"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 const (
 	patience = 20 // seconds in which a node does not come to the end of its window, until it is ended
-	// busyTicks is the processor time, in hundredths of a second, that a program needs within patience to count as one
-	// that computes. The Go runtime itself uses a little while all goroutines wait.
-	busyTicks = patience * 100 / 20
+	// busyTime is the CPU time that a program needs within patience to count as one that computes. The Go runtime
+	// itself uses a little while all goroutines wait.
+	busyTime = patience * time.Second / 20
 )
 
 // watchdog ends a node that waits for something in real time.
@@ -37,7 +34,7 @@ func (w *watchdog) watch(ctx context.Context) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	var waits uint64
-	seconds, used := 0, 0
+	seconds, used := 0, time.Duration(0)
 	for {
 		select {
 		case <-ctx.Done():
@@ -52,9 +49,9 @@ func (w *watchdog) watch(ctx context.Context) {
 		seconds++
 		switch seconds {
 		case 1:
-			used = p.used()
+			used = p.usage().CPU
 		case patience:
-			if p.used()-used < busyTicks {
+			if now := p.usage(); now.CPU-used < busyTime && !now.IsBusy {
 				p.dump()
 			}
 			seconds = 0
@@ -69,19 +66,12 @@ func (p *process) dump() {
 	}
 }
 
-// used returns the processor time that the process has used, in hundredths of a second. It is 0 if that is not known.
-func (p *process) used() int {
-	started := p.started.Load()
-	if started == nil {
-		return 0
+// usage returns the state of the process with its children, or the zero value if that is not known.
+func (p *process) usage() group.Usage {
+	if started := p.started.Load(); started != nil {
+		return group.UsageOf(started.Pid)
+	} else if leader := p.guestLeader.Load(); leader != 0 {
+		return group.UsageOf(int(leader))
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", started.Pid))
-	if err != nil {
-		return 0
-	}
-	const user, system = 11, 12 // after the name, which may have spaces
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	inUser, _ := strconv.Atoi(fields[user])
-	inSystem, _ := strconv.Atoi(fields[system])
-	return inUser + inSystem
+	return group.Usage{}
 }

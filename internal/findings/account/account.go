@@ -50,9 +50,8 @@ func (a *Account) SetAside(reason Reason, runs int) {
 	if runs == 0 {
 		return
 	}
-	runs += a.Count(reason)
-	others := slices.DeleteFunc(slices.Clone(a.Aside), func(s Aside) bool { return s.Reason == reason })
-	a.Aside = slices.Insert(others, 0, Aside{reason, runs})
+	runs += a.remove(reason)
+	a.Aside = append(a.Aside, Aside{reason, runs})
 	slices.SortFunc(a.Aside, func(x, y Aside) int { return cmp.Compare(x.Reason, y.Reason) })
 }
 
@@ -85,9 +84,21 @@ func (a Account) Plus(more Account) Account {
 
 // Confirm returns the account with the runs of a reason counted as failed.
 func (a Account) Confirm(reason Reason) Account {
-	a.Failed += a.Count(reason)
-	a.Aside = slices.DeleteFunc(slices.Clone(a.Aside), func(s Aside) bool { return s.Reason == reason })
+	a.Failed += a.remove(reason)
 	return a
+}
+
+// Replace returns the account with the runs of a reason set aside for another one, which a later run has shown.
+func (a Account) Replace(reason, by Reason) Account {
+	a.SetAside(by, a.remove(reason))
+	return a
+}
+
+// remove removes the runs of a reason, and returns their number.
+func (a *Account) remove(reason Reason) int {
+	runs := a.Count(reason)
+	a.Aside = slices.DeleteFunc(slices.Clone(a.Aside), func(s Aside) bool { return s.Reason == reason })
+	return runs
 }
 
 // Missing returns the number of started runs whose end was not counted. It is 0 if the account balances.

@@ -1,7 +1,5 @@
 package account
 
-import "slices"
-
 // A Reason says why a run is neither a pass nor a failure. JSON has these values, so they must not change.
 type Reason string
 
@@ -61,53 +59,54 @@ type row struct {
 	meaning string
 }
 
-// table has all reasons. The manual's table is generated from it.
-var table = []row{
-	{Skipped, Unchecked, "The test has skipped itself."},
-	{Throttled, Unchecked, "A rate limiter has kept the concurrent requests apart."},
-	{Interrupted, Unchecked, "The search has ended during the run."},
-	{NotRun, Unchecked, "The process or the subtest has not started."},
-	{TooSlow, Unchecked, "The loop of `--flaky` has left the test to the simulation."},
-	{OutOfTime, Unchecked, "A baseline was stopped, and needs that time when it is repeated with a longer limit."},
-	{Inconclusive, Unchecked, "A check of a cluster, of a history or of `ops.Check` was undecided."},
-	{NoOrder, Unchecked, "The calls of a program of `ops.Check` do not return in any sequential order."},
-	{Probed, Unchecked, "`verify` has run the test with probes at the lines of the failure."},
-	{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
-	{Discarded, Unchecked, "The memory of the service may have affected the run, so its group has begun again."},
-	{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
-	{Unsearchable, Unchecked, "A test that windtunnel has written does not work, and is listed as not searched."},
-	{OtherMessage, Unchecked, "`--flaky` looks for the failure of the log first. Without that, it reports this one."},
+// table returns all reasons. The manual's table is generated from it.
+func table() []row {
+	return []row{
+		{Skipped, Unchecked, "The test has skipped itself."},
+		{Throttled, Unchecked, "A rate limiter has kept the concurrent requests apart."},
+		{Interrupted, Unchecked, "The search has ended during the run."},
+		{NotRun, Unchecked, "The process or the subtest has not started."},
+		{TooSlow, Unchecked, "The loop of `--flaky` has left the test to the simulation."},
+		{OutOfTime, Unchecked, "A baseline was stopped. It needs that time again, or the test is not searched."},
+		{Inconclusive, Unchecked, "A check of a cluster, of a history or of `ops.Check` was undecided."},
+		{NoOrder, Unchecked, "The calls of a program of `ops.Check` do not return in any sequential order."},
+		{Probed, Unchecked, "`verify` has run the test with probes at the lines of the failure."},
+		{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
+		{Discarded, Unchecked, "The memory of the service may have affected the run, so its group began again."},
+		{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
+		{Unsearchable, Unchecked, "A test that windtunnel has written does not work, and is not searched."},
+		{OtherMessage, Unchecked, "`--flaky` reports this failure only if it does not find that of the log."},
 
-	{LongDelay, Caused, "The same run does not fail without the delay that has made a timeout expire."},
-	{Environment, Caused, "The same run does not fail with one of these: the present date, the real clock, real " +
-		"sockets, a new process, a start without preemption, or plain `go test`."},
-	{OnlyAlone, Caused, "The subtest does not fail beside the others, with delays at the same operations."},
-	{OnlyTogether, Caused, "The same run does not fail while no other test runs."},
-	{OnlyReused, Caused, "The same order of requests does not fail in a new cluster."},
-	{LoopArtifact, Caused, "Plain `go test` does not fail with a single process, or with one round in each process."},
-	{RareResult, Caused, "The same calls also have this result without concurrency."},
+		{LongDelay, Caused, "The same run does not fail without the delay that has made a timeout expire."},
+		{Environment, Caused, "The same run does not fail with one of these: the present date, the real clock, real " +
+			"sockets, a new process, a start without preemption, or plain `go test`."},
+		{OnlyAlone, Caused, "The subtest does not fail beside the others, with delays at the same operations."},
+		{OnlyTogether, Caused, "The same run passes alone. It has failed twice, or tests write to their folder."},
+		{OnlyReused, Caused, "The same order of requests does not fail in a new cluster."},
+		{LoopArtifact, Caused, "Plain `go test` does not fail with one process, or with one round in each."},
+		{RareResult, Caused, "The same calls also have this result without concurrency."},
 
-	{NoResult, Doubtful, "The output names the error."},
-	{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
-	{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file or another process."},
-	{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
-	{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried. Fix the test, or use `--skip`."},
-	{NeverPassed, Doubtful, "No run of plain `go test` has passed."},
-	{ShortWorkload, Doubtful, "The test passes after the longest workload. Set `For` to the time that it needs."},
-	{Diverged, Doubtful, "Two runs with one seed were different."},
-	{NearReplay, Doubtful, "A schedule that is similar to that of a failure file has another failure."},
+		{NoResult, Doubtful, "The output names the error."},
+		{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
+		{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file. Try `--parallel 1`."},
+		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
+		{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried. Fix the test, or use `--skip`."},
+		{NeverPassed, Doubtful, "No run of plain `go test` has passed."},
+		{ShortWorkload, Doubtful, "The test passes after the longest workload. Set `For` to the time that it needs."},
+		{Diverged, Doubtful, "Two runs with one seed were different."},
+		{NearReplay, Doubtful, "A schedule that is similar to that of a failure file has another failure."},
+	}
 }
 
 // row returns the row of a reason. A reason that is not listed, such as one of a later version, is Doubtful.
 func (r Reason) row() row {
-	if at := slices.IndexFunc(table, func(row row) bool { return row.reason == r }); at >= 0 {
-		return table[at]
+	for _, row := range table() {
+		if row.reason == r {
+			return row
+		}
 	}
 	return row{reason: r, effect: Doubtful}
 }
 
 // Effect returns what the reason means for the verdict.
 func (r Reason) Effect() Effect { return r.row().effect }
-
-// Meaning explains the reason in full sentences.
-func (r Reason) Meaning() string { return r.row().meaning }

@@ -22,7 +22,7 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 	for _, effect := range []Effect{Caused, Doubtful, Unchecked} {
 		fresh += fmt.Sprintf("\n## %s%s\n\n| reason | meaning |\n|---|---|\n",
 			strings.ToUpper(string(effect[:1])), effect[1:])
-		for _, row := range table {
+		for _, row := range table() {
 			require.Equal(t, row, row.reason.row(), "a reason has one row")
 			if row.effect == effect {
 				fresh += fmt.Sprintf("| `%s` | %s |\n", row.reason, row.meaning)

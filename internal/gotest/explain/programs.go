@@ -38,7 +38,8 @@ func reduceProgram(
 	only.CommonStarts = !run.MayNeedOwnStart(found.File.Choices)
 	only.Name = regexp.QuoteMeta(name) + "/" + simplest(limited, t, name, p, cause).String()
 	searched := only
-	searched.Ignore = func(f *explore.Failure) bool { return !f.Same(cause) } // The program may have several failures.
+	// The program may have several failures.
+	searched.Controls = []run.Control{run.Postponing(func(f *explore.Failure) bool { return !f.Same(cause) })}
 	reports, err := explore.Campaign{
 		Scenarios: []explore.Scenario{searched.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,
 	}.Explore(ctx)

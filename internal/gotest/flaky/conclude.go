@@ -91,7 +91,7 @@ func (ts *targetSearch) hasAccepted() bool { return len(ts.result.Findings)+len(
 
 // doubts says why a search without findings, except accepted ones, is no success. It is empty if it is one.
 func (ts *targetSearch) doubts() string {
-	if f := ts.ignored; f != nil && len(ts.result.Findings) == 0 && !slices.Contains(ts.timeouts, f.key) {
+	if f := ts.ignored; f != nil && len(ts.result.Findings) == 0 {
 		return "a failure with another message has not come again"
 	}
 	return ts.account().Objection(ts.hasAccepted())

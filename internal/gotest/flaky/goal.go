@@ -3,7 +3,6 @@ package flaky
 import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
@@ -16,23 +15,27 @@ type goal struct {
 	excusesTimeouts bool
 }
 
-// relevance is a search.Goal.
-func (g goal) relevance(f explain.Finding, longDelay bool) search.Relevance {
-	masks, isWanted := g.hasOtherMessage(f), g.isWanted(f)
+// wants is search.Config.Wanted.
+func (g goal) wants(f explain.Finding) bool {
 	switch g.phase {
 	case otherMessage:
-		masks, isWanted = false, masks
+		return g.hasOtherMessage(f)
 	case raceCheck:
-		masks, isWanted = verdict.SymptomOf(causeOf(f)) != verdict.DataRace, needsNoTiming(f)
+		return needsNoTiming(f) && !g.postpones(f)
 	default:
+		return g.isWanted(f) && !g.postpones(f)
 	}
-	switch {
-	case longDelay && g.excusesTimeouts && !g.matches(f) && !g.resembles(f) && !run.IsFault(causeOf(f)):
-		return search.Timeout
-	case masks:
-		return search.Masking
-	case isWanted:
-		return search.Wanted
+}
+
+// postpones is search.Config.Postpones.
+func (g goal) postpones(f explain.Finding) bool {
+	if g.phase == raceCheck {
+		return verdict.SymptomOf(causeOf(f)) != verdict.DataRace
 	}
-	return search.Unrelated
+	return g.phase != otherMessage && g.hasOtherMessage(f)
+}
+
+// mayBeTimeout is search.Config.MayBeTimeout.
+func (g goal) mayBeTimeout(f explain.Finding) bool {
+	return g.excusesTimeouts && !g.matches(f) && !g.resembles(f) && !run.IsFault(causeOf(f))
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
@@ -104,7 +105,7 @@ type targetSearch struct {
 	tried    []string // the stages that have run
 	untried  []string // the others, with the reason
 	err      error    // of the first of those
-	timeouts []string // the keys of the failures that are a search.Timeout
+	timeouts []string // the keys of the failures that a long delay has caused
 	hadRace  bool     // A simulated run has passed with the race detector.
 	ignored  *ignoredFailure
 }
@@ -160,26 +161,38 @@ func (ts *targetSearch) followLoop() {
 
 // find makes a search with a goal, and notes the failures that do not count.
 func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Result, error) {
-	c.Goal = g.relevance
-	r, err := do(c)
-	for _, u := range r.Uncounted {
-		if u.Relevance == search.Timeout {
-			ts.timeouts = withOnce(ts.timeouts, u.Key)
-		} else if g.phase != raceCheck {
-			ts.ignored = cmp.Or(ts.ignored, &ignoredFailure{u.Key, u.Message, c, g})
+	var mu sync.Mutex // guards ts during the search
+	c.Wanted = g.wants
+	c.MayBeTimeout = func(f explain.Finding) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if g.mayBeTimeout(f) && len(ts.timeouts) < maxTimeoutKeys {
+			ts.timeouts = withOnce(ts.timeouts, f.Key)
 		}
+		return g.mayBeTimeout(f)
 	}
+	c.Postpones = func(f explain.Finding) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if g.postpones(f) && g.phase != raceCheck {
+			ts.ignored = cmp.Or(ts.ignored, &ignoredFailure{f.Key, f.Message, c, g})
+		}
+		return g.postpones(f)
+	}
+	r, err := do(c)
+	ts.timeouts = slices.DeleteFunc(ts.timeouts, func(key string) bool { // Their control runs have failed, too.
+		return slices.ContainsFunc(r.Findings, func(f explain.Finding) bool { return f.Key == key })
+	})
 	return r, err
 }
+
+// maxTimeoutKeys bounds targetSearch.timeouts. The account has all runs.
+const maxTimeoutKeys = 100
 
 // reportIgnored repeats the search that has ignored a failure, so that the failure is explained like any other.
 func (ts *targetSearch) reportIgnored(do searcher) {
 	f, g := ts.ignored, ts.ignored.goal
 	g.Target, g.phase = ts.Target, otherMessage
-	if g.relevance(explain.Finding{Key: f.key, Message: f.message}, true) == search.Timeout {
-		ts.timeouts = withOnce(ts.timeouts, f.key)
-		return
-	}
 	r, err := ts.find(f.config, g, do)
 	if err != nil {
 		r.Problems = append(r.Problems, err)

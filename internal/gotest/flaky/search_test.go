@@ -56,9 +56,7 @@ func TestOtherMessageAtTheLineOfTheLogDoesNotEndTheSearch(t *testing.T) {
 			if c.Race {
 				f = withRace
 			}
-			if c.Goal(f, false) == search.Masking {
-				r.Uncounted = []search.Uncounted{{Relevance: search.Masking, Key: f.Key, Message: f.Message}}
-			} else {
+			if !c.Postpones(f) {
 				r.Findings = []explain.Finding{f}
 			}
 			return r, nil
@@ -113,13 +111,14 @@ func TestEachStageHasRunsBeforeAnyHasMany(t *testing.T) {
 }
 
 func TestOnlyFaultsCountAfterALongDelay(t *testing.T) {
-	of := func(key, message string) search.Relevance {
-		return goal{excusesTimeouts: true}.relevance(explain.Finding{Key: key, Message: message}, true)
+	for key, isFault := range map[[2]string]bool{
+		{"a_test.go:3", "timeout"}: false, {"panic at a.go:3", "panic: timeout"}: false,
+		{"panic at a.go:4", "panic: send on closed channel"}: true, {"data race at a.go:5", ""}: true,
+	} {
+		f, g := explain.Finding{Key: key[0], Message: key[1]}, goal{excusesTimeouts: true}
+		require.Equal(t, !isFault, g.mayBeTimeout(f), key)
+		require.True(t, g.wants(f), key)
 	}
-	require.Equal(t, search.Timeout, of("a_test.go:3", "timeout"))
-	require.Equal(t, search.Timeout, of("panic at a.go:3", "panic: timeout"))
-	require.Equal(t, search.Wanted, of("panic at a.go:4", "panic: send on closed channel"))
-	require.Equal(t, search.Wanted, of("data race at a.go:5", ""))
 }
 
 func TestTightTimeoutDoesNotHideADataRace(t *testing.T) {

@@ -1,33 +1,16 @@
 package run
 
 import (
+	"cmp"
 	"context"
+	"slices"
+	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/overlay"
 )
-
-// A run may take several processes, and has the result of only one. Each process that fails is counted as started by
-// runOnce. Whatever replaces its result has to give a reason, or else Result.Replaced does not balance.
-
-// rerun replaces a process by another one. If that does not fail in the same way, the first is set aside for a reason.
-func (t Test) rerun(ctx context.Context, p overlay.Run, o Options, first Result, why account.Reason) (Result, error) {
-	r, err := t.runProcess(ctx, p, o)
-	o.replace(first, r, why)
-	return r, err
-}
-
-// replace accounts for a process whose result is replaced. Two processes with the same failure count as one.
-func (o Options) replace(first, second Result, why account.Reason) {
-	switch {
-	case first.Failure == nil:
-	case first.Failure.Same(second.Failure):
-		o.failed.Started--
-	default:
-		o.failed.SetAside(why, 1)
-	}
-}
 
 // whyUnrepeated returns the reason for a failure that has not come again. Only the limit of a baseline is so short that
 // a correct test may exceed it.
@@ -41,34 +24,91 @@ func (t Test) whyUnrepeated(r Result) account.Reason {
 	return account.TimedOut
 }
 
-// settle returns the account of the failing runs of a baseline, which have only been counted as started.
-func (b Baseline) settle(failed account.Account) account.Account {
-	reason := account.Environment // The baseline with the other date or sockets has replaced them.
-	switch {
-	case b.Found != nil: // The search counts that failure.
-		failed.Started -= failed.Missing()
-	case b.Obstacle == Skips:
-		failed = failed.Plus(account.OfAside(account.Skipped, 1))
-	case b.Obstacle == NeedsLinux:
-		failed, reason = failed.Plus(account.OfAside(account.Refused, 1)), account.Unsearchable
-	case b.Obstacle == NoRun:
-		failed, reason = failed.Plus(account.OfAside(account.NotRun, 1)), account.Unsearchable
-	case b.Obstacle == TooSlow:
-		reason = account.OutOfTime
-	case b.Obstacle == Differs:
-		reason = account.NotRepeated
-	case b.Obstacle != NoObstacle:
-		reason = account.Unsearchable
-	case b.ignored:
-		reason = account.OtherMessage
-	}
-	failed.SetAside(reason, failed.Missing())
-	return failed
+// baselineRuns is what the runs of a baseline have had.
+type baselineRuns struct {
+	replaced        account.Account
+	failed, stopped int           // A run that was stopped at its limit does not count as failed.
+	stoppedCPU      time.Duration // the most of a stopped run
+	endedCPU        time.Duration // the most of another run
 }
 
-// ReplayBody returns the body for a replay and its similar schedules, which must run one at a time. failed gets the
-// runs that fail, with the first run of ForReplay. They count only as started: the caller judges them.
-func (t Test) ReplayBody(ctx context.Context) (_ explore.Body, failed *account.Account) {
-	t.failing = new(t.probed)
-	return t.Scenario(ctx).Body, t.failing
+func (runs *baselineRuns) add(r Result) {
+	runs.replaced = runs.replaced.Plus(r.Replaced)
+	if r.TimedOut {
+		runs.stopped++
+		if !r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
+			runs.stoppedCPU = max(runs.stoppedCPU, r.CPU)
+		}
+		return
+	}
+	runs.endedCPU = max(runs.endedCPU, r.CPU)
+	if r.Failure != nil {
+		runs.failed++
+	}
+}
+
+// account returns Baseline.Aside.
+func (b Baseline) account() account.Account {
+	a, why := b.runs.replaced, account.Environment // The baseline with the other date or sockets has replaced them.
+	if b.Found != nil {                            // The search counts that failure.
+		return a
+	}
+	switch b.Obstacle {
+	case Skips:
+		a = a.Plus(account.OfAside(account.Skipped, 1))
+	case NeedsLinux:
+		a, why = a.Plus(account.OfAside(account.Refused, 1)), account.Refused
+	case NoRun, NewerLibrary:
+		a, why = a.Plus(account.OfAside(account.NotRun, 1)), account.Unconfirmed
+	case TooSlow:
+		why = account.Unconfirmed
+	case Differs:
+		why = account.NotRepeated
+	case AlwaysFails:
+		why = account.AlwaysFails
+	case NoObstacle:
+	}
+	return a.Plus(account.OfAside(why, b.runs.failed)).Plus(account.OfAside(account.OutOfTime, b.runs.stopped))
+}
+
+// After returns the baseline with the runs of an earlier one, whose limit was too short.
+func (b Baseline) After(earlier Baseline) Baseline {
+	before := earlier.Aside
+	b.runs.stoppedCPU = max(b.runs.stoppedCPU, earlier.runs.stoppedCPU)
+	if b.runs.failed > 0 { // This baseline has the failure, and judges it.
+		before = before.Replace(account.Unconfirmed, account.OutOfTime)
+	}
+	if b.Obstacle != TooSlow && b.Found == nil && outlasts(earlier.runs.stoppedCPU, b.runs.endedCPU) {
+		before = before.Replace(account.OutOfTime, account.TimedOut)
+	}
+	b.Aside = b.Aside.Plus(before)
+	return b
+}
+
+// Failures returns the number of the baseline's runs that have failed.
+func (b Baseline) Failures() int { return b.runs.failed }
+
+// ReplayBody returns the body for a replay and its similar schedules, which must run one at a time. aside gets the
+// runs that fail, with the first run of ForReplay, as they count if the replay passes.
+func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
+	aside = new(t.probed)
+	t.saw = func(r Result) { *aside = aside.Plus(r.besideReplay()) }
+	if gotest.NeedsLongDelay(recorded) || gotest.NeedsDeadline(recorded) { // After an edit, they may hit a timeout.
+		marks := func(failed trial) (trial, bool) {
+			if _, isGone := failed.withoutLongDelays(); isGone {
+				failed.Aside = account.LongDelay
+			}
+			return failed, false
+		}
+		t.Controls = append(slices.Clip(t.Controls), Control{Applies: trial.hasLongDelay, Run: marks})
+	}
+	return t.Scenario(ctx).Body, aside
+}
+
+// besideReplay returns the failing processes of a run, as they count beside a replay that passes.
+func (r Result) besideReplay() account.Account {
+	if r.Failure == nil {
+		return r.Replaced
+	}
+	return r.Replaced.Plus(account.OfAside(cmp.Or(r.Aside, account.NearReplay), 1))
 }

@@ -92,7 +92,7 @@ type Baseline struct {
 
 	timed   *explore.Failure // the failure of its first run, if that has read the clock
 	sockets bool             // it listens or dials, and could do so with real sockets
-	ignored bool             // Test.Ignore has removed Found.
+	runs    baselineRuns
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -107,16 +107,18 @@ const minOtherTime = time.Second
 // Examine runs the test twice without delays, each time for at most limit. If the simulated date or the sockets in
 // memory may keep it from passing, it is also examined with the real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
-	t.Timeout, t.failing, t.isBaseline = limit, &account.Account{}, true
+	var runs baselineRuns
+	t.Timeout, t.saw, t.isBaseline = limit, runs.add, true
 	b := t.examineDates(ctx, limit)
-	b.Aside = b.settle(*t.failing)
+	b.runs = runs
+	b.Aside = b.account()
 	return b
 }
 
 // Reexamine is Examine as a control, which shows whether the problem of a baseline has disappeared. A test that has
 // failed under all other schedules does not get them again.
 func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Duration) Baseline {
-	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && t.Ignore == nil
+	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && len(t.Controls) == 0
 	return t.Examine(ctx, limit)
 }
 
@@ -183,9 +185,6 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 	if passed, ok := t.findPassing(ctx, first, max(limit, minOtherTime)); ok {
 		b = b.measured(passed)
 		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
-		if t.Ignores(first.Failure) {
-			b.Found, b.ignored = nil, true
-		}
 		return b
 	}
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -16,8 +15,6 @@ import (
 type Planned struct {
 	Test Test
 	Plan guide.Plan
-	// Slice is the real time after which Make may stop the run; see Result.Preempted. Zero means no limit.
-	Slice time.Duration
 	explore.Ran
 }
 
@@ -31,12 +28,13 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 			r = made
 		} else if made.Failure != nil && r.Failure == nil {
 			r.Replaced = r.Replaced.Plus(account.OfAside(account.NotRepeated, 1))
+		} else if made.Replaced.Doubts() != "" && r.Replaced.Doubts() == "" {
+			r.Replaced = r.Replaced.Plus(made.Replaced)
 		}
 	})
 	p.Outcome = body(choice.NewSeeded(p.Seed), false)
-	p.Slice = 0
 	// Record repeats a new failure anyway, and the failing runs of a cluster are its most expensive ones.
-	if r.Preempted || p.Index%twinEvery != 0 || p.Test.Inexact || p.Test.Cluster && p.Outcome.Failure != nil {
+	if r.TimedOut || p.Index%twinEvery != 0 || p.Test.Inexact || p.Test.Cluster && p.Outcome.Failure != nil {
 		return r, nil
 	}
 	calls := 0
@@ -79,7 +77,6 @@ func (p *Planned) explore(body explore.Body, twinEvery int) explore.Report {
 // applyTo returns the options with which a run follows the plan.
 func (p *Planned) applyTo(o Options, answered func(choice.Choice, int)) Options {
 	plan := p.Plan
-	o.slice = new(p.Slice)
 	// The nodes of a cluster have many points: only the runs that delays are added to pay for recording them.
 	o.visits = !o.Describe && !plan.Final() && (!p.Test.Cluster || plan.Quiet && len(plan.Aims) == 0)
 	if !plan.Blind() || plan.Seed != p.Seed {

@@ -1,14 +1,6 @@
 package run
 
-import (
-	"context"
-	"slices"
-
-	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/sim/overlay"
-)
+import "github.com/windtunnel/windtunnel/internal/abi/program"
 
 // A test that calls Check of package sim/ops generates concurrent programs. A run of the search plays some of them,
 // each under several schedules. When one fails, the search reduces the program first, and then the delays of a run that
@@ -45,25 +37,4 @@ func (t Test) work(seed uint64, play Play) program.Work {
 		w.Only = program.WrongResult
 	}
 	return w
-}
-
-// mayBeRare reports whether a run of a search needs judgeRare. That takes seconds, so one confirmed failure is enough.
-func (t Test) mayBeRare(r Result) bool {
-	return r.Failure != nil && r.Program != nil && r.Program.Kind == program.WrongResult &&
-		t.hasWrongResult != nil && !t.hasWrongResult.Load()
-}
-
-// judgeRare repeats a wrong result with many more sequential runs. It returns that control run if the result turns out
-// to be random in rare cases, and otherwise the first run.
-func (t Test) judgeRare(ctx context.Context, p overlay.Run, o Options, first Result) Result {
-	o.Play.rareControl, p.Sharing.NewProcess, p.Env = true, true, slices.Clone(p.Env)
-	p.Env[0], p.Sharing.Variable = t.workVariables(p, o.Play)
-	control, err := t.runOnce(ctx, p, o)
-	if err == nil && control.Failure == nil && control.Records.Has(records.Random) {
-		o.replace(first, control, account.RareResult)
-		return control
-	}
-	o.replace(control, first, t.whyUnrepeated(control))
-	t.hasWrongResult.Store(true)
-	return first
 }

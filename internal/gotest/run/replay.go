@@ -28,13 +28,10 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	} else if err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
 		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
-		t.probed = probe.Replaced
-		if probe.Failure != nil {
-			t.probed.Started++
-		}
 		if !t.begins.Equal(recordedDate) {
-			t.probed.SetAside(account.Environment, t.probed.Missing())
+			probe.Aside = account.Environment
 		}
+		t.probed = probe.besideReplay()
 	}
 	if t.Programs {
 		t.MaxSteps = maxProgramSteps

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -125,7 +124,7 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 		chooser = usualTimeChooser{chooser}
 	}
 	p.ClockShift, p.Splits = t.chooseConditions(chooser)
-	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin}
+	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin, ReportsStop: true}
 	p.Sharing.Preempts = !common && t.choosePreemption(o.Chooser)
 	if t.Inexact { // No new process could confirm a served run.
 		p.Sharing.Obstacle = "a test does not repeat exactly"
@@ -146,38 +145,6 @@ func (t Test) workVariables(p overlay.Run, play Play) (atStart, later string) {
 	}
 	placeholder := t.work(math.MaxUint64, play).Variable()          // The start must not see the seed.
 	return placeholder, fmt.Sprintf("%-*s", len(placeholder), work) // JSON may end with spaces.
-}
-
-// checkServed repeats a served run in a new process if its failure is new, or if an audit is due. The new process
-// decides, and if it differs, the test is no longer served.
-func (t Test) checkServed(ctx context.Context, p overlay.Run, o Options, served Result) (Result, error) {
-	test, key := runserver.Test{Binary: p.Binary, Pattern: p.Test}, ""
-	if served.Failure != nil {
-		key = served.Failure.Key
-	}
-	if !served.Sharing.Served || !t.RunServers.NeedsRepeat(test, key) {
-		return served, nil
-	}
-	fresh, why := p, t.whyUnrepeated(served)
-	fresh.Sharing.NewProcess = true
-	r, err := t.runOnce(ctx, fresh, o)
-	if err == nil && served.Failure != nil && !served.TimedOut && !served.Failure.Same(r.Failure) {
-		// The server is the cause only if the failure comes again there. Another run may have excluded it meanwhile.
-		control, failed := t.runOnce(ctx, p, o)
-		if failed == nil && (control.Failure.Same(served.Failure) || !control.Sharing.Served) {
-			why = account.Environment
-		}
-		o.replace(control, served, why)
-	}
-	o.replace(served, r, why)
-	switch {
-	case err != nil:
-	case r.Hash == served.Hash && r.Points == served.Points && r.Failure.Same(served.Failure):
-		t.RunServers.Confirm(test, key)
-	default:
-		t.RunServers.Exclude(test, "a run was different in a new process")
-	}
-	return r, err
 }
 
 // MayNeedOwnStart reports whether a failure may be rarer in runs with the common start.

@@ -15,7 +15,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
-	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -31,8 +30,8 @@ type Test struct {
 	LongDelays bool
 	// Features has the settings.BusyFeatures of its runs.
 	Features settings.Features
-	// Ignore, if it is set, reports whether a run of Scenario or Planned passes although it has a failure.
-	Ignore func(*explore.Failure) bool
+	// Controls follow the usual ones in the runs of Scenario and Planned.
+	Controls []Control
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration
 	Profile
@@ -42,11 +41,12 @@ type Test struct {
 	Cover        *cover.Counters      // the blocks that runs reach; may be nil
 	Shared       *SharedResults       // If it is nil, each run computes them again.
 
-	RunServers   *runserver.Pool // If it is nil, each run is a new process.
-	CommonStarts bool            // most seeds draw the common start
+	Leftovers    *gotest.Leftovers // If it is nil, the files of a stopped process stay.
+	RunServers   *runserver.Pool   // If it is nil, each run is a new process.
+	CommonStarts bool              // most seeds draw the common start
 
-	failing    *account.Account // gets each run that fails, as started; nil if runs may be concurrent
-	probed     account.Account  // the same for the first run of ForReplay
+	saw        func(Result)    // is called with each run; nil if runs may be concurrent
+	probed     account.Account // see ReplayBody
 	isBaseline bool
 
 	noOtherSchedules bool // see Reexamine
@@ -54,7 +54,7 @@ type Test struct {
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
 type Profile struct {
-	Timeout time.Duration // A run may take this much real time.
+	Timeout time.Duration // see overlay.Run.IgnoresLoad
 	Points  uint64        // how often its goroutines synchronise in a run without delays
 	// MaxSteps is how often goroutines may be picked to run before the test counts as one that does not end; 0: no
 	// limit.
@@ -75,19 +75,8 @@ type Profile struct {
 	begins      time.Time // see Baseline.Begins
 	model       model
 	start       Start
-	// hasWrongResult says that judgeRare has confirmed a failure. All copies of a searched test with Programs share it.
+	// hasWrongResult says that a control has confirmed a failure. All copies of a test with Programs share it.
 	hasWrongResult *atomic.Bool
-}
-
-// Ignores reports whether Ignore is true for a failure, which may be nil.
-func (t Test) Ignores(f *explore.Failure) bool { return f != nil && t.Ignore != nil && t.Ignore(f) }
-
-// Showing returns the test, without Ignore if that hides a failure: a baseline has it if no run passes.
-func (t Test) Showing(f *explore.Failure) Test {
-	if t.Ignores(f) {
-		t.Ignore = nil
-	}
-	return t
 }
 
 // ScenarioName returns the name of the test as a scenario.

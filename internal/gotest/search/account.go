@@ -26,8 +26,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.Refused, 1)
 	case len(o.Unknown) > 0:
 		a.SetAside(account.NoResult, 1)
-	case r.Ignored:
-		a.SetAside(account.OtherMessage, 1)
+	case r.Aside != "":
+		a.SetAside(r.Aside, 1)
 	case r.Throttled:
 		a.SetAside(account.Throttled, 1)
 	case r.SkipsAll():
@@ -99,8 +99,6 @@ func (e *Engine) countFailures(report *Report) {
 	test := e.roster.tests[report.Scenario]
 	for _, found := range report.Found {
 		switch {
-		case e.env.dismisses(test, found):
-			report.account.SetAside(account.LongDelay, found.Times)
 		case found.Diverged != nil:
 			report.account.SetAside(account.NotRepeated, found.Times)
 		case e.splitter.judge(test, found) == onlyAlone:

@@ -111,6 +111,34 @@ func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
 	require.True(t, a.IsVacuous())
 }
 
+func TestOneFailureBesideOtherTestsIsNotExcusedByAPass(t *testing.T) {
+	examine := func(ends ...string) run.Baseline {
+		h := fakeHarness{end: func() (run.Result, error) {
+			r, err := fakeRun(ends[0])
+			r.Ran, r.Records.Entries = true, []records.Entry{{Kind: records.Ended}}
+			ends = append(ends[1:], ends[len(ends)-1])
+			return r, err
+		}}
+		return run.Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
+	}
+	once, always := examine("crash", "pass"), examine("crash")
+	require.NotEmpty(t, passesAlone(once, true, false).Doubts())
+	require.Empty(t, passesAlone(once, true, true).Doubts(), "the tests share files")
+	require.Empty(t, passesAlone(always, true, false).Doubts())
+	require.NotEmpty(t, passesAlone(always, false, false).Doubts(), "no other test has run")
+}
+
+func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {
+	test := run.Test{Name: "TestX", Harness: fakeHarness{end: func() (r run.Result, _ error) {
+		r.Passed, r.Notes = true, []string{"refused a signal", "refused write /etc/shop"}
+		return r, nil
+	}}}
+	searched := []Searched{{Test: test, notes: []string{"refused a signal"}}}
+	report := Campaign{Seeds: 2, For: time.Hour, Parallel: 1}.Explore(t.Context(), searched)[0]
+	require.Len(t, report.account.NotReached, 1)
+	require.Contains(t, report.account.Lines()[0], "refused write /etc/shop")
+}
+
 func TestAShardPassesOnItsUnderExploredTests(t *testing.T) {
 	e := New(t.Context(), Config{})
 	e.result.Tests = []Searchable{{Runs: enoughRuns}}

@@ -3,6 +3,7 @@ package search
 import (
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -20,22 +21,24 @@ func (r *roster) reportBroken() {
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	if g, ok := r.env.Suite.(Generator); ok {
 		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
+		b.Aside = b.Aside.Replace(account.AlwaysFails, account.Unsearchable)
 		return b
 	}
-	remark, fails := r.plainly(test, b)
+	remark, why, fails := r.plainly(test, b)
+	b.Aside = b.Aside.Replace(account.AlwaysFails, why)
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
-	if fails && r.env.Goal != nil && test.Name == topOf(test.Name) && !b.Divisible {
+	if fails && r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible {
 		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
 		if b.Found != nil {
 			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
-			b.Obstacle = run.NoObstacle
+			b.Obstacle, b.Aside = run.NoObstacle, b.Aside.Confirm(account.AlwaysFails)
 		}
 	}
 	return b
 }
 
-// maxPlain is how many tests that always fail are tried with plain go test. Each may take seconds.
+// maxPlain is how many tests may also not pass with plain go test, until no more are tried. Each may take seconds.
 const maxPlain = 10
 
 func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
@@ -43,20 +46,26 @@ func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
 		r.triedPlainly < maxPlain
 }
 
-// plainly says what plain go test does with a test that fails in every simulated run.
-func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, fails bool) {
-	if !r.canTryPlainly(test, b) {
-		return likelyCause(b), false
+// plainly says what plain go test does with a test that fails in every simulated run, and how these runs count.
+func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ account.Reason, fails bool) {
+	if cause := likelyCause(b); cause != "" {
+		return cause, account.Refused, false
+	} else if !r.canTryPlainly(test, b) {
+		return "", account.AlwaysFails, false
+	}
+	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
+	passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder)
+	if err == nil && passes {
+		remark = ", but passes with plain go test, so it needs something that is not simulated"
+		return remark, account.Environment, false
 	}
 	r.triedPlainly++
-	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
-	switch passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder); {
-	case err != nil:
-		return "", false
-	case passes:
-		return ", but passes with plain go test, so it needs something that is not simulated", false
-	case b.ListsTestdata && hasFailuresInTestdata(test.Package):
-		return ", and also with plain go test, perhaps because it reads testdata/failures (see --failures)", true
+	if err != nil {
+		return "", account.AlwaysFails, false
 	}
-	return ", and also with plain go test", true
+	remark = ", and also with plain go test"
+	if b.ListsTestdata && hasFailuresInTestdata(test.Package) {
+		remark += ", perhaps because it reads testdata/failures (see --failures)"
+	}
+	return remark, account.AlwaysFails, true
 }

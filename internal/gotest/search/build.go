@@ -45,6 +45,7 @@ type Build struct {
 	binaries  *assertions.Binaries
 	shared    *run.SharedResults
 	pool      *runserver.Pool
+	leftovers *gotest.Leftovers
 }
 
 // Config returns the settings of the search.
@@ -202,10 +203,12 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
-	test.Features = b.env.Features
-	if b.env.Goal != nil {
-		test.Ignore = func(f *explore.Failure) bool { return b.env.classify(findingOf(test, f, nil), false) == Masking }
+	test.Features, test.Leftovers = b.env.Features, b.leftovers
+	if is := b.env.MayBeTimeout; is != nil {
+		test.Controls = append(test.Controls,
+			run.TimeoutControl(func(f *explore.Failure) bool { return is(findingOf(test, f, nil)) }))
 	}
+	test.Controls = append(test.Controls, b.env.postponing(test)...)
 	if b.env.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+b.env.Without)
 	}
@@ -213,6 +216,19 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 		test.Args = append(test.Args, "-test.short")
 	}
 	return test
+}
+
+// postponing returns the control for Config.Postpones, if that is set.
+func (e *env) postponing(test run.Test) []run.Control {
+	if e.Postpones == nil {
+		return nil
+	}
+	return []run.Control{run.Postponing(func(f *explore.Failure) bool { return e.postpones(test, f) })}
+}
+
+// postpones is Config.Postpones for the failure of a test.
+func (e *env) postpones(test run.Test, cause *explore.Failure) bool {
+	return e.Postpones != nil && e.Postpones(findingOf(test, cause, nil))
 }
 
 // WorkingFolder returns the absolute path of the working directory, or else ".".

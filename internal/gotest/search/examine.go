@@ -167,7 +167,10 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 	b := c.test.Examine(s.env.ctx, limit)
 	s.pace.add(c.test.Package.Path, time.Since(began))
 	if c.baseline != nil {
-		b.Aside = b.Aside.Plus(c.baseline.Aside)
+		b = b.After(*c.baseline)
+	}
+	if b.Found != nil && b.Steps > 0 && s.env.postpones(c.test, b.Found.Outcome.Failure) {
+		b.Found, b.Aside = nil, b.Aside.Plus(account.OfAside(account.OtherMessage, b.Failures()))
 	}
 	c.baseline, c.limit = &b, limit
 	s.watch.sawBaseline(c.test, b)
@@ -198,20 +201,14 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 	if written := p.Written(files); written != "" {
 		reason = fmt.Sprintf("its tests write files in its folder (%s)", written)
 	}
+	sharesFiles := reason != ""
 	for _, c := range tests {
 		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
 			continue
 		}
 		again, before := c.test.Reexamine(s.env.ctx, *c.baseline, max(c.limit, minFirstLimit)), c.baseline.Aside
 		if isUndisturbed(again) {
-			failed := before.Started
-			if c.baseline.Found != nil {
-				failed++
-			}
-			before = account.OfAside(account.NotRepeated, failed)
-			if hadCompany {
-				before = account.OfAside(account.OnlyTogether, failed)
-			}
+			before = passesAlone(*c.baseline, hadCompany, sharesFiles)
 			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
 		}
 		c.baseline.Aside = before.Plus(again.Aside)
@@ -225,6 +222,19 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 		s.memory[p.Path] = memory
 	}
 	s.serialize(p.Path)
+}
+
+// passesAlone returns the runs of a baseline whose control, without other tests beside it, has had no problem. A single
+// failure may have been a rare one of the test itself, unless the tests are known to share files.
+func passesAlone(b run.Baseline, hadCompany, sharesFiles bool) account.Account {
+	a, why := b.Aside, account.NotRepeated
+	if hadCompany && (b.Failures() > 1 || sharesFiles) {
+		why = account.OnlyTogether
+	}
+	if b.Found != nil {
+		a = a.Plus(account.OfAside(why, b.Failures()))
+	}
+	return a.Replace(account.AlwaysFails, why).Replace(account.NotRepeated, why)
 }
 
 // serialize lets the tests of a package run one at a time, including the tests of earlier batches.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,6 +31,19 @@ func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
 		!test.Cluster && test.With == nil && !r.PlaysPrograms && !deadline.Taken(r.Result) {
 		a.AddGap("whether "+test.Package.Path+"."+topOf(test.Name)+" times out",
 			"a run has taken over 10 minutes of virtual time; give its waits a timeout")
+	}
+	return a
+}
+
+// refusalGaps returns a gap for each of the first things that the isolation refuses only after the baseline.
+func (s *seen) refusalGaps(r run.Result) (a account.Account) {
+	const maxRefused = 20
+	outside, _ := run.SplitNotes(r.Notes)
+	for _, note := range outside {
+		if len(s.refused) < maxRefused && !slices.Contains(s.refused, note) {
+			s.refused = append(s.refused, note)
+			a.AddGap("what "+s.test.Name+" does without "+strconv.Quote(note), "see docs/testing/isolation.md")
+		}
 	}
 	return a
 }

@@ -20,7 +20,7 @@ const (
 
 // addRates adds to the settings of a reduced failure how often further runs have it, within a time.
 func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time.Duration) {
-	if r.env.Goal != nil && !e.Test.Programs { // The search has ended at its first failure.
+	if r.env.Wanted != nil && !e.Test.Programs { // The search has ended at its first failure.
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
 		c.Rate = settings.Rate{Failed: c.Rate.Failed + more.Failed, Runs: c.Rate.Runs + more.Runs}
 	}

@@ -38,14 +38,9 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (f
 	if p.env.Suite.IsEnumerated(kept.File.Choices) {
 		similar = maxSimilarOrders
 	}
-	body, failed := test.ReplayBody(p.env.ctx)
+	body, failed := test.ReplayBody(p.env.ctx, kept.File.Choices)
 	replayed, err := kept.Replay(p.env.ctx, body, similar, nil)
 	if replayed.Verdict == explore.Gone {
-		reason := account.NearReplay
-		if explain.NeedsLongDelays(verdict.CauseOf(kept.File), kept.File.Choices) { // The delays have moved.
-			reason = account.LongDelay
-		}
-		failed.SetAside(reason, failed.Missing())
 		p.aside = p.aside.Plus(*failed)
 	}
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
@@ -108,7 +103,8 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.omit(kept, "a data race is found only with --race")
 		return
 	}
-	if test.Ignores(verdict.CauseOf(kept.File)) {
+	test.Controls = p.env.postponing(test) // The long delays of a file are no excuse for its failure.
+	if p.env.postpones(test, verdict.CauseOf(kept.File)) {
 		p.env.printf("not replayed: %s: it is not the wanted failure\n", ShortPath(kept.Path))
 		return
 	}

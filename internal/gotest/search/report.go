@@ -144,7 +144,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
 	began, total := time.Now(), r.env.For*2/3
-	if r.env.Goal != nil { // That failure is all that the search is for.
+	if r.env.Wanted != nil { // That failure is all that the search is for.
 		total = max(total, 2*r.env.Shrink)
 	}
 	var reduced []explain.Finding
@@ -195,7 +195,10 @@ const reuseGrace = 15 * time.Second
 // report reduces a failure within a time, writes its file and tries it with plain go test. It first tries the delays
 // that explain earlier failures, and adds the delay of this failure.
 func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Finding {
-	test, cause := r.tests[found.scenario].Showing(found.Outcome.Failure), found.Outcome.Failure
+	test, cause := r.tests[found.scenario], found.Outcome.Failure
+	if r.env.postpones(test, cause) { // A baseline has it, and no run has passed.
+		test.Controls = nil
+	}
 	test = r.env.forFailure(test, cause)
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also

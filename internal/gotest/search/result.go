@@ -42,8 +42,6 @@ type Result struct {
 	Other account.Account
 	// Unsimulated has the gaps that plain go test would close. Search adds them to Other.
 	Unsimulated account.Account
-	// Uncounted has the first failure of each key that Config.Goal has set aside.
-	Uncounted []Uncounted
 }
 
 // Reproduction is the result of --flaky for one test.

@@ -85,7 +85,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		test, b := c.test, *c.baseline
 		r.noteSeen(test, b)
 		if b.Obstacle == run.AlwaysFails {
-			if r.env.Goal == nil && len(r.enumerated[test.ScenarioName()]) == 0 && r.canTryPlainly(test, b) {
+			if r.env.Wanted == nil && len(r.enumerated[test.ScenarioName()]) == 0 && r.canTryPlainly(test, b) {
 				r.broken = append(r.broken, c)
 				continue
 			}
@@ -100,14 +100,14 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		}
 		test = b.Configure(test)
 		// A test that is known to fail under go test does not do so because of a goroutine that it leaves behind.
-		test.EndsAll = b.EndsAll && (r.env.Goal == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
+		test.EndsAll = b.EndsAll && (r.env.Wanted == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
 		r.tests[name], r.examined[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
 			r.admitWithoutRuns(test)
 			continue
 		}
-		searched = append(searched, Searched{test, b.Took, b.Alone, c.before, r.orders[name], c.part})
+		searched = append(searched, Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part})
 	}
 	return searched
 }

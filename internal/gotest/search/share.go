@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"github.com/windtunnel/windtunnel/internal/gotest/run"
 )
 
 // Progress says how much a test was searched.
@@ -53,12 +51,9 @@ type contender struct {
 	took   time.Duration // A run without delays takes this long.
 	// onlyEarlier reports that all of its runs are from earlier calls, so that it does not count as searched yet.
 	onlyEarlier bool
-	begun       int           // runs that this search has begun
-	active      int           // runs that have not ended
-	preempted   []run.Planned // runs that have to be made again
+	begun       int // runs that this search has begun
+	active      int // runs that have not ended
 }
-
-func (c *contender) isPreempted() bool { return len(c.preempted) > 0 }
 
 func (c *contender) sequential() bool { return c.alone && !c.Interacts }
 
@@ -153,11 +148,11 @@ type focus struct {
 }
 
 func (f focus) has(test int, c *contender) bool {
-	isSlow := f.maxRun > 0 && (c.took > f.maxRun || c.isPreempted())
+	isSlow := f.maxRun > 0 && c.took > f.maxRun
 	if f.among != nil && !f.among[test] || isSlow || f.onlyFirst && c.begun > 0 {
 		return false
 	}
-	return f.enoughWithin == 0 || !c.isPreempted() && c.need() > 0 && c.need() <= f.enoughWithin
+	return f.enoughWithin == 0 || c.need() > 0 && c.need() <= f.enoughWithin
 }
 
 // budget is the time of a search, for all its parallel runs together.
@@ -169,13 +164,13 @@ type budget struct {
 
 // next returns which of the open tests gets the next run, or -1 if none needs one. Tests that have had no time come
 // first, and the fastest among them. One whose run takes more than its share would take time from all others: it gets a
-// run at the end, as does one whose run was preempted.
+// run at the end.
 func next(open []int, tests []contender, b budget) int {
 	best, slow, reserved := -1, -1, time.Duration(0)
 	for _, i := range open {
 		switch {
 		case tests[i].finished(), !b.focus.has(i, &tests[i]):
-		case tests[i].Runs+tests[i].begun == 0 && tests[i].took > b.share, tests[i].isPreempted():
+		case tests[i].Runs+tests[i].begun == 0 && tests[i].took > b.share:
 			reserved += b.share
 			if slow < 0 || tests[i].took < tests[slow].took {
 				slow = i

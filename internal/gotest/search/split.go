@@ -19,9 +19,9 @@ import (
 type splitter struct {
 	env    *env
 	known  *findings.ByCause[knownFailure]
-	suites map[string]*divided // by scenario
-	parts  map[string]*part    // by scenario
-	causes findings.ByCause[suiteFailure]
+	suites map[string]*divided      // by scenario
+	parts  map[string]*part         // by scenario
+	causes findings.ByCause[string] // the first scenario in which each failure of a suite has counted
 }
 
 // divided is a test whose subtests have been listed.
@@ -43,15 +43,8 @@ type part struct {
 	unconfirmed []string // the keys of failures that it has had only alone
 }
 
-// suiteFailure is a failure of a suite, which several parts may have.
-type suiteFailure struct {
-	reporter string // the first scenario in which it has counted
-	checks   int    // see maxChecks
-}
-
 const (
 	minSubtests = 4               // With fewer, a test that can be searched as a whole is no suite.
-	maxChecks   = 16              // parts whose failures with one key are tried in the suite
 	slowSuite   = 5 * time.Second // With longer runs, failures are checked among some of its subtests.
 )
 
@@ -147,10 +140,7 @@ func (s *splitter) needsSuite(c *candidate) bool {
 		p.Broken = stopped && !p.suite.healthy()
 	}
 	p.inSuite = unconfirmed || stopped && !p.Broken
-	p.failedAlone = b.Aside.Started - b.Aside.Count(account.Skipped) - b.Aside.Count(account.NotRun)
-	if unconfirmed {
-		p.failedAlone++
-	}
+	p.failedAlone = b.Failures()
 	return p.inSuite
 }
 
@@ -167,33 +157,29 @@ const (
 func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 	scenario, cause := test.ScenarioName(), found.Outcome.Failure
 	p := s.parts[scenario]
-	f, _ := s.causes.Add(s.owner(scenario), &explore.Failure{Key: cause.Key})
+	reporter, _ := s.causes.Add(s.owner(scenario), &explore.Failure{Key: cause.Key})
 	switch {
 	case p == nil:
-		f.reporter = scenario
+		*reporter = scenario
 		return isNew
 	case s.known.Find(s.owner(scenario), cause) != nil:
 		p.failed = true
 		return isNew // The reducer counts it for its file.
 	case slices.Contains(p.unconfirmed, cause.Key):
 		return onlyAlone
-	case f.reporter == "" && !s.confirm(p, test, found, f):
+	case *reporter == "" && !s.confirm(p, test, found):
 		p.unconfirmed = append(p.unconfirmed, cause.Key)
 		return onlyAlone
 	}
-	p.failed, f.reporter = true, cmp.Or(f.reporter, scenario)
-	if f.reporter != scenario {
+	p.failed, *reporter = true, cmp.Or(*reporter, scenario)
+	if *reporter != scenario {
 		return duplicate
 	}
 	return isNew
 }
 
 // confirm tries the failure of a part in its suite, and reports whether it counts.
-func (s *splitter) confirm(p *part, test run.Test, found explore.Found, f *suiteFailure) bool {
-	if f.checks == maxChecks {
-		return false
-	}
-	f.checks++
+func (s *splitter) confirm(p *part, test run.Test, found explore.Found) bool {
 	d, name, key := p.suite, gotest.NameOf(test.ScenarioName()), found.Outcome.Failure.Key
 	companions := d.list.Companions(d.test, p.Name, d.slow() || d.baseline.Took > slowSuite)
 	fails, ok := subtests.FailsInSuite(s.env.ctx, test, found, companions)
@@ -212,7 +198,7 @@ func (s *splitter) confirm(p *part, test run.Test, found explore.Found, f *suite
 // filter returns the report of a test with only the failures that count.
 func (s *splitter) filter(test run.Test, report explore.Report) explore.Report {
 	report.Found = slices.DeleteFunc(slices.Clone(report.Found), func(found explore.Found) bool {
-		return s.env.dismisses(test, found) || found.Diverged == nil && s.judge(test, found) != isNew
+		return found.Diverged == nil && s.judge(test, found) != isNew
 	})
 	return report
 }

@@ -29,7 +29,7 @@ type searchWatch struct {
 	noticed          map[string]bool // by package and key, because many tests may fail in one place
 	mu               sync.Mutex      // serializes sawBaseline
 	baselines        int
-	settled          sync.Map // the scenarios that have had a Wanted failure
+	settled          sync.Map // the scenarios that have had a wanted failure
 }
 
 // progress prints a line, but at most one in five seconds.
@@ -64,7 +64,7 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 			w.settle(name, findingOf(c.test, found.Outcome.Failure, nil))
 			repeat := w.learning.repeatCommand(c.test, *found)
 			w.recorder.recordEarly(c.test, *found, repeat)
-			if !w.env.traits.ShowsFirstRuns && w.env.Goal == nil {
+			if !w.env.traits.ShowsFirstRuns && w.env.Wanted == nil {
 				w.announce(c.test, found.Outcome.Failure, repeat)
 			}
 		}
@@ -95,8 +95,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	test, cause := w.tests[scenario], found.Outcome.Failure
 	owner := w.splitter.owner(scenario)
-	if found.Diverged != nil || w.known.Find(owner, cause) != nil || w.env.dismisses(test, found) ||
-		w.splitter.judge(test, found) != isNew {
+	if found.Diverged != nil || w.known.Find(owner, cause) != nil || w.splitter.judge(test, found) != isNew {
 		return
 	}
 	w.settle(owner, findingOf(test, cause, nil))
@@ -112,7 +111,7 @@ func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat str
 		w.noticed[place] = true
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n", w.elapsed(), scenario, cause.Key, message)
-		if w.env.Goal == nil { // No single command makes such a search.
+		if w.env.Wanted == nil { // No single command makes such a search.
 			fmt.Fprintf(w.env.Err, "  repeat it: %s\n", repeat)
 		}
 	}
@@ -120,7 +119,7 @@ func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat str
 
 // settle ends the search of a test, and of its subtests, if it has the failure that is wanted.
 func (w *searchWatch) settle(scenario string, f explain.Finding) {
-	if w.env.classify(f, false) == Wanted {
+	if w.env.Wanted != nil && w.env.Wanted(f) {
 		w.settled.Store(scenario, true)
 	}
 }

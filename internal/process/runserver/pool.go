@@ -46,11 +46,11 @@ type pooled struct {
 	used  int // the time of its latest run; 0: it is not started
 }
 
-// Serve makes a run in a server. If that is not ok, the run needs a new process.
-func (p *Pool) Serve(ctx context.Context, r Request) (response Response, ok bool) {
+// Serve makes a run in a server. After an error, which is ErrNoServer or a StoppedError, the run needs a new process.
+func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error) {
 	s, limit := p.take(r)
 	if s == nil {
-		return response, false
+		return response, ErrNoServer
 	}
 	if s.used == 0 {
 		if err := s.start(ctx, r); err != nil {
@@ -59,10 +59,11 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, ok bool
 					h.binary.obstacle = cmp.Or(h.binary.obstacle, err.Error())
 				}
 			})
-			return response, false
+			return response, ErrNoServer
 		}
 	}
 	response, err := s.run(ctx, r, min(r.Timeout, limit))
+	stopped := StoppedError{CPU: s.stoppedCPU}
 	_, obstructed := errors.AsType[obstacleError](err)
 	switch {
 	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime: // A new process will show the cause.
@@ -77,7 +78,10 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, ok bool
 			evicted.close()
 		}
 	}
-	return response, err == nil
+	if err != nil {
+		return response, stopped
+	}
+	return response, nil
 }
 
 // discard closes a server that has failed, and has the cause noted, unless the search was interrupted.

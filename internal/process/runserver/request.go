@@ -24,9 +24,10 @@ type Options struct {
 	// Twin gives the run another process for its start than equal runs have, to find out whether the start repeats.
 	Twin bool
 
-	Pool       *Pool  // may be nil
-	NewProcess bool   // Pool only learns from the run
-	Obstacle   string // a reason that the caller knows why the test cannot be served
+	Pool        *Pool  // may be nil
+	NewProcess  bool   // Pool only learns from the run
+	ReportsStop bool   // The caller gets a StoppedError, instead of the run of a new process.
+	Obstacle    string // a reason that the caller knows why the test cannot be served
 }
 
 // Report is what a run has shown about its start.
@@ -62,6 +63,16 @@ type Response struct {
 	Output  []byte   // with the output of the start
 	Refused []string // by the firewall
 }
+
+// ErrNoServer means that no server has begun a run.
+var ErrNoServer = errors.New("there is no run server")
+
+// A StoppedError means that a server has begun a run, and has not ended it.
+type StoppedError struct {
+	CPU time.Duration // If the run took too long, it has used at least this much outside of the kernel.
+}
+
+func (StoppedError) Error() string { return "the run server has stopped the run" }
 
 var errTooLong = errors.New("a run has taken too long")
 

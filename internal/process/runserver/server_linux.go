@@ -2,6 +2,7 @@ package runserver
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -27,7 +28,8 @@ type server struct {
 	memory           *memfile.Shared[shm.Run]
 	requests, output *os.File
 	folder           string
-	waiting          bool // for a request
+	waiting          bool          // for a request
+	stoppedCPU       time.Duration // see StoppedError
 
 	// The start has left these, and each run begins with them.
 	clockShift time.Duration
@@ -119,7 +121,16 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	if _, err := s.requests.Write([]byte{0}); err != nil {
 		return Response{}, fmt.Errorf("the run server has ended: %w", err)
 	}
+	// A process makes many runs, and reading its CPU time takes longer than most of them.
+	leader, early := s.command.Process.Pid, make(chan time.Duration, 1)
+	timer := time.AfterFunc(limit/4, func() { early <- s.cpuTime(leader) })
 	output, err := s.await(ctx, limit)
+	if !timer.Stop() {
+		before := <-early
+		if errors.Is(err, errTooLong) {
+			s.stoppedCPU = s.cpuTime(leader) - before
+		}
+	}
 	err = errors.Join(err, s.clearFolder())
 	if err != nil {
 		return Response{}, err
@@ -127,6 +138,11 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	return Response{
 		Passed: s.memory.Value.Server.Status == 0, Output: slices.Concat(s.printed, output), Refused: s.wall.Reset(),
 	}, r.Read(s.memory.File)
+}
+
+// cpuTime returns that of the process that makes the runs, which is a child of the server if it has one.
+func (s *server) cpuTime(server int) time.Duration {
+	return group.UsageOf(cmp.Or(int(atomic.LoadUint64(&s.memory.Value.Server.Pid)), server)).User
 }
 
 // cleanUp removes what a run with an obstacle has left, and reports whether the server can make another run.

@@ -9,7 +9,7 @@ import (
 )
 
 // server cannot be started on this system.
-type server struct{}
+type server struct{ stoppedCPU time.Duration }
 
 func (*server) start(context.Context, Request) error { return errors.ErrUnsupported }
 

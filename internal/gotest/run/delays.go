@@ -1,12 +1,10 @@
 package run
 
 import (
-	"context"
 	"slices"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -29,35 +27,16 @@ func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay
 
 func drawsDeadline(t shm.Target) bool { return t.Ranks == 0 && t.Kind == shm.Deadline }
 
-// judgeDeadline returns the result of a process that has failed after a delay until a timer fired. If that failure
-// only follows from the timeout, the process runs again without the delay, which might have hidden another failure.
-func (t Test) judgeDeadline(ctx context.Context, p overlay.Run, o Options, r Result) (Result, error) {
-	failure := deadline.Failure{Class: classOf(r), InTestCode: verdict.InTestCode(r.Failure)}
-	ruling := deadline.Judge(failure, r.Result)
+// withoutDelays returns a process without its delays from a kind on, and without a delay until a timer fires.
+func withoutDelays(p overlay.Run, from overlay.Kind) overlay.Run {
 	p.Strategy.Deadline = 0
-	if delays, ok := deadline.Control(r.Result); ok && ruling == deadline.NeedsControl {
-		control := p
-		control.DelaySeed, control.Delays, control.Targets, control.Describe = 0, delays, nil, false
-		c, err := t.runProcess(ctx, control, o)
-		if err != nil {
-			o.replace(r, c, account.LongDelay)
-			return c, err
-		}
-		o.replace(c, r, account.LongDelay)
-		if c.Failure == nil && deadline.Taken(c.Result) {
-			ruling = deadline.Count
-		}
-	}
-	switch {
-	case ruling == deadline.Count && failure.Class == deadline.LostSlot:
-		r.Failure = verdict.AsLostSlot(r.Failure)
-		return r, nil
-	case ruling == deadline.Count, t.LongDelays && verdict.IsWrongResult(r.Failure):
-		return r, nil
-	}
-	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), isDeadline)
-	p.Targets = slices.DeleteFunc(slices.Clone(p.Targets), drawsDeadline)
-	return t.rerun(ctx, p, o, r, account.LongDelay)
+	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), func(d overlay.Delay) bool {
+		return d.Point != 0 && d.Kind >= from
+	})
+	p.Targets = slices.DeleteFunc(slices.Clone(p.Targets), func(t shm.Target) bool {
+		return t.Ranks == 0 && t.Kind >= uint64(from)
+	})
+	return p
 }
 
 // classOf classifies the failure of a run.

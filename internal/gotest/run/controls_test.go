@@ -1,0 +1,88 @@
+package run
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/overlay"
+)
+
+// funcHarness ends each process as its function says.
+type funcHarness struct {
+	GoTest
+	start func(overlay.Run, Options) (Result, error)
+}
+
+func (h funcHarness) Start(_ context.Context, _ Test, p overlay.Run, o Options) (Result, error) {
+	return h.start(p, o)
+}
+
+func TestAShortWorkloadExplainsOnlyFailuresOfTheTestItself(t *testing.T) {
+	after := func(short bool, f explore.Failure) bool {
+		return trial{Result: Result{Verdict: verdict.Verdict{Failure: &f}, short: short}}.failsAfterShortWorkload()
+	}
+	require.True(t, after(true, explore.Failure{Who: "test"}))
+	require.False(t, after(false, explore.Failure{Who: "test"}))
+	require.False(t, after(true, explore.Failure{Who: "a"}))
+	require.False(t, after(true, explore.Failure{Who: "test", Kind: string(verdict.DataRace)}))
+}
+
+func TestALongerWorkloadThatPassesExcusesNothing(t *testing.T) {
+	h := funcHarness{start: func(_ overlay.Run, o Options) (r Result, _ error) {
+		r.Passed, r.short = o.fullLength, !o.fullLength
+		return r, nil
+	}}
+	r, err := Test{Name: "TestX", Harness: h}.Run(t.Context(), Options{})
+	require.NoError(t, err)
+	require.Equal(t, "1 run failed only after a short workload", r.Replaced.Doubts())
+	require.Contains(t, r.Replaced.Lines()[1], "set For")
+}
+
+func TestARunThatItsServerHasStoppedMustNeedThatTimeAgain(t *testing.T) {
+	for repeated, doubts := range map[time.Duration]string{time.Millisecond: "1 run timed out", 6 * time.Second: ""} {
+		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
+			if !p.Sharing.NewProcess {
+				return r, runserver.StoppedError{CPU: 4 * time.Second}
+			}
+			r.Passed, r.CPU = true, repeated
+			return r, nil
+		}}
+		r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})
+		require.NoError(t, err)
+		require.Equal(t, doubts, r.Replaced.Doubts())
+	}
+}
+
+func TestALongDelayExcusesOnlyAFailureThatNeedsIt(t *testing.T) {
+	delay := overlay.Delay{Goroutine: 1, Point: 1, Kind: overlay.MaxLongStall}
+	choices := explore.Choices{gotest.ChoiceOf(delay).Key(): int(delay.Kind)}
+	for _, needsIt := range []bool{true, false} {
+		test := Test{Name: "TestX", Harness: funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
+			for _, d := range p.Delays {
+				r.Delays = append(r.Delays, overlay.Taken{Delay: d})
+			}
+			r.Passed = needsIt && len(p.Delays) == 0
+			return r, nil
+		}}}
+		want := account.OfAside(account.NearReplay, 1)
+		if needsIt {
+			want = account.OfAside(account.LongDelay, 1)
+		}
+		replay, aside := test.ReplayBody(t.Context(), choices)
+		require.NotNil(t, replay(choice.NewReplayer(choices, nil), false).Failure)
+		require.Equal(t, want, *aside)
+
+		test.Controls = []Control{TimeoutControl(func(*explore.Failure) bool { return true })}
+		outcome := test.Scenario(t.Context()).Body(choice.NewReplayer(choices, nil), false)
+		require.Equal(t, needsIt, outcome.Failure == nil)
+	}
+}

@@ -1,0 +1,34 @@
+package search
+
+import "time"
+
+// Under some schedules a quick test takes a minute, as in a livelock. Such a run is never stopped early, because it may
+// be a failure that does not come again. Instead the search is extended by the time that exceeds the run's slice.
+
+const (
+	slicesOfSearch = 20 // divides the time of a search
+	sliceGrowth    = 8  // multiplies the time of a test's run
+)
+
+// minSliceOf returns the shortest time slice in a search of some tests, or 0 if their runs need none.
+func minSliceOf(tests int, total time.Duration) time.Duration {
+	if tests < 2 {
+		return 0
+	}
+	return max(total/slicesOfSearch, time.Second)
+}
+
+// refund gives the other tests the time by which a run has exceeded its slice. took includes its repetitions.
+func (s *sharing) refund(test int, first, took time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := &s.tests[test]
+	slice := max(s.minSlice, sliceGrowth*t.took)
+	if s.minSlice == 0 || first <= slice {
+		return
+	}
+	t.took = max(t.took, took)
+	// Runs that exceed their slices at the same time count once.
+	lost := min(took-slice, time.Since(s.refundedAt))
+	s.until, s.refunded, s.refundedAt = s.until.Add(lost), s.refunded+lost, time.Now()
+}

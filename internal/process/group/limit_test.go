@@ -1,0 +1,21 @@
+package group
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestWaitingForACoreUsesUpNoLimit(t *testing.T) {
+	const ms = time.Millisecond
+	for now, want := range map[Usage]time.Duration{
+		{CPU: 50 * ms}:                100 * ms, // It sleeps.
+		{CPU: 50 * ms, IsBusy: true}:  0,
+		{CPU: 70 * ms, IsBusy: true}:  20 * ms,
+		{CPU: 900 * ms, IsBusy: true}: 100 * ms, // on several cores
+		{CPU: 10 * ms, IsBusy: true}:  0,        // A process has left the group.
+	} {
+		require.Equal(t, want, charge(Usage{CPU: 50 * ms}, now, 100*ms), "%+v", now)
+	}
+}

@@ -1,0 +1,6 @@
+//go:build !linux
+
+package group
+
+// UsageOf knows nothing on this system, so all real time counts.
+func UsageOf(int) Usage { return Usage{} }
