@@ -66,7 +66,7 @@ func TestClustersCannotTellIfATestReliesOnTheLongestWorkload(t *testing.T) {
 	flags := []string{"--seed", "1", "--seeds", "3", "--for", "20m", "--shrink", "0", "--out", t.TempDir()}
 	code, out := testCommandLine(t, append([]string{"test", "./operator", "--run", "^TestLengthOf"}, flags...)...)
 	require.Equal(t, exitcode.NotStarted, code, out)
-	require.Regexp(t, `(?s)set For.*cannot tell: .* failed only after a short workload`, out)
+	require.Regexp(t, `(?s)failed only after a short workload \(cannot tell\).*set For`, out)
 	_, out = testCommandLine(t, append([]string{"test", "./operator", "--run", "^TestLengthBeyond"}, flags...)...)
 	require.Regexp(t, `(?s)--- FAIL.*too short`, out)
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// `windtunnel replay` finds the test of each file, and the failure has the key that the file has stored.
+// `windtunnel replay` finds the test of each file, and the failure has the key that the file has stored. Only the exit
+// of a node has gained its line.
 func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
 	need.Compiler(t)
 	for name, module := range map[string]string{
@@ -26,7 +28,9 @@ func TestClustersAndProgramsOfTheReleasedVersionReplay(t *testing.T) {
 			enterModule(t, module)
 			code, out := testCommandLine(t, "replay", path)
 			require.Equal(t, exitcode.Failed, code, out)
-			require.Contains(t, out, "failed: "+file.Failure.Key+",")
+			key := strings.Replace(file.Failure.Key, "node a ends", "exit at cmd/store/main.go:16", 1)
+			require.Contains(t, out, "failed: "+key+",")
+			require.Regexp(t, "replayed: (identical|same failure)", out)
 		})
 	}
 }

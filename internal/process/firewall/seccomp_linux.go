@@ -27,12 +27,14 @@ const (
 	seccompRetAllow     = 0x7fff0000
 	seccompRetUserNotif = 0x7fc00000
 
-	seccompIoctlNotifRecv  = 0xc0502100
-	seccompIoctlNotifSend  = 0xc0182101
-	seccompIoctlNotifAddFD = 0x40182103
+	seccompIoctlNotifRecv     = 0xc0502100
+	seccompIoctlNotifSend     = 0xc0182101
+	seccompIoctlNotifAddFD    = 0x40182103
+	seccompIoctlNotifSetFlags = 0x40082104
 
 	seccompUserNotifFlagContinue = 1
 	seccompAddFDFlagSetFD        = 1
+	seccompUserNotifSyncWakeUp   = 1
 
 	prSetNoNewPrivs = 38
 )
@@ -105,6 +107,9 @@ func installFilter(confines bool) (listener, error) {
 	// The newest request that is needed finds no such call, whereas an older kernel does not know the request.
 	if err := (call{listener: listener(fd)}).replaceDescriptor(int(fd)); !errors.Is(err, syscall.ENOENT) {
 		return 0, errors.Join(fmt.Errorf("SECCOMP_IOCTL_NOTIF_ADDFD: %w", err), syscall.Close(int(fd)))
+	}
+	if confines { // Such a command has many calls. Since Linux 6.6, it can hand its core to the listener.
+		_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, seccompIoctlNotifSetFlags, seccompUserNotifSyncWakeUp)
 	}
 	return listener(fd), nil
 }
