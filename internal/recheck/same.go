@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -18,6 +19,10 @@ var (
 func same(a, b explore.FileFailure) bool {
 	if a.Key == b.Key || a.Invariant || b.Invariant {
 		return a.Key == b.Key
+	}
+	causeOf := func(f explore.FileFailure) *explore.Failure { return verdict.CauseOf(explore.File{Failure: f}) }
+	if (verdict.Stored{Failure: causeOf(a)}).IsExit(causeOf(b)) {
+		return true
 	}
 	equalWithout := func(part *regexp.Regexp) bool {
 		return part.ReplaceAllString(a.Key, "") == part.ReplaceAllString(b.Key, "")

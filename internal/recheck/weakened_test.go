@@ -122,3 +122,10 @@ func TestTheEnvironmentOfATestIsAGap(t *testing.T) {
 	require.Len(t, gaps, 1)
 	require.Contains(t, gaps[0].What, `"STRESS"`)
 }
+
+func TestTheExitOfANodeInAReleasedFileIsRecognized(t *testing.T) {
+	const ends = "node a has ended by itself, exit code 1\n"
+	stored := explore.FileFailure{Key: "node a ends", Message: ends + "no settings"}
+	require.True(t, same(stored, explore.FileFailure{Key: "exit at a.go:8", Message: ends + "no settings"}))
+	require.False(t, same(stored, explore.FileFailure{Key: "exit at a.go:9", Message: ends + "it is corrupt"}))
+}

@@ -24,6 +24,11 @@ func (s Stored) MayHaveFormerKey() bool {
 	return s.Guessed || SymptomOf(s.Failure) == DataRace || isNodeEnd(s.Failure)
 }
 
+// IsExit reports whether the stored failure is an exit with the key of its node, and f the same exit with its line.
+func (s Stored) IsExit(f *explore.Failure) bool {
+	return isNodeEnd(s.Failure) && SymptomOf(f) == Exits && wordingOf(s.Failure) == wordingOf(f)
+}
+
 func isNodeEnd(f *explore.Failure) bool { return !f.Invariant && nodeEndKey.MatchString(f.Key) }
 
 // wordingOf returns the wording of the line that tells a failure from others of its symptom.
@@ -45,7 +50,7 @@ func (s Stored) FormerKeys(v Verdict, output []byte) []string {
 		return append([]string{v.Failure.Key}, v.formerKeys...)
 	case SymptomOf(v.Failure) == DataRace && strings.Contains(s.Message, v.Failure.Function+"()"):
 		return v.formerKeys
-	case isNodeEnd(s.Failure) && SymptomOf(v.Failure) == Exits && wordingOf(s.Failure) == wordingOf(v.Failure):
+	case s.IsExit(v.Failure):
 		return v.formerKeys
 	}
 	return nil
