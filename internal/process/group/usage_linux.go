@@ -24,7 +24,7 @@ func UsageOf(leader int) (u Usage) {
 		u.User, u.CPU = u.User+user, u.CPU+user+ticks(fields[systemField])+ticks(fields[childSystemField])
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // The pattern is valid.
 		for _, thread := range threads {
-			if fields := readStat(thread); fields != nil && strings.Contains("RD", fields[stateField]) {
+			if fields := readStat(thread); fields != nil && strings.ContainsAny(fields[stateField], "RD") {
 				u.IsBusy = true
 			}
 		}
