@@ -98,7 +98,7 @@ func (r Run) serve(ctx context.Context) (result Result, _ error) {
 		},
 	})
 	result.Passed, result.Output, result.Sharing.Served = response.Passed, response.Output, err == nil
-	result.Notes, result.CPU = append(result.Notes, response.Refused...), time.Since(began)
+	result.Notes, result.Sharing.CPU = append(result.Notes, response.Refused...), time.Since(began)
 	return result, err
 }
 

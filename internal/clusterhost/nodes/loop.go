@@ -61,7 +61,7 @@ func (l *loop) extendsForLoad() bool {
 	}
 	var used time.Duration
 	for _, ended := range o.results {
-		used += ended.CPU
+		used += ended.Sharing.CPU
 	}
 	for _, n := range l.roster.nodes {
 		if n.process != nil {

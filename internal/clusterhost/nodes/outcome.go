@@ -77,7 +77,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		all.Hash = choice.Mix(all.Hash, r.Hash)
 		all.Order = choice.Mix(all.Order, r.Order)
 		all.Steps += r.Steps
-		all.CPU += r.CPU
+		all.Sharing.CPU += r.Sharing.CPU
 		all.Points += r.Points
 		all.Changes += r.Changes
 		all.Blocked += r.Blocked

@@ -37,11 +37,11 @@ func (runs *baselineRuns) add(r Result) {
 	if r.TimedOut {
 		runs.stopped++
 		if !r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
-			runs.stoppedCPU = max(runs.stoppedCPU, r.CPU)
+			runs.stoppedCPU = max(runs.stoppedCPU, r.Sharing.CPU)
 		}
 		return
 	}
-	runs.endedCPU = max(runs.endedCPU, r.CPU)
+	runs.endedCPU = max(runs.endedCPU, r.Sharing.CPU)
 	if r.Failure != nil {
 		runs.failed++
 	}

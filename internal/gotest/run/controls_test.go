@@ -53,7 +53,7 @@ func TestARunThatItsServerHasStoppedMustNeedThatTimeAgain(t *testing.T) {
 			if !p.Sharing.NewProcess {
 				return r, runserver.StoppedError{CPU: 4 * time.Second}
 			}
-			r.Passed, r.CPU = true, repeated
+			r.Passed, r.Sharing.CPU = true, repeated
 			return r, nil
 		}}
 		r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})

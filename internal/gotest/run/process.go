@@ -16,6 +16,7 @@ import (
 // stopped, if its failure is new, or if an audit is due. The new process decides, and if it differs, the test is no
 // longer served.
 func (t trial) checked() trial {
+	t.process.Sharing.ReportsStop = true
 	served := t.made()
 	stopped, isStopped := errors.AsType[runserver.StoppedError](served.err)
 	pool, test, key := t.test.RunServers, runserver.Test{Binary: t.process.Binary, Pattern: t.process.Test}, ""
@@ -34,7 +35,7 @@ func (t trial) checked() trial {
 	}
 	switch {
 	case fresh.err != nil:
-	case isStopped && fresh.Failure == nil && outlasts(stopped.CPU, fresh.CPU):
+	case isStopped && fresh.Failure == nil && outlasts(stopped.CPU, fresh.Sharing.CPU):
 		t.setAside(account.TimedOut)
 	case isStopped:
 	case fresh.Hash == served.Hash && fresh.Points == served.Points && fresh.Failure.Same(served.Failure):

@@ -124,7 +124,7 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 		chooser = usualTimeChooser{chooser}
 	}
 	p.ClockShift, p.Splits = t.chooseConditions(chooser)
-	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin, ReportsStop: true}
+	p.Sharing = runserver.Options{CommonStart: common, Pool: t.RunServers, Twin: o.twin}
 	p.Sharing.Preempts = !common && t.choosePreemption(o.Chooser)
 	if t.Inexact { // No new process could confirm a served run.
 		p.Sharing.Obstacle = "a test does not repeat exactly"

@@ -86,7 +86,7 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		return run.Result{}, ctx.Err()
 	case <-time.After(min(takes, p.Timeout)):
 	}
-	r.TimedOut, r.CPU = takes > p.Timeout, min(takes, p.Timeout)
+	r.TimedOut, r.Sharing.CPU = takes > p.Timeout, min(takes, p.Timeout)
 	r.Passed = r.Passed && !r.TimedOut
 	return r, nil
 }

@@ -38,6 +38,7 @@ type Report struct {
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.
 	StartUsesClock, TestUsesClock bool
 	StartCPU                      time.Duration
+	CPU                           time.Duration // of the whole process, outside of the kernel; the real time of a served run
 }
 
 // Test identifies a test.
