@@ -15,7 +15,7 @@ import (
 
 const (
 	present  = "present"
-	previous = "e6bd2031"
+	previous = "80e9fd14"
 )
 
 // The folders of this module, and of the versions that the tests share.

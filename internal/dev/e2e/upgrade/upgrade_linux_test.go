@@ -41,7 +41,7 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 
 func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 	need.Compiler(t)
-	for _, version := range []string{"78240dc7", "f39a7f30", previous} {
+	for _, version := range []string{"78240dc7", "f39a7f30", "e6bd2031", previous} {
 		p := newProject(t, sample("module"), present, present)
 		p.copy(stored(version, "merged"), "merged")
 		n := p.runNight("test . --seeds 1")
