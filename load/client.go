@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
 )
 
 // newClient returns a User.HTTP.
@@ -34,4 +35,11 @@ func checkRedirect(next *http.Request, via []*http.Request) error {
 func originOf(u *url.URL) string {
 	port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 	return u.Scheme + "://" + strings.ToLower(u.Hostname()) + ":" + port
+}
+
+// newJar returns a jar that reads dates as a job file's does. After its first use, it is safe for concurrent use.
+func newJar() http.CookieJar {
+	jar := &loadhttp.Jar{}
+	jar.SetCookies(&url.URL{}, nil)
+	return jar
 }

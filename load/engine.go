@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"strings"
 	"syscall"
@@ -90,7 +89,7 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 			}
 		}
 		if own.jar == nil {
-			own.jar, _ = cookiejar.New(nil) // cannot fail without options
+			own.jar = newJar()
 		}
 		limited, cancel := context.WithTimeout(flying, a.Target.Timeout)
 		defer cancel()

@@ -3,7 +3,6 @@ package load
 import (
 	"context"
 	"net/http"
-	"net/http/cookiejar"
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -63,11 +62,10 @@ func (u *User) Step(ctx context.Context, name string, do func(ctx context.Contex
 // Try runs one iteration of a function against a target, like "http://127.0.0.1:8080", without a cluster and without
 // counting it: for tests of the function.
 func Try(ctx context.Context, target string, function Function) error {
-	jar, _ := cookiejar.New(nil) // cannot fail without options
 	connections := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true}
 	defer connections.CloseIdleConnections()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	user := &User{base: target, HTTP: newClient(bound{ctx, connections, nil}, jar)}
+	user := &User{base: target, HTTP: newClient(bound{ctx, connections, nil}, newJar())}
 	return engine{function: function}.call(ctx, user)
 }

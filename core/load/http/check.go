@@ -131,17 +131,32 @@ func (k *condition) hasHeader(got *Answer) bool {
 	})
 }
 
+// search reports whether a body has the text or pattern. One that is not ASCII may be there in another charset, so only
+// a body in UTF-8 proves its absence.
+func (k *condition) search(document *document) (found bool, err error) {
+	isIn := func(text []byte) bool {
+		if k.pattern != nil {
+			return k.pattern.Match(text)
+		}
+		return bytes.Contains(text, []byte(k.Want))
+	}
+	text, err := document.text()
+	found = isIn(text)
+	if found || err != nil || isPlain([]byte(k.Want)) || isUTF8(text) {
+		return found, err
+	}
+	text, err = asDeclared(text)
+	return isIn(text), err
+}
+
 // isMet reports whether a response meets the condition. An error means that the check cannot be made.
 func (k *condition) isMet(got *Answer, document *document) (bool, error) {
 	switch k.Kind {
 	case load.CheckStatus:
 		return k.hasStatus(got.Status), nil
-	case load.CheckBody, load.CheckNoBody:
-		text, err := document.text()
-		return bytes.Contains(text, []byte(k.Want)) == (k.Kind == load.CheckBody), err
-	case load.CheckMatches:
-		text, err := document.text()
-		return k.pattern.Match(text), err
+	case load.CheckBody, load.CheckNoBody, load.CheckMatches:
+		found, err := k.search(document)
+		return found == (k.Kind != load.CheckNoBody), err
 	case load.CheckNoJSON:
 		value, found, err := document.at(k.Name)
 		return !found || value.JSON && (value.Value == "null" || value.Value == "[]"), err

@@ -15,26 +15,28 @@ var (
 	errNotJSON     = errors.New("the body is not JSON")
 )
 
-// document is a body, which is decompressed and validated as JSON on first use.
+// document is a body, which is decoded and validated as JSON on first use.
 type document struct {
 	answer *Answer
 
-	decompressed, decodable, whole bool
-	body                           []byte
+	decoded, whole bool
+	body           []byte
+	err            error
 
 	validated, isJSON bool
 }
 
-// text returns the body without its compression. Of a long body it returns the first part, at most MaxKept bytes.
+// text returns the body without its compression, and in UTF-8 if the response names its charset. Of a long body it
+// returns the first MaxKept bytes.
 func (d *document) text() ([]byte, error) {
-	if !d.decompressed {
-		d.decompressed = true
-		d.body, d.whole, d.decodable = decompressed(d.answer.Header, d.answer.Body, d.answer.Whole)
+	if !d.decoded {
+		d.decoded, d.err = true, errUndecodable
+		if body, whole, ok := decompressed(d.answer.Header, d.answer.Body, d.answer.Whole); ok {
+			d.whole = whole
+			d.body, d.err = inUTF8(body, d.answer.charset())
+		}
 	}
-	if !d.decodable {
-		return nil, errUndecodable
-	}
-	return d.body, nil
+	return d.body, d.err
 }
 
 // wholeText is like text, but a long body is an error.

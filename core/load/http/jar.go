@@ -3,7 +3,6 @@ package http
 import (
 	"net/http"
 	"net/http/cookiejar"
-	"net/textproto"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,14 +11,21 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Jar is a cookie jar that costs nothing until a response sets a cookie. The zero value is empty. Only one goroutine
-// may use it at a time.
+// Jar is a cookie jar that costs nothing until a response sets a cookie. The zero value is empty. Until the first call
+// of SetCookies, only one goroutine may use it at a time.
 type Jar struct{ filled *cookiejar.Jar }
 
 // SetCookies implements http.CookieJar.
 func (j *Jar) SetCookies(u *url.URL, cookies []*http.Cookie) {
 	if j.filled == nil {
 		j.filled, _ = cookiejar.New(nil) // cannot fail without options
+	}
+	for _, c := range cookies {
+		if c.RawExpires != "" && c.Expires.IsZero() { // An http.Client has not understood the date.
+			if at, ok := parseCookieDate(c.RawExpires); ok {
+				c.Expires = at
+			}
+		}
 	}
 	j.filled.SetCookies(u, cookies)
 }
@@ -38,22 +44,12 @@ func isEmpty(jar http.CookieJar) bool {
 	return jar == nil || is && own.filled == nil
 }
 
-// setCookies returns the cookies that a response sets. Names and values are taken as browsers take them (RFC 6265,
-// 5.2); net/http would drop a cookie with a quote, a backslash or an accented letter in it.
+// setCookies returns the cookies that a response sets.
 func setCookies(header http.Header) (set []*http.Cookie) {
 	for _, line := range header["Set-Cookie"] {
-		pair, attributes, _ := strings.Cut(line, ";")
-		name, value, hasValue := strings.Cut(pair, "=")
-		name, value = textproto.TrimString(name), textproto.TrimString(value)
-		cookie, err := http.ParseSetCookie("name=value;" + attributes)
-		if !hasValue || name == "" || err != nil {
-			continue
+		if cookie := parseSetCookie(line); cookie != nil {
+			set = append(set, cookie)
 		}
-		cookie.Name, cookie.Value, cookie.Raw = name, value, line
-		if len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
-			cookie.Value, cookie.Quoted = value[1:len(value)-1], true
-		}
-		set = append(set, cookie)
 	}
 	return set
 }

@@ -28,7 +28,7 @@ func (r *Request) redirected(header http.Header, status int, hop uint32) (*Reque
 	if hop == r.target.Redirects {
 		return nil, &failure{outcome: stats.Failed, cause: causeTooManyHops}
 	}
-	location, err := url.Parse(escapeLonePercents(header.Get("Location")))
+	location, err := url.Parse(escapeLocation(header.Get("Location")))
 	if err != nil || header.Get("Location") == "" {
 		return nil, &failure{outcome: stats.Failed, cause: causeNoLocation}
 	}
@@ -69,16 +69,25 @@ func (r *Request) redirected(header http.Header, status int, hop uint32) (*Reque
 	return made, nil
 }
 
-var percentSign = regexp.MustCompile(`%(?:[[:xdigit:]]{2})?`)
+var (
+	schemeAndHost = regexp.MustCompile(`^(?:[[:alpha:]][[:alnum:]+.-]*:)?(?://[^/?#]*)?`)
+	escapeOrBad   = regexp.MustCompile("%(?:[[:xdigit:]]{2})?|[ \"<>\\\\^`{|}[:^ascii:]]")
+)
 
-// escapeLonePercents encodes each '%' that begins no escape. Browsers follow such a Location; package url refuses it.
-func escapeLonePercents(location string) string {
-	return percentSign.ReplaceAllStringFunc(location, func(found string) string {
-		if found == "%" {
-			return "%25"
+// escapeLocation encodes the characters that a URL cannot have after its host, and keeps the escapes that are there.
+// Package url would refuse such a Location, or decode its escapes; browsers and curl follow it.
+func escapeLocation(location string) string {
+	origin := schemeAndHost.FindString(location)
+	rest := escapeOrBad.ReplaceAllStringFunc(location[len(origin):], func(found string) string {
+		if found[0] == '%' && len(found) > 1 {
+			return found
 		}
-		return found
+		return url.PathEscape(found)
 	})
+	if origin == "" && rest != "" && !strings.ContainsAny(rest[:1], "/?#") {
+		return "./" + rest // Its first segment may have a colon.
+	}
+	return origin + rest
 }
 
 // isSameHost reports whether u has the same host as r. A target that is addressed with its own Host header uses

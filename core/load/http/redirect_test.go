@@ -237,12 +237,18 @@ func TestCredentialsStayAtTheirOrigin(t *testing.T) {
 	}
 }
 
-func TestALocationMayHaveALonePercentSign(t *testing.T) {
+func TestALocationIsEncodedAndKeepsItsEscapes(t *testing.T) {
 	r, err := NewRequest(load.Target{Method: "GET", URL: "http://a.test/", Redirects: 1})
 	require.NoError(t, err)
-	next, f := r.redirected(http.Header{"Location": {"/50%/a%2Fb%z?off=5%#%"}}, http.StatusFound, 0)
-	require.Nil(t, f)
-	require.Equal(t, "/50%25/a%2Fb%25z?off=5%25", next.url.RequestURI())
+	for location, want := range map[string]string{
+		"/50%/a%2Fb%z?off=5%#%": "/50%25/a%2Fb%25z?off=5%25", "/a%2Fb/c d?e f": "/a%2Fb/c%20d?e%20f",
+		"http://a.test/%2F/é\xe9": "/%2F/%C3%A9%E9", "//a.test/%3F|{x}\\": "/%3F%7C%7Bx%7D%5C",
+		"a%2Fb/../10:30": "/10:30", "10:30": "/10:30", "?a=%2B+": "/?a=%2B+",
+	} {
+		next, f := r.redirected(http.Header{"Location": {location}}, http.StatusFound, 0)
+		require.Nil(t, f, location)
+		require.Equal(t, want, next.url.RequestURI())
+	}
 }
 
 func TestCookiesAreSentBackAsTheyWereSet(t *testing.T) {

@@ -1,0 +1,100 @@
+package http
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/unicode"
+)
+
+var errUnknownCharset = errors.New("the body is not UTF-8, and names no known charset")
+
+// charset returns the parameter of the response's Content-Type, or nil.
+func (a *Answer) charset() []byte {
+	var contentType []byte
+	if values := a.Header["Content-Type"]; len(values) > 0 {
+		contentType = []byte(values[len(values)-1])
+	}
+	for line := range bytes.Lines(a.head) {
+		if name, value, _ := bytes.Cut(line, []byte(":")); is(name, "Content-Type") {
+			contentType = value
+		}
+	}
+	for parameter := range bytes.SplitSeq(contentType, []byte(";")) {
+		if name, value, _ := bytes.Cut(parameter, []byte("=")); is(bytes.TrimSpace(name), "charset") {
+			return bytes.Trim(value, "\"' \t\r\n")
+		}
+	}
+	return nil
+}
+
+// inUTF8 converts a body from its charset. As in browsers, a byte order mark takes precedence over that name. A body
+// without either stays as it is, and so does one in UTF-8 whose server has named its default charset.
+func inUTF8(body, charset []byte) ([]byte, error) {
+	var from encoding.Encoding
+	switch {
+	case bytes.HasPrefix(body, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(body, []byte("\x00\x00\xfe\xff")): // UTF-32
+		return nil, errUnknownCharset
+	case bytes.HasPrefix(body, []byte("\xff\xfe")), bytes.HasPrefix(body, []byte("\xfe\xff")):
+		from = unicode.UTF16(unicode.BigEndian, unicode.ExpectBOM)
+	case len(charset) == 0, is(charset, "utf-8"), is(charset, "binary"), bytes.HasPrefix(body, []byte("\ufeff")):
+		return body, nil
+	case isPlain(body):
+		return body, nil
+	case is(charset, "utf-16") && body[0] == 0:
+		from = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	default:
+		from, _ = htmlindex.Get(string(charset))
+		_, isSingleByte := from.(*charmap.Charmap)
+		isUnknown := from == nil || from == encoding.Replacement
+		// The pairs of bytes of other charsets may be valid UTF-8 by chance.
+		if (isSingleByte || isUnknown) && isUTF8(body) && bytes.IndexByte(body, 0) < 0 {
+			return body, nil
+		}
+		if isUnknown {
+			return nil, errUnknownCharset
+		}
+	}
+	text, err := from.NewDecoder().Bytes(body)
+	if err != nil {
+		return nil, errUnknownCharset
+	}
+	return text, nil
+}
+
+// isPlain reports whether a text is ASCII without the zeros of UTF-16 and the escapes of ISO-2022.
+func isPlain(text []byte) bool {
+	for _, c := range text {
+		if c >= utf8.RuneSelf || c == 0 || c == 0x1b {
+			return false
+		}
+	}
+	return true
+}
+
+// isUTF8 reports whether a text is valid, except for a last character that is cut off.
+func isUTF8(text []byte) bool {
+	for cut := 1; len(text) >= MaxKept && cut < utf8.UTFMax; cut++ {
+		if utf8.Valid(text[:len(text)-cut]) {
+			return true
+		}
+	}
+	return utf8.Valid(text)
+}
+
+var declaration = regexp.MustCompile(`(?i)<(?:meta|\?xml)\s[^>]*(?:charset|encoding)\s*=\s*["']?([\w.:-]+)`)
+
+// asDeclared converts a page that is not UTF-8 from the charset that it names in its first 1,024 bytes.
+func asDeclared(page []byte) ([]byte, error) {
+	if found := declaration.FindSubmatch(page[:min(len(page), 1024)]); found != nil {
+		if text, err := inUTF8(page, found[1]); err == nil && isUTF8(text) {
+			return text, nil
+		}
+	}
+	return nil, errUnknownCharset
+}
