@@ -33,8 +33,12 @@ type entry struct {
 	Started      instant `json:"startedDateTime"`
 	Time         float64 // in milliseconds
 	ResourceType string  `json:"_resourceType"`
+	FromCache    any     `json:"_fromCache"` // the name of a cache, or true
+	FetchType    string  `json:"_fetchType"`
+	Error        any     `json:"_error"`
 	Request      struct {
 		Method, URL string
+		BodySize    float64
 		Headers     []recordedHeader
 		PostData    struct {
 			MimeType, Text, Encoding string
@@ -45,10 +49,15 @@ type entry struct {
 		Status  int
 		Headers []recordedHeader
 		Content struct{ MimeType, Text, Encoding string }
+
+		Error            any  `json:"_error"`
+		FailureText      any  `json:"_failureText"`
+		ViaServiceWorker bool `json:"_fetchedViaServiceWorker"`
 	}
 
-	followed bool   // The response is that of the request to which this one was redirected.
-	missing  string // the part of the request that is not recorded
+	followed bool     // The response is that of the request to which this one was redirected.
+	missing  string   // the part of the request that is not recorded
+	notes    []string // for its step
 }
 
 type recordedHeader struct{ Name, Value string }
@@ -104,6 +113,10 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 	}
 	if len(others) > 0 {
 		j.notes = append(j.notes, "Left out: "+strings.Join(others, ", ")+". --host chooses another host.")
+	}
+	chosen = j.asSent(chosen)
+	if len(chosen) == 0 {
+		return nil, fmt.Errorf("no request has left the browser: record with its cache disabled")
 	}
 	if options.NoStatic {
 		before := len(chosen)
@@ -188,14 +201,7 @@ func (e *entry) leadsToNewID(next *entry) bool {
 	})
 }
 
-func (e *entry) location() string {
-	for _, h := range e.Response.Headers {
-		if strings.EqualFold(h.Name, "Location") {
-			return h.Value
-		}
-	}
-	return ""
-}
+func (e *entry) location() string { return headerOf(e.Response.Headers, "Location") }
 
 func (e *entry) responded() time.Time {
 	return e.Started.Add(time.Duration(e.Time * float64(time.Millisecond)))

@@ -66,6 +66,7 @@ func (w *stepWriter) add(e *entry) error {
 	if e.Response.Status >= http.StatusBadRequest {
 		r.status = e.Response.Status
 	}
+	r.notes = append(r.notes, e.notes...)
 	if e.missing != "" {
 		r.note("not taken over: %s", e.missing)
 	}
