@@ -73,6 +73,10 @@ func findTable(text string, options Options) (l layout, body []row, err error) {
 		options.Warn(&Error{Line: body[0].line, Text: "this row is sent as data, but has text where all others have " +
 			"numbers: remove it if it has units or descriptions"})
 	}
+	if err == nil && options.Warn != nil && endsWithTotals(body) {
+		options.Warn(&Error{Line: body[len(body)-1].line, Text: "this row is sent as data, but seems to have the " +
+			"totals of the others: remove it if it does"})
+	}
 	return l, body, err
 }
 

@@ -224,13 +224,19 @@ func TestThousandsHaveNoSeparatorsInRequests(t *testing.T) {
 	}
 }
 
-func TestARowOfUnitsIsReported(t *testing.T) {
+func TestARowOfUnitsOrTotalsIsReported(t *testing.T) {
 	for text, line := range map[string]int{
-		"item,weight,price\n,kg,EUR\nnut,1,2.5\nbolt,3,4\n":  2,
-		"Stock\n\nitem;weight\ntext;[kg]\nnut;1,5\nbolt;3\n": 4,
-		"item,weight\nnut,1\nbolt,3\npin,4\n":                0,
-		"item,size\nnut,S\nbolt,M\npin,4\n":                  0,
-		"id,size\n1,XL\n2,40\n3,42\n":                        0,
+		"item,weight,price\n,kg,EUR\nnut,1,2.5\nbolt,3,4\n":       2,
+		"Stock\n\nitem;weight\ntext;[kg]\nnut;1,5\nbolt;3\n":      4,
+		"item,weight\nnut,1\nbolt,3\npin,4\n":                     0,
+		"item,size\nnut,S\nbolt,M\npin,4\n":                       0,
+		"name,mail,sum\nAnn,a@b,12.50\nBen,b@b,7\nTotal,,19.50\n": 4,
+		"name;sum\nAnn;12,50\nBen;7\n\nSumme:;19,50 €\n":          5,
+		"name,sum\nAnn,12.50\nBen,7\n,19.5\n":                     4,
+		"name,sum\nAnn,1\nBen,2\nCy,3\n":                          0,
+		"name,sum\nAnn,1\nBen,2\n,4\n":                            0,
+		"function,n\nsum,1\nmax,2\naverage,4\n":                   0,
+		"id,size\n1,XL\n2,40\n3,42\n":                             0,
 	} {
 		warned := 0
 		_, err := datafile.Parse([]byte(text), datafile.Options{Warn: func(e *datafile.Error) { warned = e.Line }})

@@ -1,8 +1,10 @@
 package datafile
 
 import (
+	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -72,6 +74,53 @@ func beginsWithUnits(body []row) bool {
 		return false
 	}
 	return slices.ContainsFunc(filled(body[0]), func(column int) bool { return countData(body[1:], column) >= 2 })
+}
+
+var totalLabel = regexp.MustCompile(`(?i)^\s*((grand|sub) ?)?(total(s|e|es|t)?|totaal|sum(me|a|ma)?|somme|average|` +
+	`gesamt(summe|ergebnis)?|ergebnis|итого|合計|合计|总计)\s*:?\s*$`)
+
+// endsWithTotals reports whether the last row of a table's body seems to sum up the others. Either it has a number and
+// a label such as "Total" that no other row has there, or it lacks a value that all others have and has their sum.
+func endsWithTotals(body []row) bool {
+	if len(body) < 3 {
+		return false
+	}
+	above, last := body[:len(body)-1], body[len(body)-1]
+	hasNumber := slices.ContainsFunc(last.values, func(v string) bool { return strings.ContainsAny(v, "0123456789") })
+	hasGap := false
+	for column := range above[0].values {
+		has := func(matches func(string) bool) bool {
+			return slices.ContainsFunc(above, func(r row) bool { return matches(r.at(column)) })
+		}
+		if hasNumber && totalLabel.MatchString(last.at(column)) && !has(totalLabel.MatchString) {
+			return true
+		}
+		hasGap = hasGap || last.at(column) == "" && !has(func(v string) bool { return v == "" })
+	}
+	return hasGap && slices.ContainsFunc(filled(last), func(column int) bool {
+		sum := 0.0
+		for _, r := range above {
+			sum += numberOf(r.at(column))
+		}
+		return sum != 0 && math.Abs(sum-numberOf(last.at(column))) < 0.005
+	})
+}
+
+// at returns the value of a column, or "".
+func (r row) at(column int) string {
+	if column >= len(r.values) {
+		return ""
+	}
+	return strings.TrimSpace(r.values[column])
+}
+
+// numberOf returns the number in a value, which may have a decimal comma, or NaN.
+func numberOf(value string) float64 {
+	number, err := strconv.ParseFloat(strings.Replace(value, ",", ".", 1), 64)
+	if err != nil {
+		return math.NaN()
+	}
+	return number
 }
 
 // countData returns how many values a column has, or 0 if one of them could be a name.
