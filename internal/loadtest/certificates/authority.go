@@ -86,7 +86,7 @@ func newAuthority(now time.Time) (certificate, key []byte, err error) {
 	}
 	template := &x509.Certificate{
 		SerialNumber: serial(), Subject: pkix.Name{CommonName: "windtunnel authority"},
-		NotBefore: now, NotAfter: now.Add(authorityLife),
+		NotBefore: now.Add(-authorityLife), NotAfter: now.Add(authorityLife), // The clock may be ahead.
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	if certificate, err = x509.CreateCertificate(rand.Reader, template, template, signer.Public(), signer); err != nil {

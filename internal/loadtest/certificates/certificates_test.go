@@ -229,6 +229,7 @@ func TestNodesJoinAndRenew(t *testing.T) {
 	_, err = join(config(Worker, "w2", manager), Manager)
 	require.ErrorContains(t, err, "the token is for a manager, and this is a worker")
 
+	requireReplacedAfterCorrection(t, c, g, m, w)
 	for range 3 { // days: each certificate is renewed by the one before
 		c.advance(Life/2 + time.Hour)
 		for _, member := range []*Member{g, m, w} {
@@ -348,4 +349,15 @@ func TestOnlyACertificateOfTheClustersAuthorityIsAccepted(t *testing.T) {
 	require.NoError(t, err)
 	_, err = accept(stranger, answer(own, own), own.certificate.Equal)
 	require.ErrorContains(t, err, "for another key")
+}
+
+// requireReplacedAfterCorrection sets the clock back, so that the authority and all certificates are from the future.
+func requireReplacedAfterCorrection(t *testing.T, c *clock, members ...*Member) {
+	c.advance(-2 * time.Hour)
+	for _, member := range members {
+		member.refresh(t.Context())
+		own := member.current.Load()
+		_, err := verify([]*x509.Certificate{own.certificate.Leaf}, own.trusted, c.Now())
+		require.NoError(t, err, member.config.Role)
+	}
 }

@@ -51,10 +51,16 @@ type credentials struct {
 	first *x509.Certificate
 }
 
-// isDue reports whether half of a certificate's life is over.
+// isDue reports whether half of a certificate's life is over, or it is not valid yet.
 func (c *credentials) isDue(now time.Time) bool {
 	leaf := c.certificate.Leaf
-	return now.After(leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore) / 2))
+	return !c.isValid(now) || now.After(leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore)/2))
+}
+
+// isValid is false for a certificate that has ended, or that was issued under a clock that was too far ahead.
+func (c *credentials) isValid(now time.Time) bool {
+	leaf := c.certificate.Leaf
+	return !now.After(leaf.NotAfter) && !now.Add(clockSkew).Before(leaf.NotBefore)
 }
 
 // newMember returns a member with its first credentials.
@@ -75,7 +81,8 @@ func newMember(
 func WithAuthority(config Config, a *Authority) (*Member, error) {
 	peer := core.Peer{Name: config.Name, Role: config.Role}
 	m, err := newMember(context.Background(), config, func(_ context.Context, old *credentials) (*credentials, error) {
-		if old != nil && !old.isDue(config.Now()) {
+		// A beginning in the future would use up the difference that is allowed between the clocks.
+		if now := config.Now(); old != nil && !old.isDue(now) && !now.Before(old.certificate.Leaf.NotBefore) {
 			return old, nil
 		}
 		key, _, err := newRequest(peer)
@@ -106,7 +113,7 @@ func Join(ctx context.Context, config Config, t *Token) (*Member, error) {
 			return untilAnswered(ctx, config, func() (*credentials, error) { return join(ctx, config, t) })
 		case !old.isDue(config.Now()):
 			return old, nil
-		case config.Now().After(old.certificate.Leaf.NotAfter): // no gate was there to renew it
+		case !old.isValid(config.Now()): // no gate would renew it
 			return join(ctx, config, t)
 		}
 		return renewed(ctx, config, old)
