@@ -17,32 +17,38 @@ import (
 )
 
 // decisionHandler keeps the records about who may do what apart from a node's log. Refusals are in both. Who is refused
-// tries again, so the same refusal is logged once a minute.
+// tries again, so the same refusal is logged once a minute. Any other warning is logged a few times a minute.
 type decisionHandler struct {
 	log, decisions slog.Handler // decisions is nil without a file
 	refusals       *refusals
 	failing        *atomic.Bool // the last write to the file has failed
 }
 
-// refusals remembers which refusals were logged.
+// refusals remembers which refusals and other warnings were logged.
 type refusals struct {
 	mu   sync.Mutex
-	last map[[sha256.Size]byte]*refusal // by the sum of their attributes, which a stranger can make long
+	last map[[sha256.Size]byte]*refusal // by the sum of their texts, which a stranger can make long
 }
 
 type refusal struct {
-	at      time.Time // when it was logged
+	at      time.Time // when it was first logged in this interval
+	logged  int       // how often it was, since then
 	omitted int       // how often it was not, since then
 }
 
 const (
 	refusalInterval = time.Minute
+	maxRepeats      = 3      // of a warning in an interval: each may begin another short outage
 	maxRefusals     = 10_000 // beyond that they are forgotten, and logged again
 )
 
-// admit reports whether a refusal is to be logged, and how many like it were omitted before.
+// admit reports whether a warning is to be logged, and how many like it were omitted before.
 func (r *refusals) admit(record slog.Record) (omitted int, ok bool) {
-	sum := sha256.New()
+	sum, limit := sha256.New(), maxRepeats
+	if record.Message == core.DecisionMessage {
+		limit = 1
+	}
+	_, _ = io.WriteString(sum, record.Message+"\n")
 	record.Attrs(func(a slog.Attr) bool {
 		_, _ = io.WriteString(sum, a.String()+"\n")
 		return true
@@ -52,6 +58,10 @@ func (r *refusals) admit(record slog.Record) (omitted int, ok bool) {
 	defer r.mu.Unlock()
 	before := r.last[key]
 	if before != nil && record.Time.Sub(before.at) < refusalInterval {
+		if before.logged < limit {
+			before.logged++
+			return 0, true
+		}
 		before.omitted++
 		return 0, false
 	}
@@ -61,7 +71,7 @@ func (r *refusals) admit(record slog.Record) (omitted int, ok bool) {
 	if r.last == nil || len(r.last) >= maxRefusals {
 		r.last = map[[sha256.Size]byte]*refusal{}
 	}
-	r.last[key] = &refusal{at: record.Time}
+	r.last[key] = &refusal{at: record.Time, logged: 1}
 	return omitted, true
 }
 
@@ -72,17 +82,17 @@ func (d decisionHandler) Enabled(ctx context.Context, level slog.Level) bool {
 
 // Handle implements slog.Handler.
 func (d decisionHandler) Handle(ctx context.Context, r slog.Record) error {
-	if r.Message == core.DecisionMessage {
-		if r.Level >= slog.LevelWarn {
-			omitted, ok := d.refusals.admit(r)
-			if !ok {
-				return nil
-			}
-			if omitted > 0 {
-				r = r.Clone()
-				r.AddAttrs(slog.Int("omitted", omitted))
-			}
+	if r.Level >= slog.LevelWarn {
+		omitted, ok := d.refusals.admit(r)
+		if !ok {
+			return nil
 		}
+		if omitted > 0 {
+			r = r.Clone()
+			r.AddAttrs(slog.Int("omitted", omitted))
+		}
+	}
+	if r.Message == core.DecisionMessage {
 		if d.decisions != nil {
 			d.record(ctx, r.Clone())
 		}

@@ -41,6 +41,23 @@ func TestDecisionsAreApartAndRepeatedRefusalsAreOmitted(t *testing.T) {
 	require.NotContains(t, decisions.String(), "started")
 }
 
+func TestARepeatedWarningIsLoggedAFewTimes(t *testing.T) {
+	var normal bytes.Buffer
+	handler := decisionHandler{log: slog.NewTextHandler(&normal, nil), refusals: &refusals{}}
+	at := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
+	warn := func(text string, after time.Duration) {
+		require.NoError(t, handler.Handle(t.Context(), slog.NewRecord(at.Add(after), slog.LevelWarn, text, 0)))
+	}
+	for range 200 {
+		warn("accept failed", 0)
+	}
+	warn("dispatch failed", 0)
+	warn("accept failed", refusalInterval)
+	require.Equal(t, maxRepeats+1, strings.Count(normal.String(), "accept failed"))
+	require.Contains(t, normal.String(), "dispatch failed")
+	require.Contains(t, normal.String(), "omitted=197")
+}
+
 func TestRefusalsAreRememberedForAMinuteAndWithinABound(t *testing.T) {
 	r, at := &refusals{}, time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	admit := func(who string, after time.Duration) (int, bool) {
