@@ -8,7 +8,7 @@ import (
 
 // batchSize is the number of bytes that the writer passes to the socket at once; the last frame of a batch may
 // exceed it. A critical message waits for at most one batch.
-const batchSize = 64 << 10
+const batchSize = 32 << 10
 
 // batcher converts queued messages to frames, the most urgent class first. Only the writer uses it. It does no
 // I/O.

@@ -57,7 +57,7 @@ func TestShortMessagesShareABatch(t *testing.T) {
 	for batch := b.fill(nil); len(batch) > 0; batch = b.fill(nil) {
 		batches++
 	}
-	require.Equal(t, 2, batches, "1,000 messages of 108 bytes are two batches of 64 KiB")
+	require.Equal(t, 4, batches, "1,000 messages of 108 bytes are four batches of 32 KiB")
 }
 
 func TestFullWindowHoldsItsClassAlone(t *testing.T) {

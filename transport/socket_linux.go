@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	tcpNotSentLowat = 25 // TCP_NOTSENT_LOWAT; package syscall has no name for it
-	unsentBytes     = 128 << 10
+	tcpNotSentLowat = 25       // TCP_NOTSENT_LOWAT; package syscall has no name for it
+	unsentBytes     = 16 << 10 // with a batch, less than the interval of heartbeats at 1 Mbit/s
 )
 
 // tune limits the data that is written but not yet sent, so that a critical message does not wait behind

@@ -97,23 +97,33 @@ func (c *Client) Run() error {
 
 // Submit submits a job, and retries under the same key until it is known whether the gate has accepted it. The
 // error is the gate's refusal (rpc.Invalid, rpc.Conflict, rpc.NotFound), or the error of the last try when
-// Config.SubmitTries is reached or ctx ends.
+// Config.SubmitTries is reached or ctx ends. It matches core.ErrIndefinite if the gate may have accepted any of the
+// tries. A large job takes as long as its link needs, and reports to rpc.WithProgress.
 func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) (protocol.Submitted, error) {
 	var submitted protocol.Submitted
 	submit := protocol.Submit{Key: key, Spec: spec, CancelUnattended: c.config.CancelUnattended}
 	ctx, giveUp := c.env.WithCancel(ctx)
 	defer giveUp()
 	var refused refusals
+	var mayBeAccepted bool
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
-		submitted, err = rpc.Call[protocol.Submitted](ctx, c.node, gate, core.High, protocol.MethodSubmit, &submit)
-		err = seekLeader(ctx, c, core.High, protocol.MethodSubmit, &submit, &submitted, err)
+		ctx, cancel, err := c.node.Preload(ctx, gate, core.High, &submit.Spec)
+		defer cancel()
+		if err == nil {
+			submitted, err = rpc.Call[protocol.Submitted](ctx, c.node, gate, core.High, protocol.MethodSubmit, &submit)
+			err = seekLeader(ctx, c, core.High, protocol.MethodSubmit, &submit, &submitted, err)
+		}
+		mayBeAccepted = mayBeAccepted || errors.Is(err, core.ErrIndefinite)
 		c.gates.Called(gate, err)
 		if refused.add(err) == c.gates.Len() {
 			giveUp() // another try would have the same response
 		}
 		return err
 	}, c.mayRetry)
+	if mayBeAccepted && errors.Is(err, core.ErrDefinite) && !rpc.IsPermanent(err) {
+		err = &rpc.CallError{To: c.gates.Current(), Method: protocol.MethodSubmit, Cause: errors.Unwrap(err)}
+	}
 	if err != nil {
 		return submitted, fmt.Errorf("client: submit %q to %s: %w", spec.Name, c.config.Gate, err)
 	}

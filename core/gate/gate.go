@@ -36,7 +36,7 @@ func New(env core.Env, config Config) (*Gate, error) {
 		return nil, fmt.Errorf("gate: listen on %s: %w", config.Listen, err)
 	}
 	node, err := rpc.New(env, endpoint, rpc.Config{
-		CallsOut: config.MostCallsOpen, CallsIn: config.MostCallsOpen, Permit: protocol.Permissions{},
+		CallsOut: config.MostCallsOpen, CallsIn: config.MostCallsOpen, Permit: protocol.Permissions{}, Preloads: true,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("gate: %w", err)

@@ -75,12 +75,29 @@ func (s *services) callManager(
 		if !known {
 			return errNoManager
 		}
+		if method == protocol.MethodAdopt {
+			timed, cancel, err := s.node.Preload(ctx, x.address, core.High, largePartsOf(request())...)
+			defer cancel()
+			if err != nil {
+				return err
+			}
+			ctx = timed
+		}
 		if !s.holdsLease() { // the manager may work for another gate, which knows more than the request says
 			return errLeaseEnded
 		}
 		_, err := rpc.Call[protocol.Taken](ctx, s.node, x.address, core.High, method, request())
 		return err
 	}, again)
+}
+
+// largePartsOf returns the parts of an adoption that may be large.
+func largePartsOf(adoption wire.Message) (targets []wire.Message) {
+	shares := adoption.(*protocol.Adopt).Shares
+	for i := range shares {
+		targets = append(targets, &shares[i].Workflow.Target)
+	}
+	return targets
 }
 
 // asker is who waits for a response: a peer, or a task of the gate.

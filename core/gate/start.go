@@ -79,6 +79,8 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 		case err == nil:
 			s.locked(func() { s.queue.Granted(s.queued) })
 			return split, nil
+		case errors.Is(err, job.ErrNotActive):
+			return nil, job.ErrNotActive
 		case errors.Is(err, rpc.Busy):
 			var missing string
 			s.locked(func() { missing = s.queue.Refused(s.queued, datacenter) })
@@ -140,8 +142,19 @@ func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*prot
 		return nil, rpc.Errorf(rpc.Invalid, "its manager has an older version of windtunnel, which would ignore %s of "+
 			"workflow %s: upgrade the manager", key, request.Workflow.Name)
 	}
-	ctx, cancel := rpc.WithTimeout(s.env, s.life, s.config.DispatchTimeout)
+	whileActive := rpc.WithProgress(s.life, func(int, int) error {
+		if !s.isActive() {
+			return job.ErrNotActive
+		}
+		return nil
+	})
+	ctx, cancel := rpc.WithTimeout(s.env, whileActive, s.config.DispatchTimeout)
 	defer cancel()
+	ctx, release, err := s.node.Preload(ctx, x.address, core.Normal, &request.Workflow.Target)
+	defer release()
+	if err != nil {
+		return nil, err
+	}
 	split, err := rpc.Call[protocol.Split](ctx, s.node, x.address, core.Normal, protocol.MethodDispatch, request)
 	return &split, err
 }

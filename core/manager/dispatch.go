@@ -14,13 +14,19 @@ import (
 func (m *Manager) dispatch(_ core.Address, in *protocol.Dispatch, r rpc.Responder) {
 	m.commands.Answer(r, func() {
 		split, err := m.split(in)
-		if err != nil {
-			m.counters.dispatchesRefused.Add(1)
-			r.Fail(err)
-			return
+		if !m.holdDispatch(in, r, err) {
+			m.answerDispatch(r, split, err)
 		}
-		r.Reply(split)
 	})
+}
+
+func (m *Manager) answerDispatch(r rpc.Responder, split *protocol.Split, refusal error) {
+	if refusal != nil {
+		m.counters.dispatchesRefused.Add(1)
+		r.Fail(refusal)
+		return
+	}
+	r.Reply(split)
 }
 
 func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
@@ -59,6 +65,9 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	}
 	if err := planShards(in.Workflow, shards); err != nil {
 		return nil, rpc.Errorf(rpc.Invalid, "job %s: %v", in.Job, err)
+	}
+	if err := m.deliver(in, shards); err != nil {
+		return nil, err
 	}
 	if j == nil {
 		j = &job{id: in.Job, token: in.Token, term: m.term, gateBoot: in.GateBoot, windows: in.Windows}

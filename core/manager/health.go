@@ -168,6 +168,7 @@ func (m *Manager) updateHealth(now core.Instant) {
 		m.giveUp(x, "no heartbeat for "+m.config.giveUp().String())
 	}
 	m.giveUpAwaited(now)
+	m.dropDeliveries(now)
 	m.publish()
 }
 

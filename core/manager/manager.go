@@ -63,6 +63,7 @@ type Manager struct {
 	members     members
 	former      []former
 	jobs        []*job
+	deliveries  []*delivery
 	waiting     []*attempt // closed attempts that await a successor
 	awaited     []*attempt // adopted attempts, until the time for their workers to register is over
 	expected    []string   // jobs that the gate has named, and that have not arrived yet
@@ -107,7 +108,7 @@ func New(env core.Env, config Config) (*Manager, error) {
 			config.Place = placer.Place()
 		}
 	}
-	node, err := rpc.New(env, endpoint, rpc.Config{Permit: protocol.Permissions{}})
+	node, err := rpc.New(env, endpoint, rpc.Config{Permit: protocol.Permissions{}, Preloads: true})
 	if err != nil {
 		return nil, fmt.Errorf("manager: %w", err)
 	}

@@ -68,6 +68,15 @@ func (m *Manager) callRun(
 ) (how protocol.Running, d core.Instant, err error) {
 	wanted := func() bool { return !a.over.Load() && !a.share.job.forgotten() }
 	err = m.repeatWhile(wanted, func(ctx context.Context) (err error) {
+		// The request is made after the transfer, because its stamp and its times must be fresh.
+		ctx, cancel, err := m.node.Preload(ctx, to, core.Normal, &a.share.workflow.Target)
+		defer cancel()
+		if err != nil {
+			return err
+		}
+		if !wanted() {
+			return errUnwanted
+		}
 		if m.withoutGate.Load() && !a.share.job.ended() {
 			return errNoGate
 		}

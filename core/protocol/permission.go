@@ -13,6 +13,8 @@ func senders(method string) []string {
 	switch method {
 	case MethodSubmit, MethodList, MethodCancel, MethodChange, MethodKept, MethodKeptFile:
 		return []string{"client"}
+	case "rpc.preload": // the large parts of their other requests
+		return []string{"client", "gate", "manager"}
 	case MethodSubscribe, MethodStatus:
 		return []string{"client", "gate"}
 	case MethodManagerRegister, MethodManagerHeartbeat, MethodRelay, MethodStreamClose, MethodStreamRefused,

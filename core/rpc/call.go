@@ -43,8 +43,11 @@ func (n *Node) call(ctx context.Context, to core.Address, class core.Class, meth
 		return nil, &CallError{To: to, Method: method, Definite: true, Cause: err}
 	}
 	id, deadline := c.id, n.env.Now().Add(left) // c is reused once this call has ended
-	err = n.sendWithin(ctx, left, timed, to, class,
-		frame{id: id, timeout: left, method: method, body: body})
+	f := frame{id: id, timeout: left, method: method, body: body}
+	if after, is := ctx.(*deadlineContext); is && after.preloaded != nil {
+		f = withReferences(f, after.preloaded)
+	}
+	err = n.sendWithin(ctx, left, timed, to, class, f)
 	if err != nil {
 		n.calls.take(c, true)
 		definite := errors.Is(err, core.ErrDefinite)

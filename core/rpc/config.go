@@ -20,6 +20,9 @@ type Config struct {
 	Timeout time.Duration
 	// Permit decides about requests and notifications of peers with a certificate. nil: all may send everything.
 	Permit Permissions
+	// Preloads lets peers use Node.Preload, by the method "rpc.preload". The Node then keeps up to 32 MiB for them,
+	// each part for five minutes after its last use.
+	Preloads bool
 }
 
 // Permissions decides who may send what.

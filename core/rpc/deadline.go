@@ -14,7 +14,9 @@ type deadlineKey struct{}
 // deadlineContext adds a deadline to a context that ends then.
 type deadlineContext struct {
 	context.Context
-	deadline core.Instant
+	deadline  core.Instant
+	parent    context.Context // without this timeout
+	preloaded []largePart     // set by Preload
 }
 
 // Value implements context.Context.
@@ -33,12 +35,16 @@ func (c *deadlineContext) EndsWith() context.Context { return c.Context }
 // away.
 func WithTimeout(env core.Env, parent context.Context, d time.Duration) (
 	context.Context, context.CancelFunc) {
+	return withTimeout(env, parent, d)
+}
+
+func withTimeout(env core.Env, parent context.Context, d time.Duration) (*deadlineContext, context.CancelFunc) {
 	if left, ok := Left(env, parent); ok {
 		d = min(d, left)
 	}
 	deadline := env.Now().Add(d)
 	ctx, cancel := env.WithTimeout(parent, d)
-	return &deadlineContext{ctx, deadline}, cancel
+	return &deadlineContext{Context: ctx, deadline: deadline, parent: parent}, cancel
 }
 
 // Left returns the time until the deadline of a context made by WithTimeout or given to a handler. A context made

@@ -39,7 +39,7 @@ func (d *describer) describe(m core.Message) string {
 	if m.Class == core.Normal {
 		size = fmt.Sprintf("%d bytes", len(m.Body))
 	}
-	if f.kind == request {
+	if f.kind == request || f.kind == preloadedRequest {
 		if d.methods == nil || len(d.methods) == maxDescribed {
 			d.methods = map[uint64]string{}
 		}
@@ -50,7 +50,7 @@ func (d *describer) describe(m core.Message) string {
 		call = method + " " + call
 	}
 	switch f.kind {
-	case request:
+	case request, preloadedRequest:
 		return "request " + call + ", " + size
 	case notification:
 		return fmt.Sprintf("notification %s, %s", f.methodBytes, size)

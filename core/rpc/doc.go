@@ -28,6 +28,8 @@
 // A handler's context passes the deadline on to the calls that the handler makes. A caller that gives up before
 // the deadline notifies the callee, best effort.
 //
+// A large request may need longer than its timeout on a narrow link: send it ahead with [Node.Preload].
+//
 // A reply is matched to its call by the call's id, and also by the peer if the call was addressed to a node name.
 // Ids start at a random number for each Node, so neither a late reply nor one from before a restart completes
 // another call. A response goes to the process that sent the request, even if another process has the same name;

@@ -20,6 +20,7 @@ const (
 	reply
 	refusal
 	cancellation
+	preloadedRequest // a request with references, which a node that does not know them must drop
 )
 
 // frame is the content of one message. Fields that a kind does not need are zero and take no bytes: a request
@@ -33,6 +34,7 @@ type frame struct {
 	code        Code          // of a refusal
 	detail      string
 	body        payload
+	references  []reference // of a preloadedRequest
 }
 
 // payload is the body of a frame: bytes, or a message that is encoded together with the frame. In a received
@@ -59,12 +61,13 @@ func (f *frame) Fields(c *wire.Coder) {
 		return
 	}
 	c.Bytes(7, &f.body.bytes)
+	wire.List(c, 8, &f.references)
 }
 
 // malformed reports whether a decoded frame is one that no Node sends.
 func (f *frame) malformed() bool {
 	switch f.kind {
-	case request:
+	case request, preloadedRequest:
 		return f.timeout <= 0 || len(f.methodBytes) == 0 || len(f.methodBytes) > maxMethod
 	case notification:
 		return len(f.methodBytes) == 0 || len(f.methodBytes) > maxMethod

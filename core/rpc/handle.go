@@ -53,7 +53,7 @@ func (n *Node) register(name string, m *method) {
 
 // dispatch passes a request or notification to its handler, or refuses it immediately.
 func (n *Node) dispatch(ctx context.Context, r Responder, f *frame) {
-	if f.kind == request {
+	if f.kind != notification {
 		r.deadline = n.env.Now().Add(min(f.timeout, maxTimeout))
 		r.waited = true
 	}
@@ -66,14 +66,20 @@ func (n *Node) dispatch(ctx context.Context, r Responder, f *frame) {
 			return
 		}
 	}
+	body, err := f.body.bytes, error(nil)
+	if f.kind == preloadedRequest {
+		body, err = n.wholeBody(r, f)
+	}
 	switch {
+	case err != nil:
+		r.Fail(err)
 	case m == nil:
 		n.counters.unknownMethod.Add(1)
 		r.refuse(UnknownMethod, string(f.methodBytes))
 	case m.inline != nil:
-		m.inline(r.from, f.body.bytes, r)
+		m.inline(r.from, body, r)
 	default:
-		n.handle(ctx, m, r, f.body.bytes)
+		n.handle(ctx, m, r, body)
 	}
 }
 

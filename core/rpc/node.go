@@ -24,6 +24,7 @@ type Node struct {
 	calls      calls        // out
 	cancelling atomic.Int64 // tasks that send cancellations
 	requests   requests     // in
+	preloaded  partStore
 	coders     coders
 	counters   counters
 }
@@ -45,6 +46,9 @@ func New(env core.Env, endpoint core.Endpoint, config Config) (*Node, error) {
 	}
 	n.calls.start(env, n.config.CallsOut)
 	n.requests.start(n.config.CallsIn)
+	if config.Preloads {
+		n.methods[methodPreload] = &method{name: methodPreload, inline: n.takePiece}
+	}
 	if r, is := env.(reporter); is {
 		r.DescribeMessages(new(describer).describe)
 	}
@@ -101,9 +105,12 @@ func (n *Node) receive(ctx context.Context, from core.Address, message core.Mess
 		n.counters.malformed.Add(1)
 		return
 	}
+	if n.preloaded.size > 0 {
+		n.preloaded.trim(n.env.Now())
+	}
 	sender := cmp.Or(message.Sender, from)
 	switch f.kind {
-	case request, notification:
+	case request, preloadedRequest, notification:
 		n.dispatch(ctx, Responder{
 			node: n, from: from, to: sender, peer: message.Peer, id: f.id, class: message.Class,
 		}, f)

@@ -35,7 +35,7 @@ type RunCommand struct {
 	Workers int           `help:"Workers of a cluster in this process." default:"2"`
 	Program string        `help:"Your worker in Go (package or program), for jobs with functions." placeholder:"PATH"`
 	Samples string        `env:"-" help:"Write a table with a row for each request to this file." placeholder:"FILE"`
-	Connect time.Duration `help:"How long to try to submit the job." default:"30s"`
+	Connect time.Duration `help:"How long to try to submit the job without progress." default:"30s"`
 
 	sampled func(load.Engine) load.Engine // adds a row to the samples for each request; nil: there are none
 
@@ -341,68 +341,6 @@ func coresOf(spec protocol.JobSpec, workers int) uint32 {
 		sum += w.Cores
 	}
 	return (sum + uint32(workers) - 1) / uint32(workers)
-}
-
-// submit submits the job to the gate.
-func (r *RunCommand) submit(c *commandIO, gate core.Address, submitter *client.Client, spec protocol.JobSpec) (
-	protocol.Submitted, error,
-) {
-	key := r.Key
-	if key == "" {
-		key = fmt.Sprintf("%s-%d-%d", spec.Name, os.Getpid(), time.Now().UnixNano())
-	}
-	ctx, cancel := context.WithTimeout(c.Ctx, r.Connect)
-	defer cancel()
-	trying := time.AfterFunc(2*time.Second, func() {
-		c.sayf("no gate at %s has accepted the job yet, trying for %v\n", gate, r.Connect)
-	})
-	defer trying.Stop()
-	submitted, err := untilDecided(ctx, func() (protocol.Submitted, error) {
-		return submitter.Submit(ctx, key, spec)
-	})
-	switch {
-	case err == nil:
-		return submitted, refuseOldGate(ctx, gate, submitter, submitted, spec)
-	case errors.Is(err, rpc.Invalid), errors.Is(err, rpc.Conflict):
-		return submitted, exitcode.With(exitcode.Usage, remote.GateFailure(gate, err))
-	case c.Ctx.Err() != nil:
-		return submitted, exitcode.With(exitcode.Cancelled, fmt.Errorf("interrupted before the gate at %s responded; "+
-			"if it has accepted the job, it cancels it in %v", gate, unattended))
-	}
-	return submitted, exitcode.With(exitcode.NotStarted, remote.GateFailure(gate, err))
-}
-
-// untilDecided repeats a submission until a gate accepts or refuses it, or ctx ends. One submission ends after several
-// tries, which take a few seconds.
-func untilDecided(ctx context.Context, submit func() (protocol.Submitted, error)) (protocol.Submitted, error) {
-	for {
-		submitted, err := submit()
-		if err == nil || ctx.Err() != nil || rpc.IsPermanent(err) || errors.Is(err, core.ErrRefused) {
-			return submitted, err
-		}
-	}
-}
-
-// refuseOldGate cancels a job whose gate has an older version, which has lost a part of it: the load would be another
-// one.
-func refuseOldGate(
-	ctx context.Context, gate core.Address, submitter *client.Client, submitted protocol.Submitted,
-	spec protocol.JobSpec,
-) error {
-	for i := range spec.Workflows {
-		edition, key := spec.Workflows[i].Needs()
-		if submitted.Edition >= edition {
-			continue
-		}
-		err := fmt.Errorf("the gate at %s has an older version of windtunnel, which ignores %s of workflow %s: "+
-			"upgrade the gate", gate, key, spec.Workflows[i].Name)
-		if _, failed := submitter.Cancel(ctx, submitted.Job, "its gate ignores "+key); failed != nil {
-			err = fmt.Errorf("%w. Job %s could not be cancelled: %w",
-				err, submitted.Job, remote.GateFailure(gate, failed))
-		}
-		return exitcode.With(exitcode.Usage, err)
-	}
-	return nil
 }
 
 // maxResultWait bounds the wait for the result of a job that is being cancelled: the gate first waits for

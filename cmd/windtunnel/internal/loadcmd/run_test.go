@@ -23,9 +23,11 @@ func TestASubmissionIsRepeatedUntilItIsDecided(t *testing.T) {
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
 		tries := 0
-		_, err := untilDecided(ctx, func() (protocol.Submitted, error) {
+		_, mayBeAccepted, err := untilDecided(ctx, func() (protocol.Submitted, error) {
 			tries++
 			switch tries {
+			case 2:
+				return protocol.Submitted{}, &rpc.CallError{Cause: context.DeadlineExceeded}
 			case 4:
 				if c.tries == 4 {
 					return protocol.Submitted{}, c.last
@@ -39,5 +41,6 @@ func TestASubmissionIsRepeatedUntilItIsDecided(t *testing.T) {
 		cancel()
 		require.Equal(t, c.last, err, name)
 		require.Equal(t, c.tries, tries, name)
+		require.Equal(t, name != "accepted" && name != "refused", mayBeAccepted, name)
 	}
 }

@@ -1,0 +1,115 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+const (
+	// maxSmallTarget is the size in bytes up to which a workflow's target only travels with the request to run it.
+	maxSmallTarget = 16 << 10
+	// maxDispatchHold is how long a dispatch waits for its deliveries, so that a fast link needs no second one.
+	maxDispatchHold = time.Second
+	// deliveryLifetime is how long a delivery lasts after the latest dispatch that needed it. Its job may have ended.
+	deliveryLifetime = 30 * time.Second
+)
+
+// delivery is the transfer of a workflow's large target, such as its data file, to a worker. The split waits for it:
+// otherwise the workers would start one after the other, and the job's deadline would run meanwhile.
+type delivery struct {
+	job, workflow string
+	worker        *member
+	neededAt      core.Instant
+	ended         *core.Latch // also by an error, which the request to run the attempt deals with
+	cancel        context.CancelFunc
+}
+
+// deliveringError is the refusal of a dispatch whose deliveries have not ended.
+type deliveringError struct {
+	error
+	pending []*delivery
+}
+
+func (e *deliveringError) Unwrap() error { return e.error }
+
+// deliver starts the deliveries that the shards of a dispatch need. It returns nil once all have ended.
+func (m *Manager) deliver(in *protocol.Dispatch, shards []protocol.Shard) error {
+	if len(wire.Marshal(&in.Workflow.Target)) <= maxSmallTarget {
+		return nil
+	}
+	var pending []*delivery
+	for _, shard := range shards {
+		d := m.deliveryTo(m.members.find(shard.Worker), in)
+		d.neededAt = m.env.Now()
+		if !d.ended.IsOpen() {
+			pending = append(pending, d)
+		}
+	}
+	if len(pending) == 0 {
+		return nil
+	}
+	return &deliveringError{rpc.Errorf(rpc.Busy, "the job is being sent to worker %s", pending[0].worker.name), pending}
+}
+
+// deliveryTo returns the delivery of a dispatch to a worker, and starts it if there is none.
+func (m *Manager) deliveryTo(x *member, in *protocol.Dispatch) *delivery {
+	for _, d := range m.deliveries {
+		if d.worker == x && d.job == in.Job && d.workflow == in.Workflow.Name {
+			return d
+		}
+	}
+	ctx, cancel := m.env.WithCancel(m.ctx)
+	d := &delivery{job: in.Job, workflow: in.Workflow.Name, worker: x, ended: core.NewLatch(m.env), cancel: cancel}
+	m.deliveries = append(m.deliveries, d)
+	to, target := x.address, in.Workflow.Target
+	m.env.Go("deliver/"+d.job+"/"+d.workflow+"/"+x.name, func() {
+		defer d.ended.Open()
+		_ = m.retries.Call(ctx, m.env, func(ctx context.Context) error {
+			_, cancel, err := m.node.Preload(ctx, to, core.Normal, &target)
+			cancel()
+			return err
+		}, func(failed int) bool { return failed < deliveryTries })
+	})
+	return d
+}
+
+// deliveryTries bounds how long a worker that does not respond delays a start.
+const deliveryTries = 3
+
+// dropDeliveries ends and forgets the deliveries that no dispatch has needed for their lifetime.
+func (m *Manager) dropDeliveries(now core.Instant) {
+	m.deliveries = slices.DeleteFunc(m.deliveries, func(d *delivery) bool {
+		isOld := now.Sub(d.neededAt) > deliveryLifetime
+		if isOld {
+			d.cancel()
+		}
+		return isOld
+	})
+}
+
+// holdDispatch takes the refusal of a dispatch. If deliveries are its reason, it starts a task that responds to the
+// dispatch when they have ended or its time is over, and returns true.
+func (m *Manager) holdDispatch(in *protocol.Dispatch, r rpc.Responder, refusal error) bool {
+	delivering, is := errors.AsType[*deliveringError](refusal)
+	if !is {
+		return false
+	}
+	until := m.env.Now().Add(min(maxDispatchHold, r.Left()/2))
+	m.env.Go("dispatch/"+in.Job+"/"+in.Workflow.Name, func() {
+		for _, d := range delivering.pending {
+			_ = d.ended.Wait(m.ctx, until.Sub(m.env.Now()))
+		}
+		m.commands.Answer(r, func() {
+			split, err := m.split(in)
+			m.answerDispatch(r, split, err)
+		})
+	})
+	return true
+}

@@ -1,0 +1,180 @@
+package rpc
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// methodPreload takes a piece, and responds with a receipt.
+const methodPreload = "rpc.preload"
+
+const (
+	// maxInline is the size up to which a part stays in its request, and the size of the first piece of a larger part.
+	maxInline          = 16 << 10
+	minPiece, maxPiece = 2 << 10, 256 << 10
+	// pieceTime is how long a piece should occupy the link, and so delay the other messages on it.
+	pieceTime = 200 * time.Millisecond
+)
+
+// Preload sends large parts of a request ahead of it, in pieces that the peer acknowledges one by one. So the
+// transfer takes as long as the link needs, delays other messages by about 200 ms, and continues after an error where
+// it has stopped. A part that the peer still has is not sent again.
+//
+// parts are messages that are nested in the request, in the order of their fields, or the request itself. A call with
+// the returned context refers to them instead of containing them. It is refused as Busy if the peer has dropped one.
+//
+// If ctx is the result of WithTimeout, the transfer does not count toward that timeout: each piece gets the time that
+// is left now, and so does the returned context. Parts up to 16 KiB stay in the request, and so do all parts for a
+// peer without Config.Preloads. An error is a definite *CallError. Always call cancel.
+func (n *Node) Preload(ctx context.Context, to core.Address, class core.Class, parts ...wire.Message) (
+	_ context.Context, cancel context.CancelFunc, _ error,
+) {
+	t := transfer{node: n, ctx: ctx, timeout: n.config.Timeout, to: to, class: class}
+	if timed, is := ctx.(*deadlineContext); is {
+		t.ctx, t.timeout = timed.parent, timed.deadline.Sub(n.env.Now())
+	}
+	var sent []largePart
+	for _, part := range parts {
+		data := wire.Marshal(part)
+		if len(data) <= maxInline || len(data) > core.DefaultMessageLimit {
+			continue
+		}
+		digest := sha256.Sum256(data)
+		large := largePart{data: data, digest: digest[:]}
+		err := t.send(large)
+		if errors.Is(err, UnknownMethod) {
+			return ctx, func() {}, nil
+		}
+		if err != nil {
+			return ctx, func() {}, &CallError{To: to, Method: methodPreload, Definite: true, Cause: err}
+		}
+		sent = append(sent, large)
+	}
+	if len(sent) == 0 {
+		return ctx, func() {}, nil
+	}
+	timed, cancel := withTimeout(n.env, t.ctx, t.timeout)
+	timed.preloaded = sent
+	return timed, cancel, nil
+}
+
+type progressKey struct{}
+
+// WithProgress returns a context with which Preload calls report after each piece that the peer has taken, with the
+// number of bytes of the part that the peer has. If report returns an error, Preload ends with it.
+func WithProgress(ctx context.Context, report func(sent, size int) error) context.Context {
+	return context.WithValue(ctx, progressKey{}, report)
+}
+
+// largePart is an encoded part of a request.
+type largePart struct{ data, digest []byte }
+
+// transfer is one call of Preload.
+type transfer struct {
+	node    *Node
+	ctx     context.Context
+	timeout time.Duration // of each piece
+	to      core.Address
+	class   core.Class
+}
+
+// send returns when the peer has all of a part. An empty piece comes first, to ask how much it has.
+func (t transfer) send(part largePart) error {
+	report, _ := t.ctx.Value(progressKey{}).(func(sent, size int) error)
+	sent, roundTrip, err := t.sendPiece(&piece{digest: part.digest})
+	for size := maxInline; err == nil && sent < len(part.data); {
+		next := &piece{digest: part.digest, offset: uint64(sent), data: part.data[sent:min(sent+size, len(part.data))]}
+		var took time.Duration
+		sent, took, err = t.sendPiece(next)
+		switch {
+		case err != nil:
+		case uint64(sent) <= next.offset:
+			err = droppedError()
+		case report != nil:
+			err = report(sent, len(part.data))
+		}
+		roundTrip = min(roundTrip, took)
+		size = nextPieceSize(size, took-roundTrip)
+	}
+	return err
+}
+
+// nextPieceSize returns how many bytes the link carries in pieceTime, if it has needed a time for the last piece. The
+// size doubles at most, because a link may let a burst pass faster than it carries a longer transfer.
+func nextPieceSize(last int, needed time.Duration) int {
+	size := int64(last) * int64(pieceTime) / int64(max(needed, pieceTime/2))
+	return int(min(max(size, minPiece), maxPiece))
+}
+
+// sendPiece returns how many bytes of the piece's part the peer has, and how long the call took.
+func (t transfer) sendPiece(p *piece) (has int, took time.Duration, err error) {
+	n, began := t.node, t.node.env.Now()
+	ctx, cancel := WithTimeout(n.env, t.ctx, t.timeout)
+	defer cancel()
+	body, err := n.call(ctx, t.to, t.class, methodPreload, payload{message: p})
+	if failed, is := errors.AsType[*CallError](err); is {
+		return 0, 0, failed.Cause
+	}
+	var r receipt
+	err = n.coders.decode(body, &r)
+	return int(min(r.has, core.DefaultMessageLimit)), n.env.Now().Sub(began), err
+}
+
+// withReferences returns a request in which references replace the parts that were preloaded. A request that is too
+// large stays so, and Send refuses it.
+func withReferences(f frame, parts []largePart) frame {
+	rest := f.body.bytes
+	if f.body.message != nil {
+		rest = wire.Marshal(f.body.message)
+	}
+	if len(rest) > core.DefaultMessageLimit {
+		return f
+	}
+	var body []byte
+	for _, part := range parts {
+		if before, after, found := bytes.Cut(rest, part.data); found {
+			body, rest = append(body, before...), after
+			f.references = append(f.references, reference{at: uint64(len(body)), digest: part.digest})
+		}
+	}
+	f.kind, f.body = preloadedRequest, payload{bytes: append(body, rest...)}
+	return f
+}
+
+// piece is some bytes of a large part.
+type piece struct {
+	digest []byte // of the part
+	offset uint64
+	data   []byte
+}
+
+// Fields implements wire.Message.
+func (p *piece) Fields(c *wire.Coder) {
+	c.Bytes(1, &p.digest)
+	c.Uint64(2, &p.offset)
+	c.Bytes(3, &p.data)
+}
+
+// receipt says how many bytes of a part the peer has.
+type receipt struct{ has uint64 }
+
+// Fields implements wire.Message.
+func (r *receipt) Fields(c *wire.Coder) { c.Uint64(1, &r.has) }
+
+// reference says that a preloaded part belongs before a byte of the body.
+type reference struct {
+	at     uint64
+	digest []byte
+}
+
+// Fields implements wire.Message.
+func (r *reference) Fields(c *wire.Coder) {
+	c.Uint64(1, &r.at)
+	c.Bytes(2, &r.digest)
+}

@@ -1,0 +1,116 @@
+package scenarios
+
+import (
+	"errors"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/jobspec"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+const (
+	megabit = 125_000 // bytes per second
+	// maxStartGap is how much later than the first worker another one may start: a broken connection costs one call.
+	maxStartGap = 7 * time.Second
+)
+
+func narrowLinks() *Scenario {
+	return &Scenario{
+		ID: "narrow-links", Family: "mild faults", InWorld: true, Usual: true, realistic: true,
+		Line: "a job with large data crosses links of 1 Mbit/s, which may break under it: it completes, and no " +
+			"link carries it twice",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
+		Invariants: []string{invariant.Conservation},
+		Sometimes:  []string{"a job was COMPLETED", "a transfer was interrupted"},
+		Vary: func(s *Stage) {
+			s.Shape.Datacenters = check.Draw(s.Run, "datacenters", 1, 1, 2)
+			if check.Draw(s.Run, "the gate has a disk", false, true) {
+				s.Shape.Disk = &memory.Faults{Latency: 20 * time.Millisecond}
+			}
+			s.Shape.Certificates = check.Draw(s.Run, "nodes have certificates", false, true)
+		},
+		Body: playNarrowLinks,
+	}
+}
+
+func playNarrowLinks(s *Stage) {
+	lasts, copies := 4*time.Second, 1
+	restarts := check.Draw(s.Run, "the manager restarts", false, false, false, true)
+	if restarts { // Its successor is sent the job, and sends it to the workers.
+		lasts, copies = time.Minute, 2
+	}
+	spec := s.job("j", 2, lasts)
+	spec.Workflows = generate.WithLargeData(s.Run, spec.Workflows[0])
+	tight := jobspec.LoadDuration(spec.Workflows) + 10*time.Second // The transfers do not count.
+	spec.Deadline = check.Draw(s.Run, "the deadline", 0, tight)
+	links := []sim.Link{
+		{From: topo.Client(0), To: topo.Gate}, {From: topo.Gate, To: topo.Manager(0)},
+		{From: topo.Manager(0), To: topo.Worker(0, 0)},
+	}
+	for _, l := range links {
+		s.narrow(l, len(wire.Marshal(&spec)), copies)
+	}
+	began := map[string]time.Duration{} // by workflow
+	s.watch(func(o sim.Observation) {
+		accepted, is := o.Event.(fact.LoadAccepted)
+		if !is || accepted.Stream.Attempt > 1 {
+			return
+		}
+		workflow, now := accepted.Stream.Workflow, s.World.Now()
+		if began[workflow] == 0 {
+			began[workflow] = now
+		}
+		if late := now - began[workflow]; late > maxStartGap && !restarts {
+			s.Run.Unreachable("a worker starts late", "%s starts %s after %v", accepted.Worker, workflow, late)
+		}
+		if restarts && workflow == spec.Workflows[0].Name && accepted.Worker == topo.Worker(0, 1) {
+			manager := s.World.Node(topo.Manager(0))
+			s.World.After(2*time.Second, "crash", manager.Crash)
+			s.World.After(3*time.Second, "restart", manager.Restart)
+		}
+	})
+	s.Client(0, func(env core.Env, c *client.Client) {
+		session := s.mustSubmit(env, c, spec)
+		s.audit.ExpectCompleted(session.Job())
+		s.await(env, session, 2*longEnough)
+	})
+}
+
+// narrow draws the bandwidth of a link, and whether its connection breaks in the middle of a job's transfer. The run
+// fails if the link carries much more than some copies of the job, which has a size in bytes.
+func (s *Stage) narrow(l sim.Link, size, copies int) {
+	const ms = time.Millisecond
+	oneWay := check.Draw(s.Run, l.String()+" takes", ms, ms, 50*ms)
+	config := sim.LinkConfig{Latency: sim.UniformLatency(oneWay/2, oneWay)}
+	back := s.World.SetLink(l.To, l.From, config)
+	config.Bandwidth = check.Draw(s.Run, l.String()+" carries", 0, 0, 8*megabit, megabit)
+	if err := errors.Join(back, s.World.SetLink(l.From, l.To, config)); err != nil {
+		s.Run.Fatalf("%v", err)
+	}
+	carried := 0
+	breaks := check.Draw(s.Run, l.String()+" breaks", false, false, false, true)
+	s.World.AddRule("count "+l.String(), func(p sim.Packet) sim.Verdict {
+		if p.Link != l {
+			return sim.NextRule()
+		}
+		carried += len(p.Body)
+		if carried > copies*size+size/2+(300<<10) { // One piece may be lost with its connection.
+			s.Run.Unreachable("a transfer is repeated", "%v has carried %d bytes for a job of %d", l, carried, size)
+		}
+		if breaks && carried > size/2 {
+			breaks = false
+			s.Run.Reached("a transfer was interrupted")
+			s.World.After(0, "cut", func() { s.World.Cut(l.From, l.To) })
+		}
+		return sim.NextRule()
+	})
+}
