@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"time"
 	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -53,7 +54,7 @@ func (r Run) checkSockets() error {
 // limit returns a context that ends when the process has used up its Timeout. It may change Started for that.
 func (r *Run) limit(ctx context.Context) (context.Context, context.CancelFunc) {
 	timeout, started := cmp.Or(r.Timeout, defaultTimeout), r.Started
-	if !r.IgnoresLoad {
+	if !r.IgnoresLoad || timeout < time.Second { // The kernel counts CPU time too coarsely for less.
 		return context.WithTimeout(ctx, timeout)
 	}
 	limited, cancel := context.WithCancel(ctx)
