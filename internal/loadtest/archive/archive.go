@@ -5,7 +5,7 @@
 //	a.Expire(time.Now())       removes what is over the limits; its owner calls it regularly
 //	a.List(), a.Read(job)      for a gate, which serves them to clients: it implements gate.Results
 //
-// The files are the only state. Whoever wants to keep one for longer copies it.
+// The files are the only state, besides a note of the time. Whoever wants to keep a result for longer copies it.
 //
 //simvet:outside it reads and writes files
 package archive
@@ -39,6 +39,7 @@ type Archive struct {
 	folder string
 	limits Limits
 	log    *slog.Logger
+	clock  clock // owned by the caller of Expire
 
 	mu   sync.Mutex
 	kept []entry // the newest first
@@ -59,7 +60,7 @@ func Open(folder string, limits Limits, log *slog.Logger) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Archive{folder: folder, limits: limits, log: log}
+	a := &Archive{folder: folder, limits: limits, log: log, clock: openClock(folder, time.Now())}
 	for _, file := range files {
 		job, isResult := strings.CutSuffix(file.Name(), ".json")
 		if !isResult || !isJob(job) {
@@ -143,7 +144,7 @@ func (a *Archive) Add(d *results.Document) error {
 	if err != nil {
 		return err
 	}
-	if err := a.write(d.Job, text); err != nil {
+	if err := a.write(a.path(d.Job), text); err != nil {
 		return err
 	}
 	a.mu.Lock()
@@ -157,14 +158,14 @@ func (a *Archive) Add(d *results.Document) error {
 }
 
 // write replaces a file in one step: a crash leaves the earlier one, or none.
-func (a *Archive) write(job string, text []byte) error {
-	file, err := os.CreateTemp(a.folder, job+".part-*")
+func (a *Archive) write(path string, text []byte) error {
+	file, err := os.CreateTemp(a.folder, strings.TrimSuffix(filepath.Base(path), ".json")+".part-*")
 	if err != nil {
 		return err
 	}
 	_, err = file.Write(text)
 	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), a.path(job))
+		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {
 		a.remove(file.Name())
@@ -172,9 +173,9 @@ func (a *Archive) write(job string, text []byte) error {
 	return err
 }
 
-// Expire removes the results that are too old, and the oldest of the others until the rest is within the size. The
+// expireAt removes the results that are too old, and the oldest of the others until the rest is within the size. The
 // newest one stays even if it alone is too large.
-func (a *Archive) Expire(now time.Time) {
+func (a *Archive) expireAt(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	size, kept := int64(0), a.kept[:0]

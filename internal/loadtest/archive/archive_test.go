@@ -73,9 +73,39 @@ func TestTheLastResultExpiresToo(t *testing.T) {
 	long := result("j1", 1)
 	long.ElapsedMS = float64((24 * time.Hour).Milliseconds())
 	require.NoError(t, a.Add(long))
-	a.Expire(long.Started.Add(25 * time.Hour))
+	a.expireAt(long.Started.Add(25 * time.Hour))
 	require.Equal(t, []string{"j1"}, a.jobs(), "its age counts from the end of the job")
-	a.Expire(long.Started.Add(25*time.Hour + time.Second))
+	a.expireAt(long.Started.Add(25*time.Hour + time.Second))
 	require.Empty(t, a.jobs())
 	require.NoFileExists(t, filepath.Join(folder, "j1.json"))
+}
+
+func TestAJumpOfTheClockDeletesNoResult(t *testing.T) {
+	const day = 24 * time.Hour
+	var logged strings.Builder
+	folder, log := t.TempDir(), slog.New(slog.NewTextHandler(&logged, nil))
+	a, err := Open(folder, Limits{Age: 90 * day}, log)
+	require.NoError(t, err)
+	require.NoError(t, a.Add(result("j1", 1)))
+	ahead := time.Now().Round(0).Add(100 * day)
+	a.expireAfter(ahead, time.Second)
+	require.Equal(t, []string{"j1"}, a.jobs())
+	require.Contains(t, logged.String(), "the clock has jumped ahead")
+
+	a.clock = openClock(folder, ahead) // a restart
+	a.expireAfter(ahead, 0)
+	require.Equal(t, []string{"j1"}, a.jobs())
+	a.expireAfter(ahead.Add(90*day), 90*day)
+	require.Empty(t, a.jobs(), "time that has really passed counts")
+}
+
+func TestAResultOfAClockThatWasBehindSurvivesItsCorrection(t *testing.T) {
+	const day = 24 * time.Hour
+	a, err := Open(t.TempDir(), Limits{Age: 90 * day}, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	now := time.Now().Round(0)
+	a.expireAfter(now.Add(-100*day), time.Second)
+	require.NoError(t, a.Add(result("j1", 100)))
+	a.expireAfter(now, time.Second)
+	require.Equal(t, []string{"j1"}, a.jobs())
 }
