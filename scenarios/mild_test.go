@@ -28,7 +28,7 @@ var notLimits = map[string]string{
 	"it applies only beyond another limit":  `manager.Margin job.Extensions job.Extension`,
 	"it applies before or after a job":      `client.SubmitTries manager.Retention worker.Remember`,
 	"it bounds a difference between clocks": `gate.Windows.DriftTolerance`,
-	"it is a choice":                        `gate.SharedJobs job.Priority job.LostWorkers`,
+	"it is a choice":                        `gate.SharedJobs job.Priority job.LostWorkers job.WarmUp`,
 }
 
 func TestEachSettingIsALimitOrSaysWhyNot(t *testing.T) {

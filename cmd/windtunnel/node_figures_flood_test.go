@@ -75,7 +75,7 @@ func (s *secureCluster) client(name string) *client.Client {
 	made, stop, err := c.StartClient(core.Address(s.gate.address), silent, 0)
 	require.NoError(s.t, err)
 	s.t.Cleanup(stop)
-	return made
+	return made.Client
 }
 
 // runInTurn runs a job several times, and returns how long each took, in ascending order.

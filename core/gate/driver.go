@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // checkpointInterval is how often a job's state is written when nothing more urgent than a mark waits for it.
@@ -131,14 +132,32 @@ func (d *driver) step(l queuedEvent) (effects job.Effects) {
 	}
 	d.urgent = d.urgent || effects.Urgent
 	d.hold(promise{effects.Promise, l.from})
+	if d.writer.Failing() >= store.MaxHang {
+		d.refuseUnstored(d.held)
+		if d.writing != nil {
+			d.refuseUnstored(d.writing.promises)
+		}
+	}
 	return effects
+}
+
+// refuseUnstored responds to the requests that must not wait for a ledger that has failed. The rest of their promises
+// is still kept.
+func (d *driver) refuseUnstored(promises []promise) {
+	for i := range promises {
+		if p := &promises[i]; p.Unstored != nil {
+			d.rules.fulfilled(*p)
+			p.to.Fail(p.Unstored)
+			p.to, p.Unstored, p.Answer = nil, nil, job.Message{}
+		}
+	}
 }
 
 // moment returns what the job has to know for a step. Called under the job's lock, so that nothing waits in between:
 // with an earlier level, a push could start under REJECT.
 func (d *driver) moment() job.Now {
 	now := job.Now{
-		Time: d.now(), Level: d.levelNow(), Contact: d.lastContact(),
+		Time: d.now(), Clock: jobclock.Exactly(d.clock), Level: d.levelNow(), Contact: d.lastContact(),
 		Stored: d.feed.through, Delivered: d.feed.delivered(),
 	}
 	if d.writer == nil {

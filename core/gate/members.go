@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // members is the gate's table of managers: the leader of each datacenter, ordered by the datacenter's name. It
@@ -38,9 +39,10 @@ type manager struct {
 	heartbeat   time.Duration // interval of its heartbeats; 0 if it did not report one
 	level       backpressure.Level
 	cores, free uint32
-	edition     uint32 // of the jobs that it understands
-	older       string // as in its last heartbeat
-	leaving     bool   // it accepts no new work
+	edition     uint32           // of the jobs that it understands
+	older       string           // as in its last heartbeat
+	leaving     bool             // it accepts no new work
+	arrival     jobclock.Arrival // of its last heartbeat
 	profile     *job.ManagerProfile
 	absence     absence
 }
@@ -91,7 +93,7 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 		x.incarnation, x.level, x.leaving = m.lastIncarnation, backpressure.None, false
 	}
 	x.address, x.lastMessage, x.heartbeat, x.cores = from, now, hello.Heartbeat, hello.Cores
-	x.edition = hello.Edition
+	x.edition, x.arrival = hello.Edition, jobclock.Arrival{Stamp: hello.Stamp, At: now}
 	m.publish(x)
 	return x
 }
@@ -102,6 +104,7 @@ func (m *members) publish(x *manager) {
 	maps.Copy(leaders, m.leaders)
 	leaders[x.datacenter] = job.Manager{
 		Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Older: x.older, Profile: x.profile,
+		Arrival: x.arrival,
 	}
 	m.leaders = leaders
 }

@@ -139,5 +139,7 @@ func (h *handle) statusWithIncident() *protocol.JobStatus {
 	view := h.view.Load()
 	now := job.Now{Time: h.now(), Level: h.levelNow()}
 	h.locked(func() { h.addConditions(&now) })
-	return view.StatusWithIncident(now)
+	status := view.StatusWithIncident(now)
+	status.LedgerFailing = h.writer.Failing()
+	return status
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 func checkHello(in *protocol.ManagerHello) error {
@@ -155,10 +156,8 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 			if x.recordCores(in) {
 				t.queue.RoomChanged()
 			}
-			if x.older != in.Older {
-				x.older = in.Older
-				t.members.publish(x)
-			}
+			x.older, x.arrival = in.Older, jobclock.Arrival{Stamp: in.Stamp, At: t.env.Now()}
+			t.members.publish(x)
 			t.members.updateProfile(x, in)
 		}
 	})

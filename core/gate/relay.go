@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // relay splits a manager's relay by job, and queues each part for its job. The entries of all workers are in one part,
@@ -42,7 +43,11 @@ func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 		}
 	}
 	for i, d := range jobs {
-		d.sendEntries(job.Entries{Datacenter: in.Datacenter, Reports: parts[i]}, from)
+		entries := job.Entries{Datacenter: in.Datacenter, Reports: parts[i]}
+		if at := slices.IndexFunc(in.Times, func(t jobclock.JobTime) bool { return t.Job == d.ID }); at >= 0 {
+			entries.Sent = in.Times[at].Earliest
+		}
+		d.sendEntries(entries, from)
 	}
 	for i := range in.Complete {
 		if d := t.find(in.Complete[i].Job); d != nil {

@@ -133,6 +133,9 @@ func checkSettings(spec *protocol.JobSpec) error {
 		return errorAt("thresholds", "%d bytes, with what is needed to judge them: must be at most %d",
 			len(spec.Criteria), protocol.MaxCriteria)
 	}
+	if spec.WarmUp < 0 || spec.WarmUp > MaxDuration {
+		return errorAt("warm_up", "%s: must be 0s to %s", FormatDuration(spec.WarmUp), FormatDuration(MaxDuration))
+	}
 	if !spec.LostWorkers.Known() {
 		return errorAt("lost_workers", "policy %d: must be 0 to %d", spec.LostWorkers, protocol.LostFail)
 	}

@@ -80,6 +80,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		m.jobs = append(m.jobs, j)
 	}
 	j.gateBoot, j.windows = in.GateBoot, in.Windows
+	m.setTiming(j, in.Clock, in.WarmUp)
 	if in.Ended {
 		m.end(j) // before its attempts are resumed
 	}

@@ -74,6 +74,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 		j.extend(m.env.Now().Add(in.Deadline))
 		m.jobs = append(m.jobs, j)
 	}
+	m.setTiming(j, in.Clock, in.WarmUp)
 	m.yield(j, shards)
 	s := &share{
 		job: j, workflow: in.Workflow, split: protocol.Split{Shards: shards, Silence: m.config.silence()},

@@ -32,7 +32,7 @@ func (m *Manager) gateLoop() {
 			m.commands.MustDo(func() { m.standing = m.standing.after(registrationDue) })
 		}
 		announces := gate.registered() && m.draining.Load()
-		hello, err := m.callGate(&gate)
+		hello, err := m.callGate(&gate, sent)
 		if announces { // also after an error: a gate that is gone must not delay the shutdown
 			m.commands.MustDo(func() { m.announced = true })
 		}
@@ -83,6 +83,7 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 	m.contact.Answered(m.env)
 	gate.answeredAt, gate.failed = sent, 0
 	m.gateAnsweredAt.Store(int64(sent))
+	m.roundTrips.Add(sent, m.env.Now())
 	if gate.registered() {
 		gate.standing = gate.after(heartbeatAnswered)
 		overdue := m.awaitsJobs.Load() && sent.Sub(gate.registeredAt) >= maxAdoptionWait
@@ -116,7 +117,7 @@ func (m *Manager) loseGate() {
 }
 
 // callGate makes one call: a registration, or a heartbeat.
-func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error) {
+func (m *Manager) callGate(link *gateLink, sent core.Instant) (hello protocol.GateHello, err error) {
 	timeout := m.config.Heartbeat
 	if !link.registered() {
 		timeout = role.RegistrationTimeout(m.config.Heartbeat, m.config.RetryMost, link.failed)
@@ -132,7 +133,7 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 				Heartbeat: m.config.Heartbeat, Edition: protocol.Edition,
 				Place: m.config.Place, GateTimeout: m.config.followedWithoutGate(),
 				Workers: m.workers.count(), Dead: m.config.Dead, Grace: m.config.Grace,
-				GateTimeoutSetting: m.config.gateTimeout(), GateSilence: m.gateSilence(),
+				GateTimeoutSetting: m.config.gateTimeout(), GateSilence: m.gateSilence(), Stamp: uint64(sent),
 			})
 	}
 	older, _ := m.workers.older.Load().(string)
@@ -140,7 +141,7 @@ func (m *Manager) callGate(link *gateLink) (hello protocol.GateHello, err error)
 		protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{
 			Datacenter: m.config.Datacenter, Boot: m.boot, Level: backpressure.Level(m.level.Load()),
 			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(), Older: older,
-			Workers: m.workers.count(), Absences: m.workers.absences.published.Load(),
+			Workers: m.workers.count(), Absences: m.workers.absences.published.Load(), Stamp: uint64(sent),
 		})
 }
 

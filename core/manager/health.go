@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // register registers a worker. A worker that returns with another incarnation continues nothing: the attempts of
@@ -51,7 +52,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 	}
 	x := m.members[i]
 	x.unverified = slices.Clone(in.Streams)
-	x.stamp.Store(in.Stamp)
+	x.arrival.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
 	m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
 	if known {
 		m.resume(x, in.Streams) // It may have reported the end of the others to a manager that no longer leads.
@@ -89,7 +90,7 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 			r.Reply(m.reply(nil))
 			return
 		}
-		x.stamp.Store(in.Stamp)
+		x.arrival.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
 		m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
 		r.Reply(m.reply(x))
 	})
@@ -117,15 +118,12 @@ func (m *Manager) recordHeartbeat(x *member, from core.Address, wall int64, leav
 	m.publish()
 }
 
-// maxClockOffset is the clock offset from which an operator is warned: the worker's windows are that late.
-const maxClockOffset = time.Second
-
 // recordClockOffset takes how far a worker's wall clock was ahead of this one, and warns once the offset has been
-// maxClockOffset or more for a while. A single heartbeat proves nothing: it seems to be from the past if one of the two
+// large for a while. A single heartbeat proves nothing: it seems to be from the past if one of the two
 // processes was paused while it was on its way.
 func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 	switch {
-	case offset.Abs() < maxClockOffset:
+	case offset.Abs() < jobclock.MinReported:
 		x.clockOffSince, x.clockReported = 0, false
 	case x.clockOffSince == 0:
 		x.clockOffSince = m.env.Now()

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -210,7 +211,7 @@ func TestAClockThatStaysOffIsReportedOnceEachTime(t *testing.T) {
 		}
 		require.Zero(r, warnings(0, 5))
 		require.Zero(r, warnings(-time.Minute, 3), "one of the two may have been paused")
-		require.Zero(r, warnings(maxClockOffset/2, 1))
+		require.Zero(r, warnings(jobclock.MinReported/2, 1))
 		require.Zero(r, warnings(time.Minute, 3))
 		require.Equal(r, 1, warnings(time.Minute, 10))
 		require.Equal(r, 1, warnings(0, 1))

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // job is the manager's state of a job. The manager's task owns it and everything in it.
@@ -20,8 +21,9 @@ type job struct {
 	term     uint64 // of the manager, when it took the job
 	gateBoot uint64
 	windows  stats.Config
-	deadline atomic.Int64  // core.Instant; it may be extended while tasks start the job's attempts
-	state    atomic.Uint32 // read by its tasks, too
+	deadline atomic.Int64           // core.Instant; it may be extended while tasks start the job's attempts
+	state    atomic.Uint32          // read by its tasks, too
+	timing   atomic.Pointer[timing] // set before it has a share
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
@@ -34,6 +36,22 @@ type job struct {
 	queryAt   core.Instant // after its end: when workers that still run its load are asked how that ended
 	hinted    bool
 	hint      int64 // the last "complete through" that was sent
+}
+
+// timing is what workers need to count a job's requests in the right windows.
+type timing struct {
+	clock  jobclock.Bounds
+	warmUp time.Duration
+}
+
+// setTiming takes a job's times from its gate. The first ones stay: workers use them, whatever a later gate says.
+func (m *Manager) setTiming(j *job, reading jobclock.Reading, warmUp time.Duration) {
+	now := m.env.Now()
+	clock := m.roundTrips.Bounds(reading, now)
+	isFirst := j.timing.CompareAndSwap(nil, &timing{clock, warmUp})
+	if _, ahead := clock.Correct(stats.At(m.env.Wall()), now, jobclock.MinReported); ahead != 0 && isFirst {
+		m.env.Log().Warn("this machine's clock is "+jobclock.Describe(ahead), "job", j.id)
+	}
 }
 
 // The states of a job.

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/peers"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // ErrDisplaced is returned when the gate knows a later manager of the same datacenter.
@@ -31,6 +32,7 @@ type Manager struct {
 	endpoint      core.Endpoint // of node
 	contact       role.Contact  // owned by the gate task
 	retries       rpc.RetryPolicy
+	roundTrips    jobclock.RoundTrips
 	boot          uint64
 	bootAt        core.Instant
 	counters      counters

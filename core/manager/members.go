@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // Bounds on registrations.
@@ -40,8 +41,10 @@ type member struct {
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
 	receivedAt  core.Instant   // when its last heartbeat arrived
 	answeredAt  core.Instant   // when one was last acknowledged; later ones were refused, for lack of a gate
-	stamp       atomic.Uint64  // of that heartbeat; sent back with requests, also by other tasks
-	health      health
+	// arrival is that heartbeat. Its stamp is sent back with requests, also by other tasks.
+	arrival atomic.Pointer[jobclock.Arrival]
+
+	health health
 
 	reportedLeaving bool // it has been added to the absences
 

@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // buffer holds the reports that wait to be relayed, unmerged and in order of arrival. The manager's task owns it.
@@ -131,12 +132,29 @@ func (m *Manager) flush(now core.Instant) {
 		maxEntries = 0
 	}
 	out.relay.Reports = m.relay.take(maxEntries)
+	out.relay.Times = m.timesOf(out.relay.Reports, now)
 	if len(m.relay.reports) == 0 { // all reports up to the complete windows are in this relay
 		m.relay.urgent = false
 		out.relay.Complete = m.complete()
 	}
 	m.relay.sending = m.relays.Put(core.Publish(m.env, out)) // it has room, because nothing is being sent
 	m.publish()
+}
+
+// timesOf returns the times of the jobs in some reports, for a gate that has taken them over with another clock.
+func (m *Manager) timesOf(reports []protocol.Report, now core.Instant) (times []jobclock.JobTime) {
+	for i := range reports {
+		for k := range reports[i].Entries {
+			id := reports[i].Entries[k].Stream.Job
+			if slices.ContainsFunc(times, func(t jobclock.JobTime) bool { return t.Job == id }) {
+				continue
+			}
+			if j := m.job(id); j != nil && j.timing.Load() != nil {
+				times = append(times, jobclock.JobTime{Job: id, Earliest: j.timing.Load().clock.Earliest(now)})
+			}
+		}
+	}
+	return times
 }
 
 // complete returns, for each job whose value has changed, the window through which all its workers here have

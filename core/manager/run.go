@@ -81,7 +81,8 @@ func (m *Manager) callRun(
 			return errNoGate
 		}
 		request := a.request(m.env.Now())
-		request.Stamp = x.stamp.Load()
+		arrival, timing := *x.arrival.Load(), a.share.job.timing.Load()
+		request.Stamp, request.Clock, request.WarmUp = arrival.Stamp, timing.clock.Read(arrival), timing.warmUp
 		d = m.env.Now().Add(request.Deadline)
 		how, err = rpc.Call[protocol.Running](ctx, m.node, to, core.Normal, protocol.MethodRun, request)
 		return err

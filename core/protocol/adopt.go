@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // Adopt gives a job to a manager that does not know it, because its predecessor in the datacenter died or left. It
@@ -22,7 +23,9 @@ type Adopt struct {
 	Manager uint64
 	// Ended means that the job has ended, or is about to: nothing is started for it. Older gates only say so in a later
 	// message.
-	Ended bool
+	Ended  bool
+	Clock  jobclock.Reading
+	WarmUp time.Duration // of the job
 }
 
 // Fields implements wire.Message.
@@ -36,6 +39,8 @@ func (m *Adopt) Fields(c *wire.Coder) {
 	c.Bool(7, &m.More)
 	c.Uint64(8, &m.Manager)
 	c.Bool(9, &m.Ended)
+	wire.Nested(c, 20, &m.Clock)
+	c.Duration(21, &m.WarmUp)
 }
 
 // AdoptedShare is one workflow's share that was split.

@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // Dispatch gives a datacenter its share of a workflow. The manager allocates cores, fixes the shards and responds
@@ -19,6 +20,8 @@ type Dispatch struct {
 	Windows  stats.Config  // with every default filled in
 	Deadline time.Duration // time until the job's deadline, when sent
 	Manager  uint64        // as in Adopt
+	Clock    jobclock.Reading
+	WarmUp   time.Duration // of the job
 }
 
 // Fields implements wire.Message.
@@ -30,6 +33,8 @@ func (m *Dispatch) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &m.Windows)
 	c.Duration(6, &m.Deadline)
 	c.Uint64(7, &m.Manager)
+	wire.Nested(c, 20, &m.Clock)
+	c.Duration(21, &m.WarmUp)
 }
 
 // Split is a datacenter's fixed division of its share into shards.
@@ -123,6 +128,8 @@ type Run struct {
 	// Silence is as in Split. 0, as from older managers: the worker's own setting.
 	Silence time.Duration
 	Ahead   uint64 // as in load.Assignment
+	Clock   jobclock.Reading
+	WarmUp  time.Duration // of the job
 }
 
 // Fields implements wire.Message.
@@ -140,6 +147,8 @@ func (m *Run) Fields(c *wire.Coder) {
 	c.Uint64(11, &m.Stamp)
 	c.Duration(12, &m.Silence)
 	c.Uint64(13, &m.Ahead)
+	wire.Nested(c, 20, &m.Clock)
+	c.Duration(21, &m.WarmUp)
 }
 
 // Running is a worker's response: that it runs the attempt, or has run it, and how that ended.

@@ -37,6 +37,10 @@ type JobSpec struct {
 	// Criteria is how the client that submits the job judges its result, in a form of its own, at most MaxCriteria
 	// bytes. The gate keeps it for others who follow the job, and does not read it.
 	Criteria string
+	// Measure has the gate keep exact totals of the requests after WarmUp, by which clients judge the job's thresholds.
+	// Like Criteria, these two do not make it another job.
+	Measure bool
+	WarmUp  time.Duration
 }
 
 // The bounds of a job's settings. Package jobspec has the others, and checks them all.
@@ -68,6 +72,8 @@ func (m *JobSpec) Fields(c *wire.Coder) {
 	c.Duration(13, &m.Stuck)
 	c.Duration(14, &m.QueueWait)
 	c.String(20, &m.Criteria)
+	c.Bool(21, &m.Measure)
+	c.Duration(22, &m.WarmUp)
 }
 
 // WorkflowSpec is one workflow of a job. Its plan is for all datacenters together: it is split over

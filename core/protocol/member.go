@@ -30,6 +30,7 @@ type ManagerHello struct {
 	// GateSilence is the time since a gate last responded to it as the leader; 0: never. It dates a gate's outage in
 	// incident records.
 	GateSilence time.Duration
+	Stamp       uint64 // as in ManagerHeartbeat
 }
 
 // Fields implements wire.Message.
@@ -46,6 +47,7 @@ func (m *ManagerHello) Fields(c *wire.Coder) {
 	c.Duration(11, &m.Grace)
 	c.Duration(12, &m.GateTimeoutSetting)
 	c.Duration(13, &m.GateSilence)
+	c.Uint64(20, &m.Stamp)
 }
 
 // GateHello is the gate's response to a registration or heartbeat. Without a ledger a job does not outlive its gate:
@@ -92,6 +94,8 @@ type ManagerHeartbeat struct {
 	// Absences has, as its Events, the workers that were recently silent, were lost or have left; nil without any.
 	// Their times are Unix milliseconds of the manager's wall clock. A slice would make the heartbeat incomparable.
 	Absences *incident.Record
+	// Stamp has a meaning for the manager only. The gate returns it with readings of its jobs' clocks.
+	Stamp uint64
 }
 
 // Fields implements wire.Message.
@@ -105,6 +109,7 @@ func (m *ManagerHeartbeat) Fields(c *wire.Coder) {
 	c.String(7, &m.Older)
 	wire.Enum(c, 8, &m.Workers)
 	wire.Optional(c, 9, &m.Absences)
+	c.Uint64(20, &m.Stamp)
 }
 
 // Complete is a datacenter's hint that every worker of a job has reported all windows up to and including Through.

@@ -7,6 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // Push is one numbered message of a job to its subscribers. It has some of the parts below: a periodic push has
@@ -261,6 +263,9 @@ type JobResult struct {
 	Requests *stats.Requests
 	// Incident is what has happened to the job until its end; nil from older gates.
 	Incident *incident.Record
+	// Measured is nil unless JobSpec.Measure is set, every gate that had the job knows that field, and it fits.
+	Measured *measured.Totals
+	Clocks   []jobclock.Offset // of the first workers whose wall clocks were off
 }
 
 // HasIterations reports whether some arrivals of the job consist of several requests.
@@ -310,6 +315,8 @@ func (m *JobResult) Fields(c *wire.Coder) {
 	wire.List(c, 23, (*[]stats.Cause)(&m.Causes))
 	wire.Optional(c, 24, &m.Requests)
 	wire.Optional(c, 25, &m.Incident)
+	wire.Optional(c, 26, &m.Measured)
+	wire.List(c, 27, &m.Clocks)
 }
 
 // LostStream is an attempt that was closed before its final entry: its worker, the last entry that counts, and the

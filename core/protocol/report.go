@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // MostEntries is the maximum number of entries in a Report: a manager's buffer must have room for one Report.
@@ -34,6 +35,7 @@ type Relay struct {
 	Level      backpressure.Level
 	Reports    []Report
 	Complete   []Complete
+	Times      []jobclock.JobTime // of the jobs in Reports, when it was sent
 }
 
 // Fields implements wire.Message.
@@ -43,6 +45,7 @@ func (m *Relay) Fields(c *wire.Coder) {
 	wire.Enum(c, 3, &m.Level)
 	wire.List(c, 4, &m.Reports)
 	wire.List(c, 5, &m.Complete)
+	wire.List(c, 6, &m.Times)
 }
 
 // Mark reports to a stream's worker which entries the gate has.

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // StatusRequest asks for the current status of a job.
@@ -47,6 +48,10 @@ type JobStatus struct {
 	PlannedRequests uint64
 	Changes         []WorkflowChange // of its load, in order; Planned includes them
 	Incident        *incident.Record // if a StatusRequest asks for it; in a push, if it has changed
+
+	// Only in the response to a StatusRequest for the incident record.
+	Measured      *measured.Totals // as in JobResult
+	LedgerFailing time.Duration    // for how long the gate has been unable to write its ledger; 0: it can
 }
 
 // InRequests returns the counts of a job's requests so far, their causes, and how many were planned, or 0 if that is
@@ -81,6 +86,8 @@ func (m *JobStatus) Fields(c *wire.Coder) {
 	c.String(20, &m.Criteria)
 	wire.List(c, 21, &m.Changes)
 	wire.Optional(c, 22, &m.Incident)
+	wire.Optional(c, 23, &m.Measured)
+	c.Duration(24, &m.LedgerFailing)
 }
 
 // WorkflowStatus is the status of one workflow of a job.

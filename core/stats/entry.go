@@ -2,6 +2,7 @@ package stats
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -26,6 +27,9 @@ type Entry struct {
 	Requests *Requests // the same for the requests of iterations: see Tally
 	Failures Failures  // examples of the causes
 	Followed Followed
+	// ClockAhead is how far the worker's wall clock was ahead of the job's clock, by which K is counted. Only the first
+	// entry of a stream has it.
+	ClockAhead time.Duration
 }
 
 // Followed says which changes of its plan a stream follows.
@@ -103,4 +107,5 @@ func (e *Entry) Fields(c *wire.Coder) {
 	wire.Optional(c, 13, &e.Requests)
 	wire.List(c, 14, (*[]Failure)(&e.Failures))
 	wire.Nested(c, 15, &e.Followed)
+	c.Duration(16, &e.ClockAhead)
 }

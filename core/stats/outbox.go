@@ -21,6 +21,9 @@ type OutboxConfig struct {
 	// ResendAfter is the time without a new durable entry after which all entries are sent again: 10 ms to 1
 	// minute.
 	ResendAfter time.Duration
+	// Separate is a range of windows, first and last, of which none is merged with the one before it while there is
+	// another way to keep the bounds.
+	Separate [2]int64
 }
 
 // DefaultOutboxConfig returns a configuration with 64 sent and 64 unsent entries, which are sent again after 2 s.

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // The reasons for which an attempt may send no more requests.
@@ -29,7 +31,8 @@ type attempt struct {
 	run         protocol.Run
 	outbox      *stats.Outbox
 	windows     stats.Config
-	clock       stats.Clock
+	clock       stats.Clock   // of its job
+	clockAhead  time.Duration // how far the wall clock was ahead of that
 	tally       load.Tally
 	recorded    stats.Tally  // recorded since the last call of absorb; empty in between
 	window      int64        // the window of the last call of absorb
@@ -70,8 +73,12 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	if err := assignment.Validate(); err != nil {
 		return err
 	}
-	clock := stats.NewClock(stats.At(w.env.Wall()), time.Duration(now))
+	clock, ahead := w.roundTrips.Bounds(run.Clock, now).Correct(stats.At(w.env.Wall()), now, run.Windows.DriftTolerance)
+	if ahead.Abs() >= jobclock.MinReported {
+		w.env.Log().Warn("this machine's clock is "+jobclock.Describe(ahead), "job", run.Stream.Job)
+	}
 	config := stats.DefaultOutboxConfig(run.Stream, run.Windows)
+	config.Separate = warmUpEnd(&run, clock.At(time.Duration(now)))
 	config.Memory = maxBuffered
 	config.Sent, config.Unsent, config.ResendAfter = w.config.Buffer, w.config.Buffer, w.config.Resend
 	outbox, err := stats.NewOutbox(config, clock, time.Duration(now))
@@ -80,7 +87,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	}
 	ctx, cancel := w.env.WithCancel(w.ctx)
 	a := &attempt{
-		worker: w, run: run, outbox: outbox, windows: run.Windows, clock: clock,
+		worker: w, run: run, outbox: outbox, windows: run.Windows, clock: clock, clockAhead: ahead,
 		window: run.Windows.Index(clock.At(time.Duration(now))), began: now, lease: lease, cancel: cancel,
 	}
 	a.tally.Expect(run.Target)
@@ -99,6 +106,19 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 		w.commands.MustDo(func() { a.finish(err) }) // must not be lost: nothing else would cut the last entry
 	})
 	return nil
+}
+
+// startSpread is how many windows the start of a job's load may be away from that of an attempt's plan.
+const startSpread = 4
+
+// warmUpEnd returns the windows among which the first after the job's warm-up will be, for an attempt that starts now.
+// The gate cannot split an entry that has requests from both sides.
+func warmUpEnd(run *protocol.Run, now stats.Time) [2]int64 {
+	if run.WarmUp <= 0 || run.Windows.Size <= 0 {
+		return [2]int64{}
+	}
+	k := run.Windows.Index(now.Add(-run.Elapsed)) + measured.Windows(run.WarmUp, run.Windows.Size)
+	return [2]int64{k - startSpread, k + startSpread}
 }
 
 func (a *attempt) provide(v load.Value) {

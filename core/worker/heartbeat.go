@@ -33,7 +33,7 @@ func (w *Worker) heartbeatLoop() {
 	for w.ctx.Err() == nil {
 		sent, leaving := w.env.Now(), w.draining.Load()
 		w.env.Note(fact.Heartbeat{At: sent})
-		reply, err := w.callManager(&c)
+		reply, err := w.callManager(&c, sent)
 		if err == nil && c.isOutdated(&reply) {
 			err = errOutdated
 		}
@@ -95,6 +95,7 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 	c.failed, c.gateBoot, c.term = 0, reply.GateBoot, reply.Term
 	w.contact.Answered(w.env)
 	w.renewLeases(sent)
+	w.roundTrips.Add(sent, w.env.Now())
 	w.env.Note(fact.Heartbeat{Answered: true, At: sent})
 	w.adoptTimes(c, reply)
 	level, noGate, again := reply.Level, reply.NoGate, c.broken || !c.registered
@@ -161,7 +162,7 @@ func (w *Worker) stopWithoutGate(sent core.Instant) {
 }
 
 // callManager makes one call: a registration, or a heartbeat.
-func (w *Worker) callManager(c *connection) (protocol.ManagerReply, error) {
+func (w *Worker) callManager(c *connection, sent core.Instant) (protocol.ManagerReply, error) {
 	timeout := c.interval
 	if !c.registered && len(w.managers.all) == 1 { // several are tried in turn, until one replies that it leads
 		timeout = role.RegistrationTimeout(c.interval, w.config.RetryMost, c.failed)
@@ -175,7 +176,7 @@ func (w *Worker) callManager(c *connection) (protocol.ManagerReply, error) {
 		}
 		hello := protocol.WorkerHello{
 			Worker: w.config.Name, Incarnation: w.incarnation, Cores: w.config.Cores,
-			Wall: w.env.Wall().UnixNano(), Leaving: w.draining.Load(), Streams: streams, Stamp: w.stamp(),
+			Wall: w.env.Wall().UnixNano(), Leaving: w.draining.Load(), Streams: streams, Stamp: uint64(sent),
 			Edition: protocol.Edition, Several: len(w.managers.all) > 1,
 		}
 		return rpc.Call[protocol.ManagerReply](ctx, w.node, w.managers.current(), core.Critical,
@@ -183,14 +184,11 @@ func (w *Worker) callManager(c *connection) (protocol.ManagerReply, error) {
 	}
 	beat := protocol.WorkerHeartbeat{
 		Worker: w.config.Name, Incarnation: w.incarnation, Wall: w.env.Wall().UnixNano(),
-		Leaving: w.draining.Load(), Stamp: w.stamp(), Several: len(w.managers.all) > 1,
+		Leaving: w.draining.Load(), Stamp: uint64(sent), Several: len(w.managers.all) > 1,
 	}
 	return rpc.Call[protocol.ManagerReply](ctx, w.node, w.managers.current(), core.Critical,
 		protocol.MethodWorkerHeartbeat, &beat)
 }
-
-// stamp returns the worker's time. Only the worker itself interprets it.
-func (w *Worker) stamp() uint64 { return uint64(w.env.Now()) }
 
 // streams asks the streams task which streams are running.
 func (w *Worker) streams(ctx context.Context) ([]stats.Stream, error) {

@@ -113,6 +113,9 @@ func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full boo
 		out.report.Entries = slices.Grow(out.report.Entries, len(batch))
 		for _, e := range batch {
 			out.report.Entries = append(out.report.Entries, *e)
+			if e.N == 1 {
+				out.report.Entries[len(out.report.Entries)-1].ClockAhead = a.clockAhead
+			}
 		}
 		full = full || len(batch) == room
 	}

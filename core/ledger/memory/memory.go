@@ -1,7 +1,7 @@
 // Package memory simulates a ledger on the disk of a node.
 //
 // A [Disk] outlives the processes of its node: whoever creates the node also creates the disk, and each process opens
-// it at its start. Its [Faults] make writes slow, fail, find no space, or take effect although they report a failure.
+// it at its start. Its [Faults] make writes slow, hang, fail, find no space, or take effect despite a failure.
 // A crash in the middle of a write completes the write or undoes it, as a real ledger does; there are no torn records.
 package memory
 
@@ -26,6 +26,7 @@ type Faults struct {
 	// In a thousand writes, so many fail without an effect, have an effect although they report a failure, and find no
 	// space left.
 	Failed, Unacknowledged, Full int
+	Hangs                        bool // no write returns while this is set
 }
 
 // Disk holds the records of one node. It belongs to whoever creates the node; the node's processes open it, one at a
@@ -107,6 +108,11 @@ func (o *opened) Commit(ctx context.Context, token uint64, changes []ledger.Chan
 	d.writing = slices.Clone(changes)
 	if err := o.wait(ctx); err != nil {
 		return err
+	}
+	for d.Faults.Hangs {
+		if err := o.env.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
 	}
 	switch draw := o.draw(); {
 	case token != d.token:

@@ -32,7 +32,7 @@ func All() []Meaning {
 		{NotStarted, "could not start: no gate there, address in use, ..."},
 		{Incomplete, "incomplete: load was lost, or part of the result is missing"},
 		{NotWritten, "passed, but a result or report could not be written"},
-		{Unreliable, "no verdict: the load generator was too slow, or ran out of files, ports or memory"},
+		{Unreliable, "no verdict: the load generator was too slow, lacked files, ports or memory, or reported late"},
 		{Crashed, "internal error; the stack is printed"},
 		{Cancelled, "cancelled by an interrupt or by `windtunnel cancel`"},
 	}

@@ -5,29 +5,25 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/base/version"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
-	"github.com/windtunnel/windtunnel/internal/loadtest/web"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // Criteria are what a command needs, besides what the gate reports, to judge a job and to describe it.
 type Criteria struct {
-	Thresholds jobfile.Thresholds
+	Thresholds threshold.Set
 	Recording  series.Config
 	Plan       []results.Plan
 }
 
 // Of returns the criteria of a job that this command submits.
-func Of(spec protocol.JobSpec, thresholds jobfile.Thresholds) Criteria {
+func Of(spec protocol.JobSpec, thresholds threshold.Set) Criteria {
 	config := series.Config{
 		Window: spec.Windows.Size, Datacenters: spec.Datacenters, Plans: map[string]load.Plan{},
 		WarmUp: thresholds.WarmUp,
@@ -55,7 +51,7 @@ type keptCriteria struct {
 }
 
 // limits returns the thresholds that every job has, by their names in a job file.
-func limits(t *jobfile.Thresholds) map[string]*float64 {
+func limits(t *threshold.Set) map[string]*float64 {
 	return map[string]*float64{
 		"unwindowed": &t.Unwindowed, "worker_lost": &t.WorkerLost, "no_resources": &t.NoResources,
 		"not_started": &t.NotStarted, "failed": &t.Failed,
@@ -64,6 +60,12 @@ func limits(t *jobfile.Thresholds) map[string]*float64 {
 
 // sendLag is the one that is a duration.
 const sendLag = "send_lag_p99"
+
+// AddTo has the gate keep the criteria with a job, and measure what their conditions are about.
+func (c *Criteria) AddTo(spec *protocol.JobSpec) {
+	spec.Criteria, spec.WarmUp = c.Text(), c.Thresholds.WarmUp
+	spec.Measure = len(c.Thresholds.Conditions) > 0
+}
 
 // Text returns the criteria as the gate keeps them.
 func (c *Criteria) Text() string {
@@ -103,9 +105,12 @@ func (c *Criteria) Text() string {
 	return string(text)
 }
 
+// Parser is jobfile.ThresholdsOf, which this package does not import because of its libraries.
+type Parser func(workflows []string, tags []threshold.WorkflowTags, conditions []string) (threshold.Set, error)
+
 // OfFollowed returns the criteria of a job that was submitted elsewhere, with more conditions. A job of an older client
 // or gate has none of its own.
-func OfFollowed(job protocol.JobStatus, more []string) (c Criteria, err error) {
+func OfFollowed(job protocol.JobStatus, more []string, parse Parser) (c Criteria, err error) {
 	var kept keptCriteria
 	if job.Criteria != "" {
 		if err := json.Unmarshal([]byte(job.Criteria), &kept); err != nil {
@@ -116,19 +121,19 @@ func OfFollowed(job protocol.JobStatus, more []string) (c Criteria, err error) {
 	for i, w := range job.Workflows {
 		workflows[i] = w.Name
 	}
-	var tags []jobfile.WorkflowTags
+	var tags []threshold.WorkflowTags
 	for _, p := range kept.Plan {
 		steps := map[string]map[string]string{}
 		for step, own := range p.StepTags {
 			steps[step] = own
 		}
-		tags = append(tags, jobfile.WorkflowTags{Workflow: p.Workflow, Tags: p.Tags, Steps: steps})
+		tags = append(tags, threshold.WorkflowTags{Workflow: p.Workflow, Tags: p.Tags, Steps: steps})
 	}
-	own, err := jobfile.ThresholdsOf(workflows, tags, kept.Require)
+	own, err := parse(workflows, tags, kept.Require)
 	if err != nil {
 		return c, fmt.Errorf("this version of windtunnel does not know a threshold of job %s: %w", job.Job, err)
 	}
-	added, err := jobfile.ThresholdsOf(workflows, tags, more)
+	added, err := parse(workflows, tags, more)
 	if err != nil {
 		return c, fmt.Errorf("--threshold: %w", err)
 	}
@@ -155,49 +160,4 @@ func OfFollowed(job protocol.JobStatus, more []string) (c Criteria, err error) {
 		c.Recording.Plans[name] = plan
 	}
 	return c, nil
-}
-
-// StateOf returns the state of a running job, for a page. first is its status until the session has caught up with it.
-// started is when the job was accepted; if it is zero, the newest status is taken to be current.
-func StateOf(
-	s *client.Session, name string, first protocol.JobStatus, started time.Time, plan []results.Plan,
-	recorder *series.Recorder,
-) web.Result {
-	return func() *results.Document {
-		books := s.Books() // before the result, which is then final if the books have a final one
-		result, status := s.ResultSoFar(), books.Status
-		if books.Final == nil {
-			if status.State == protocol.JobUnknown || status.Version < first.Version {
-				status = first
-			}
-			result = withStatus(result, status)
-		}
-		result.Name = name
-		now := outcome.Ending{
-			Result: &result, Status: status, Started: started, Course: recorder, Windtunnel: version.String(),
-			Plan: plan,
-		}
-		if started.IsZero() {
-			now.Started = time.Now().Add(-status.Elapsed)
-		}
-		return now.Document()
-	}
-}
-
-// withStatus returns an interim result with the state and the counts of a status. A job that has ended is shown as
-// completing: without its final accounting, it would be judged as incomplete.
-func withStatus(r protocol.JobResult, status protocol.JobStatus) protocol.JobResult {
-	r.State, r.Message, r.Planned, r.Elapsed = status.State, status.Message, status.Planned, status.Elapsed
-	if r.State.Terminal() {
-		r.State = protocol.JobCompleting
-	}
-	r.Causes, r.Books.Sum.Planned, r.Books.Sum.Applied = status.Causes, status.Planned, status.Totals
-	if status.Requests != nil {
-		requests := stats.Requests{Counts: status.Requests.Counts, Causes: status.Requests.Causes}
-		if r.Requests != nil {
-			requests.Measures = r.Requests.Measures
-		}
-		r.Requests = &requests
-	}
-	return r
 }

@@ -29,7 +29,7 @@ workflows:
 	status := protocol.JobStatus{
 		Criteria: mine.Text(), Workflows: []protocol.WorkflowStatus{{Name: "browse"}, {Name: "pay"}},
 	}
-	theirs, err := OfFollowed(status, []string{"p50 < 1s"})
+	theirs, err := OfFollowed(status, []string{"p50 < 1s"}, jobfile.ThresholdsOf)
 	require.NoError(t, err)
 	require.Equal(t, "p50", theirs.Thresholds.Conditions[3].Name)
 	theirs.Thresholds.Conditions = theirs.Thresholds.Conditions[:3]
@@ -45,7 +45,7 @@ func TestKeptCriteriaStayReadable(t *testing.T) {
 			`"warm_up":2000000000,"window":1000000000,"datacenters":["a"]}`,
 		Workflows: []protocol.WorkflowStatus{{Name: "pay"}},
 	}
-	c, err := OfFollowed(status, nil)
+	c, err := OfFollowed(status, nil, jobfile.ThresholdsOf)
 	require.NoError(t, err)
 	require.Equal(t, "pay", c.Thresholds.Conditions[0].Of.Workflow)
 	require.Equal(t, 5*time.Second, c.Thresholds.Conditions[0].After)
@@ -53,6 +53,6 @@ func TestKeptCriteriaStayReadable(t *testing.T) {
 	require.Equal(t, 20*time.Millisecond, c.Thresholds.SendLagP99)
 	require.Equal(t, 2*time.Second, c.Thresholds.WarmUp)
 	require.Equal(t, time.Second, c.Recording.Window)
-	_, err = OfFollowed(protocol.JobStatus{}, []string{"p95 < 1s"})
+	_, err = OfFollowed(protocol.JobStatus{}, []string{"p95 < 1s"}, jobfile.ThresholdsOf)
 	require.NoError(t, err, "a job of an earlier version has none")
 }

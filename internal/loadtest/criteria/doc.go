@@ -4,5 +4,5 @@
 // The submitter stores them in the job, so that everybody who follows it reaches the same verdict. The gate does not
 // read them.
 //
-//simvet:outside it serves a command on a real machine
+//simvet:outside it only converts values; the order of its maps changes none
 package criteria

@@ -40,8 +40,11 @@ func JUnit(d *results.Document) ([]byte, error) {
 			continue
 		}
 		c := junit.Case{Class: class, Name: t.Condition(), Out: t.Seen}
-		if t.Crossed && !t.Accepted {
-			c.Failure = &junit.Problem{Message: t.Seen + ", must be " + t.Bound(), Kind: "threshold", Text: t.Meaning}
+		problem := &junit.Problem{Message: t.Seen + ", must be " + t.Bound(), Kind: "threshold", Text: t.Meaning}
+		if t.Undecided {
+			c.Error = problem
+		} else if t.Crossed && !t.Accepted {
+			c.Failure = problem
 		}
 		s.Cases = append(s.Cases, c)
 	}

@@ -64,7 +64,7 @@ func thresholds(b *strings.Builder, all []results.Threshold) {
 		}
 		mark := "✅"
 		switch {
-		case t.Accepted:
+		case t.Accepted, t.Undecided:
 			mark = "⚠️"
 		case t.Crossed:
 			mark = "❌"

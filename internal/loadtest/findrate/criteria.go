@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 var conjunction = regexp.MustCompile(`(?i)\s+and\s+|\s*&&\s*`)
@@ -26,14 +26,14 @@ func SplitCriteria(text string) (conditions []string) {
 }
 
 // CheckCriterion returns an error if a condition does not tell a rate that holds from one that is too high.
-func CheckCriterion(c *jobfile.Condition) error {
+func CheckCriterion(c *threshold.Condition) error {
 	upper := c.Operator[0] == '<'
 	switch c.Figure {
-	case jobfile.Quantile, jobfile.Mean, jobfile.ErrorRate:
+	case threshold.Quantile, threshold.Mean, threshold.ErrorRate:
 		if !upper {
 			return errors.New("gets easier with a higher rate: write <")
 		}
-	case jobfile.SuccessRate:
+	case threshold.SuccessRate:
 		if upper {
 			return errors.New("gets easier with a higher rate: write >")
 		}
@@ -54,25 +54,25 @@ func CheckCriterion(c *jobfile.Condition) error {
 const FewErrors = "error_rate < 1%"
 
 // CountsErrors reports whether a criterion is about errors.
-func CountsErrors(c jobfile.Condition) bool {
-	return c.Figure == jobfile.ErrorRate || c.Figure == jobfile.SuccessRate
+func CountsErrors(c threshold.Condition) bool {
+	return c.Figure == threshold.ErrorRate || c.Figure == threshold.SuccessRate
 }
 
 // Allowed returns which share of the requests may be bad: slower than a response time, or failed.
-func Allowed(c *jobfile.Condition) float64 {
+func Allowed(c *threshold.Condition) float64 {
 	switch c.Figure {
-	case jobfile.ErrorRate:
+	case threshold.ErrorRate:
 		return c.Limit
-	case jobfile.SuccessRate:
+	case threshold.SuccessRate:
 		return 1 - c.Limit
-	case jobfile.Quantile:
+	case threshold.Quantile:
 		return 1 - c.Quantile
 	}
 	return 0.5 // an average is exceeded by all requests or by none
 }
 
 // SmallestShare returns the smallest share of requests of which a criterion speaks.
-func SmallestShare(criteria []jobfile.Condition) float64 {
+func SmallestShare(criteria []threshold.Condition) float64 {
 	smallest := 1.0
 	for i := range criteria {
 		smallest = min(smallest, math.Max(Allowed(&criteria[i]), 0.001))
@@ -81,7 +81,7 @@ func SmallestShare(criteria []jobfile.Condition) float64 {
 }
 
 // Text returns the criteria as one sentence.
-func Text(criteria []jobfile.Condition) string {
+func Text(criteria []threshold.Condition) string {
 	texts := make([]string, len(criteria))
 	for i := range criteria {
 		texts[i] = fmt.Sprintf("%s %s", criteria[i].Name, criteria[i].Bound)

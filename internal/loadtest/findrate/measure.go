@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/ratesearch"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // Windows collects the windows of a step, which show how response times develop in it. It is safe for concurrent use.
@@ -66,7 +66,7 @@ type Taken struct {
 	Rate           float64 // in arrivals a second
 	Length, WarmUp time.Duration
 	Took           time.Duration
-	Criteria       []jobfile.Condition
+	Criteria       []threshold.Condition
 	Timeout        time.Duration // of requests
 	Ending         *outcome.Ending
 	Windows        *Windows
@@ -77,7 +77,7 @@ type Taken struct {
 
 // Measure returns what a step says for the search, and for people.
 func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
-	measured := t.Ending.Course.Measured()
+	measured := t.Ending.Measured()
 	all := measured.Of("", "")
 	size := stats.DefaultConfig().Size
 	windows, count := t.Windows.steady(size, t.WarmUp, t.Length)
@@ -105,7 +105,7 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 		}
 		if bad > allowed && row.Reason == "" {
 			row.Result, row.Reason = results.StepExceeds, reason
-			slow = c.Figure == jobfile.Quantile || c.Figure == jobfile.Mean
+			slow = c.Figure == threshold.Quantile || c.Figure == threshold.Mean
 		}
 		if i == 0 || bad/allowed > step.Bad/step.Allowed || bad == 0 && step.Bad == 0 && allowed < step.Allowed {
 			step.Bad, step.Allowed = min(bad, step.Requests), allowed
@@ -118,8 +118,8 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 }
 
 // responseTime returns the response time that a growing queue must not reach.
-func (t *Taken) responseTime(c *jobfile.Condition) time.Duration {
-	if c.Figure == jobfile.Quantile || c.Figure == jobfile.Mean {
+func (t *Taken) responseTime(c *threshold.Condition) time.Duration {
+	if c.Figure == threshold.Quantile || c.Figure == threshold.Mean {
 		return time.Duration(c.Limit)
 	}
 	return t.Timeout // then requests fail
@@ -127,7 +127,7 @@ func (t *Taken) responseTime(c *jobfile.Condition) time.Duration {
 
 // badRequests returns how many requests were too slow or failed, and how many may. Those that were not sent since too
 // many waited for their answers are bad, too.
-func badRequests(c *jobfile.Condition, measured *series.Measured) (bad, allowed float64, reason string) {
+func badRequests(c *threshold.Condition, measured *series.Measured) (bad, allowed float64, reason string) {
 	sum := measured.Of(c.Of.Datacenter, c.Of.Workflow)
 	counts, latency := sum.Counts, &sum.Measures.Latency
 	if c.Of.Step != "" {
@@ -140,11 +140,11 @@ func badRequests(c *jobfile.Condition, measured *series.Measured) (bad, allowed 
 	}
 	requests := float64(counts.Measured())
 	switch c.Figure {
-	case jobfile.Quantile:
+	case threshold.Quantile:
 		requests = float64(latency.Count())
 		bad = requests - float64(latency.AtMost(time.Duration(c.Limit)))
 		reason = fmt.Sprintf("%s was %s", c.Name, outcome.Duration(latency.Quantile(c.Quantile)))
-	case jobfile.Mean:
+	case threshold.Mean:
 		requests = float64(latency.Count())
 		if float64(latency.Mean()) > c.Limit {
 			bad = requests
@@ -163,7 +163,7 @@ func badRequests(c *jobfile.Condition, measured *series.Measured) (bad, allowed 
 }
 
 // means returns the average response time of a part of the job in each window.
-func means(windows []stats.Window, of jobfile.Part) (all []time.Duration) {
+func means(windows []stats.Window, of threshold.Part) (all []time.Duration) {
 	for i := range windows {
 		var sum stats.Sketch
 		for j := range windows[i].Parts {

@@ -5,27 +5,29 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 func TestConditionsAreReadAsPeopleWriteThem(t *testing.T) {
 	const second = float64(time.Second)
-	for text, want := range map[string]Condition{
+	for text, want := range map[string]threshold.Condition{
 		"p95 < 400ms":       {Name: "p95", Bound: "< 400ms", Quantile: 0.95, Operator: "<", Limit: 0.4 * second},
 		"p(95)<400 ms":      {Name: "p(95)", Bound: "< 400 ms", Quantile: 0.95, Operator: "<", Limit: 0.4 * second},
 		"P99.9 ≤ 1s":        {Name: "P99.9", Bound: "<= 1s", Quantile: 0.999, Operator: "<=", Limit: second},
-		"avg < 1m":          {Name: "avg", Bound: "< 1m", Figure: Mean, Operator: "<", Limit: 60 * second},
+		"avg < 1m":          {Name: "avg", Bound: "< 1m", Figure: threshold.Mean, Operator: "<", Limit: 60 * second},
 		"max<=2s":           {Name: "max", Bound: "<= 2s", Quantile: 1, Operator: "<=", Limit: 2 * second},
-		"error_rate < 1%":   {Name: "error_rate", Bound: "< 1%", Figure: ErrorRate, Operator: "<", Limit: 0.01},
-		"error_rate < 0,5%": {Name: "error_rate", Bound: "< 0,5%", Figure: ErrorRate, Operator: "<", Limit: 0.005},
-		"rate > 95%":        {Name: "rate", Bound: "> 95%", Figure: SentRate, Operator: ">", Limit: 0.95},
-		"rate >= 950/s":     {Name: "rate", Bound: ">= 950/s", Figure: PerSecond, Operator: ">=", Limit: 950},
-		"errors < 1_000":    {Name: "errors", Bound: "< 1_000", Figure: Errors, Operator: "<", Limit: 1000},
+		"error_rate < 1%":   {Name: "error_rate", Bound: "< 1%", Figure: threshold.ErrorRate, Operator: "<", Limit: 0.01},
+		"error_rate < 0,5%": {Name: "error_rate", Bound: "< 0,5%", Figure: threshold.ErrorRate, Operator: "<", Limit: 0.005},
+		"rate > 95%":        {Name: "rate", Bound: "> 95%", Figure: threshold.SentRate, Operator: ">", Limit: 0.95},
+		"rate >= 950/s":     {Name: "rate", Bound: ">= 950/s", Figure: threshold.PerSecond, Operator: ">=", Limit: 950},
+		"errors < 1_000":    {Name: "errors", Bound: "< 1_000", Figure: threshold.Errors, Operator: "<", Limit: 1000},
 		"errors <= 5 or abort": {
-			Name: "errors", Bound: "<= 5", Figure: Errors, Operator: "<=", Limit: 5, Abort: true, After: abortAfter,
+			Name: "errors", Bound: "<= 5", Figure: threshold.Errors, Operator: "<=", Limit: 5, Abort: true, After: abortAfter,
 		},
 		"p50{a, b} < 1s or abort after 30s": {
 			Name: "p50{a, b}", Bound: "< 1s", Quantile: 0.5, Operator: "<", Limit: second, Abort: true,
-			After: 30 * time.Second, part: "a, b",
+			After: 30 * time.Second, Selector: "a, b",
 		},
 	} {
 		got, err := ParseCondition(text)
@@ -57,7 +59,7 @@ func TestWrongConditionsSayWhatToWrite(t *testing.T) {
 
 func TestConditionsNameAPartOfTheJob(t *testing.T) {
 	workflows, datacenters := []string{"login", "a,b", "b"}, []string{"dc-a"}
-	for part, want := range map[string]Part{
+	for part, want := range map[string]threshold.Part{
 		"login":                             {Workflow: "login"},
 		"a,b":                               {Workflow: "a,b"},
 		"dc-a":                              {Datacenter: "dc-a"},
@@ -66,7 +68,7 @@ func TestConditionsNameAPartOfTheJob(t *testing.T) {
 		`workflow: "login", step: "add it"`: {Workflow: "login", Step: "add it"},
 		"step:pay, dc-a":                    {Step: "pay", Datacenter: "dc-a"},
 	} {
-		c := Condition{part: part}
+		c := threshold.Condition{Selector: part}
 		require.NoError(t, c.Resolve(workflows, datacenters), part)
 		require.Equal(t, want, c.Of, part)
 	}
@@ -75,10 +77,10 @@ func TestConditionsNameAPartOfTheJob(t *testing.T) {
 		"datacenter:dc-z": "no datacenter dc-z, only dc-a",
 		"url:":            "must be the name of a workflow",
 	} {
-		c := Condition{part: part}
+		c := threshold.Condition{Selector: part}
 		require.ErrorContains(t, c.Resolve(workflows, datacenters), want)
 	}
-	c := Condition{part: "datacenter:any"}
+	c := threshold.Condition{Selector: "datacenter:any"}
 	require.NoError(t, c.Resolve(workflows, nil), "only the gate knows them")
 }
 

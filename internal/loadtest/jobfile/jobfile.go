@@ -31,6 +31,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // Builtin is the name of the target that windtunnel starts itself.
@@ -40,26 +41,12 @@ const Builtin = "builtin"
 type Job struct {
 	Spec       protocol.JobSpec
 	Builtin    bool // the workflows' URLs do not have a host yet: WithTarget adds it
-	Thresholds Thresholds
+	Thresholds threshold.Set
 	Warnings   []string // about what is valid, but probably a mistake
 
 	target string   // prefix of URLs that start with a slash
 	seed   uint32   // of random values; 0: each run has others
 	shared workflow // has the load that workflows share
-}
-
-// Thresholds make a run fail whose figures are worse. Shares are of the planned requests, 0 to 1.
-type Thresholds struct {
-	Unwindowed  float64       // in no window
-	WorkerLost  float64       // not sent, because their worker was lost, stopped itself or never started
-	NoResources float64       // not sent, because the worker had no sockets, ports or memory left
-	NotStarted  float64       // not sent, because too many requests were waiting for an answer
-	Failed      float64       // failed, or without an answer
-	SendLagP99  time.Duration // between the planned and the actual send
-
-	Stated     map[string]bool // names of the above that the job file has; the others have their defaults
-	Conditions []Condition
-	WarmUp     time.Duration // from the first request on: Conditions leave it out
 }
 
 // Require adds conditions to those of the job file.
@@ -101,7 +88,7 @@ func (j *Job) resolveConditions() error {
 }
 
 // checkStep returns an error if no workflow can have the step of a condition. Only workers know the steps of functions.
-func (j *Job) checkStep(of Part) error {
+func (j *Job) checkStep(of threshold.Part) error {
 	var steps []string
 	for i := range j.Spec.Workflows {
 		w := &j.Spec.Workflows[i]

@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 const good = `name: quickstart
@@ -40,7 +41,7 @@ func TestAGoodFileIsReadWithItsDefaults(t *testing.T) {
 	job, err := Parse("job.yaml", []byte(good))
 	require.NoError(t, err)
 	require.True(t, job.Builtin)
-	require.Equal(t, Thresholds{
+	require.Equal(t, threshold.Set{
 		Unwindowed: 0.02, WorkerLost: 0.01, NoResources: 0.01, NotStarted: 0.01, Failed: 1,
 		SendLagP99: 100 * time.Millisecond, Stated: map[string]bool{"unwindowed": true},
 	}, job.Thresholds)

@@ -101,7 +101,7 @@ var settingKeys = []key[Job]{
 	}, {
 		name: "windows.drift_tolerance", to: func(j *Job) any { return &j.Spec.Windows.DriftTolerance },
 		example: "100ms", def: jobspec.FormatDuration(defaults.Windows.DriftTolerance), bounds: "at most 10s",
-		text: "how much the clocks of workers may differ",
+		text: "how far a worker's clock may be off uncorrected",
 	}, {
 		name: "windows.maximum_age", to: func(j *Job) any { return &j.Spec.Windows.MaximumAge }, example: "10s",
 		def:    jobspec.FormatDuration(defaults.Windows.MaximumAge),

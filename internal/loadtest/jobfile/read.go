@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // reader records the positions of values, for mistakes that are found later.
@@ -192,7 +193,7 @@ func (r *reader) set(path string, n yamlfile.Node, to any) error {
 			return nil
 		}
 		return r.set(path, n, (*[]string)(to))
-	case *[]Condition:
+	case *[]threshold.Condition:
 		return r.conditions(path, n, to)
 	case *[]protocol.WorkflowSpec:
 		return r.workflows(path, n, to)
@@ -272,7 +273,7 @@ func (r *reader) setScalar(path string, n yamlfile.Node, text string, to any) (e
 }
 
 // conditions reads a list of conditions, or a single one.
-func (r *reader) conditions(path string, n yamlfile.Node, to *[]Condition) error {
+func (r *reader) conditions(path string, n yamlfile.Node, to *[]threshold.Condition) error {
 	items, isList := n.Items()
 	if len(items) > maxConditions {
 		return n.Errorf(path, "%d of them: must be at most %d", len(items), maxConditions)
@@ -283,7 +284,7 @@ func (r *reader) conditions(path string, n yamlfile.Node, to *[]Condition) error
 	return r.list(path, n, func(path string, item yamlfile.Node) error { return r.condition(path, item, to) })
 }
 
-func (r *reader) condition(path string, n yamlfile.Node, to *[]Condition) error {
+func (r *reader) condition(path string, n yamlfile.Node, to *[]threshold.Condition) error {
 	text, isText := n.Text()
 	if !isText {
 		return n.Errorf(path, "must be a text, like p95 < 400ms; put it in quotes if it has braces or a colon")

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/rows"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // row is the description of a key, independent of the type to which it belongs.
@@ -62,7 +63,7 @@ func kindOf(to any) string {
 		return "number, or stages"
 	case *[]string, *hosts:
 		return "list of names"
-	case *[]Condition:
+	case *[]threshold.Condition:
 		return "list of conditions"
 	case *[]load.Header, *[]load.Tag:
 		return "names with texts"

@@ -13,11 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// measured returns the course of a job of some seconds. In each, both datacenters send ten requests for wf: nine take
+// courseOf returns the course of a job of some seconds. In each, both datacenters send ten requests for wf: nine take
 // 10 ms in dc-a and 20 ms in dc-b, one fails after 100 ms. In the first second all take a second.
-func measured(seconds int) *series.Recorder {
+func courseOf(seconds int) *series.Recorder {
 	plan := load.Plan{Rate: load.PerSecond(20), Duration: time.Duration(seconds) * time.Second}
 	course := series.New(series.Config{
 		Window: time.Second, Plans: map[string]load.Plan{"wf": plan}, WarmUp: time.Second,
@@ -53,8 +54,8 @@ func measured(seconds int) *series.Recorder {
 }
 
 // conditions returns thresholds that the texts describe.
-func conditions(t *testing.T, warmUp time.Duration, texts ...string) jobfile.Thresholds {
-	out := jobfile.Thresholds{
+func conditions(t *testing.T, warmUp time.Duration, texts ...string) threshold.Set {
+	out := threshold.Set{
 		WarmUp: warmUp, WorkerLost: 1, NoResources: 1, NotStarted: 1, Failed: 1, Unwindowed: 1, SendLagP99: time.Hour,
 	}
 	for _, text := range texts {
@@ -107,7 +108,7 @@ func TestConditionsOfAJob(t *testing.T) {
 		{"error_rate{step:none} < 2%", 0, true, "nothing was measured", ""},
 		{"rate{step:pay} > 1/s", 0, true, "0.6667/s", "33% below"},
 	} {
-		all := Judge(r, conditions(t, c.warmUp, c.text), measured(6))
+		all := Judge(r, conditions(t, c.warmUp, c.text), courseOf(6))
 		got := all[len(all)-1]
 		require.Equal(t, c.text, got.Condition())
 		require.Equal(t, []any{c.crossed, c.seen, c.margin}, []any{got.Crossed, got.Seen, got.Margin}, c.text)
@@ -116,18 +117,18 @@ func TestConditionsOfAJob(t *testing.T) {
 
 func TestAConditionAbortsTheJobAfterItsTime(t *testing.T) {
 	at := conditions(t, time.Second, "error_rate < 5% or abort after 3s", "p99 < 1ms")
-	require.Nil(t, Violated(at, measured(3)))
-	require.Nil(t, Violated(at, series.New(series.Config{})), "nothing is measured yet")
-	crossed := Violated(at, measured(4))
+	require.Nil(t, Violated(at, courseOf(3), nil))
+	require.Nil(t, Violated(at, series.New(series.Config{}), nil), "nothing is measured yet")
+	crossed := Violated(at, courseOf(4), nil)
 	require.NotNil(t, crossed)
 	require.Equal(t, "error_rate < 5%", crossed.Condition())
-	step := Violated(conditions(t, time.Second, "errors{step:login} < 5 or abort after 1s"), measured(4))
+	step := Violated(conditions(t, time.Second, "errors{step:login} < 5 or abort after 1s"), courseOf(4), nil)
 	require.NotNil(t, step)
 	require.Equal(t, "6", step.Seen)
 
 	r := result(protocol.JobCancelled)
 	r.Books.Sum.Applied.Failed = 0
-	e := Ending{Result: r, Course: measured(4), Aborted: crossed}
+	e := Ending{Result: r, Course: courseOf(4), Aborted: crossed}
 	e.Judge(at)
 	require.Equal(t, exitcode.Failed, e.ExitCode(), "not cancelled by the user")
 	require.Contains(t, e.Summary(false), "✗ error_rate < 5%  10%    (5 points above)")
@@ -154,7 +155,7 @@ func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {
 }
 
 func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
-	e := Ending{Result: result(protocol.JobRunning), Course: measured(3)}
+	e := Ending{Result: result(protocol.JobRunning), Course: courseOf(3)}
 	rate := e.Document().Rate
 	require.Positive(t, rate)
 	e.Result.Books.Sum.Applied.OK += 1000
@@ -163,7 +164,7 @@ func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
 
 // The result has the steps at its end only.
 func TestStepsOfARunningJobAreShown(t *testing.T) {
-	steps := (&Ending{Result: result(protocol.JobRunning), Course: measured(3)}).Document().Workflows[0].Steps
+	steps := (&Ending{Result: result(protocol.JobRunning), Course: courseOf(3)}).Document().Workflows[0].Steps
 	require.Len(t, steps, 1)
 	require.Equal(t, "login", steps[0].Name)
 	require.EqualValues(t, 60, steps[0].Requests, "with the warm-up")
@@ -181,12 +182,12 @@ func TestPlansAreDescribed(t *testing.T) {
 func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	r := result(protocol.JobCompleted)
 	r.Books.Lines[0].Planned += 100 // a lost worker had them
-	all := Judge(r, conditions(t, time.Second, "rate > 95%"), measured(6))
+	all := Judge(r, conditions(t, time.Second, "rate > 95%"), courseOf(6))
 	require.Equal(t, "50%", all[len(all)-1].Seen)
 	require.True(t, all[len(all)-1].Crossed)
 }
 
 func TestANearMissIsNotZeroPercent(t *testing.T) {
-	require.Equal(t, "less than 1% below", margin(jobfile.PerSecond, 48.78, 49))
-	require.Equal(t, "2% below", margin(jobfile.PerSecond, 48, 49))
+	require.Equal(t, "less than 1% below", margin(threshold.PerSecond, 48.78, 49))
+	require.Equal(t, "2% below", margin(threshold.PerSecond, 48, 49))
 }

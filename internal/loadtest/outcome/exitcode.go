@@ -3,6 +3,7 @@ package outcome
 import (
 	"slices"
 
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
@@ -34,11 +35,15 @@ func (e *Ending) ExitCode() int {
 	ran := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0
 	lost := func(v results.Threshold) bool { return v.Crossed && v.Name == workerLost }
 	aborted := e.Aborted != nil && r.State == protocol.JobCancelled
+	abortedInDoubt := func(v results.Threshold) bool { return v.Undecided && v.Condition() == e.Aborted.Condition() }
 	switch {
-	case aborted && !e.nothingSucceeded() && slices.ContainsFunc(e.Thresholds, byGenerator):
+	case aborted && !e.nothingSucceeded() && slices.ContainsFunc(e.Thresholds, byGenerator),
+		aborted && slices.ContainsFunc(e.Thresholds, abortedInDoubt):
 		return exitcode.Unreliable
 	case aborted:
 		return exitcode.Failed
+	case e.Unguarded && r.State == protocol.JobCancelled:
+		return exitcode.Incomplete
 	case r.State == protocol.JobCancelled, e.Interrupted && !r.State.Terminal():
 		return exitcode.Cancelled
 	case !r.State.Terminal():
@@ -46,17 +51,39 @@ func (e *Ending) ExitCode() int {
 	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || slices.ContainsFunc(e.Thresholds, lost)):
 		return exitcode.Incomplete
 	case r.State != protocol.JobCompleted && !(partial && r.AcceptLost):
+		if outageOf(r) != "" {
+			return exitcode.Incomplete
+		}
 		return exitcode.Failed
 	case e.nothingSucceeded() && r.Books.Sum.Applied.Sent() > 0:
 		return exitcode.Failed
 	case slices.ContainsFunc(e.Thresholds, byGenerator):
 		return exitcode.Unreliable
 	case e.nothingSucceeded(), slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool {
-		return t.Crossed && !t.Accepted
+		return t.Crossed && !t.Accepted && !t.Undecided
 	}):
 		return exitcode.Failed
+	case slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return t.Undecided }):
+		return exitcode.Unreliable
 	}
 	return exitcode.OK
+}
+
+// outageOf returns the first outage of the cluster that may have cost a job its time, if its time has run out.
+func outageOf(r *protocol.JobResult) incident.Kind {
+	if r.Incident == nil || r.State != protocol.JobTimeout {
+		return ""
+	}
+	outages := []incident.Kind{
+		incident.GateReplaced, incident.GateStalled, incident.LedgerFailed, incident.ManagerRestarted,
+		incident.ManagerReplaced, incident.ManagerSilent, incident.WorkerSilent, incident.WorkerCutOff,
+	}
+	for _, event := range r.Incident.Events {
+		if slices.Contains(outages, event.Kind) {
+			return event.Kind
+		}
+	}
+	return ""
 }
 
 // byGenerator reports whether a threshold was crossed because of the load generator. Then the other figures say little

@@ -10,9 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // result returns a job's end whose accounting balances: 100 planned, 90 ok, 6 failed, 4 not started.
@@ -138,14 +138,14 @@ func TestThresholdsAreCrossedOnlyBeyondTheirLimit(t *testing.T) {
 	r.Unwindowed.NotSent[stats.Cancelled] = 50 // these have no result that could be late
 	r.Books.Sum.WorkerLost, r.Books.Sum.NotRun, r.Books.Sum.Applied.NotSent[stats.CutOff] = 1, 1, 1
 	r.Books.Sum.Applied.NoResources = 3
-	at := jobfile.Thresholds{
+	at := threshold.Set{
 		Unwindowed: 0.02, NotStarted: 0.04, Failed: 0.06, SendLagP99: time.Millisecond, WorkerLost: 0.03,
 		NoResources: 0.03,
 	}
 	for _, v := range Judge(r, at, course) {
 		require.False(t, v.Crossed, "%s is at its limit", v.Name)
 	}
-	below := jobfile.Thresholds{
+	below := threshold.Set{
 		Unwindowed: 0.019, NotStarted: 0.039, Failed: 0.059, SendLagP99: 9 * time.Microsecond, WorkerLost: 0.029,
 		NoResources: 0.029,
 	}
@@ -226,7 +226,7 @@ func TestLostLoadIsOneNumber(t *testing.T) {
 	r := result(protocol.JobCompleted)
 	r.Books.Sum.Planned, r.Planned = 110, 110
 	r.Books.Sum.WorkerLost, r.Books.Sum.Applied.NotSent[stats.WorkerLost] = 7, 3
-	e := Ending{Result: r, Thresholds: Judge(r, jobfile.Thresholds{}, series.New(series.Config{}))}
+	e := Ending{Result: r, Thresholds: Judge(r, threshold.Set{}, series.New(series.Config{}))}
 	text, err := e.JSON()
 	require.NoError(t, err)
 	var d struct {

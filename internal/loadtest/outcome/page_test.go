@@ -22,7 +22,7 @@ func TestResultsPageNamesEveryField(t *testing.T) {
 	e.Plan = Plan(protocol.JobSpec{Workflows: []protocol.WorkflowSpec{{
 		Target: load.Target{Method: "GET", URL: "/"}, Plan: load.Plan{Rate: load.PerSecond(1), Duration: time.Second},
 	}}})
-	e.Course = measured(6)
+	e.Course = courseOf(6)
 	results, err := e.JSON()
 	require.NoError(t, err)
 	status, err := StatusJSON(skipping())

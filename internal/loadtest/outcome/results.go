@@ -35,7 +35,7 @@ func (e *Ending) Document() *results.Document {
 		Coverage:   r.Books.Share.Fraction(),
 		Unwindowed: e.unwindowed(), Late: r.LateEntries,
 		Lost: []results.Lost{}, Workflows: []results.Workflow{},
-		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest,
+		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest, Clocks: clocksOf(r),
 	}
 	if r.HasIterations() {
 		d.Planned = sum.Planned
@@ -46,7 +46,7 @@ func (e *Ending) Document() *results.Document {
 	}
 	if e.Course != nil {
 		d.Series = e.Course.Series()
-		d.Rate, d.Throughput = perSecond(sum.Applied.Sent(), e.Course.Span("", 0)), e.Course.Throughput()
+		d.Rate, d.Throughput = perSecond(sum.Applied.Sent(), e.Course.Span("", 0)), e.throughput()
 		if !r.State.Terminal() {
 			d.Rate = e.Course.Rate()
 		}
@@ -87,6 +87,22 @@ func (e *Ending) Document() *results.Document {
 	return d
 }
 
+func clocksOf(r *protocol.JobResult) (all []results.Clock) {
+	for _, o := range r.Clocks {
+		all = append(all, results.Clock{Worker: o.Worker, Datacenter: o.Datacenter, AheadMS: ms(o.Ahead)})
+	}
+	return all
+}
+
+// throughput returns the responses per second while load was due. Those that are in no window count, too.
+func (e *Ending) throughput() float64 {
+	if !e.Result.State.Terminal() {
+		return e.Course.Throughput()
+	}
+	all, windowed := e.Result.InRequests().Counts.Answered(), e.Course.Windowed().Counts.Answered()
+	return e.Course.Throughput() + perSecond(all-min(all, windowed), e.Course.Span("", 0))
+}
+
 // unwindowed returns how many requests are in the totals, but not in the series. The gate's number is of arrivals, and
 // an iteration that ends too late may have all of its requests in the series.
 func (e *Ending) unwindowed() uint64 {
@@ -97,11 +113,8 @@ func (e *Ending) unwindowed() uint64 {
 	if e.Course == nil || !r.State.Terminal() {
 		return r.Unwindowed.Measured()
 	}
-	missing := r.InRequests().Counts.Sent()
-	for _, total := range e.Course.Totals() {
-		missing -= min(missing, total.Tally.InRequests().Counts.Sent())
-	}
-	return missing
+	sent := r.InRequests().Counts.Sent()
+	return sent - min(sent, e.Course.Windowed().Counts.Sent())
 }
 
 // iterations returns the iterations of a workflow, or of all; nil if each arrival is one request.

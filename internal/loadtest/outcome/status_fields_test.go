@@ -13,7 +13,8 @@ import (
 )
 
 func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
-	internal := []string{"Version", "Context", "Criteria", "Incident"} // what only nodes and commands read
+	// What only nodes and commands read.
+	internal := []string{"Measured", "LedgerFailing", "Version", "Context", "Criteria", "Incident"}
 	none, err := StatusJSON(protocol.JobStatus{})
 	require.NoError(t, err)
 	status := reflect.TypeFor[protocol.JobStatus]()

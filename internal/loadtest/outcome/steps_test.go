@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // play returns the end of a workflow "buy" with 10 iterations a second for 5 s. Each of its seconds has 10 requests of
@@ -37,7 +38,7 @@ func play(seconds ...string) *Ending {
 	return &Ending{Result: r, Course: course}
 }
 
-func judged(t *testing.T, e *Ending, tags []jobfile.WorkflowTags, condition string) (seen string, crossed bool) {
+func judged(t *testing.T, e *Ending, tags []threshold.WorkflowTags, condition string) (seen string, crossed bool) {
 	thresholds, err := jobfile.ThresholdsOf([]string{"buy"}, tags, []string{condition})
 	require.NoError(t, err)
 	all := Judge(e.Result, thresholds, e.Course)
@@ -70,7 +71,7 @@ func TestATagOfAPooledStepGivesNoPass(t *testing.T) {
 
 	// Who follows a job knows the tags of its steps, but not their order.
 	pay := map[string]string{"page": "pay"}
-	tags := []jobfile.WorkflowTags{{Workflow: "buy", Steps: map[string]map[string]string{"first": pay, "late": pay}}}
+	tags := []threshold.WorkflowTags{{Workflow: "buy", Steps: map[string]map[string]string{"first": pay, "late": pay}}}
 	seen, crossed := judged(t, play("first,"+stats.OtherSteps), tags, "errors{page:pay} < 1")
 	require.True(t, crossed)
 	require.Contains(t, seen, "only the first 32 steps")

@@ -20,6 +20,7 @@ type Ending struct {
 	Thresholds  []results.Threshold
 	Interrupted bool               // the user did not want to wait for the result
 	Aborted     *results.Threshold // the run was cancelled since this one was crossed
+	Unguarded   bool               // it was cancelled since its aborting thresholds could not be checked
 
 	// What only the client knows, for results.json.
 	Started    time.Time
@@ -76,7 +77,7 @@ func (e *Ending) requests(b *strings.Builder) {
 	}
 	if e.Course != nil && e.Course.Span("", 0) > 0 {
 		rate = ", " + results.RateText(perSecond(n.Sent(), e.Course.Span("", 0)))
-		throughput = e.Course.Throughput()
+		throughput = e.throughput()
 	}
 	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", n.Sent(), planned, rate)
 	if throughput > 0 {
@@ -360,6 +361,8 @@ func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 		switch {
 		case t.Accepted:
 			mark = "!"
+		case t.Undecided:
+			mark = "?"
 		case t.Crossed:
 			mark = "✗"
 		}
@@ -392,12 +395,18 @@ func (e *Ending) problems(b *strings.Builder) {
 		add("worker %s was lost at %s%s; %s; %s", worker,
 			clock(l.At).Format("15:04:05"), because(l.Why), e.uncounted(l), successor(l.Next))
 	}
+	for _, o := range e.Result.Clocks {
+		add("%v; the measurements are corrected for that", o)
+	}
+	if outage := outageOf(e.Result); outage != "" {
+		add("no verdict: the time may have run out because of the cluster (%s)", outage)
+	}
 	if e.Result.State.Terminal() && e.nothingSucceeded() {
 		add("no request succeeded")
 	}
 	for _, v := range e.Thresholds {
 		meaning := v.Meaning
-		if byGenerator(v) {
+		if byGenerator(v) || v.Undecided {
 			meaning = "no verdict: " + meaning
 		}
 		if v.Crossed && meaning != "" {

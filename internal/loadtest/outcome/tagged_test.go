@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 const taggedJob = `
@@ -59,7 +60,7 @@ func TestAThresholdIsAboutAllThatHasATag(t *testing.T) {
 		all := Judge(r, job.Thresholds, course)
 		require.Equal(t, want, all[len(all)-1].Seen, text)
 		if job.Thresholds.Conditions[0].Abort {
-			require.Equal(t, want, Violated(job.Thresholds, course).Seen)
+			require.Equal(t, want, Violated(job.Thresholds, course, nil).Seen)
 		}
 	}
 	for text, want := range map[string]string{
@@ -76,7 +77,7 @@ func TestAThresholdIsAboutAllThatHasATag(t *testing.T) {
 func TestADeadlineIsNotBlamedOnLateResults(t *testing.T) {
 	r := result(protocol.JobTimeout)
 	r.Unwindowed = stats.Counts{Interrupted: 50}
-	limits := jobfile.Thresholds{Unwindowed: 0.01}
+	limits := threshold.Set{Unwindowed: 0.01}
 	require.False(t, shares(r, limits)[0].Crossed, "they have no response times to show")
 	r.Unwindowed.OK = 10
 	require.Contains(t, shares(r, limits)[0].Meaning, "the deadline")

@@ -6,9 +6,9 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // Thresholds with an exit code of their own.
@@ -16,42 +16,51 @@ const (
 	workerLost  = "worker_lost"
 	sendLag     = "send_lag_p99"
 	noResources = "no_resources"
+	unwindowed  = "unwindowed"
 )
 
 // Judge compares a result with its thresholds. The course of the job has what is missing in the result.
-func Judge(r *protocol.JobResult, t jobfile.Thresholds, course *series.Recorder) []results.Threshold {
+func Judge(r *protocol.JobResult, t threshold.Set, course *series.Recorder) []results.Threshold {
 	all := shares(r, t)
 	for i := range all {
 		l := &all[i]
 		l.Default = !t.Stated[l.Name]
 		l.Accepted = l.Crossed && l.Default && l.Name == workerLost && r.AcceptLost
+		l.Undecided = l.Crossed && l.Name == unwindowed
 	}
 	if len(t.Conditions) == 0 {
 		return all
 	}
-	measured := course.Measured()
+	known := evidenceOf(r, t.WarmUp, course)
 	for i := range t.Conditions {
-		f := figuresOf(&t.Conditions[i], course, measured, func(of jobfile.Part) figures {
-			return final(of, r, t.WarmUp, measured, course)
-		})
-		all = append(all, f.judge(&t.Conditions[i]))
+		all = append(all, known.judge(&t.Conditions[i]))
 	}
 	return all
 }
 
 // Judge compares the result with the job's thresholds. The one that aborted the job stays crossed, even if its figure
-// has recovered since.
-func (e *Ending) Judge(t jobfile.Thresholds) {
+// has recovered since. But if results have come late, they may only have been missing then.
+func (e *Ending) Judge(t threshold.Set) {
 	e.Thresholds = Judge(e.Result, t, e.Course)
-	for i := range e.Thresholds {
-		if e.Aborted != nil && e.Thresholds[i].Condition() == e.Aborted.Condition() {
-			e.Thresholds[i] = *e.Aborted
+	for i, final := range e.Thresholds {
+		if e.Aborted == nil || final.Condition() != e.Aborted.Condition() {
+			continue
+		}
+		e.Thresholds[i] = *e.Aborted
+		if (!final.Crossed || final.Undecided) && e.Result.LateEntries > 0 {
+			e.Thresholds[i].Undecided = true
+			e.Thresholds[i].Meaning = "results were late at the abort, and with them the figure is " + final.Seen
 		}
 	}
 }
 
+// Measured returns what is known to have been measured after the warm-up.
+func (e *Ending) Measured() *series.Measured {
+	return evidenceOf(e.Result, e.WarmUp, e.Course).measured
+}
+
 // shares compares a result with the thresholds that every job has.
-func shares(r *protocol.JobResult, t jobfile.Thresholds) []results.Threshold {
+func shares(r *protocol.JobResult, t threshold.Set) []results.Threshold {
 	sum, requests := &r.Books.Sum, sumOf(r)
 	notSent := map[stats.Reason]uint64{}
 	for reason, n := range sum.NotSentByReason() {
@@ -64,7 +73,7 @@ func shares(r *protocol.JobResult, t jobfile.Thresholds) []results.Threshold {
 		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
 	}
 	return []results.Threshold{
-		share(r, "unwindowed", t.Unwindowed, r.Unwindowed.Measured(), late),
+		share(r, unwindowed, t.Unwindowed, r.Unwindowed.Measured(), late),
 		share(r, "not_started", t.NotStarted, notSent[stats.NotStarted],
 			"too many requests were waiting for a response: others were not sent"),
 		shareOfPlanned("failed", t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),

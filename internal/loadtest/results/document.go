@@ -63,6 +63,7 @@ type Document struct {
 
 	Reconciliation []Line      `json:"reconciliation" jsonschema:"the accounting by shard; the last line is the sum"`
 	Lost           []Lost      `json:"lost" jsonschema:"workers that were lost"`
+	Clocks         []Clock     `json:"clocks,omitempty" jsonschema:"that differ from the gate's by a second or more"`
 	Workflows      []Workflow  `json:"workflows"`
 	Thresholds     []Threshold `json:"thresholds"`
 	Failures       []Failure   `json:"failures,omitempty" jsonschema:"the first of each cause, with responses"`
@@ -237,6 +238,8 @@ type Threshold struct {
 	Crossed bool   `json:"crossed"`
 	// Accepted is for lost load: accept_lost in the job file.
 	Accepted bool `json:"accepted,omitempty" jsonschema:"the run passes although it is crossed: the job accepts it"`
+	// Undecided implies Crossed, so that a program which does not know it sees no pass.
+	Undecided bool `json:"undecided,omitempty" jsonschema:"crossed only because results came late; no verdict"`
 
 	Meaning string `json:"meaning,omitempty" jsonschema:"what it means if it is crossed"`
 	Margin  string `json:"margin,omitempty" jsonschema:"how far the run's value is from the limit"`

@@ -20,3 +20,10 @@ func OneLine(text string) string {
 	}, text)
 	return ciCommand.ReplaceAllString(text, "${1}\ufffd$2")
 }
+
+// Clock is a wall clock that is off by a second or more. The job has used the time of the gate that accepted it.
+type Clock struct {
+	Worker     string  `json:"worker,omitempty" jsonschema:"missing for a gate that has continued the job"`
+	Datacenter string  `json:"datacenter,omitempty"`
+	AheadMS    float64 `json:"ahead_ms" jsonschema:"of the gate's clock; negative if it is behind"`
+}

@@ -12,5 +12,5 @@
 //
 // What a gate counted without a window is in the job's result only.
 //
-//simvet:outside it runs in the command, beside its subscriptions
+//simvet:outside views call it from any goroutine; the order of its maps changes no sum
 package series

@@ -3,13 +3,16 @@ package series
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // Measured is what was counted in a job after its warm-up, until some time. It is not safe for concurrent use.
 type Measured struct {
+	// Partial means that requests after the warm-up may have been left out, since they cannot be told from its own.
+	Partial bool
+
 	places tallies
 	parts  map[place]*Sum // what Of has returned
 }
@@ -20,20 +23,37 @@ type Sum struct {
 	Steps stats.Steps // without causes
 }
 
-// Measured returns what was counted after the warm-up so far.
+// Measured returns what the windows after the warm-up have counted so far.
 func (r *Recorder) Measured() *Measured {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	m := &Measured{places: tallies{}, parts: map[place]*Sum{}}
+	m := &Measured{Partial: r.mixed, places: tallies{}, parts: map[place]*Sum{}}
 	for at, tally := range r.measured {
 		m.places.add(at, tally)
 	}
 	for i := range r.recent {
-		if !r.isWarmUp(&r.recent[i]) {
-			m.places.addWindow(&r.recent[i])
-		}
+		m.Partial = r.divide(&r.recent[i], nil, m.places) || m.Partial
 	}
 	return m
+}
+
+// MeasuredBy returns what a gate has counted after the warm-up.
+func MeasuredBy(totals *measured.Totals) *Measured {
+	m := &Measured{Partial: totals.Inexact, places: tallies{}, parts: map[place]*Sum{}}
+	for i := range totals.Parts {
+		p := &totals.Parts[i]
+		m.places.add(place{datacenter: p.Datacenter, workflow: p.Workflow}, &p.Tally)
+	}
+	return m
+}
+
+// Windowed returns the requests in all windows so far, with the warm-up.
+func (r *Recorder) Windowed() (sum stats.Requests) {
+	for _, total := range r.Totals() {
+		requests := total.Tally.InRequests()
+		sum.Merge(&requests)
+	}
+	return sum
 }
 
 // Of returns the sum of one datacenter and workflow; "" stands for all of them. The caller must not change it.
@@ -97,7 +117,20 @@ func (t tallies) addWindow(w *stats.Window) {
 	}
 }
 
-// isWarmUp reports whether a window belongs to the warm-up.
-func (r *Recorder) isWarmUp(w *stats.Window) bool {
-	return time.Duration(w.K-r.table.first)*r.config.Window < r.config.WarmUp
+// divide adds the parts of a window to the tallies of the warm-up, which may be nil, or to those after it. A part with
+// merged entries may have requests of much earlier windows, so it counts as warm-up: then mixed is true.
+func (r *Recorder) divide(w *stats.Window, warming, after tallies) (mixed bool) {
+	isAfter := r.since(w.K) >= r.config.WarmUp || r.config.WarmUp == 0
+	for i := range w.Parts {
+		p, to := &w.Parts[i], warming
+		if isAfter && p.Merged > 0 && r.config.WarmUp > 0 {
+			mixed = true
+		} else if isAfter {
+			to = after
+		}
+		if to != nil {
+			to.add(place{datacenter: p.Datacenter, workflow: p.Workflow}, &p.Tally)
+		}
+	}
+	return mixed
 }

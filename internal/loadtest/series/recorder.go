@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -15,7 +16,7 @@ import (
 
 // Config describes the job that is recorded. Every field may be missing.
 type Config struct {
-	Window      time.Duration        // length of the job's windows; 0: derived from their numbers and the clock
+	Window      time.Duration        // length of the job's windows; 0: as the gate reports, or else guessed
 	Plans       map[string]load.Plan // by workflow: for Point.Planned
 	Datacenters []string             // over which the plans are split, in the job's order
 	WarmUp      time.Duration        // from the first window on; Measured leaves it out
@@ -47,6 +48,7 @@ type Recorder struct {
 	storedBefore int64          // every window before this one is in the table
 
 	warming, measured tallies // of the windows in the table: of the warm-up, and after it
+	mixed             bool    // see divide
 
 	points  map[place][]Point // as the last call of Series returned them
 	width   int64             // the table's, at that time
@@ -75,6 +77,7 @@ func (r *Recorder) Callbacks() client.Callbacks {
 		Windows: r.windows,
 		Gap:     r.gap,
 		Status: func(s protocol.JobStatus) {
+			r.takeWindowSize(s.Incident)
 			r.change(s.Changes)
 			counts, causes, _ := s.InRequests()
 			r.failures(causes.Explain(counts))
@@ -85,6 +88,15 @@ func (r *Recorder) Callbacks() client.Callbacks {
 			r.complete(&f)
 			r.end()
 		},
+	}
+}
+
+// takeWindowSize takes the length of the windows from the job's record, which the gate pushes before any of them.
+func (r *Recorder) takeWindowSize(record *incident.Record) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if record != nil && r.config.Window <= 0 {
+		r.config.Window = record.Window.Duration()
 	}
 }
 
@@ -184,11 +196,7 @@ func windowSize(k int64, now time.Time) time.Duration {
 // store moves a window into the table.
 func (r *Recorder) store(w *stats.Window) {
 	r.table.add(w)
-	if r.isWarmUp(w) {
-		r.warming.addWindow(w)
-	} else {
-		r.measured.addWindow(w)
-	}
+	r.mixed = r.divide(w, r.warming, r.measured) || r.mixed
 }
 
 // failures records by how much the causes of failures have grown, at the newest window.

@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/ratesearch"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
@@ -113,7 +114,7 @@ type search struct {
 	console    *commandIO
 	place      *place
 	load       *findrate.Load
-	thresholds jobfile.Thresholds
+	thresholds threshold.Set
 	config     ratesearch.Config
 	steps      []ratesearch.Step
 	ends       []ending // of the steps
@@ -125,7 +126,7 @@ type search struct {
 
 // findRate runs a job at several rates, one after another. It returns the step that shows the highest rate best, and
 // what was found.
-func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thresholds jobfile.Thresholds) (
+func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thresholds threshold.Set) (
 	ending, error,
 ) {
 	scaled, err := findrate.NewLoad(spec)

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 )
@@ -47,9 +48,9 @@ func (f *gateFlags) withClient(c *commandIO, request func(context.Context, *clie
 	defer stop()
 	ctx, cancel := context.WithTimeout(c.Ctx, remote.ResponseTimeout(gate))
 	defer cancel()
-	err = request(ctx, gateClient)
+	err = request(ctx, gateClient.Client)
 	if several := strings.Contains(f.Gate, ","); several && errors.Is(err, rpc.StandBy) {
-		err = f.awaitLeader(c, gateClient, request, err)
+		err = f.awaitLeader(c, gateClient.Client, request, err)
 	}
 	err = remote.GateFailure(gate, err)
 	switch {
@@ -244,7 +245,7 @@ func acceptedAt(
 
 // criteria returns the criteria of the job and of the flags.
 func (f *FollowCommand) criteria(job protocol.JobStatus) (judged criteria.Criteria, err error) {
-	if judged, err = criteria.OfFollowed(job, f.Threshold); err != nil {
+	if judged, err = criteria.OfFollowed(job, f.Threshold, jobfile.ThresholdsOf); err != nil {
 		return judged, exitcode.With(exitcode.Usage, err)
 	}
 	if f.WarmUp > 0 {
@@ -260,17 +261,11 @@ func (f *FollowCommand) follow(c *commandIO, judged criteria.Criteria) (end endi
 		return end, err
 	}
 	defer stop()
-	end, err = f.watch(c, gate, watchConfig{
-		follow: func(begin func(*client.Session)) *client.Session {
+	end, err = f.watch(c, gate, gateClient, watchConfig{
+		Config: follow.Config{Criteria: judged, Open: func(begin func(*client.Session)) *client.Session {
 			return gateClient.AttachWith(f.Job, f.After, begin)
-		},
-		Criteria: judged, control: controlOf(gate, gateClient, f.Job),
-		cancelled: func(session *client.Session, why string) (protocol.JobResult, error) {
-			if why != "" {
-				return cancelled(c, gate, gateClient, session, why)
-			}
-			return protocol.JobResult{}, fmt.Errorf("interrupted: job %s continues", f.Job)
-		},
+		}},
+		control: controlOf(gate, gateClient.Client, f.Job),
 	})
 	if err == nil && end.Result.Name == "" {
 		end.Result.Name = f.Job

@@ -7,18 +7,17 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // place is a gate that runs jobs, and a client of it.
 type place struct {
 	gate      core.Address
-	submitter *client.Client
+	submitter *remote.Client
 	group     *cluster.Group // the cluster in this process; nil: the gate runs elsewhere
 	stops     []func()       // in the order in which they were started
 }
@@ -49,7 +48,7 @@ func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, 
 
 // localDatacenters returns the datacenters of a job that runs on this machine and names none: those that its thresholds
 // are about, or one.
-func localDatacenters(t jobfile.Thresholds) (names []string) {
+func localDatacenters(t threshold.Set) (names []string) {
 	for _, condition := range t.Conditions {
 		if name := condition.Of.Datacenter; name != "" && !slices.Contains(names, name) {
 			names = append(names, name)

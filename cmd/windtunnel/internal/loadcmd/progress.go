@@ -21,7 +21,6 @@ type progress struct {
 	console *commandIO
 	job     string
 	course  *series.Recorder
-	revised chan struct{} // a result arrived
 
 	mu        sync.Mutex // guards the fields below, which the subscription's task and the ticking goroutine use
 	status    protocol.JobStatus
@@ -42,7 +41,7 @@ type progress struct {
 func newProgress(c *commandIO, job string, course *series.Recorder) *progress {
 	return &progress{
 		console: c, job: job, course: course,
-		revised: make(chan struct{}, 1), workflows: map[string]protocol.WorkflowState{},
+		workflows: map[string]protocol.WorkflowState{},
 	}
 }
 
@@ -60,12 +59,6 @@ func (p *progress) callbacks() client.Callbacks {
 		Gap: func(g protocol.Gap) {
 			p.console.sayf("%d reports of the gate were lost on the way: the times shown are of the rest\n",
 				g.To-g.From+1)
-		},
-		Final: func(protocol.JobResult) {
-			select {
-			case p.revised <- struct{}{}:
-			default:
-			}
 		},
 	}
 }

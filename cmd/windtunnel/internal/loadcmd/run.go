@@ -2,7 +2,6 @@ package loadcmd
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,16 +10,16 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
@@ -150,7 +149,7 @@ func (RunCommand) Help() string {
 		"    windtunnel run http://127.0.0.1:8080/ --rate 100/s --for 30s\n\n" +
 		"A job file (`windtunnel init` writes one with every key):\n\n" + indented(jobfile.Example()) + `
 Ctrl-C cancels the job and waits for its result; pressed again, it stops waiting. A job whose client is gone
-is cancelled after ` + unattended.String() + `, unless somebody else follows it; --detach leaves it running.`
+is cancelled after ` + follow.Unattended.String() + `, unless somebody else follows it; --detach leaves it running.`
 }
 
 // indented indents each line by four spaces, so that help shows the text unchanged.
@@ -266,7 +265,7 @@ func (r *RunCommand) runWithTarget(c *commandIO, job *jobfile.Job) (ending, erro
 }
 
 // runJob starts what the job needs, runs it and then stops everything.
-func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds jobfile.Thresholds) (
+func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds threshold.Set) (
 	end ending, err error,
 ) {
 	if r.Gate == "" && len(spec.Datacenters) == 0 {
@@ -285,11 +284,11 @@ func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds jobf
 
 // runAt runs a job. step is nil unless the job is a step of a search.
 func (r *RunCommand) runAt(
-	c *commandIO, p *place, spec protocol.JobSpec, thresholds jobfile.Thresholds, step *stepView,
+	c *commandIO, p *place, spec protocol.JobSpec, thresholds threshold.Set, step *stepView,
 ) (end ending, err error) {
-	gate, submitter := p.gate, p.submitter
+	gate, submitter := p.gate, p.submitter.Client
 	judged := criteria.Of(spec, thresholds)
-	spec.Criteria = judged.Text()
+	judged.AddTo(&spec)
 	submitted, err := r.submit(c, gate, submitter, spec)
 	if err != nil {
 		return end, err
@@ -308,14 +307,11 @@ func (r *RunCommand) runAt(
 			defer announce(submitted.Job, gate)()
 		}
 	}
-	end, err = r.watch(c, gate, watchConfig{
-		follow: func(begin func(*client.Session)) *client.Session {
+	end, err = r.watch(c, gate, p.submitter, watchConfig{
+		Config: follow.Config{Criteria: judged, Owned: true, Open: func(begin func(*client.Session)) *client.Session {
 			return submitter.FollowWith(submitted, begin)
-		},
-		Criteria: judged, step: step, control: control,
-		cancelled: func(session *client.Session, why string) (protocol.JobResult, error) {
-			return cancelled(c, gate, submitter, session, why)
-		},
+		}},
+		step: step, control: control,
 	})
 	if err == nil {
 		end.Result.Name = spec.Name // a result that was not sent by the gate lacks it
@@ -323,15 +319,11 @@ func (r *RunCommand) runAt(
 	return end, err
 }
 
-// unattended is how long a job continues when nobody follows it. It is longer than a client takes to reconnect, and
-// short enough that a forgotten job does no harm.
-const unattended = 30 * time.Second
-
 func (r *RunCommand) unattended() time.Duration {
 	if r.Detach {
 		return 0 // without a limit
 	}
-	return unattended
+	return follow.Unattended
 }
 
 // coresOf returns how many cores each of a datacenter's workers must offer so that all workflows fit at once.
@@ -341,39 +333,4 @@ func coresOf(spec protocol.JobSpec, workers int) uint32 {
 		sum += w.Cores
 	}
 	return (sum + uint32(workers) - 1) / uint32(workers)
-}
-
-// maxResultWait bounds the wait for the result of a job that is being cancelled: the gate first waits for
-// outstanding measurements.
-const maxResultWait = 30 * time.Second
-
-// cancelled cancels a job and waits for its result. why is empty if the user interrupted the command.
-func cancelled(c *commandIO, gate core.Address, submitter *client.Client, s *client.Session, why string) (
-	protocol.JobResult, error,
-) {
-	job, again := s.Job(), ""
-	if why == "" {
-		why, again = "interrupted", "; interrupt again to stop waiting"
-	}
-	c.sayf("%s: cancelling job %s and waiting for its result%s\n", why, job, again)
-	ctx, cancel := context.WithTimeout(c.StopNow, maxResultWait)
-	defer cancel()
-	_, err := submitter.Cancel(ctx, job, why)
-	if errors.Is(err, rpc.NotPermitted) {
-		c.sayf("the job belongs to another client: waiting for its end\n")
-		return s.Wait(c.Ctx)
-	}
-	if err != nil {
-		return protocol.JobResult{}, fmt.Errorf("job %s may still be running, for %v at most: %w", job, unattended,
-			remote.GateFailure(gate, err))
-	}
-	result, err := s.Wait(ctx)
-	switch {
-	case err == nil:
-	case c.StopNow.Err() != nil:
-		err = fmt.Errorf("job %s is cancelled; its result was not waited for", job)
-	default:
-		err = fmt.Errorf("job %s is cancelled, but its result did not come: %w", job, remote.GateFailure(gate, err))
-	}
-	return result, err
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 )
 
 // submit submits the job to the gate. The time of --connect begins again whenever the gate takes more of a large job.
@@ -65,7 +66,7 @@ func (r *RunCommand) submit(c *commandIO, gate core.Address, submitter *client.C
 
 // adviceForUnknownJob says what to do about a job whose submission has got no response.
 func (r *RunCommand) adviceForUnknownJob(gate core.Address, name string) string {
-	runs := fmt.Sprintf("until the gate cancels it after %v", unattended)
+	runs := fmt.Sprintf("until the gate cancels it after %v", follow.Unattended)
 	if r.Detach {
 		runs = "to its end"
 	}

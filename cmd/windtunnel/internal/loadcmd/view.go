@@ -1,7 +1,6 @@
 package loadcmd
 
 import (
-	"context"
 	secure "crypto/rand"
 	"encoding/json"
 	"errors"
@@ -14,11 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/version"
-	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
-	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 	"github.com/windtunnel/windtunnel/internal/loadtest/live"
 	"github.com/windtunnel/windtunnel/internal/loadtest/otlp"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
@@ -29,12 +26,7 @@ import (
 
 // watchConfig is what watch needs to know about a job.
 type watchConfig struct {
-	criteria.Criteria
-	// follow opens the session of the job, and calls begin before the session receives anything.
-	follow func(begin func(*client.Session)) *client.Session
-	// cancelled is called if the user interrupts the command, or when the job must not continue; why is empty for an
-	// interrupt. It may also wait for the result.
-	cancelled func(s *client.Session, why string) (protocol.JobResult, error)
+	follow.Config
 
 	step    *stepView   // nil unless the job is a step of a search
 	control web.Control // of the page's buttons; nil: it has none
@@ -151,117 +143,33 @@ type ending struct {
 	crashed   error   // of nodes in this process: a bug in windtunnel, whatever the result is
 }
 
-// watch shows a job until its result has arrived, and returns it. If there will be none, because the gate is gone
-// or was restarted, or the user does not want to wait, it returns what is known, with the reason as the message.
-func (v *viewFlags) watch(c *commandIO, gate core.Address, w watchConfig) (end ending, err error) {
-	recorder := series.New(w.Recording)
+// watch shows a job until its result has arrived, and returns it; see follow.Job.Wait.
+func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Client, w watchConfig) (ending, error) {
+	w.Interrupt, w.StopNow, w.Settle, w.Say = c.Ctx, c.StopNow, v.Settle, c.sayf
+	w.Describe = func(err error) error { return remote.GateFailure(gate, err) }
 	var view *progress
-	s := w.follow(func(s *client.Session) {
-		view = newProgress(c, s.Job(), recorder)
-		if _, err = s.Subscribe("progress", view.callbacks()); err == nil {
-			_, err = s.Subscribe("series", recorder.Callbacks())
-		}
+	job, err := follow.Start(gateClient.Env, gateClient.Client, w.Config, func(job *follow.Job) error {
+		view = newProgress(c, job.Session.Job(), job.Course)
+		_, err := job.Session.Subscribe("progress", view.callbacks())
 		if err == nil && w.step != nil {
-			_, err = s.Subscribe("step", client.Callbacks{Windows: w.step.windows})
+			_, err = job.Session.Subscribe("step", client.Callbacks{Windows: w.step.windows})
 		}
+		return err
 	})
 	if err != nil {
-		return end, exitcode.With(exitcode.NotStarted, err)
+		return ending{}, err
 	}
-	defer v.export(c, s, recorder, w.Plan)()
+	s := job.Session
+	defer v.export(c, s, job.Course, w.Plan)()
 	if c.page != nil {
 		c.allowChanges(w.control)
-		c.page.Follow(w.step.on(criteria.StateOf(s, c.title, protocol.JobStatus{}, time.Time{}, w.Plan, recorder)))
+		c.page.Follow(w.step.on(web.StateOf(s, c.title, protocol.JobStatus{}, time.Time{}, w.Plan, job.Course)))
 	}
 	view.refusal = s.Refusal
 	stop := view.start(s.Silent)
-	ctx, abort := context.WithCancelCause(c.Ctx)
-	defer abort(nil)
-	go abortWhenCrossed(ctx, abort, w.Thresholds, recorder)
-	result, err := s.Wait(ctx)
-	if err != nil && ctx.Err() != nil {
-		var crossed *crossing
-		if errors.As(context.Cause(ctx), &crossed) {
-			end.Aborted = &crossed.Threshold
-			result, err = w.cancelled(s, crossed.Error())
-		} else {
-			end.Interrupted = true
-			result, err = w.cancelled(s, "")
-		}
-	}
-	stop()
-	answered := s.Books().Pushes > 0
-	switch {
-	case errors.Is(err, rpc.NotFound) && !answered, errors.Is(err, rpc.Invalid):
-		return end, exitcode.With(exitcode.Usage, remote.GateFailure(gate, err))
-	case err != nil && !answered && !end.Interrupted:
-		return end, exitcode.With(exitcode.NotStarted, remote.GateFailure(gate, err))
-	case err != nil:
-		result = s.ResultSoFar()
-		result.Message, result.Causes = remote.GateFailure(gate, err).Error(), s.Books().Status.Causes
-	default:
-		result = v.awaitComplete(c, s, view, result)
-	}
-	if err == nil {
-		select {
-		case <-recorder.Ended():
-		case <-time.After(maxSeriesWait):
-		case <-c.StopNow.Done():
-		}
-	}
-	end.Result, end.Status, end.Started = &result, s.Books().Status, view.accepted()
-	end.Course, end.Windtunnel, end.WarmUp, end.Plan = recorder, version.String(), w.Thresholds.WarmUp, w.Plan
-	end.Judge(w.Thresholds)
-	return end, nil
-}
-
-// crossing is why a job was aborted.
-type crossing struct{ results.Threshold }
-
-func (c *crossing) Error() string {
-	return fmt.Sprintf("%s is %s, must be %s", c.Name, c.Seen, c.Limit)
-}
-
-// abortWhenCrossed calls abort as soon as a condition that aborts the job does not hold.
-func abortWhenCrossed(
-	ctx context.Context, abort context.CancelCauseFunc, t jobfile.Thresholds, course *series.Recorder,
-) {
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
-	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-ticker.C:
-			if crossed := outcome.Violated(t, course); crossed != nil {
-				abort(&crossing{*crossed})
-			}
-		}
-	}
-}
-
-// maxSeriesWait bounds the wait for the last points of the series: they may still be in its queue when the result is
-// known, or the result came before the recorder was subscribed.
-const maxSeriesWait = 2 * time.Second
-
-// awaitComplete waits up to v.Settle for what is missing in an incomplete result.
-func (v *viewFlags) awaitComplete(
-	c *commandIO, s *client.Session, view *progress, result protocol.JobResult,
-) protocol.JobResult {
-	parent := c.Ctx
-	if parent.Err() != nil {
-		parent = c.StopNow
-	}
-	ctx, cancel := context.WithTimeout(parent, v.Settle)
-	defer cancel()
-	for result.Books.Incomplete(result.State == protocol.JobPartial) {
-		select {
-		case <-ctx.Done():
-			return result
-		case <-view.revised:
-			result, _ = s.Wait(ctx) // there is a result, so Wait returns the newest at once
-		}
-	}
-	return result
+	end, err := job.Wait(stop)
+	end.Started, end.Windtunnel = view.accepted(), version.String()
+	return ending{Ending: end}, err
 }
 
 // finish shows the result, writes it, and returns its exit code. A file that could not be written changes the exit

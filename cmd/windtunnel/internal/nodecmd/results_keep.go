@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
@@ -67,7 +68,7 @@ func keepResults(
 		return
 	}
 	defer stop()
-	k := &resultKeeper{gate: g, kept: kept, client: gateClient, log: log}
+	k := &resultKeeper{gate: g, kept: kept, client: gateClient.Client, log: log}
 	ticker := time.NewTicker(keepInterval)
 	defer ticker.Stop()
 	for {
@@ -110,7 +111,7 @@ func (k *resultKeeper) keep(ctx context.Context, job gate.EndedJob) (complete bo
 	if err != nil {
 		return false, err
 	}
-	judged, err := criteria.OfFollowed(status, nil)
+	judged, err := criteria.OfFollowed(status, nil, jobfile.ThresholdsOf)
 	if err != nil {
 		return false, err
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/version"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
-	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/report"
@@ -279,7 +278,7 @@ func (p *jobPages) openPage(id string, job gate.JobReport) (jobPage, error) {
 		if err != nil {
 			return jobPage{}, errors.New("the job cannot be followed: " + err.Error())
 		}
-		p.client, p.stopClient = gateClient, stop
+		p.client, p.stopClient = gateClient.Client, stop
 	}
 	recorder := series.New(series.Config{})
 	var err error
@@ -292,7 +291,7 @@ func (p *jobPages) openPage(id string, job gate.JobReport) (jobPage, error) {
 	}
 	started := time.Now().Add(-p.age(id, job.Status))
 	page := jobPage{
-		Page:  web.NewPage(criteria.StateOf(session, job.Name, job.Status, started, nil, recorder)),
+		Page:  web.NewPage(web.StateOf(session, job.Name, job.Status, started, nil, recorder)),
 		owner: job.Owner, team: job.Team,
 	}
 	if job.Status.State.Terminal() {

@@ -35,10 +35,16 @@ func ResponseTimeout(gates core.Address) time.Duration {
 // CloseTimeout is the time that nodes get in addition to their work, to write what is queued and to close.
 const CloseTimeout = 5 * time.Second
 
+// Client is a client of a gate, and the environment in which it runs.
+type Client struct {
+	*client.Client
+	Env core.Env
+}
+
 // StartClient starts a client of a gate. stop stops it after everything queued has been shown. Jobs that it submits
 // are cancelled when nobody has followed them for the time unattended; 0: never.
 func (c *Process) StartClient(gate core.Address, log *slog.Logger, unattended time.Duration) (
-	gateClient *client.Client, stop func(), err error,
+	gateClient *Client, stop func(), err error,
 ) {
 	config := client.DefaultConfig()
 	config.Gate = gate
@@ -47,8 +53,9 @@ func (c *Process) StartClient(gate core.Address, log *slog.Logger, unattended ti
 	name := fmt.Sprintf("client-%d-%08x", os.Getpid(), rand.Uint32())
 	host := cluster.Host{Log: log, TLS: c.TLS}
 	node, err := cluster.Start(name, "client", host, func(env core.Env) (cluster.Role, error) {
-		gateClient, err = client.New(env, config)
-		return gateClient, err
+		made, err := client.New(env, config)
+		gateClient = &Client{made, env}
+		return made, err
 	})
 	if err != nil {
 		return nil, nil, exitcode.With(exitcode.NotStarted, err)

@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // Observer is the part of a core.Env that never waits: it records what happens, and selects rare branches.
@@ -42,6 +44,9 @@ type Accounting struct {
 	collector *stats.Collector
 	openings  openings
 	losses    losses
+	measured  *measured.Totals // nil unless the job has asked for them; Totals has them for other tasks
+	clock     windowClock
+	offsets   []jobclock.Offset
 	pushedAt  stats.Time // of the last periodic push
 	due       bool       // windows have closed since then
 	held      int        // how many of them were noted as held
@@ -54,6 +59,16 @@ func New(job string, config Config, now stats.Time) (*Accounting, error) {
 		Pushes: pushlog.New(job, config.LogPushes, config.LogBytes), Totals: &Totals{},
 		config: config, job: job, collector: collector, pushedAt: math.MinInt64,
 	}, err
+}
+
+// Measure has the accounting keep totals without a warm-up. Call it before any entry is applied.
+func (a *Accounting) Measure(warmUp time.Duration) {
+	a.setMeasured(&measured.Totals{WarmUp: warmUp, Window: a.config.Windows.Size})
+}
+
+func (a *Accounting) setMeasured(totals *measured.Totals) {
+	a.measured = totals
+	a.Totals.measured.Store(totals)
 }
 
 // Fields visits fields 17 to 21 of a job's stored state.
@@ -76,4 +91,16 @@ func (a *Accounting) Fields(c *wire.Coder) {
 	}
 	a.collector, a.Totals.earlier = restored, merges
 	restored.Publish(&a.Totals.shared)
+}
+
+// LaterFields visits fields 25 to 27 of a job's stored state. An older gate drops them, so the totals after the
+// warm-up are either complete or missing.
+func (a *Accounting) LaterFields(c *wire.Coder) {
+	totals := a.measured
+	wire.Optional(c, 25, &totals)
+	wire.List(c, 26, &a.offsets)
+	c.Duration(27, &a.clock.behind)
+	if c.Decoding() {
+		a.setMeasured(totals)
+	}
 }

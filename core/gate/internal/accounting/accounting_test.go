@@ -57,7 +57,8 @@ func entry(n uint64, k int64) stats.Entry {
 }
 
 func (b *rig) apply(now stats.Time, entries ...stats.Entry) []protocol.Mark {
-	return b.Apply("dc", []Report{{source, entries}}, 1, now)
+	b.Heard("dc", now)
+	return b.Apply([]Report{{source, entries}}, 1, now)
 }
 
 func (b *rig) pushClosed(t *testing.T, after time.Duration, level backpressure.Level) (next stats.Time) {
@@ -102,7 +103,7 @@ func TestOnlyTheFirstMarksMayBeWithheld(t *testing.T) {
 func TestAHintClosesNoWindowWhileAnotherDatacenterIsLive(t *testing.T) {
 	for name, hear := range map[string]func(b *rig){
 		"it has an attempt opened": func(b *rig) { require.NoError(t, b.Open(streamIn("far"), shard, start, 0)) },
-		"it relays":                func(b *rig) { b.Apply("far", nil, 1, start) },
+		"it relays":                func(b *rig) { b.Heard("far", start) },
 	} {
 		b := newRig(t)
 		hear(b)

@@ -81,10 +81,10 @@ func (l losses) search(stream stats.Stream) (int, bool) {
 // elapsed.
 func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.Time, from time.Duration) error {
 	source := stats.Source{Worker: shard.Worker, Incarnation: shard.Incarnation}
-	if err := a.collector.Open(stream, source, now); err != nil {
+	if err := a.collector.Open(stream, source, a.clock.at(now)); err != nil {
 		return err
 	}
-	a.collector.Heard(stream.Datacenter, now)
+	a.Heard(stream.Datacenter, now)
 	if i, found := a.openings.search(stream); !found {
 		followed := stats.Followed{Changes: uint32(len(shard.Plan.Changes))}
 		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores, followed})
@@ -157,7 +157,7 @@ func (a *Accounting) Close(
 	o := a.openings.of(stream)
 	elapsed := now.Sub(o.at) + max(mayRun, 0)
 	due := o.reach(o.from+elapsed+elapsed*driftPercent/100+1) - o.plan.Before(o.from)
-	closing, err = a.collector.Close(stream, stats.Due{Arrivals: due, Uncounted: o.plan.Uncounted()}, now)
+	closing, err = a.collector.Close(stream, stats.Due{Arrivals: due, Uncounted: o.plan.Uncounted()}, a.clock.at(now))
 	if err != nil || before.Closed {
 		return closing, false, err
 	}

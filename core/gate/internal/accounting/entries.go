@@ -13,18 +13,25 @@ type Report struct {
 	Entries []stats.Entry
 }
 
+// Heard records that a datacenter relays entries without a delay.
+func (a *Accounting) Heard(datacenter string, now stats.Time) {
+	a.collector.Heard(datacenter, a.clock.at(now))
+}
+
 // Apply applies the entries that a datacenter has relayed, and returns the marks that answer them.
-func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, now stats.Time) (marks []protocol.Mark) {
+func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (marks []protocol.Mark) {
 	fresh := true // no entry here was received before
-	a.collector.Heard(datacenter, now)
+	var taken []*stats.Entry
 	evicted, _ := a.collector.Evicted()
 	for _, report := range reports {
 		for i := range report.Entries {
 			e := &report.Entries[i]
-			receipt := a.collector.Apply(e, report.Source, now)
+			receipt := a.collector.Apply(e, report.Source, a.clock.at(now))
 			a.noteReceipt(e, receipt)
 			if receipt.Result.Taken() {
 				a.follow(e)
+				a.recordClock(e, report.Source.Worker)
+				taken = append(taken, e)
 			}
 			fresh = fresh && receipt.Result.Taken()
 			marks = AddMark(marks, a.markFor(e, report.Source, token, receipt))
@@ -33,6 +40,9 @@ func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, no
 	if times, through := a.collector.Evicted(); times > evicted {
 		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
 		a.due = false // PushClosed lists the job again if a closed window is left.
+	}
+	if a.measured != nil && len(taken) > 0 {
+		a.setMeasured(core.Publish(a.config.Observer, a.measured.With(taken)))
 	}
 	a.collector.Publish(&a.Totals.shared)
 	core.Publish(a.config.Observer, a.Totals.shared.Snapshot())
@@ -45,7 +55,7 @@ func (a *Accounting) Apply(datacenter string, reports []Report, token uint64, no
 
 // Complete records that a datacenter has relayed all entries of the windows up to through.
 func (a *Accounting) Complete(datacenter string, through int64, now stats.Time) {
-	a.collector.Complete(datacenter, through, now)
+	a.collector.Complete(datacenter, through, a.clock.at(now))
 }
 
 // noteReceipt notes whether an entry was applied, or why not.

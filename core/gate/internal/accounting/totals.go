@@ -1,22 +1,38 @@
 package accounting
 
 import (
+	"github.com/windtunnel/windtunnel/core"
 	"slices"
+	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // Totals are the counts that were applied so far. They are safe for concurrent use.
 type Totals struct {
-	shared  stats.Shared
-	earlier uint64 // merges before the job was restored
+	shared   stats.Shared
+	earlier  uint64                          // merges before the job was restored
+	measured atomic.Pointer[measured.Totals] // see Accounting.measured
 }
 
 func (t *Totals) merges(s *stats.Snapshot) uint64 { return t.earlier + s.Merges() }
 
 // Counts returns the sum over all attempts.
 func (t *Totals) Counts() stats.Counts { return t.shared.Snapshot().Total() }
+
+// maxMeasured bounds the totals after the warm-up in a message, in bytes. A result needs room for its other parts.
+const maxMeasured = core.DefaultMessageLimit / 4
+
+// Measured returns the totals after the warm-up, or nil if there are none or they do not fit in a message.
+func (t *Totals) Measured() *measured.Totals {
+	if totals := t.measured.Load(); totals != nil && len(wire.Marshal(totals)) <= maxMeasured {
+		return totals
+	}
+	return nil
+}
 
 // AddTo sets the counts of a status. iterations means that arrivals of the job may send several requests.
 func (t *Totals) AddTo(status *protocol.JobStatus, iterations bool) {
@@ -76,7 +92,7 @@ func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	for i := range tallies {
 		r.Measures.Merge(&tallies[i].Tally.Measures)
 	}
-	r.Requests = inRequests(tallies)
+	r.Requests, r.Measured, r.Clocks = inRequests(tallies), a.Totals.Measured(), a.offsets
 }
 
 // lost describes a lost attempt. It cannot have sent more than all attempts of its shard leave of the plan, nor the

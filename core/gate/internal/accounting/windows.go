@@ -26,7 +26,7 @@ type Status func() *protocol.JobStatus
 // the level changes or entries arrive. An error means that a window was pushed without its quantiles.
 func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status Status) (next stats.Time, err error) {
 	next = Never
-	if a.collector.HasPending(now) {
+	if a.collector.HasPending(a.clock.at(now)) {
 		if !a.due {
 			a.due = true
 			a.config.Note(fact.PushListed{Job: a.job})
@@ -37,7 +37,7 @@ func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status
 		}
 		switch at := a.pushedAt.Add(level.Interval(interval)); {
 		case level == backpressure.Reject:
-			if pending := a.collector.Pending(now); pending != a.held {
+			if pending := a.collector.Pending(a.clock.at(now)); pending != a.held {
 				a.held = pending
 				a.config.Note(fact.PushHeld{Job: a.job, Windows: pending})
 			}
@@ -45,11 +45,11 @@ func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status
 			next = at
 		default:
 			a.pushedAt, a.due, a.held = now, false, 0
-			err = a.pushWindows(a.collector.TakeClosed(now), "push", now, status)
+			err = a.pushWindows(a.collector.TakeClosed(a.clock.at(now)), "push", now, status)
 		}
 	}
 	if closing, open := a.collector.NextClosing(); open {
-		next = min(next, closing)
+		next = min(next, closing.Add(a.clock.behind))
 	}
 	return next, err
 }
@@ -57,8 +57,9 @@ func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status
 // Flush pushes every window that has changes, open or closed, at any level. It is the last push of windows: what is
 // applied later counts in the totals only. Errors are the errors of PushClosed.
 func (a *Accounting) Flush(now stats.Time, status Status) error {
-	taken := a.collector.TakeAll(now)
-	a.collector.End(now)
+	a.recordOwnClock()
+	taken := a.collector.TakeAll(a.clock.at(now))
+	a.collector.End(a.clock.at(now))
 	return a.pushWindows(taken, "flush", now, status)
 }
 
@@ -86,7 +87,7 @@ func (a *Accounting) pushWindows(taken []*stats.Window, taker string, now stats.
 		push.Windows, size = append(push.Windows, *w), size+more
 	}
 	a.Push(push)
-	a.collector.Drop(now)
+	a.collector.Drop(a.clock.at(now))
 	return err
 }
 

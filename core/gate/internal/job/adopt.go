@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // The maximum size of the shares in one adoption request, in bytes; every single share fits. Managers of edition 0 take
@@ -22,7 +23,7 @@ func (e ManagerReplaced) apply(j *Job) {
 	manager := j.now.Managers[e.Datacenter]
 	adopt := protocol.Adopt{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Windows: j.spec.Windows, Deadline: j.left(),
-		Manager: manager.Incarnation,
+		Manager: manager.Incarnation, Clock: j.readClock(e.Datacenter), WarmUp: j.spec.WarmUp,
 	}
 	j.refreshWhole()
 	for _, x := range j.shares {
@@ -89,4 +90,9 @@ func attemptOf(a stats.Account) protocol.Attempt {
 	return protocol.Attempt{
 		Shard: a.Stream.Shard, Attempt: a.Stream.Attempt, Worker: a.Source.Worker, Incarnation: a.Source.Incarnation,
 	}
+}
+
+// readClock returns the job's time for the manager of a datacenter.
+func (j *Job) readClock(datacenter string) jobclock.Reading {
+	return j.accounting.Reading(j.now.Clock.Read(j.now.Managers[datacenter].Arrival))
 }

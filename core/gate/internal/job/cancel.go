@@ -30,13 +30,26 @@ func (e *ending) Fields(c *wire.Coder) {
 // accepted, and then the job ends CANCELLED.
 func (j *Job) cancel(reason string) {
 	before := j.state
-	switch accepted := j.takeCancel(cmp.Or(reason, "by its client")); {
-	case j.effects.Refusal == nil:
-		j.answer(&protocol.Cancelling{Accepted: accepted, State: before}, nil)
-	case accepted:
-		j.effects.Refusal = rpc.Errorf(rpc.Busy, "the load of job %s is being stopped, but its cancellation is not "+
-			"stored: the gate cannot write its ledger: %v", j.id, j.now.Failure)
+	accepted := j.takeCancel(cmp.Or(reason, "by its client"))
+	var unstored error
+	if accepted {
+		unstored = rpc.Errorf(rpc.Busy, "the load of job %s is being stopped, but its cancellation is not "+
+			"stored: the gate cannot write its ledger%s", j.id, causeOf(j.now.Failure))
 	}
+	if j.effects.Refusal != nil {
+		j.effects.Refusal = cmp.Or(unstored, j.effects.Refusal)
+		return
+	}
+	j.answer(&protocol.Cancelling{Accepted: accepted, State: before}, nil)
+	j.effects.Unstored = unstored
+}
+
+// causeOf returns an error as the end of a sentence, or "".
+func causeOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return ": " + err.Error()
 }
 
 func (j *Job) takeCancel(reason string) (accepted bool) {

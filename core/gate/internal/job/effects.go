@@ -24,8 +24,10 @@ type Effects struct {
 type Promise struct {
 	Answer Message // the reply to the event, if Err is nil
 	Err    error
-	Calls  []Call
-	Ended  bool // the job's targets and memory are free; earlier, a restarted gate would find two jobs at one target
+	// Unstored, unless it is nil, answers the event if the ledger keeps failing before it has that state.
+	Unstored error
+	Calls    []Call
+	Ended    bool // the job's targets and memory are free; earlier, a restarted gate would find two jobs at one target
 }
 
 // Call is requests to the manager of a datacenter. Each is repeated until it is answered, before the next one is sent.

@@ -124,6 +124,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	wire.Nested(c, 22, &j.countdown)
 	wire.List(c, 23, &j.changes)
 	wire.Nested(c, 24, &j.history)
+	j.accounting.LaterFields(c)
 }
 
 // New returns a job of which nothing has started. now is the time of its clock.
@@ -134,6 +135,9 @@ func New(id string, plan *Plan, config Config, now stats.Time) (j *Job, err erro
 	}
 	if j.accounting, err = accounting.New(id, config.Config, now); err != nil {
 		return nil, err
+	}
+	if plan.Spec.Measure {
+		j.accounting.Measure(plan.Spec.WarmUp)
 	}
 	for range plan.Spec.Workflows {
 		j.workflows = append(j.workflows,

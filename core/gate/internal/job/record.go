@@ -252,7 +252,7 @@ func (v *View) StatusWithIncident(now Now) *protocol.JobStatus {
 		r := h.edit()
 		r.Planned, r.Sent = status.Planned, status.Totals.Sent()
 	}
-	status.Incident = h.record
+	status.Incident, status.Measured = h.record, v.totals.Measured()
 	return status
 }
 

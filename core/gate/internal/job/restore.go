@@ -59,12 +59,13 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 
 // apply repeats the requests whose answers the gate may not have received, and the starts that were under way. Managers
 // learn from their adoption that a job is being stopped.
-func (Resume) apply(j *Job) {
+func (e Resume) apply(j *Job) {
 	if j.stage == Ended {
 		recent := j.now.Time.Sub(j.endedAt) < time.Minute // or all jobs that are kept would call at every takeover
 		j.sendEnd(j.state, func(x *share) bool { return x.involved && (recent || !x.whole) })
 		return
 	}
+	j.accounting.Resume(e.StoredAt, j.now.Time)
 	j.checkTime() // it may have run out while no gate ran
 	var waiting []int
 	for i, w := range j.all() {

@@ -128,6 +128,7 @@ func (e Turn) apply(j *Job) {
 	j.answer(&protocol.Dispatch{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec, Windows: j.spec.Windows,
 		Deadline: j.left(), Manager: x.manager,
+		Clock: j.readClock(x.datacenter), WarmUp: j.spec.WarmUp,
 	}, nil)
 	if !j.countdown.runs {
 		j.effects.Answer.Made = 0

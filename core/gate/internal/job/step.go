@@ -9,12 +9,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
 )
 
 // Now is the moment of a step. Besides the time it has what a job must not learn late, as it would from an event that
 // waits in a queue.
 type Now struct {
 	Time      stats.Time         // by the job's clock, which never runs backwards, also not across restarts
+	Clock     jobclock.Bounds    // that clock, for managers
 	Level     backpressure.Level // in force for the job
 	Managers  map[string]Manager // that lead, by datacenter
 	Contact   stats.Time         // when a client last submitted the job, subscribed to it or took a push
@@ -33,8 +35,9 @@ type Now struct {
 // Manager is the manager that leads a datacenter. Incarnation is 0 until it has registered at this gate.
 type Manager struct {
 	Incarnation, Term uint64
-	Edition           uint32 // of the jobs that it understands
-	Older             string // as in protocol.ManagerHeartbeat
+	Edition           uint32           // of the jobs that it understands
+	Older             string           // as in protocol.ManagerHeartbeat
+	Arrival           jobclock.Arrival // of its last heartbeat
 
 	Profile *ManagerProfile // never changed; nil until it has registered
 }
@@ -64,6 +67,7 @@ type (
 	Entries struct {
 		Datacenter string
 		Reports    []accounting.Report
+		Sent       stats.Time         // of the reports, by the clock of their windows; 0: not known
 		Complete   *protocol.Complete // instead of reports
 	}
 	// Queued says why a start waits. Missing means that it waits for what its datacenters do not have.
@@ -166,13 +170,20 @@ func (e Request) apply(j *Job) {
 	}
 }
 
+// apply counts entries. While the ledger fails, workers get no marks and hold their newer entries back. So their
+// datacenter counts as silent, and the windows wait for these.
 func (e Entries) apply(j *Job) {
+	isCurrent := j.now.Failure == nil
 	switch {
-	case j.stage == Expired:
+	case j.stage == Expired, e.Complete != nil && !isCurrent:
 	case e.Complete != nil:
 		j.accounting.Complete(e.Datacenter, e.Complete.Through, j.now.Time)
 	default:
-		if marks := j.accounting.Apply(e.Datacenter, e.Reports, Token, j.now.Time); len(marks) > 0 {
+		j.accounting.Synchronize(e.Sent, j.now.Time)
+		if isCurrent {
+			j.accounting.Heard(e.Datacenter, j.now.Time)
+		}
+		if marks := j.accounting.Apply(e.Reports, Token, j.now.Time); len(marks) > 0 {
 			j.effects.Answer.Body = &protocol.Marks{Marks: marks} // they can wait for the next checkpoint
 		}
 	}

@@ -8,6 +8,7 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -31,13 +32,15 @@ type Writer struct {
 	env    core.Env
 	ledger ledger.Ledger
 	signal core.Signal
+	began  core.Signal // wakes the watch task
 	rules  *rules
 
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	waiting  []checkpoint
-	err      error         // of the last commit
-	failedAt core.Instant  // when the first commit with err ended
+	err      error         // of the last commit, or errHangs
+	failedAt core.Instant  // when err was first set
 	outages  time.Duration // for how long the ledger could not be written, before the last success
+	watched  bool          // the watch task waits for a timer
 	current  Outage        // of the changes that were last taken, however short it is
 	latest   Outage        // that has ended
 }
@@ -52,6 +55,11 @@ type Outage struct {
 // minHang is how long a commit takes at least to count as an outage without an error.
 const minHang = 2 * time.Second
 
+// MaxHang is how long a commit may take before the ledger counts as failed. A client waits longer for a response.
+const MaxHang = 3 * time.Second
+
+var errHangs = fmt.Errorf("a write has not returned for %v", MaxHang)
+
 func (o Outage) counts() bool { return o.failed || o.Until.Sub(o.From) >= minHang }
 
 // checkpoint is a set of changes that are applied together.
@@ -64,7 +72,7 @@ type checkpoint struct {
 func Claim(ctx context.Context, env core.Env, l ledger.Ledger) (*Writer, error) {
 	token, err := l.Claim(ctx)
 	_, shared := l.(ledger.Shared)
-	w := &Writer{Token: token, Shared: shared, env: env, ledger: l, signal: env.NewSignal()}
+	w := &Writer{Token: token, Shared: shared, env: env, ledger: l, signal: env.NewSignal(), began: env.NewSignal()}
 	w.rules = newRules(ctx, w)
 	return w, err
 }
@@ -98,6 +106,19 @@ func (w *Writer) Failure() (outage time.Duration, err error) {
 	return w.outages, nil
 }
 
+// Failing returns for how long the ledger has been failing, or 0 if it can be written.
+func (w *Writer) Failing() time.Duration {
+	if w == nil {
+		return 0
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err == nil {
+		return 0
+	}
+	return w.env.Now().Sub(w.current.From)
+}
+
 // LatestOutage returns the present outage, or else the last one. It returns false if there has been none.
 func (w *Writer) LatestOutage() (Outage, bool) {
 	if w == nil {
@@ -123,8 +144,15 @@ func (w *Writer) Promise(changes []ledger.Change, done func()) error {
 }
 
 // Run writes until ctx ends, or returns why it never will again. It calls tried after each commit, with the time that
-// it took, and failing when the ledger begins to fail.
+// it took, and failing when the ledger begins to fail or hang.
 func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing func()) error {
+	fail := func(err error) {
+		w.env.Log().Error("the ledger cannot be written: nothing is promised until it can", "error", err)
+		failing()
+	}
+	ctx, stop := w.env.WithCancel(ctx)
+	defer stop()
+	w.env.Go("ledger/watch", func() { w.watch(ctx, fail) })
 	for ctx.Err() == nil {
 		taken, changes := w.take()
 		if len(taken) == 0 {
@@ -139,8 +167,7 @@ func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing fun
 			if failedBefore := w.record(err); err == nil && failedBefore {
 				w.env.Log().Info("the ledger can be written again")
 			} else if err != nil && !failedBefore && ctx.Err() == nil {
-				w.env.Log().Error("the ledger cannot be written: nothing is promised until it can", "error", err)
-				failing()
+				fail(err)
 			}
 			if err == nil {
 				break
@@ -157,6 +184,34 @@ func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing fun
 		}
 	}
 	return nil
+}
+
+// watch calls fail when a commit hangs. Such a commit cannot be cancelled: it is a system call.
+func (w *Writer) watch(ctx context.Context, fail func(error)) {
+	for ctx.Err() == nil {
+		wait, hangs := w.checkHang()
+		if hangs {
+			fail(errHangs)
+		}
+		_ = w.began.Wait(ctx, wait)
+	}
+}
+
+// checkHang records a commit that has begun to hang as a failure, and returns when to check again.
+func (w *Writer) checkHang() (wait time.Duration, hangs bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := w.env.Now()
+	wait = w.current.From.Add(MaxHang).Sub(now)
+	w.watched = wait > 0
+	if w.watched {
+		return wait, false
+	}
+	hangs = w.current.Ongoing && w.err == nil
+	if hangs {
+		w.err, w.failedAt = errHangs, now
+	}
+	return core.Forever, hangs
 }
 
 // take returns the oldest checkpoints, as many as fit in one commit, and their changes.
@@ -182,6 +237,10 @@ func (w *Writer) begin() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.current = Outage{From: w.env.Now(), Ongoing: true}
+	if !w.watched {
+		w.watched = true
+		w.began.Notify()
+	}
 }
 
 // record records the result of a commit, and returns whether the one before had failed.

@@ -1,0 +1,87 @@
+package accounting
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
+)
+
+// windowClock is the clock by which a job's workers number their windows. It is the job's own until another gate
+// continues the job: that one has only its wall clock for the time in between, and running workers do not follow it.
+type windowClock struct {
+	behind time.Duration // the job's clock; only this is stored
+	state  clockState
+}
+
+type clockState uint8
+
+const (
+	original  clockState = iota // this gate has accepted the job
+	resumed                     // windows continue where the gate before has left them, until a manager reports
+	confirmed                   // a manager has reported
+)
+
+// at converts a time of the job's clock.
+func (c *windowClock) at(now stats.Time) stats.Time { return now.Add(-c.behind) }
+
+// Resume continues a restored job. The clock of its windows only moves forward, so it does not trust the time that
+// seems to have passed since the job was stored.
+func (a *Accounting) Resume(storedAt, now stats.Time) {
+	if len(a.openings) > 0 {
+		a.clock = windowClock{a.clock.behind + now.Sub(storedAt), resumed}
+	}
+}
+
+// Synchronize takes the time at which a manager has sent entries, by the clock of their windows, or 0 if it does not
+// know that. Entries may be delayed, so the latest time that any report implies is the best.
+func (a *Accounting) Synchronize(sent, now stats.Time) {
+	c := &a.clock
+	switch {
+	case c.state == original:
+		return
+	case sent != 0:
+		c.behind = min(c.behind, now.Sub(sent))
+	case c.state == resumed:
+		c.behind = 0
+	}
+	if c.behind.Abs() < jobclock.MinReported {
+		c.behind = 0
+	}
+	c.state = confirmed
+}
+
+// Reading converts a reading of the job's clock to one by which a manager is to number windows.
+func (a *Accounting) Reading(r jobclock.Reading) jobclock.Reading {
+	if a.clock.state == confirmed {
+		r.Earliest, r.Latest = a.clock.at(r.Earliest), a.clock.at(r.Latest)
+	}
+	return r
+}
+
+// maxClocks bounds the workers that a result names for their clocks.
+const maxClocks = 32
+
+// recordClock records that the wall clock of an entry's worker is off, if it is.
+func (a *Accounting) recordClock(e *stats.Entry, worker string) {
+	offset := jobclock.Offset{Worker: worker, Datacenter: e.Stream.Datacenter, Ahead: e.ClockAhead}
+	isKnown := func(o jobclock.Offset) bool { return o.Worker == worker && o.Datacenter == offset.Datacenter }
+	if offset.Ahead.Abs() < jobclock.MinReported || len(a.offsets) >= maxClocks ||
+		slices.ContainsFunc(a.offsets, isKnown) {
+		return
+	}
+	a.addOffset(offset)
+}
+
+// recordOwnClock records that this gate has continued the job at a wrong time. Call it when the job ends.
+func (a *Accounting) recordOwnClock() {
+	if a.clock.state == confirmed && a.clock.behind != 0 {
+		a.addOffset(jobclock.Offset{Ahead: a.clock.behind})
+	}
+}
+
+func (a *Accounting) addOffset(o jobclock.Offset) {
+	a.offsets = append(slices.Clip(a.offsets), o) // earlier results still use the old slice
+	a.config.Log().Warn(o.String(), "job", a.job)
+}

@@ -1,0 +1,73 @@
+package follow
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+const (
+	checkInterval = time.Second
+	// maxUnguarded is how long a job with aborting thresholds may run while its gate cannot write the ledger. Workers
+	// then get no acknowledgements, and stop reporting when their buffers are full.
+	maxUnguarded = 30 * time.Second
+)
+
+// guard watches the thresholds that abort a job. Pushes wait for the gate's ledger, and lack what is in no window, so
+// it also asks the gate for its totals.
+type guard struct {
+	job     *Job
+	status  atomic.Pointer[protocol.JobStatus] // the response to the last call; nil if that has failed
+	tripped atomic.Pointer[trip]
+}
+
+// trip is why a guard has ended a job.
+type trip struct {
+	text    string
+	crossed *results.Threshold // nil: the thresholds cannot be checked
+}
+
+// start watches until ctx ends, and calls abort when the job must not continue. A call that waits delays no check.
+func (g *guard) start(ctx context.Context, abort func()) {
+	j, id := g.job, g.job.Session.Job()
+	j.env.Go("guard/"+id+"/ask", func() {
+		for j.env.Sleep(ctx, checkInterval) == nil {
+			status, err := j.gate.StatusWithIncident(ctx, id)
+			if err != nil {
+				g.status.Store(nil) // the session deals with a gate that is gone
+				continue
+			}
+			g.status.Store(&status)
+		}
+	})
+	j.env.Go("guard/"+id, func() {
+		for j.env.Sleep(ctx, checkInterval) == nil {
+			if why := check(j.config.Thresholds, j.Course, g.status.Load()); why != nil {
+				g.tripped.Store(why)
+				abort()
+			}
+		}
+	})
+}
+
+// check returns why a job must not continue, or nil. status may be nil.
+func check(t threshold.Set, course *series.Recorder, status *protocol.JobStatus) *trip {
+	if status == nil {
+		status = &protocol.JobStatus{}
+	}
+	if c := outcome.Violated(t, course, status.Measured); c != nil {
+		return &trip{fmt.Sprintf("%s is %s, must be %s", c.Name, c.Seen, c.Limit), c}
+	}
+	if status.LedgerFailing >= maxUnguarded && status.State == protocol.JobRunning {
+		return &trip{text: fmt.Sprintf("`or abort` cannot be checked: the gate has not written its ledger for %v",
+			maxUnguarded)}
+	}
+	return nil
+}

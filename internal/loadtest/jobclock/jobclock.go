@@ -1,0 +1,152 @@
+// Package jobclock tells managers and workers what time it is by a job's clock, whatever their wall clocks say.
+//
+// A job's clock runs at its gate, and all windows of the job follow it. A node that hands out load adds a [Reading]:
+// the job's time at the arrival of one of the receiver's heartbeats. That arrival lies between the sending of the
+// heartbeat and its response, so the receiver gets [Bounds] that hold however long the load itself was on its way.
+//
+//	gate --Reading--> manager --Reading--> worker
+//
+// A wall clock within the bounds is more precise than they are, and is used. Any other one is certainly wrong.
+package jobclock
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Arrival is a heartbeat as its receiver remembers it.
+type Arrival struct {
+	Stamp uint64       // when it was sent, by the sender's monotonic clock
+	At    core.Instant // when it arrived, by the receiver's
+}
+
+// Reading is the time of a job at the arrival of a heartbeat. It is zero in messages of older nodes.
+type Reading struct {
+	Stamp            uint64 // of the heartbeat
+	Earliest, Latest stats.Time
+}
+
+// Fields implements wire.Message.
+func (r *Reading) Fields(c *wire.Coder) {
+	c.Uint64(1, &r.Stamp)
+	wire.Int(c, 2, &r.Earliest)
+	wire.Int(c, 3, &r.Latest)
+}
+
+// Bounds are the slowest and the fastest clock that a job may have, for one node. The zero value has no bounds.
+type Bounds struct {
+	earliest, latest stats.Clock
+	known            bool
+}
+
+// Exactly returns the bounds of the node that has the job's clock.
+func Exactly(clock stats.Clock) Bounds { return Bounds{clock, clock, true} }
+
+// Read returns the reading for the sender of a heartbeat.
+func (b Bounds) Read(a Arrival) Reading {
+	if !b.known {
+		return Reading{}
+	}
+	return Reading{a.Stamp, b.earliest.At(time.Duration(a.At)), b.latest.At(time.Duration(a.At))}
+}
+
+// Earliest returns the time that the job's clock has certainly reached at now, or 0 without bounds.
+func (b Bounds) Earliest(now core.Instant) stats.Time { return b.Read(Arrival{At: now}).Earliest }
+
+// JobTime is a time that a job's clock has reached.
+type JobTime struct {
+	Job      string
+	Earliest stats.Time // 0: not known
+}
+
+// Fields implements wire.Message.
+func (t *JobTime) Fields(c *wire.Coder) {
+	c.String(1, &t.Job)
+	wire.Int(c, 2, &t.Earliest)
+}
+
+// Correct returns the job's clock, for a node whose wall clock shows wall at now. If that is outside the bounds by more
+// than the tolerance, it also returns how far the wall clock is ahead.
+func (b Bounds) Correct(wall stats.Time, now core.Instant, tolerance time.Duration) (stats.Clock, time.Duration) {
+	steady := time.Duration(now)
+	earliest, latest := b.earliest.At(steady), b.latest.At(steady)
+	if !b.known || wall >= earliest.Add(-tolerance) && wall <= latest.Add(tolerance) {
+		return stats.NewClock(wall, steady), 0
+	}
+	middle := earliest.Add(latest.Sub(earliest) / 2)
+	return stats.NewClock(middle, steady), wall.Sub(middle)
+}
+
+// RoundTrips remembers when a node's latest heartbeats were answered. It is safe for concurrent use.
+type RoundTrips struct {
+	mu   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	ring [128]struct{ sent, answered core.Instant }
+	next int
+}
+
+// Add records the response to a heartbeat.
+func (r *RoundTrips) Add(sent, answered core.Instant) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.ring[r.next].sent, r.ring[r.next].answered = sent, answered
+	r.next = (r.next + 1) % len(r.ring)
+}
+
+// Bounds returns what follows from a reading that has been received at now.
+func (r *RoundTrips) Bounds(reading Reading, now core.Instant) Bounds {
+	sent, answered := core.Instant(reading.Stamp), now
+	if reading.Latest == 0 || sent > now {
+		return Bounds{}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, trip := range r.ring {
+		if trip.sent == sent && trip.answered != 0 {
+			answered = trip.answered
+		}
+	}
+	return Bounds{
+		earliest: stats.NewClock(reading.Earliest, time.Duration(answered)),
+		latest:   stats.NewClock(reading.Latest, time.Duration(sent)), known: true,
+	}
+}
+
+// MinReported is how far a clock must be off to be named in logs and results.
+const MinReported = time.Second
+
+// Offset is a wall clock that differs from a job's clock: of a worker, or else of a gate that has continued the job.
+type Offset struct {
+	Worker, Datacenter string
+	Ahead              time.Duration // negative if it is behind
+}
+
+// Fields implements wire.Message.
+func (o *Offset) Fields(c *wire.Coder) {
+	c.String(1, &o.Worker)
+	c.String(2, &o.Datacenter)
+	c.Duration(3, &o.Ahead)
+}
+
+// String describes the offset in a sentence.
+func (o Offset) String() string {
+	if o.Worker == "" {
+		return "the clock of the gate that continued the job is " + distance(o.Ahead) + " the one before"
+	}
+	return fmt.Sprintf("the clock of worker %s in %s is %s", o.Worker, o.Datacenter, Describe(o.Ahead))
+}
+
+// Describe says how a clock differs from the gate's: "8s ahead of the gate's".
+func Describe(ahead time.Duration) string { return distance(ahead) + " the gate's" }
+
+func distance(ahead time.Duration) string {
+	ahead = ahead.Round(100 * time.Millisecond)
+	if ahead < 0 {
+		return (-ahead).String() + " behind"
+	}
+	return ahead.String() + " ahead of"
+}

@@ -1,0 +1,55 @@
+package jobclock
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+const epoch = stats.Time(1_800_000_000 * time.Second)
+
+// hop passes bounds on to the next node, with any delays. All monotonic clocks show the same. It returns the time
+// afterwards, and the round trip that limits what that node knows.
+func hop(t *rapid.T, from Bounds, now core.Instant) (Bounds, core.Instant, time.Duration) {
+	delay := func(label string) time.Duration { return time.Duration(rapid.Int64Range(1, 20e9).Draw(t, label)) }
+	var trips RoundTrips
+	arrived := now.Add(delay("heartbeat"))
+	answered := arrived.Add(delay("response"))
+	received := answered.Add(delay("load"))
+	if rapid.Bool().Draw(t, "the response arrives") {
+		trips.Add(now, answered)
+	} else {
+		answered = received
+	}
+	return trips.Bounds(from.Read(Arrival{uint64(now), arrived}), received), received, answered.Sub(now)
+}
+
+func TestARightClockIsKeptAndAWrongOneIsCorrected(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		job := stats.NewClock(epoch, 0)
+		manager, now, first := hop(t, Exactly(job), 0)
+		worker, now, second := hop(t, manager, now)
+		right := job.At(time.Duration(now))
+		clock, ahead := worker.Correct(right, now, 0)
+		require.Equal(t, job, clock)
+		require.Zero(t, ahead)
+
+		off := rapid.SampledFrom([]time.Duration{10 * time.Minute, -2400 * time.Hour}).Draw(t, "off")
+		clock, ahead = worker.Correct(right.Add(off), now, 0)
+		require.LessOrEqual(t, clock.At(time.Duration(now)).Sub(right).Abs(), (first+second)/2+1)
+		require.LessOrEqual(t, (ahead - off).Abs(), (first+second)/2+1)
+	})
+}
+
+func TestWithoutAReadingTheWallClockCounts(t *testing.T) {
+	var trips RoundTrips
+	ofOlderGate := trips.Bounds(Reading{}, 5)
+	clock, ahead := trips.Bounds(ofOlderGate.Read(Arrival{3, 4}), 7).Correct(epoch, 7, 0)
+	require.Equal(t, epoch, clock.At(7))
+	require.Zero(t, ahead)
+}

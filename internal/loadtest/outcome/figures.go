@@ -1,0 +1,271 @@
+package outcome
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+// figures are what was measured of a part of a job.
+type figures struct {
+	counts  stats.Counts
+	planned uint64
+	latency *stats.Sketch
+	span    time.Duration // for which load was due
+	onTime  float64       // see series.Recorder.OnTime
+	pooled  bool          // there are none, because a step is not counted separately
+
+	unplaced stats.Counts // requests that are not in counts, but may belong there
+	untimed  uint64       // response times that are not in latency, but may belong there
+}
+
+// figuresOf returns the figures that a condition is about, given the figures of any part: of all with its tag, if it
+// has one.
+func figuresOf(
+	c *threshold.Condition, course *series.Recorder, measured *series.Measured, of func(threshold.Part) figures,
+) figures {
+	if len(c.Tagged) == 0 {
+		return of(c.Of)
+	}
+	sum := figures{latency: &stats.Sketch{}, onTime: 1}
+	add := func(workflow, step string) {
+		f := of(threshold.Part{Workflow: workflow, Datacenter: c.Of.Datacenter, Step: step})
+		sum.counts, _ = sum.counts.Add(f.counts) // it fits: the gate has added them, too
+		sum.unplaced, _ = sum.unplaced.Add(f.unplaced)
+		sum.planned, sum.span, sum.untimed = sum.planned+f.planned, max(sum.span, f.span), sum.untimed+f.untimed
+		sum.latency.Merge(f.latency)
+	}
+	for _, t := range c.Tagged {
+		switch {
+		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
+			return figures{pooled: true}
+		case !t.AllBut:
+			for _, step := range t.Steps {
+				add(t.Workflow, step)
+			}
+		case len(t.Steps) == 0:
+			add(t.Workflow, "")
+		default:
+			all := measured.Of("", t.Workflow).Steps
+			for i := range all {
+				if !slices.Contains(t.Steps, all[i].Name) {
+					add(t.Workflow, all[i].Name)
+				}
+			}
+		}
+	}
+	return sum
+}
+
+// spanOf returns for how long the requests of a part of a job were due, without the warm-up.
+func spanOf(of threshold.Part, course *series.Recorder, warmUp time.Duration) time.Duration {
+	if of.Step != "" {
+		return course.StepSpan(of.Workflow, of.Step, warmUp)
+	}
+	return course.Span(of.Workflow, warmUp)
+}
+
+// recent returns the figures of a part of a job so far, without the warm-up.
+func recent(of threshold.Part, measured *series.Measured, span time.Duration) figures {
+	sum := measured.Of(of.Datacenter, of.Workflow)
+	if of.Step != "" {
+		return ofStep(of.Step, span, sum.Steps)
+	}
+	return figures{
+		counts: sum.Counts, planned: sum.Counts.Planned(), latency: &sum.Measures.Latency, span: span, onTime: 1,
+	}
+}
+
+// evidence is what is known of a job that has ended.
+type evidence struct {
+	result   *protocol.JobResult
+	course   *series.Recorder
+	warmUp   time.Duration
+	measured *series.Measured // after the warm-up
+	exact    bool             // measured lacks no request that the result has
+	hasHoles bool             // the course lacks some
+}
+
+// evidenceOf takes the gate's totals after the warm-up, or else the sum of the windows: older gates keep none, and a
+// follower may have chosen another warm-up.
+func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Recorder) *evidence {
+	all, windowed := r.InRequests(), course.Windowed()
+	e := &evidence{result: r, course: course, warmUp: warmUp}
+	e.hasHoles = windowed.Counts.Sent() < all.Counts.Sent() ||
+		windowed.Measures.Latency.Count() < all.Measures.Latency.Count()
+	if r.Measured != nil && r.Measured.WarmUp == warmUp {
+		e.measured, e.exact = series.MeasuredBy(r.Measured), !r.Measured.Inexact
+	} else {
+		e.measured = course.Measured()
+		e.exact = !e.hasHoles && !e.measured.Partial
+	}
+	return e
+}
+
+// figures returns those of a part of the job.
+func (e *evidence) figures(of threshold.Part) figures {
+	f := recent(of, e.measured, spanOf(of, e.course, e.warmUp))
+	counts, planned := accounted(of, e.result)
+	if !e.exact {
+		known := e.measured.Of(of.Datacenter, of.Workflow)
+		f.unplaced = beyond(counts, known.Counts)
+		f.untimed = counts.Measured() - min(counts.Measured(), known.Measures.Latency.Count())
+	}
+	if of.Step != "" {
+		endedInWarmUp := e.exact && f.counts.Planned() == 0 // such as a login: it is judged all the same
+		if of.Datacenter == "" && (e.warmUp == 0 || endedInWarmUp) {
+			return e.ofWholeStep(of)
+		}
+		return f
+	}
+	if of.Workflow == "" {
+		f.onTime = e.course.OnTime()
+	}
+	if e.warmUp > 0 {
+		f.planned += planned - min(planned, counts.Planned()) // what was lost with a worker has no time
+		return f
+	}
+	f.counts, f.planned, f.unplaced = counts, planned, stats.Counts{}
+	if of.Datacenter == "" { // the result has the response times of workflows, but not of datacenters
+		f.latency, f.untimed = e.wholeLatency(of.Workflow), 0
+	}
+	return f
+}
+
+// ofWholeStep returns the figures of a step with the warm-up.
+func (e *evidence) ofWholeStep(of threshold.Part) figures {
+	var steps []stats.Steps
+	for i := range e.result.Workflows {
+		if w := &e.result.Workflows[i]; of.Workflow == "" || of.Workflow == w.Workflow {
+			steps = append(steps, w.Steps)
+		}
+	}
+	return ofStep(of.Step, spanOf(of, e.course, 0), steps...)
+}
+
+// wholeLatency returns the response times of a workflow with the warm-up; "" stands for all.
+func (e *evidence) wholeLatency(workflow string) *stats.Sketch {
+	var requests stats.Requests
+	if workflow == "" {
+		requests = e.result.InRequests()
+	}
+	for i := range e.result.Workflows {
+		if w := &e.result.Workflows[i]; w.Workflow == workflow {
+			requests = w.InRequests()
+		}
+	}
+	return &requests.Measures.Latency
+}
+
+// beyond returns the requests in all that are not in known, by their outcomes.
+func beyond(all, known stats.Counts) stats.Counts {
+	less := func(a, b uint64) uint64 { return a - min(a, b) }
+	rest := stats.Counts{
+		OK: less(all.OK, known.OK), Failed: less(all.Errors(), known.Errors()),
+		Interrupted: less(all.Interrupted, known.Interrupted),
+	}
+	rest.NotSent[stats.NotStarted] = less(all.NotSentTotal(), known.NotSentTotal())
+	return rest
+}
+
+// extremes returns the figures at their best and their worst, if requests are missing in them or in the course. Each
+// figure has its lowest and its highest value among these.
+func (e *evidence) extremes(f figures) (all []figures) {
+	if f.pooled {
+		return nil
+	}
+	u := &f.unplaced
+	for _, more := range []stats.Counts{
+		{OK: u.OK}, {Failed: u.Failed}, {OK: u.OK, Failed: u.Failed, Interrupted: u.Interrupted}, {NotSent: u.NotSent},
+	} {
+		if !more.IsZero() {
+			with := f
+			with.counts, _ = f.counts.Add(more)
+			with.planned += more.Planned()
+			all = append(all, with)
+		}
+	}
+	if f.untimed > 0 {
+		for _, took := range []time.Duration{0, e.wholeLatency("").Max()} {
+			with := f
+			with.latency = repeated(took, f.untimed)
+			with.latency.Merge(f.latency)
+			all = append(all, with)
+		}
+	}
+	if e.hasHoles { // The first or the last windows of a workflow may be missing.
+		for _, of := range append(slices.Clone(all), f) {
+			longest, punctual := of, of
+			longest.span, punctual.onTime = max(f.span, e.result.Elapsed-e.warmUp), 1
+			all = append(all, longest, punctual)
+			if f.span <= 0 {
+				of.span = 1
+				all = append(all, of)
+			}
+		}
+	}
+	return all
+}
+
+// repeated returns the sketch of n equal durations.
+func repeated(d time.Duration, n uint64) *stats.Sketch {
+	sum, power := &stats.Sketch{}, stats.Sketch{}
+	power.Add(d)
+	for ; n > 0; n /= 2 {
+		if n%2 == 1 {
+			sum.Merge(&power)
+		}
+		half := power.Clone()
+		power.Merge(&half)
+	}
+	return sum
+}
+
+// accounted returns the counts of a part's requests, and how many were planned.
+func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, planned uint64) {
+	iterate := map[string]bool{}
+	for i := range r.Workflows {
+		w := &r.Workflows[i]
+		if of.Workflow != "" && w.Workflow != of.Workflow || !w.HasIterations() {
+			continue
+		}
+		requests := w.InRequests().Counts
+		if of.Datacenter != "" {
+			requests, _ = w.RequestsIn(of.Datacenter)
+		}
+		iterate[w.Workflow] = true
+		counts, _ = counts.Add(requests) // it fits: the gate has added them, too
+		planned += requests.Planned()
+	}
+	for i := range r.Books.Lines {
+		l := &r.Books.Lines[i]
+		switch {
+		case of.Workflow != "" && l.Workflow != of.Workflow, of.Datacenter != "" && l.Datacenter != of.Datacenter:
+		case iterate[l.Workflow]: // each iteration that is missing is at least one request
+			planned += l.Planned - min(l.Planned, l.Applied.Planned())
+		default:
+			counts, _ = counts.Add(l.Applied)
+			planned += l.Planned
+		}
+	}
+	return counts, planned
+}
+
+// ofStep returns the figures of the steps that have a name.
+func ofStep(name string, span time.Duration, all ...stats.Steps) figures {
+	f := figures{latency: &stats.Sketch{}, span: span, onTime: 1}
+	for _, steps := range all {
+		for i := range steps {
+			if steps[i].Name == name {
+				f.counts, _ = f.counts.Add(steps[i].Counts)
+				f.latency.Merge(&steps[i].Service)
+			}
+		}
+	}
+	f.planned = f.counts.Planned()
+	return f
+}

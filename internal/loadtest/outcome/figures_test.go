@@ -1,0 +1,133 @@
+package outcome
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/incident"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobclock"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// withHole returns a completed job of ten seconds, with ten requests in each and a warm-up of two. They take 10 ms. But
+// those of the sixth second fail after 900 ms, and are in no window. The gate has kept its totals if exact is set.
+func withHole(exact bool) *Ending {
+	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
+	course := series.New(series.Config{
+		Window: time.Second, WarmUp: 2 * time.Second, Plans: map[string]load.Plan{"wf": plan},
+	})
+	totals, all := &measured.Totals{WarmUp: 2 * time.Second, Window: time.Second}, stats.Tally{}
+	r := &protocol.JobResult{State: protocol.JobCompleted, Planned: 100, Elapsed: 10 * time.Second}
+	for k := range int64(10) {
+		var tally stats.Tally
+		for range 10 {
+			if k == 5 {
+				tally.Sent(stats.Sample{Outcome: stats.Failed, Status: 503, Latency: 900 * time.Millisecond})
+			} else {
+				tally.Sent(stats.Sample{Outcome: stats.OK, Status: 200, Latency: 10 * time.Millisecond})
+			}
+		}
+		all.Merge(&tally)
+		totals = totals.With([]*stats.Entry{{
+			Stream: stats.Stream{Datacenter: "dc-a", Workflow: "wf"}, K: k,
+			Delta: tally.Counts, Measures: tally.Measures,
+		}})
+		if k == 5 {
+			r.Unwindowed = tally.Counts
+			continue
+		}
+		course.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{
+			{Datacenter: "dc-a", Workflow: "wf", Tally: tally},
+		}}})
+	}
+	r.Books.Sum = stats.Line{Datacenter: "dc-a", Workflow: "wf", Planned: 100, Applied: all.Counts}
+	r.Books.Lines, r.Measures = []stats.Line{r.Books.Sum}, all.Measures
+	if exact {
+		r.Measured = totals
+	}
+	course.Callbacks().Final(*r)
+	return &Ending{Result: r, Course: course, WarmUp: 2 * time.Second}
+}
+
+func TestARequestInNoWindowNeverHelpsAPass(t *testing.T) {
+	for _, c := range []struct {
+		text           string
+		exact, bounded int // exit codes with the gate's totals, and without
+	}{
+		{"errors < 1", exitcode.Failed, exitcode.Unreliable},
+		{"errors <= 10", exitcode.OK, exitcode.OK},
+		{"error_rate < 5%", exitcode.Failed, exitcode.Unreliable},
+		{"success_rate > 95%", exitcode.Failed, exitcode.Unreliable},
+		{"p95{dc-a} < 500ms", exitcode.Failed, exitcode.Unreliable},
+		{"mean < 50ms", exitcode.Failed, exitcode.Unreliable},
+		{"p50 < 20ms", exitcode.OK, exitcode.OK},
+		{"p50 < 5ms", exitcode.Failed, exitcode.Failed},
+		{"requests >= 80", exitcode.OK, exitcode.Unreliable},
+		{"requests > 100", exitcode.Failed, exitcode.Failed},
+		{"rate > 9.2/s", exitcode.OK, exitcode.Unreliable},
+	} {
+		for i, want := range []int{c.exact, c.bounded} {
+			e := withHole(i == 0)
+			e.Judge(conditions(t, 2*time.Second, c.text))
+			require.Equal(t, want, e.ExitCode(), e.Summary(false))
+		}
+	}
+}
+
+func TestAnUndecidedThresholdShowsItsRangeAndCause(t *testing.T) {
+	e := withHole(false)
+	e.Judge(conditions(t, 2*time.Second, "errors < 1"))
+	require.Contains(t, e.Summary(false), "? errors < 1  0 to 10\n")
+	require.Contains(t, e.Summary(false), "no verdict: requests are counted, but it is not known when they were sent")
+	require.InDelta(t, 10, e.Document().Throughput, 0.01, "with the responses in no window")
+}
+
+func TestHolesInTheSeriesAreNoFailureOfTheTarget(t *testing.T) {
+	for text, want := range map[string]int{"errors <= 10": exitcode.Unreliable, "errors < 1": exitcode.Failed} {
+		e, thresholds := withHole(true), conditions(t, 2*time.Second, text)
+		thresholds.Unwindowed = 0.01
+		e.Judge(thresholds)
+		require.Equal(t, want, e.ExitCode(), text)
+	}
+}
+
+func TestTheGatesTotalsAbortAJobWithoutWindows(t *testing.T) {
+	thresholds := conditions(t, 2*time.Second, "errors < 1 or abort after 5s")
+	crossed := Violated(thresholds, series.New(series.Config{}), withHole(true).Result.Measured)
+	require.NotNil(t, crossed)
+	require.Equal(t, "10", crossed.Seen)
+}
+
+func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
+	e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 20% or abort")
+	aborted := (&figures{counts: stats.Counts{Failed: 10}}).judge(&thresholds.Conditions[0])
+	e.Result.State, e.Aborted = protocol.JobCancelled, &aborted
+	for late, want := range []int{exitcode.Failed, exitcode.Unreliable} {
+		e.Result.LateEntries = uint64(late)
+		e.Judge(thresholds)
+		require.Equal(t, want, e.ExitCode())
+	}
+}
+
+func TestATimeoutAfterAnOutageIsNoVerdict(t *testing.T) {
+	e := withHole(true)
+	e.Result.State, e.Result.Incident = protocol.JobTimeout, &incident.Record{}
+	require.Equal(t, exitcode.Failed, e.ExitCode())
+	e.Result.Incident.Events = []incident.Event{{Kind: incident.GateReplaced}}
+	require.Equal(t, exitcode.Incomplete, e.ExitCode())
+	require.Contains(t, e.Summary(false), "because of the cluster (gate replaced)")
+}
+
+func TestTheResultNamesAWrongClock(t *testing.T) {
+	e := withHole(true)
+	e.Result.Clocks = []jobclock.Offset{{Worker: "w2", Datacenter: "dc-a", Ahead: -8 * time.Second}}
+	require.Contains(t, e.Summary(false), "the clock of worker w2 in dc-a is 8s behind the gate's")
+	require.InDelta(t, -8000, e.Document().Clocks[0].AheadMS, 0)
+}

@@ -1,0 +1,66 @@
+// Package threshold has what must hold for a load test to pass: the limits that every job has, and conditions such as
+// "p95{login} < 400ms or abort".
+//
+// Package jobfile parses them, and package outcome judges a result by them. The scenarios use these values without the
+// libraries that a job file needs.
+package threshold
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// Set is the thresholds of a job. A run fails whose figures are worse.
+// Shares are of the planned requests, 0 to 1.
+type Set struct {
+	Unwindowed  float64       // in no window
+	WorkerLost  float64       // not sent, because their worker was lost, stopped itself or never started
+	NoResources float64       // not sent, because the worker had no sockets, ports or memory left
+	NotStarted  float64       // not sent, because too many requests were waiting for an answer
+	Failed      float64       // failed, or without an answer
+	SendLagP99  time.Duration // between the planned and the actual send
+
+	Stated     map[string]bool // names of the above that the job file has; the others have their defaults
+	Conditions []Condition
+	WarmUp     time.Duration // from the first request on: Conditions leave it out
+}
+
+// Condition is a threshold in words, like "p95{login} < 400ms or abort".
+type Condition struct {
+	Name  string // as it was written: "p95{login}"
+	Bound string // as it was written: "< 400ms"
+
+	Figure   Figure
+	Quantile float64 // of the response times, 0 to 1; for the figure Quantile
+	Of       Part
+	Tagged   []Tagged // what has Of.Tag; see FindTagged
+	Operator string   // <, <=, > or >=
+	Limit    float64  // nanoseconds, a share of 1, requests, or requests per second
+
+	Abort bool          // cancel the job as soon as the condition does not hold,
+	After time.Duration // but not before its load has run for this long
+
+	Selector string // the text between its braces, from which Resolve finds Of
+}
+
+// Figure is what a Condition compares with its limit.
+type Figure uint8
+
+// The figures. Response times include the wait to be sent.
+const (
+	Quantile    Figure = iota // of the response times
+	Mean                      // of the response times
+	ErrorRate                 // share of the sent requests that failed or had no answer
+	SuccessRate               // share of the others
+	SentRate                  // share of the planned requests that were sent
+	PerSecond                 // requests sent per second
+	Errors                    // requests that failed or had no answer
+	Requests                  // requests sent
+)
+
+// Part is the part of a job that a Condition is about. An empty name stands for all.
+type Part struct {
+	Workflow, Datacenter, Step string
+	Tag                        load.Tag
+}

@@ -1,0 +1,58 @@
+package web
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/version"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// StateOf returns the state of a running job, for a page. first is its status until the session has caught up with it.
+// started is when the job was accepted; if it is zero, the newest status is taken to be current.
+func StateOf(
+	s *client.Session, name string, first protocol.JobStatus, started time.Time, plan []results.Plan,
+	recorder *series.Recorder,
+) Result {
+	return func() *results.Document {
+		books := s.Books() // before the result, which is then final if the books have a final one
+		result, status := s.ResultSoFar(), books.Status
+		if books.Final == nil {
+			if status.State == protocol.JobUnknown || status.Version < first.Version {
+				status = first
+			}
+			result = withStatus(result, status)
+		}
+		result.Name = name
+		now := outcome.Ending{
+			Result: &result, Status: status, Started: started, Course: recorder, Windtunnel: version.String(),
+			Plan: plan,
+		}
+		if started.IsZero() {
+			now.Started = time.Now().Add(-status.Elapsed)
+		}
+		return now.Document()
+	}
+}
+
+// withStatus returns an interim result with the state and the counts of a status. A job that has ended is shown as
+// completing: without its final accounting, it would be judged as incomplete.
+func withStatus(r protocol.JobResult, status protocol.JobStatus) protocol.JobResult {
+	r.State, r.Message, r.Planned, r.Elapsed = status.State, status.Message, status.Planned, status.Elapsed
+	if r.State.Terminal() {
+		r.State = protocol.JobCompleting
+	}
+	r.Causes, r.Books.Sum.Planned, r.Books.Sum.Applied = status.Causes, status.Planned, status.Totals
+	if status.Requests != nil {
+		requests := stats.Requests{Counts: status.Requests.Counts, Causes: status.Requests.Causes}
+		if r.Requests != nil {
+			requests.Measures = r.Requests.Measures
+		}
+		r.Requests = &requests
+	}
+	return r
+}
