@@ -75,7 +75,7 @@ const (
 	resubmit  action = "resubmit"
 	changeNow action = "a valid change"
 	submitJob action = "submit"
-	follow    action = "follow"
+	followJob action = "follow"
 	readKept  action = "kept results"
 )
 
@@ -259,7 +259,7 @@ func (a *generatedClient) act(what action, job knownJob, label string) {
 			job.spec.AcceptLost = job.spec.AcceptLost != check.Draw(a.Run, label+" is another job", false, true)
 			_, err = a.audit.Register(a.env, a.client, job.spec)
 		}
-	case follow:
+	case followJob:
 		if !a.followed[job.id] && !a.audit.Ended(job.id) && !a.unattended {
 			a.followed[job.id] = true
 			a.audit.Witness(a.client, a.attach(a.client, job.id, 0), job.spec)

@@ -38,6 +38,14 @@ func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 	s.audit.Disk.Faults.Full = 0
 }
 
+// hangLedger has no write to the disk of a gate return for a while.
+func (s *Stage) hangLedger(env core.Env, lasts time.Duration) {
+	s.audit.Model.LedgerFails()
+	s.audit.Disk.Faults.Hangs = true
+	s.sleep(env, lasts)
+	s.audit.Disk.Faults.Hangs = false
+}
+
 // crashFor crashes a node, and starts it again after a while.
 func (s *Stage) crashFor(env core.Env, node string, down time.Duration) {
 	s.World.Node(node).Crash()

@@ -37,6 +37,7 @@ type Stage struct {
 	incident   *incidentRun           // of the scenario of an incident
 	aim        func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
 	afterProbe func(core.Env)         // the last check of the run; may be nil
+	user       *userRun               // of the scenarios that begin with a job file
 	mild       *mildRun               // of generated-mild
 }
 

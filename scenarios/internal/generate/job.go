@@ -94,6 +94,8 @@ func (g *Jobs) Job(name string) protocol.JobSpec {
 	g.label = name
 	spec := protocol.JobSpec{Name: name, Criteria: "criteria of " + name, Workflows: g.workflows()}
 	g.label = name
+	spec.Measure = with(g, settings, "has thresholds", false, true)
+	spec.WarmUp = with(g, settings, "warms up for", 0, 0, time.Second)
 	for dc := range g.shape.Datacenters {
 		spec.Datacenters = append(spec.Datacenters, topo.Datacenter(dc))
 	}

@@ -12,6 +12,7 @@ type Definition struct {
 const (
 	severalGates = "with several gates"
 	withLedger   = "with a ledger"
+	fromJobFile  = "to runs of a job file"
 )
 
 // Definitions has a row for each invariant.
@@ -77,6 +78,10 @@ func Definitions() []Definition {
 			"A manager passes on a job's deadline as the same moment that it was given."},
 		{SameResult, storedFacts, "in mild runs",
 			"Each job completes and loses no worker, and each request is sent once and counted in its own window."},
+		{TrueVerdict, allFacts, fromJobFile,
+			"Exit code 0 means that each threshold holds for what the target has received, and 1 that one is crossed."},
+		{LoadStops, allFacts, fromJobFile,
+			"Load ends in time after a cancel, an interrupt or a crossed `or abort`, whatever ledger and clocks do."},
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -117,7 +119,22 @@ var violations = map[string]func(*plot){
 		})
 		p.wait()
 	},
-	SameResult: decides(became(protocol.JobRunning, protocol.JobPartial)),
+	SameResult:  decides(became(protocol.JobRunning, protocol.JobPartial)),
+	TrueVerdict: exits(&Expected{}),
+	LoadStops:   exits(&Expected{StoppedAt: time.Second}),
+}
+
+// exits has the target fail a request after a minute, and the command pass a job that allows no error.
+func exits(expected *Expected) func(*plot) {
+	return func(p *plot) {
+		p.wait()
+		now := p.World.Now()
+		p.Record(aStream, "w-a1", 0, func(e *Executed) {
+			e.Released, e.FirstAt, e.LastAt, e.Requests = 1, now, now, []Request{{Ended: now, Outcome: stats.Failed}}
+		})
+		file := &generate.JobFile{Thresholds: []generate.Threshold{{Figure: generate.Errors, Limit: 1}}}
+		p.Exited(file, "j1", &results.Document{}, expected)
+	}
 }
 
 // Each invariant is held alone, through the views by which a scenario holds it. The reference model needs real

@@ -45,6 +45,12 @@ func (a *Audit) NewTap(worker string) *Tap {
 // Released implements load.Tap.
 func (t *Tap) Released(s stats.Stream, n int, now core.Instant) {
 	t.change(s, func(e *Executed) {
+		if w := t.audit.World; w != nil {
+			e.LastAt = w.Now()
+		}
+		if e.Released == 0 {
+			e.FirstAt = e.LastAt
+		}
 		e.Released, e.Last, e.Counts.Started = e.Released+uint64(n), now, e.Counts.Started+uint64(n)
 	})
 	o := check.Observation{
@@ -67,6 +73,9 @@ func (t *Tap) Executed(s stats.Stream, sample load.Sample) {
 	t.change(s, func(e *Executed) {
 		measured := sample.Measured()
 		e.count(measured)
+		if w := t.audit.World; w != nil && measured.Outcome != stats.NotSent {
+			e.Requests = append(e.Requests, Request{s.Datacenter, w.Now(), measured.Latency, measured.Outcome})
+		}
 		switch measured.Outcome {
 		case stats.OK:
 			e.Counts.OK++

@@ -22,15 +22,17 @@ type Truth struct {
 
 // Executed is what one attempt really did.
 type Executed struct {
-	Stream    stats.Stream
-	Worker    string
-	Process   int             // of the worker: how often it was restarted before
-	Counts    stats.Counts    // of what ended, and of what was not started
-	Released  uint64          // requests that reached the target, ended or not
-	Causes    stats.Causes    // of what ended
-	Latencies []time.Duration // from the planned start, in the order in which the requests ended
-	Last      core.Instant    // the last release, on the worker's clock
-	Died      bool            // whether its process has died by the end of the run
+	Stream          stats.Stream
+	Worker          string
+	Process         int             // of the worker: how often it was restarted before
+	Counts          stats.Counts    // of what ended, and of what was not started
+	Released        uint64          // requests that reached the target, ended or not
+	Causes          stats.Causes    // of what ended
+	Latencies       []time.Duration // from the planned start, in the order in which the requests ended
+	Last            core.Instant    // the last release, on the worker's clock
+	FirstAt, LastAt time.Duration   // the first and the last release, on the World's clock
+	Requests        []Request       // that have ended, in a World
+	Died            bool            // whether its process has died by the end of the run
 }
 
 func newTruth() *Truth { return &Truth{terminal: map[string]bool{}} }

@@ -36,7 +36,7 @@ func (j *job) checkResult(r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
 		explained(r.Causes, r.Books.Sum.Applied), j.checkBooks(r), j.checkState(r), j.checkMessage(r),
-		j.checkSecrets(r))
+		j.checkSecrets(r), j.checkMeasured(r))
 	if end := j.end().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
 			equal("its duration", r.Elapsed, end.Elapsed),
@@ -72,6 +72,22 @@ func (j *job) checkResult(r *protocol.JobResult) error {
 		sameTimes("latency", &r.Measures.Latency, &received.Measures.Latency),
 		sameTimes("service time", &r.Measures.Service, &received.Measures.Service),
 		sameTimes("send lag", &r.Measures.SendLag, &received.Measures.SendLag))
+}
+
+// checkMeasured requires the totals after the warm-up of a job that has asked for them. Without a warm-up they are the
+// whole job's, whichever windows were lost.
+func (j *job) checkMeasured(r *protocol.JobResult) error {
+	if r.Measured == nil || !j.spec.Measure {
+		return equal("it has totals after the warm-up", r.Measured != nil, j.spec.Measure)
+	}
+	var totals stats.Counts
+	for i := range r.Measured.Parts {
+		totals, _ = totals.Add(r.Measured.Parts[i].Tally.Counts)
+	}
+	if j.spec.WarmUp > 0 {
+		return atMost("it, after the warm-up,", totals, r.Books.Sum.Applied)
+	}
+	return equal("what it counts after the warm-up", totals, r.Books.Sum.Applied)
 }
 
 // checkBooks checks the accounting of a result: each arrival of the plan, with its changes, is in it once.

@@ -1,0 +1,127 @@
+package invariant
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+)
+
+// Expected is what a script has done to a run of the command. The zero value promises a verdict.
+type Expected struct {
+	MayLose     bool // load or measurements may be lost, and the verdict with them
+	Holes       bool // requests may be missing in the time series
+	WholeSeries bool // no fault may cost a window
+	LedgerFails bool
+	StoppedAt   time.Duration // when the user has interrupted the command or cancelled the job; 0: never
+
+	Ahead map[string]time.Duration // by node: how far its wall clock is ahead from the start
+	Jumps map[string]bool          // nodes whose wall clocks jump later
+}
+
+// exit is how a run of the command has ended.
+type exit struct {
+	*Expected
+	file     *generate.JobFile
+	job      string
+	document *results.Document
+}
+
+// Exited records the end of a run of the command. expected is read at the end of the simulation.
+func (a *Audit) Exited(file *generate.JobFile, job string, document *results.Document, expected *Expected) {
+	a.exits = append(a.exits, exit{expected, file, job, document})
+}
+
+// Request is a request that the target has received, and that has ended.
+type Request struct {
+	Datacenter string
+	Ended      time.Duration // by the World's clock
+	Latency    time.Duration
+	Outcome    stats.Outcome
+}
+
+// targetLog is what the target has seen of a job.
+type targetLog struct {
+	first, last time.Duration // releases
+	requests    []Request     // in the order of their ends
+}
+
+func (t *Truth) logOf(job string) (r targetLog) {
+	for _, e := range t.ofJob(job) {
+		if e.Released == 0 {
+			continue
+		}
+		if r.last == 0 || e.FirstAt < r.first {
+			r.first = e.FirstAt
+		}
+		r.last, r.requests = max(r.last, e.LastAt), append(r.requests, e.Requests...)
+	}
+	slices.SortStableFunc(r.requests, func(a, b Request) int { return int(a.Ended - b.Ended) })
+	return r
+}
+
+// boundarySlack is how far a request may be from the end of a window, and be counted on the other side: engines record
+// in steps, tasks are late, and the first request is sent a moment after the load has begun.
+const boundarySlack = 500 * time.Millisecond
+
+// compare reports whether a threshold may hold, and whether it may be crossed, for the requests that have ended until
+// a time. Both are true if that depends on the last percent of a response time, or on the window in which the warm-up
+// ends.
+func (r *targetLog) compare(f *generate.JobFile, t generate.Threshold, until time.Duration) (mayHold, mayCross bool) {
+	from, to := time.Duration(0), time.Duration(0)
+	if f.WarmUp > 0 {
+		from, to = r.first+f.WarmUp-f.Window-boundarySlack, r.first+f.WarmUp+f.Window+boundarySlack
+	}
+	for cut := from; cut <= to; cut += 50 * time.Millisecond {
+		requests := slices.DeleteFunc(slices.Clone(r.requests), func(x Request) bool {
+			return x.Ended < cut || x.Ended > until || t.Datacenter != "" && x.Datacenter != t.Datacenter
+		})
+		low, high, known := figureOf(t.Figure, requests)
+		switch {
+		case !known:
+			mayCross = true
+		case t.Figure == generate.Requests:
+			mayHold, mayCross = mayHold || high > t.Limit, mayCross || low <= t.Limit
+		default:
+			mayHold, mayCross = mayHold || low < t.Limit, mayCross || high >= t.Limit
+		}
+	}
+	return mayHold, mayCross
+}
+
+// figureOf returns the bounds of a figure, in the units of a job file. A share or a time needs a request.
+func figureOf(figure generate.Figure, requests []Request) (low, high float64, known bool) {
+	var times []float64
+	errors, sum := 0.0, 0.0
+	for _, x := range requests {
+		if x.Outcome == stats.Interrupted {
+			continue
+		}
+		times = append(times, float64(x.Latency)/float64(time.Millisecond))
+		sum += times[len(times)-1]
+		if x.Outcome != stats.OK {
+			errors++
+		}
+	}
+	slices.Sort(times)
+	n := len(times)
+	switch {
+	case figure == generate.Errors:
+		return errors, errors, true
+	case figure == generate.Requests:
+		return float64(len(requests)), float64(len(requests)), true
+	case n == 0:
+		return 0, 0, false
+	case figure == generate.ErrorRate:
+		return 100 * errors / float64(n), 100 * errors / float64(n), true
+	case figure == generate.Mean:
+		low, high = sum/float64(n), sum/float64(n)
+	case figure == generate.Slowest:
+		low, high = times[n-1], times[n-1]
+	default: // definitions of a quantile differ by one rank
+		low, high = times[max(n*95/100-1, 0)], times[min(n*95/100+1, n-1)]
+	}
+	return low * 0.99, high * 1.01, true
+}

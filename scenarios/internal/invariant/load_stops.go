@@ -1,0 +1,53 @@
+package invariant
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// The bounds of "Stopping the load" in the manual.
+const (
+	stopsWithin = 10 * time.Second
+	// While the ledger fails, workers may stop reporting before a threshold is crossed.
+	abortsWithoutLedger = 40 * time.Second
+)
+
+// loadStops checks when the target has received the last request of a job that had to stop: its user has interrupted or
+// cancelled it, or an aborting threshold is crossed at the target. Ledgers and wall clocks are no reason for more time.
+type loadStops struct{ audit *Audit }
+
+// Name implements check.Invariant.
+func (c *loadStops) Name() string { return LoadStops }
+
+// Observe implements check.Invariant.
+func (c *loadStops) Observe(check.Observation) error { return nil }
+
+// End implements check.Invariant.
+func (c *loadStops) End() error {
+	for _, x := range c.audit.exits {
+		seen := c.audit.Truth.logOf(x.job)
+		if x.StoppedAt > 0 && seen.last > x.StoppedAt+stopsWithin {
+			return fmt.Errorf("job %s has sent load %v after its user stopped it, must stop within %v", x.job,
+				seen.last-x.StoppedAt, stopsWithin)
+		}
+		for _, t := range x.file.Thresholds {
+			if !t.Aborts {
+				continue
+			}
+			crossed, bound := seen.crossedAt(x.file, t, true), stopsWithin
+			if x.LedgerFails && (crossed > seen.first+x.file.Window*(workerBuffer-8) || c.audit.tookRareBranches()) {
+				bound = abortsWithoutLedger
+			}
+			if crossed > 0 && seen.last > crossed+bound {
+				return fmt.Errorf("job %s has sent load %v after %q was crossed at the target, must stop within %v",
+					x.job, seen.last-crossed, t, bound)
+			}
+		}
+	}
+	return nil
+}
+
+// workerBuffer is how many windows a worker reports without an acknowledgement.
+const workerBuffer = 64

@@ -1,0 +1,131 @@
+package invariant
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// trueVerdict compares the exit code of a run with what the target has received. A pass means that each threshold holds
+// there, and a failure that one is crossed. Any other code needs a fault that can cost measurements, or a user's stop.
+type trueVerdict struct{ audit *Audit }
+
+// Name implements check.Invariant.
+func (c *trueVerdict) Name() string { return TrueVerdict }
+
+// Observe implements check.Invariant.
+func (c *trueVerdict) Observe(check.Observation) error { return nil }
+
+// End implements check.Invariant.
+func (c *trueVerdict) End() error {
+	for _, x := range c.audit.exits {
+		seen := c.audit.Truth.logOf(x.job)
+		err := x.checkCode(&seen)
+		if err == nil && !c.audit.tookRareBranches() { // these may lose windows, and delay anything
+			err = errors.Join(x.checkDecided(), x.checkSeries(&seen), x.checkClocks(c.audit.Shape.WorkerNames()))
+		}
+		if err != nil {
+			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
+		}
+	}
+	return nil
+}
+
+func (a *Audit) tookRareBranches() bool {
+	return a.World != nil && slices.ContainsFunc(a.World.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
+}
+
+func (x *exit) checkCode(seen *targetLog) error {
+	isFailure := !slices.ContainsFunc(seen.requests, func(r Request) bool { return r.Outcome == stats.OK })
+	for _, t := range x.file.Thresholds {
+		mayHold, mayCross := seen.compare(x.file, t, math.MaxInt64)
+		if !mayHold && x.document.ExitCode == exitcode.OK {
+			return fmt.Errorf("%q is crossed at the target", t)
+		}
+		isFailure = isFailure || mayCross || t.Aborts && seen.crossedAt(x.file, t, false) > 0
+	}
+	if !isFailure && x.document.ExitCode == exitcode.Failed {
+		return fmt.Errorf("all thresholds hold at the target; it is %s %s", x.document.State, x.document.Message)
+	}
+	return nil
+}
+
+// crossedAt returns when an aborting threshold was first crossed at the target, certainly or possibly; 0: never.
+func (r *targetLog) crossedAt(f *generate.JobFile, t generate.Threshold, certainly bool) time.Duration {
+	from := r.first + f.WarmUp + generate.AbortAfter
+	if !certainly {
+		from -= f.Window + boundarySlack
+	}
+	for at := from; at <= r.last+generate.RequestTimeout; at += boundarySlack {
+		if mayHold, mayCross := r.compare(f, t, at); !mayHold || mayCross && !certainly {
+			return at
+		}
+	}
+	return 0
+}
+
+// checkDecided requires a verdict unless the script has given a reason for none.
+func (x *exit) checkDecided() error {
+	switch code := x.document.ExitCode; {
+	case code == exitcode.OK, code == exitcode.Failed, x.MayLose:
+	case x.StoppedAt > 0 && code == exitcode.Cancelled:
+	case code == exitcode.Unreliable && x.Holes && !x.file.AllowsHoles:
+	case code == exitcode.Incomplete && x.LedgerFails && x.document.State == "RUNNING": // its end is not stored yet
+	default:
+		crossed := slices.DeleteFunc(slices.Clone(x.document.Thresholds), func(t results.Threshold) bool {
+			return !t.Crossed
+		})
+		return fmt.Errorf("no fault has cost a measurement; it is %s %s, and has crossed %+v", x.document.State,
+			x.document.Message, crossed)
+	}
+	return nil
+}
+
+// checkSeries requires that wrong clocks cost neither a window nor throughput.
+func (x *exit) checkSeries(seen *targetLog) error {
+	if !x.WholeSeries {
+		return nil
+	}
+	if x.document.Unwindowed > 0 {
+		return fmt.Errorf("%d requests are in no window, and no fault accounts for that", x.document.Unwindowed)
+	}
+	answered := 0
+	for _, r := range seen.requests {
+		if r.Outcome == stats.OK || r.Outcome == stats.Failed {
+			answered++
+		}
+	}
+	if want := float64(answered) / x.file.Duration.Seconds(); math.Abs(x.document.Throughput-want) > want/8 {
+		return fmt.Errorf("its throughput is %.3g/s, and the target has had %.3g/s", x.document.Throughput, want)
+	}
+	return nil
+}
+
+// checkClocks requires that a whole result names the workers whose clocks differ from the gate's, and no others.
+func (x *exit) checkClocks(workers []string) error {
+	for _, name := range workers {
+		if !x.WholeSeries || x.Jumps[topo.Gate] || x.Jumps[name] {
+			continue
+		}
+		ahead, named := x.Ahead[name]-x.Ahead[topo.Gate], time.Duration(0)
+		for _, c := range x.document.Clocks {
+			if c.Worker == name {
+				named = time.Duration(c.AheadMS * float64(time.Millisecond))
+			}
+		}
+		if (named != 0 || ahead.Abs() > 2*time.Second) && (named-ahead).Abs() > boundarySlack {
+			return fmt.Errorf("the clock of %s is ahead by %v, and the result says %v", name, ahead, named)
+		}
+	}
+	return nil
+}
