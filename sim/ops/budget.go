@@ -36,8 +36,8 @@ func (c *checker) allowsRun() bool {
 }
 
 // judgeAndCount judges a concurrent run, and adds its end to the account. It has a budget of its own for further
-// sequential runs. If that ends first, only a hung call is a finding: it has returned in every sequential order, and
-// what polls beside it has used up the budget.
+// sequential runs. If that ends first, only a call that hangs or panics is a finding, because it has returned in every
+// sequential order. Another suspicion is neither confirmed nor dropped.
 func (s *specification) judgeAndCount(o outcome) program.Kind {
 	c, outer := s.c, s.c.budget
 	defer func() { c.budget = outer }()
@@ -49,12 +49,15 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 	}
 	s.noteCalls(o)
 	switch {
-	case kind == program.Hang, kind != "" && !c.budget.spent:
+	case kind == program.Hang, kind == program.Panics, kind != "" && !c.budget.spent:
 		c.runs.Failed++
 		if kind == program.Hang || kind == program.Leak {
 			s.sendStuck()
 		}
 		return kind
+	case kind != "":
+		c.runs.SetAside(account.Unconfirmed, 1)
+		records.Unconfirmed.Send(c.t.Name(), "")
 	case o.end == endless:
 		c.runs.SetAside(account.TimedOut, 1)
 	case isOurs, c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running), !o.has(returned):

@@ -57,12 +57,21 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 		return played{}, fmt.Errorf("the operations print more than %d MB: turn their output off", maxOutput>>20)
 	}
 	p, err := readPlayed(untilCrash(output.Bytes()), err)
-	if ctx.Err() != nil { // it was ended from outside, so that is no crash
-		p.runs.SetAside(account.TimedOut, p.runs.Failed)
-		p.runs.Failed = 0
-		return played{progress: p.progress}, context.Cause(parent)
+	if ctx.Err() != nil {
+		return p.killed(), context.Cause(parent)
 	}
 	return p, err
+}
+
+// killed returns what a process has done that was ended from outside. That is no crash, but a finding that it has
+// reported before stands.
+func (p played) killed() played {
+	if p.found != nil && p.found.Kind != program.Crash {
+		return p
+	}
+	p.runs.SetAside(account.TimedOut, p.runs.Failed)
+	p.runs.Failed = 0
+	return played{progress: p.progress}
 }
 
 // testArguments returns the flags that run one test, and those that the user has given to the tests.

@@ -33,3 +33,10 @@ func TestReportsDuringACrashDoNotHideItsMessage(t *testing.T) {
 		require.True(t, needsRealTime(p.found, p.progress, ""), p.found.Text)
 	}
 }
+
+func TestAKilledProcessKeepsItsFinding(t *testing.T) {
+	for kind, isKept := range map[program.Kind]bool{program.WrongResult: true, program.Crash: false} {
+		p := played{found: &program.Finding{Kind: kind}}
+		require.Equal(t, isKept, p.killed().found != nil, kind)
+	}
+}

@@ -100,11 +100,9 @@ func (s *specification) repeatedWaits(o outcome) bool {
 func (s *specification) judge(o outcome) program.Kind {
 	s.anyOrder = s.anyOrder || o.active
 	switch {
-	case o.end > deadlock || s.repeatedWaits(o):
-		return ""
 	case !s.explainsState(o, panicked):
 		return program.Panics // first, because others may wait for a lock that this call still has
-	case s.c.realTime:
+	case o.end > deadlock, s.repeatedWaits(o), s.c.realTime:
 		return ""
 	case !s.explainsState(o, running) || s.brokenPromise(o):
 		return program.Hang
@@ -294,7 +292,12 @@ func (s *specification) explainsAfterMoreRuns(o outcome) bool {
 // dependsOnTime reports whether a call takes time, and results depend on the time between calls. Concurrent calls take
 // less time than sequential ones then, and those that are made meanwhile have results of their own. A limiter's Wait
 // takes a token first, and waits for it after that.
-func (s *specification) dependsOnTime() bool {
+func (s *specification) dependsOnTime() (depends bool) {
+	defer func() {
+		if depends {
+			s.c.runs.AddGap("results that depend on how long the calls take", uncomparedRemedy)
+		}
+	}()
 	if !slices.ContainsFunc(s.runs, func(r sequentialRun) bool { return r.longest > 0 }) {
 		return false
 	}

@@ -66,6 +66,8 @@ const (
 	Reached Kind = Held + 41
 	// Stuck has as its text the stacks of the goroutines that a hang or a leak of ops.Check has left.
 	Stuck Kind = Held + 60
+	// Unconfirmed says that ops.Check has had no steps left for the sequential runs that judge a suspicious result.
+	Unconfirmed Kind = Held + 61
 )
 
 // Protocol has the number of the library's protocol as its name; see package handshake.

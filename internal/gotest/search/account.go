@@ -28,6 +28,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.NoResult, 1)
 	case r.Aside != "":
 		a.SetAside(r.Aside, 1)
+	case r.Records.Has(records.Unconfirmed):
+		a.SetAside(account.Unconfirmed, 1)
 	case r.Throttled:
 		a.SetAside(account.Throttled, 1)
 	case r.SkipsAll():

@@ -111,6 +111,14 @@ func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
 	require.True(t, a.IsVacuous())
 }
 
+func TestAnUnconfirmedResultOfAProgramIsNoPass(t *testing.T) {
+	var r run.Result
+	r.Records.Entries = []records.Entry{{Kind: records.Unconfirmed}}
+	a := account.Account{Started: 2, Passed: 1}
+	countEnd(&a, explore.Outcome{}, r, false)
+	require.NotEmpty(t, a.Doubts())
+}
+
 func TestOneFailureBesideOtherTestsIsNotExcusedByAPass(t *testing.T) {
 	examine := func(ends ...string) run.Baseline {
 		h := fakeHarness{end: func() (run.Result, error) {

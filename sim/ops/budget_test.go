@@ -1,0 +1,21 @@
+package ops
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+)
+
+// The call may have panicked with a lock, for which others then wait.
+func TestAPanicCountsInARunThatHasNotEnded(t *testing.T) {
+	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
+	require.NoError(t, c.validate("", 0))
+	p, err := program.Parse("Add;Add")
+	require.NoError(t, err)
+	s, ok := c.specify(p)
+	require.True(t, ok)
+	o := outcome{end: undecided, results: []result{{State: panicked}, {State: running}}}
+	require.Equal(t, program.Panics, s.judgeAndCount(o))
+}
