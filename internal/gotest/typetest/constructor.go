@@ -165,7 +165,7 @@ func (w *writer) literalOf(t *types.Named) (constructor, error) {
 			if w.isAssigned(field) {
 				continue
 			}
-			value := ""
+			var value string
 			switch field.Type().Underlying().(type) {
 			case *types.Map, *types.Chan, *types.Interface, *types.Signature:
 				w.inside = true
