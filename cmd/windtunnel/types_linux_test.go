@@ -142,7 +142,7 @@ func TestANoteOfATypeIsNoPassUntilItIsAccepted(t *testing.T) {
 func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
 	need.Full(t)
 	enterCopyOfTypes(t, "testdata/types")
-	out := searchTypes(t, exitcode.Failed, "--seeds", "8", "--run", "Stock|Door|Cart")
+	out := searchTypes(t, exitcode.Failed, "--seeds", "8", "--shrink", "5m", "--run", "Stock|Door|Cart")
 	require.Contains(t, out, "plain Go test: testdata/failures/Pay")
 	require.Regexp(t, `plain Go test: testdata/failures/Close(_2)?_Close`, out)
 	require.Regexp(t, `plain Go test: testdata/failures/(Add_Items|Items_Add)`, out)
