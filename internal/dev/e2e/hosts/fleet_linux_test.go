@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,6 +18,7 @@ import (
 const (
 	gatePort    = ":7400"
 	managerPort = ":7410"
+	gateWeb     = "127.0.0.1:7401" // on its host
 )
 
 // The nodes that every fleet has. The gate and the manager lead at first.
@@ -34,6 +36,7 @@ type shape struct {
 	standbyManagers  int
 	secondDatacenter bool // "b"
 	roundTrip        time.Duration
+	intercepted      []string // the hosts whose clock and disk the test controls
 	// shareAddress makes all gates reachable by the name "gates". If it is nil, --gate lists them.
 	shareAddress func(*fleet)
 }
@@ -60,6 +63,9 @@ func startFleet(t *testing.T, program string, s shape) *fleet {
 	f.authority, err = certificates.CreateAuthority(filepath.Join(f.folder, "authority"), time.Now)
 	require.NoError(t, err)
 	f.target.serveOn(f.host("target"))
+	for _, name := range s.intercepted {
+		f.host(name).intercept()
+	}
 	f.startGates(s)
 	f.startDatacenter("a", s.standbyManagers)
 	if s.secondDatacenter {
@@ -82,7 +88,7 @@ func (f *fleet) startGates(s shape) {
 			listen = "0.0.0.0" + gatePort
 		}
 		args := []string{f.program, "gate", "--name", name, "--listen", listen, "--authority=authority"}
-		f.awaitOutput(f.start(name, append(args, flags...)...), ready)
+		f.awaitOutput(f.start(name, slices.Concat(args, flags, []string{"--web", gateWeb})...), ready)
 	}
 	f.gateAddress = withPort(f.gates, gatePort)
 	if s.shareAddress != nil {

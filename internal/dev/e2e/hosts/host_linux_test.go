@@ -27,6 +27,7 @@ type host struct {
 	address netip.Addr
 	device  *os.File
 	calls   chan func()
+	kernel  *kernel // nil until intercept
 }
 
 func newHost(t *testing.T, folder string, address netip.Addr) *host {
@@ -106,6 +107,14 @@ func (h *host) listen(address string) (listener net.Listener) {
 	return listener
 }
 
+func (h *host) dial(address string) (conn net.Conn) {
+	require.NoError(h.t, h.do(func() (err error) {
+		conn, err = net.Dial("tcp4", address)
+		return err
+	}))
+	return conn
+}
+
 // process is a program on a host. It is killed when the test ends, and a test that has failed prints its output.
 type process struct {
 	t       *testing.T
@@ -122,7 +131,11 @@ func (h *host) start(args ...string) *process {
 	c.Dir, c.Stdout, c.Stderr = h.folder, log, log
 	c.Env = []string{"HOME=" + h.folder, "GODEBUG=netdns=go"} // The C library might ask a daemon of this machine.
 	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	require.NoError(h.t, h.do(c.Start))
+	start := c.Start
+	if h.kernel != nil {
+		start = func() error { return startWithoutVDSO(c) }
+	}
+	require.NoError(h.t, h.do(start))
 	p := &process{t: h.t, command: c, log: log.Name(), ended: make(chan struct{})}
 	go func() {
 		defer close(p.ended)

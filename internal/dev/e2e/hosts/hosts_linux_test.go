@@ -58,10 +58,13 @@ func TestFailuresBetweenHosts(t *testing.T) {
 		require.Zero(t, j.losesNothing().Unwindowed)
 		require.Len(t, j.sentBy(worker), int(j.planned/2))
 	})
+	t.Run("the verdict is true", func(t *testing.T) {
+		verdictAgreesWithTheTarget(startFleet(t, program, shape{secondDatacenter: true, intercepted: []string{worker}}))
+	})
 }
 
 func allTrials() []trial {
-	trials := slices.Clone(networkTrials)
+	trials := slices.Concat(networkTrials, verdictTrials)
 	for _, o := range outages {
 		trials = append(trials, o.trial(outbound), o.trial(inbound), o.trial(bothWays))
 	}

@@ -35,11 +35,15 @@ type job struct {
 
 // submit starts a job, whose file may have more lines.
 func (f *fleet) submit(lasts time.Duration, lines ...string) *job {
+	return f.submitFile(lasts, func(name string) string {
+		return fmt.Sprintf(jobFile, name, rate, lasts) + strings.Join(lines, "\n")
+	})
+}
+
+func (f *fleet) submitFile(lasts time.Duration, text func(name string) string) *job {
 	f.jobs++
 	j := &job{f: f, name: fmt.Sprint("job-", f.jobs), planned: uint64(rate * lasts.Seconds())}
-	text := fmt.Appendf(nil, jobFile, j.name, rate, lasts)
-	text = append(text, strings.Join(lines, "\n")...)
-	require.NoError(f.t, os.WriteFile(filepath.Join(f.folder, j.name+".yaml"), text, 0o600))
+	require.NoError(f.t, os.WriteFile(filepath.Join(f.folder, j.name+".yaml"), []byte(text(j.name)), 0o600))
 	j.process = f.launch("run", j.name+".yaml", "--out", j.name+".json")
 	return j
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,10 +23,11 @@ type network struct {
 	roundTrip time.Duration
 	names     map[string][]*host
 
-	mu      sync.Mutex // guards the fields below, and the filters' state
-	devices map[netip.Addr]*os.File
-	filters []*filter
-	maxLag  time.Duration // by which a packet was later than its link makes it
+	mu       sync.Mutex // guards the fields below, and the filters' state
+	devices  map[netip.Addr]*os.File
+	filters  []*filter
+	narrowed []*bottleneck
+	maxLag   time.Duration // by which a packet was later than its link makes it
 }
 
 // packet is a TCP segment in IPv4.
@@ -133,7 +135,56 @@ func (n *network) deliver(p packet) {
 			device = nil
 		}
 	}
-	if device != nil {
+	i := slices.IndexFunc(n.narrowed, func(b *bottleneck) bool { return b.matches(p) })
+	switch {
+	case device == nil:
+	case i < 0:
+		device.Write(p.data)
+	default:
+		n.narrowed[i].enqueue(device, p)
+	}
+}
+
+// bottleneck is a link with little bandwidth. It drops the packets that would wait for longer than maxQueueing.
+type bottleneck struct {
+	matches   func(packet) bool
+	bandwidth int       // bytes per second
+	freeAt    time.Time // when its queue is empty
+	queue     chan func()
+	carried   atomic.Int64 // bytes
+}
+
+const maxQueueing = 200 * time.Millisecond
+
+// narrow makes some packets share a bandwidth, in bytes per second.
+func (n *network) narrow(bandwidth int, matches func(packet) bool) *bottleneck {
+	b := &bottleneck{matches: matches, bandwidth: bandwidth, queue: make(chan func(), 1024)}
+	go func() {
+		for {
+			select {
+			case send := <-b.queue:
+				send()
+			case <-n.t.Context().Done():
+				return
+			}
+		}
+	}()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.narrowed = append(n.narrowed, b)
+	return b
+}
+
+func (b *bottleneck) enqueue(device *os.File, p packet) {
+	wait := max(time.Until(b.freeAt), 0)
+	if wait > maxQueueing || len(b.queue) == cap(b.queue) {
+		return
+	}
+	due := time.Now().Add(wait + time.Duration(len(p.data))*time.Second/time.Duration(b.bandwidth))
+	b.freeAt = due
+	b.carried.Add(int64(len(p.data)))
+	b.queue <- func() {
+		time.Sleep(time.Until(due))
 		device.Write(p.data)
 	}
 }

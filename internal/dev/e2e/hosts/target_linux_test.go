@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 )
@@ -12,6 +13,7 @@ import (
 type target struct {
 	mu       sync.Mutex
 	arrivals []arrival
+	fails    func(counter int) bool // nil: no request fails
 }
 
 type arrival struct {
@@ -19,6 +21,7 @@ type arrival struct {
 	sender netip.Addr
 	job    string // the path, without its slash
 	query  string // unique within a job
+	failed bool
 }
 
 func (g *target) serveOn(h *host) {
@@ -27,11 +30,22 @@ func (g *target) serveOn(h *host) {
 	h.t.Cleanup(func() { server.Close() })
 }
 
-func (g *target) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+func (g *target) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	sender := netip.MustParseAddrPort(r.RemoteAddr).Addr()
-	g.arrivals = append(g.arrivals, arrival{time.Now(), sender, r.URL.Path[1:], r.URL.RawQuery})
+	counter, _ := strconv.Atoi(r.URL.Query().Get("n"))
+	fails := g.fails != nil && g.fails(counter)
+	g.arrivals = append(g.arrivals, arrival{time.Now(), sender, r.URL.Path[1:], r.URL.RawQuery, fails})
+	if fails {
+		w.WriteHeader(http.StatusInternalServerError)
+	}
+}
+
+func (g *target) failIf(fails func(counter int) bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.fails = fails
 }
 
 // arrivalsOf returns the requests of a job, in the order of their arrival.
