@@ -38,7 +38,8 @@ type Report struct {
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.
 	StartUsesClock, TestUsesClock bool
 	StartCPU                      time.Duration
-	CPU                           time.Duration // of the whole process, outside of the kernel; the real time of a served run
+	// CPU is that of the whole process, outside of the kernel. A served run has its real time instead.
+	CPU time.Duration
 }
 
 // Test identifies a test.
