@@ -156,6 +156,9 @@ func (s *Stage) newUserRun(duration time.Duration) *userRun {
 // play is the script of the client.
 func (u *userRun) play(env core.Env, c *client.Client) {
 	spec, thresholds := u.file.Job()
+	if check.Draw(u.Run, "the job is large", false, false, false, false, false, true) {
+		u.enlarge(&spec)
+	}
 	judged := criteria.Of(spec, thresholds)
 	judged.AddTo(&spec)
 	submitted, err := u.audit.Register(env, c, spec)

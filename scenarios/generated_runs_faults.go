@@ -4,7 +4,10 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -76,11 +79,7 @@ func (u *userRun) ledgerOutage(durations ...time.Duration) func(core.Env) {
 		lasts := check.Draw(u.Run, "the ledger fails for", durations...)
 		u.expected.LedgerFails, u.expected.MayLose = true, lasts > 25*time.Second && u.file.Duration > lasts/2
 		u.sleep(env, check.Draw(u.Run, "the ledger fails after", 3*time.Second, 0, time.Second))
-		if check.Draw(u.Run, "its disk hangs", false, true) {
-			u.hangLedger(env, lasts)
-		} else {
-			u.failLedger(env, lasts)
-		}
+		u.failLedger(env, lasts)
 	}
 }
 
@@ -104,4 +103,13 @@ func (u *userRun) crashWorker(env core.Env) {
 	u.expected.MayLose = true
 	u.sleep(env, check.Draw(u.Run, "the worker crashes after", 6*time.Second, time.Second))
 	u.crashFor(env, topo.Worker(0, 0), time.Second)
+}
+
+// enlarge gives the job a large data file, which has to cross a narrow link to its first worker.
+func (u *userRun) enlarge(spec *protocol.JobSpec) {
+	spec.Workflows = generate.WithLargeData(u.Run, spec.Workflows[0])[:1]
+	link := sim.LinkConfig{Latency: sim.UniformLatency(time.Millisecond, 2*time.Millisecond), Bandwidth: megabit}
+	if err := u.World.SetLink(topo.Manager(0), topo.Worker(0, 0), link); err != nil {
+		u.Run.Fatalf("%v", err)
+	}
 }

@@ -24,7 +24,7 @@ func ledgerOutages() []*Scenario {
 	}
 }
 
-// failLedger has every write to the ledger fail for a while. The ledger of several gates does not answer.
+// failLedger has every write to the ledger fail or hang for a while. The ledger of several gates does not answer.
 func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 	s.audit.Model.LedgerFails()
 	if s.Shape.Gates > 0 {
@@ -33,17 +33,14 @@ func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 		s.World.Node(topo.Ledger).Resume()
 		return
 	}
-	s.audit.Disk.Faults.Full = 1000
+	disk := &s.audit.Disk
+	if s.mayHang && check.Draw(s.Run, "its disk hangs", false, true) {
+		disk.Faults.Hangs = true
+	} else {
+		disk.Faults.Full = 1000
+	}
 	s.sleep(env, lasts)
-	s.audit.Disk.Faults.Full = 0
-}
-
-// hangLedger has no write to the disk of a gate return for a while.
-func (s *Stage) hangLedger(env core.Env, lasts time.Duration) {
-	s.audit.Model.LedgerFails()
-	s.audit.Disk.Faults.Hangs = true
-	s.sleep(env, lasts)
-	s.audit.Disk.Faults.Hangs = false
+	disk.Faults.Full, disk.Faults.Hangs = 0, false
 }
 
 // crashFor crashes a node, and starts it again after a while.

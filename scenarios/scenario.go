@@ -87,6 +87,7 @@ func (sc *Scenario) Play(r *check.Run) {
 		check.Draw(r, "the network is realistic", append([]bool{false}, slices.Repeat([]bool{true}, 31)...)...)
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
+	s.mayHang = isGenerated
 	s.drawSavings(sc)
 	s.endBySettling()
 	sc.start(s)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
@@ -19,7 +20,7 @@ const severalGatesFamily = "several gates"
 func severalGates() []*Scenario {
 	return []*Scenario{
 		gatesPause(), gatesCutOff(), gatesAndLedgerFail(), gatesCrashInTakeover(), gatesOneSubmission(),
-		gatesJobRegistry(),
+		gatesJobRegistry(), gateAndManagerDie(),
 	}
 }
 
@@ -166,5 +167,40 @@ func onlyGates(intensity int) func(f *sim.Faults) {
 	return func(f *sim.Faults) {
 		targetNodes(f, topo.GateNumber(0), topo.GateNumber(1), topo.GateNumber(2))
 		f.Intensity = intensity
+	}
+}
+
+// gateAndManagerDie needs two failovers, one after the other, within the 15 s for which workers run without a manager.
+func gateAndManagerDie() *Scenario {
+	shape := threeGates(1)
+	shape.Standbys = 1
+	shape.Gate = func(c *gate.Config) {
+		longMemory(c)
+		c.Lease = 6 * time.Second
+	}
+	return &Scenario{
+		ID: "gate-and-manager-die", Family: severalGatesFamily, InWorld: true, Usual: true, Shape: shape,
+		Line:       "the leading gate and manager die together: their standbys take over before any load stops",
+		Invariants: []string{invariant.SingleOwner, invariant.NoDoubleBooking, invariant.Conservation},
+		Sometimes:  []string{"a job was COMPLETED", "a manager took over"},
+		Body: func(s *Stage) {
+			manager := ""
+			s.watch(func(o sim.Observation) {
+				if f, is := o.Event.(fact.Leads); is && f.Term > 0 {
+					manager = o.Node
+				}
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				const down = 20 * time.Second
+				session := s.mustSubmit(env, c, s.job("j", 4, down))
+				s.awaitLoad(env, c, session.Job())
+				s.sleep(env, time.Second+time.Duration(env.Rand().Int64N(int64(2*time.Second))))
+				s.disturb(env, func() { s.crashFor(env, s.audit.Leader().Node, down) },
+					func() { s.crashFor(env, manager, down) })
+				if result, ok := s.await(env, session, longEnough); ok && len(result.Lost) > 0 {
+					s.Run.Unreachable("load has stopped during two failovers", "%s", result.Lost[0].Why)
+				}
+			})
+		},
 	}
 }

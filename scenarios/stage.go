@@ -32,6 +32,7 @@ type Stage struct {
 	cluster *harness.Cluster
 
 	sharedJob  atomic.Pointer[string] // the id of a job that one client submits and others follow
+	mayHang    bool                   // a disk that fails may hang, and not only be full
 	saved      savings                // what this run leaves out
 	generated  *generatedRun          // of a generated scenario
 	incident   *incidentRun           // of the scenario of an incident

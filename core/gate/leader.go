@@ -47,10 +47,14 @@ func (m *members) wasDisplaced(hello *protocol.ManagerHello) bool {
 
 // standsBy reports whether the sender of hello must wait because another manager leads its datacenter. The sender takes
 // over as soon as the leader leaves or is lost. A new process in the leader's place takes over at once. A leader of an
-// older version, whose place is not known, is replaced at once, too.
+// older version, whose place is not known, is replaced at once, too. So is one that has not found this gate yet, if its
+// workers wait for the sender: after a failover of the gate, their load would stop before the leader counts as lost.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
 	x := m.known(hello.Datacenter)
 	if x == nil || x.Boot == hello.Boot || hello.Place == "" || x.Place == "" || x.leaving || now > m.lostAfter(x) {
+		return false
+	}
+	if x.incarnation == 0 && hello.WorkersWait {
 		return false
 	}
 	return x.Place != hello.Place || slices.Contains(x.Displaced, hello.Boot)

@@ -134,6 +134,7 @@ func (m *Manager) callGate(link *gateLink, sent core.Instant) (hello protocol.Ga
 				Place: m.config.Place, GateTimeout: m.config.followedWithoutGate(),
 				Workers: m.workers.count(), Dead: m.config.Dead, Grace: m.config.Grace,
 				GateTimeoutSetting: m.config.gateTimeout(), GateSilence: m.gateSilence(), Stamp: uint64(sent),
+				WorkersWait: m.callers.areWaiting(sent, &m.config),
 			})
 	}
 	older, _ := m.workers.older.Load().(string)

@@ -100,6 +100,7 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 // this manager has no gate is alive all the same: what it has measured must count once the gate is back.
 func (m *Manager) refuse(worker string, incarnation uint64, several bool) error {
 	if err := m.refuseWorkers(several); err != nil {
+		m.callers.add(m.env.Now(), m.config.Heartbeat)
 		if x := m.members.find(worker); x != nil && x.incarnation == incarnation {
 			x.receivedAt = m.env.Now()
 		}

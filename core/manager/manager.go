@@ -32,6 +32,7 @@ type Manager struct {
 	endpoint      core.Endpoint // of node
 	contact       role.Contact  // owned by the gate task
 	retries       rpc.RetryPolicy
+	callers       callers
 	roundTrips    jobclock.RoundTrips
 	boot          uint64
 	bootAt        core.Instant

@@ -31,6 +31,8 @@ type ManagerHello struct {
 	// incident records.
 	GateSilence time.Duration
 	Stamp       uint64 // as in ManagerHeartbeat
+	// WorkersWait means that workers keep calling this manager, because the one that leads does not respond to them.
+	WorkersWait bool
 }
 
 // Fields implements wire.Message.
@@ -48,6 +50,7 @@ func (m *ManagerHello) Fields(c *wire.Coder) {
 	c.Duration(12, &m.GateTimeoutSetting)
 	c.Duration(13, &m.GateSilence)
 	c.Uint64(20, &m.Stamp)
+	c.Bool(21, &m.WorkersWait)
 }
 
 // GateHello is the gate's response to a registration or heartbeat. Without a ledger a job does not outlive its gate:

@@ -1,0 +1,29 @@
+package manager
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+// callers records since when workers have been calling a manager that does not lead. They do so only while their leader
+// does not respond. The manager's task writes it, and the gate task reads it.
+type callers struct{ first, last atomic.Int64 } // core.Instant; 0: none has called
+
+// callerHeartbeats is after how many heartbeats without a call the workers have found a leader. It is also for how many
+// they must have called: a worker that starts tries each manager once.
+const callerHeartbeats = 3
+
+func (c *callers) add(now core.Instant, heartbeat time.Duration) {
+	if last := c.last.Swap(int64(now)); last == 0 || now.Sub(core.Instant(last)) > callerHeartbeats*heartbeat {
+		c.first.Store(int64(now))
+	}
+}
+
+// areWaiting reports whether workers have lost their leader, and still run their load.
+func (c *callers) areWaiting(now core.Instant, config *Config) bool {
+	first, last := core.Instant(c.first.Load()), core.Instant(c.last.Load())
+	span := callerHeartbeats * config.Heartbeat
+	return last.Sub(first) >= span && now.Sub(last) <= span && now.Sub(first) < config.silence()
+}
