@@ -12,18 +12,21 @@ import (
 func TestConditionsAreReadAsPeopleWriteThem(t *testing.T) {
 	const second = float64(time.Second)
 	for text, want := range map[string]threshold.Condition{
-		"p95 < 400ms":       {Name: "p95", Bound: "< 400ms", Quantile: 0.95, Operator: "<", Limit: 0.4 * second},
-		"p(95)<400 ms":      {Name: "p(95)", Bound: "< 400 ms", Quantile: 0.95, Operator: "<", Limit: 0.4 * second},
-		"P99.9 ≤ 1s":        {Name: "P99.9", Bound: "<= 1s", Quantile: 0.999, Operator: "<=", Limit: second},
-		"avg < 1m":          {Name: "avg", Bound: "< 1m", Figure: threshold.Mean, Operator: "<", Limit: 60 * second},
-		"max<=2s":           {Name: "max", Bound: "<= 2s", Quantile: 1, Operator: "<=", Limit: 2 * second},
-		"error_rate < 1%":   {Name: "error_rate", Bound: "< 1%", Figure: threshold.ErrorRate, Operator: "<", Limit: 0.01},
-		"error_rate < 0,5%": {Name: "error_rate", Bound: "< 0,5%", Figure: threshold.ErrorRate, Operator: "<", Limit: 0.005},
-		"rate > 95%":        {Name: "rate", Bound: "> 95%", Figure: threshold.SentRate, Operator: ">", Limit: 0.95},
-		"rate >= 950/s":     {Name: "rate", Bound: ">= 950/s", Figure: threshold.PerSecond, Operator: ">=", Limit: 950},
-		"errors < 1_000":    {Name: "errors", Bound: "< 1_000", Figure: threshold.Errors, Operator: "<", Limit: 1000},
+		"p95 < 400ms":  {Name: "p95", Bound: "< 400ms", Quantile: 0.95, Operator: "<", Limit: 0.4 * second},
+		"p(95)<400 ms": {Name: "p(95)", Bound: "< 400 ms", Quantile: 0.95, Operator: "<", Limit: 0.4 * second},
+		"P99.9 ≤ 1s":   {Name: "P99.9", Bound: "<= 1s", Quantile: 0.999, Operator: "<=", Limit: second},
+		"avg < 1m":     {Name: "avg", Bound: "< 1m", Figure: threshold.Mean, Operator: "<", Limit: 60 * second},
+		"max<=2s":      {Name: "max", Bound: "<= 2s", Quantile: 1, Operator: "<=", Limit: 2 * second},
+		"error_rate < 1%": {Name: "error_rate", Bound: "< 1%", Figure: threshold.ErrorRate, Operator: "<",
+			Limit: 0.01},
+		"error_rate < 0,5%": {Name: "error_rate", Bound: "< 0,5%", Figure: threshold.ErrorRate, Operator: "<",
+			Limit: 0.005},
+		"rate > 95%":     {Name: "rate", Bound: "> 95%", Figure: threshold.SentRate, Operator: ">", Limit: 0.95},
+		"rate >= 950/s":  {Name: "rate", Bound: ">= 950/s", Figure: threshold.PerSecond, Operator: ">=", Limit: 950},
+		"errors < 1_000": {Name: "errors", Bound: "< 1_000", Figure: threshold.Errors, Operator: "<", Limit: 1000},
 		"errors <= 5 or abort": {
-			Name: "errors", Bound: "<= 5", Figure: threshold.Errors, Operator: "<=", Limit: 5, Abort: true, After: abortAfter,
+			Name: "errors", Bound: "<= 5", Figure: threshold.Errors, Operator: "<=", Limit: 5, Abort: true,
+			After: abortAfter,
 		},
 		"p50{a, b} < 1s or abort after 30s": {
 			Name: "p50{a, b}", Bound: "< 1s", Quantile: 0.5, Operator: "<", Limit: second, Abort: true,

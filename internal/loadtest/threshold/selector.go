@@ -41,7 +41,8 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 		case kind == "datacenter" && (len(datacenters) == 0 || slices.Contains(datacenters, name)):
 			c.Of.Datacenter = name
 		case kind == "datacenter":
-			return fmt.Errorf("{%s}: there is no datacenter %s, only %s", c.Selector, name, strings.Join(datacenters, ", "))
+			return fmt.Errorf("{%s}: there is no datacenter %s, only %s", c.Selector, name,
+				strings.Join(datacenters, ", "))
 		case name == "":
 			return fmt.Errorf("{%s}: must be the name of a workflow, {step:NAME}, {datacenter:NAME} or {TAG:VALUE}",
 				c.Selector)
