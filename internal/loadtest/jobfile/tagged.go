@@ -39,7 +39,7 @@ func (j *Job) tags() (all []threshold.WorkflowTags) {
 	}
 	for i := range j.Spec.Workflows {
 		w := &j.Spec.Workflows[i]
-		tags := threshold.WorkflowTags{w.Name, byName(w.Tags), map[string]map[string]string{}}
+		tags := threshold.WorkflowTags{Workflow: w.Name, Tags: byName(w.Tags), Steps: map[string]map[string]string{}}
 		if w.Target.Iteration != nil {
 			for _, s := range w.Target.Iteration.Steps {
 				tags.Steps[s.Name] = byName(s.Tags)

@@ -126,16 +126,20 @@ func (f *faults) sample() {
 	f.delays = append(f.delays, d)
 }
 
-// maxStall is how late a task may be. That is counted when it begins.
+// maxStall is how late a task may be. That is counted when it begins, or when it ends if a timer wakes the task.
 const maxStall = 100 * time.Millisecond
 
 // took returns the time from one moment to another without the delays of all nodes, as long as the run was calm. It
 // errs on the short side.
 func (f *faults) took(from, to time.Duration) time.Duration {
+	counted := to // when the delays that began before the end of the calm time have been counted
+	if to > f.calmUntil {
+		counted = min(to, f.calmUntil+maxStall)
+	}
 	from, to = min(from, f.calmUntil), min(to, f.calmUntil)
 	all, before := f.delays, time.Duration(0)
 	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from-maxStall })
-	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > to })
+	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > counted })
 	if first > 0 {
 		before = all[first-1].sum
 	}
