@@ -31,7 +31,7 @@ const (
 	lastFreePort  = 65535
 )
 
-// claim returns the address that an endpoint of the named node gets for addr. put then takes the address.
+// claim returns the address that an endpoint of the named node gets for addr. add then takes the address.
 func (b *addressBook) claim(node, kind, addr string) (core.Address, error) {
 	if kind != "tcp" && kind != "udp" {
 		return "", fmt.Errorf("%s: listen: network %q: want tcp or udp", node, kind)

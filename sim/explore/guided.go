@@ -24,6 +24,8 @@ import (
 // The runs that a campaign has kept at its end are in its Guidance, and can be passed to the next campaign
 // (Campaign.Kept), possibly from several machines. That campaign runs them first and keeps those that are still
 // new to it.
+//
+// Deprecated: use Random, which finds the same bugs in less CPU time.
 var Guided = Strategy{Name: "guided", New: seeded, guided: true}
 
 // Guidance is the result of a guided campaign for one scenario.

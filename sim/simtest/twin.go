@@ -64,7 +64,8 @@ func (s *suite) confirmElsewhere(t *testing.T, m *member) []string {
 	r, strategy := m.report, s.strategy(t)
 	// Of several checks with one name, the other process would run the first.
 	_, again := searchedBefore.LoadOrStore([2]string{m.test, r.Scenario}, true)
-	if again || len(r.Found) == 0 || strategy.Name == explore.Guided.Name || fuzzing() {
+	isGuided := strategy.Name == explore.Guided.Name //nolint:staticcheck // it keeps working
+	if again || len(r.Found) == 0 || isGuided || fuzzing() {
 		return nil
 	}
 	found := r.Found[0]

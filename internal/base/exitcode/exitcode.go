@@ -29,7 +29,7 @@ func All() []Meaning {
 		{OK, "passed"},
 		{Failed, "failed: a bug found, a threshold crossed, no request succeeded, or job FAILED or TIMEOUT"},
 		{Usage, "wrong usage or input; nothing was started"},
-		{NotStarted, "could not start: no gate there, address in use, ..."},
+		{NotStarted, "could not start (no gate there, address in use, ...), or a search cannot tell"},
 		{Incomplete, "incomplete: load was lost, or part of the result is missing"},
 		{NotWritten, "passed, but a result or report could not be written"},
 		{Unreliable, "no verdict: the load generator was too slow, lacked files, ports or memory, or reported late"},

@@ -6,7 +6,7 @@
 //
 // The tests belong to the program in the folder driver. The command builds it from windtunnel's own source, so the
 // module of the service does not have to require windtunnel. The driver reads a Spec, starts the service and its
-// databases with package sim/cluster, and calls SerialEquivalence or RetrySafety.
+// databases with package sim/cluster, and judges each group with package servicecheck.
 //
 //simvet:outside it describes requests to real programs
 package journey

@@ -142,7 +142,7 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 	default:
 		s.Seeds = 1000
 	}
-	if strategy.Name == explore.Guided.Name {
+	if strategy.Name == explore.Guided.Name { //nolint:staticcheck // it keeps working
 		if search.Kept, err = campaign.ReadGuided(s.Out); err != nil {
 			return explore.Campaign{}, err
 		}
