@@ -132,7 +132,7 @@ func (d *driver) step(l queuedEvent) (effects job.Effects) {
 	}
 	d.urgent = d.urgent || effects.Urgent
 	d.hold(promise{effects.Promise, l.from})
-	if d.writer.Failing() >= store.MaxHang {
+	if d.writer.IsOverdue() {
 		d.refuseUnstored(d.held)
 		if d.writing != nil {
 			d.refuseUnstored(d.writing.promises)

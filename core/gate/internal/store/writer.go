@@ -40,6 +40,7 @@ type Writer struct {
 	err      error         // of the last commit, or errHangs
 	failedAt core.Instant  // when err was first set
 	outages  time.Duration // for how long the ledger could not be written, before the last success
+	overdue  bool          // the current changes have waited for maxHang
 	watched  bool          // the watch task waits for a timer
 	current  Outage        // of the changes that were last taken, however short it is
 	latest   Outage        // that has ended
@@ -55,10 +56,10 @@ type Outage struct {
 // minHang is how long a commit takes at least to count as an outage without an error.
 const minHang = 2 * time.Second
 
-// MaxHang is how long a commit may take before the ledger counts as failed. A client waits longer for a response.
-const MaxHang = 3 * time.Second
+// maxHang is how long a commit may take before the ledger counts as failed. A client waits longer for a response.
+const maxHang = 3 * time.Second
 
-var errHangs = fmt.Errorf("a write has not returned for %v", MaxHang)
+var errHangs = fmt.Errorf("a write has not returned for %v", maxHang)
 
 func (o Outage) counts() bool { return o.failed || o.Until.Sub(o.From) >= minHang }
 
@@ -119,6 +120,16 @@ func (w *Writer) Failing() time.Duration {
 	return w.env.Now().Sub(w.current.From)
 }
 
+// IsOverdue reports whether the ledger has failed for so long that a client is about to give up its request.
+func (w *Writer) IsOverdue() bool {
+	if w == nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.overdue
+}
+
 // LatestOutage returns the present outage, or else the last one. It returns false if there has been none.
 func (w *Writer) LatestOutage() (Outage, bool) {
 	if w == nil {
@@ -144,15 +155,11 @@ func (w *Writer) Promise(changes []ledger.Change, done func()) error {
 }
 
 // Run writes until ctx ends, or returns why it never will again. It calls tried after each commit, with the time that
-// it took, and failing when the ledger begins to fail or hang.
+// it took, and failing when the ledger begins to fail, and when it becomes overdue.
 func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing func()) error {
-	fail := func(err error) {
-		w.env.Log().Error("the ledger cannot be written: nothing is promised until it can", "error", err)
-		failing()
-	}
 	ctx, stop := w.env.WithCancel(ctx)
 	defer stop()
-	w.env.Go("ledger/watch", func() { w.watch(ctx, fail) })
+	w.env.Go("ledger/watch", func() { w.watch(ctx, failing) })
 	for ctx.Err() == nil {
 		taken, changes := w.take()
 		if len(taken) == 0 {
@@ -167,7 +174,8 @@ func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing fun
 			if failedBefore := w.record(err); err == nil && failedBefore {
 				w.env.Log().Info("the ledger can be written again")
 			} else if err != nil && !failedBefore && ctx.Err() == nil {
-				fail(err)
+				w.logFailure(err)
+				failing()
 			}
 			if err == nil {
 				break
@@ -186,32 +194,41 @@ func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing fun
 	return nil
 }
 
-// watch calls fail when a commit hangs. Such a commit cannot be cancelled: it is a system call.
-func (w *Writer) watch(ctx context.Context, fail func(error)) {
+func (w *Writer) logFailure(err error) {
+	w.env.Log().Error("the ledger cannot be written: nothing is promised until it can", "error", err)
+}
+
+// watch calls failing when changes become overdue. A commit that hangs cannot be cancelled: it is a system call.
+func (w *Writer) watch(ctx context.Context, failing func()) {
 	for ctx.Err() == nil {
-		wait, hangs := w.checkHang()
+		wait, overdue, hangs := w.checkHang()
 		if hangs {
-			fail(errHangs)
+			w.logFailure(errHangs)
+		}
+		if overdue {
+			failing()
 		}
 		_ = w.began.Wait(ctx, wait)
 	}
 }
 
-// checkHang records a commit that has begun to hang as a failure, and returns when to check again.
-func (w *Writer) checkHang() (wait time.Duration, hangs bool) {
+// checkHang records that the current changes are overdue, and a commit that hangs as a failure. It returns when to
+// check again.
+func (w *Writer) checkHang() (wait time.Duration, overdue, hangs bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.env.Now()
-	wait = w.current.From.Add(MaxHang).Sub(now)
+	wait = w.current.From.Add(maxHang).Sub(now)
 	w.watched = wait > 0
 	if w.watched {
-		return wait, false
+		return wait, false, false
 	}
 	hangs = w.current.Ongoing && w.err == nil
 	if hangs {
 		w.err, w.failedAt = errHangs, now
 	}
-	return core.Forever, hangs
+	w.overdue = w.err != nil
+	return core.Forever, w.overdue, hangs
 }
 
 // take returns the oldest checkpoints, as many as fit in one commit, and their changes.
@@ -253,7 +270,7 @@ func (w *Writer) record(err error) (failedBefore bool) {
 	} else if err == nil {
 		w.outages += w.env.Now().Sub(w.failedAt)
 	}
-	w.err = err
+	w.err, w.overdue = err, w.overdue && err != nil
 	w.current.Until, w.current.Ongoing, w.current.failed = w.env.Now(), err != nil, err != nil || failedBefore
 	if err == nil && w.current.counts() {
 		w.latest = w.current
