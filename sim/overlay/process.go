@@ -52,16 +52,17 @@ func (r Run) checkSockets() error {
 }
 
 // limit returns a context that ends when the process has used up its Timeout. It may change Started for that.
-func (r *Run) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+func (r *Run) limit(ctx context.Context, meter *group.Meter) (context.Context, context.CancelFunc) {
+	const minMetered = 250 * time.Millisecond // The kernel counts CPU time too coarsely for less.
 	timeout, started := cmp.Or(r.Timeout, defaultTimeout), r.Started
-	if !r.IgnoresLoad || timeout < time.Second { // The kernel counts CPU time too coarsely for less.
+	if !r.IgnoresLoad || timeout < minMetered {
 		return context.WithTimeout(ctx, timeout)
 	}
 	limited, cancel := context.WithCancel(ctx)
 	r.Started = func(p *os.Process) {
 		leader := p.Pid
 		go func() {
-			if group.Await(limited, leader, timeout) {
+			if meter.Await(limited, func() group.Usage { return group.UsageOf(leader) }, timeout) {
 				cancel()
 			}
 		}()

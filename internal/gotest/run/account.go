@@ -30,12 +30,16 @@ type baselineRuns struct {
 	failed, stopped int           // A run that was stopped at its limit does not count as failed.
 	stoppedCPU      time.Duration // the most of a stopped run
 	endedCPU        time.Duration // the most of another run
+	stoppedSleep    time.Duration // the longest of a stopped run
+	longest         time.Duration // the most that any run has computed or slept
 }
 
 func (runs *baselineRuns) add(r Result) {
 	runs.replaced = runs.replaced.Plus(r.Replaced)
+	runs.longest = max(runs.longest, r.ownTime())
 	if r.TimedOut {
 		runs.stopped++
+		runs.stoppedSleep = max(runs.stoppedSleep, r.Sharing.Slept)
 		if !r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
 			runs.stoppedCPU = max(runs.stoppedCPU, r.Sharing.CPU)
 		}
@@ -45,6 +49,12 @@ func (runs *baselineRuns) add(r Result) {
 	if r.Failure != nil {
 		runs.failed++
 	}
+}
+
+// areQuickerThan reports whether the runs have computed or slept much less than an earlier one that was stopped. One of
+// them may have been stopped again, if a control with real sockets has then ended.
+func (runs *baselineRuns) areQuickerThan(earlier baselineRuns) bool {
+	return outlasts(earlier.stoppedCPU, runs.endedCPU) || outlasts(earlier.stoppedSleep, runs.longest)
 }
 
 // account returns Baseline.Aside.
@@ -75,10 +85,11 @@ func (b Baseline) account() account.Account {
 func (b Baseline) After(earlier Baseline) Baseline {
 	before := earlier.Aside
 	b.runs.stoppedCPU = max(b.runs.stoppedCPU, earlier.runs.stoppedCPU)
+	b.runs.stoppedSleep = max(b.runs.stoppedSleep, earlier.runs.stoppedSleep)
 	if b.runs.failed > 0 { // This baseline has the failure, and judges it.
 		before = before.Replace(account.Unconfirmed, account.OutOfTime)
 	}
-	if b.Obstacle != TooSlow && b.Found == nil && outlasts(earlier.runs.stoppedCPU, b.runs.endedCPU) {
+	if b.Obstacle != TooSlow && b.Found == nil && b.runs.areQuickerThan(earlier.runs) {
 		before = before.Replace(account.OutOfTime, account.TimedOut)
 	}
 	b.Aside = b.Aside.Plus(before)

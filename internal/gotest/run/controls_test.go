@@ -62,6 +62,30 @@ func TestARunThatItsServerHasStoppedMustNeedThatTimeAgain(t *testing.T) {
 	}
 }
 
+func TestARunThatHasBlockedInItsServerMustBlockAgain(t *testing.T) {
+	for _, c := range []struct {
+		served, fresh time.Duration // asleep
+		blocked       int
+		doubts        string
+	}{
+		{served: 4 * time.Second, doubts: "1 run timed out"},
+		{served: 4 * time.Second, fresh: 6 * time.Second},
+		{served: 4 * time.Second, fresh: time.Second / 2, blocked: 1}, // Another goroutine has ended the system call.
+		{}, // It has waited for a core.
+	} {
+		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
+			if !p.Sharing.NewProcess {
+				return r, runserver.StoppedError{Slept: c.served}
+			}
+			r.Passed, r.Sharing.Slept, r.Blocked = true, c.fresh, c.blocked
+			return r, nil
+		}}
+		r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})
+		require.NoError(t, err)
+		require.Equal(t, c.doubts, r.Replaced.Doubts(), "%+v", c)
+	}
+}
+
 func TestALongDelayExcusesOnlyAFailureThatNeedsIt(t *testing.T) {
 	delay := overlay.Delay{Goroutine: 1, Point: 1, Kind: overlay.MaxLongStall}
 	choices := explore.Choices{gotest.ChoiceOf(delay).Key(): int(delay.Kind)}

@@ -35,7 +35,7 @@ func (t trial) checked() trial {
 	}
 	switch {
 	case fresh.err != nil:
-	case isStopped && fresh.Failure == nil && outlasts(stopped.CPU, fresh.Sharing.CPU):
+	case isStopped && fresh.Failure == nil && fresh.isQuickerThan(stopped):
 		t.setAside(account.TimedOut)
 	case isStopped:
 	case fresh.Hash == served.Hash && fresh.Points == served.Points && fresh.Failure.Same(served.Failure):
@@ -58,7 +58,16 @@ func (t trial) whyOnlyServed(fresh trial) account.Reason {
 	return account.NotRepeated
 }
 
-// outlasts reports whether a process that was stopped has used much more CPU time than its repetition, which has ended.
+// isQuickerThan reports whether a new process has computed or slept much less than the run that a server has stopped. A
+// server lets no other goroutine run during a system call, so it causes the sleep of a run that needs that.
+func (r Result) isQuickerThan(stopped runserver.StoppedError) bool {
+	return outlasts(stopped.CPU, r.Sharing.CPU) || r.Blocked == 0 && outlasts(stopped.Slept, r.ownTime())
+}
+
+// ownTime returns how long a run has computed or slept.
+func (r Result) ownTime() time.Duration { return r.Sharing.CPU + r.Sharing.Slept }
+
+// outlasts reports whether a process that was stopped has used much more time than its repetition, which has ended.
 // The two have then done different things, and the first might never have ended.
 func outlasts(stopped, repeated time.Duration) bool {
 	const noise = 100 * time.Millisecond

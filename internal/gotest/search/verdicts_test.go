@@ -65,10 +65,14 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	switch end {
 	case "pass":
 		r.Passed = true
-	case "slow":
+	case "slow", "sleep":
 		r.Passed, takes = true, 3*time.Minute/2
-	case "spin":
+	case "spin", "block":
 		takes = 24 * time.Hour
+	case "starve": // It waits for a core.
+		if r.Passed = true; !p.IgnoresLoad {
+			takes = 24 * time.Hour
+		}
 	case "skip":
 		r.Passed, r.Records.Completed = true, 0
 		r.Records.Entries = append(r.Records.Entries, records.Entry{Kind: records.Skipped, Name: t.Name})
@@ -87,6 +91,9 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	case <-time.After(min(takes, p.Timeout)):
 	}
 	r.TimedOut, r.Sharing.CPU = takes > p.Timeout, min(takes, p.Timeout)
+	if end == "block" || end == "sleep" {
+		r.Sharing.CPU, r.Sharing.Slept = 0, r.Sharing.CPU
+	}
 	r.Passed = r.Passed && !r.TimedOut
 	return r, nil
 }

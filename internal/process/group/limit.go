@@ -2,6 +2,7 @@ package group
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 )
 
@@ -9,6 +10,7 @@ import (
 type Usage struct {
 	CPU, User time.Duration // User is the part of CPU outside of the kernel.
 	IsBusy    bool          // One of their threads runs, or waits for a core or for a disk.
+	IsAsleep  bool          // They exist, and none is busy.
 }
 
 // charge returns how much of an interval counts for a group that had two states at its ends.
@@ -19,21 +21,36 @@ func charge(before, now Usage, interval time.Duration) time.Duration {
 	return interval
 }
 
-// Await waits until the process group of a leader has computed or slept for some time, and reports whether that has
-// happened before ctx ends. On Linux, the time in which a busy machine keeps the group waiting does not count.
-func Await(ctx context.Context, leader int, limit time.Duration) bool {
-	interval := min(max(limit/10, time.Millisecond), time.Second)
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
+// sleep returns how much of such an interval the group has slept.
+func sleep(before, now Usage, interval time.Duration) time.Duration {
+	if !now.IsAsleep {
+		return 0
+	}
+	return max(interval-max(now.CPU-before.CPU, 0), 0)
+}
+
+// A Meter samples the state of processes. The zero value is ready, and safe for concurrent use.
+type Meter struct{ slept atomic.Int64 }
+
+// Slept returns for how long Await has seen the processes asleep. It is 0 on other systems than Linux.
+func (m *Meter) Slept() time.Duration { return time.Duration(m.slept.Load()) }
+
+// Await waits until processes have computed or slept for some time, and reports whether that has happened before ctx
+// ends. On Linux, the time in which a busy machine keeps them waiting does not count.
+func (m *Meter) Await(ctx context.Context, usage func() Usage, limit time.Duration) bool {
+	const firstInterval = 100 * time.Millisecond // Most runs end before their first sample.
+	maxInterval := min(max(limit/10, time.Millisecond), time.Second)
 	var before Usage
-	for limit > 0 {
+	for elapsed := time.Duration(0); limit > 0; {
+		interval := min(max(elapsed/10, firstInterval), maxInterval)
 		select {
 		case <-ctx.Done():
 			return false
-		case <-ticker.C:
+		case <-time.After(interval):
 		}
-		now := UsageOf(leader)
-		before, limit = now, limit-charge(before, now, interval)
+		now := usage()
+		m.slept.Add(int64(sleep(before, now, interval)))
+		before, limit, elapsed = now, limit-charge(before, now, interval), elapsed+interval
 	}
 	return true
 }

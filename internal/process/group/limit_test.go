@@ -19,3 +19,15 @@ func TestWaitingForACoreUsesUpNoLimit(t *testing.T) {
 		require.Equal(t, want, charge(Usage{CPU: 50 * ms}, now, 100*ms), "%+v", now)
 	}
 }
+
+func TestWaitingForACoreIsNoSleep(t *testing.T) {
+	const ms = time.Millisecond
+	for now, want := range map[Usage]time.Duration{
+		{CPU: 50 * ms, IsAsleep: true}: 100 * ms,
+		{CPU: 70 * ms, IsAsleep: true}: 80 * ms,
+		{CPU: 50 * ms, IsBusy: true}:   0,
+		{}:                             0, // The group has ended, or the system does not say.
+	} {
+		require.Equal(t, want, sleep(Usage{CPU: 50 * ms}, now, 100*ms), "%+v", now)
+	}
+}

@@ -24,11 +24,13 @@ func UsageOf(leader int) (u Usage) {
 		u.User, u.CPU = u.User+user, u.CPU+user+ticks(fields[systemField])+ticks(fields[childSystemField])
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid)) // The pattern is valid.
 		for _, thread := range threads {
-			if fields := readStat(thread); fields != nil && strings.ContainsAny(fields[stateField], "RD") {
-				u.IsBusy = true
+			if fields := readStat(thread); fields != nil {
+				u.IsBusy = u.IsBusy || strings.ContainsAny(fields[stateField], "RD")
+				u.IsAsleep = u.IsAsleep || fields[stateField] == "S"
 			}
 		}
 	}
+	u.IsAsleep = u.IsAsleep && !u.IsBusy
 	return u
 }
 

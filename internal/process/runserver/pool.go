@@ -63,7 +63,7 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 		}
 	}
 	response, err := s.run(ctx, r, min(r.Timeout, limit))
-	stopped := StoppedError{CPU: s.stoppedCPU}
+	stopped := s.stopped
 	_, obstructed := errors.AsType[obstacleError](err)
 	switch {
 	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime: // A new process will show the cause.

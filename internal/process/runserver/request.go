@@ -40,6 +40,8 @@ type Report struct {
 	StartCPU                      time.Duration
 	// CPU is that of the whole process, outside of the kernel. A served run has its real time instead.
 	CPU time.Duration
+	// Slept estimates how long a new process has used no CPU, and has waited for neither a core nor a disk.
+	Slept time.Duration
 }
 
 // Test identifies a test.
@@ -71,7 +73,8 @@ var ErrNoServer = errors.New("there is no run server")
 
 // A StoppedError means that a server has begun a run, and has not ended it.
 type StoppedError struct {
-	CPU time.Duration // If the run took too long, it has used at least this much outside of the kernel.
+	CPU   time.Duration // If the run took too long, it has used at least this much outside of the kernel.
+	Slept time.Duration // It has also slept at least this long: see Report.
 }
 
 func (StoppedError) Error() string { return "the run server has stopped the run" }

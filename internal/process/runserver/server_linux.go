@@ -28,8 +28,8 @@ type server struct {
 	memory           *memfile.Shared[shm.Run]
 	requests, output *os.File
 	folder           string
-	waiting          bool          // for a request
-	stoppedCPU       time.Duration // see StoppedError
+	waiting          bool         // for a request
+	stopped          StoppedError // of a run that has taken too long
 
 	// The start has left these, and each run begins with them.
 	clockShift time.Duration
@@ -123,12 +123,19 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	}
 	// A process makes many runs, and reading its CPU time takes longer than most of them.
 	leader, early := s.command.Process.Pid, make(chan time.Duration, 1)
-	timer := time.AfterFunc(limit/4, func() { early <- s.cpuTime(leader) })
+	var meter group.Meter
+	running, end := context.WithCancel(context.Background())
+	timer := time.AfterFunc(limit/4, func() {
+		before := s.usage(leader).User
+		meter.Await(running, func() group.Usage { return s.usage(leader) }, limit)
+		early <- before
+	})
 	output, err := s.await(ctx, limit)
+	end()
 	if !timer.Stop() {
 		before := <-early
 		if errors.Is(err, errTooLong) {
-			s.stoppedCPU = s.cpuTime(leader) - before
+			s.stopped = StoppedError{CPU: s.usage(leader).User - before, Slept: meter.Slept()}
 		}
 	}
 	err = errors.Join(err, s.clearFolder())
@@ -140,9 +147,9 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	}, r.Read(s.memory.File)
 }
 
-// cpuTime returns that of the process that makes the runs, which is a child of the server if it has one.
-func (s *server) cpuTime(server int) time.Duration {
-	return group.UsageOf(cmp.Or(int(atomic.LoadUint64(&s.memory.Value.Server.Pid)), server)).User
+// usage returns the state of the process that makes the runs, which is a child of the server if it has one.
+func (s *server) usage(server int) group.Usage {
+	return group.UsageOf(cmp.Or(int(atomic.LoadUint64(&s.memory.Value.Server.Pid)), server))
 }
 
 // cleanUp removes what a run with an obstacle has left, and reports whether the server can make another run.

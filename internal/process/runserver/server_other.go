@@ -9,7 +9,7 @@ import (
 )
 
 // server cannot be started on this system.
-type server struct{ stoppedCPU time.Duration }
+type server struct{ stopped StoppedError }
 
 func (*server) start(context.Context, Request) error { return errors.ErrUnsupported }
 
