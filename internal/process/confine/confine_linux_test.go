@@ -48,6 +48,7 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 			require.ElementsMatch(t, []string{
 				"refused write " + file, "refused write " + file + "2", "refused mkdir " + file + "3",
 				"refused chmod " + file, "refused chtimes " + file, "refused remove " + file, "refused a signal",
+				"refused a signal to a thread of another process",
 			}, refused)
 		}
 	}

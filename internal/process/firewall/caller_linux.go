@@ -44,6 +44,12 @@ func (c call) isNonblocking() bool {
 	return err == nil && flags&syscall.O_NONBLOCK != 0
 }
 
+// isInProcess reports whether the caller is a thread of a process.
+func (c call) isInProcess(pid int32) bool {
+	_, err := os.Stat(fmt.Sprintf("/proc/%d/task/%d", pid, c.pid))
+	return err == nil
+}
+
 // hasOwnNetwork reports whether the caller is in another network namespace than this process.
 func (c call) hasOwnNetwork() bool {
 	theirs, err := os.Readlink(c.proc("ns/net"))

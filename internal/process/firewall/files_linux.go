@@ -54,7 +54,8 @@ var fileCalls = func() map[uint32]fileCall {
 	return calls
 }()
 
-// confinedProgram returns the BPF instructions that suspend kill and the fileCalls. Other calls continue after them.
+// confinedProgram returns the BPF instructions that suspend kill, tgkill and the fileCalls. Other calls continue after
+// them.
 func confinedProgram() []syscall.SockFilter {
 	const (
 		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
@@ -68,6 +69,7 @@ func confinedProgram() []syscall.SockFilter {
 	program := []syscall.SockFilter{
 		{Code: load, K: archAt}, {Code: ifEqual, K: abi.arch, Jt: 1}, allow,
 		{Code: load}, {Code: ifEqual, K: syscall.SYS_KILL, Jf: 1}, notify,
+		{Code: ifEqual, K: syscall.SYS_TGKILL, Jf: 1}, notify,
 	}
 	for number, c := range fileCalls {
 		if c.flags == 0 {

@@ -29,9 +29,8 @@ func (f *Firewall) handle(c call) {
 	if change, ok := fileCalls[c.number]; ok {
 		f.handleChange(c, change)
 		return
-	} else if c.number == syscall.SYS_KILL { // Only a confined command is suspended for it.
-		f.note("a signal")
-		c.finish(syscall.EPERM)
+	} else if c.number == syscall.SYS_KILL || c.number == syscall.SYS_TGKILL {
+		f.handleSignal(c)
 		return
 	}
 	addresses, err := c.addresses()
@@ -56,6 +55,20 @@ func (f *Firewall) handle(c call) {
 		}
 	}
 	c.proceed()
+}
+
+// handleSignal replies to a kill or tgkill of a confined command, which may signal only its own threads.
+func (f *Firewall) handleSignal(c call) {
+	switch {
+	case c.number == syscall.SYS_KILL:
+		f.note("a signal")
+	case c.isInProcess(int32(c.args[0])):
+		c.proceed()
+		return
+	default:
+		f.note("a signal to a thread of another process")
+	}
+	c.finish(syscall.EPERM)
 }
 
 // recordBind notes a socket at standInAddress, or the path of a Unix socket that is about to be created. If a file is

@@ -136,7 +136,7 @@ func refusedCalls(isSupervised bool) []uint32 {
 }
 
 // restrictCalls installs a seccomp filter that refuses refusedCalls, each clone that makes no thread, and each tgkill
-// for another process.
+// for another process, unless a firewall judges that.
 func restrictCalls(isSupervised bool) error {
 	const (
 		load     = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS
@@ -154,9 +154,13 @@ func restrictCalls(isSupervised bool) error {
 	for _, call := range refusedCalls(isSupervised) {
 		program = append(program, syscall.SockFilter{Code: ifEqual, K: call, Jf: 1}, refuse)
 	}
+	if !isSupervised {
+		program = append(program, []syscall.SockFilter{
+			{Code: ifEqual, K: syscall.SYS_TGKILL, Jf: 4},
+			{Code: load, K: firstAt}, {Code: ifEqual, K: uint32(os.Getpid()), Jt: 1}, refuse, {Code: finish, K: allow},
+		}...)
+	}
 	program = append(program, []syscall.SockFilter{
-		{Code: ifEqual, K: syscall.SYS_TGKILL, Jf: 4},
-		{Code: load, K: firstAt}, {Code: ifEqual, K: uint32(os.Getpid()), Jt: 1}, refuse, {Code: finish, K: allow},
 		// A filter cannot read the flags of clone3. With this error, the C library falls back to clone.
 		{Code: ifEqual, K: clone3, Jf: 1}, {Code: finish, K: fail | uint32(syscall.ENOSYS)},
 		{Code: ifEqual, K: syscall.SYS_CLONE, Jf: 3},
