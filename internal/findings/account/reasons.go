@@ -33,6 +33,7 @@ const (
 	NotRepeated   Reason = "failed but did not fail again"
 	Unconfirmed   Reason = "failed and could not be repeated"
 	AlwaysFails   Reason = "failed under every schedule"
+	AfterRefusal  Reason = "failed after a refusal"
 	NeverPassed   Reason = "failed in a loop that never passed"
 	ShortWorkload Reason = "failed only after a short workload"
 	Diverged      Reason = "differed when repeated"
@@ -81,7 +82,7 @@ func table() []row {
 		{Environment, Caused, "The same run does not fail with one of these: the present date, the real clock, real " +
 			"sockets, a new process, a start without preemption, or plain `go test`."},
 		{OnlyAlone, Caused, "The subtest does not fail beside the others, with delays at the same operations."},
-		{OnlyTogether, Caused, "The same run passes alone. It has failed twice, or tests write to their folder."},
+		{OnlyTogether, Caused, "The same run has failed twice beside other tests, and passes alone."},
 		{OnlyReused, Caused, "The same order of requests does not fail in a new cluster."},
 		{LoopArtifact, Caused, "Plain `go test` does not fail with one process, or with one round in each."},
 		{RareResult, Caused, "The same calls also have this result without concurrency."},
@@ -91,6 +92,8 @@ func table() []row {
 		{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file. Try `--parallel 1`."},
 		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
 		{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried. Fix the test, or use `--skip`."},
+		{AfterRefusal, Doubtful, "The test always fails, and has looked for a real server, which no control run may " +
+			"reach. Use `--with`, or leave the test out with `--skip`."},
 		{NeverPassed, Doubtful, "No run of plain `go test` has passed."},
 		{ShortWorkload, Doubtful, "The test passes after the longest workload. Set `For` to the time that it needs."},
 		{Diverged, Doubtful, "Two runs with one seed were different."},

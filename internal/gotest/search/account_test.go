@@ -130,10 +130,9 @@ func TestOneFailureBesideOtherTestsIsNotExcusedByAPass(t *testing.T) {
 		return run.Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
 	}
 	once, always := examine("crash", "pass"), examine("crash")
-	require.NotEmpty(t, passesAlone(once, true, false).Doubts())
-	require.Empty(t, passesAlone(once, true, true).Doubts(), "the tests share files")
-	require.Empty(t, passesAlone(always, true, false).Doubts())
-	require.NotEmpty(t, passesAlone(always, false, false).Doubts(), "no other test has run")
+	require.NotEmpty(t, passesAlone(once, true).Doubts())
+	require.Empty(t, passesAlone(always, true).Doubts())
+	require.NotEmpty(t, passesAlone(always, false).Doubts(), "no other test has run")
 }
 
 func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {

@@ -42,16 +42,23 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 const maxPlain = 10
 
 func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
-	return !r.env.isGenerated() && likelyCause(b) == "" && test.With == nil && !b.UsesEthernet &&
+	return !r.env.isGenerated() && !wantsOutside(b) && test.With == nil && !b.UsesEthernet &&
 		r.triedPlainly < maxPlain
+}
+
+// wantsOutside reports whether a test has looked for something that the isolation protects. Plain go test is isolated,
+// too, so no control can show that the refusal has caused a failure.
+func wantsOutside(b run.Baseline) bool {
+	outside, _ := run.SplitNotes(b.Notes)
+	return len(outside) > 0 || b.Remedy != ""
 }
 
 // plainly says what plain go test does with a test that fails in every simulated run, and how these runs count.
 func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ account.Reason, fails bool) {
-	if cause := likelyCause(b); cause != "" {
-		return cause, account.Refused, false
+	if wantsOutside(b) {
+		return likelyCause(b) + "; to get a verdict without it, use --skip", account.AfterRefusal, false
 	} else if !r.canTryPlainly(test, b) {
-		return "", account.AlwaysFails, false
+		return likelyCause(b), account.AlwaysFails, false
 	}
 	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
 	passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder)
@@ -61,7 +68,7 @@ func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ accoun
 	}
 	r.triedPlainly++
 	if err != nil {
-		return "", account.AlwaysFails, false
+		return likelyCause(b), account.AlwaysFails, false
 	}
 	remark = ", and also with plain go test"
 	if b.ListsTestdata && hasFailuresInTestdata(test.Package) {

@@ -201,14 +201,17 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 	if written := p.Written(files); written != "" {
 		reason = fmt.Sprintf("its tests write files in its folder (%s)", written)
 	}
-	sharesFiles := reason != ""
 	for _, c := range tests {
 		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
 			continue
 		}
 		again, before := c.test.Reexamine(s.env.ctx, *c.baseline, max(c.limit, minFirstLimit)), c.baseline.Aside
 		if isUndisturbed(again) {
-			before = passesAlone(*c.baseline, hadCompany, sharesFiles)
+			before = passesAlone(*c.baseline, hadCompany)
+			if hadCompany && c.baseline.Failures() == 1 {
+				s.env.printf("%s has failed once beside other tests, and passes alone; use --parallel 1\n",
+					c.test.ScenarioName())
+			}
 			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
 		}
 		c.baseline.Aside = before.Plus(again.Aside)
@@ -225,10 +228,10 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 }
 
 // passesAlone returns the runs of a baseline whose control, without other tests beside it, has had no problem. A single
-// failure may have been a rare one of the test itself, unless the tests are known to share files.
-func passesAlone(b run.Baseline, hadCompany, sharesFiles bool) account.Account {
+// failure may have been a rare one of the test itself, even if the tests share files.
+func passesAlone(b run.Baseline, hadCompany bool) account.Account {
 	a, why := b.Aside, account.NotRepeated
-	if hadCompany && (b.Failures() > 1 || sharesFiles) {
+	if hadCompany && b.Failures() > 1 {
 		why = account.OnlyTogether
 	}
 	if b.Found != nil {

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,13 +28,15 @@ import (
 type scripted struct {
 	GoTests
 	folder string
+	takes  time.Duration // an ordinary process
 	names  []string
+	mu     sync.Mutex          // guards ends
 	ends   map[string][]string // of each test's next processes; the last one repeats
 }
 
 // scriptOf reads lines such as "TestA: pass*3 crash pass".
 func scriptOf(input, folder string) *scripted {
-	s := &scripted{folder: folder, ends: map[string][]string{}}
+	s := &scripted{folder: folder, takes: time.Millisecond, ends: map[string][]string{}}
 	for line := range strings.Lines(input) {
 		name, words, _ := strings.Cut(line, ":")
 		s.names = append(s.names, name)
@@ -54,14 +59,16 @@ func (s *scripted) Build(_ context.Context, b *Build) error {
 func (s *scripted) List(context.Context, run.Test, string) ([]string, error) { return s.names, nil }
 
 func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
+	s.mu.Lock()
 	end := s.ends[t.Name][0]
 	if len(s.ends[t.Name]) > 1 {
 		s.ends[t.Name] = s.ends[t.Name][1:]
 	}
+	s.mu.Unlock()
 	r.Ran, r.Steps, r.Records.Completed, r.Records.Uses = true, 1, 1, shm.UsesGoroutines
 	r.Records.Entries = []records.Entry{{Kind: records.Ended}}
 	r.UsesEthernet = true // This rules out a build for plain go test.
-	takes := time.Millisecond
+	takes := s.takes
 	switch end {
 	case "pass":
 		r.Passed = true
@@ -80,6 +87,13 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		r.Records.Dump = "panic: no"
 	case "refused":
 		r.Records.Dump, r.Notes = "panic: no", []string{"refused tcp 192.0.2.1:80"}
+	case "lacking":
+		r.Records.Dump, r.Notes = "panic: no", []string{shm.NotSimulated + "epoll"}
+	case "litter":
+		r.Records.Dump = "panic: no"
+		if err := os.WriteFile(filepath.Join(s.folder, "state"), nil, 0o600); err != nil {
+			return run.Result{}, err
+		}
 	case "expired": // A delay has made a timeout expire.
 		r.Delays = []overlay.Taken{{Delay: overlay.Delay{Point: 1, Kind: overlay.Deadline}}}
 	default:
@@ -105,9 +119,13 @@ var verdictLine = regexp.MustCompile(`(?m)^(set aside:|--- |no failures|cannot t
 func TestVerdicts(t *testing.T) {
 	datadriven.RunTest(t, "testdata/verdicts.txt", func(t *testing.T, d *datadriven.TestData) string {
 		var out strings.Builder
+		suite := scriptOf(d.Input, t.TempDir())
 		c := Config{
-			Suite: scriptOf(d.Input, t.TempDir()), Base: 1, Seeds: 4, For: 5 * time.Minute, Parallel: 1,
+			Suite: suite, Base: 1, Seeds: 4, For: 5 * time.Minute, Parallel: 1,
 			Out: &out, Err: io.Discard, Warn: func(error) {},
+		}
+		if d.HasArg("parallel") {
+			c.Parallel, suite.takes = 2, 0 // The clock stands still while a run waits for the lock of its package.
 		}
 		var r Result
 		var err error

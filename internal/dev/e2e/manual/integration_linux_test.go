@@ -127,10 +127,11 @@ func (b bank) sparesRealServer(t *testing.T) {
 	require.NoError(t, err)
 	defer listener.Close()
 	address := listener.Addr().String()
-	_, printed := b.run(t, 0, "test", "./child", "--with=redis://"+address, "--env=REDIS_ADDRESS="+address,
+	_, printed := b.run(t, 3, "test", "./child", "--with=redis://"+address, "--env=REDIS_ADDRESS="+address,
 		"--seed=1", "--seeds=1", "--for=2h")
 	require.Contains(t, printed, "TestChild wanted from outside: refused to start /bin/sh")
 	require.Contains(t, printed, "1 of 1 tests repeat exactly; not compared: 1 failing")
+	require.Contains(t, printed, "use --skip")
 
 	last, err := net.Dial("tcp", address)
 	require.NoError(t, err)
