@@ -67,7 +67,7 @@ func startProcess(t *testing.T, p overlay.Run) overlay.Result {
 // repeatable removes what differs between two new processes, too: addresses from before the start, and CPU time.
 func repeatable(r overlay.Result) overlay.Result {
 	r.Output, _, _ = bytes.Cut(r.Output, []byte("stacks:"))
-	r.Sharing.StartCPU, r.Sharing.CPU = 0, 0
+	r.Sharing.StartCPU, r.Sharing.CPU, r.Sharing.Slept = 0, 0, 0
 	r.Sharing.Served, r.Records.Dump = false, r.Records.Dump[:min(len(r.Records.Dump), 30)]
 	return r
 }

@@ -21,9 +21,9 @@ func charge(before, now Usage, interval time.Duration) time.Duration {
 	return interval
 }
 
-// sleep returns how much of such an interval the group has slept.
+// sleep returns how much of such an interval the group has slept. One sample may have met a short wait.
 func sleep(before, now Usage, interval time.Duration) time.Duration {
-	if !now.IsAsleep {
+	if !before.IsAsleep || !now.IsAsleep {
 		return 0
 	}
 	return max(interval-max(now.CPU-before.CPU, 0), 0)

@@ -28,6 +28,7 @@ func TestWaitingForACoreIsNoSleep(t *testing.T) {
 		{CPU: 50 * ms, IsBusy: true}:   0,
 		{}:                             0, // The group has ended, or the system does not say.
 	} {
-		require.Equal(t, want, sleep(Usage{CPU: 50 * ms}, now, 100*ms), "%+v", now)
+		require.Equal(t, want, sleep(Usage{CPU: 50 * ms, IsAsleep: true}, now, 100*ms), "%+v", now)
+		require.Zero(t, sleep(Usage{CPU: 50 * ms, IsBusy: true}, now, 100*ms), "%+v", now)
 	}
 }
