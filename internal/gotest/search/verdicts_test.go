@@ -77,7 +77,8 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	case "spin", "block":
 		takes = 24 * time.Hour
 	case "starve": // It waits for a core.
-		if r.Passed = true; !p.IgnoresLoad {
+		r.Passed = true
+		if !p.IgnoresLoad {
 			takes = 24 * time.Hour
 		}
 	case "skip":
