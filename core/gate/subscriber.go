@@ -63,7 +63,7 @@ func (s subscriber) run() {
 			continue
 		}
 		timeout := h.config.PushTimeout
-		if failed == 0 && h.env.Rare("gate/short-push-timeout") {
+		if failed == 0 && h.config.PushTries > 1 && h.env.Rare("gate/short-push-timeout") {
 			timeout = shortPushTimeout // the next try has the full timeout
 		}
 		through, err := s.send(batch, timeout)
