@@ -71,6 +71,9 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 		if err != nil {
 			return nil, err
 		}
+		if !s.isActive() { // It was cancelled while the request waited for the ledger, and must not use up a turn.
+			return nil, job.ErrNotActive
+		}
 		if tries == 0 {
 			since = s.env.Now()
 		}
