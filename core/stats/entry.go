@@ -27,9 +27,10 @@ type Entry struct {
 	Requests *Requests // the same for the requests of iterations: see Tally
 	Failures Failures  // examples of the causes
 	Followed Followed
-	// ClockAhead is how far the worker's wall clock was ahead of the job's clock, by which K is counted. Only the first
-	// entry of a stream has it.
-	ClockAhead time.Duration
+
+	// Only the first entry of a stream has these.
+	ClockAhead time.Duration // how far the worker's wall clock was ahead of the job's clock, by which K is counted
+	Elapsed    time.Duration // how much of the plan had elapsed when the attempt began
 }
 
 // Followed says which changes of its plan a stream follows.
@@ -108,4 +109,5 @@ func (e *Entry) Fields(c *wire.Coder) {
 	wire.List(c, 14, (*[]Failure)(&e.Failures))
 	wire.Nested(c, 15, &e.Followed)
 	c.Duration(16, &e.ClockAhead)
+	c.Duration(17, &e.Elapsed)
 }

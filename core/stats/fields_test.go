@@ -130,7 +130,7 @@ func TestMergingEntriesOmitsNothing(t *testing.T) {
 	later, want := full[Entry](), full[Entry]()
 	later.Span, later.Merged = 0, 0
 	want.Span, want.Merged = 2, 1
-	want.ClockAhead = 0 // it is added when an entry is sent
+	want.ClockAhead, want.Elapsed = 0, 0 // they are added when an entry is sent
 	require.Equal(t, want, merged(&Entry{Stream: later.Stream, N: later.N, K: later.K - 2}, later))
 }
 

@@ -114,7 +114,8 @@ func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full boo
 		for _, e := range batch {
 			out.report.Entries = append(out.report.Entries, *e)
 			if e.N == 1 {
-				out.report.Entries[len(out.report.Entries)-1].ClockAhead = a.clockAhead
+				first := &out.report.Entries[len(out.report.Entries)-1]
+				first.ClockAhead, first.Elapsed = a.clockAhead, a.run.Elapsed
 			}
 		}
 		full = full || len(batch) == room

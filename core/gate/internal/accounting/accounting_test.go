@@ -273,6 +273,15 @@ func TestASuccessorBeginsAfterWhatAFastWorkerHasCounted(t *testing.T) {
 	}
 }
 
+func TestASuccessorBeginsAfterWhatAWorkerThatBeganLateHasCounted(t *testing.T) {
+	b := newRig(t)
+	first := entry(1, 0)
+	first.Elapsed = time.Second
+	b.apply(start, first)
+	plan, from := b.ResumeAt(streamIn("dc"), start)
+	require.Equal(t, 10+first.Delta.Planned(), plan.Before(from))
+}
+
 func TestCatchingUpNeverTakesTimeBack(t *testing.T) {
 	now := start.Add(20 * time.Second)
 	for told, want := range map[time.Duration]time.Duration{5: 21, 20: 21, 30: 31} {

@@ -22,6 +22,7 @@ type opening struct {
 	cores  uint32
 
 	followed stats.Followed // changes of the plan: those before the opening, or as its entries say
+	began    time.Duration  // how much of the plan had elapsed when its worker began, if that has said so
 }
 
 // Fields implements wire.Message.
@@ -32,6 +33,7 @@ func (o *opening) Fields(c *wire.Coder) {
 	c.Duration(4, &o.from)
 	wire.Enum(c, 5, &o.cores)
 	wire.Nested(c, 6, &o.followed)
+	c.Duration(7, &o.began)
 }
 
 // openings are sorted by stream.
@@ -87,7 +89,7 @@ func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.T
 	a.Heard(stream.Datacenter, now)
 	if i, found := a.openings.search(stream); !found {
 		followed := stats.Followed{Changes: uint32(len(shard.Plan.Changes))}
-		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores, followed})
+		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores, followed, 0})
 	}
 	a.config.Note(fact.Opened{Stream: stream, Worker: shard.Worker, Incarnation: shard.Incarnation, From: from})
 	stream.Attempt--
@@ -102,6 +104,16 @@ func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.T
 func (a *Accounting) Elapsed(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {
 	o := a.openings.of(stream)
 	return o.plan, o.from + now.Sub(o.at)
+}
+
+// recordBegin records where in its plan an attempt has begun. That is later than its opening by the time on the way.
+func (a *Accounting) recordBegin(e *stats.Entry) {
+	if e.Elapsed <= 0 {
+		return
+	}
+	if i, found := a.openings.search(e.Stream); found {
+		a.openings[i].began = min(e.Elapsed, a.openings[i].plan.Duration)
+	}
 }
 
 // CatchUp records that at least elapsed of an opened attempt's plan has passed by now.
@@ -120,7 +132,7 @@ func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, t
 		return plan, elapsed
 	}
 	o, account := a.openings.of(stream), a.Of(stream)
-	position := plan.Before(o.from) + account.Applied.Planned() + account.Refused.Planned()
+	position := plan.Before(max(o.from, o.began)) + account.Applied.Planned() + account.Refused.Planned()
 	for latest := plan.Duration; elapsed < latest && o.reach(elapsed) < position; { // a binary search
 		if middle := elapsed + (latest-elapsed)/2; o.reach(middle) < position {
 			elapsed = middle + 1
