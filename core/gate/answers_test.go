@@ -234,7 +234,7 @@ ledger is late
   job.subscribe      -
   job.status         -
   job.list           ok
-  job.cancel         -
+  job.cancel         busy | - | -
   job.change         -
   manager.register   ok
   manager.heartbeat  ok
