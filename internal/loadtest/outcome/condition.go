@@ -109,7 +109,7 @@ func (f *figures) value(c *threshold.Condition) float64 {
 	case threshold.SuccessRate:
 		return float64(f.counts.OK) / measured
 	case threshold.SentRate:
-		return sent / float64(f.planned) * f.onTime
+		return float64(sent / float64(f.planned) * f.onTime)
 	case threshold.PerSecond:
 		if f.span <= 0 {
 			return math.NaN()

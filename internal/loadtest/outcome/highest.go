@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -84,7 +85,7 @@ func (e *Ending) highest(b *strings.Builder) {
 	for i := range steps {
 		bar := ""
 		if p99 := steps[i].P99; p99 != nil && high > low {
-			bar = strings.Repeat("█", 1+int(15*math.Log(*p99/low)/math.Log(high/low)+0.5))
+			bar = strings.Repeat("█", 1+int(15*strictmath.Log(*p99/low)/strictmath.Log(high/low)+0.5))
 		}
 		fmt.Fprintf(b, "  %s\n", strings.TrimRight(RateStepLine(&steps[i])+"  "+bar, " "))
 	}

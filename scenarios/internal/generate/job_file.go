@@ -59,7 +59,7 @@ func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.D
 		Window:      check.Draw(run, "a window", time.Second, time.Second, 250*ms, 100*ms),
 		AllowsHoles: check.Draw(run, "the series may have holes", true, true, false),
 	}
-	most := 0.8 * float64(f.Rate) * (duration - f.WarmUp).Seconds()
+	most := float64(0.8 * float64(f.Rate) * (duration - f.WarmUp).Seconds())
 	for n := range check.Draw(run, "thresholds", 1, 2, 3) {
 		label := fmt.Sprintf("threshold %d", n+1)
 		t := check.Draw(run, label, Threshold{Figure: Errors, Limit: 1}, Threshold{Figure: Errors, Limit: 20},
@@ -99,7 +99,7 @@ func (t Threshold) condition() threshold.Condition {
 	if t.Aborts {
 		c.Abort, c.After = true, AbortAfter
 	}
-	c.Bound, c.Limit = fmt.Sprintf("%s %v%s", c.Operator, t.Limit, unit), t.Limit*scale
+	c.Bound, c.Limit = fmt.Sprintf("%s %v%s", c.Operator, t.Limit, unit), float64(t.Limit*scale)
 	return c
 }
 

@@ -123,5 +123,5 @@ func figureOf(figure generate.Figure, requests []Request) (low, high float64, kn
 	default: // definitions of a quantile differ by one rank
 		low, high = times[max(n*95/100-1, 0)], times[min(n*95/100+1, n-1)]
 	}
-	return low * 0.99, high * 1.01, true
+	return float64(low * 0.99), float64(high * 1.01), true
 }
