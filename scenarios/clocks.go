@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -20,14 +21,12 @@ func clocks() []*Scenario { return []*Scenario{skewedClocks(), datacenterClocks(
 func skewedClocks() *Scenario {
 	return &Scenario{
 		ID: "skewed-clocks", Family: "clock skew, drift, jump",
-		Line: "the clocks of workers are off by more than the tolerance: " +
+		Line: "the clocks of workers are off, and drift by more than the tolerance while a job runs: " +
 			"entries that are too late or too early are counted and reported",
 		Shape: Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 4},
 		Faults: []sim.FaultKind{
 			sim.FaultWallSkew, sim.FaultWallDrift, sim.FaultWallJump, sim.FaultSteadyDrift,
 		},
-		// Clocks are off before the first stream starts, since a worker reads its wall clock once for each
-		// stream.
 		FaultsFrom: time.Millisecond, FaultsUntil: 15 * time.Second,
 		Aim:        func(f *sim.Faults) { f.Intensity = 12 },
 		needs:      fullPace,
@@ -40,11 +39,17 @@ func skewedClocks() *Scenario {
 				skew := check.Draw(s.Run, "skew in "+topo.Datacenter(dc), 0,
 					-20*time.Second, -2*time.Second, -100*time.Millisecond, 2*time.Second, 20*time.Second)
 				s.World.Node(topo.Worker(dc, 0)).SkewWall(skew)
+				// A worker corrects its clock when a stream begins, so only drift moves entries to other windows.
+				drift := check.Draw[int64](s.Run, "drift in "+topo.Datacenter(dc), 0, -45_000, -20_000, 45_000)
+				s.World.Node(topo.Worker(dc, 0)).DriftSteady(drift)
 			}
 			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range sized(s, 3, 2) {
-					s.runTogether(env, c, []protocol.JobSpec{s.job("j-"+number(n), 20, 2*time.Second)})
-				}
+				s.runTogether(env, c, []protocol.JobSpec{s.job("j-1", 20, 2*time.Second)})
+				tight := s.job("j-2", 10, 10*time.Second)
+				tight.Windows = stats.DefaultConfig()
+				tight.Windows.Size, tight.Windows.DriftTolerance = 100*time.Millisecond, 10*time.Millisecond
+				tight.Windows.ClosingTolerance, tight.Windows.MaximumAge = 100*time.Millisecond, 250*time.Millisecond
+				s.runTogether(env, c, []protocol.JobSpec{tight})
 				s.waitForRemoval(env)
 			})
 		},
@@ -56,7 +61,7 @@ func datacenterClocks() *Scenario {
 	return &Scenario{
 		ID: "datacenter-clocks", Family: "clock skew, drift, jump",
 		Line: "the wall clocks of a whole datacenter are minutes off: " +
-			"its load appears in other windows, but the totals are correct",
+			"its nodes follow the job's clock, and the totals are correct",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
 		Faults:     []sim.FaultKind{sim.FaultWallJump, sim.FaultWallDrift},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 6 * time.Second,
@@ -64,9 +69,7 @@ func datacenterClocks() *Scenario {
 			invariant.LateEntries, invariant.Conservation, invariant.AggregateOnce, invariant.NoStrayLoad,
 			invariant.Liveness,
 		},
-		Sometimes: []string{
-			"an entry was too old for its window", "an entry was too far ahead", "a job was COMPLETED",
-		},
+		Sometimes: []string{"a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for dc := range s.Shape.Datacenters {
 				off := check.Draw(s.Run, topo.Datacenter(dc)+" is off by", 0, -5*time.Minute, 3*time.Minute,
