@@ -76,6 +76,9 @@ func disguised(t *testing.T, source []byte, w words, random *rand.Rand) []byte {
 		fields := slices.DeleteFunc(draw(w.fields), func(field string) bool { return slices.Contains(methods, field) })
 		for i, field := range slices.Collect(named.Underlying().(*types.Struct).Fields()) {
 			names[field] = fields[i]
+			if _, isChannel := field.Type().(*types.Chan); isChannel && !field.Exported() {
+				names[field] = strings.ToLower(fields[i]) // Exported, it would be a channel that callers may have to read.
+			}
 		}
 	}
 	for n := range ast.Preorder(file) {
