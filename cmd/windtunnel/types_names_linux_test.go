@@ -77,7 +77,7 @@ func disguised(t *testing.T, source []byte, w words, random *rand.Rand) []byte {
 		for i, field := range slices.Collect(named.Underlying().(*types.Struct).Fields()) {
 			names[field] = fields[i]
 			if _, isChannel := field.Type().(*types.Chan); isChannel && !field.Exported() {
-				names[field] = strings.ToLower(fields[i]) // Exported, it would be a channel that callers may have to read.
+				names[field] = strings.ToLower(fields[i]) // Callers may have to read an exported one.
 			}
 		}
 	}
