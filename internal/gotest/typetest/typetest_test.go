@@ -111,7 +111,7 @@ func TestTestsOfAllKindsOfTypesCompile(t *testing.T) {
 		"./kinds.Ordered":    {"(*kinds.Ordered[int, []byte]).Put", "kinds.NewOrdered[int, []byte]("},
 		"./kinds.Server":     {"kinds.NewServer(", "ops.Arg(func(int) kinds.Request { return kinds.Request{} })"},
 		"./kinds.queue":      {"package kinds\n", "func() *queue { return newQueue(2) }", "(*queue).put"},
-		"./kinds.Embedding":  {"(*kinds.Embedding).Len", "(*kinds.Embedding).Add,\n\t)"},
+		"./kinds.Embedding":  {"total: nil /* EDIT", "(*Embedding).Len", "(*Embedding).Add,\n\t)"},
 		"./kinds.Überblick":  {"func TestÜberblickOperations("},
 		"./kinds.Value":      {"value := kinds.MakeValue()", "return &value"},
 		"./kinds.Idempotent": {"ops.Last((*kinds.Idempotent).Close),\n\t\tops.Last((*kinds.Idempotent).Close)"},
