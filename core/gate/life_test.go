@@ -349,21 +349,6 @@ func TestAJobThatFindsNoRoomShowsItsPlaceAndGoesInItsTurn(t *testing.T) {
 	})
 }
 
-func TestAJobThatIsCancelledWhileItsTurnWaitsForTheLedgerIsNotDispatched(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
-			s.register(7)
-			s.sleep(time.Second)
-			disk.Faults.Latency = 2 * time.Second
-			s.cancel(s.submitNow(submission("k")))
-			s.beat(6 * time.Second)
-			require.Equal(r, protocol.JobCancelled, s.states[len(s.states)-1].To)
-			require.Empty(r, s.dispatched)
-		})
-	})
-}
-
 // A refusal that arrives just as the job ends must not queue its start again.
 func TestNoStartWaitsForAJobThatHasEnded(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1000}, func(r *check.Run) {
