@@ -71,7 +71,7 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !s.isActive() { // It was cancelled while the request waited for the ledger, and must not use up a turn.
+		if !s.isActive() { // A job that was cancelled during the wait for the ledger must not use up a turn.
 			return nil, job.ErrNotActive
 		}
 		if tries == 0 {

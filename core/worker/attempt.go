@@ -108,7 +108,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	return nil
 }
 
-// startSpread is how many windows the start of a job's load may be away from that of an attempt's plan.
+// startSpread is how many windows the start of a job's load may be away from the start of an attempt's plan.
 const startSpread = 4
 
 // warmUpEnd returns the windows among which the first after the job's warm-up will be, for an attempt that starts now.

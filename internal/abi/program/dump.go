@@ -44,7 +44,7 @@ func Goroutines(dump string) (all []Goroutine) {
 // numberAfter returns the number that follows the first occurrence of a prefix, or 0.
 func numberAfter(text, prefix string) int {
 	_, rest, _ := strings.Cut(text, prefix)
-	number, _ := strconv.Atoi(rest[:len(rest)-len(strings.TrimLeft(rest, digits))]) // It is 0 without digits.
+	number, _ := strconv.Atoi(rest[:len(rest)-len(strings.TrimLeft(rest, digits))]) // 0 without digits
 	return number
 }
 

@@ -92,7 +92,7 @@ func withHelpers(first check, others []testSyntax) []check {
 	return checks
 }
 
-// testType matches the type of a test: that of package testing, or an interface such as TestingT or TB.
+// testType matches the type of a test: a type of package testing, or an interface such as TestingT or TB.
 var testType = regexp.MustCompile(`(?i:testing)|\bTB?$`)
 
 // hasTest reports whether a function gets a test as an argument, or is a method in a package that knows tests.

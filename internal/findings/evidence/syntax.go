@@ -32,7 +32,7 @@ func (s statement) node() ast.Node { return s[len(s)-1] }
 
 func parseTests(module, folder string) testSyntax { return parseFiles(module, folder, true) }
 
-// parseHelpers returns the other files of the tests' folder, and those of each package of the module that these import,
+// parseHelpers returns the other files in the tests' folder and in each package of the module that these import,
 // directly or not.
 func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
 	definition, _ := os.ReadFile(filepath.Join(module, "go.mod")) // Without it, no import is of the module.

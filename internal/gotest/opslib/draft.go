@@ -22,7 +22,7 @@ func AsDraft(source []byte) []byte {
 func IsDraft(source []byte) bool { return bytes.HasPrefix(source, []byte(constraint)) }
 
 // Drafts returns the drafts among the files that the go command ignores in a folder, by their paths. They have lost
-// their constraint, and their lines keep their numbers. goVersion is that of the module.
+// their constraint, and their lines keep their numbers. goVersion is the module's Go version.
 func Drafts(folder string, ignored []string, goVersion string) (map[string][]byte, error) {
 	drafts := map[string][]byte{}
 	for _, name := range ignored {

@@ -33,7 +33,7 @@ func Add(o overlay.Overlay, tests map[string][]byte, scratch string) (overlay.Ov
 
 // Check returns an error if a toolchain cannot build with the library.
 func Check(t overlay.Toolchain) error {
-	if strings.HasPrefix(t.Version, "go1.25") { // It finds no package that an overlay adds.
+	if strings.HasPrefix(t.Version, "go1.25") { // Go 1.25 finds no package that an overlay adds.
 		return fmt.Errorf("needs Go 1.26 or later, not %s: set GOTOOLCHAIN=%s", t.Version, gotool.Newest())
 	}
 	return nil

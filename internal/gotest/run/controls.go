@@ -62,7 +62,7 @@ func (t trial) control() (_ trial, isGone bool) {
 	return c, c.err == nil && !t.Failure.Same(c.Failure)
 }
 
-// leaksAfterPreemptedStart reports whether the goroutines that are left may be those of the start: if that is
+// leaksAfterPreemptedStart reports whether the goroutines that are left may come from the start: if that is
 // preempted, it may start them when the test has already begun.
 func (t trial) leaksAfterPreemptedStart() bool {
 	return t.process.Sharing.Preempts && verdict.SymptomOf(t.Failure) == verdict.Leak

@@ -71,7 +71,7 @@ func TestARunThatHasBlockedInItsServerMustBlockAgain(t *testing.T) {
 		{served: 4 * time.Second, doubts: "1 run timed out"},
 		{served: 4 * time.Second, fresh: 6 * time.Second},
 		{served: 4 * time.Second, fresh: time.Second / 2, blocked: 1}, // Another goroutine has ended the system call.
-		{}, // It has waited for a core.
+		{}, // a run that has waited for a core
 	} {
 		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
 			if !p.Sharing.NewProcess {

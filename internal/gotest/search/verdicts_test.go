@@ -76,7 +76,7 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		r.Passed, takes = true, 3*time.Minute/2
 	case "spin", "block":
 		takes = 24 * time.Hour
-	case "starve": // It waits for a core.
+	case "starve": // The run waits for a core.
 		r.Passed = true
 		if !p.IgnoresLoad {
 			takes = 24 * time.Hour

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// The doubts that follow from the kind of a failure, or from further runs. Like those of package typetest, they mean
+// The doubts that follow from the kind of a failure, or from further runs. Like typetest's doubts, they mean
 // "cannot tell", and never a pass.
 const (
 	keepsRunning  account.Reason = "a call or a goroutine keeps running, which a generated argument may have asked for"

@@ -135,7 +135,7 @@ func (w *writer) guessedConstructor() (constructor, error) {
 	}
 	var lack error
 	for _, f := range w.constructorsOf(w.object) {
-		if lack != nil && !f.Exported() { // It may leave out what the exported one adds.
+		if lack != nil && !f.Exported() { // A private constructor may leave out what the exported one adds.
 			continue
 		}
 		w.inside, w.missing = w.inside || !f.Exported(), ""

@@ -131,7 +131,7 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 	return methods
 }
 
-// adjust completes the role of a method by those of the others.
+// adjust completes the role of a method from the roles of the other methods.
 func (s *subject) adjust(m *method, all []method) {
 	m.launches = m.role != serving && slices.ContainsFunc(all, func(loop method) bool {
 		return loop.role == serving && s.startsInBackground(s.bodiesOf(m.Func), loop)
@@ -230,7 +230,7 @@ func (s *subject) roleOf(m method, all []method) role {
 // roleOfStart returns the role of a method with a name such as Start.
 func (s *subject) roleOfStart(m method) role {
 	switch {
-	case m.Signature().Results().Len() > 1: // It opens something else, such as a stream.
+	case m.Signature().Results().Len() > 1: // The method opens something else, such as a stream.
 		return anyTime
 	case s.expectsRestart(m) && !m.does(spawns):
 		return mayStart

@@ -131,7 +131,7 @@ type Draft struct {
 	CanImport bool
 }
 
-// Write returns the draft for a type of a package. The name is that of the type, after a package as for go list:
+// Write returns the draft for a type of a package. The name is the type's, after a package as for go list:
 // "./pool.Pool", "example.com/pool.Pool", or "Pool" for the package in the folder.
 func Write(folder, name string) (d Draft, _ error) {
 	pattern, typeName := ".", name

@@ -55,7 +55,7 @@ type entry struct {
 		ViaServiceWorker bool `json:"_fetchedViaServiceWorker"`
 	}
 
-	followed bool     // The response is that of the request to which this one was redirected.
+	followed bool     // The response belongs to the request to which this one was redirected.
 	missing  string   // the part of the request that is not recorded
 	notes    []string // for its step
 }

@@ -106,7 +106,7 @@ func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Reco
 	return e
 }
 
-// figures returns those of a part of the job.
+// figures returns the figures of a part of the job.
 func (e *evidence) figures(of threshold.Part) figures {
 	f := recent(of, e.measured, spanOf(of, e.course, e.warmUp))
 	counts, planned := accounted(of, e.result)

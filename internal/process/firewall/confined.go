@@ -9,7 +9,7 @@ const (
 	supervised = "WINDTUNNEL_CONFINED=supervised"
 )
 
-// IsConfined reports whether an environment is that of a confined command.
+// IsConfined reports whether an environment belongs to a confined command.
 func IsConfined(env []string) bool {
 	return slices.Contains(env, Confined) || slices.Contains(env, supervised)
 }

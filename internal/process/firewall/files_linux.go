@@ -16,7 +16,7 @@ import (
 // A fileCall is a system call that changes a file. Its fields are the positions of arguments, from 1, or 0.
 type fileCall struct {
 	what             string
-	descriptor, path int  // With both, the descriptor is that of a folder.
+	descriptor, path int  // With both, the descriptor refers to a folder.
 	flags            int  // If it is set, only a call with one of writeFlags changes the file.
 	isMetadata       bool // Landlock does not cover the call.
 }

@@ -10,7 +10,7 @@ import (
 type Usage struct {
 	CPU, User time.Duration // User is the part of CPU outside of the kernel.
 	IsBusy    bool          // One of their threads runs, or waits for a core or for a disk.
-	IsAsleep  bool          // They exist, and none is busy.
+	IsAsleep  bool          // The processes exist, and none is busy.
 }
 
 // charge returns how much of an interval counts for a group that had two states at its ends.

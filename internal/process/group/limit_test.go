@@ -10,7 +10,7 @@ import (
 func TestWaitingForACoreUsesUpNoLimit(t *testing.T) {
 	const ms = time.Millisecond
 	for now, want := range map[Usage]time.Duration{
-		{CPU: 50 * ms}:                100 * ms, // It sleeps.
+		{CPU: 50 * ms}:                100 * ms, // a process that sleeps
 		{CPU: 50 * ms, IsBusy: true}:  0,
 		{CPU: 70 * ms, IsBusy: true}:  20 * ms,
 		{CPU: 900 * ms, IsBusy: true}: 100 * ms, // on several cores

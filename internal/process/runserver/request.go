@@ -38,7 +38,7 @@ type Report struct {
 	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.
 	StartUsesClock, TestUsesClock bool
 	StartCPU                      time.Duration
-	// CPU is that of the whole process, outside of the kernel. A served run has its real time instead.
+	// CPU is the whole process's time outside of the kernel. A served run has its real time instead.
 	CPU time.Duration
 	// Slept estimates how long a new process has used no CPU, and has waited for neither a core nor a disk.
 	Slept time.Duration
@@ -74,7 +74,7 @@ var ErrNoServer = errors.New("there is no run server")
 // A StoppedError means that a server has begun a run, and has not ended it.
 type StoppedError struct {
 	CPU   time.Duration // If the run took too long, it has used at least this much outside of the kernel.
-	Slept time.Duration // It has also slept at least this long: see Report.
+	Slept time.Duration // The run has also slept at least this long: see Report.
 }
 
 func (StoppedError) Error() string { return "the run server has stopped the run" }
