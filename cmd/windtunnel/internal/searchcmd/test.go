@@ -46,6 +46,7 @@ type TestCommand struct {
 	Replay   string        `help:"Replay a failure file instead of searching." placeholder:"FILE"`
 	Debug    bool          `help:"With --replay: run the test in the debugger dlv. Flags after -- are for dlv exec."`
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
+	Verbose  bool          `short:"v" help:"Print each failure with its stack, all steps and the passing order."`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
 	testServers
 	testGuidance
@@ -138,6 +139,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 		Failures: t.Failures, Overtime: t.overtime, MinSearched: t.MinDone, SuiteOf: typesearch.SuiteOf,
+		Verbose: t.Verbose,
 	}, c)
 	if t.JSON {
 		config.Out = config.Err
