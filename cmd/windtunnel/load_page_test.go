@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,37 +14,57 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-const commandsPage = "../../docs/reference/commands.md"
+//go:generate go test . -run=TestGeneratedPartsOfPagesAreFresh -write
 
-//go:generate go test . -run=TestCommandsPageIsFresh -write
+// The pages list every command, flag and exit code of the command line.
+func TestGeneratedPartsOfPagesAreFresh(t *testing.T) {
+	search := column{"`test`, `races`, `sim`, `merge`", exitcode.Search}
+	verify := column{"`verify`", exitcode.Verify}
+	requireGenerated(t, "../../docs/reference/commands.md", "flags", flagLists(t))
+	requireGenerated(t, "../../docs/reference/exit-codes.md", "exit codes",
+		exitCodesTable(column{"in general", exitcode.All()}, search, verify, column{"`bisect`", exitcode.Bisect}))
+}
 
-// The page lists every command, flag and exit code of the command line.
-func TestCommandsPageIsFresh(t *testing.T) {
-	text, err := os.ReadFile(commandsPage)
+// requireGenerated compares the named part of a page with its fresh text, or rewrites the part under -write.
+func requireGenerated(t *testing.T, page, name, part string) {
+	text, err := os.ReadFile(page)
 	require.NoError(t, err)
-	fresh := string(text)
-	for name, table := range map[string]string{"exit codes": exitCodesTable(), "flags": flagLists(t)} {
-		begin, end := fmt.Sprintf("<!-- %s: generated -->\n", name), "<!-- end -->"
-		before, rest, found := strings.Cut(fresh, begin)
-		require.True(t, found, begin)
-		_, after, found := strings.Cut(rest, end)
-		require.True(t, found, end)
-		fresh = before + begin + table + end + after
-	}
+	begin, end := fmt.Sprintf("<!-- %s: generated -->\n", name), "<!-- end -->"
+	before, rest, found := strings.Cut(string(text), begin)
+	require.True(t, found, begin)
+	_, after, found := strings.Cut(rest, end)
+	require.True(t, found, end)
+	fresh := before + begin + part + end + after
 	if need.Write() {
-		require.NoError(t, os.WriteFile(commandsPage, []byte(fresh), 0o644))
+		require.NoError(t, os.WriteFile(page, []byte(fresh), 0o644))
 		return
 	}
 	require.Equal(t, fresh, string(text), "stale: run make generate")
 }
 
-func exitCodesTable() string {
-	var b strings.Builder
-	b.WriteString("| code | meaning |\n|---|---|\n")
-	for _, m := range exitcode.All() {
-		fmt.Fprintf(&b, "| %d | %s |\n", m.Code, m.Text)
+type column struct {
+	title    string
+	meanings exitcode.Meanings
+}
+
+// exitCodesTable has a row for each code of the first column.
+func exitCodesTable(columns ...column) string {
+	table := "| code |"
+	for _, c := range columns {
+		table += " " + c.title + " |"
 	}
-	return b.String()
+	table += "\n|---|" + strings.Repeat("---|", len(columns)) + "\n"
+	for _, row := range columns[0].meanings {
+		table += fmt.Sprintf("| %d |", row.Code)
+		for _, c := range columns {
+			if at := slices.IndexFunc(c.meanings, func(m exitcode.Meaning) bool { return m.Code == row.Code }); at >= 0 {
+				table += " " + c.meanings[at].Text
+			}
+			table += " |"
+		}
+		table += "\n"
+	}
+	return table
 }
 
 // flagLists returns one section per command, with its arguments and flags. A flag that an earlier command has in the

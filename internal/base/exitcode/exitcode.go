@@ -30,12 +30,55 @@ func All() []Meaning {
 		{Failed, "failed: a bug found, a threshold crossed, no request succeeded, or job FAILED or TIMEOUT"},
 		{Usage, "wrong usage or input; nothing was started"},
 		{NotStarted, "could not start (no gate there, address in use, ...), or a search cannot tell"},
-		{Incomplete, "incomplete: load was lost, or part of the result is missing"},
+		{Incomplete, "incomplete: load was lost, a part of a result or search is missing, or verify cannot tell"},
 		{NotWritten, "passed, but a result or report could not be written"},
 		{Unreliable, "no verdict: the load generator was too slow, lacked files, ports or memory, or reported late"},
 		{Crashed, "internal error; the stack is printed"},
 		{Cancelled, "cancelled by an interrupt or by `windtunnel cancel`"},
 	}
+}
+
+// Meanings says what the codes mean for one kind of command. It is the source of that command's help, and of its
+// column in the manual.
+type Meanings []Meaning
+
+// Search is for test, races, sim and merge.
+var Search = Meanings{
+	{OK, "no failure that is not accepted"},
+	{Failed, "a failure"},
+	{Usage, "wrong usage"},
+	{NotStarted, "could not run, or cannot tell"},
+	{Incomplete, "less was searched than --min-searched asks for, or a merge lacks a shard"},
+	{NotWritten, "a report was not written"},
+	{Cancelled, "interrupted"},
+}
+
+// Verify is for verify.
+var Verify = Meanings{
+	{OK, "fixed"},
+	{Failed, "still fails, or fails in another way"},
+	{Usage, "wrong usage"},
+	{NotStarted, "the test does not build"},
+	{Incomplete, "cannot tell"},
+	{Cancelled, "interrupted"},
+}
+
+// Bisect is for bisect.
+var Bisect = Meanings{
+	{OK, "one commit is named"},
+	{Usage, "wrong usage"},
+	{NotStarted, "could not run, or GOOD or BAD is not what it should be"},
+	{Incomplete, "not sure"},
+	{Cancelled, "interrupted"},
+}
+
+// Help returns the last paragraph of a command's help.
+func (ms Meanings) Help() string {
+	var parts []string
+	for _, m := range ms {
+		parts = append(parts, fmt.Sprintf("%d %s", m.Code, m.Text))
+	}
+	return "Exit codes: " + strings.Join(parts, "; ") + ".\n"
 }
 
 // Meaning is an exit code and its description.

@@ -23,7 +23,7 @@ type Document struct {
 	Message  string `json:"message,omitempty" jsonschema:"the reason for the state"`
 	Revision uint64 `json:"revision" jsonschema:"of the result; what arrives late makes a new one"`
 	Complete bool   `json:"complete" jsonschema:"every planned request is accounted for"`
-	ExitCode int    `json:"exit_code" jsonschema:"of the command; docs/reference/commands.md lists them"`
+	ExitCode int    `json:"exit_code" jsonschema:"of the command; docs/reference/exit-codes.md lists them"`
 
 	Started    *time.Time `json:"started,omitempty" jsonschema:"when the job was accepted, by the client's clock"`
 	Windtunnel string     `json:"windtunnel,omitempty" jsonschema:"version and platform of the client"`

@@ -26,8 +26,7 @@ func (*BisectCommand) Help() string {
 	return "It runs git bisect in a temporary work tree. Each commit gets a replay, similar schedules and a search. " +
 		"Further searches of the named commit and its parents say how sure the result is. A Go test gets the servers " +
 		"of its failure file, unless --with replaces them.\n\n" +
-		"Exit codes: 0 one commit is named, 2 wrong usage, 3 could not run, or GOOD or BAD is not what it should be, " +
-		"4 not sure, 130 interrupted.\n"
+		exitcode.Bisect.Help()
 }
 
 // Run executes the command.

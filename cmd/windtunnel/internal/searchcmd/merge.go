@@ -22,8 +22,7 @@ func (*MergeCommand) Help() string {
 	return "Each bug is one finding, with its simplest failure file: new, known, accepted, gone (its replay " +
 		"passes) or stale (it cannot be replayed). --out also gets report.html, the corpus and the summed " +
 		"coverage. Start the next shards in copies of it. docs/simulation/ci.md has the details.\n\n" +
-		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 a shard could not run, 4 a shard is " +
-		"missing or did not finish, 5 not written.\n"
+		exitcode.Search.Help()
 }
 
 // Run executes the command.

@@ -56,8 +56,7 @@ func (*SimCommand) Help() string {
 		"an invariant in the same words, or fail in the same function, of one scenario.\n\n" +
 		"Failure files already in --out are replayed first: what still fails is reported as known, so run the " +
 		"command again to continue a campaign.\n\n" +
-		"Exit codes: 0 no failure, 1 a new or known failure, 2 wrong usage, 3 could not run, " +
-		"5 a report was not written, 130 interrupted.\n"
+		exitcode.Search.Help()
 }
 
 // Run executes the command.

@@ -65,9 +65,7 @@ func (*TestCommand) Help() string {
 		"There is no -bench or -fuzz. docs/testing/go-tests-limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
-		"Exit codes: 0 no failure, 1 a failure, 2 wrong usage, 3 could not run or cannot tell, " +
-		"4 fewer tests were searched than --min-searched asks for, 5 a report was not written, " +
-		"130 interrupted.\n"
+		exitcode.Search.Help()
 }
 
 // Run executes the command.

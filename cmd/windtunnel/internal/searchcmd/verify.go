@@ -41,8 +41,7 @@ func (*VerifyCommand) Help() string {
 	return "Run it in the module, after your fix. It replays the file, tries similar schedules, and then makes as " +
 		"many new runs as the measured rate of the failure needs. The test must still reach the lines of the " +
 		"failure.\n\n" +
-		"Exit codes: 0 fixed, 1 it still fails or fails in another way, 2 wrong usage, 3 the test does not build, " +
-		"4 cannot tell, 130 interrupted.\n"
+		exitcode.Verify.Help()
 }
 
 // Run executes the command.
