@@ -76,12 +76,14 @@ func (j steady) run(env core.Env, c *client.Client) error {
 	return nil
 }
 
-// measureCluster runs the job under many seeds, one World at a time.
+// measureCluster runs the job under many seeds, one World at a time. It counts CPU time, which includes the
+// garbage collector and hardly depends on what else the machine runs.
 func measureCluster(s settings) ([]figure, error) {
 	quiet := &clusterRun{job: steady{workers: 3, rate: clusterRate, duration: clusterFor}}
 	busy := &clusterRun{job: steady{workers: 3, rate: 10 * clusterRate, duration: clusterFor}}
 	results, err := takeTurns(s,
-		contestant{name: "steady job", run: quiet.play}, contestant{name: "busy job", run: busy.play})
+		contestant{name: "steady job", run: byProcessor(quiet.play)},
+		contestant{name: "busy job", run: byProcessor(busy.play)})
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +91,7 @@ func measureCluster(s settings) ([]figure, error) {
 	ratio := float64(quiet.virtual) / run
 	return []figure{
 		{
-			what: fmt.Sprintf("virtual : real time, a job of %v at %d requests a second",
+			what: fmt.Sprintf("virtual : CPU time, a job of %v at %d requests a second",
 				clusterFor, quiet.job.rate),
 			value: number(ratio),
 		},
@@ -97,7 +99,7 @@ func measureCluster(s settings) ([]figure, error) {
 		{what: "an event of the trace", value: number(run/float64(quiet.events)/1000) + " µs"},
 		{what: "steps a virtual second", value: number(float64(quiet.steps) / quiet.virtual.Seconds())},
 		{
-			what:  fmt.Sprintf("virtual : real time at %d requests a second", busy.job.rate),
+			what:  fmt.Sprintf("virtual : CPU time at %d requests a second", busy.job.rate),
 			value: number(float64(busy.virtual) / results[1].median()),
 		},
 	}, nil
