@@ -1,5 +1,5 @@
-// Command bugs searches for known bugs with `windtunnel test`, and prints the tables of docs/start/bugs-found.md and
-// docs/reference/performance.md. Run it in the folder benchmarks:
+// Command bugs searches for known bugs with `windtunnel test`, and prints the tables of bugs-found.md and
+// search.md. Run it in the folder benchmarks:
 //
 //	go run ./bugs hard                 our own hard bugs, and their corrected forms
 //	go run ./bugs fixes                what verify says about wrong and right fixes of those, and of examples

@@ -1,3 +1,3 @@
 // Package tried has types of well-known modules on which ops.Check was tried. Some of its tests fail:
-// docs/start/bugs-found.md lists the bugs that they find.
+// benchmarks/bugs-found.md lists the bugs that they find.
 package tried

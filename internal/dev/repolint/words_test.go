@@ -187,13 +187,23 @@ func TestMarkdownTablesHaveHeaders(t *testing.T) {
 	}
 }
 
-func TestTheIndexOfTheManualListsEveryPage(t *testing.T) {
-	index, err := os.ReadFile("docs/README.md")
-	require.NoError(t, err)
+// The index of a page is the nearest README.md. The index of the manual links to the other indexes.
+func TestAnIndexListsEveryPageOfTheManualAndTheBenchmarks(t *testing.T) {
 	for _, name := range files() {
-		page, inDocs := strings.CutPrefix(name, "docs/")
-		if inDocs && path.Ext(page) == ".md" && page != "README.md" && !strings.Contains(string(index), "]("+page+")") {
-			t.Errorf("docs/README.md lacks %s: add a sentence that says what the page is for", page)
+		isPage := strings.HasPrefix(name, "docs/") && name != "docs/README.md" || path.Dir(name) == "benchmarks"
+		if !isPage || path.Ext(name) != ".md" {
+			continue
+		}
+		index := path.Join(path.Dir(name), "README.md")
+		if index == name || !slices.Contains(files(), index) {
+			index = "docs/README.md"
+		}
+		text, err := os.ReadFile(index)
+		require.NoError(t, err)
+		link, err := filepath.Rel(path.Dir(index), name)
+		require.NoError(t, err)
+		if !strings.Contains(string(text), "]("+filepath.ToSlash(link)+")") {
+			t.Errorf("%s lacks a link to %s", index, name)
 		}
 	}
 }
