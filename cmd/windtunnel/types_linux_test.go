@@ -46,11 +46,13 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	require.Regexp(t, `--- NOTE: example.com/shop.TestTypes_Printer: .*\n.*\n.*also fail one after the other`, out)
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Scanner: .*needs a value of reflect.Type`, out)
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Safe: it cannot be constructed: .*wrong code`, out)
+	require.Contains(t, out, "refused to start /bin/true")
+	require.Contains(t, out, "refused to start /bin/false")
 	require.NotRegexp(t, `TestTypes_Till.*constructed|FAIL: \S+_Till`, out)
 	require.NotContains(t, out, "go test -run")
 	files, err := filepath.Glob("*")
 	require.NoError(t, err)
-	require.Equal(t, []string{"go.mod", "scanner.go", "shop.go", "spin"}, files)
+	require.Equal(t, []string{"go.mod", "porter.go", "scanner.go", "shop.go", "spin"}, files)
 }
 
 func TestOnlyALivelockThatNeedsConcurrencyIsAFailure(t *testing.T) {
@@ -60,7 +62,6 @@ func TestOnlyALivelockThatNeedsConcurrencyIsAFailure(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: example.com/shop/spin.TestTypes_Counter: no end")
 	require.Regexp(t, `--- NOTE: \S+_Spinlock: no end.*\n.*\n.*may spin while it waits`, out)
 	require.Regexp(t, `--- NOTE: \S+_Flag: no end.*\n.*\n.*keeps running`, out)
-	require.Contains(t, out, "data races in the longest runs of TestTypes_")
 	require.Contains(t, out, "--- FAIL: example.com/shop/spin.TestTypes_Names: data race")
 	require.Equal(t, 4, strings.Count(out, "\n--- "), out)
 }

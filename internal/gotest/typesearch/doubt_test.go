@@ -7,13 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
-	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -55,19 +52,4 @@ func TestAPanicThatNeedsALateCloseIsANote(t *testing.T) {
 		require.NoError(t, err)
 		require.Regexp(t, want, c.doubt(bus, p), text)
 	}
-}
-
-func TestAShortRunKeepsItsFailure(t *testing.T) {
-	exhausted := run.Result{Result: overlay.Result{Ran: true, Exhausted: true}}
-	short := cutShort(exhausted, "TestA")
-	require.Nil(t, verdict.Of(gotest.Package{}, short.Result, verdict.Rules{}).Failure)
-	require.True(t, short.Records.Has(records.Unjudged), "it is no pass")
-
-	failed := exhausted
-	failed.Records.Entries = []records.Entry{{Kind: records.Failed, Name: "TestA"}}
-	require.NotNil(t, verdict.Of(gotest.Package{}, cutShort(failed, "TestA").Result, verdict.Rules{}).Failure)
-
-	exhausted.Records.Race = []records.Frame{{Function: "a.F", File: "a.go", Line: 1}}
-	v := verdict.Of(gotest.Package{}, cutShort(exhausted, "TestA").Result, verdict.Rules{})
-	require.Equal(t, verdict.DataRace, verdict.SymptomOf(v.Failure))
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -17,7 +16,6 @@ const (
 	// quickSteps suffices without goroutines that poll. In a long call, each of program.SurveySteps counts 17 times.
 	quickSteps = 25 * program.SurveySteps
 	maxSteps   = 3 * program.GeneratedBudget
-	raceCost   = 8 // about how many times as long a step takes with the race detector
 	maxSpin    = 5 * time.Second
 )
 
@@ -38,27 +36,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	case !t.Programs: // The baseline shows whether the constructor works.
 		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
 	case p.Seed%2 == 1:
-		p.Binary, p.MaxSteps = s.WithRaceDetector(t).Package.Binary, p.MaxSteps/raceCost
-		r, err := s.GoTests.Start(ctx, t, p, o)
-		if r.Exhausted {
-			r = cutShort(r, t.Name)
-		}
-		return r, err
+		p.Binary = s.WithRaceDetector(t).Package.Binary
 	}
 	return s.GoTests.Start(ctx, t, p, o)
-}
-
-// cutShort returns the result of a process that has used up the few steps which it has with the race detector. That is
-// neither a failure nor a pass, but an earlier failure stays. The runs without the detector show a livelock.
-func cutShort(r run.Result, test string) run.Result {
-	const remedy = "keep the test with `windtunnel ops --write`, and search it with --race"
-	r.Exhausted = false
-	if len(r.Records.Race) == 0 && !r.Records.Has(records.Failed) {
-		r.Passed, r.Records = true, records.Log{Uses: r.Records.Uses, Entries: []records.Entry{
-			{Kind: records.Ended, Name: test},
-			{Kind: records.Unjudged, Name: test},
-			{Kind: records.Gap, Name: "data races in the longest runs of " + test, Text: remedy},
-		}}
-	}
-	return r
 }

@@ -32,6 +32,15 @@ func seededMayStart(program string) bool {
 	return !seededRefusesChildren()
 }
 
+// seededNoteRefusal names a program that the confinement has kept from starting: seccomp refuses a new process, and
+// Landlock a file whose mode allows its execution.
+func seededNoteRefusal(program string, err error) {
+	const executable = 1
+	if err == EPERM || err == EACCES && Access(program, executable) == nil {
+		seededNote("refused to start " + program)
+	}
+}
+
 // seededSignalSelf reports whether a signal is for this process and was delivered. In a node, one that the program does
 // not handle has its usual effect: the number of the process is not the one that the system knows.
 //
