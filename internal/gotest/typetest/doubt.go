@@ -1,7 +1,6 @@
 package typetest
 
 import (
-	"go/ast"
 	"go/types"
 	"maps"
 	"slices"
@@ -41,7 +40,7 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	if at := slices.IndexFunc(calls, func(m method) bool { return m.doubt != "" }); at >= 0 && isConcurrent {
 		return calls[at].doubt
 	}
-	allLock := t.ownsMutex && every(calls, func(m method) bool { return m.does(locks) })
+	allLock := hasField(t.named, isMutex) && every(calls, func(m method) bool { return m.does(locks) })
 	switch {
 	case isConcurrent && t.promise == disputed:
 		return deniedUse
@@ -52,8 +51,7 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	case f.Kind == program.Race:
 	case t.Type == packageName:
 		return global
-	case (t.hasStream || slices.ContainsFunc(t.methodsOf(f.Program.Calls()), returnsStream)) &&
-		slices.ContainsFunc(f.Stuck, p.waitsToSend):
+	case slices.ContainsFunc(f.Stuck, func(g program.Goroutine) bool { return p.waitsForReader(g, t, f.Program) }):
 		return unread
 	case f.Kind == program.Leak && every(f.Stuck, func(g program.Goroutine) bool {
 		return strings.Contains(g.Creator, "."+t.Name+".")
@@ -105,41 +103,18 @@ func (t Test) mayLackNoLock(racing []method, accesses []Access) bool {
 		t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected })
 }
 
-func isStream(v *types.Var) bool {
-	channel, ok := v.Type().Underlying().(*types.Chan)
-	return ok && channel.Elem().String() != "struct{}" && (v.Exported() || !v.IsField())
-}
-
 // hasField reports whether a type, which may be nil, is a struct with a field that has a property.
 func hasField(t *types.Named, holds func(*types.Var) bool) bool {
-	if t == nil {
-		return false
-	}
-	u, ok := t.Underlying().(*types.Struct)
-	return ok && slices.ContainsFunc(slices.Collect(u.Fields()), holds)
+	return slices.ContainsFunc(fieldsOf(t), holds)
 }
 
-// returnsStream reports whether a method returns a channel of values, or a struct with one, that nothing reads.
-func returnsStream(m method) bool {
-	return !m.isDrained() && slices.ContainsFunc(slices.Collect(m.Signature().Results().Variables()),
-		func(result *types.Var) bool { return isStream(result) || hasField(namedOf(result.Type()), isStream) })
-}
-
-// waitsToSend reports whether a goroutine waits in a send, or in a select that may have one.
-func (p *Package) waitsToSend(g program.Goroutine) bool {
-	f, _ := p.functionAt(g.File, g.Line)
-	if g.State != "select" || f == nil {
-		return g.State == "select" || g.State == "chan send"
-	}
-	for n := range ast.Preorder(f.Body) {
-		if s, ok := n.(*ast.SelectStmt); ok && p.positions.Position(s.Pos()).Line == g.Line {
-			return slices.ContainsFunc(s.Body.List, func(clause ast.Stmt) bool {
-				_, isSend := clause.(*ast.CommClause).Comm.(*ast.SendStmt)
-				return isSend
-			})
+func fieldsOf(t *types.Named) []*types.Var {
+	if t != nil {
+		if u, ok := t.Underlying().(*types.Struct); ok {
+			return slices.Collect(u.Fields())
 		}
 	}
-	return true
+	return nil
 }
 
 // countUnreleased returns how many values the calls of a program return whose methods their goroutine does not call.

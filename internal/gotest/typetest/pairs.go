@@ -56,7 +56,7 @@ func weightOf(t Test, pairs []pair) int {
 	const maxOperations = 8
 	weight := min(len(t.methods), maxOperations)
 	switch {
-	case t.promise < implied && !t.ownsMutex:
+	case t.promise < implied && !hasField(t.named, isMutex):
 		return 1
 	case len(pairs) > 0 && pairs[0].rank == suspectRank:
 		return 2 * weight

@@ -47,12 +47,11 @@ type Test struct {
 	ComparesResults bool
 	MayPoll         bool // a value may leave goroutines behind that wake up again and again
 
-	call      string // of Check
-	hasStream bool   // the type has an exported channel
-	ownsMutex bool   // the type has a mutex as a field
-	promise   promise
-	handles   []*types.TypeName // of the values that it returns, and whose methods are called
-	methods   map[string]method // by their keys in programs
+	call    string       // of Check
+	named   *types.Named // the type; nil for the functions of a package
+	promise promise
+	handles []*types.TypeName // of the values that it returns, and whose methods are called
+	methods map[string]method // by their keys in programs
 }
 
 // WithAnyResult returns the source with the setting ops.AnyResult. Its lines keep their numbers.

@@ -74,7 +74,7 @@ func (w *writer) ops(function string, arguments ...string) string {
 func (w *writer) checkedTest(name string, c constructor) (test Test) {
 	for _, learns := range []bool{true, false} {
 		test = Test{Type: w.object.Name(), Name: name, promise: w.promise(), methods: map[string]method{}}
-		test.hasStream, test.ownsMutex = hasField(w.named, isStream), hasField(w.named, isMutex)
+		test.named = w.named
 		lines := w.operations(&test, c, learns)
 		if len(test.methods) == 0 {
 			test.Problem = errors.New("none of its methods can be called: " +
