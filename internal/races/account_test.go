@@ -78,7 +78,7 @@ func runEnds() map[string]runEnd {
 func TestTheAccountNamesEachEndOfARun(t *testing.T) {
 	for first, a := range runEnds() {
 		for second, b := range runEnds() {
-			for _, decided := range []account.Reason{fails, account.OnlyReused, account.Unconfirmed} {
+			for _, decided := range []account.Reason{fails, account.Reason(account.OnlyReused), account.Unconfirmed} {
 				for _, isolated := range []bool{false, true} {
 					want, got := playRuns([]runEnd{a, b}, isolated, decided)
 					require.Equal(t, want, got, "%s, %s, %s, isolated: %v", first, second, decided, isolated)
@@ -123,7 +123,7 @@ func playRuns(ends []runEnd, isolated bool, decided account.Reason) (want, got a
 		switch decided {
 		case fails:
 			return &explore.Found{Outcome: explore.Outcome{Failure: &explore.Failure{Key: "wrong"}}}, false
-		case account.OnlyReused:
+		case account.Reason(account.OnlyReused):
 			expect(passes)
 			return nil, true
 		}

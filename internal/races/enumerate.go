@@ -141,7 +141,7 @@ func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) 
 			g.runs.account.Failed += g.runs.take(key)
 		case passed:
 			g.runs.account = g.runs.account.Plus(account.Account{Started: 1, Passed: 1})
-			g.runs.account.SetAside(account.OnlyReused, g.runs.take(key))
+			g.runs.account.SetAside(account.OnlyReused.After(account.Gone), g.runs.take(key))
 		default:
 			g.runs.account = g.runs.account.Plus(account.OfAside(account.Inconclusive, 1))
 		}

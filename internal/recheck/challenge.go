@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -43,7 +44,7 @@ func (o *challenged) count(r run.Result, hasResult bool) {
 	case !hasResult:
 		o.account.SetAside(account.NoResult, 1)
 	case r.Failure != nil:
-		o.account.SetAside(account.LongDelay, 1)
+		o.account.SetAside(cmp.Or(r.Aside, account.NearReplay), 1)
 		if len(o.keys) < maxKeys && !slices.Contains(o.keys, r.Failure.Key) {
 			o.keys = append(o.keys, r.Failure.Key)
 		}
@@ -109,6 +110,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	if usual.Failure != nil { // The same run has passed as the baseline of the search.
 		return o, Answer{Account: account.OfAside(account.NotRepeated, 1)}
 	}
+	test.MarksTimeouts = true
 	c := provoke.Challenge{Planner: p, Package: test.Package, Usual: usual.Result, Seed: s.Seed}
 	if verdict.SymptomOf(cause) != verdict.Leak { // A goroutine that sleeps long after its test looks like a leak.
 		c.Longest = verdict.Duration(usual.Result)

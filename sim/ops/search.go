@@ -72,10 +72,14 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 	if err == nil && needsRealTime(found, total, misuse) {
 		w.RealTime = true
 		virtual := total.runs
-		virtual.SetAside(account.Environment, virtual.Failed)
-		virtual.Failed = 0
 		// What crashes when calls follow each other may only need more time between them.
 		found, total, _, err = c.searchFor(ctx, w)
+		control := account.Gone // A new finding stands by itself.
+		if total.runs.Passed == 0 && found == nil {
+			control = account.Unclear
+		}
+		virtual.SetAside(account.Environment.After(control), virtual.Failed)
+		virtual.Failed = 0
 		total.RealTime, total.runs, misuse = true, total.runs.Plus(virtual), ""
 	}
 	total.runs = total.runs.Plus(total.Called.gaps())

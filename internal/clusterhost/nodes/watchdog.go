@@ -20,6 +20,7 @@ const (
 type watchdog struct {
 	awaited atomic.Pointer[process]
 	waits   atomic.Uint64 // that have begun
+	meter   group.Meter   // for the time in which an awaited node sleeps in the kernel
 }
 
 func (w *watchdog) begin(p *process) {
@@ -28,6 +29,19 @@ func (w *watchdog) begin(p *process) {
 }
 
 func (w *watchdog) end() { w.awaited.Store(nil) }
+
+// measure runs the meter until ctx ends. It looks only at a node whose window has lasted since the previous sample.
+func (w *watchdog) measure(ctx context.Context) {
+	var waits uint64
+	w.meter.Await(ctx, func() group.Usage {
+		p, before := w.awaited.Load(), waits
+		waits = w.waits.Load()
+		if p == nil || waits != before {
+			return group.Usage{}
+		}
+		return p.usage()
+	}, processTime)
+}
 
 // watch looks once a second whether the host still waits for the same window, until ctx ends.
 func (w *watchdog) watch(ctx context.Context) {

@@ -88,12 +88,6 @@ func (a Account) Confirm(reason Reason) Account {
 	return a
 }
 
-// Replace returns the account with the runs of a reason set aside for another one, which a later run has shown.
-func (a Account) Replace(reason, by Reason) Account {
-	a.SetAside(by, a.remove(reason))
-	return a
-}
-
 // remove removes the runs of a reason, and returns their number.
 func (a *Account) remove(reason Reason) int {
 	runs := a.Count(reason)

@@ -13,7 +13,7 @@ func TestOnlyABalancedAccountWithoutDoubtsPasses(t *testing.T) {
 		var sum Account
 		had := map[Reason]bool{}
 		for _, end := range rapid.SliceOf(rapid.SampledFrom([]Reason{
-			"pass", "pass", "fail", "lost", Skipped, LongDelay, TimedOut, "a new reason",
+			"pass", "pass", "fail", "lost", Skipped, Reason(LongDelay), TimedOut, "a new reason",
 		})).Draw(t, "ends") {
 			one := Account{Started: 1}
 			had[end] = true

@@ -1,29 +1,50 @@
 package account
 
-// A Control finds out whether windtunnel has caused a failure. Its run differs from the failing one in the one thing
-// that Reason names, and in nothing else. No failure stops counting without such a run.
-type Control[T Trial] struct {
-	Reason  Reason
-	Applies func(failed T) bool
-	// Run makes the control run. It returns the trial that stands from now on, and whether the failure is set aside.
-	Run func(failed T) (next T, setAside bool)
+// A Cause is something that windtunnel does to a run, and that can make a correct test fail. It is no Reason, so it
+// gets into an account only with the Outcome of a control run.
+type Cause string
+
+// The Outcome of a control run, which differs from the failing run in one Cause, and in nothing else.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Stands     Outcome = iota // The control run has the failure, too.
+	Gone                      // The control run has ended without the failure.
+	Unclear                   // The control run has no result.
+	Unrepeated                // The failure is gone, but nothing shows that it comes with the cause.
+)
+
+// After returns why a failure is set aside after a control run for the cause, or "" if the failure stands.
+func (c Cause) After(o Outcome) Reason {
+	return [...]Reason{Stands: "", Gone: Reason(c), Unclear: Unconfirmed, Unrepeated: NotRepeated}[o]
 }
 
-// A Trial is a run with all that is needed to repeat it.
-type Trial interface{ Fails() bool }
+// A Control finds out whether windtunnel has caused a failure.
+type Control[T Trial] struct {
+	Cause   Cause
+	Applies func(T) bool
+	// Run makes the control run. It also returns the trial that stands from now on.
+	Run func(T) (T, Outcome)
+}
 
-// Apply applies controls in their order while a trial fails, because a control run may have a failure of its own. It
-// returns the trial that stands in the end, and a reason for each failure that was set aside.
-func Apply[T Trial](controls []Control[T], trial T) (_ T, reasons []Reason) {
+// A Trial is one run or several, with all that is needed to repeat them.
+type Trial interface {
+	Failures() int // the number of its runs that have failed
+}
+
+// Apply applies controls in their order, each to the trial that the previous ones have left: a control run may have a
+// failure of its own. It returns the trial that stands in the end, and the failing runs that were set aside.
+func Apply[T Trial](trial T, controls ...Control[T]) (_ T, aside Account) {
 	for _, c := range controls {
-		if !trial.Fails() || !c.Applies(trial) {
+		if !c.Applies(trial) {
 			continue
 		}
-		var setAside bool
-		trial, setAside = c.Run(trial)
-		if setAside {
-			reasons = append(reasons, c.Reason)
+		next, outcome := c.Run(trial)
+		if outcome != Stands {
+			aside = aside.Plus(OfAside(c.Cause.After(outcome), trial.Failures()))
 		}
+		trial = next
 	}
-	return trial, reasons
+	return trial, aside
 }

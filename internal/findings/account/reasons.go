@@ -20,14 +20,6 @@ const (
 	Unsearchable Reason = "failed in a test that never passed"
 	OtherMessage Reason = "failed with another message"
 
-	LongDelay    Reason = "failed after a long delay"
-	Environment  Reason = "failed only in another environment"
-	OnlyAlone    Reason = "failed only without its suite"
-	OnlyTogether Reason = "failed only beside other tests"
-	OnlyReused   Reason = "failed only in a reused cluster"
-	LoopArtifact Reason = "failed because of the loop"
-	RareResult   Reason = "had a rare random result"
-
 	NoResult      Reason = "ended without a result"
 	TimedOut      Reason = "timed out"
 	NotRepeated   Reason = "failed but did not fail again"
@@ -36,8 +28,20 @@ const (
 	AfterRefusal  Reason = "failed after a refusal"
 	NeverPassed   Reason = "failed in a loop that never passed"
 	ShortWorkload Reason = "failed only after a short workload"
+	WithSockets   Reason = "failed only with real sockets"
 	Diverged      Reason = "differed when repeated"
 	NearReplay    Reason = "failed beside a replay that passed"
+)
+
+// The causes. Each is also the value of the Reason for the failures that it explains.
+const (
+	LongDelay    Cause = "failed after a long delay"
+	Environment  Cause = "failed only in another environment"
+	OnlyAlone    Cause = "failed only without its suite"
+	OnlyTogether Cause = "failed only beside other tests"
+	OnlyReused   Cause = "failed only in a reused cluster"
+	LoopArtifact Cause = "failed because of the loop"
+	RareResult   Cause = "had a rare random result"
 )
 
 // An Effect is what a reason means for the verdict.
@@ -75,17 +79,17 @@ func table() []row {
 		{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
 		{Discarded, Unchecked, "The memory of the service may have affected the run, so its group began again."},
 		{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
-		{Unsearchable, Unchecked, "A test that windtunnel has written does not work, and is not searched."},
+		{Unsearchable, Unchecked, "A constructor has returned an error for the arguments that `--types` has guessed."},
 		{OtherMessage, Unchecked, "`--flaky` reports this failure only if it does not find that of the log."},
 
-		{LongDelay, Caused, "The same run does not fail without the delay that has made a timeout expire."},
-		{Environment, Caused, "The same run does not fail with one of these: the present date, the real clock, real " +
-			"sockets, a new process, a start without preemption, or plain `go test`."},
-		{OnlyAlone, Caused, "The subtest does not fail beside the others, with delays at the same operations."},
-		{OnlyTogether, Caused, "The same run has failed twice beside other tests, and passes alone."},
-		{OnlyReused, Caused, "The same order of requests does not fail in a new cluster."},
-		{LoopArtifact, Caused, "Plain `go test` does not fail with one process, or with one round in each."},
-		{RareResult, Caused, "The same calls also have this result without concurrency."},
+		{Reason(LongDelay), Caused, "The same run does not fail without the delay that has let a timeout expire."},
+		{Reason(Environment), Caused, "The same run does not fail with one of these: the present date, the real " +
+			"clock, real sockets, a new process, a start without preemption, or plain `go test`."},
+		{Reason(OnlyAlone), Caused, "The subtest does not fail in its suite, with delays at the same operations."},
+		{Reason(OnlyTogether), Caused, "The same run has failed twice beside other tests, and passes alone."},
+		{Reason(OnlyReused), Caused, "The same order of requests does not fail in a new cluster."},
+		{Reason(LoopArtifact), Caused, "Plain `go test` does not fail with one process, or with one round in each."},
+		{Reason(RareResult), Caused, "The same calls also have this result without concurrency."},
 
 		{NoResult, Doubtful, "The output names the error."},
 		{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
@@ -96,6 +100,7 @@ func table() []row {
 			"reach. Use `--with`, or leave the test out with `--skip`."},
 		{NeverPassed, Doubtful, "No run of plain `go test` has passed."},
 		{ShortWorkload, Doubtful, "The test passes after the longest workload. Set `For` to the time that it needs."},
+		{WithSockets, Doubtful, "With sockets in memory, the test or its child process has checked less."},
 		{Diverged, Doubtful, "Two runs with one seed were different."},
 		{NearReplay, Doubtful, "A schedule that is similar to that of a failure file has another failure."},
 	}

@@ -39,24 +39,24 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 // failures is a trial with a number of failures, each of which hides the next.
 type failures int
 
-func (f failures) Fails() bool { return f > 0 }
+func (f failures) Failures() int { return min(int(f), 1) }
 
-func TestControlsApplyUntilNoFailureIsLeft(t *testing.T) {
-	control := func(reason Reason, applies, shows bool) Control[failures] {
-		return Control[failures]{reason, func(failures) bool { return applies }, func(f failures) (failures, bool) {
-			if shows {
+func TestOnlyAControlThatPassesExcusesAFailure(t *testing.T) {
+	control := func(cause Cause, outcome Outcome) Control[failures] {
+		return Control[failures]{cause, func(f failures) bool { return f > 0 }, func(f failures) (failures, Outcome) {
+			if outcome != Stands {
 				f--
 			}
-			return f, shows
+			return f, outcome
 		}}
 	}
-	controls := []Control[failures]{
-		control(OnlyAlone, false, true), control(RareResult, true, false),
-		control(Environment, true, true), control(LongDelay, true, true),
-	}
-	for had, want := range [][]Reason{nil, {Environment}, {Environment, LongDelay}, {Environment, LongDelay}} {
-		left, reasons := Apply(controls, failures(had))
-		require.Equal(t, want, reasons)
-		require.EqualValues(t, had-len(want), left)
+	var want Account
+	for had, next := range []Reason{Reason(Environment), Reason(LongDelay), Unconfirmed, NotRepeated, ""} {
+		left, aside := Apply(failures(had), control(RareResult, Stands), control(Environment, Gone),
+			control(LongDelay, Gone), control(OnlyAlone, Unclear), control(OnlyTogether, Unrepeated))
+		require.Equal(t, want, aside)
+		require.Zero(t, left)
+		require.Equal(t, had > 2, aside.Doubts() != "")
+		want = want.Plus(OfAside(next, 1))
 	}
 }

@@ -39,7 +39,7 @@ func reduceProgram(
 	only.Name = regexp.QuoteMeta(name) + "/" + simplest(limited, t, name, p, cause).String()
 	searched := only
 	// The program may have several failures.
-	searched.Controls = []run.Control{run.Postponing(func(f *explore.Failure) bool { return !f.Same(cause) })}
+	searched.Postpones = func(f *explore.Failure) bool { return !f.Same(cause) }
 	reports, err := explore.Campaign{
 		Scenarios: []explore.Scenario{searched.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,
 	}.Explore(ctx)

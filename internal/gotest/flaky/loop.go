@@ -224,7 +224,7 @@ func (l *looper) judgeAll(v *variant, open []sighting, repeat loop.Repeater) {
 		before := len(open)
 		open = slices.DeleteFunc(open[1:], func(s sighting) bool {
 			// A collision has many symptoms. If one is a bug, the later turns have it with a single process.
-			mayCollide := reason == account.LoopArtifact && v.binary.oneProcess && s.Mode.Processes > 1
+			mayCollide := reason.Effect() == account.Caused && v.binary.oneProcess && s.Mode.Processes > 1
 			return mayCollide || first.TimedOut() && s.TimedOut() || own.matches(s.finding())
 		})
 		if reason == account.TimedOut {
@@ -274,7 +274,7 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 		v.ended = "no run passes"
 		return account.NeverPassed
 	}
-	return account.LoopArtifact
+	return account.LoopArtifact.After(account.Gone)
 }
 
 // fewRuns is the number of failing runs up to which a test may only have been unlucky.

@@ -3,8 +3,6 @@ package run
 import (
 	"cmp"
 	"context"
-	"slices"
-	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
@@ -12,107 +10,111 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// whyUnrepeated returns the reason for a failure that has not come again. Only the limit of a baseline is so short that
-// a correct test may exceed it.
-func (t Test) whyUnrepeated(r Result) account.Reason {
-	switch {
-	case !r.TimedOut:
-		return account.NotRepeated
-	case t.isBaseline:
-		return account.OutOfTime
-	}
-	return account.TimedOut
-}
-
 // baselineRuns is what the runs of a baseline have had.
 type baselineRuns struct {
-	replaced        account.Account
-	failed, stopped int           // A run that was stopped at its limit does not count as failed.
-	stoppedCPU      time.Duration // the most of a stopped run
-	endedCPU        time.Duration // the most of another run
-	stoppedSleep    time.Duration // the longest of a stopped run
-	longest         time.Duration // the most that any run has computed or slept
+	aside                  account.Account // the runs whose reasons are final
+	ended, failed, stopped int             // A run that was stopped at its limit has neither ended nor failed.
+	endedUse, stoppedUse   usedTime        // the most of any such run
 }
 
-func (runs *baselineRuns) add(r Result) {
-	runs.replaced = runs.replaced.Plus(r.Replaced)
-	runs.longest = max(runs.longest, r.ownTime())
-	if r.TimedOut {
-		runs.stopped++
-		runs.stoppedSleep = max(runs.stoppedSleep, r.Sharing.Slept)
-		if !r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
-			runs.stoppedCPU = max(runs.stoppedCPU, r.Sharing.CPU)
+func runsOf(r Result) baselineRuns {
+	runs := baselineRuns{aside: r.Replaced}
+	switch {
+	case r.TimedOut:
+		runs.stopped, runs.stoppedUse = 1, r.usedTime()
+		if r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
+			runs.stoppedUse.cpu = 0
 		}
-		return
+		return runs
+	case r.Failure != nil:
+		runs.failed = 1
 	}
-	runs.endedCPU = max(runs.endedCPU, r.Sharing.CPU)
-	if r.Failure != nil {
-		runs.failed++
+	runs.ended, runs.endedUse = 1, r.usedTime()
+	return runs
+}
+
+func (runs baselineRuns) plus(more baselineRuns) baselineRuns {
+	return baselineRuns{
+		runs.aside.Plus(more.aside), runs.ended + more.ended, runs.failed + more.failed, runs.stopped + more.stopped,
+		runs.endedUse.max(more.endedUse), runs.stoppedUse.max(more.stoppedUse),
 	}
 }
 
-// areQuickerThan reports whether the runs have computed or slept much less than an earlier one that was stopped. One of
-// them may have been stopped again, if a control with real sockets has then ended.
-func (runs *baselineRuns) areQuickerThan(earlier baselineRuns) bool {
-	return outlasts(earlier.stoppedCPU, runs.endedCPU) || outlasts(earlier.stoppedSleep, runs.longest)
-}
+// Failures returns the number of the baseline's runs that have failed, and that no control has decided.
+func (b Baseline) Failures() int { return b.runs.failed }
 
-// account returns Baseline.Aside.
-func (b Baseline) account() account.Account {
-	a, why := b.runs.replaced, account.Environment // The baseline with the other date or sockets has replaced them.
-	if b.Found != nil {                            // The search counts that failure.
+// Aside returns the runs that have not passed, unless Found stands for them.
+func (b Baseline) Aside() account.Account {
+	failed, stopped := account.WithSockets, account.OutOfTime
+	if b.runs.ended > 0 && b.runs.stoppedUse.outlasts(b.runs.endedUse) {
+		stopped = account.TimedOut
+	}
+	a := b.runs.aside.Plus(account.OfAside(stopped, b.runs.stopped))
+	if b.Found != nil {
 		return a
 	}
 	switch b.Obstacle {
 	case Skips:
 		a = a.Plus(account.OfAside(account.Skipped, 1))
 	case NeedsLinux:
-		a, why = a.Plus(account.OfAside(account.Refused, 1)), account.Refused
+		a, failed = a.Plus(account.OfAside(account.Refused, 1)), account.Refused
 	case NoRun, NewerLibrary:
-		a, why = a.Plus(account.OfAside(account.NotRun, 1)), account.Unconfirmed
+		a, failed = a.Plus(account.OfAside(account.NotRun, 1)), account.Unconfirmed
 	case TooSlow:
-		why = account.Unconfirmed
+		failed = account.Unconfirmed
 	case Differs:
-		why = account.NotRepeated
+		failed = account.NotRepeated
 	case AlwaysFails:
-		why = account.AlwaysFails
+		failed = account.AlwaysFails
 	case NoObstacle:
 	}
-	return a.Plus(account.OfAside(why, b.runs.failed)).Plus(account.OfAside(account.OutOfTime, b.runs.stopped))
+	return a.Plus(account.OfAside(failed, b.runs.failed))
+}
+
+// SetAside returns the baseline with its failures set aside, or counted as failed if there is no reason.
+func (b Baseline) SetAside(reason account.Reason) Baseline {
+	settled := account.Account{Started: b.runs.failed, Failed: b.runs.failed}
+	if reason != "" {
+		settled = account.OfAside(reason, b.runs.failed)
+	}
+	b.runs.failed = 0
+	return b.Plus(settled)
+}
+
+// Plus returns the baseline with more runs whose reasons are final.
+func (b Baseline) Plus(aside account.Account) Baseline {
+	b.runs.aside = b.runs.aside.Plus(aside)
+	return b
+}
+
+// Replacing returns the baseline of a control with the runs of the one that it replaces, except the failing ones.
+func (b Baseline) Replacing(failed Baseline) Baseline {
+	failed.runs.failed = 0
+	return b.And(failed)
+}
+
+// And returns the baseline with the runs of another one, whose failures share the reason of its own.
+func (b Baseline) And(other Baseline) Baseline {
+	b.runs = b.runs.plus(other.runs)
+	return b
 }
 
 // After returns the baseline with the runs of an earlier one, whose limit was too short.
 func (b Baseline) After(earlier Baseline) Baseline {
-	before := earlier.Aside
-	b.runs.stoppedCPU = max(b.runs.stoppedCPU, earlier.runs.stoppedCPU)
-	b.runs.stoppedSleep = max(b.runs.stoppedSleep, earlier.runs.stoppedSleep)
-	if b.runs.failed > 0 { // This baseline has the failure, and judges it.
-		before = before.Replace(account.Unconfirmed, account.OutOfTime)
+	reason := account.Unconfirmed
+	if b.runs.failed > 0 || b.isControl { // This baseline has the failure, and judges it.
+		reason = account.OutOfTime
 	}
-	if b.Obstacle != TooSlow && b.Found == nil && b.runs.areQuickerThan(earlier.runs) {
-		before = before.Replace(account.OutOfTime, account.TimedOut)
-	}
-	b.Aside = b.Aside.Plus(before)
-	return b
+	return b.And(earlier.SetAside(reason))
 }
-
-// Failures returns the number of the baseline's runs that have failed.
-func (b Baseline) Failures() int { return b.runs.failed }
 
 // ReplayBody returns the body for a replay and its similar schedules, which must run one at a time. aside gets the
 // runs that fail, with the first run of ForReplay, as they count if the replay passes.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
 	aside = new(t.probed)
 	t.saw = func(r Result) { *aside = aside.Plus(r.besideReplay()) }
-	if gotest.NeedsLongDelay(recorded) || gotest.NeedsDeadline(recorded) { // After an edit, they may hit a timeout.
-		marks := func(failed trial) (trial, bool) {
-			if _, isGone := failed.withoutLongDelays(); isGone {
-				failed.Aside = account.LongDelay
-			}
-			return failed, false
-		}
-		t.Controls = append(slices.Clip(t.Controls), Control{Applies: trial.hasLongDelay, Run: marks})
-	}
+	// After an edit, the recorded delays may hit a timeout.
+	t.MarksTimeouts = gotest.NeedsLongDelay(recorded) || gotest.NeedsDeadline(recorded)
 	return t.Scenario(ctx).Body, aside
 }
 

@@ -54,8 +54,8 @@ func TestNoRetryDropsAFailingProcess(t *testing.T) {
 
 			h.failed = 0
 			b := test.Examine(t.Context(), time.Hour)
-			require.Zero(t, b.Aside.Missing())
-			require.True(t, h.failed == 0 || b.Found != nil || b.Aside.Started > 0)
+			require.Zero(t, b.Aside().Missing())
+			require.True(t, h.failed == 0 || b.Found != nil || b.Aside().Started > 0)
 		}
 	})
 }

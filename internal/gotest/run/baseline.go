@@ -14,7 +14,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -48,8 +47,6 @@ type Baseline struct {
 	// Found is a failure that needs no delay. Either another schedule passes, or plain go test does not report it: a
 	// data race, whose order it may never have, a broken assertion, which it ignores, or any failure of a cluster.
 	Found *explore.Found `json:"-"`
-	// Aside has the runs that have not passed, unless Found stands for them.
-	Aside account.Account `json:"-"`
 
 	Notes    []string      `json:"notes,omitempty"`    // Notes say what it wanted from outside.
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
@@ -89,10 +86,12 @@ type Baseline struct {
 	// Begins is the time at which its runs begin, if it passes only with the present date. Otherwise it is zero.
 	Begins     time.Time `json:"-"`
 	ReadsClock bool      `json:"-"` // see overlay.Result
+	FailsCheck bool      `json:"-"` // Its first run has called Error or Fatal, and has neither crashed nor hung.
 
-	timed   *explore.Failure // the failure of its first run, if that has read the clock
-	sockets bool             // it listens or dials, and could do so with real sockets
-	runs    baselineRuns
+	timed     *explore.Failure // the failure of its first run, if that has read the clock
+	sockets   bool             // it listens or dials, and could do so with real sockets
+	runs      baselineRuns
+	isControl bool // It has replaced a baseline with another date or other sockets.
 }
 
 // minTimeout is long enough for a test on a busy machine.
@@ -107,50 +106,19 @@ const minOtherTime = time.Second
 // Examine runs the test twice without delays, each time for at most limit. If the simulated date or the sockets in
 // memory may keep it from passing, it is also examined with the real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
-	var runs baselineRuns
-	t.Timeout, t.saw, t.isBaseline = limit, runs.add, true
-	b := t.examineDates(ctx, limit)
-	b.runs = runs
-	b.Aside = b.account()
-	return b
+	t.Timeout = limit
+	return examination{ctx: ctx, test: t}.made(baselineControls()...).Baseline
 }
 
 // Reexamine is Examine as a control, which shows whether the problem of a baseline has disappeared. A test that has
 // failed under all other schedules does not get them again.
 func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Duration) Baseline {
-	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && len(t.Controls) == 0
+	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && t.MayBeTimeout == nil && t.Postpones == nil
 	return t.Examine(ctx, limit)
 }
 
-// examineDates returns the baseline with the better date.
-func (t Test) examineDates(ctx context.Context, limit time.Duration) Baseline {
-	b := t.examineSockets(ctx, limit)
-	if b.Obstacle != AlwaysFails || b.timed == nil {
-		return b
-	}
-	if dated, ok := t.withPresentDate(ctx, b.timed); ok {
-		if today := dated.examineSockets(ctx, limit); today.Obstacle != AlwaysFails {
-			return today
-		}
-	}
-	return b
-}
-
-// examineSockets returns the baseline with the better kind of sockets.
-func (t Test) examineSockets(ctx context.Context, limit time.Duration) Baseline {
-	b := t.examine(ctx, limit)
-	if !b.mayNeedRealSockets() {
-		return b
-	}
-	t.realSockets = true
-	if withReal := t.examine(ctx, limit); withReal.improves(b) {
-		return withReal
-	}
-	return b
-}
-
-// examine returns the baseline with one kind of sockets.
-func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
+// examine returns the baseline with one date and one kind of sockets.
+func (t Test) examine(ctx context.Context) Baseline {
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
@@ -174,7 +142,7 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 	case err != nil:
 		return b.obstructed(NoRun, err.Error())
 	case second.TimedOut:
-		return b.obstructed(TooSlow, tooSlow(limit))
+		return b.obstructed(TooSlow, tooSlow(t.Timeout))
 	case b.Diverges && !b.Inexact || !second.Failure.Same(first.Failure):
 		return b.obstructed(Differs, "two runs with one seed were different")
 	case first.Failure == nil:
@@ -182,7 +150,7 @@ func (t Test) examine(ctx context.Context, limit time.Duration) Baseline {
 	case t.realSockets, t.noOtherSchedules: // The other schedules have been tried before.
 		return b.obstructed(AlwaysFails, first.Failure.Key)
 	}
-	if passed, ok := t.findPassing(ctx, first, max(limit, minOtherTime)); ok {
+	if passed, ok := t.findPassing(ctx, first, max(t.Timeout, minOtherTime)); ok {
 		b = b.measured(passed)
 		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
 		return b
@@ -200,6 +168,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	}
 	b.Inexact, b.RealSockets, b.ListsTestdata = t.Inexact, t.realSockets, r.Records.Uses.Has(shm.UsesTestdata)
 	b.Children, b.sockets = r.Records.Uses.Has(shm.UsesProcess), r.Records.Uses.Has(shm.UsesSocket) && t.mayBeInexact(r)
+	b.FailsCheck = r.Failure != nil && verdict.IsWrongResult(r.Failure)
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	b.Specs = r.specs > 0
 	hasSubtests := r.Records.Has(records.Subtest) || b.Specs

@@ -10,20 +10,25 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
-	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// A Control finds out whether windtunnel has caused the failure of a run.
-type Control = account.Control[trial]
+type runControl = account.Control[trial]
 
-// controls returns the controls of every run, in their order.
-func controls() []Control {
-	return []Control{
-		{Reason: account.Environment, Applies: trial.leaksAfterPreemptedStart, Run: trial.withoutPreemption},
-		{Reason: account.ShortWorkload, Applies: trial.failsAfterShortWorkload, Run: trial.withLongestWorkload},
-		{Reason: account.RareResult, Applies: trial.mayBeRare, Run: trial.withMoreSequentialRuns},
-		{Reason: account.LongDelay, Applies: trial.hasDeadline, Run: trial.withoutDeadline},
+// runControls returns the controls of a failing run, in their order.
+func runControls() []runControl {
+	return []runControl{
+		onFailure(account.Environment, trial.leaksAfterPreemptedStart, trial.withoutPreemption),
+		onFailure(account.Cause(account.ShortWorkload), trial.failsAfterShortWorkload, trial.withLongestWorkload),
+		onFailure(account.RareResult, trial.mayBeRare, trial.withMoreSequentialRuns),
+		onFailure(account.LongDelay, trial.hasDeadline, trial.withoutDeadline),
+		onFailure(account.LongDelay, trial.mayBeTimeout, trial.withoutLongDelays),
+	}
+}
+
+func onFailure(c account.Cause, applies func(trial) bool, run func(trial) (trial, account.Outcome)) runControl {
+	return runControl{
+		Cause: c, Applies: func(t trial) bool { return t.Failures() > 0 && applies(t) }, Run: run,
 	}
 }
 
@@ -39,27 +44,51 @@ type trial struct {
 	err error
 }
 
-// Fails implements account.Trial.
-func (t trial) Fails() bool { return t.err == nil && t.Failure != nil }
+// Failures implements account.Trial.
+func (t trial) Failures() int {
+	if t.err != nil || t.Failure == nil {
+		return 0
+	}
+	return 1
+}
 
 func (t trial) setAside(reason account.Reason) { *t.aside = t.aside.Plus(account.OfAside(reason, 1)) }
 
+func (t trial) apply(controls ...runControl) trial {
+	t, aside := account.Apply(t, controls...)
+	*t.aside = t.aside.Plus(aside)
+	return t
+}
+
 // judged makes the process, and applies the controls to it.
 func (t trial) judged() trial {
-	t, reasons := account.Apply(append(controls(), t.options.controls...), t.checked())
-	for _, reason := range reasons {
-		t.setAside(reason)
+	t = t.checked().apply(runControls()...)
+	switch {
+	case t.Failures() == 0 || !t.options.isSearched:
+	case t.test.Postpones != nil && t.test.Postpones(t.Failure):
+		t.Failure, t.Aside = nil, account.OtherMessage
+	case t.test.MarksTimeouts && t.hasLongDelay():
+		_, outcome := t.withoutLongDelays()
+		t.Aside = account.LongDelay.After(outcome)
 	}
 	return t
 }
 
-// control repeats a trial whose settings were changed, and reports whether its failure is gone.
-func (t trial) control() (_ trial, isGone bool) {
+// control repeats a failing trial whose settings were changed.
+func (t trial) control() (trial, account.Outcome) {
 	c := t.checked()
-	if c.err != nil && t.ctx.Err() == nil {
-		t.setAside(account.Unconfirmed)
+	return c, t.outcomeOf(c)
+}
+
+// outcomeOf returns what a control run shows about the failure of the trial.
+func (t trial) outcomeOf(c trial) account.Outcome {
+	switch {
+	case c.err != nil && t.ctx.Err() == nil:
+		return account.Unclear
+	case c.err != nil, t.Failure.Same(c.Failure): // An interrupted run is counted as such.
+		return account.Stands
 	}
-	return c, c.err == nil && !t.Failure.Same(c.Failure)
+	return account.Gone
 }
 
 // leaksAfterPreemptedStart reports whether the goroutines that are left may come from the start: if that is
@@ -68,7 +97,7 @@ func (t trial) leaksAfterPreemptedStart() bool {
 	return t.process.Sharing.Preempts && verdict.SymptomOf(t.Failure) == verdict.Leak
 }
 
-func (t trial) withoutPreemption() (trial, bool) {
+func (t trial) withoutPreemption() (trial, account.Outcome) {
 	t.process.Sharing.Preempts = false
 	return t.control()
 }
@@ -82,14 +111,14 @@ func (t trial) failsAfterShortWorkload() bool {
 }
 
 // withLongestWorkload shows no cause, because time also hides bugs. It only keeps the failure from being certain.
-func (t trial) withLongestWorkload() (trial, bool) {
+func (t trial) withLongestWorkload() (trial, account.Outcome) {
 	t.options.fullLength = true
-	c, isGone := t.control()
-	if isGone {
+	c, outcome := t.control()
+	if outcome == account.Gone {
 		t.aside.AddGap("whether "+t.Failure.Key+" in "+t.test.Name+" is a bug",
 			"it needs a short workload: set For to 2.5s to see it, or to the time that the test relies on")
 	}
-	return c, isGone
+	return c, outcome
 }
 
 // mayBeRare reports whether a wrong result of a program may be a random one. Its control takes seconds, so one
@@ -100,16 +129,16 @@ func (t trial) mayBeRare() bool {
 }
 
 // withMoreSequentialRuns returns the control run only if the result turns out to be random in rare cases.
-func (t trial) withMoreSequentialRuns() (trial, bool) {
+func (t trial) withMoreSequentialRuns() (trial, account.Outcome) {
 	c := t
 	c.options.Play.rareControl, c.process.Sharing.NewProcess, c.process.Env = true, true, slices.Clone(c.process.Env)
 	c.process.Env[0], c.process.Sharing.Variable = c.test.workVariables(c.process, c.options.Play)
 	c = c.made()
 	if c.err == nil && c.Failure == nil && c.Records.Has(records.Random) {
-		return c, true
+		return c, account.Gone
 	}
 	t.test.hasWrongResult.Store(true)
-	return t, false
+	return t, account.Stands
 }
 
 // hasDeadline reports whether a goroutine was delayed until a timer fired. A debugger starts only once.
@@ -117,16 +146,17 @@ func (t trial) hasDeadline() bool { return deadline.Taken(t.Result.Result) && t.
 
 // withoutDeadline keeps a failure that the timeout does not explain. Otherwise the process runs again without the
 // delay, which might have hidden another failure.
-func (t trial) withoutDeadline() (trial, bool) {
+func (t trial) withoutDeadline() (trial, account.Outcome) {
 	failure := deadline.Failure{Class: classOf(t.Result), InTestCode: verdict.InTestCode(t.Failure)}
 	ruling := deadline.Judge(failure, t.Result.Result)
 	t.process.Strategy.Deadline = 0
 	if delays, ok := deadline.Control(t.Result.Result); ok && ruling == deadline.NeedsControl {
-		c := t
-		c.process.DelaySeed, c.process.Delays, c.process.Targets, c.process.Describe = 0, delays, nil, false
-		c, _ = c.control()
+		early := t
+		early.process.DelaySeed, early.process.Delays = 0, delays
+		early.process.Targets, early.process.Describe = nil, false
+		c, outcome := early.control()
 		if c.err != nil {
-			return c, false
+			return c, outcome
 		}
 		if c.Failure == nil && deadline.Taken(c.Result.Result) {
 			ruling = deadline.Count
@@ -135,21 +165,16 @@ func (t trial) withoutDeadline() (trial, bool) {
 	switch {
 	case ruling == deadline.Count && failure.Class == deadline.LostSlot:
 		t.Failure = verdict.AsLostSlot(t.Failure)
-		return t, false
+		return t, account.Stands
 	case ruling == deadline.Count, t.test.LongDelays && verdict.IsWrongResult(t.Failure):
-		return t, false
+		return t, account.Stands
 	}
 	t.process = withoutDelays(t.process, overlay.Deadline)
 	return t.control()
 }
 
-// TimeoutControl returns the control for those failures that a correct test may have after a long delay.
-func TimeoutControl(mayBeTimeout func(*explore.Failure) bool) Control {
-	return Control{
-		Reason:  account.LongDelay,
-		Applies: func(t trial) bool { return t.hasLongDelay() && mayBeTimeout(t.Failure) },
-		Run:     trial.withoutLongDelays,
-	}
+func (t trial) mayBeTimeout() bool {
+	return t.options.isSearched && t.test.MayBeTimeout != nil && t.hasLongDelay() && t.test.MayBeTimeout(t.Failure)
 }
 
 func (t trial) hasLongDelay() bool {
@@ -159,19 +184,7 @@ func (t trial) hasLongDelay() bool {
 	})
 }
 
-func (t trial) withoutLongDelays() (trial, bool) {
+func (t trial) withoutLongDelays() (trial, account.Outcome) {
 	t.process = withoutDelays(t.process, overlay.MaxStall+1)
 	return t.control()
-}
-
-// Postponing returns a Control without a run, for a search of one particular failure. A run with one of the others
-// neither passes nor fails, so the caller must report these itself.
-func Postponing(isOther func(*explore.Failure) bool) Control {
-	return Control{
-		Applies: func(t trial) bool { return isOther(t.Failure) },
-		Run: func(t trial) (trial, bool) {
-			t.Failure, t.Aside = nil, account.OtherMessage
-			return t, false
-		},
-	}
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -86,6 +88,36 @@ func TestARunThatHasBlockedInItsServerMustBlockAgain(t *testing.T) {
 	}
 }
 
+func TestAStartThatHasCrashedInAServerIsNotForgotten(t *testing.T) {
+	h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
+		if !p.Sharing.NewProcess {
+			return r, runserver.StoppedError{Crashed: true}
+		}
+		r.Passed = true
+		return r, nil
+	}}
+	r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})
+	require.NoError(t, err)
+	require.Equal(t, "1 run failed but did not fail again", r.Replaced.Doubts())
+}
+
+func TestRealSocketsExcuseOnlyAFailureInMemory(t *testing.T) {
+	for failsWithReal, want := range map[bool]account.Reason{
+		false: account.Reason(account.Environment), true: account.WithSockets,
+	} {
+		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
+			r.Ran, r.Passed, r.Notes = true, p.RealSockets != failsWithReal, []string{"refused tcp 127.0.0.1:80"}
+			r.Records = records.Log{
+				Uses: shm.UsesSocket | shm.UsesProcess, Completed: 1, Entries: []records.Entry{{Kind: records.Ended}},
+			}
+			return r, nil
+		}}
+		b := Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
+		require.Equal(t, NoObstacle, b.Obstacle)
+		require.Equal(t, account.OfAside(want, max(b.Aside().Started, 1)), b.Aside())
+	}
+}
+
 func TestALongDelayExcusesOnlyAFailureThatNeedsIt(t *testing.T) {
 	delay := overlay.Delay{Goroutine: 1, Point: 1, Kind: overlay.MaxLongStall}
 	choices := explore.Choices{gotest.ChoiceOf(delay).Key(): int(delay.Kind)}
@@ -99,13 +131,13 @@ func TestALongDelayExcusesOnlyAFailureThatNeedsIt(t *testing.T) {
 		}}}
 		want := account.OfAside(account.NearReplay, 1)
 		if needsIt {
-			want = account.OfAside(account.LongDelay, 1)
+			want = account.OfAside(account.Reason(account.LongDelay), 1)
 		}
 		replay, aside := test.ReplayBody(t.Context(), choices)
 		require.NotNil(t, replay(choice.NewReplayer(choices, nil), false).Failure)
 		require.Equal(t, want, *aside)
 
-		test.Controls = []Control{TimeoutControl(func(*explore.Failure) bool { return true })}
+		test.MayBeTimeout = func(*explore.Failure) bool { return true }
 		outcome := test.Scenario(t.Context()).Body(choice.NewReplayer(choices, nil), false)
 		require.Equal(t, needsIt, outcome.Failure == nil)
 	}

@@ -38,28 +38,3 @@ func (t Test) hashOf(r Result) uint64 {
 	}
 	return choice.HashString(0, t.ScenarioName()+" "+r.Failure.Key)
 }
-
-// mayNeedRealSockets reports whether the sockets in memory may be the cause of a problem of a baseline. A test without
-// children that has asked for another server would not reach it with real ones either.
-func (b Baseline) mayNeedRealSockets() bool {
-	switch outside, _ := SplitNotes(b.Notes); {
-	case !b.sockets || b.Obstacle == NoRun:
-		return false
-	case b.Children:
-		return b.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) > 0
-	default:
-		return b.Obstacle == AlwaysFails && len(outside) == 0 && b.Remedy == ""
-	}
-}
-
-// improves reports whether a baseline with real sockets is better than the one with sockets in memory. A test that
-// waits for its children may only need a longer limit.
-func (b Baseline) improves(inMemory Baseline) bool {
-	switch {
-	case b.Obstacle == TooSlow:
-		return inMemory.Obstacle == AlwaysFails && b.Children
-	case b.Obstacle != NoObstacle || b.Found != nil:
-		return false
-	}
-	return inMemory.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) < len(inMemory.Notes)+len(inMemory.Skipped)
-}

@@ -12,66 +12,76 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 )
 
-// checked is made with a check of what a run server has returned. It repeats a served run in a new process if that was
-// stopped, if its failure is new, or if an audit is due. The new process decides, and if it differs, the test is no
-// longer served.
+// checked is made with a check of what a run server has returned.
 func (t trial) checked() trial {
 	t.process.Sharing.ReportsStop = true
-	served := t.made()
-	stopped, isStopped := errors.AsType[runserver.StoppedError](served.err)
-	pool, test, key := t.test.RunServers, runserver.Test{Binary: t.process.Binary, Pattern: t.process.Test}, ""
-	if served.Failure != nil {
-		key = served.Failure.Key
+	return t.made().apply(runControl{Cause: account.Environment, Applies: trial.needsRepeat, Run: trial.inNewProcess})
+}
+
+// served returns how the pool knows the test, and the key of the failure, if there is one.
+func (t trial) served() (_ runserver.Test, key string) {
+	if t.Failure != nil {
+		key = t.Failure.Key
 	}
-	if !isStopped && (served.err != nil || !served.Sharing.Served || !pool.NeedsRepeat(test, key)) {
-		return served
-	}
+	return runserver.Test{Binary: t.process.Binary, Pattern: t.process.Test}, key
+}
+
+// needsRepeat reports whether a server has stopped the run, the failure of a served run is new, or an audit is due.
+func (t trial) needsRepeat() bool {
+	_, isStopped := errors.AsType[runserver.StoppedError](t.err)
+	return isStopped || t.err == nil && t.Sharing.Served && t.test.RunServers.NeedsRepeat(t.served())
+}
+
+// inNewProcess repeats a served run. The new process decides, and if it differs, the test is no longer served.
+func (t trial) inNewProcess() (trial, account.Outcome) {
 	fresh := t
 	fresh.process.Sharing.NewProcess = true
 	fresh = fresh.made()
 	fresh.process = t.process
-	if served.Failure != nil && !served.Failure.Same(fresh.Failure) && t.ctx.Err() == nil {
-		t.setAside(served.whyOnlyServed(fresh))
+	outcome := account.Stands
+	if t.Failures() > 0 {
+		outcome = t.outcomeOf(fresh)
 	}
-	switch {
-	case fresh.err != nil:
-	case isStopped && fresh.Failure == nil && fresh.isQuickerThan(stopped):
-		t.setAside(account.TimedOut)
+	// The server is the cause only if the failure comes again there, or if it has been ruled out meanwhile.
+	if outcome == account.Gone {
+		if again := t.made(); again.err != nil || again.Sharing.Served && !again.Failure.Same(t.Failure) {
+			outcome = account.Unrepeated
+		}
+	}
+	test, key := t.served()
+	switch stopped, isStopped := errors.AsType[runserver.StoppedError](t.err); {
+	case fresh.err != nil, isStopped && fresh.Failure != nil:
+	case stopped.Crashed:
+		t.setAside(account.NotRepeated)
 	case isStopped:
-	case fresh.Hash == served.Hash && fresh.Points == served.Points && fresh.Failure.Same(served.Failure):
-		pool.Confirm(test, key)
+		if fresh.Blocked > 0 { // A server lets no other goroutine run during a system call, and so causes the sleep.
+			stopped.Slept = 0
+		}
+		if (usedTime{stopped.CPU, stopped.Slept}).outlasts(fresh.usedTime()) {
+			t.setAside(account.TimedOut)
+		}
+	case fresh.Hash == t.Hash && fresh.Points == t.Points && fresh.Failure.Same(t.Failure):
+		t.test.RunServers.Confirm(test, key)
 	default:
-		pool.Exclude(test, "a run was different in a new process")
+		t.test.RunServers.Exclude(test, "a run was different in a new process")
 	}
-	return fresh
+	return fresh, outcome
 }
 
-// whyOnlyServed returns the reason for a failure that a new process lacks. The server is the cause only if the failure
-// comes again there, or if another run has shown meanwhile that the server cannot make the runs of the test.
-func (t trial) whyOnlyServed(fresh trial) account.Reason {
-	if fresh.err != nil {
-		return account.Unconfirmed
-	}
-	if again := t.made(); again.err == nil && (again.Failure.Same(t.Failure) || !again.Sharing.Served) {
-		return account.Environment
-	}
-	return account.NotRepeated
-}
+// usedTime is how long a process has computed and slept.
+type usedTime struct{ cpu, slept time.Duration }
 
-// isQuickerThan reports whether a new process has computed or slept much less than the run that a server has stopped. A
-// server lets no other goroutine run during a system call, so it causes the sleep of a run that needs that.
-func (r Result) isQuickerThan(stopped runserver.StoppedError) bool {
-	return outlasts(stopped.CPU, r.Sharing.CPU) || r.Blocked == 0 && outlasts(stopped.Slept, r.ownTime())
-}
+func (r Result) usedTime() usedTime { return usedTime{r.Sharing.CPU, r.Sharing.Slept} }
 
-// ownTime returns how long a run has computed or slept.
-func (r Result) ownTime() time.Duration { return r.Sharing.CPU + r.Sharing.Slept }
+func (u usedTime) max(other usedTime) usedTime {
+	return usedTime{max(u.cpu, other.cpu), max(u.slept, other.slept)}
+}
 
 // outlasts reports whether a process that was stopped has used much more time than its repetition, which has ended.
 // The two have then done different things, and the first might never have ended.
-func outlasts(stopped, repeated time.Duration) bool {
-	const noise = 100 * time.Millisecond
-	return stopped > 3*repeated+noise
+func (u usedTime) outlasts(ended usedTime) bool {
+	const factor, noise = 3, 100 * time.Millisecond
+	return u.cpu > factor*ended.cpu+noise || u.slept > factor*(ended.cpu+ended.slept)+noise
 }
 
 // made runs the process, and adds its verdict.

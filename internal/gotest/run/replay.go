@@ -22,14 +22,14 @@ const maxReplay = 5 * time.Minute
 // nodes.
 func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
 	t = t.asRecorded(file)
-	recordedDate := t.begins
 	if probe, err := t.Run(ctx, Options{}); portable.Refused(err) {
 		t.NeedsLinux = err
 	} else if err == nil { // otherwise the replay has the error, too
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
-		t = t.withValidDate(ctx, probe.Failure, verdict.CauseOf(file))
-		if !t.begins.Equal(recordedDate) {
-			probe.Aside = account.Environment
+		// The recorded date holds unless it makes the test fail in another way, as after the renewal of a certificate.
+		if !t.begins.IsZero() && probe.Failure != nil && !failsAlike(probe.Failure, verdict.CauseOf(file)) {
+			dated, outcome := t.withPresentDate(ctx, probe.Failure)
+			t, probe.Aside = dated, account.Environment.After(outcome)
 		}
 		t.probed = probe.besideReplay()
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -30,8 +31,11 @@ type Test struct {
 	LongDelays bool
 	// Features has the settings.BusyFeatures of its runs.
 	Features settings.Features
-	// Controls follow the usual ones in the runs of Scenario and Planned.
-	Controls []Control
+	// These three apply to the runs of Scenario and Planned. MayBeTimeout selects the failures that get a control run
+	// without long delays. With MarksTimeouts, all get one, which only sets Result.Aside. A run whose failure Postpones
+	// selects neither passes nor fails, so the caller must report these failures itself.
+	MayBeTimeout, Postpones func(*explore.Failure) bool
+	MarksTimeouts           bool
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration
 	Profile
@@ -45,9 +49,8 @@ type Test struct {
 	RunServers   *runserver.Pool   // If it is nil, each run is a new process.
 	CommonStarts bool              // most seeds draw the common start
 
-	saw        func(Result)    // is called with each run; nil if runs may be concurrent
-	probed     account.Account // see ReplayBody
-	isBaseline bool
+	saw    func(Result)    // is called with each run; nil if runs may be concurrent
+	probed account.Account // see ReplayBody
 
 	noOtherSchedules bool // see Reexamine
 }

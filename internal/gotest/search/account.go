@@ -86,7 +86,7 @@ func isInconclusive(r run.Result) bool {
 // failures that the first two have had.
 func (r *roster) accountOf(report *Report, unseeded int) account.Account {
 	test, passed := r.tests[report.Scenario], r.passed[report.Scenario]
-	a := report.account.Plus(r.examined[report.Scenario].Aside)
+	a := report.account.Plus(r.examined[report.Scenario].Aside())
 	a = a.Plus(account.Account{Started: passed + unseeded, Passed: passed, Failed: unseeded})
 	injected := slices.ContainsFunc(report.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
 	isSaid := slices.ContainsFunc(a.NotReached, func(g account.Gap) bool { return g.Remedy == records.SetFaults })
@@ -104,7 +104,7 @@ func (e *Engine) countFailures(report *Report) {
 		case found.Diverged != nil:
 			report.account.SetAside(account.NotRepeated, found.Times)
 		case e.splitter.judge(test, found) == onlyAlone:
-			report.account.SetAside(account.OnlyAlone, found.Times)
+			report.account.SetAside(account.OnlyAlone.After(e.splitter.parts[report.Scenario].control), found.Times)
 		default:
 			report.account.Failed += found.Times
 		}

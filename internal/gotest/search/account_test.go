@@ -120,19 +120,21 @@ func TestAnUnconfirmedResultOfAProgramIsNoPass(t *testing.T) {
 }
 
 func TestOneFailureBesideOtherTestsIsNotExcusedByAPass(t *testing.T) {
-	examine := func(ends ...string) run.Baseline {
+	doubts := func(hadCompany bool, failures int) string {
 		h := fakeHarness{end: func() (run.Result, error) {
-			r, err := fakeRun(ends[0])
-			r.Ran, r.Records.Entries = true, []records.Entry{{Kind: records.Ended}}
-			ends = append(ends[1:], ends[len(ends)-1])
+			failures--
+			r, err := fakeRun(map[bool]string{true: "crash", false: "pass"}[failures >= 0])
+			r.Ran, r.Records.Completed, r.Records.Entries = true, 1, []records.Entry{{Kind: records.Ended}}
 			return r, err
 		}}
-		return run.Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
+		c := &candidate{test: run.Test{Name: "TestX", Harness: h}}
+		c.baseline = new(c.test.Examine(t.Context(), time.Hour))
+		b, outcome := (&env{ctx: t.Context(), Config: Config{Out: io.Discard}}).withoutOthers(c, hadCompany)
+		return b.Plus(account.OfAside(account.OnlyTogether.After(outcome), c.baseline.Failures())).Aside().Doubts()
 	}
-	once, always := examine("crash", "pass"), examine("crash")
-	require.NotEmpty(t, passesAlone(once, true).Doubts())
-	require.Empty(t, passesAlone(always, true).Doubts())
-	require.NotEmpty(t, passesAlone(always, false).Doubts(), "no other test has run")
+	require.NotEmpty(t, doubts(true, 1))
+	require.Empty(t, doubts(true, 2))
+	require.NotEmpty(t, doubts(false, 2), "no other test has run")
 }
 
 func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {

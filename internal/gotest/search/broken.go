@@ -21,18 +21,28 @@ func (r *roster) reportBroken() {
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	if g, ok := r.env.Suite.(Generator); ok {
 		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
-		b.Aside = b.Aside.Replace(account.AlwaysFails, account.Unsearchable)
+		if b.FailsCheck { // Only the generated test has one. A crash or a hang is in the program.
+			b = b.SetAside(account.Unsearchable)
+		}
 		return b
 	}
-	remark, why, fails := r.plainly(test, b)
-	b.Aside = b.Aside.Replace(account.AlwaysFails, why)
+	remark, outcome := likelyCause(b), account.Unclear
+	if wantsOutside(b) {
+		b, remark = b.SetAside(account.AfterRefusal), remark+"; to get a verdict without it, use --skip"
+	} else if r.canTryPlainly(test, b) {
+		remark, outcome = r.plainly(test, b)
+	}
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
-	if fails && r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible {
+	switch {
+	case outcome == account.Gone:
+		return b.SetAside(account.Environment.After(outcome))
+	case outcome == account.Stands && r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible:
 		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
 		if b.Found != nil {
 			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
-			b.Obstacle, b.Aside = run.NoObstacle, b.Aside.Confirm(account.AlwaysFails)
+			b.Obstacle = run.NoObstacle
+			return b.SetAside("")
 		}
 	}
 	return b
@@ -53,26 +63,20 @@ func wantsOutside(b run.Baseline) bool {
 	return len(outside) > 0 || b.Remedy != ""
 }
 
-// plainly says what plain go test does with a test that fails in every simulated run, and how these runs count.
-func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ account.Reason, fails bool) {
-	if wantsOutside(b) {
-		return likelyCause(b) + "; to get a verdict without it, use --skip", account.AfterRefusal, false
-	} else if !r.canTryPlainly(test, b) {
-		return likelyCause(b), account.AlwaysFails, false
-	}
+// plainly makes the control run for a test that fails in every simulated run: plain go test.
+func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ account.Outcome) {
 	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
 	passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder)
 	if err == nil && passes {
-		remark = ", but passes with plain go test, so it needs something that is not simulated"
-		return remark, account.Environment, false
+		return ", but passes with plain go test, so it needs something that is not simulated", account.Gone
 	}
 	r.triedPlainly++
 	if err != nil {
-		return likelyCause(b), account.AlwaysFails, false
+		return likelyCause(b), account.Unclear
 	}
 	remark = ", and also with plain go test"
 	if b.ListsTestdata && hasFailuresInTestdata(test.Package) {
 		remark += ", perhaps because it reads testdata/failures (see --failures)"
 	}
-	return remark, account.AlwaysFails, true
+	return remark, account.Stands
 }

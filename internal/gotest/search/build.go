@@ -205,10 +205,11 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
 	test.Features, test.Leftovers = b.env.Features, b.leftovers
 	if is := b.env.MayBeTimeout; is != nil {
-		test.Controls = append(test.Controls,
-			run.TimeoutControl(func(f *explore.Failure) bool { return is(findingOf(test, f, nil)) }))
+		test.MayBeTimeout = func(f *explore.Failure) bool { return is(findingOf(test, f, nil)) }
 	}
-	test.Controls = append(test.Controls, b.env.postponing(test)...)
+	if b.env.Postpones != nil {
+		test.Postpones = func(f *explore.Failure) bool { return b.env.postpones(test, f) }
+	}
 	if b.env.Without != "" { // it may name subtests
 		test.Args = append(test.Args, "-test.skip="+b.env.Without)
 	}
@@ -216,14 +217,6 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 		test.Args = append(test.Args, "-test.short")
 	}
 	return test
-}
-
-// postponing returns the control for Config.Postpones, if that is set.
-func (e *env) postponing(test run.Test) []run.Control {
-	if e.Postpones == nil {
-		return nil
-	}
-	return []run.Control{run.Postponing(func(f *explore.Failure) bool { return e.postpones(test, f) })}
 }
 
 // postpones is Config.Postpones for the failure of a test.

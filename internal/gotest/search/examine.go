@@ -170,7 +170,8 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 		b = b.After(*c.baseline)
 	}
 	if b.Found != nil && b.Steps > 0 && s.env.postpones(c.test, b.Found.Outcome.Failure) {
-		b.Found, b.Aside = nil, b.Aside.Plus(account.OfAside(account.OtherMessage, b.Failures()))
+		b = b.SetAside(account.OtherMessage)
+		b.Found = nil
 	}
 	c.baseline, c.limit = &b, limit
 	s.watch.sawBaseline(c.test, b)
@@ -202,19 +203,17 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 		reason = fmt.Sprintf("its tests write files in its folder (%s)", written)
 	}
 	for _, c := range tests {
-		if c.waits() || !mayBeDisturbed(*c.baseline) || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
+		if c.waits() || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
 			continue
 		}
-		again, before := c.test.Reexamine(s.env.ctx, *c.baseline, max(c.limit, minFirstLimit)), c.baseline.Aside
-		if isUndisturbed(again) {
-			before = passesAlone(*c.baseline, hadCompany)
-			if hadCompany && c.baseline.Failures() == 1 {
-				s.env.printf("%s has failed once beside other tests, and passes alone; use --parallel 1\n",
-					c.test.ScenarioName())
-			}
-			c.baseline, reason = &again, cmp.Or(reason, "its tests disturb each other")
+		wasDisturbed := mayBeDisturbed(*c.baseline)
+		c.apply(account.Control[run.Baseline]{
+			Cause: account.OnlyTogether, Applies: mayBeDisturbed,
+			Run: func(run.Baseline) (run.Baseline, account.Outcome) { return s.env.withoutOthers(c, hadCompany) },
+		})
+		if wasDisturbed && isUndisturbed(*c.baseline) {
+			reason = cmp.Or(reason, "its tests disturb each other")
 		}
-		c.baseline.Aside = before.Plus(again.Aside)
 	}
 	if reason == "" {
 		return
@@ -227,17 +226,28 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 	s.serialize(p.Path)
 }
 
-// passesAlone returns the runs of a baseline whose control, without other tests beside it, has had no problem. A single
-// failure may have been a rare one of the test itself, even if the tests share files.
-func passesAlone(b run.Baseline, hadCompany bool) account.Account {
-	a, why := b.Aside, account.NotRepeated
-	if hadCompany && b.Failures() > 1 {
-		why = account.OnlyTogether
+// apply applies a control to the baseline of the test.
+func (c *candidate) apply(control account.Control[run.Baseline]) {
+	b, aside := account.Apply(*c.baseline, control)
+	c.baseline = new(b.Plus(aside))
+}
+
+// withoutOthers examines a test again, while no other one runs. A single failure may have been a rare one of the test
+// itself, even if the tests share files.
+func (e *env) withoutOthers(c *candidate, hadCompany bool) (run.Baseline, account.Outcome) {
+	b := *c.baseline
+	alone := c.test.Reexamine(e.ctx, b, max(c.limit, minFirstLimit))
+	switch {
+	case b.Obstacle == run.AlwaysFails && alone.Obstacle == b.Obstacle: // Plain go test decides on both.
+		return b.And(alone), account.Stands
+	case !isUndisturbed(alone):
+		return b.Plus(alone.Aside()), account.Stands
+	case hadCompany && b.Failures() > 1:
+		return alone.Replacing(b), account.Gone
+	case hadCompany && b.Failures() == 1:
+		e.printf("%s has failed once beside other tests, and passes alone; use --parallel 1\n", c.test.ScenarioName())
 	}
-	if b.Found != nil {
-		a = a.Plus(account.OfAside(why, b.Failures()))
-	}
-	return a.Replace(account.AlwaysFails, why).Replace(account.NotRepeated, why)
+	return alone.Replacing(b), account.Unrepeated
 }
 
 // serialize lets the tests of a package run one at a time, including the tests of earlier batches.

@@ -103,7 +103,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.omit(kept, "a data race is found only with --race")
 		return
 	}
-	test.Controls = p.env.postponing(test) // The long delays of a file are no excuse for its failure.
+	test.MayBeTimeout = nil // The long delays of a file are no excuse for its failure.
 	if p.env.postpones(test, verdict.CauseOf(kept.File)) {
 		p.env.printf("not replayed: %s: it is not the wanted failure\n", ShortPath(kept.Path))
 		return

@@ -197,7 +197,7 @@ const reuseGrace = 15 * time.Second
 func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Finding {
 	test, cause := r.tests[found.scenario], found.Outcome.Failure
 	if r.env.postpones(test, cause) { // A baseline has it, and no run has passed.
-		test.Controls = nil
+		test.MayBeTimeout, test.Postpones = nil, nil
 	}
 	test = r.env.forFailure(test, cause)
 	f := findingOf(test, cause, nil)

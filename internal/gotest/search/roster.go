@@ -213,7 +213,8 @@ func (r *roster) exclude(excluded Searchable) {
 func searchableOf(test run.Test, e run.Baseline) Searchable {
 	return Searchable{
 		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
-		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets, Account: e.Aside,
+		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets,
+		Account: e.Aside(),
 	}
 }
 
@@ -294,7 +295,7 @@ func (r *roster) unexamined(c *candidate) {
 	}
 	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
 	if c.baseline != nil {
-		test.Account = c.baseline.Aside
+		test.Account = c.baseline.Aside()
 	}
 	if r.env.ctx.Err() != nil {
 		test.Reason = "the search was interrupted"

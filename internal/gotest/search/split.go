@@ -41,6 +41,8 @@ type part struct {
 	failed      bool
 	failedAlone int      // the failing runs of its baseline
 	unconfirmed []string // the keys of failures that it has had only alone
+	// control is the outcome of the runs in its suite for these failures. An interrupt makes it Unclear.
+	control account.Outcome
 }
 
 const (
@@ -99,7 +101,7 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 			continue
 		}
 		for i, sub := range d.list.Subtests {
-			p := &part{Subtest: &d.list.Subtests[i], suite: d, test: subtests.Only(d.test, sub)}
+			p := &part{Subtest: &d.list.Subtests[i], suite: d, test: subtests.Only(d.test, sub), control: account.Gone}
 			s.parts[p.test.ScenarioName()], d.parts, parts = p, append(d.parts, p), append(parts, p.test)
 		}
 	}
@@ -185,7 +187,9 @@ func (s *splitter) confirm(p *part, test run.Test, found explore.Found) bool {
 	fails, ok := subtests.FailsInSuite(s.env.ctx, test, found, companions)
 	switch {
 	case fails:
-	case !ok && s.env.ctx.Err() == nil:
+	case s.env.ctx.Err() != nil:
+		p.control = account.Unclear
+	case !ok:
 		s.env.printf("%s: its failure (%s) could not be tried beside the other subtests, and counts\n", name, key)
 		return true
 	default:
@@ -228,7 +232,7 @@ func (p *part) account(suite, own Searchable) Searchable {
 	switch {
 	case p.inSuite:
 		own = Searchable{InSuite: true, Runs: suite.Runs, Earlier: suite.Earlier}
-		own.Account = account.OfAside(account.OnlyAlone, p.failedAlone)
+		own.Account = account.OfAside(account.OnlyAlone.After(p.control), p.failedAlone)
 		if suite.Reason != "" {
 			own.Reason = "it needs other subtests, and its suite was not searched"
 		}

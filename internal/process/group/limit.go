@@ -32,7 +32,7 @@ func sleep(before, now Usage, interval time.Duration) time.Duration {
 // A Meter samples the state of processes. The zero value is ready, and safe for concurrent use.
 type Meter struct{ slept atomic.Int64 }
 
-// Slept returns for how long Await has seen the processes asleep. It is 0 on other systems than Linux.
+// Slept returns for how long Await has seen the processes asleep. Except on Linux, that is all the time.
 func (m *Meter) Slept() time.Duration { return time.Duration(m.slept.Load()) }
 
 // Await waits until processes have computed or slept for some time, and reports whether that has happened before ctx

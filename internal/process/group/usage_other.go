@@ -2,5 +2,5 @@
 
 package group
 
-// UsageOf knows nothing on this system, so all real time counts.
-func UsageOf(int) Usage { return Usage{} }
+// UsageOf knows nothing on this system, so all real time counts, as sleep.
+func UsageOf(int) Usage { return Usage{IsAsleep: true} }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"sync"
 	"time"
@@ -59,7 +60,8 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 					h.binary.obstacle = cmp.Or(h.binary.obstacle, err.Error())
 				}
 			})
-			return response, ErrNoServer
+			s.stopped.Crashed = errors.Is(err, io.EOF)
+			return response, s.stopped
 		}
 	}
 	response, err := s.run(ctx, r, min(r.Timeout, limit))

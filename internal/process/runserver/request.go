@@ -71,10 +71,11 @@ type Response struct {
 // ErrNoServer means that no server has begun a run.
 var ErrNoServer = errors.New("there is no run server")
 
-// A StoppedError means that a server has begun a run, and has not ended it.
+// A StoppedError means that a server has begun a run or its start, and has not ended it.
 type StoppedError struct {
-	CPU   time.Duration // If the run took too long, it has used at least this much outside of the kernel.
-	Slept time.Duration // The run has also slept at least this long: see Report.
+	CPU     time.Duration // If the run took too long, it has used at least this much outside of the kernel.
+	Slept   time.Duration // The run has also slept at least this long: see Report.
+	Crashed bool          // The start of the server has panicked or exited.
 }
 
 func (StoppedError) Error() string { return "the run server has stopped the run" }

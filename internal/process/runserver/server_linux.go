@@ -61,7 +61,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 	if err := s.spawn(r.Command(s.memory.File, s.folder)); err != nil {
 		return err
 	}
-	s.printed, err = s.await(ctx, r.Timeout)
+	s.printed, err = s.awaitMetered(ctx, r.Timeout)
 	s.clockShift, s.results, s.counts = r.ClockShift, shared.Results, *countsOf(shared)
 	s.covered = slices.Clone(shared.Covered[:r.Blocks])
 	return err
@@ -110,17 +110,8 @@ func (s *server) await(ctx context.Context, limit time.Duration) (output []byte,
 	return output, nil
 }
 
-// run makes one run.
-func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Response, error) {
-	if s.results.Start.Clock != 0 && r.ClockShift != s.clockShift {
-		return Response{}, errors.New("it reads the clock only in some runs")
-	}
-	if err := errors.Join(s.reset(), r.Write(s.memory.File)); err != nil {
-		return Response{}, err
-	}
-	if _, err := s.requests.Write([]byte{0}); err != nil {
-		return Response{}, fmt.Errorf("the run server has ended: %w", err)
-	}
+// awaitMetered is await, which sets stopped if the limit is exceeded.
+func (s *server) awaitMetered(ctx context.Context, limit time.Duration) ([]byte, error) {
 	// A process makes many runs, and reading its CPU time takes longer than most of them.
 	leader, early := s.command.Process.Pid, make(chan time.Duration, 1)
 	var meter group.Meter
@@ -138,6 +129,21 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 			s.stopped = StoppedError{CPU: s.usage(leader).User - before, Slept: meter.Slept()}
 		}
 	}
+	return output, err
+}
+
+// run makes one run.
+func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Response, error) {
+	if s.results.Start.Clock != 0 && r.ClockShift != s.clockShift {
+		return Response{}, errors.New("it reads the clock only in some runs")
+	}
+	if err := errors.Join(s.reset(), r.Write(s.memory.File)); err != nil {
+		return Response{}, err
+	}
+	if _, err := s.requests.Write([]byte{0}); err != nil {
+		return Response{}, fmt.Errorf("the run server has ended: %w", err)
+	}
+	output, err := s.awaitMetered(ctx, limit)
 	err = errors.Join(err, s.clearFolder())
 	if err != nil {
 		return Response{}, err

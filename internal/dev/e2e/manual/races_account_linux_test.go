@@ -32,7 +32,7 @@ func TestTheShopAccountsForEachEndOfALibrary(t *testing.T) {
 		require.Positive(t, accounts[step].Failed, "%s\n%s", step, printed)
 	}
 	require.Positive(t, accounts["limit"].Count(account.Throttled), printed)
-	require.Positive(t, accounts["age"].Count(account.OnlyReused), printed)
+	require.Positive(t, accounts["age"].Count(account.Reason(account.OnlyReused)), printed)
 	require.Positive(t, accounts["age"].Count(account.Discarded), printed)
 	verdict, _ := accounts["refuse"].Verdict()
 	require.Equal(t, account.Passes, verdict, printed)
