@@ -260,7 +260,7 @@ func (a *aimer) inject(f aimedFault, near place) {
 // crashPeer crashes a node, unless it is the client, which runs the script.
 func (a *aimer) crashPeer(f aimedFault, name string) {
 	if name != topo.Client(0) {
-		a.mayLose = a.mayLose || name[0] == 'w'
+		a.mayLose = a.mayLose || topo.IsWorker(name)
 		a.restart(name, false, f.lasts, a.begin(""))
 	}
 }

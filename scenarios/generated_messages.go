@@ -114,10 +114,10 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 	}
 	r.open(r.drawOpening())
 	r.start(env, r.drawJob())
-	r.awaitSettled(env)
+	r.requirePromptRecovery(env)
 	if r.jobs[0].continues {
 		r.act(userCancels)
-		r.awaitSettled(env)
+		r.requirePromptRecovery(env)
 	}
 }
 
@@ -195,9 +195,10 @@ func (r *settlingRun) act(kind aimedKind) {
 	})
 }
 
-// awaitSettled waits until the cluster must have settled, and has had the time for a short job. Then each job has its
-// result and sends no load, or is meant to continue and runs in every datacenter.
-func (r *settlingRun) awaitSettled(env core.Env) {
+// requirePromptRecovery waits for a fixed time after the last fault. Then each job must have its result and send no
+// load, or run in every datacenter if it is meant to continue. The ending of the run cannot check this: it waits for as
+// long as the cluster needs, and until all jobs have ended.
+func (r *settlingRun) requirePromptRecovery(env core.Env) {
 	const poll = 250 * time.Millisecond
 	for calm := time.Duration(0); calm < promptly; {
 		r.sleep(env, poll)

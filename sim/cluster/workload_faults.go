@@ -103,11 +103,13 @@ func (w *workload) startOperator() (wait func()) {
 	return func() { <-ended }
 }
 
+// perform calls its assertion through a variable. The command lists each direct call in the source of a binary as a
+// state that runs should reach, also for tests without actions, and released commands will keep doing that.
 func (a Action) perform(server string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
 	defer cancel()
 	err := a.Do(ctx, server)
-	sometimes := assert.Sometimes // A direct call would be listed for tests without actions, too.
+	sometimes := assert.Sometimes
 	sometimes(err == nil, "the action "+a.Name+" succeeds")
 	return err
 }

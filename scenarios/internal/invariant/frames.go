@@ -6,6 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 )
 
@@ -59,7 +60,7 @@ type frameChecker interface {
 func (a *Audit) watchFrames(checkers []frameChecker) {
 	f := new(frame)
 	a.World.ObserveMessages(func(e sim.Exchange) {
-		if e.Node[0] != 'm' && (e.Node[0] != 'g' || e.Received) {
+		if !topo.IsManager(e.Node) && (!topo.IsGate(e.Node) || e.Received) {
 			return // only what gates send, and what managers exchange
 		}
 		*f = frame{}

@@ -126,7 +126,7 @@ func (c *noResidue) extend(f fact.Extended) {
 // anything. A worker must have waited until its attempts were over, unless another process has its name.
 func (c *noResidue) nodeLeft(l life) error {
 	for _, k := range c.left {
-		if k.key.life == l && l.node[0] == 'w' && !k.done && !k.forgotten && !c.hasTwins {
+		if k.key.life == l && topo.IsWorker(l.node) && !k.done && !k.forgotten && !c.hasTwins {
 			return fmt.Errorf("%s has nothing to wait for, but still has the measurements of %s", l.node, k.key.what)
 		}
 		k.done = k.done || k.key.life == l

@@ -161,24 +161,29 @@ func (m *Model) settleFaults() {
 		f.wallMoved = f.wallMoved || wall && c.Injected > 0
 		other = other || c.Injected > 0 && c.Kind != sim.FaultCrash && c.Kind != sim.FaultCrashForGood
 	}
-	crashed, booted := map[byte]bool{}, map[string]bool{}
+	var crashed []string
+	booted := map[string]bool{}
 	for _, b := range f.boots {
-		crashed[b.node[0]] = crashed[b.node[0]] || f.down[b.node] || booted[b.node]
+		if f.down[b.node] || booted[b.node] {
+			crashed = append(crashed, b.node)
+		}
 		booted[b.node] = true
 	}
+	gateCrashed, workerCrashed := slices.ContainsFunc(crashed, topo.IsGate), slices.ContainsFunc(crashed, topo.IsWorker)
+	managerCrashed := slices.ContainsFunc(crashed, topo.IsManager)
 	nodes := len(booted)
-	f.gateRestarted = f.gateRestarted || crashed['g']
-	away := crashed['g'] || f.outages > 0
+	f.gateRestarted = f.gateRestarted || gateCrashed
+	away := gateCrashed || f.outages > 0
 	switch {
 	case f.aimed && !other && (f.calmUntil != never || m.shape.Gates+m.shape.Standbys > 0):
 		f.kind = interrupted
 		if len(f.failed) > 0 {
 			f.kind = workersFailed
 		}
-	case other || crashed['m'] || nodes != 1+m.shape.Datacenters*(1+m.shape.Workers):
-	case away && !crashed['w'] && m.shape.Disk:
+	case other || managerCrashed || nodes != 1+m.shape.Datacenters*(1+m.shape.Workers):
+	case away && !workerCrashed && m.shape.Disk:
 		f.kind = gateAway
-	case !away && crashed['w']:
+	case !away && workerCrashed:
 		f.kind = workersCrashed
 	case !away:
 		f.kind = calm

@@ -26,6 +26,12 @@ func GateNumber(i int) string { return "g" + strconv.Itoa(i+1) }
 // IsGate reports whether a node is a gate.
 func IsGate(node string) bool { return len(node) > 1 && node[0] == 'g' }
 
+// IsManager reports whether a node is a manager, or a standby of one.
+func IsManager(node string) bool { return strings.HasPrefix(node, "m-") }
+
+// IsWorker reports whether a node is a worker.
+func IsWorker(node string) bool { return strings.HasPrefix(node, "w-") }
+
 // Datacenter names a datacenter.
 func Datacenter(dc int) string { return "dc-" + string(rune('a'+dc)) }
 
