@@ -36,22 +36,22 @@ func (w *writes) add(took time.Duration) {
 // list returns all counters.
 func (c *counters) list() []role.Counter {
 	return []role.Counter{
-		{Name: "relays_unregistered", Count: &c.relaysUnregistered},
-		{Name: "entries_queue_full", Count: &c.entriesQueueFull},
-		{Name: "entries_unknown", Count: &c.entriesUnknown},
-		{Name: "transitions_refused", Count: &c.TransitionsRefused},
-		{Name: "pushes_failed", Count: &c.PushesFailed},
-		{Name: "push_sends_failed", Count: &c.pushSendsFailed},
-		{Name: "subscribers_gone", Count: &c.subscribersGone},
-		{Name: "dispatches_failed", Count: &c.dispatchesFailed},
-		{Name: "submits_refused", Count: &c.submitsRefused},
-		{Name: "results_duplicate", Count: &c.ResultsDuplicate},
-		{Name: "results_conflict", Count: &c.ResultsConflict},
-		{Name: "results_stale", Count: &c.ResultsStale},
-		{Name: "marks_unsent", Count: &c.marksUnsent},
-		{Name: "values_refused", Count: &c.ValuesRefused},
-		{Name: "managers_displaced", Count: &c.managersDisplaced},
-		{Name: "jobs_unattended", Count: &c.Unattended},
-		{Name: "replay_dropped", Count: &c.replayDropped},
+		{Name: "relays_unregistered", Count: &c.relaysUnregistered}, // of a manager that must register first
+		{Name: "entries_queue_full", Count: &c.entriesQueueFull},    // their workers send them again
+		{Name: "entries_unknown", Count: &c.entriesUnknown},         // of jobs that this gate does not know
+		{Name: "transitions_refused", Count: &c.TransitionsRefused}, // changes of state that are not allowed
+		{Name: "pushes_failed", Count: &c.PushesFailed},             // too large, so sent without quantiles
+		{Name: "push_sends_failed", Count: &c.pushSendsFailed},      // failed calls to clients
+		{Name: "subscribers_gone", Count: &c.subscribersGone},       // clients that were given up
+		{Name: "dispatches_failed", Count: &c.dispatchesFailed},     // calls to managers, which are retried
+		{Name: "submits_refused", Count: &c.submitsRefused},         // invalid, or there was no room
+		{Name: "results_duplicate", Count: &c.ResultsDuplicate},     // received twice
+		{Name: "results_conflict", Count: &c.ResultsConflict},       // contradict an earlier result
+		{Name: "results_stale", Count: &c.ResultsStale},             // with an old token
+		{Name: "marks_unsent", Count: &c.marksUnsent},               // acknowledgements
+		{Name: "values_refused", Count: &c.ValuesRefused},           // provided values over their bounds
+		{Name: "managers_displaced", Count: &c.managersDisplaced},   // replaced managers of protocol version 1
+		{Name: "jobs_unattended", Count: &c.Unattended},             // cancelled because no client followed
+		{Name: "replay_dropped", Count: &c.replayDropped},           // pushes that a returning client cannot get
 	}
 }

@@ -28,22 +28,22 @@ type counters struct {
 func (m *Manager) Counters() []role.Counter {
 	c := &m.counters
 	return []role.Counter{
-		{Name: "commands_refused", Count: &m.commands.Refused},
-		{Name: "registrations_refused", Count: &m.registrations.Refused},
-		{Name: "heartbeats_refused", Count: &m.heartbeats.Refused},
-		{Name: "reports_dropped", Count: &c.reportsDropped},
-		{Name: "relays_unsent", Count: &c.relaysUnsent},
-		{Name: "marks_unsent", Count: &c.marksUnsent},
-		{Name: "calls_failed", Count: &c.callsFailed},
-		{Name: "dispatches_refused", Count: &c.dispatchesRefused},
-		{Name: "unsynced_refused", Count: &c.unsyncedRefused},
-		{Name: "displaced_refused", Count: &c.displacedRefused},
-		{Name: "stale_refused", Count: &c.staleRefused},
-		{Name: "strangers_stopped", Count: &c.strangersStopped},
-		{Name: "attempts_lost", Count: &c.attemptsLost},
-		{Name: "attempts_next", Count: &c.attemptsNext},
-		{Name: "next_refused", Count: &c.nextRefused},
-		{Name: "ends_unknown", Count: &c.endsUnknown},
-		{Name: "runs_refused", Count: &c.runsRefused},
+		{Name: "commands_refused", Count: &m.commands.Refused},           // the queue was full
+		{Name: "registrations_refused", Count: &m.registrations.Refused}, // the queue was full
+		{Name: "heartbeats_refused", Count: &m.heartbeats.Refused},       // the queue was full
+		{Name: "reports_dropped", Count: &c.reportsDropped},              // no room; workers send them again
+		{Name: "relays_unsent", Count: &c.relaysUnsent},                  // workers send them again
+		{Name: "marks_unsent", Count: &c.marksUnsent},                    // acknowledgements
+		{Name: "calls_failed", Count: &c.callsFailed},                    // they are repeated
+		{Name: "dispatches_refused", Count: &c.dispatchesRefused},        // by this manager
+		{Name: "unsynced_refused", Count: &c.unsyncedRefused},            // before a restart knew all jobs
+		{Name: "displaced_refused", Count: &c.displacedRefused},          // heartbeats of replaced workers
+		{Name: "stale_refused", Count: &c.staleRefused},                  // with an earlier owner's token
+		{Name: "strangers_stopped", Count: &c.strangersStopped},          // workers with load of unknown jobs
+		{Name: "attempts_lost", Count: &c.attemptsLost},                  // their worker was lost
+		{Name: "attempts_next", Count: &c.attemptsNext},                  // taken over by another worker
+		{Name: "next_refused", Count: &c.nextRefused},                    // by the gate
+		{Name: "ends_unknown", Count: &c.endsUnknown},                    // ends of unknown attempts
+		{Name: "runs_refused", Count: &c.runsRefused},                    // by a worker
 	}
 }

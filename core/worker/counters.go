@@ -27,14 +27,14 @@ func (c *counters) group(commands *role.Commands) slog.Value {
 // list returns all counters.
 func (c *counters) list(commands *role.Commands) []role.Counter {
 	return []role.Counter{
-		{Name: "commands_refused", Count: &commands.Refused},
-		{Name: "reports_unsent", Count: &c.reportsUnsent},
-		{Name: "calls_failed", Count: &c.callsFailed},
-		{Name: "entries_dropped", Count: &c.entriesDropped},
-		{Name: "runs_refused", Count: &c.runsRefused},
-		{Name: "stale_refused", Count: &c.staleRefused},
-		{Name: "runs_declined", Count: &c.runsDeclined},
-		{Name: "attempts_cut_off", Count: &c.attemptsCutOff},
-		{Name: "values_dropped", Count: &c.valuesDropped},
+		{Name: "commands_refused", Count: &commands.Refused}, // the queue was full
+		{Name: "reports_unsent", Count: &c.reportsUnsent},    // they are sent again
+		{Name: "calls_failed", Count: &c.callsFailed},        // calls to the manager, which are repeated
+		{Name: "entries_dropped", Count: &c.entriesDropped},  // no gate took them within the retention
+		{Name: "runs_refused", Count: &c.runsRefused},        // load that could not be run
+		{Name: "stale_refused", Count: &c.staleRefused},      // requests with an old token
+		{Name: "runs_declined", Count: &c.runsDeclined},      // load refused during a shutdown
+		{Name: "attempts_cut_off", Count: &c.attemptsCutOff}, // stopped because no manager responded
+		{Name: "values_dropped", Count: &c.valuesDropped},    // beyond what a workflow may provide
 	}
 }

@@ -11,6 +11,7 @@ kind: Namespace
 metadata:
   name: windtunnel
 ---
+# To lose no load, a new pod must run within the time of a short outage: see docs/operating/outages.md.
 # There is no authentication between nodes: only the nodes of this namespace may connect to them. A Prometheus in another
 # namespace needs a rule of its own, for port 8090.
 apiVersion: networking.k8s.io/v1

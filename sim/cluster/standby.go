@@ -21,6 +21,9 @@ import (
 //
 //	primary := c.Postgres("db1", cluster.Setting("synchronous_standby_names", "db2"))
 //	standby := c.Postgres("db2", cluster.StandbyOf(primary))
+//
+// There, a name with a hyphen or a dot needs double quotes. To point a standby to a promoted server, run ALTER SYSTEM
+// SET primary_conninfo = 'host=db2 user=postgres' on it, and then SELECT pg_reload_conf().
 func StandbyOf(primary *Postgres) PostgresOption {
 	return PostgresOption{primaries: []*Postgres{primary}}
 }

@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// clockFile has the archive's time, so that a restart does not believe a wrong clock either.
+	// clockFile has the archive's time, so that a restart does not believe a wrong clock either. An operator
+	// removes it before a start to make the gate trust its clock.
 	clockFile = ".clock"
 	// maxDowntime is how much of the time between two processes counts at once.
 	maxDowntime  = 24 * time.Hour

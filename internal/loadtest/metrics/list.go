@@ -19,7 +19,7 @@ type Metric struct {
 }
 
 // Metrics returns the metrics of a role, or those that every role has for "". Besides them, each counter of
-// docs/operating/cluster.md is a metric, windtunnel_ROLE_NAME_total.
+// a role is a metric, windtunnel_ROLE_NAME_total.
 func Metrics(role string) []Metric {
 	switch role {
 	case "gate":

@@ -148,7 +148,7 @@ func workerMetrics(w *worker.Worker) func(emit func(prometheus.Metric)) {
 
 func counters(of string, all []role.Counter, emit func(prometheus.Metric)) {
 	for _, c := range all {
-		m := Metric{Name: "windtunnel_" + of + "_" + c.Name + "_total", Help: "See docs/operating/cluster.md."}
+		m := Metric{Name: "windtunnel_" + of + "_" + c.Name + "_total", Help: "See docs/operating/metrics.md."}
 		emit(m.counter(c.Count.Load()))
 	}
 }
