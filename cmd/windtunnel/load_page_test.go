@@ -57,7 +57,8 @@ func exitCodesTable(columns ...column) string {
 	for _, row := range columns[0].meanings {
 		table += fmt.Sprintf("| %d |", row.Code)
 		for _, c := range columns {
-			if at := slices.IndexFunc(c.meanings, func(m exitcode.Meaning) bool { return m.Code == row.Code }); at >= 0 {
+			at := slices.IndexFunc(c.meanings, func(m exitcode.Meaning) bool { return m.Code == row.Code })
+			if at >= 0 {
 				table += " " + c.meanings[at].Text
 			}
 			table += " |"
