@@ -18,11 +18,11 @@ import (
 
 // The pages list every command, flag and exit code of the command line.
 func TestGeneratedPartsOfPagesAreFresh(t *testing.T) {
-	search := column{"`test`, `races`, `sim`, `merge`", exitcode.Search}
-	verify := column{"`verify`", exitcode.Verify}
+	search := column{"`test`, `races`, `sim`, `merge`", exitcode.Search()}
+	verify := column{"`verify`", exitcode.Verify()}
 	requireGenerated(t, "../../docs/reference/commands.md", "flags", flagLists(t))
 	requireGenerated(t, "../../docs/reference/exit-codes.md", "exit codes",
-		exitCodesTable(column{"in general", exitcode.All()}, search, verify, column{"`bisect`", exitcode.Bisect}))
+		exitCodesTable(column{"in general", exitcode.All()}, search, verify, column{"`bisect`", exitcode.Bisect()}))
 }
 
 // requireGenerated compares the named part of a page with its fresh text, or rewrites the part under -write.

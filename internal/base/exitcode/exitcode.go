@@ -42,34 +42,40 @@ func All() []Meaning {
 // column in the manual.
 type Meanings []Meaning
 
-// Search is for test, races, sim and merge.
-var Search = Meanings{
-	{OK, "no failure that is not accepted"},
-	{Failed, "a failure"},
-	{Usage, "wrong usage"},
-	{NotStarted, "could not run, or cannot tell"},
-	{Incomplete, "less was searched than --min-searched asks for, or a merge lacks a shard"},
-	{NotWritten, "a report was not written"},
-	{Cancelled, "interrupted"},
+// Search returns the meanings for test, races, sim and merge.
+func Search() Meanings {
+	return Meanings{
+		{OK, "no failure that is not accepted"},
+		{Failed, "a failure"},
+		{Usage, "wrong usage"},
+		{NotStarted, "could not run, or cannot tell"},
+		{Incomplete, "less was searched than --min-searched asks for, or a merge lacks a shard"},
+		{NotWritten, "a report was not written"},
+		{Cancelled, "interrupted"},
+	}
 }
 
-// Verify is for verify.
-var Verify = Meanings{
-	{OK, "fixed"},
-	{Failed, "still fails, or fails in another way"},
-	{Usage, "wrong usage"},
-	{NotStarted, "the test does not build"},
-	{Incomplete, "cannot tell"},
-	{Cancelled, "interrupted"},
+// Verify returns the meanings for verify.
+func Verify() Meanings {
+	return Meanings{
+		{OK, "the fix is confirmed"},
+		{Failed, "still fails, or fails in another way"},
+		{Usage, "wrong usage"},
+		{NotStarted, "the test does not build"},
+		{Incomplete, "cannot tell"},
+		{Cancelled, "interrupted"},
+	}
 }
 
-// Bisect is for bisect.
-var Bisect = Meanings{
-	{OK, "one commit is named"},
-	{Usage, "wrong usage"},
-	{NotStarted, "could not run, or GOOD or BAD is not what it should be"},
-	{Incomplete, "not sure"},
-	{Cancelled, "interrupted"},
+// Bisect returns the meanings for bisect.
+func Bisect() Meanings {
+	return Meanings{
+		{OK, "one commit is named"},
+		{Usage, "wrong usage"},
+		{NotStarted, "could not run, or GOOD or BAD is not what it should be"},
+		{Incomplete, "not sure"},
+		{Cancelled, "interrupted"},
+	}
 }
 
 // Help returns the last paragraph of a command's help.

@@ -26,7 +26,7 @@ func (*BisectCommand) Help() string {
 	return "It runs git bisect in a temporary work tree. Each commit gets a replay, similar schedules and a search. " +
 		"Further searches of the named commit and its parents say how sure the result is. A Go test gets the servers " +
 		"of its failure file, unless --with replaces them.\n\n" +
-		exitcode.Bisect.Help()
+		exitcode.Bisect().Help()
 }
 
 // Run executes the command.

@@ -56,7 +56,7 @@ func (*SimCommand) Help() string {
 		"an invariant in the same words, or fail in the same function, of one scenario.\n\n" +
 		"Failure files already in --out are replayed first: what still fails is reported as known, so run the " +
 		"command again to continue a campaign.\n\n" +
-		exitcode.Search.Help()
+		exitcode.Search().Help()
 }
 
 // Run executes the command.

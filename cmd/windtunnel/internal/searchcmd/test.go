@@ -65,7 +65,7 @@ func (*TestCommand) Help() string {
 		"There is no -bench or -fuzz. docs/testing/go-tests-limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
-		exitcode.Search.Help()
+		exitcode.Search().Help()
 }
 
 // Run executes the command.

@@ -41,7 +41,7 @@ func (*VerifyCommand) Help() string {
 	return "Run it in the module, after your fix. It replays the file, tries similar schedules, and then makes as " +
 		"many new runs as the measured rate of the failure needs. The test must still reach the lines of the " +
 		"failure.\n\n" +
-		exitcode.Verify.Help()
+		exitcode.Verify().Help()
 }
 
 // Run executes the command.
