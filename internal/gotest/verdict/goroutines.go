@@ -48,7 +48,7 @@ func (j judge) goroutines(dump string) []goroutine {
 		}
 		g := goroutine{
 			function: gotest.ShortFunction(innermost.Function), position: j.position(innermost),
-			state: state[1], stack: "goroutine " + strings.TrimSpace(stack),
+			state: stateOf(state[1], frames), stack: "goroutine " + strings.TrimSpace(stack),
 		}
 		if own := slices.IndexFunc(frames, j.inModule); own >= 0 && frames[own] != innermost && g.isTest() {
 			g.state += " in " + g.function // A dependency waits at one line for all of its callers.
@@ -57,6 +57,24 @@ func (j judge) goroutines(dump string) []goroutine {
 		all = append(all, g)
 	}
 	return all
+}
+
+// stateOf returns the state of a goroutine as it is with real sockets. A simulated socket waits on a sync.Cond.
+func stateOf(state string, frames []records.Frame) string {
+	frames = slices.DeleteFunc(slices.Clone(frames), func(f records.Frame) bool {
+		return strings.HasPrefix(f.Function, "runtime.") || strings.HasPrefix(f.Function, "sync.")
+	})
+	if len(frames) == 0 || !strings.HasPrefix(frames[0].Function, "net.(*memory") {
+		return state
+	}
+	call := frames[0].Function
+	for _, f := range frames {
+		if !strings.HasPrefix(f.Function, "net.") {
+			break
+		}
+		call = f.Function
+	}
+	return "IO wait, in " + gotest.Method(call) + " of a socket"
 }
 
 func (g goroutine) isTest() bool { return strings.Contains(g.stack, "testing.tRunner") }
