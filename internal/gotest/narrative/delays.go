@@ -24,17 +24,19 @@ type Delay struct {
 	Function string `json:"function,omitempty"` // the function that contains the line
 	// Callers has the lines of the module that lead to the line, innermost first.
 	Callers []Caller `json:"callers,omitempty"`
+	// Shown is the caller at which reports show the delay, if the line is in a logger or a thin wrapper.
+	Shown *Caller `json:"shown_at,omitempty"`
 	// Operation is the function of the standard library that the line calls: "sync.(*Mutex).Lock".
 	Operation string `json:"operation,omitempty"`
 	// Timers reports that timers fire meanwhile, for at most Stall. Otherwise the goroutine continues when no other can
 	// run.
 	Timers bool          `json:"timers"`
-	Stall  time.Duration `json:"-"`
+	Stall  time.Duration `json:"stall_ns,omitempty"`
 	// Deadline reports that it continues when a timer of its own has fired, which is due after Stall.
 	Deadline bool `json:"deadline,omitempty"`
 
-	Excerpt []string `json:"-"` // the numbered lines around the line
-	Pass    int      `json:"-"` // Goroutines had passed the line so often before.
+	Excerpt []string `json:"excerpt,omitempty"` // the numbered lines around the line
+	Pass    int      `json:"-"`                 // Goroutines had passed the line so often before.
 	// Lasted is the virtual time that has passed during the delay. Beside goroutines that poll, it can be long.
 	Lasted time.Duration `json:"-"`
 }
@@ -70,6 +72,9 @@ func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 			if t.delayedAfter(taken) {
 				d.When = "after"
 			}
+		}
+		if shown, callee := t.shownFrame(taken.Stack, t.siteOf(taken.Stack).Frame); callee != "" {
+			d.Shown = &Caller{t.Package.Place(t.source, callee, shown), functionName(shown.Function)}
 		}
 		for _, caller := range taken.Stack[slices.Index(taken.Stack, at)+1:] {
 			if OriginOf(t.Package, caller.File).inModule() && len(d.Callers) < maxCallers {

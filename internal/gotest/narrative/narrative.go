@@ -141,5 +141,5 @@ func (t narrator) storyteller(runs ...overlay.Result) storyteller {
 		}
 		points = append(points, r.Delays...)
 	}
-	return storyteller{t, t.namesOf(points), gotest.Source{}}
+	return storyteller{t, t.namesOf(points), gotest.Source{}, thinLines{}}
 }

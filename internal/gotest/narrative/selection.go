@@ -22,10 +22,30 @@ type selection struct {
 	chosen map[int]bool
 	rivals map[int]bool // the events that overtake a delayed goroutine
 	causes map[int]bool // the events by which code of the test leads to a rival
+
+	ranks     map[int]rank     // of the events that are more than background
+	positions map[int]Position // of the events at which goroutines reach the points of delays
 }
 
 func newSelection(l *timeline, end int) *selection {
-	return &selection{timeline: l, end: end, chosen: map[int]bool{}, rivals: map[int]bool{}, causes: map[int]bool{}}
+	return &selection{
+		timeline: l, end: end, chosen: map[int]bool{}, rivals: map[int]bool{}, causes: map[int]bool{},
+		ranks: map[int]rank{}, positions: map[int]Position{},
+	}
+}
+
+// promote gives events at least a rank, in case that they are chosen.
+func (s *selection) promote(r rank, indexes ...int) {
+	for _, i := range indexes {
+		s.ranks[i] = min(r, s.rankOf(i))
+	}
+}
+
+func (s *selection) rankOf(at int) rank {
+	if r, ok := s.ranks[at]; ok {
+		return r
+	}
+	return background
 }
 
 // add chooses events until there are limit in all.
@@ -46,6 +66,13 @@ func (s *selection) addRace(r race, v view) {
 	s.add(len(s.events), v.at)
 	s.add(len(s.events), rivals...)
 	s.add(len(s.events), s.around(r.goroutine, v.at, 1, 2)...)
+	s.promote(decisive, v.at)
+	s.promote(adjacent, s.around(r.goroutine, v.at-1, -1, 1)...)
+	s.promote(adjacent, s.around(r.goroutine, v.at, 1, 1)...)
+	s.promote(supporting, s.around(r.goroutine, v.at, 1, 2)...)
+	for n, i := range rivals {
+		s.promote([]rank{closest, supporting, remote}[min(n, 2)], i)
+	}
 	if v == r.with {
 		for _, i := range rivals {
 			s.rivals[i] = true
@@ -89,6 +116,7 @@ func (s *selection) addCauses(r race) {
 		if e.inTest.File != "" && !e.unlocks() && !shown[e.goroutine] && (e.callback || e.goroutine != rival) {
 			shown[e.goroutine], s.causes[i] = true, true
 			s.add(maxSteps, i)
+			s.promote(supporting, i)
 		}
 	}
 }
@@ -99,6 +127,7 @@ func (s *selection) addEnding(goroutine uint32, n int) {
 		s.add(maxSteps, i)
 		if k < 2 {
 			s.add(maxSteps, s.influence(i))
+			s.promote([]rank{supporting, remote}[k], i, s.influence(i))
 		}
 	}
 }
@@ -134,6 +163,7 @@ func (s *selection) addWaits(passing *timeline, before int) {
 		seen[e.line()] = true
 		waits++
 		s.add(maxSteps, i, s.influence(i))
+		s.promote(remote, s.influence(i))
 	}
 }
 
@@ -164,6 +194,7 @@ func (s *selection) addUnseen(limit int, seen map[line]bool, from, step int) {
 		if e := s.events[i]; !seen[e.line()] && !e.unlocks() && e.origin != Dependency && e.phase != delayed {
 			seen[e.line()] = true
 			s.add(limit, i)
+			s.promote(remote, i)
 		}
 	}
 }

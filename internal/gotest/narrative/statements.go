@@ -25,6 +25,8 @@ type Statements struct {
 	TestLog []string           `json:"test_log,omitempty"` // the last lines that the test itself logged
 	// OfRequests has all statements if the run has concurrent requests, ordered by time.
 	OfRequests []Statement `json:"-"`
+
+	narrow bool // Results follow their statements at once, so that one long statement does not widen all rows.
 }
 
 // Statement is an SQL statement or a Redis command.
@@ -339,7 +341,12 @@ func (all *Statements) Print(b *strings.Builder) {
 			place = s.Place.String()
 		}
 		text, _ := s.shortened()
-		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place, text, s.outcome())
+		separator := "\v"
+		if all.narrow {
+			separator = "  "
+		}
+		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place,
+			text+separator+s.outcome())
 	}
 	table.Flush()
 	for row := range strings.Lines(rows.String()) {

@@ -1,6 +1,7 @@
 package narrative
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -16,16 +17,48 @@ import (
 
 // Step is a line of "what happens" in a report.
 type Step struct {
-	Goroutine string
+	Goroutine string `json:"goroutine"`
 	gotest.Place
-	Notes []string // the function of the line, and what happens there: "woken by worker"
+	Function string   `json:"function,omitempty"`
+	Origin   Origin   `json:"origin,omitempty"` // of the code that operates, which may be a wrapper below the line
+	Mark     Mark     `json:"mark,omitempty"`
+	Notes    []string `json:"notes,omitempty"` // the function of the line, and what happens there: "woken by worker"
+	// Essential reports that the short form of a report shows the step.
+	Essential bool `json:"essential,omitempty"`
+	Position  `json:"-"`
+
+	rank    rank
+	happens []string // the notes that do not say where the step is
+	obvious bool     // see isObvious
 }
+
+// Mark is the part that a step has in a failure.
+type Mark string
+
+// The marks. A step that has several gets the last one.
+const (
+	Overtakes Mark = "overtakes"
+	Stuck     Mark = "still waits"
+	Delayed   Mark = "delayed"
+	Fails     Mark = "fails"
+)
+
+// note adds something that happens in the step.
+func (s *Step) note(text string, mark Mark) {
+	s.Notes, s.happens, s.Mark = append(s.Notes, text), append(s.happens, text), cmp.Or(mark, s.Mark)
+}
+
+const (
+	stillWaits = "STILL WAITS at the end"
+	wokenBy    = "woken by "
+)
 
 // storyteller turns the chosen events of a failing run, and of a passing one, into steps.
 type storyteller struct {
 	narrator
 	names  map[uint32]string
 	source gotest.Source
+	thin   thinLines
 }
 
 // failingSteps returns the steps that lead to a failure. passing may be nil.
@@ -43,6 +76,7 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 	for _, r := range races {
 		s.addRace(r, viewOf(r))
 		first = min(first, viewOf(r).at)
+		s.positions[viewOf(r).at] = t.positionOf(s, r, viewOf(r))
 	}
 	var symptom verdict.Symptom
 	if f != nil {
@@ -71,15 +105,33 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 	if goroutine == 0 && symptom != verdict.Deadlock && symptom != verdict.Leak {
 		s.fill(end-1, -1)
 	}
-	steps := t.steps(s, stuckBefore)
-	if goroutine == 0 {
+	return markEssential(t.withFailure(t.steps(s, stuckBefore), goroutine, f))
+}
+
+// withFailure marks the step at which a run fails. It adds that step if the goroutine is known.
+func (t storyteller) withFailure(steps []Step, goroutine uint32, f *explore.Failure) []Step {
+	if f == nil {
 		return steps
 	}
-	last := Step{Goroutine: t.names[goroutine], Place: t.placeOf(f)}
-	if n := len(steps) - 1; n >= 0 && steps[n].Goroutine == last.Goroutine && steps[n].Place == last.Place {
+	place := t.placeOf(f)
+	if goroutine == 0 {
+		// The log of a deadlock ends before the wait that completes it.
+		n := len(steps) - 1
+		if n >= 0 && verdict.SymptomOf(f) == verdict.Deadlock && steps[n].Mark == "" &&
+			steps[n].File == place.File && steps[n].Line == place.Line {
+			steps[n].note(stillWaits, Stuck)
+			steps[n].rank = decisive
+		}
+		return steps
+	}
+	last := Step{Goroutine: t.names[goroutine], Place: place, Function: functionName(f.Function)}
+	last.obvious = t.isObvious(last.Function, last.Goroutine)
+	if n := len(steps) - 1; n >= 0 && steps[n].Goroutine == last.Goroutine && steps[n].Place == last.Place &&
+		steps[n].Mark != Delayed {
 		steps, last = steps[:n], steps[n]
 	}
-	last.Notes = append(last.Notes, "FAILS")
+	last.note("FAILS", Fails)
+	last.rank = decisive
 	return append(steps, last)
 }
 
@@ -131,6 +183,9 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 
 // placeOf returns the line of a failure, if its key has one.
 func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
+	if _, caller, ok := strings.Cut(f.Key, " called from "); ok { // The check is in a helper that many lines call.
+		f = &explore.Failure{Key: caller}
+	}
 	file, number, _ := findings.Position(f)
 	place := gotest.Place{File: file}
 	place.Line, _ = strconv.Atoi(number) // 0 without a position
@@ -152,53 +207,81 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 		if e.phase == performed && s.repeatsDelay(i) && t.delayedAfter(s.stacks[e.stack]) {
 			continue // The operation has preceded its delay.
 		}
-		step := Step{t.names[e.goroutine], t.placeOfEvent(e), t.notes(s, i, i < stuckBefore)}
+		step, ok := t.step(s, i, i < stuckBefore)
+		if !ok {
+			continue
+		}
 		// A line with several operations, or with a wait, is shown once.
 		if n := len(steps) - 1; replaceable && steps[n].Goroutine == step.Goroutine && steps[n].Place == step.Place {
+			step.rank = min(step.rank, steps[n].rank)
 			steps = steps[:n]
 		}
-		if s.causes[i] && e.origin != Test {
-			caller := t.Package.Place(t.source, "", e.inTest)
-			steps = append(steps, Step{step.Goroutine, caller, []string{"in the test", "leads to the next line"}})
+		if caller := t.Package.Place(t.source, "", e.inTest); s.causes[i] && e.origin != Test && caller != step.Place {
+			cause := Step{Goroutine: step.Goroutine, Place: caller, Origin: Test, rank: supporting, obvious: true}
+			cause.Function = functionName(e.inTest.Function)
+			cause.note("in the test", "")
+			cause.note("leads to the next line", "")
+			steps, step.rank = append(steps, cause), min(step.rank, supporting)
 		}
 		steps, replaceable = append(steps, step), e.phase == performed && !s.rivals[i]
 	}
 	return steps
 }
 
-// notes says where an event is, and what happens in it. stuck says that a wait that never ends is worth a note.
-func (t storyteller) notes(s *selection, at int, stuck bool) (notes []string) {
-	e := s.events[at]
-	if function := functionName(e.Function); !t.isObvious(function, t.names[e.goroutine]) {
-		if e.caller.File != "" { // The function may be a mere accessor, or the program's own kind of lock.
-			function += fmt.Sprintf(", from %s:%d", filepath.Base(e.caller.File), e.caller.Line)
+// step describes an event. stuck says that a wait that never ends is worth a note. It is not ok if the event only
+// evaluates an operand of a select statement, and has no part in the race.
+func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
+	e, point := s.events[at], s.stacks[s.events[at].stack]
+	frame, wrapper := t.shownFrame(point.Stack, e.Frame)
+	shown := e
+	if wrapper != "" {
+		shown.site = &site{Frame: frame, called: wrapper}
+	}
+	place, operand := t.placeOfEvent(shown)
+	step := Step{
+		Goroutine: t.names[e.goroutine], Place: place, Function: functionName(frame.Function), Origin: e.origin,
+		rank: s.rankOf(at), Position: s.positions[at],
+	}
+	step.InMock, step.obvious = t.isInMock(e.site, point.Stack), t.isObvious(step.Function, step.Goroutine)
+	if !step.obvious {
+		note := "in " + step.Function
+		if shown.caller.File != "" { // The function may be the program's own kind of lock.
+			note += fmt.Sprintf(", from %s:%d", filepath.Base(e.caller.File), e.caller.Line)
 		}
-		notes = append(notes, "in "+function)
+		step.Notes = append(step.Notes, note)
 	}
 	switch {
 	case e.phase == resumed:
-		notes = append(notes, t.wokenBy(e))
+		step.note(t.wokenBy(e), "")
 	case e.indirect:
-		notes = append(notes, libraryOperation(e))
+		step.Notes = append(step.Notes, libraryOperation(e))
+	}
+	if operand {
+		step.note("only evaluates a case", "")
 	}
 	if s.rivals[at] {
-		notes = append(notes, "OVERTAKES")
+		step.note("OVERTAKES", Overtakes)
 	}
 	switch {
 	case e.phase == delayed && e.point == 0:
-		notes = append(notes, "started here, and DELAYED")
-	case e.phase == delayed && t.delayedAfter(s.stacks[e.stack]):
-		notes = append(notes, "DELAYED after it")
+		step.note("started here, and DELAYED", Delayed)
+	case e.phase == delayed && e.indirect:
+		step.note("DELAYED in it", Delayed)
+	case e.phase == delayed && t.delayedAfter(point):
+		step.note("DELAYED after it", Delayed)
+	case e.phase == delayed && wrapper != "" && point.Holds:
+		step.note("DELAYED in it", Delayed)
 	case e.phase == delayed:
-		notes = append(notes, "DELAYED before it")
+		step.note("DELAYED before it", Delayed)
 	case stuck && s.waitsForever(at):
-		notes = append(notes, "STILL WAITS at the end")
+		step.note(stillWaits, Stuck)
+		step.rank = min(step.rank, closest)
 	case e.blocks:
-		notes = append(notes, "waits")
+		step.note("waits", "")
 	case e.closed:
-		notes = append(notes, "the channel is closed")
+		step.note("the channel is closed", "")
 	}
-	return notes
+	return step, !operand || step.Mark != ""
 }
 
 // isObvious reports whether a step need not name its function, because that is the test, or the one after which its
@@ -220,35 +303,38 @@ func libraryOperation(e event) string {
 
 func (t storyteller) wokenBy(e event) string {
 	if name := t.names[e.waker]; name != "" {
-		return "woken by " + name
+		return wokenBy + name
 	}
 	if e.waker == 0 {
-		return "woken by a timer"
+		return wokenBy + "a timer"
 	}
 	return "woken"
 }
 
 // placeOfEvent returns the line of an event. For a select statement it is the chosen case, or lists all cases.
-func (t storyteller) placeOfEvent(e event) gotest.Place {
+// operand reports that the event only evaluates the expression of a case, which says nothing about the choice.
+func (t storyteller) placeOfEvent(e event) (_ gotest.Place, operand bool) {
 	place := t.Package.Place(t.source, e.called, e.Frame)
 	atCase := strings.HasPrefix(place.Text, "case ")
-	if e.called != "" || !atCase && !strings.HasPrefix(place.Text, "select") {
-		return place
+	if !atCase && (e.called != "" || !strings.HasPrefix(place.Text, "select")) {
+		return place, false
 	}
 	cases := selectCases(e.File, e.Line)
-	if atCase && !isPoll(cases) {
-		return place
+	// The operation of a poll, or of an only case, is at the line of its case, and joins the event of its operand.
+	operand = atCase && e.called != "" && !isPoll(cases) && len(cases) != 1
+	if atCase && (len(cases) <= 1 || !operand && !isPoll(cases)) {
+		return place, operand
 	}
 	var texts []string
 	for _, c := range cases {
 		of := t.Package.Place(t.source, "", overlay.Frame{File: e.File, Line: c.line})
-		if c.chosenBy(e) {
-			return of
+		if !operand && c.chosenBy(e) {
+			return of, false
 		}
 		texts = append(texts, strings.TrimSuffix(strings.TrimPrefix(of.Text, "case "), ":"))
 	}
 	if len(texts) > 0 {
 		place.Text = "select { " + strings.Join(texts, " | ") + " }"
 	}
-	return place
+	return place, operand
 }

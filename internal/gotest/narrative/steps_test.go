@@ -101,7 +101,8 @@ func TestASelectWithOneCaseShowsTheBranchThatItTook(t *testing.T) {
 		s.channel(1, 1, overlay.Frame{Function: "p.poll", File: file, Line: 4})
 		s.lock(shm.Performs, 1, 2, overlay.Frame{Function: "p.poll", File: file, Line: next})
 		story := sample().storyteller(s.Result)
-		require.Equal(t, want, story.placeOfEvent(story.timeline(s.Result).events[0]).Text)
+		place, _ := story.placeOfEvent(story.timeline(s.Result).events[0])
+		require.Equal(t, want, place.Text)
 	}
 }
 

@@ -211,14 +211,19 @@ func (l *timeline) next(at int) int {
 	return i
 }
 
+// previous returns the index of the preceding event of the same goroutine, or -1.
+func (l *timeline) previous(at int) int {
+	i := at - 1
+	for i >= 0 && l.events[i].goroutine != l.events[at].goroutine {
+		i--
+	}
+	return i
+}
+
 // repeatsDelay reports whether an event is at the line at which its goroutine has just been delayed.
 func (l *timeline) repeatsDelay(at int) bool {
-	for _, e := range slices.Backward(l.events[:at]) {
-		if e.goroutine == l.events[at].goroutine {
-			return e.phase == delayed && e.line() == l.events[at].line()
-		}
-	}
-	return false
+	i := l.previous(at)
+	return i >= 0 && l.events[i].phase == delayed && l.events[i].line() == l.events[at].line()
 }
 
 // find returns the index of the event with which a goroutine reaches the point of a delay, or -1.
