@@ -50,7 +50,7 @@ func (m *Merged) pageFinding(f Finding) triage.Finding {
 	shown := triage.Finding{
 		ID: f.ID, Status: string(f.Status), Title: f.title(), Tests: []string{f.Scenario}, First: f.First, Last: f.Last,
 		Current: len(f.Seen) > 0, Cause: cmp.Or(f.Summary, f.Message, f.Cause.Key), Notes: f.where(), Report: f.Report,
-		File: f.File, Commands: m.commands(f),
+		File: f.File, Commands: m.commands(f), Race: f.Race,
 	}
 	for _, s := range f.Seen {
 		if s.Scenario != f.Scenario {
@@ -60,7 +60,7 @@ func (m *Merged) pageFinding(f Finding) triage.Finding {
 	if f.Reason != "" {
 		shown.Notes = append(shown.Notes, "accepted: "+f.Reason)
 	}
-	if f.source != "" {
+	if f.source != "" && f.Race == nil {
 		shown.DiagramPath, shown.DiagramName = findings.Beside(f.source, ".html"), findings.Beside(f.File, ".html")
 	}
 	return shown

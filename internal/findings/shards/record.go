@@ -21,9 +21,9 @@ import (
 const format = 1
 
 // revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
-// the history of a folder, revision 3 the rates of earlier nights, revision 4 ranks, and revision 5 accounts. A record
-// without a revision is of the first.
-const revision = 5
+// the history of a folder, revision 3 the rates of earlier nights, revision 4 ranks, revision 5 accounts, and
+// revision 6 the steps of a race. A record without a revision is of the first.
+const revision = 6
 
 // The records within a folder. They are not at its top, where every .json file is a failure.
 const (
@@ -87,6 +87,8 @@ type Failure struct {
 	Replayer string   `json:"replayer,omitempty"` // the command that replays File, without that argument
 	Accepted string   `json:"accepted,omitempty"` // why it does not count
 	Rank     int      `json:"rank,omitempty"`     // lower for more serious failures
+
+	Race *triage.Race `json:"race,omitempty"` // nil unless the failure is of a Go test without a cluster
 }
 
 // Record is the latest call in the folder of a shard.

@@ -83,6 +83,7 @@ type Finding struct {
 	First, Last Encounter // zero if that is not recorded
 	Current     bool      // a shard of this night has seen it
 	Cause       string
+	Race        *Race    // replaces Cause and the diagram; nil unless the failure is of a Go test without a cluster
 	Notes       []string // where it was seen, and why it is accepted
 	Report      string
 	File        string // the name of its failure file, beside the report; empty if it has none
@@ -126,6 +127,14 @@ type Test struct {
 
 // Tonight returns the night of this report.
 func (p Page) Tonight() Night { return p.Nights[len(p.Nights)-1] }
+
+// IsSingle reports whether the page is of one search, without shards and without earlier nights.
+func (p Page) IsSingle() bool { return len(p.Nights) == 1 && p.Shards == 1 && len(p.Missing) == 0 }
+
+// HasFaults reports whether a test has states or faults. Ordinary Go tests have neither.
+func (p Page) HasFaults() bool {
+	return slices.ContainsFunc(p.Tests, func(t Test) bool { return t.States.Total+len(t.Faults) > 0 })
+}
 
 // Complete reports whether all shards have finished, and all of their runs have a verdict.
 func (p Page) Complete() bool { return len(p.Missing)+len(p.Problems) == 0 }

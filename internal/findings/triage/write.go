@@ -12,17 +12,27 @@ import (
 var (
 	//go:embed assets/triage.html
 	pageTemplate string
+	//go:embed assets/failure.html
+	failureTemplate string
+	//go:embed assets/race.html
+	raceTemplate string
 	//go:embed assets/triage.css
 	styles string
 	//go:embed assets/triage.js
 	script string
 )
 
+// parse parses a page, which may draw a Race.
+func parse(page string) (*template.Template, error) {
+	return template.New("page").Funcs(template.FuncMap{
+		"number": number, "plural": plural, "clip": clip, "short": withoutPackagePath,
+		"lanes": lanesOf, "essential": essential,
+	}).Parse(raceTemplate + page)
+}
+
 // Write writes the report. The same page always gives the same bytes.
 func (p Page) Write(out io.Writer) error {
-	t, err := template.New("triage").Funcs(template.FuncMap{
-		"number": number, "plural": plural, "clip": clip, "short": withoutPackagePath,
-	}).Parse(pageTemplate)
+	t, err := parse(pageTemplate)
 	if err != nil {
 		return fmt.Errorf("triage report: %w", err)
 	}

@@ -115,7 +115,10 @@ function openFinding(fragment) {
   finding.scrollIntoView();
 }
 
-for (const finding of document.querySelectorAll(".finding")) finding.ontoggle = () => showDiagram(finding);
+for (const finding of document.querySelectorAll(".finding")) {
+  finding.ontoggle = () => showDiagram(finding);
+  if (finding.open) showDiagram(finding);
+}
 addEventListener("click", ({ target }) => {
   if (target.matches(".copy")) copy(target);
   if (target.matches("a[href^='#']")) openFinding(target.hash);

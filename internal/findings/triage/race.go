@@ -1,0 +1,87 @@
+package triage
+
+import (
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+)
+
+// Race explains the failure of a Go test by the steps of its goroutines.
+type Race struct {
+	Key          string `json:"key"`
+	Message      string `json:"message"`
+	LikelyIn     string `json:"likely_in,omitempty"` // "product" or "test"
+	Suspect      string `json:"suspect"`             // LikelyIn as a sentence, with the evidence
+	Confirmation string `json:"confirmation,omitempty"`
+	Steps        []Step `json:"steps,omitempty"`
+	Passing      []Step `json:"passing_steps,omitempty"` // the order in which the test passes
+}
+
+// Step is what a goroutine does at one line.
+type Step struct {
+	Goroutine string   `json:"goroutine"`
+	Place     string   `json:"place"`
+	Text      string   `json:"text,omitempty"`
+	Mark      string   `json:"mark,omitempty"` // "delayed", "overtakes", "still waits" or "fails"
+	Notes     []string `json:"notes,omitempty"`
+	Essential bool     `json:"essential,omitempty"`
+}
+
+// lanes is a table with a column for each goroutine, and a row for each step.
+type lanes struct {
+	Goroutines []string
+	Rows       [][]cell
+}
+
+// cell is what a goroutine does at the time of a step.
+type cell struct {
+	*Step        // nil if the step belongs to another goroutine
+	Paused  bool // It is delayed meanwhile.
+	Waiting bool // It is in a wait that never ends.
+}
+
+// lanesOf returns the table of some steps. A goroutine of first keeps its place, so that two orders can be compared.
+func lanesOf(steps, first []Step) (l lanes) {
+	for _, s := range slices.Concat(first, steps) {
+		occurs := slices.ContainsFunc(steps, func(other Step) bool { return other.Goroutine == s.Goroutine })
+		if occurs && !slices.Contains(l.Goroutines, s.Goroutine) {
+			l.Goroutines = append(l.Goroutines, s.Goroutine)
+		}
+	}
+	between := make([]cell, len(l.Goroutines))
+	for i, s := range steps {
+		at, row := slices.Index(l.Goroutines, s.Goroutine), slices.Clone(between)
+		row[at], between[at] = cell{Step: &steps[i]}, cell{Paused: s.Mark == "delayed", Waiting: s.Mark == "still waits"}
+		l.Rows = append(l.Rows, row)
+	}
+	return l
+}
+
+// essential returns the steps that a report shows first.
+func essential(steps []Step) []Step {
+	return slices.DeleteFunc(slices.Clone(steps), func(s Step) bool { return !s.Essential })
+}
+
+// FailurePage is the page beside the file of a Go test's failure.
+type FailurePage struct {
+	Test, Kind string
+	Race       Race
+	Report     string // the long form, with the stack
+	Replay     string
+}
+
+// Write writes the page.
+func (p FailurePage) Write(out io.Writer) error {
+	t, err := parse(failureTemplate)
+	if err == nil {
+		err = t.Execute(out, struct {
+			FailurePage
+			Styles template.CSS
+		}{p, template.CSS(styles)})
+	}
+	if err != nil {
+		return fmt.Errorf("page of a failure: %w", err)
+	}
+	return nil
+}
