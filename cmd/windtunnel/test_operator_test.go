@@ -94,7 +94,7 @@ func TestClustersMakeNoRunAfterAnInterruptAndKeepTheirFailure(t *testing.T) {
 		Err: interrupter{"new failure", interrupt},
 	}
 	folder := t.TempDir()
-	execute(c, []string{"test", "./operator", "--run", "^TestActions", "--seed", "1", "--for", "20m", "--out", folder})
+	execute(c, []string{"test", "-v", "./operator", "--run=^TestActions", "--seed=1", "--for=20m", "--out", folder})
 	require.Contains(t, out.String(), "not shrunk to the delays that matter: interrupted")
 	require.NotContains(t, out.String(), "what goes wrong on its machines", "that needs another run")
 	files, err := filepath.Glob(filepath.Join(folder, "*TestActions*.json"))

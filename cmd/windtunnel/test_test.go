@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -80,8 +81,17 @@ exec "$binary" "$@" >"$SEEN"` + "\n"
 	return out, string(text)
 }
 
-// testCommandLine runs a command line and returns its exit code and output.
+// testCommandLine is exactCommandLine with -v for windtunnel test, whose output then has all that a search knows.
 func testCommandLine(t *testing.T, args ...string) (code int, out string) {
+	t.Helper()
+	if args[0] == "test" {
+		args = slices.Concat([]string{"test", "-v"}, args[1:])
+	}
+	return exactCommandLine(t, args...)
+}
+
+// exactCommandLine runs a command line and returns its exit code and output.
+func exactCommandLine(t *testing.T, args ...string) (code int, out string) {
 	t.Helper()
 	var b bytes.Buffer
 	c := &console.Console{

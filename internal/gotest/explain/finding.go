@@ -44,6 +44,8 @@ type Finding struct {
 	PassingSubtest string `json:"passing_subtest,omitempty"`
 	// Group is the same positive number for the findings of a search that need a delay at the same lines.
 	Group int `json:"group,omitempty"`
+	// Cause is the same positive number for the findings that a report shows as one block.
+	Cause int `json:"cause,omitempty"`
 	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
 	Machines []narrative.MachineFault `json:"machines,omitempty"`
 	Disks    string                   `json:"disks,omitempty"`
@@ -64,18 +66,20 @@ type Finding struct {
 	NotWritten string     `json:"not_written,omitempty"`
 	File       string     `json:"file,omitempty"`
 	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
-	Page       string     `json:"page,omitempty"`   // the file with the space-time diagram of a cluster
+	Page       string     `json:"page,omitempty"`   // the HTML page of the failure
 
-	Anomaly      narrative.Anomaly `json:"-"`
-	Steps        []narrative.Step  `json:"-"`
-	PassingSteps []narrative.Step  `json:"-"`
-	Stack        string            `json:"-"`
+	Anomaly      narrative.Anomaly `json:"operations,omitempty"`
+	Steps        []narrative.Step  `json:"steps,omitempty"`
+	PassingSteps []narrative.Step  `json:"passing_steps,omitempty"`
+	Stack        string            `json:"stack,omitempty"`
 	// Undescribed says that an interrupt has prevented the run that shows its faults and delays.
 	Undescribed bool `json:"-"`
 	// Inexact reports that runs of the test with the same delays may differ.
 	Inexact bool `json:"inexact,omitempty"`
 	// Remark says why the failure could not be reduced, or what else a reader must know.
 	Remark string `json:"remark,omitempty"`
+
+	hasNodes bool
 }
 
 // Name returns the name of the subtest, or else of the test.
@@ -84,8 +88,12 @@ func (f Finding) Name() string { return cmp.Or(f.Subtest, f.Test) }
 // Counts reports whether the finding makes the search fail.
 func (f Finding) Counts() bool { return f.Accepted == "" && f.Note == "" }
 
+// HasCluster reports whether the test has nodes or simulated servers.
+func (f Finding) HasCluster() bool { return f.hasNodes || len(f.Machines) > 0 || f.Statements != nil }
+
 // Describe adds the narrative of a failing run.
 func (f *Finding) Describe(a narrative.Narrative) {
+	f.hasNodes = a.Run.Nodes > 0
 	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
 	f.Statements, f.Conditions, f.Anomaly = a.Statements, a.Conditions, a.Anomaly
 	if a.Passing != nil {
@@ -101,9 +109,12 @@ func (f *Finding) Describe(a narrative.Narrative) {
 	}
 }
 
-const maxStackLine = 16
+const (
+	maxStackLine = 16
+	notExact     = "not exact: real processes, sockets or files have a part in this test, so a replay may differ"
+)
 
-// Text returns the report for people.
+// Text returns the long form of the report.
 func (f Finding) Text() string {
 	var b strings.Builder
 	f.heading(&b)
@@ -130,11 +141,12 @@ func (f Finding) Text() string {
 		b.WriteString("stack:\n")
 		indent(&b, gotest.Clip(strings.TrimSpace(withoutRunner(f.Stack)), maxStackLine))
 	}
+	fmt.Fprintln(&b, f.Suspect())
 	if f.Remark != "" {
 		fmt.Fprintf(&b, "%s\n", f.Remark)
 	}
 	if f.Inexact {
-		b.WriteString("not exact: real processes, sockets or files have a part in this test, so a replay may differ\n")
+		fmt.Fprintln(&b, notExact)
 	}
 	f.Loop.write(&b, f.Kind)
 	f.reproduction(&b)
@@ -155,28 +167,32 @@ func (f Finding) Summary() string {
 		f.machines(&b)
 		f.Conditions.Print(&b)
 		f.delays(&b)
+		fmt.Fprintln(&b, f.Suspect())
 	}
 	return b.String()
 }
 
-// heading writes the test, the kind and the key.
-func (f Finding) heading(b *strings.Builder) {
+// heading writes the title and the key.
+func (f Finding) heading(b *strings.Builder) { fmt.Fprintf(b, "%s\n%s\n", f.title(), f.Key) }
+
+// title returns the first line of a report: the test, the kind, and how often it has failed.
+func (f Finding) title() string {
 	status := "FAIL"
 	if f.Note != "" {
 		status = "NOTE"
 	} else if f.Accepted != "" {
 		status = "ACCEPTED"
 	}
-	fmt.Fprintf(b, "--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))
+	title := fmt.Sprintf("--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))
 	switch {
 	case f.Known && f.Runs == 0:
-		b.WriteString(", in the replay of its file")
+		return title + ", in the replay of its file"
 	case f.Known:
-		fmt.Fprintf(b, ", in the replay of its file and in %d of %d runs", f.Times, f.Runs)
+		return title + fmt.Sprintf(", in the replay of its file and in %d of %d runs", f.Times, f.Runs)
 	case f.Runs > 0:
-		fmt.Fprintf(b, ", in %d of %d runs", f.Times, f.Runs)
+		return title + fmt.Sprintf(", in %d of %d runs", f.Times, f.Runs)
 	}
-	fmt.Fprintf(b, "\n%s\n", f.Key)
+	return title
 }
 
 func (f Finding) alsoIn(b *strings.Builder) {

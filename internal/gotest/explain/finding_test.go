@@ -64,6 +64,7 @@ what happens:
   worker    queue.go:3  m.Unlock()  (DELAYED after it)
   worker#2  queue.go:4  c <- 1
   worker    queue.go:4  c <- 1
+a bug of the product or of the test: nothing is seen to overtake worker; try --race
 plain go test, with a sleep of 20ms at queue.go:3: 12 of 20 runs fail in the same way
 replay: windtunnel test --replay x.json
 `, finding.Text())
@@ -97,7 +98,7 @@ func TestFindingsWithTheSameDelayAreShownTogether(t *testing.T) {
 		order = append(order, fmt.Sprint(f.Test, f.Group))
 	}
 	require.Equal(t, []string{"A1", "D1", "E1", "B0", "C0"}, order)
-	text := Report(grouped)
+	text := longReport(grouped)
 	require.Equal(t, 1, strings.Count(text, "before a.go:1"))
 	require.Equal(t, 1, strings.Count(text, "the same delay"))
 	require.Contains(t, text, "\n  replay: E.json\n")

@@ -1,10 +1,13 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 )
@@ -22,7 +25,9 @@ func (f Finding) delayedLines() string {
 			return ""
 		}
 		line := fmt.Sprint(f.Module, " ", i < len(f.Delays), " ", d.When, " ", d.Place)
-		if d.Origin == narrative.Dependency && len(d.Callers) > 0 { // Unrelated code may share a line of a library.
+		if d.Shown != nil { // Unrelated code may share a logger, too.
+			line += " " + d.Shown.String()
+		} else if d.Origin == narrative.Dependency && len(d.Callers) > 0 { // Unrelated code may share a line of a library.
 			line += " " + d.Callers[0].String()
 		}
 		lines = append(lines, line)
@@ -31,37 +36,144 @@ func (f Finding) delayedLines() string {
 	return strings.Join(slices.Compact(lines), "\n")
 }
 
-// Group orders findings so that those which need a delay at the same lines follow the first of them, and numbers these
-// groups in Finding.Group. Otherwise it keeps their order.
-func Group(findings []Finding) []Finding {
-	var groups [][]Finding
-	index := map[string]int{}
-	for _, f := range findings {
-		lines := f.delayedLines()
-		if at, ok := index[lines]; ok && lines != "" {
-			groups[at] = append(groups[at], f)
-			continue
+// isNear reports whether the single delays of two findings are in one function of the product, and at most two lines
+// apart. Two delays on both sides of a line, or at a line and in its callee, mostly open the same window.
+func (f Finding) isNear(other Finding) bool {
+	linesOf := func(f Finding) []narrative.Caller {
+		if len(f.Delays) != 1 || !f.Counts() || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() {
+			return nil
 		}
-		index[lines] = len(groups)
-		groups = append(groups, []Finding{f})
+		d := f.Delays[0]
+		lines := []narrative.Caller{{Place: d.Place, Function: d.Function}}
+		if d.Shown != nil {
+			return []narrative.Caller{*d.Shown}
+		}
+		return append(lines, d.Callers[:min(len(d.Callers), 1)]...)
 	}
-	number := 0
-	for _, group := range groups {
-		if len(group) > 1 {
-			number++
-			for i := range group {
-				group[i].Group = number
+	own, others := linesOf(f), linesOf(other)
+	for i, a := range own {
+		for j, b := range others {
+			near := a.File == b.File && a.Function == b.Function && max(a.Line-b.Line, b.Line-a.Line) <= 2
+			if near && i+j < 2 && a.Function != "" && !gotest.IsTestFile(a.File) && f.Module == other.Module {
+				return true
 			}
 		}
 	}
-	return slices.Concat(groups...)
+	return false
+}
+
+// rank is lower for the findings that a report lists first.
+func (f Finding) rank() int {
+	const behindSuspects = 3
+	switch {
+	case f.Accepted != "":
+		return behindSuspects + 1
+	case f.Note != "":
+		return behindSuspects
+	}
+	return f.Suspect().Rank()
+}
+
+// incompleteness lets a finding that is shrunk stand for its cause.
+func (f Finding) incompleteness() int {
+	if f.Remark == "" || f.Title != "" { // The groups of windtunnel races have their own order.
+		return 0
+	}
+	return 1
+}
+
+// Group orders findings for a report: likely bugs of the product first, and those with one cause together. Otherwise it
+// keeps their order. It sets Finding.Group and Finding.Cause.
+func Group(findings []Finding) []Finding {
+	findings = slices.Clone(findings)
+	slices.SortStableFunc(findings, func(a, b Finding) int {
+		return cmp.Or(a.rank()-b.rank(), a.incompleteness()-b.incompleteness())
+	})
+	groups := gather(findings, func(first, f Finding) bool {
+		return f.delayedLines() != "" && f.delayedLines() == first.delayedLines()
+	})
+	number := 0
+	for _, group := range slices.DeleteFunc(slices.Clone(groups), func(g []Finding) bool { return len(g) == 1 }) {
+		number++
+		for i := range group {
+			group[i].Group = number
+		}
+	}
+	causes := gather(groups, func(first, g []Finding) bool {
+		return first[0].isNear(g[0])
+	})
+	findings = findings[:0]
+	for i, cause := range causes {
+		for _, f := range slices.Concat(cause...) {
+			f.Cause = i + 1
+			findings = append(findings, f)
+		}
+	}
+	return findings
+}
+
+// gather adds each item to the first group whose first item it joins, or else to a new group.
+func gather[T any](items []T, joins func(first, item T) bool) (groups [][]T) {
+	for _, item := range items {
+		if at := slices.IndexFunc(groups, func(g []T) bool { return joins(g[0], item) }); at >= 0 {
+			groups[at] = append(groups[at], item)
+		} else {
+			groups = append(groups, []T{item})
+		}
+	}
+	return groups
+}
+
+// Causes returns the findings of each block of a report. Group has ordered them.
+func Causes(findings []Finding) (causes [][]Finding) {
+	for i, f := range findings {
+		if i == 0 || f.Cause == 0 || f.Cause != findings[i-1].Cause {
+			causes = append(causes, nil)
+		}
+		causes[len(causes)-1] = append(causes[len(causes)-1], f)
+	}
+	return causes
+}
+
+// Print prints findings that Group has ordered: a short block for each cause, or the long form of each finding.
+func Print(w io.Writer, findings []Finding, verbose bool) {
+	if verbose {
+		screen.Print(w, withHeadings(longReport(findings))...)
+		return
+	}
+	for _, cause := range Causes(findings) {
+		b := block{width: screen.Width(w)}
+		if cause[0].Accepted == "" {
+			b.whole(screen.Plain, "")
+		}
+		b.lines = append(b.lines, cause[0].Brief(b.width)...)
+		if len(cause) > 1 {
+			b.whole(screen.Plain, "probably the same cause:")
+		}
+		for _, f := range cause[1:] {
+			b.whole(screen.Broken, "  "+f.title())
+			b.part(maxOutputLines, f.alsoIn)
+		}
+		screen.Print(w, b.lines...)
+	}
+}
+
+// withHeadings returns the lines of the long form, with a tone for the heading of each failure.
+func withHeadings(text string) (lines []screen.Line) {
+	for line := range strings.Lines(text) {
+		lines = append(lines, screen.Line{Text: strings.TrimSuffix(line, "\n")})
+		if strings.HasPrefix(line, "--- FAIL") {
+			lines[len(lines)-1].Tone = screen.Failure
+		}
+	}
+	return lines
 }
 
 // maxGroupedMessage is the number of lines of its message that a later finding of a group shows.
 const maxGroupedMessage = 6
 
-// Report returns the text of findings that Group has ordered. Only the first of a group describes the race.
-func Report(findings []Finding) string {
+// longReport returns the long form of findings. Only the first of a group describes the race.
+func longReport(findings []Finding) string {
 	var b strings.Builder
 	for i, f := range findings {
 		switch {

@@ -87,9 +87,6 @@ func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {
 	}
 	fmt.Fprintln(b, title)
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	repeats := func(a, b narrative.Step) bool { // A call of a library may synchronise many times.
-		return a.Goroutine == b.Goroutine && a.Place == b.Place && slices.Equal(a.Notes, b.Notes)
-	}
 	for _, s := range slices.CompactFunc(slices.Clone(steps), repeats) {
 		text := strings.ReplaceAll(s.Text, "\t", " ")
 		if len(s.Notes) > 0 {
@@ -98,4 +95,9 @@ func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {
 		fmt.Fprintf(table, "  %s\t%s\t%s\n", s.Goroutine, s.Place, strings.TrimSpace(text))
 	}
 	table.Flush()
+}
+
+// repeats reports whether two steps read the same. A call of a library may synchronise many times.
+func repeats(a, b narrative.Step) bool {
+	return a.Goroutine == b.Goroutine && a.Place == b.Place && slices.Equal(a.Notes, b.Notes)
 }

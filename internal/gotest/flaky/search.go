@@ -80,7 +80,8 @@ func searchWith(
 		total.Other = total.Other.Plus(ts.otherRuns())
 		total.Flaky, conclusions = append(total.Flaky, outcome), append(conclusions, t.Test+": "+text)
 	}
-	fmt.Fprintf(c.Out, "%s\n%s\n", explain.Report(total.Findings), strings.Join(conclusions, "\n"))
+	explain.Print(c.Out, total.Findings, c.Verbose)
+	fmt.Fprintf(c.Out, "\n%s\n", strings.Join(conclusions, "\n"))
 	return total, failed
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -144,10 +145,17 @@ func (e *env) printAccount(a account.Account) {
 func (e *Engine) printVerdict() error {
 	a, accepted := e.result.Account(), len(e.result.Findings) > 0
 	if e.env.traits.SuggestsFlags {
-		e.env.printf("%s", e.env.untried())
+		e.env.detailf("%s", e.env.untried())
 	}
-	if !accepted {
-		e.env.printf("%s\n", e.result.conclusion(e.env.traits.Noun))
+	switch {
+	case a.Objection(accepted) != "" || slices.ContainsFunc(e.result.Findings, isNote):
+		if !accepted {
+			e.env.printf("%s\n", e.result.conclusion(e.env.traits.Noun))
+		}
+	case accepted:
+		e.env.printLine(screen.Success, fmt.Sprintf("nothing new has failed; %d accepted", len(e.result.Findings)))
+	default:
+		e.env.printLine(screen.Success, e.result.conclusion(e.env.traits.Noun))
 	}
 	if at := slices.IndexFunc(e.result.Findings, isNote); at >= 0 {
 		f := e.result.Findings[at]

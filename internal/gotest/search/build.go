@@ -134,7 +134,7 @@ func (b *Build) Compile(patterns []string) error {
 	if err := b.compile(b.Packages, b.Folder, b.env.flags()); err != nil {
 		return err
 	}
-	b.env.printf("built the tests of %s in %v\n",
+	b.env.detailf("built the tests of %s in %v\n",
 		textfmt.Plural(len(b.testBinaries()), "package"), time.Since(started).Round(100*time.Millisecond))
 	return nil
 }

@@ -6,21 +6,42 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-const progressInterval = 10 * time.Second
+// progressInterval returns the time between two reports of progress. A terminal rewrites one line. A log keeps every
+// line, so it gets few, and fewer the longer a search lasts.
+func (e *env) progressInterval(elapsed time.Duration) time.Duration {
+	switch {
+	case screen.HasStatus(e.Err):
+		return 200 * time.Millisecond
+	case e.Verbose:
+		return 5 * time.Second
+	}
+	return min(max(elapsed/4, 30*time.Second), 5*time.Minute)
+}
 
-// sayProgress prints the state of a long step at intervals, until stop is called.
+// showProgress reports the state of a step that has lasted for some time.
+func (e *env) showProgress(elapsed time.Duration, state string) {
+	line := fmt.Sprintf("%v: %s", elapsed.Round(time.Second), state)
+	if screen.HasStatus(e.Err) {
+		screen.Status(e.Err, line)
+	} else {
+		fmt.Fprintln(e.Err, line)
+	}
+}
+
+// sayProgress reports the state of a long step at intervals, until stop is called.
 func (e *env) sayProgress(state func() string) (stop func()) {
-	started, ticks, done := time.Now(), time.NewTicker(progressInterval), make(chan struct{})
+	started, done := time.Now(), make(chan struct{})
 	var printing sync.WaitGroup
 	printing.Go(func() {
-		defer ticks.Stop()
+		defer screen.Status(e.Err, "")
 		for {
 			select {
-			case <-ticks.C:
-				fmt.Fprintf(e.Err, "%v: %s\n", time.Since(started).Round(time.Second), state())
+			case <-time.After(e.progressInterval(time.Since(started))):
+				e.showProgress(time.Since(started), state())
 			case <-done:
 				return
 			}
@@ -29,10 +50,24 @@ func (e *env) sayProgress(state func() string) (stop func()) {
 	return func() { close(done); printing.Wait() }
 }
 
-// sayShrinking prints how many choices a failure has left, as update has reported it, until stop is called.
-func (e *env) sayShrinking(choices int) (update func(explore.Progress), stop func()) {
-	var left atomic.Int64
-	left.Store(int64(choices))
-	return func(p explore.Progress) { left.Store(int64(p.Choices)) },
-		e.sayProgress(func() string { return fmt.Sprintf("shrinking; choices left: %d", left.Load()) })
+// shrinkProgress says how far the reduction of some failures is. It is safe for concurrent use.
+type shrinkProgress struct {
+	failures int
+	begun    atomic.Int64
+	choices  atomic.Int64 // left of the current failure; 0 until it has become smaller
+}
+
+func (p *shrinkProgress) beginNext() {
+	p.begun.Add(1)
+	p.choices.Store(0)
+}
+
+func (p *shrinkProgress) update(to explore.Progress) { p.choices.Store(int64(to.Choices)) }
+
+func (p *shrinkProgress) String() string {
+	text := fmt.Sprintf("shrinking failure %d of %d", p.begun.Load(), p.failures)
+	if left := p.choices.Load(); left > 0 {
+		text += fmt.Sprintf("; choices left: %d", left)
+	}
+	return text
 }

@@ -11,15 +11,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-func TestShrinkingShowsItsProgressUntilItEnds(t *testing.T) {
+func TestALogGetsRareProgressUntilTheStepEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var printed strings.Builder
-		update, stop := (&env{Config: Config{Err: &printed}}).sayShrinking(300_000)
-		time.Sleep(15 * time.Second)
-		update(explore.Progress{Choices: 7})
-		time.Sleep(10 * time.Second)
+		progress := &shrinkProgress{failures: 2}
+		progress.beginNext()
+		progress.update(explore.Progress{Choices: 7})
+		stop := (&env{Config: Config{Err: &printed}}).sayProgress(progress.String)
+		time.Sleep(45 * time.Second)
+		progress.beginNext()
+		time.Sleep(30 * time.Second)
 		stop()
-		time.Sleep(time.Minute)
-		require.Equal(t, "10s: shrinking; choices left: 300000\n20s: shrinking; choices left: 7\n", printed.String())
+		time.Sleep(time.Hour)
+		require.Equal(t, "30s: shrinking failure 1 of 2; choices left: 7\n1m0s: shrinking failure 2 of 2\n",
+			printed.String())
 	})
 }

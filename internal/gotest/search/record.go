@@ -46,6 +46,9 @@ func (r *recorder) record(f explain.Finding) {
 		Cause: causeOf(f), Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
+	if !f.HasCluster() && f.Title == "" {
+		recorded.Race, recorded.Rank = new(raceOf(f)), f.Suspect().Rank()
+	}
 	for _, test := range f.Also {
 		recorded.Also = append(recorded.Also, f.Package+"."+test)
 	}

@@ -137,7 +137,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		failure.finding = findingOf(test, cause, kept.File.Choices)
 		failure.finding.Known, failure.finding.File = true, kept.Path
 	} else {
-		p.env.printf("replayed %s: it still fails\n", ShortPath(kept.Path))
+		p.env.detailf("replayed %s: it still fails\n", ShortPath(kept.Path))
 		failure.finding = p.replayed(test, replayed)
 	}
 	if accepted != "" {
@@ -209,6 +209,7 @@ func (p *replayer) replayed(test run.Test, r findings.Replayed) explain.Finding 
 func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Narrative) explain.Finding {
 	f := findingOf(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, p.env.replayCommand(r.Path)
+	findPage(&f)
 	if a != nil {
 		describe(&f, *a, r.Choices)
 		if r.Verdict != explore.Identical { // which choices matter is not known any more

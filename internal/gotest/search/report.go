@@ -39,7 +39,8 @@ type reducer struct {
 	failing  failingRuns
 	delays   []overlay.Taken // those that explain a failure by themselves
 	overtime time.Duration   // see explain.Explanation; later failures do not pay for it
-	built    []string        // the packages that have been built for plain go test
+	progress *shrinkProgress
+	built    []string // the packages that have been built for plain go test
 }
 
 // explainer returns an Explainer whose first build of each package counts as overtime: it compiles all dependencies.
@@ -148,12 +149,13 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 		total = max(total, 2*r.env.Shrink)
 	}
 	var reduced []explain.Finding
+	r.progress = &shrinkProgress{failures: len(found)}
+	stop := r.env.sayProgress(r.progress.String)
 	for i, f := range found {
-		if len(found) > 1 && r.env.ctx.Err() == nil {
-			fmt.Fprintf(r.env.Err, "shrinking failure %d of %d\n", i+1, len(found))
-		}
+		r.progress.beginNext()
 		reduced = r.addReduced(reduced, r.report(f, shareOf(total, time.Since(began)-r.overtime, i, len(found))))
 	}
+	stop()
 	// Only a reduced failure shows its final kind.
 	slices.SortStableFunc(reduced, func(a, b explain.Finding) int { return cmp.Compare(a.Kind, b.Kind) })
 	all, merged := r.env.Suite.Merge(append(all, reduced...))
@@ -174,7 +176,7 @@ func (r *reducer) addReduced(all []explain.Finding, f explain.Finding) []explain
 	}
 	all[at].Times += f.Times
 	if f.File != all[at].File {
-		r.env.remove(f.File)
+		r.env.remove(f.File, f.Page)
 	}
 	return all
 }
@@ -248,6 +250,9 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	r.env.weigh(test, &f)
 	r.keep(&f, test, e, reduced, limit)
 	r.env.warn(r.env.Suite.Describe(&f))
+	if !test.Cluster {
+		r.env.writePage(&f)
+	}
 	return f
 }
 
@@ -273,15 +278,11 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 	}
 }
 
-// shrink reduces a failure within a time. The runs of a cluster are slow, so it shows their progress.
+// shrink reduces a failure within a time.
 func (r *reducer) shrink(
 	x explain.Explainer, test run.Test, found *foundFailure, limit time.Duration,
 ) (explain.Explanation, error) {
-	if test.Cluster {
-		update, stop := r.env.sayShrinking(len(found.File.Choices))
-		defer stop()
-		x.Progress = update
-	}
+	x.Progress = r.progress.update
 	e, err := x.Explain(r.env.ctx, test, found.Found, r.failing.others(found.scenario, found.Found), limit)
 	r.overtime += e.Overtime
 	return e, err

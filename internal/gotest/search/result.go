@@ -267,7 +267,8 @@ func JSON(out io.Writer, r Result) (err error) {
 			Type   string `json:"type"`
 			IsNote bool   `json:"note,omitempty"`
 			explain.Finding
-		}{"failure", isNote(f), f}))
+			explain.Suspect
+		}{"failure", isNote(f), f, f.Suspect()}))
 	}
 	demanded, _ := assertions.Split(r.Assertions)
 	for _, a := range demanded {

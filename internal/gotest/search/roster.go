@@ -244,6 +244,9 @@ const noReason = "it gives no reason"
 
 func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, noReason) }
 
+// maxSkipped is how many skipped tests are printed without -v.
+const maxSkipped = 5
+
 // reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
 func (r *roster) reportSkipped() {
 	var lines []string
@@ -263,11 +266,15 @@ func (r *roster) reportSkipped() {
 		return
 	}
 	r.env.printf("%s:\n", r.env.traits.Skipped(tests, len(lines)-tests))
-	for _, line := range lines[:min(len(lines), maxExcluded)] {
+	shown := maxSkipped
+	if r.env.Verbose {
+		shown = maxExcluded
+	}
+	for _, line := range lines[:min(len(lines), shown)] {
 		r.env.printf("  %s\n", line)
 	}
-	if len(lines) > maxExcluded {
-		r.env.printf("  and %d more; --json and --junit list all\n", len(lines)-maxExcluded)
+	if len(lines) > shown {
+		r.env.printf("  and %d more; --json and --junit list all\n", len(lines)-shown)
 	}
 }
 
@@ -412,6 +419,11 @@ func (r *roster) leftBehind(examined []*candidate) {
 		}
 	}
 	if len(places) == 0 {
+		return
+	}
+	if !r.env.Verbose {
+		r.env.printf("tests leave goroutines behind at %s; -v lists them, and --leaks makes them failures\n",
+			textfmt.Plural(len(places), "place"))
 		return
 	}
 	r.env.printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")

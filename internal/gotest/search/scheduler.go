@@ -151,7 +151,7 @@ func (s *scheduler) admit(examined []*candidate) {
 func (s *scheduler) describeBaselines(tests []*candidate) {
 	examined := only(tests, func(c *candidate) bool { return c.admitted })
 	if !s.env.traits.ShowsFirstRuns && len(examined) > 0 {
-		s.env.printf("%s\n", describeRepeats(examined))
+		s.env.detailf("%s\n", describeRepeats(examined))
 	}
 	s.roster.leftBehind(examined)
 }

@@ -20,7 +20,7 @@ import (
 
 func TestNewFailureIsPrintedWithTheCommandThatRepeatsIt(t *testing.T) {
 	var problems bytes.Buffer
-	s := New(t.Context(), Config{Race: true, Err: &problems})
+	s := New(t.Context(), Config{Race: true, Verbose: true, Err: &problems})
 	s.roster.tests["example.com/a.TestX/sub"] = run.Test{
 		Package: gotest.Package{Path: "example.com/a"}, Name: "TestX/sub",
 	}
@@ -78,7 +78,7 @@ func TestGoroutinesThatAreAlwaysLeftAreNamed(t *testing.T) {
 	const place = "queue.(*Queue).run at queue.go:12"
 	for _, leaks := range []bool{false, true} {
 		var out bytes.Buffer
-		s := New(t.Context(), Config{Leaks: leaks, Out: &out})
+		s := New(t.Context(), Config{Leaks: leaks, Verbose: true, Out: &out})
 		var all []*candidate
 		for i, b := range []*run.Baseline{{Left: []string{place}}, {Left: []string{place}}, {EndsAll: true}} {
 			test := run.Test{Package: gotest.Package{Path: "example.com/a"}, Name: "Test" + "ABC"[i:i+1]}

@@ -44,7 +44,9 @@ func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Dur
 	p, printed := gotest.Package{Path: "example.com/a", Folder: t.TempDir()}, &strings.Builder{}
 	s.took = map[string]time.Duration{}
 	synctest.Test(t, func(t *testing.T) {
-		e = New(t.Context(), Config{Suite: s, For: limit, Parallel: 1, Base: 1, Out: io.Discard, Err: printed})
+		e = New(t.Context(), Config{
+			Suite: s, For: limit, Parallel: 1, Base: 1, Verbose: true, Out: io.Discard, Err: printed,
+		})
 		e.build.Packages = []gotest.Package{p}
 		var tests []run.Test
 		for i, d := range slices.Concat(took...) {

@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -29,15 +32,21 @@ type searchWatch struct {
 	noticed          map[string]bool // by package and key, because many tests may fail in one place
 	mu               sync.Mutex      // serializes sawBaseline
 	baselines        int
-	settled          sync.Map // the scenarios that have had a wanted failure
+	latest           atomic.Pointer[string] // names the latest new failure
+	settled          sync.Map               // the scenarios that have had a wanted failure
 }
 
-// progress prints a line, but at most one in five seconds.
+// progress reports the state of the search, unless it has just done so.
 func (w *searchWatch) progress(format string, args ...any) {
-	if time.Since(w.printed) > 5*time.Second {
-		w.printed = time.Now()
-		fmt.Fprintf(w.env.Err, "%v: %s\n", w.elapsed(), fmt.Sprintf(format, args...))
+	if time.Since(w.printed) <= w.env.progressInterval(w.elapsed()) {
+		return
 	}
+	state := fmt.Sprintf(format, args...)
+	if latest := w.latest.Load(); latest != nil && !w.env.Verbose {
+		state += "; latest new failure: " + *latest
+	}
+	w.printed = time.Now()
+	w.env.showProgress(w.elapsed(), state)
 }
 
 func (w *searchWatch) elapsed() time.Duration { return time.Since(w.started).Round(time.Second) }
@@ -48,8 +57,9 @@ func (w *searchWatch) sawBaseline(test run.Test, b run.Baseline) {
 	defer w.mu.Unlock()
 	w.baselines++
 	switch {
-	case !w.env.traits.ShowsFirstRuns:
-	case b.Found != nil && !w.noticed[test.Package.Path+" "+b.Found.Outcome.Failure.Key]:
+	case !w.env.traits.ShowsFirstRuns && !screen.HasStatus(w.env.Err):
+	case w.env.traits.ShowsFirstRuns && w.env.Verbose && b.Found != nil &&
+		!w.noticed[test.Package.Path+" "+b.Found.Outcome.Failure.Key]:
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s\n", w.elapsed(), b.Found.Outcome.Failure.Key)
 	default:
 		w.progress("the first runs of %s are done", textfmt.Plural(w.baselines, w.env.traits.Noun))
@@ -104,11 +114,16 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	w.announce(test, cause, repeat)
 }
 
-// announce prints a failure with the command that repeats it, unless its package has had the same key.
+// announce names a failure in the progress, unless its package has had the same key. With -v, it prints the failure at
+// once, with the command that repeats it.
 func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat string) {
 	scenario := test.ScenarioName()
 	if place := test.Package.Path + " " + cause.Key; !w.noticed[place] {
 		w.noticed[place] = true
+		w.latest.Store(new(gotest.NameOf(test.Name) + ": " + cause.Key))
+		if !w.env.Verbose {
+			return
+		}
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n", w.elapsed(), scenario, cause.Key, message)
 		if w.env.Wanted == nil { // No single command makes such a search.

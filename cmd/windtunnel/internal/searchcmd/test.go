@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -147,7 +148,11 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 
 // withOutput makes a search print to a console.
 func withOutput(config search.Config, c *console.Console) search.Config {
-	config.Out, config.Err, config.Warn = c.Writer(), (&console.Console{Out: c.Err}).Writer(), c.Problem
+	config.Out, config.Err = screen.Open(c.Out, c.Err, console.Sanitize)
+	config.Warn = func(err error) {
+		screen.Status(config.Err, "")
+		c.Problem(err)
+	}
 	return config
 }
 

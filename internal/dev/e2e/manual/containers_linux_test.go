@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -34,13 +35,21 @@ func (m containerModule) copyOf(t *testing.T, folder string) containerModule {
 // run returns standard output, and all output.
 func (m containerModule) run(t *testing.T, code int, args ...string) (data []byte, all string) {
 	t.Helper()
-	command := exec.Command(m.windtunnel, args...)
+	command := exec.Command(m.windtunnel, verbose(args)...)
 	var messages bytes.Buffer
 	command.Dir, command.Stderr = m.folder, &messages
 	data, _ = command.Output() // The exit code is checked.
 	all = string(data) + messages.String()
 	require.Equal(t, code, command.ProcessState.ExitCode(), all)
 	return data, all
+}
+
+// verbose adds -v to the arguments of a search, whose output then has all that it knows.
+func verbose(args []string) []string {
+	if args[0] != "test" && args[0] != "races" {
+		return args
+	}
+	return slices.Concat([]string{args[0], "-v"}, args[1:])
 }
 
 // search returns the reason for each test that is not searched, the file of each failure, and all output.

@@ -32,7 +32,7 @@ func copyBank(t *testing.T) bank {
 }
 
 func (b bank) command(args ...string) *exec.Cmd {
-	command := exec.Command(b.windtunnel, args...)
+	command := exec.Command(b.windtunnel, verbose(args)...)
 	command.Dir = b.folder
 	command.Env = append(os.Environ(), "BANK_TOKEN=hunter2", "PGHOSTADDR=127.0.0.9", "TMPDIR="+b.temporary)
 	return command

@@ -42,7 +42,7 @@ func TestTheShopRunsTheRacesOfTickets(t *testing.T) {
 	folder := filepath.Join(s.folder, "tickets")
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/tickets")))
 	windtunnel := func(wantCode int, args ...string) string {
-		command, messages := exec.Command(s.windtunnel, args...), &strings.Builder{}
+		command, messages := exec.Command(s.windtunnel, verbose(args)...), &strings.Builder{}
 		command.Dir, command.Stderr = folder, messages
 		printed, _ := command.Output() // The exit code is checked.
 		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s%s", printed, messages)
@@ -97,7 +97,7 @@ func TestTheShopRunsTheRacesOfAFlaskService(t *testing.T) {
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/vouchers")))
 	races := func(wantCode int, flags ...string) string {
 		command := exec.Command(windtunnel, slices.Concat(
-			strings.Fields("races journey.yaml --with postgres --seed 1 --seeds 1 --for 1h --shrink 0"),
+			strings.Fields("races -v journey.yaml --with postgres --seed 1 --seeds 1 --for 1h --shrink 0"),
 			[]string{"--setup=psql -q -f schema.sql"}, flags, []string{"--", python, "app.py"})...)
 		command.Dir = folder
 		printed, _ := command.CombinedOutput() // The exit code is checked.
@@ -123,7 +123,7 @@ func copyLibrary(t *testing.T) (folder string, windtunnel func(wantCode int, nam
 	require.NoError(t, os.CopyFS(folder, os.DirFS("internal/dev/e2e/manual/testdata/library")))
 	return folder, func(wantCode int, name string, args ...string) string {
 		servers := []string{name, "--with=postgres", "--setup=psql -q -f schema.sql", "--seed=1", "--for=1h"}
-		command := exec.Command(s.windtunnel, append(servers, args...)...)
+		command := exec.Command(s.windtunnel, verbose(append(servers, args...))...)
 		command.Dir = folder
 		printed, _ := command.CombinedOutput() // The exit code is checked.
 		require.Equal(t, wantCode, command.ProcessState.ExitCode(), "%s", printed)

@@ -166,7 +166,7 @@ func TestASearchShrinksAndConfirms(t *testing.T) {
 	var out bytes.Buffer
 	engine := search.New(t.Context(), search.Config{
 		Suite: search.GoTests{Packages: []string{"./bugs", "./outside"}}, Pattern: "^Test(HTTP|Child)$",
-		Base: 1, Seeds: 30, For: patience, Shrink: patience, Parallel: 1, Failures: "_new",
+		Base: 1, Seeds: 30, For: patience, Shrink: patience, Parallel: 1, Failures: "_new", Verbose: true,
 		Out: &out, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(&out, err) },
 	})
 	defer engine.Close()

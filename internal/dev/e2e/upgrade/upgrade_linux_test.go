@@ -178,7 +178,7 @@ func TestEarlierLibrariesWork(t *testing.T) {
 		p := newProject(t, sample("module"), present, version)
 		// The library of dec3f642 has no WaitForPort.
 		p.write("depot_test.go", strings.Replace(p.read("depot_test.go"), ".WaitForPort(80)", "", 1))
-		out := p.expect(exitcode.Failed, "test . --seeds 30"+bounds)
+		out := p.expect(exitcode.Failed, "test . -v --seeds 30"+bounds)
 		require.Contains(t, out, "\n4 failures:")
 		require.Contains(t, out, "StalledReplies")
 	}

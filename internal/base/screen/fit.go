@@ -1,0 +1,34 @@
+package screen
+
+import (
+	"slices"
+	"strings"
+)
+
+// Clip cuts off the end of a text that has more characters than width.
+func Clip(text string, width int) string {
+	if runes := []rune(text); len(runes) > width {
+		return string(runes[:max(width-1, 0)]) + "…"
+	}
+	return text
+}
+
+// Fold breaks a line at spaces into lines of at most width characters, and indents the later ones. A word that is
+// longer than a line is split.
+func Fold(line string, width int) (lines []string) {
+	rest := []rune(line)
+	margin := min(len(line)-len(strings.TrimLeft(line, " ")), width/4)
+	indent := strings.Repeat(" ", margin+4)
+	for len(rest) > width {
+		at := width
+		for i, r := range slices.Backward(rest[:width+1]) {
+			if r == ' ' && i > width/3 {
+				at = i
+				break
+			}
+		}
+		lines = append(lines, strings.TrimRight(string(rest[:at]), " "))
+		rest = []rune(indent + strings.TrimLeft(string(rest[at:]), " "))
+	}
+	return append(lines, string(rest))
+}

@@ -1,0 +1,78 @@
+package explain
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+)
+
+// BriefMessage returns the message without what the rest of a block says, or what -v is for.
+func (f Finding) BriefMessage() string {
+	if f.Kind == Race || f.Kind == TestRace {
+		if accesses := f.accessLines(); accesses != "" {
+			return accesses
+		}
+	}
+	var lines []string
+	inTrace := false
+	for line := range strings.Lines(strings.Trim(f.Message, "\n")) {
+		line = strings.TrimRight(line, " \t\r\n")
+		label := testifyLabel.FindStringSubmatch(line)
+		if label != nil {
+			inTrace, line = label[1] == "Error Trace" || label[1] == "Test", label[1]+": "+line[len(label[0]):]
+		}
+		if !inTrace && line != "" && !f.showsWait(line) {
+			lines = append(lines, strings.TrimSuffix(line, " [recovered, repanicked]"))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// showsWait reports whether the steps of a block say what a line of a deadlock's message says.
+func (f Finding) showsWait(line string) bool {
+	return slices.ContainsFunc(f.Steps, func(s narrative.Step) bool {
+		isSame := strings.Contains(line, " is at "+s.Place.String()+" (") && strings.HasSuffix(line, ")") &&
+			!strings.Contains(line, "IO wait") && !strings.Contains(line, " times: ")
+		return f.Kind == Deadlock && f.showsSteps() && s.Essential && s.Mark == narrative.Stuck &&
+			(isSame || line == "no goroutine can continue:")
+	})
+}
+
+var (
+	// testifyLabel matches the beginning of a part of testify's messages. Two parts repeat the heading and the key.
+	testifyLabel = regexp.MustCompile(`^\s*(Error Trace|Error|Test|Messages): *\t`)
+	// raceAccess matches an access in a report of the race detector, with its stack.
+	raceAccess = regexp.MustCompile(`(?m)^((?:Previous )?(?i:(?:atomic )?(?:read|write))) at \S+ by .*\n((?: .*\n?)+)`)
+	raceFrame  = regexp.MustCompile(`(\S+)\(.*\)\n\s+(\S.*?:\d+)`)
+	otherRace  = regexp.MustCompile(`(?m)^this run has another data race .*`)
+)
+
+// accessLines returns a line for each access of a data race, with the innermost function of the module. It is empty if
+// the message is no report of the race detector.
+func (f Finding) accessLines() string {
+	var lines []string
+	accesses := raceAccess.FindAllStringSubmatchIndex(f.Message, 2)
+	for _, at := range accesses {
+		frames := raceFrame.FindAllStringSubmatch(f.Message[at[4]:at[5]], -1)
+		if len(frames) == 0 {
+			continue
+		}
+		frame := frames[max(0, slices.IndexFunc(frames, func(frame []string) bool {
+			_, inModule := gotest.Below(f.Module, frame[2])
+			return inModule
+		}))]
+		place := gotest.Package{Module: f.Module}.Relative(frame[2])
+		lines = append(lines,
+			strings.ToLower(f.Message[at[2]:at[3]])+" at "+place+", in "+gotest.ShortFunction(frame[1]))
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	// The calls of a generated test stand before the report.
+	before := strings.Split(strings.TrimSpace(f.Message[:accesses[0][0]]), "\n")
+	before = slices.DeleteFunc(before, func(line string) bool { return line == "" || line == "data race" })
+	return strings.Join(slices.Concat(before, lines, otherRace.FindAllString(f.Message, -1)), "\n")
+}

@@ -1,0 +1,110 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+)
+
+// stepAt returns an essential step. Its goroutine is named after its function.
+func stepAt(function, file string, mark narrative.Mark, position narrative.Position) narrative.Step {
+	origin := narrative.Product
+	if gotest.IsTestFile(file) {
+		origin = narrative.Test
+	}
+	return narrative.Step{
+		Goroutine: function, Function: function, Place: gotest.Place{File: file, Line: 1}, Origin: origin, Mark: mark,
+		Position: position, Essential: true,
+	}
+}
+
+func TestSuspectFollowsTheEvidence(t *testing.T) {
+	delayed := func(p narrative.Position) narrative.Step { return stepAt("Put", "q.go", narrative.Delayed, p) }
+	var (
+		none      narrative.Position
+		rival     = stepAt("Close", "q.go", narrative.Overtakes, none)
+		continues = stepAt("Put", "q.go", "", none)
+		fails     = stepAt("TestA", "q_test.go", narrative.Fails, none)
+		mock      = stepAt("fake.Send", "q_test.go", narrative.Stuck, narrative.Position{InMock: true})
+	)
+	wrong := func(steps ...narrative.Step) Finding { return Finding{Kind: WrongResult, Steps: steps} }
+	for want, f := range map[string]Finding{
+		"product: Close runs between two steps of Put": wrong(delayed(narrative.Position{Interrupted: "Put"}), rival, fails),
+		"product: Close overtakes Put":                 wrong(delayed(none), rival, continues, fails),
+		"test: it checks without waiting for Put":      wrong(delayed(none), rival, fails),
+		"test: Put is not interrupted":                 wrong(delayed(narrative.Position{BetweenCalls: true}), rival),
+		"test: its own fake.Send":                      {Kind: Deadlock, Key: "deadlock at q_test.go:1", Steps: []narrative.Step{mock}},
+		"test: it fails only if a sleep":               {Kind: Timing},
+		"product: it crashes":                          {Kind: Crash, Key: "panic at q.go:3"},
+		"or of the test: no race is known":             wrong(),
+	} {
+		require.Contains(t, f.Suspect().String(), want)
+	}
+}
+
+func TestBlocksComeByTheirSuspectAndOneForEachCause(t *testing.T) {
+	at := func(test string, kind Kind, line int, remark string) Finding {
+		delay := narrative.Delay{Place: gotest.Place{File: "q.go", Line: line}, Function: "Put"}
+		return Finding{Test: test, Kind: kind, Key: "panic at q.go:3", Delays: []narrative.Delay{delay}, Remark: remark}
+	}
+	accepted := at("Accepted", Crash, 10, "")
+	accepted.Accepted = "harmless"
+	var names []string
+	for _, cause := range Causes(Group([]Finding{
+		accepted, at("Slow", Timing, 50, ""), at("Rough", Crash, 11, "not shrunk"), at("Crash", Crash, 10, ""),
+		at("Other", Crash, 20, ""),
+	})) {
+		names = append(names, fmt.Sprint(cause[0].Test, len(cause)))
+	}
+	require.Equal(t, []string{"Crash2", "Other1", "Slow1", "Accepted1"}, names)
+}
+
+func TestABlockFitsAScreenWhateverItsTextsAre(t *testing.T) {
+	long := strings.Repeat("lengthy ", 60)
+	f := Finding{Package: "p", Test: "TestA", Key: "q_test.go:1", Message: strings.Repeat(long+"\n", 40), Replay: "r"}
+	for i := range 7 {
+		s := stepAt(strings.Repeat("Type.", 9)+fmt.Sprint(i), strings.Repeat("folder/", 9)+"q.go", "", narrative.Position{})
+		s.Text = long
+		f.Steps = append(f.Steps, s)
+	}
+	for _, width := range []int{60, 100, 120} {
+		lines := f.Brief(width)
+		require.LessOrEqual(t, len(lines), 30, screen.Text(lines))
+		for _, line := range lines {
+			require.LessOrEqual(t, utf8.RuneCountInString(line.Text), width, line.Text)
+		}
+		require.Contains(t, screen.Text(lines), "more lines with -v")
+	}
+}
+
+func TestBriefMessagesLeaveOutStacksAndWhatTheHeadingSays(t *testing.T) {
+	const race = `data race
+Write at 0x00c000 by goroutine 8:
+  runtime.mapassign()
+      /go/src/runtime/map.go:5 +0x1
+  example.com/m.(*Q).Put()
+      /m/q.go:12 +0x44
+
+Previous read at 0x00c000 by main goroutine:
+  example.com/m.(*Q).Len()
+      /m/q.go:20 +0x30
+
+Goroutine 8 (running) created at:
+  example.com/m.TestA()
+      /m/q_test.go:9 +0x1
+this run has another data race at q.go:1 and q.go:2`
+	require.Equal(t, "write at q.go:12, in m.(*Q).Put\nprevious read at q.go:20, in m.(*Q).Len\n"+
+		"this run has another data race at q.go:1 and q.go:2",
+		Finding{Kind: Race, Module: "/m", Message: race}.BriefMessage())
+	const testify = "\nError Trace:\t/m/q_test.go:9\n/m/q_test.go:20\nError:      \tNot equal: \nexpected: 1\n" +
+		"actual  : 2\nTest:       \tTestA\nMessages:   \tafter Close"
+	require.Equal(t, "Error: Not equal:\nexpected: 1\nactual  : 2\nMessages: after Close",
+		Finding{Kind: WrongResult, Message: testify}.BriefMessage())
+}

@@ -1,0 +1,106 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+)
+
+// detailf prints what only -v shows: what has gone as usual, and what the user cannot act on.
+func (e *env) detailf(format string, args ...any) {
+	if e.Verbose {
+		e.printf(format, args...)
+	}
+}
+
+// printCounts prints how much was searched.
+func (e *Engine) printCounts() {
+	noun := e.env.traits.Noun
+	e.env.printf("%s\n", e.result.Coverage().describe(noun))
+	if parts := e.result.subtestCoverage(); e.env.Verbose || parts.Searched < parts.All() {
+		e.env.printf("%s", e.result.describeSubtests())
+	}
+	line := fmt.Sprintf("%s of %s in %v from base seed %d", textfmt.Plural(e.scheduler.watch.runs, "run"),
+		textfmt.Plural(e.result.Searched(), noun), e.scheduler.took.Round(time.Second), e.env.Base)
+	if flags := e.promisingFlags(); !e.env.Verbose && len(flags) > 0 {
+		line += "; not tried: " + strings.Join(flags, ", ")
+	}
+	e.env.printf("%s\n", line)
+}
+
+// promisingFlags returns the flags that may find something in tests that have passed. A test without goroutines has no
+// data race, and one that does not look at the clock is unlikely to have a timeout.
+func (e *Engine) promisingFlags() (flags []string) {
+	if !e.env.traits.SuggestsFlags || e.env.isGenerated() || e.env.Wanted != nil || e.result.Account().Failed > 0 {
+		return nil
+	}
+	var concurrent, timed bool
+	for _, b := range e.roster.examined {
+		concurrent, timed = concurrent || !b.Alone, timed || !b.Alone && b.ReadsClock
+	}
+	if concurrent && !e.env.Race {
+		flags = append(flags, "--race")
+	}
+	if timed && !e.env.LongDelays {
+		flags = append(flags, "--long-delays")
+	}
+	return flags
+}
+
+// list prints the failures, and what to do about them.
+func (e *Engine) list() {
+	explain.Print(e.env.Out, e.result.Findings, e.env.Verbose)
+	failures := slices.DeleteFunc(slices.Clone(e.result.Findings), func(f explain.Finding) bool { return !f.Counts() })
+	if len(failures) == 0 {
+		return
+	}
+	if !e.env.Verbose {
+		e.env.printf("\n")
+		e.env.printLine(screen.Failure, describeCauses(failures)+"; -v shows more")
+		return
+	}
+	if len(failures) < 2 {
+		return
+	}
+	e.env.printf("\n%s:\n", textfmt.Plural(len(failures), "failure"))
+	for i, f := range failures {
+		same := ""
+		if i > 0 && f.Group != 0 && f.Group == failures[i-1].Group {
+			same = " (same delay)"
+		}
+		e.env.printf("  %s%s\n",
+			cmp.Or(f.Title, fmt.Sprintf("%-22s  %s.%s: %s", f.Kind, f.Package, f.Name(), f.Key)), same)
+	}
+}
+
+// describeCauses counts failures and their causes: "5 failures: 1 likely bug of the product, 2 likely bugs of tests".
+func describeCauses(failures []explain.Finding) string {
+	causes := map[narrative.Origin]int{}
+	for _, cause := range explain.Causes(failures) {
+		causes[cause[0].Suspect().In]++
+	}
+	var parts []string
+	add := func(in narrative.Origin, noun, whose string) {
+		if causes[in] > 0 {
+			parts = append(parts, textfmt.Plural(causes[in], noun)+" of "+whose)
+		}
+	}
+	add(narrative.Product, "likely bug", "the product")
+	add("", "bug", "the product or a test")
+	add(narrative.Test, "likely bug", "tests")
+	return textfmt.Plural(len(failures), "failure") + ": " + strings.Join(parts, ", ")
+}
+
+// printLine prints a line of the verdict, which stands out on a terminal.
+func (e *env) printLine(tone screen.Tone, line string) {
+	for _, part := range screen.Fold(line, screen.Width(e.Out)) {
+		screen.Print(e.Out, screen.Line{Text: part, Tone: tone})
+	}
+}
