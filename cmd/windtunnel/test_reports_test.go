@@ -36,7 +36,7 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 		"a wait that never ends is shown": `result <- 1  \(STILL WAITS`,
 		"a failure without a delay has its race": `it passes when test is delayed before queue_test.go:\d+, in test\n` +
 			`(.+\n)+likely a bug of the test: it passes if`,
-		"the end counts the causes": `\n5 failures: 3 likely bugs of the product, 1 likely bug of tests; -v shows more\n`,
+		"causes are counted": `\n5 failures: 3 likely bugs of the product, 1 likely bug of tests; -v shows more\n`,
 	} {
 		assert.Regexp(t, pattern, out, claim)
 	}

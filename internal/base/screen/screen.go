@@ -88,7 +88,8 @@ func terminalOf(w io.Writer) *stream {
 func (s *stream) Write(text []byte) (int, error) {
 	var b strings.Builder
 	for line := range strings.Lines(s.sanitize(string(text))) {
-		if whole, ok := strings.CutSuffix(line, "\n"); ok && s.columns != nil && !strings.Contains(line, "windtunnel ") {
+		whole, ok := strings.CutSuffix(line, "\n")
+		if ok && s.columns != nil && !strings.Contains(line, "windtunnel ") {
 			line = strings.Join(Fold(whole, Width(s)), "\n") + "\n"
 		}
 		b.WriteString(line)

@@ -52,7 +52,8 @@ func lanesOf(steps, first []Step) (l lanes) {
 	between := make([]cell, len(l.Goroutines))
 	for i, s := range steps {
 		at, row := slices.Index(l.Goroutines, s.Goroutine), slices.Clone(between)
-		row[at], between[at] = cell{Step: &steps[i]}, cell{Paused: s.Mark == "delayed", Waiting: s.Mark == "still waits"}
+		row[at] = cell{Step: &steps[i]}
+		between[at] = cell{Paused: s.Mark == "delayed", Waiting: s.Mark == "still waits"}
 		l.Rows = append(l.Rows, row)
 	}
 	return l

@@ -30,20 +30,23 @@ func TestSuspectFollowsTheEvidence(t *testing.T) {
 	var (
 		none      narrative.Position
 		rival     = stepAt("Close", "q.go", narrative.Overtakes, none)
+		halfDone  = delayed(narrative.Position{Interrupted: "Put"})
 		continues = stepAt("Put", "q.go", "", none)
 		fails     = stepAt("TestA", "q_test.go", narrative.Fails, none)
 		mock      = stepAt("fake.Send", "q_test.go", narrative.Stuck, narrative.Position{InMock: true})
 	)
 	wrong := func(steps ...narrative.Step) Finding { return Finding{Kind: WrongResult, Steps: steps} }
 	for want, f := range map[string]Finding{
-		"product: Close runs between two steps of Put": wrong(delayed(narrative.Position{Interrupted: "Put"}), rival, fails),
+		"product: Close runs between two steps of Put": wrong(halfDone, rival, fails),
 		"product: Close overtakes Put":                 wrong(delayed(none), rival, continues, fails),
 		"test: it checks without waiting for Put":      wrong(delayed(none), rival, fails),
 		"test: Put is not interrupted":                 wrong(delayed(narrative.Position{BetweenCalls: true}), rival),
-		"test: its own fake.Send":                      {Kind: Deadlock, Key: "deadlock at q_test.go:1", Steps: []narrative.Step{mock}},
-		"test: it fails only if a sleep":               {Kind: Timing},
-		"product: it crashes":                          {Kind: Crash, Key: "panic at q.go:3"},
-		"or of the test: no race is known":             wrong(),
+		"test: its own fake.Send": {
+			Kind: Deadlock, Key: "deadlock at q_test.go:1", Steps: []narrative.Step{mock},
+		},
+		"test: it fails only if a sleep":   {Kind: Timing},
+		"product: it crashes":              {Kind: Crash, Key: "panic at q.go:3"},
+		"or of the test: no race is known": wrong(),
 	} {
 		require.Contains(t, f.Suspect().String(), want)
 	}
@@ -70,7 +73,8 @@ func TestABlockFitsAScreenWhateverItsTextsAre(t *testing.T) {
 	long := strings.Repeat("lengthy ", 60)
 	f := Finding{Package: "p", Test: "TestA", Key: "q_test.go:1", Message: strings.Repeat(long+"\n", 40), Replay: "r"}
 	for i := range 7 {
-		s := stepAt(strings.Repeat("Type.", 9)+fmt.Sprint(i), strings.Repeat("folder/", 9)+"q.go", "", narrative.Position{})
+		file := strings.Repeat("folder/", 9) + "q.go"
+		s := stepAt(strings.Repeat("Type.", 9)+fmt.Sprint(i), file, "", narrative.Position{})
 		s.Text = long
 		f.Steps = append(f.Steps, s)
 	}

@@ -25,9 +25,9 @@ func (f Finding) delayedLines() string {
 			return ""
 		}
 		line := fmt.Sprint(f.Module, " ", i < len(f.Delays), " ", d.When, " ", d.Place)
-		if d.Shown != nil { // Unrelated code may share a logger, too.
+		if d.Shown != nil { // Unrelated code may share a line of a logger or a library.
 			line += " " + d.Shown.String()
-		} else if d.Origin == narrative.Dependency && len(d.Callers) > 0 { // Unrelated code may share a line of a library.
+		} else if d.Origin == narrative.Dependency && len(d.Callers) > 0 {
 			line += " " + d.Callers[0].String()
 		}
 		lines = append(lines, line)

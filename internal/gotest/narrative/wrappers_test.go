@@ -90,16 +90,18 @@ func TestOnlyTheStepsOfTheRaceAreEssential(t *testing.T) {
 	}
 	s.lock(shm.Performs, 1, 1, own("check", 10))
 	steps := sample().narrate(s.Result, nil).Steps
-	require.Equal(t, []string{"check 9", "check 10 DELAYED before it", "change 20 OVERTAKES", "change 21 OVERTAKES", "check 10"},
-		listed(Essentials(steps, "TestX")))
+	require.Equal(t, []string{
+		"check 9", "check 10 DELAYED before it", "change 20 OVERTAKES", "change 21 OVERTAKES", "check 10",
+	}, listed(Essentials(steps, "TestX")))
 	require.Greater(t, len(steps), maxEssential)
 	require.Equal(t, "check", steps[1].Interrupted)
 }
 
 func TestEssentialStatementsAreThoseOfTheFailure(t *testing.T) {
 	all := &Statements{Total: 9}
-	for _, text := range []string{"BEGIN", "SELECT a FROM accounts", "UPDATE visits SET n = 1", "DELETE", "SELECT 1", "COMMIT"} {
-		all.Shown = append(all.Shown, Statement{Text: text, Result: "OK", Lost: text == "DELETE", message: "table accounts"})
+	for _, text := range []string{"BEGIN", "SELECT FROM accounts", "UPDATE visits", "DELETE", "SELECT 1", "COMMIT"} {
+		s := Statement{Text: text, Result: "OK", Lost: text == "DELETE", message: "table accounts"}
+		all.Shown = append(all.Shown, s)
 	}
 	require.Equal(t, []Statement{all.Shown[1], all.Shown[3], all.Shown[4]}, all.Essential(3).Shown)
 }

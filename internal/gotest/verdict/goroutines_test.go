@@ -10,7 +10,7 @@ import (
 
 func TestASimulatedSocketDoesNotWaitOnACond(t *testing.T) {
 	for want, callers := range map[string][]string{
-		"IO wait, in Read of a socket":   {"net.(*memorySocket).read", "net.(*netFD).Read", "net.(*conn).Read", "io.Copy"},
+		"IO wait, in Read of a socket":   {"net.(*memorySocket).read", "net.(*conn).Read", "io.Copy"},
 		"IO wait, in Accept of a socket": {"net.(*memorySocket).accept", "net.(*TCPListener).Accept", "a.serve"},
 		"sync.Cond.Wait":                 {"a.(*Queue).Get", "a.TestA"},
 	} {
