@@ -23,6 +23,8 @@ func TestGeneratedPartsOfPagesAreFresh(t *testing.T) {
 	requireGenerated(t, "../../docs/reference/commands.md", "flags", flagLists(t))
 	requireGenerated(t, "../../docs/reference/exit-codes.md", "exit codes",
 		exitCodesTable(column{"in general", exitcode.All()}, search, verify, column{"`bisect`", exitcode.Bisect()}))
+	search.title = "`test`"
+	requireGenerated(t, "guide.md", "exit codes", exitCodesTable(search, verify))
 }
 
 // requireGenerated compares the named part of a page with its fresh text, or rewrites the part under -write.

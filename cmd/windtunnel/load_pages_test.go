@@ -26,7 +26,7 @@ func TestPagesUseTheCommandLine(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*/*.md")
 	require.NoError(t, err)
 	found := 0
-	for _, page := range append(pages, "../../README.md") {
+	for _, page := range append(pages, "../../README.md", "guide.md") {
 		text, err := os.ReadFile(page)
 		require.NoError(t, err)
 		for _, block := range codeBlock.FindAllStringSubmatch(string(text), -1) {

@@ -89,6 +89,7 @@ type clusterCommands struct {
 }
 
 type otherCommands struct {
+	Guide      guideCommand      `cmd:"" help:"Print how a coding agent searches, reads, fixes and verifies a failure."`
 	Version    versionCommand    `cmd:"" help:"Print the version."`
 	Completion completionCommand `cmd:"" help:"Print a script that completes commands and flags in a shell."`
 }

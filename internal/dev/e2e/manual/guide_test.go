@@ -47,13 +47,18 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 		needFlask(t)
 		play(t, "docs/testing/programs.md", t.TempDir(), environment)
 	})
-	t.Run("README.md", func(t *testing.T) {
-		folder := t.TempDir()
-		const requirements = "module example.com/bank\n\ngo 1.26\n"
-		require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte(requirements), 0o600))
-		play(t, "README.md", folder, environment)
+	t.Run("README.md", func(t *testing.T) { play(t, "README.md", newModule(t, "example.com/bank"), environment) })
+	t.Run("guide.md", func(t *testing.T) {
+		play(t, "cmd/windtunnel/guide.md", newModule(t, "example.com/stock"), environment)
 	})
 	t.Run("adopting.md", func(t *testing.T) { adopt(t, environment) })
+}
+
+// newModule returns the folder of a module without requirements, for a page that begins in the reader's own.
+func newModule(t *testing.T, name string) string {
+	folder := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte("module "+name+"\n\ngo 1.26\n"), 0o600))
+	return folder
 }
 
 // oldService is a module with an old Go version, and an older release of a module that windtunnel requires.

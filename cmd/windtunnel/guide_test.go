@@ -1,0 +1,43 @@
+package main
+
+import (
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/recheck"
+)
+
+// The tests of internal/dev/e2e/manual run its example.
+func TestTheGuideIsPrintedAndNamesFieldsThatExist(t *testing.T) {
+	t.Parallel()
+	code, printed, problems := windtunnel(t, "guide")
+	require.Zero(t, code, problems)
+	require.Contains(t, printed, "\n| 3 | could not run, or cannot tell |")
+	require.NotContains(t, printed, "<!--")
+	require.NotContains(t, printed, "](", "its reader cannot follow a link")
+
+	type failure struct {
+		explain.Finding
+		explain.Suspect
+	}
+	for name, object := range map[string]any{
+		"`failure`": failure{}, "`test`": search.Searchable{}, "verify": recheck.Result{},
+	} {
+		var keys []string
+		for _, field := range reflect.VisibleFields(reflect.TypeOf(object)) {
+			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			keys = append(keys, "`"+key+"`")
+		}
+		rows := regexp.MustCompile(`(?m)^\| `+name+` \| (.+?) \|`).FindAllStringSubmatch(printed, -1)
+		require.NotEmpty(t, rows, name)
+		for _, row := range rows {
+			require.Subset(t, keys, strings.Split(row[1], ", "), name)
+		}
+	}
+}
