@@ -222,24 +222,24 @@ func (c *checker) validateProgram(text string) error {
 // reduce looks for the simplest program with the same kind of finding.
 func (c *checker) reduce(ctx context.Context, found program.Finding, realTime bool) program.Finding {
 	try := min(max(4*found.Took, c.reduction.minTry), c.reduction.maxTry)
-	started := time.Now()
-	for round := 0; round < c.reduction.minRounds || time.Since(started) < c.reduction.total; round++ {
-		p, err := program.Parse(found.Program)
-		if err != nil {
-			panic(err)
+	p, err := program.Parse(found.Program)
+	if err != nil {
+		panic(err)
+	}
+	started, rounds := time.Now(), 0
+	w := program.Work{Each: try, For: c.reduction.total, Only: found.Kind, RealTime: realTime}
+	p.Reduce(func(texts []string) string {
+		rounds++
+		if rounds > c.reduction.minRounds && time.Since(started) >= c.reduction.total {
+			return ""
 		}
-		var texts []string
-		for _, simpler := range p.Simpler() {
-			texts = append(texts, simpler.String())
-		}
-		next := c.tryEach(ctx, texts, program.Work{
-			Each: try, For: c.reduction.total, Only: found.Kind, RealTime: realTime,
-		})
+		next := c.tryEach(ctx, texts, w)
 		if next == nil {
-			break
+			return ""
 		}
 		found = *next
-	}
+		return found.Program
+	})
 	return found
 }
 

@@ -2,8 +2,24 @@ package program
 
 import "slices"
 
-// Simpler returns the next simpler forms of a program, those first that remove the largest part. A search that repeats
-// with one of them until none fails ends with a program from which no call can be removed.
+// Reduce simplifies a program as long as it fails. firstFailing plays some programs, and returns one that fails in the
+// same way, or "". No call can be removed from the result, unless firstFailing has given up.
+func (p Program) Reduce(firstFailing func(programs []string) string) Program {
+	for {
+		var texts []string
+		for _, simpler := range p.Simpler() {
+			texts = append(texts, simpler.String())
+		}
+		failing := firstFailing(texts)
+		next, err := Parse(failing)
+		if failing == "" || err != nil {
+			return p
+		}
+		p = next
+	}
+}
+
+// Simpler returns the next simpler forms of a program, those first that remove the largest part.
 func (p Program) Simpler() []Program {
 	var all []Program
 	add := func(q Program) {

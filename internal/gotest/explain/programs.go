@@ -36,7 +36,9 @@ func reduceProgram(
 	defer cancel()
 	only := t
 	only.CommonStarts = !run.MayNeedOwnStart(found.File.Choices)
-	only.Name = regexp.QuoteMeta(name) + "/" + simplest(limited, t, name, p, cause).String()
+	only.Name = regexp.QuoteMeta(name) + "/" + p.Reduce(func(programs []string) string {
+		return firstFailing(limited, t, run.Play{Test: name, Programs: programs}, cause)
+	}).String()
 	searched := only
 	// The program may have several failures.
 	searched.Postpones = func(f *explore.Failure) bool { return !f.Same(cause) }
@@ -49,41 +51,23 @@ func reduceProgram(
 	return only, reports[0].Found[0], true
 }
 
-// simplest removes calls from a program, and simplifies them, as long as it fails in the same way.
-func simplest(
-	ctx context.Context, t run.Test, test string, p program.Program, cause *explore.Failure,
-) program.Program {
-	for {
-		var programs []string
-		for _, simpler := range p.Simpler() {
-			programs = append(programs, simpler.String())
-		}
-		failing, ok := firstFailing(ctx, t, run.Play{Test: test, Programs: programs}, cause)
-		if !ok {
-			return p
-		}
-		p = failing
-	}
-}
-
-// firstFailing plays several programs and returns one that fails in the same way.
-func firstFailing(ctx context.Context, t run.Test, play run.Play, cause *explore.Failure) (program.Program, bool) {
+// firstFailing plays several programs and returns one that fails in the same way, or "".
+func firstFailing(ctx context.Context, t run.Test, play run.Play, cause *explore.Failure) string {
 	for seed := range uint64(triesOfProgram) {
 		for rest := play; len(rest.Programs) > 0; {
 			r, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(explore.SeedAt(seed, 0)), Play: rest})
 			if err != nil {
-				return program.Program{}, false
+				return ""
 			}
 			if r.Program == nil {
 				break
 			}
 			if r.Failure.Same(cause) {
-				p, err := program.Parse(r.Program.Program)
-				return p, err == nil
+				return r.Program.Program
 			}
 			// Another failure has hidden the programs after its own.
 			rest.Programs = rest.Programs[max(slices.Index(rest.Programs, r.Program.Program), 0)+1:]
 		}
 	}
-	return program.Program{}, false
+	return ""
 }
