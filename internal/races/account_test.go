@@ -198,14 +198,14 @@ func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {
 func TestAReplayHasMailTLSOnlyIfItsFileHadIt(t *testing.T) {
 	s := &suite{spec: journey.Spec{Settings: journey.Settings{MailTLS: true}}}
 	require.NoError(t, s.writeSpecs(t.TempDir()))
-	for file, want := range map[settings.Document]bool{"": true, "{}": false, s.Rules(run.Test{}).Races: true} {
+	for file, want := range map[settings.Document]bool{"": true, "{}": false, s.document(run.Test{}): true} {
 		test := run.Test{Profile: run.Profile{Races: file}}
 		text, err := os.ReadFile(s.specFiles[s.settingsOf(test).MailTLS])
 		require.NoError(t, err)
 		var spec journey.Spec
 		var recorded journey.Recorded
 		require.NoError(t, settings.Decode(settings.Document(text), &spec))
-		require.NoError(t, settings.Decode(s.Rules(test).Races, &recorded))
+		require.NoError(t, settings.Decode(s.document(test), &recorded))
 		require.Equal(t, []bool{want, want}, []bool{spec.Settings.MailTLS, recorded.MailTLS}, file)
 	}
 }

@@ -85,6 +85,14 @@ func (s *suite) Traits() search.Traits {
 		Name:     func(group search.Searchable) string { return cmp.Or(group.Test, group.Package) },
 		Skipped:  func(groups, _ int) string { return textfmt.Plural(groups, "group") + " could check nothing" },
 		Unjudged: s.whyUnjudged, Accounts: s.accounts,
+		Runs: run.Traits{
+			UsualConditions: true, // What a short read breaks is no race of a group.
+			JudgedAtEnd:     true, Recorded: s.document,
+			OneBaseline: func(t run.Test) bool {
+				g, _ := s.group(t.Name)
+				return s.hasOrders(g)
+			},
+		},
 	}
 }
 
@@ -105,13 +113,10 @@ func (s *suite) List(_ context.Context, _ run.Test, pattern string) (names []str
 	return gotest.Select(pattern, names), nil
 }
 
-// Rules implements run.Harness. What a short read breaks is no race of a group.
-func (s *suite) Rules(t run.Test) run.Rules {
+// document implements run.Traits.Recorded.
+func (s *suite) document(t run.Test) settings.Document {
 	g, _ := s.group(t.Name)
-	recorded := journey.Recorded{Settings: s.settingsOf(t), Group: g}
-	return run.Rules{
-		Races: settings.Encode(recorded), UsualConditions: true, JudgedAtEnd: true, OneBaseline: s.hasOrders(g),
-	}
+	return settings.Encode(journey.Recorded{Settings: s.settingsOf(t), Group: g})
 }
 
 // settingsOf returns the settings of the search. A replay has TLS only if its file had it: TLS changes the whole run.

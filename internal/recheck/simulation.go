@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -181,14 +180,13 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 		return nil, "", err
 	}
 	report := filepath.Join(out, "report.jsonl")
-	c := exec.CommandContext(ctx, m.binary, append(flags,
-		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")...)
 	var printed bytes.Buffer
-	c.Dir, c.Stdout, c.Stderr = m.folder, &printed, &printed
+	process := sandbox.Test{Binary: m.binary, Folder: m.folder, Output: &printed, Outside: true, Args: append(flags,
+		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")}
 	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for it.
-		c.Env = append(c.Environ(), fmt.Sprint("GOMAXPROCS=", n))
+		process.Env = []string{fmt.Sprint("GOMAXPROCS=", n)}
 	}
-	failed := group.Run(c)
+	_, failed := process.Run(ctx)
 	if failed != nil {
 		failed = fmt.Errorf("the test fails: %w: %s", failed, bytes.TrimSpace(printed.Bytes()))
 	}

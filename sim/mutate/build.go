@@ -11,7 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 )
 
 var (
@@ -75,16 +76,12 @@ type process struct {
 
 // execute runs a test binary in a folder.
 func (r *runner) execute(ctx context.Context, binary program, folder string, args ...string) (process, error) {
-	limited, cancel := context.WithTimeout(ctx, r.Timeout)
-	defer cancel()
 	var output bytes.Buffer
-	command := exec.CommandContext(limited, binary.path, args...)
-	command.Env = append(os.Environ(), activeVariable+"="+binary.active)
-	command.Dir = folder
-	command.Stdout, command.Stderr = &output, &output
-	command.WaitDelay = time.Second // do not wait for child processes that keep the pipes open
-	err := command.Run()
-	p := process{output: output.String(), hung: limited.Err() != nil, failed: err != nil}
+	ended, err := sandbox.Test{
+		Binary: binary.path, Folder: folder, Args: args, Env: []string{activeVariable + "=" + binary.active},
+		Output: &output, Timeout: r.Timeout, Outside: true,
+	}.Run(ctx)
+	p := process{output: output.String(), hung: ended.TimedOut, failed: err != nil}
 	if ctx.Err() != nil {
 		return p, context.Cause(ctx)
 	}

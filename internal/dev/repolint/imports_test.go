@@ -139,7 +139,8 @@ func toolRules() []importRule {
 			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {
 			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
-			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool"},
+			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool",
+				"internal/process/sandbox"},
 			why:  "tools read source and need no world",
 		}, {
 			of: []string{"sim/mutate/mutants"}, only: []string{"sim/mutate", "sim/explore"},

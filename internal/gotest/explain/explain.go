@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -26,6 +27,8 @@ type Explainer struct {
 	Progress func(explore.Progress)
 	// Built is called after each build for plain go test. It may be nil.
 	Built func(p gotest.Package, took time.Duration)
+	// PlainSource replaces plaintest.Write for tests that are in no file. It may be nil.
+	PlainSource func(run.Test, plaintest.Finding) (plaintest.Source, error)
 }
 
 // MinShrinkRuns is explore.Shrinking.MinRuns for a test, each of whose runs is a process.

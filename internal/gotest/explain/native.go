@@ -6,10 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -22,6 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -238,7 +239,7 @@ func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (s
 
 // run runs the test once as go test does. env says how long places sleep.
 func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
-	limited, cancel := context.WithTimeout(ctx, t.Timeout)
+	running, cancel := context.WithCancel(ctx)
 	defer cancel()
 	args := append([]string{"-test.run=" + t.Pattern(), "-test.timeout=0"}, t.Arguments()...)
 	if n.reportsLeaks { // The last value of a flag counts.
@@ -247,13 +248,10 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	if n.until != nil { // Otherwise a message is printed only when its test ends.
 		args = append(args, "-test.v")
 	}
-	command := exec.CommandContext(limited, n.binary, args...)
-	command.Dir = t.Package.Folder
-	command.Env = slices.Concat(command.Environ(), env, []string{program.ReportVariable + "=1"}) // with PWD
-	command.WaitDelay = time.Second
 	output := watchedOutput{until: n.until, stop: cancel}
-	command.Stdout, command.Stderr = &output, &output
-	err := runIsolated(t, command)
+	process := n.process(t, args, append(slices.Clip(env), program.ReportVariable+"=1"), &output)
+	process.Timeout = t.Timeout
+	ended, err := process.Run(running)
 	if portable.Refused(err) {
 		n.refused = err
 	}
@@ -261,7 +259,24 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	for copied, original := range n.copies { // A failure is known by its place.
 		text = bytes.ReplaceAll(text, []byte(filepath.ToSlash(copied)), []byte(filepath.ToSlash(original)))
 	}
-	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: !passed && limited.Err() != nil}
+	isStopped := ended.TimedOut || !passed && running.Err() != nil
+	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: isStopped}
+}
+
+// process returns a process of the binary. It reaches real servers only if the test may.
+func (n *native) process(t run.Test, args, env []string, output io.Writer) sandbox.Test {
+	return sandbox.Test{
+		Binary: n.binary, Folder: t.Package.Folder, Args: args, Env: env, Output: output, Outside: t.Outside,
+		Prepare: t.Traits.Confine,
+	}
+}
+
+// cannotIsolate returns why a test cannot have such a process on this system, or nil.
+func cannotIsolate(t run.Test) error {
+	if t.Outside {
+		return nil
+	}
+	return sandbox.Check()
 }
 
 // PlainBuilds has the binaries of PassesPlainly, one for each package. The zero value is ready.

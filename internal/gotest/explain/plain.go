@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -70,8 +69,8 @@ func (x Explainer) WritePlain(
 		return PlainTest{}, err
 	}
 	var source plaintest.Source
-	if g, ok := t.Harness.(Generator); ok {
-		source, err = g.WritePlain(t, finding)
+	if x.PlainSource != nil {
+		source, err = x.PlainSource(t, finding)
 		if finding.Kind == program.Race {
 			x.Flags = append(slices.Clip(x.Flags), "-race")
 		}
@@ -158,15 +157,11 @@ func (x Explainer) runPlain(
 		return p, err
 	}
 	for began := time.Now(); p.Runs < plainRuns && time.Since(began) < plainFor && ctx.Err() == nil; {
-		command := exec.CommandContext(ctx, built.binary, "-test.run=^"+source.Name+"$",
-			"-test.timeout="+plainTimeout.String())
-		command.Dir = t.Package.Folder
-		command.Env = append(command.Environ(), attempt{pauses: pauses}.environment()...) // with PWD
-		command.WaitDelay = time.Second
 		var output bytes.Buffer
-		command.Stdout, command.Stderr = &output, &output
+		args := []string{"-test.run=^" + source.Name + "$", "-test.timeout=" + plainTimeout.String()}
+		_, err := built.process(t, args, attempt{pauses: pauses}.environment(), &output).Run(ctx)
 		p.Runs++
-		if runIsolated(t, command) != nil && plaintest.Shows(output.String(), kind) {
+		if err != nil && plaintest.Shows(output.String(), kind) {
 			p.Failed++
 		}
 		if p.Failed == 0 && p.Runs == plainTries {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"runtime"
 	"sync"
 	"syscall"
@@ -17,7 +16,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
-	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -64,32 +62,31 @@ func (e Ended) Account() account.Account {
 //
 // A test can read its timeout, so it has the default of go test, and a signal ends it at the limit.
 func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, error) {
-	folder, err := group.RunFolder()
-	if err != nil {
-		return Ended{}, err
-	}
-	defer os.RemoveAll(folder)
-	limited, cancel := context.WithTimeout(ctx, limit+10*time.Second) // The test may catch the signal.
-	defer cancel()
-	args := append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s")
-	command := exec.CommandContext(limited, t.Package.Binary, args...)
-	command.Dir, command.WaitDelay = t.Package.Folder, time.Second
-	command.Env = append(command.Environ(), group.TempVariables(folder)...)
-	command.Env = append(command.Env, "GORACE=atexit_sleep_ms=0", program.ReportVariable+"=1")
-	defer group.KillMarked(command, "TMPDIR="+folder)
 	var output tail
-	command.Stdout, command.Stderr = &output, &output
+	var abort *time.Timer // On SIGABRT, a Go program prints its goroutines and exits.
+	process := sandbox.Test{
+		Binary: t.Package.Binary, Folder: t.Package.Folder, Output: &output, Outside: t.Outside,
+		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s"),
+		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
+		Timeout: limit + 10*time.Second, // The test may catch the signal.
+		Started: func(p *os.Process) {
+			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // It may have ended.
+		},
+	}
+	if runtime.GOOS == "windows" { // Windows has no signals.
+		process.Env = append(process.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
+	}
 	began := time.Now()
-	aborted, err := t.execute(command, limit)
+	ended, err := process.Run(ctx)
+	state, aborted := ended.State, abort != nil && !abort.Stop()
 	const cannotExecute = 126 // the exit code of the sandbox itself
-	state := command.ProcessState
 	var e Ended
 	switch text := string(output.text); {
 	case portable.Refused(err):
 		return e, err
 	case state == nil, ctx.Err() != nil && mayBeKilled(state), state.ExitCode() == cannotExecute && !hasBegun(text):
 		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
-	case (aborted || limited.Err() != nil && ctx.Err() == nil) && !state.Success():
+	case (aborted || ended.TimedOut) && !state.Success():
 		e = t.readAborted(m, text, limit)
 	case !state.Exited():
 		status, _ := state.Sys().(syscall.WaitStatus)
@@ -104,29 +101,6 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 // mayBeKilled reports whether a process may have been ended from outside. On Windows, that looks like a failure.
 func mayBeKilled(state *os.ProcessState) bool {
 	return !state.Exited() || runtime.GOOS == "windows" && !state.Success()
-}
-
-// execute runs a command, and sends it SIGABRT after a time. A Go program then prints its goroutines and exits.
-func (t Test) execute(command *exec.Cmd, limit time.Duration) (aborted bool, err error) {
-	if runtime.GOOS == "windows" { // Windows has no signals.
-		command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
-	}
-	var timer *time.Timer
-	started := func() {
-		timer = time.AfterFunc(limit, func() { _ = command.Process.Signal(syscall.SIGABRT) }) // It may have ended.
-	}
-	if t.Outside {
-		err = group.RunWith(command, func(command *exec.Cmd) error {
-			err := command.Start()
-			if err == nil {
-				started()
-			}
-			return err
-		})
-	} else {
-		err = sandbox.RunWith(command, started)
-	}
-	return timer != nil && !timer.Stop(), err
 }
 
 const (

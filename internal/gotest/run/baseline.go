@@ -122,14 +122,14 @@ func (t Test) examine(ctx context.Context) Baseline {
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
-	if b.Found != nil && t.harness().Rules(t).JudgedAtEnd && first.Failure.Invariant {
+	if b.Found != nil && t.Traits.JudgedAtEnd && first.Failure.Invariant {
 		// This run gives the limits. Others may have other findings.
 		return b.measured(first)
 	}
 	if b.Obstacle != NoObstacle || b.Found != nil {
 		return b
 	}
-	if first.Failure == nil && t.harness().Rules(t).OneBaseline {
+	if first.Failure == nil && t.Traits.OneBaseline != nil && t.Traits.OneBaseline(t) {
 		return b.measured(first)
 	}
 	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow gets no other try.

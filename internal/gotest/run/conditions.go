@@ -80,7 +80,7 @@ func distance(variant int, limit time.Duration) time.Duration {
 // chooseConditions draws the conditions of a run. Installed servers keep the usual time, for which their data was
 // prepared: a key that was set to expire in an hour must still be there.
 func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, splits [shm.SplitGroups]uint8) {
-	if t.model.precedesThird() || t.harness().Rules(t).UsualConditions {
+	if t.model.precedesThird() || t.Traits.UsualConditions {
 		return 0, splits
 	}
 	if !t.begins.IsZero() {

@@ -41,7 +41,10 @@ const guestModel = 2
 
 // settings returns what the failure file of a run with some installed servers needs to run it again.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
-	c := settings.Config{With: t.With.document(t.Package), Races: t.harness().Rules(t).Races}
+	c := settings.Config{With: t.With.document(t.Package)}
+	if t.Traits.Recorded != nil {
+		c.Races = t.Traits.Recorded(t)
+	}
 	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features
 	c.Inexact, c.RealSockets, c.Begins = t.Inexact, t.realSockets, t.begins
 	if t.model != firstModel {

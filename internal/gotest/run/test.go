@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -27,6 +28,7 @@ type Test struct {
 	Outside bool       // connections to other machines are allowed
 	With    *Localhost // With is nil if the test has no servers on localhost.
 	Harness Harness    // GoTest by default
+	Traits  Traits
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
 	// Features has the settings.BusyFeatures of its runs.
@@ -68,7 +70,7 @@ type Profile struct {
 	Cluster  bool // it starts nodes by package sim/cluster
 	// Inexact says that runs with the same choices may differ, so a failure counts only if it comes again.
 	Inexact bool
-	// Races is the Rules.Races of the failure file that is replayed. It is empty in a search.
+	// Races is what Traits.Recorded gave to the replayed failure file. It is empty in a search.
 	Races settings.Document
 	// NeedsLinux says why the portable search cannot replay that file. It is nil if it can.
 	NeedsLinux error
@@ -109,21 +111,21 @@ type Harness interface {
 	List(ctx context.Context, t Test, pattern string) ([]string, error)
 	// Start runs a process of a test to its end.
 	Start(ctx context.Context, t Test, p overlay.Run, o Options) (Result, error)
-	Rules(t Test) Rules
 }
 
-// Rules say how the runs of a test differ from the runs of a Go test.
-type Rules struct {
-	Races           settings.Document // what its failure files need to run it again
-	UsualConditions bool              // runs have neither another time of day nor short reads
-	JudgedAtEnd     bool              // a run that breaks an invariant still has its full length
-	OneBaseline     bool              // runs are costly, so only the search finds out whether they repeat
+// Traits say how the runs of a kind of tests differ from the runs of a Go test, which has the zero value.
+type Traits struct {
+	UsualConditions bool // Runs have neither another time of day nor short reads.
+	JudgedAtEnd     bool // A run that breaks an invariant still has its full length.
+
+	// Each of these functions may be nil.
+	Recorded    func(Test) settings.Document // returns what its failure files need to run a test again
+	OneBaseline func(Test) bool              // reports that only the search finds out whether its costly runs repeat
+	Weight      func(Test) int               // returns its share of the time of a search, relative to other tests
+	Confine     func(*exec.Cmd)              // keeps a process from starting others, and within its TMPDIR
 }
 
 // GoTest is the Harness of a binary that go test has built.
 type GoTest struct{}
-
-// Rules implements Harness.
-func (GoTest) Rules(Test) Rules { return Rules{} }
 
 func (t Test) harness() Harness { return cmp.Or[Harness](t.Harness, GoTest{}) }

@@ -91,7 +91,7 @@ func (r *roster) accountOf(report *Report, unseeded int) account.Account {
 	a = a.Plus(account.Account{Started: passed + unseeded, Passed: passed, Failed: unseeded})
 	injected := slices.ContainsFunc(report.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
 	isSaid := slices.ContainsFunc(a.NotReached, func(g account.Gap) bool { return g.Remedy == records.SetFaults })
-	if test.Cluster && r.env.traits.NeedsClusters && !injected && !isSaid {
+	if test.Cluster && r.env.traits.AreGoTests && !injected && !isSaid {
 		a.AddGap(test.Name+" under injected faults", "disturb its nodes, or allow more runs")
 	}
 	return a
@@ -185,9 +185,6 @@ func (e *Engine) shardGaps() (a account.Account) {
 
 // gaps returns what a search with these flags cannot find.
 func (c Config) gaps() (a account.Account) {
-	if c.isGenerated() {
-		return a
-	}
 	if !c.Race {
 		a.AddGap("races on plain variables", "--race")
 	}
@@ -204,10 +201,7 @@ func (c Config) untried() string {
 		flags = append(flags, gap.Remedy+", for "+gap.What)
 	}
 	const types = "--types, for calls that no test makes at the same time"
-	switch {
-	case c.isGenerated():
-		return ""
-	case len(flags) == 0:
+	if len(flags) == 0 {
 		return "not tried: " + types + "\n"
 	}
 	return "not tried: " + strings.Join(flags, ", and ") + "; " + types + "; --flaky TEST tries everything on a test\n"

@@ -19,7 +19,7 @@ func (r *roster) reportBroken() {
 // judgeBroken returns the baseline of a test that fails in every run, with what plain go test says. If that fails, too,
 // and the search is for the failure of this whole test, it has found it.
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
-	if g, ok := r.env.Suite.(Generator); ok {
+	if g := r.env.traits.Generator; g != nil {
 		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
 		if b.FailsCheck { // Only the generated test has one. A crash or a hang is in the program.
 			b = b.SetAside(account.Unsearchable)
@@ -52,7 +52,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 const maxPlain = 10
 
 func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
-	return !r.env.isGenerated() && !wantsOutside(b) && test.With == nil && !b.UsesEthernet &&
+	return r.env.traits.Generator == nil && !wantsOutside(b) && test.With == nil && !b.UsesEthernet &&
 		r.triedPlainly < maxPlain
 }
 

@@ -203,7 +203,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
-	test.Features, test.Leftovers = b.env.Features, b.leftovers
+	test.Features, test.Leftovers, test.Traits = b.env.Features, b.leftovers, b.env.traits.Runs
 	if is := b.env.MayBeTimeout; is != nil {
 		test.MayBeTimeout = func(f *explore.Failure) bool { return is(findingOf(test, f, nil)) }
 	}
@@ -253,9 +253,13 @@ func (b *Build) programsErr() error {
 }
 
 func (b *Build) explainer() explain.Explainer {
-	return explain.Explainer{
+	x := explain.Explainer{
 		Overlay: b.Overlay, Flags: b.env.flags(), Parallel: b.env.Parallel, Overtime: b.env.Overtime,
 	}
+	if g := b.env.traits.Generator; g != nil {
+		x.PlainSource = g.WritePlain
+	}
+	return x
 }
 
 // countAssertions returns how often each assertion of a search has held, with those in the source that never ran.

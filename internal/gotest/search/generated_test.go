@@ -25,6 +25,6 @@ func TestAnInterruptMakesNoFindingOfANote(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var f explain.Finding
-	(&env{Config: Config{Suite: doubting{}}, ctx: ctx}).weigh(run.Test{}, &f)
+	(&env{traits: Traits{Generator: doubting{}}, ctx: ctx}).weigh(run.Test{}, &f)
 	require.NotEmpty(t, f.Note)
 }

@@ -38,7 +38,7 @@ func (e *Engine) printCounts() {
 // promisingFlags returns the flags that may find something in tests that have passed. A test without goroutines has no
 // data race, and one that does not look at the clock is unlikely to have a timeout.
 func (e *Engine) promisingFlags() (flags []string) {
-	if !e.env.traits.SuggestsFlags || e.env.isGenerated() || e.env.Wanted != nil || e.result.Account().Failed > 0 {
+	if !e.env.traits.SuggestsFlags || e.env.Wanted != nil || e.result.Account().Failed > 0 {
 		return nil
 	}
 	var concurrent, timed bool

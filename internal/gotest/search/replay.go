@@ -99,7 +99,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.omit(kept, errNoSchedule.Error())
 		return
 	}
-	if verdict.IsRace(kept.File) && !p.env.Race && !p.env.isGenerated() {
+	if verdict.IsRace(kept.File) && !p.env.Race && p.env.traits.Generator == nil {
 		p.omit(kept, "a data race is found only with --race")
 		return
 	}

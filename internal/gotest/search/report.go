@@ -222,7 +222,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	if !reduced && limit > 0 && r.env.ctx.Err() == nil {
 		var err error
 		e, err = r.shrink(explainer, test, found, limit)
-		if err != nil && r.env.ctx.Err() == nil && !test.Inexact && !r.env.isGenerated() {
+		if err != nil && r.env.ctx.Err() == nil && !test.Inexact && r.env.traits.Generator == nil {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f
 		}
@@ -263,7 +263,7 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 	if test.Name != e.Test.Name {
 		stored.RatedTest = test.Name
 	}
-	if g, ok := r.env.Suite.(Generator); ok {
+	if g := r.env.traits.Generator; g != nil {
 		stored.TypeTest = g.Source(test)
 	}
 	if reduced {
@@ -378,7 +378,7 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 // confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
 // other tests are.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
-	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || r.env.isGenerated() { // Check would start a process.
+	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || r.env.traits.Generator != nil { // Check would start a process.
 		return
 	}
 	native, err := r.explainer().Confirm(r.env.ctx, e.Test, e.Narrative, e.Cause)

@@ -43,7 +43,7 @@ var errNoPackage = errors.New("none of these packages can be searched")
 
 // listTests returns the tests that the flags select. Packages without a usable test binary are reported.
 func (r *roster) listTests() (all []run.Test, _ error) {
-	if g, ok := r.env.Suite.(Generator); ok {
+	if g := r.env.traits.Generator; g != nil {
 		for _, untested := range shards.Share(r.env.Shard, g.Untested()) {
 			r.exclude(untested)
 		}
@@ -189,7 +189,7 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 		r.env.problem(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
 	default:
 	}
-	if b.OwnCluster && r.env.traits.NeedsClusters {
+	if b.OwnCluster && r.env.traits.AreGoTests {
 		r.unchecked = append(r.unchecked, test.ScenarioName())
 	}
 	r.exclude(excluded)

@@ -14,11 +14,11 @@ import (
 )
 
 // needsOwnBuild reports whether a file contains a generated test that is none of the tests of this search.
-func (c Config) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
+func (e *env) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
 	source := settings.Read(kept.File.Config).TypeTest
 	test, _, ok := testOfKept(all, kept.File.Scenario)
-	g, isGenerated := c.Suite.(Generator)
-	return source != "" && (!ok || !isGenerated || g.Source(test) != source)
+	g := e.traits.Generator
+	return source != "" && (!ok || g == nil || g.Source(test) != source)
 }
 
 // replayStored replays the failure files that contain their test, unless replayKept does. own has the tests of this

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/plaintest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -40,7 +41,7 @@ type Suite interface {
 	Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count)
 }
 
-// Traits are the words and the limits of a Suite.
+// Traits are all that the engine knows about the kind of its tests. It reads them once.
 type Traits struct {
 	Command, Noun string                           // the subcommand, and its word for a test
 	Narrow        string                           // advice on how to search fewer tests
@@ -53,8 +54,27 @@ type Traits struct {
 	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
 	Ordered        bool          // tests are examined in the order of their list, not in a random one
 	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
-	NeedsClusters  bool          // a test whose cluster cannot run is an error of the search
+	AreGoTests     bool          // go test could run them, but would skip those with a cluster
 	SuggestsFlags  bool          // a search that finds nothing names the flags that it lacks
+
+	Runs      run.Traits
+	Generator Generator // nil if the tests have an author
+}
+
+// A Generator has written the tests of a Suite. Some of their runs have the race detector.
+type Generator interface {
+	// Untested returns what it could generate no test for, with the reasons.
+	Untested() []Searchable
+	// Source returns the file with a test.
+	Source(t run.Test) string
+	// WithRaceDetector returns the test with the race detector in all of its runs.
+	WithRaceDetector(t run.Test) run.Test
+	// Advice names the command that writes a test as a draft.
+	Advice(t run.Test) string
+	// Doubt returns why a failure of a test may be no bug, or "".
+	Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason
+	// WritePlain replaces plaintest.Write.
+	WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error)
 }
 
 // GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
@@ -78,7 +98,7 @@ type GoTests struct {
 // Traits implements Suite.
 func (GoTests) Traits() Traits {
 	return Traits{
-		Command: "test", Noun: "test", Narrow: "name packages", NeedsClusters: true, SuggestsFlags: true,
+		Command: "test", Noun: "test", Narrow: "name packages", AreGoTests: true, SuggestsFlags: true,
 		Name: func(s Searchable) string { return gotest.NameOf(s.Name()) },
 		Skipped: func(tests, subtests int) string {
 			return textfmt.Plural(tests, "test") + " and " + textfmt.Plural(subtests, "subtest") + " are skipped"

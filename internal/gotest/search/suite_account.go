@@ -19,7 +19,7 @@ func (r *roster) addSuiteAccounts() {
 			r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(*t), t.Reason)
 		}
 	}
-	if !r.env.traits.SuggestsFlags { // Otherwise Engine.Search prints it.
+	if !r.env.traits.AreGoTests { // Otherwise Engine.Search prints it.
 		r.env.printAccount(Result{Tests: r.accounted}.Account())
 	}
 }

@@ -29,7 +29,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 		p.MaxSteps = quickSteps
 	}
 	p.MaxSpin = maxSpin
-	p.Prepare, p.Sharing.Pool = s.Confine, nil // A run server would replace the only folder that it may write to.
+	p.Prepare, p.Sharing.Pool = s.confine, nil // A run server would replace the only folder that it may write to.
 	t.Assertions = nil                         // Their log is outside of that folder.
 	switch {
 	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.

@@ -67,7 +67,9 @@ func SuiteOf(file explore.File) search.Suite {
 // Traits implements search.Suite.
 func (s *suite) Traits() search.Traits {
 	traits := s.GoTests.Traits()
-	traits.Noun, traits.Accounts = "generated test", s.accounts
+	traits.Noun, traits.Accounts, traits.Generator, traits.SuggestsFlags = "generated test", s.accounts, s, false
+	traits.Runs.Confine = s.confine
+	traits.Runs.Weight = func(t run.Test) int { return s.tests[testKey(t.Package.Path, t.Name)].Weight }
 	return traits
 }
 
@@ -140,16 +142,13 @@ func (s *suite) Source(t run.Test) string {
 	return string(s.tests[testKey(t.Package.Path, t.Name)].Source)
 }
 
-// Weight implements search.Generator.
-func (s *suite) Weight(t run.Test) int { return s.tests[testKey(t.Package.Path, t.Name)].Weight }
-
 // Untested implements search.Generator.
 func (s *suite) Untested() []search.Searchable { return s.untested }
 
-// Confine implements explain.Generator.
-func (s *suite) Confine(command *exec.Cmd) { s.launcher.Confine(command) }
+// confine uses the launcher, which exists only after the build.
+func (s *suite) confine(command *exec.Cmd) { s.launcher.Confine(command) }
 
-// WritePlain implements explain.Generator.
+// WritePlain implements search.Generator.
 func (s *suite) WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error) {
 	test := s.tests[testKey(t.Package.Path, t.Name)]
 	f.Line -= strings.Count(opslib.LanguageLine(test.pkg.GoVersion), "\n")

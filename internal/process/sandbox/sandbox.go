@@ -11,6 +11,7 @@
 package sandbox
 
 import (
+	"os"
 	"os/exec"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -29,26 +30,29 @@ func Check() error {
 
 // Run is [group.Run] in a sandbox. The sockets that the command and its descendants create work as usual. If the error
 // is no *exec.ExitError, the command may not have run.
-func Run(command *exec.Cmd) error { return RunWith(command, func() {}) }
+func Run(command *exec.Cmd) error { return run(command, false, nil) }
 
-// RunWith is Run with a function that is called when the command has started.
-func RunWith(command *exec.Cmd, started func()) error {
+// run is Run, unless outside is set. It calls started, unless that is nil.
+func run(command *exec.Cmd, outside bool, started func(*os.Process)) error {
 	var wall firewall.Firewall
 	defer wall.Close()
-	err := group.RunWith(command, func(command *exec.Cmd) (err error) {
-		if portable.On {
+	err := group.RunWith(command, func(command *exec.Cmd) error {
+		start := (*exec.Cmd).Start
+		switch {
+		case outside:
+		case portable.On:
 			command.Env = append(command.Environ(), shm.GuardVariable+"=1")
-			err = command.Start()
-		} else {
+		default:
 			Unshare(command)
-			err = wall.Start(command)
+			start = wall.Start
 		}
-		if err == nil {
-			started()
+		err := start(command)
+		if err == nil && started != nil {
+			started(command.Process)
 		}
 		return err
 	})
-	if portable.On && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
+	if portable.On && !outside && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
 		return portable.NeedsLinux("without --outside, a plain run may use no process, C code or raw socket")
 	}
 	return err
