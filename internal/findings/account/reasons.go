@@ -28,6 +28,7 @@ const (
 	AfterRefusal  Reason = "failed after a refusal"
 	NeverPassed   Reason = "failed in a loop that never passed"
 	ShortWorkload Reason = "failed only after a short workload"
+	BrokenPackage Reason = "ended before the tests of a package"
 	WithSockets   Reason = "failed only with real sockets"
 	Diverged      Reason = "differed when repeated"
 	NearReplay    Reason = "failed beside a replay that passed"
@@ -84,9 +85,10 @@ func table() []row {
 
 		{Reason(LongDelay), Caused, "The same run does not fail without the delay that has let a timeout expire."},
 		{Reason(Environment), Caused, "The same run does not fail with one of these: the present date, the real " +
-			"clock, real sockets, a new process, a start without preemption, or plain `go test`."},
+			"clock, real sockets, a new process, a start without preemption, or plain `go test`. A test that " +
+			"has always failed must also fail again afterwards."},
 		{Reason(OnlyAlone), Caused, "The subtest does not fail in its suite, with delays at the same operations."},
-		{Reason(OnlyTogether), Caused, "The same run has failed twice beside other tests, and passes alone."},
+		{Reason(OnlyTogether), Caused, "The same run passes alone, and fails again beside the same tests."},
 		{Reason(OnlyReused), Caused, "The same order of requests does not fail in a new cluster."},
 		{Reason(LoopArtifact), Caused, "Plain `go test` does not fail with one process, or with one round in each."},
 		{Reason(RareResult), Caused, "The same calls also have this result without concurrency."},
@@ -100,6 +102,7 @@ func table() []row {
 			"reach. Use `--with`, or leave the test out with `--skip`."},
 		{NeverPassed, Doubtful, "No run of plain `go test` has passed."},
 		{ShortWorkload, Doubtful, "The test passes after the longest workload. Set `For` to the time that it needs."},
+		{BrokenPackage, Doubtful, "It does not build, or its start fails. Fix it, or name only the other packages."},
 		{WithSockets, Doubtful, "With sockets in memory, the test or its child process has checked less."},
 		{Diverged, Doubtful, "Two runs with one seed were different."},
 		{NearReplay, Doubtful, "A schedule that is similar to that of a failure file has another failure."},

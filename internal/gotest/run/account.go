@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
@@ -13,15 +14,21 @@ import (
 // baselineRuns is what the runs of a baseline have had.
 type baselineRuns struct {
 	aside                  account.Account // the runs whose reasons are final
-	ended, failed, stopped int             // A run that was stopped at its limit has neither ended nor failed.
+	ended, failed, stopped int             // A run that was stopped at its limit has not ended, but may have failed.
 	endedUse, stoppedUse   usedTime        // the most of any such run
+	mayHang                bool            // A stopped run has shown that it is not just slow.
 }
 
 func runsOf(r Result) baselineRuns {
 	runs := baselineRuns{aside: r.Replaced}
 	switch {
 	case r.TimedOut:
-		runs.stopped, runs.stoppedUse = 1, r.usedTime()
+		runs.stoppedUse, runs.mayHang = r.usedTime(), r.mayHang()
+		if r.CheckFailed || len(r.Records.Race) > 0 {
+			runs.failed = 1
+		} else {
+			runs.stopped = 1
+		}
 		if r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
 			runs.stoppedUse.cpu = 0
 		}
@@ -33,10 +40,21 @@ func runsOf(r Result) baselineRuns {
 	return runs
 }
 
+// GoTestTimeout is the default of go test -timeout.
+const GoTestTimeout = 10 * time.Minute
+
+// mayHang reports whether a stopped run has lasted for so much virtual time that go test would have ended it, or has
+// done little else than wait in a system call, with no child process or real socket to wait for.
+func (r Result) mayHang() bool {
+	const idleShare = 10
+	waitsForOthers := r.Records.Uses.Has(shm.UsesProcess | shm.UsesSocket)
+	return r.Nodes == 0 && (r.Virtual > GoTestTimeout || !waitsForOthers && r.Sharing.Slept > idleShare*r.Sharing.CPU)
+}
+
 func (runs baselineRuns) plus(more baselineRuns) baselineRuns {
 	return baselineRuns{
 		runs.aside.Plus(more.aside), runs.ended + more.ended, runs.failed + more.failed, runs.stopped + more.stopped,
-		runs.endedUse.max(more.endedUse), runs.stoppedUse.max(more.stoppedUse),
+		runs.endedUse.max(more.endedUse), runs.stoppedUse.max(more.stoppedUse), runs.mayHang || more.mayHang,
 	}
 }
 
@@ -46,7 +64,7 @@ func (b Baseline) Failures() int { return b.runs.failed }
 // Aside returns the runs that have not passed, unless Found stands for them.
 func (b Baseline) Aside() account.Account {
 	failed, stopped := account.WithSockets, account.OutOfTime
-	if b.runs.ended > 0 && b.runs.stoppedUse.outlasts(b.runs.endedUse) {
+	if b.runs.ended > 0 && b.runs.stoppedUse.outlasts(b.runs.endedUse) || b.Obstacle == TooSlow && b.runs.mayHang {
 		stopped = account.TimedOut
 	}
 	a := b.runs.aside.Plus(account.OfAside(stopped, b.runs.stopped))

@@ -46,10 +46,26 @@ func (e examination) decide(control examination, isBetter bool) (examination, ac
 		control.Baseline = control.And(e.Baseline)
 		return control, account.Stands
 	}
+	outcome := account.Gone
+	if e.Obstacle == AlwaysFails {
+		outcome = e.test.ConfirmCause(e.ctx)
+	}
 	// The control also explains the runs that were stopped.
 	e.runs.endedUse = e.runs.stoppedUse
 	control.Baseline, control.isControl = control.Replacing(e.Baseline), true
-	return control, account.Gone
+	return control, outcome
+}
+
+// ConfirmCause completes a control that has passed, for a test that has failed in every run before it. The test must
+// still fail as it is, or else the time between the runs may have made the difference, as by a file.
+func (t Test) ConfirmCause(ctx context.Context) account.Outcome {
+	switch r, err := t.Run(ctx, Options{}); {
+	case err != nil:
+		return account.Unclear
+	case r.Failure == nil:
+		return account.Unrepeated
+	}
+	return account.Gone
 }
 
 func (e examination) withRealSockets() (examination, account.Outcome) {

@@ -119,22 +119,27 @@ func TestAnUnconfirmedResultOfAProgramIsNoPass(t *testing.T) {
 	require.NotEmpty(t, a.Doubts())
 }
 
-func TestOneFailureBesideOtherTestsIsNotExcusedByAPass(t *testing.T) {
-	doubts := func(hadCompany bool, failures int) string {
-		h := fakeHarness{end: func() (run.Result, error) {
-			failures--
-			r, err := fakeRun(map[bool]string{true: "crash", false: "pass"}[failures >= 0])
-			r.Ran, r.Records.Completed, r.Records.Entries = true, 1, []records.Entry{{Kind: records.Ended}}
-			return r, err
-		}}
-		c := &candidate{test: run.Test{Name: "TestX", Harness: h}}
+func TestOtherTestsExcuseOnlyAFailureThatComesAgainBesideThem(t *testing.T) {
+	outcome := func(hasCompany bool, ends ...string) account.Outcome {
+		test := func(ends ...string) *candidate {
+			return &candidate{test: run.Test{Name: "TestX", Harness: fakeHarness{end: func() (run.Result, error) {
+				r, err := fakeRun(ends[0])
+				r.Ran, r.Records.Completed, r.Records.Entries = true, 1, []records.Entry{{Kind: records.Ended}}
+				ends = append(ends[1:], ends[len(ends)-1])
+				return r, err
+			}}}}
+		}
+		c, other := test(ends...), test("pass")
+		if !hasCompany {
+			other.began = c.ended.Add(time.Second)
+		}
 		c.baseline = new(c.test.Examine(t.Context(), time.Hour))
-		b, outcome := (&env{ctx: t.Context(), Config: Config{Out: io.Discard}}).withoutOthers(c, hadCompany)
-		return b.Plus(account.OfAside(account.OnlyTogether.After(outcome), c.baseline.Failures())).Aside().Doubts()
+		_, o := (&env{ctx: t.Context(), Config: Config{Out: io.Discard}}).withoutOthers(c, []*candidate{c, other})
+		return o
 	}
-	require.NotEmpty(t, doubts(true, 1))
-	require.Empty(t, doubts(true, 2))
-	require.NotEmpty(t, doubts(false, 2), "no other test has run")
+	require.Equal(t, account.Unrepeated, outcome(true, "crash", "crash", "pass"))
+	require.Equal(t, account.Gone, outcome(true, "crash", "pass", "pass", "pass", "pass", "crash"))
+	require.Equal(t, account.Unrepeated, outcome(false, "crash", "pass", "pass", "pass", "pass", "crash"))
 }
 
 func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {

@@ -36,7 +36,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	b.Problem = remark + ": " + b.Problem
 	switch {
 	case outcome == account.Gone:
-		return b.SetAside(account.Environment.After(outcome))
+		return b.SetAside(account.Environment.After(b.Configure(test).ConfirmCause(r.env.ctx)))
 	case outcome == account.Stands && r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible:
 		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
 		if b.Found != nil {

@@ -18,14 +18,15 @@ import (
 
 // candidate is a test that waits for its baseline.
 type candidate struct {
-	test       run.Test
-	baseline   *run.Baseline // nil until the first run
-	admitted   bool          // its baseline is final, and has been accounted for
-	part       bool          // it is a subtest of a suite
-	before     Progress      // of earlier calls
-	tookBefore time.Duration // by a run of their baseline
-	limit      time.Duration // of the latest run
-	maxLimit   time.Duration // 0: only the time of the search bounds it
+	test         run.Test
+	baseline     *run.Baseline // nil until the first run
+	admitted     bool          // its baseline is final, and has been accounted for
+	part         bool          // it is a subtest of a suite
+	before       Progress      // of earlier calls
+	tookBefore   time.Duration // by a run of their baseline
+	limit        time.Duration // of the latest run
+	maxLimit     time.Duration // 0: only the time of the search bounds it
+	began, ended time.Time     // of the latest baseline
 }
 
 // slow reports whether the test has not ended within its limit. It may get a longer one.
@@ -173,7 +174,7 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 		b = b.SetAside(account.OtherMessage)
 		b.Found = nil
 	}
-	c.baseline, c.limit = &b, limit
+	c.baseline, c.limit, c.began, c.ended = &b, limit, began, time.Now()
 	s.watch.sawBaseline(c.test, b)
 }
 
@@ -192,7 +193,7 @@ func shuffle(tests []*candidate, seed uint64) []int {
 // examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
 // or if a test has written a file in the folder of the package, the tests run one at a time from now on.
 func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*candidate) {
-	hadCompany := len(tests) > 1
+	all := tests
 	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
 	if len(tests) == 0 || tests[0].test.Package.OneAtATime != nil {
 		return
@@ -209,7 +210,7 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 		wasDisturbed := mayBeDisturbed(*c.baseline)
 		c.apply(account.Control[run.Baseline]{
 			Cause: account.OnlyTogether, Applies: mayBeDisturbed,
-			Run: func(run.Baseline) (run.Baseline, account.Outcome) { return s.env.withoutOthers(c, hadCompany) },
+			Run: func(run.Baseline) (run.Baseline, account.Outcome) { return s.env.withoutOthers(c, all) },
 		})
 		if wasDisturbed && isUndisturbed(*c.baseline) {
 			reason = cmp.Or(reason, "its tests disturb each other")
@@ -232,9 +233,9 @@ func (c *candidate) apply(control account.Control[run.Baseline]) {
 	c.baseline = new(b.Plus(aside))
 }
 
-// withoutOthers examines a test again, while no other one runs. A single failure may have been a rare one of the test
-// itself, even if the tests share files.
-func (e *env) withoutOthers(c *candidate, hadCompany bool) (run.Baseline, account.Outcome) {
+// withoutOthers examines a test again, while no other one runs. If it then has no problem, the other tests are the
+// cause only if it fails beside them again.
+func (e *env) withoutOthers(c *candidate, all []*candidate) (run.Baseline, account.Outcome) {
 	b := *c.baseline
 	alone := c.test.Reexamine(e.ctx, b, max(c.limit, minFirstLimit))
 	switch {
@@ -242,12 +243,45 @@ func (e *env) withoutOthers(c *candidate, hadCompany bool) (run.Baseline, accoun
 		return b.And(alone), account.Stands
 	case !isUndisturbed(alone):
 		return b.Plus(alone.Aside()), account.Stands
-	case hadCompany && b.Failures() > 1:
+	case b.Failures() == 0, e.failsBeside(c, only(all, c.hasOverlapped)):
 		return alone.Replacing(b), account.Gone
-	case hadCompany && b.Failures() == 1:
-		e.printf("%s has failed once beside other tests, and passes alone; use --parallel 1\n", c.test.ScenarioName())
 	}
+	e.printf("%s has failed, and then passed alone and beside other tests; try --parallel 1\n", c.test.ScenarioName())
 	return alone.Replacing(b), account.Unrepeated
+}
+
+// hasOverlapped reports whether the baseline of another test has run at the same time as the baseline of this one.
+func (c *candidate) hasOverlapped(other *candidate) bool {
+	return other != c && !other.began.After(c.ended) && !c.began.After(other.ended)
+}
+
+// failsBeside reports whether a test fails while one of some others runs again and again.
+func (e *env) failsBeside(c *candidate, others []*candidate) bool {
+	const maxRuns = 20
+	if len(others) == 0 {
+		return false
+	}
+	var hasEnded atomic.Bool
+	var neighbors sync.WaitGroup
+	defer neighbors.Wait()
+	defer hasEnded.Store(true)
+	hasFailed := func(c *candidate) bool {
+		test := c.test
+		test.Timeout = max(c.limit, minFirstLimit)
+		r, err := test.Run(e.ctx, run.Options{})
+		return err == nil && r.Failure != nil && !r.TimedOut
+	}
+	neighbors.Go(func() {
+		for i := 0; !hasEnded.Load() && e.ctx.Err() == nil; i++ {
+			hasFailed(others[i%len(others)]) // Their own baselines and searches judge them.
+		}
+	})
+	for range maxRuns {
+		if hasFailed(c) {
+			return true
+		}
+	}
+	return false
 }
 
 // serialize lets the tests of a package run one at a time, including the tests of earlier batches.

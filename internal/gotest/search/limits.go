@@ -21,13 +21,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 )
 
-// goTestTimeout is the default of go test -timeout.
-const goTestTimeout = 10 * time.Minute
-
 // timeoutGaps returns a gap if a run has passed after so much virtual time that go test would have ended it. Clusters,
 // generated programs and delays until a deadline take time that go test does not.
 func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
-	if r.Failure == nil && verdict.Duration(r.Result) > goTestTimeout &&
+	if r.Failure == nil && verdict.Duration(r.Result) > run.GoTestTimeout &&
 		!test.Cluster && test.With == nil && !r.PlaysPrograms && !deadline.Taken(r.Result) {
 		a.AddGap("whether "+test.Package.Path+"."+topOf(test.Name)+" times out",
 			"a run has taken over 10 minutes of virtual time; give its waits a timeout")

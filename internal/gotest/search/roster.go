@@ -57,7 +57,11 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		if errors.Is(err, run.ErrSkipsAll) {
 			r.skip(Searchable{Package: p.Path}, err.Error())
 		} else if err != nil {
-			r.exclude(Searchable{Package: p.Path, Reason: err.Error(), NeedsLinux: portable.Refused(err)})
+			excluded := Searchable{Package: p.Path, Reason: err.Error(), NeedsLinux: portable.Refused(err)}
+			if !excluded.NeedsLinux && r.env.ctx.Err() == nil { // go test may fail, too.
+				excluded.Account = account.OfAside(account.BrokenPackage, 1)
+			}
+			r.exclude(excluded)
 		}
 		usable = usable || err == nil
 		for _, name := range names {

@@ -30,6 +30,7 @@ type scripted struct {
 	folder string
 	takes  time.Duration // an ordinary process
 	names  []string
+	broken []gotest.Package
 	mu     sync.Mutex          // guards ends
 	ends   map[string][]string // of each test's next processes; the last one repeats
 }
@@ -52,11 +53,16 @@ func scriptOf(input, folder string) *scripted {
 }
 
 func (s *scripted) Build(_ context.Context, b *Build) error {
-	b.Packages = []gotest.Package{{Path: "shop", Folder: s.folder}}
+	b.Packages = append([]gotest.Package{{Path: "shop", Folder: s.folder}}, s.broken...)
 	return nil
 }
 
-func (s *scripted) List(context.Context, run.Test, string) ([]string, error) { return s.names, nil }
+func (s *scripted) List(_ context.Context, t run.Test, _ string) ([]string, error) {
+	if t.Package.Path != "shop" {
+		return nil, errors.New("its test binary ends before the first test")
+	}
+	return s.names, nil
+}
 
 func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
 	s.mu.Lock()
@@ -76,6 +82,10 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		r.Passed, takes = true, 3*time.Minute/2
 	case "spin", "block":
 		takes = 24 * time.Hour
+	case "poll":
+		takes, r.Virtual = 24*time.Hour, time.Hour
+	case "error+spin":
+		takes, r.Records.Entries = 24*time.Hour, []records.Entry{{Kind: records.Failed, Name: t.Name}}
 	case "starve": // The run waits for a core.
 		r.Passed = true
 		if !p.IgnoresLoad {
@@ -127,6 +137,9 @@ func TestVerdicts(t *testing.T) {
 		}
 		if d.HasArg("parallel") {
 			c.Parallel, suite.takes = 2, 0 // The clock stands still while a run waits for the lock of its package.
+		}
+		if d.HasArg("broken-package") {
+			suite.broken = []gotest.Package{{Path: "broken", Folder: suite.folder}}
 		}
 		var r Result
 		var err error
