@@ -2,6 +2,7 @@
 # supported release of Go, step mutants all mutants, and step clusters the nodes of all released versions.
 # Step realtime runs a cluster between network namespaces, for which it needs user namespaces, /dev/net/tun and etcd.
 # Step windows runs all tests under Wine.
+# Job newest-go tries the latest toolchain, also one that is not supported yet.
 # A real arm64 machine runs the tests, and replays failures from amd64.
 name: slow-checks
 on:
@@ -47,6 +48,31 @@ jobs:
         with:
           name: failing-inputs
           path: "**/testdata/fuzz"
+
+  newest-go:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - name: allow the namespaces in which tests are isolated
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - name: find the newest toolchain, which may be a release candidate
+        run: |
+          newest=$(curl -fsS 'https://go.dev/dl/?mode=json&include=all' | jq -er '.[0].version')
+          echo "GOTOOLCHAIN=$newest" >> "$GITHUB_ENV"
+      - run: go version
+      # The analyzers of the vet test may not know the new release.
+      - run: go test -timeout 0 -skip PassesVet ./sim/overlay ./internal/gotest/prepare ./internal/gotest/goflags
+        env:
+          WINDTUNNEL_EFFORT: system
+      - run: go test -timeout 0 -run 'TestARaceInAnOrdinaryTest' ./cmd/windtunnel
+        env:
+          WINDTUNNEL_EFFORT: system
 
   record-on-amd64:
     runs-on: ubuntu-latest

@@ -100,11 +100,12 @@ func TestUnsupportedToolchainsAreRefusedWithThePlace(t *testing.T) {
 	require.ErrorContains(t, err, "go1.26.99 is not supported: open ")
 	only := " is not supported, only " + gotool.ReleaseNames()
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.99", OS: "linux", Arch: "amd64"}, t.TempDir())
-	require.EqualError(t, err, "go1.99"+only+": upgrade windtunnel, or set GOTOOLCHAIN="+gotool.Newest())
+	require.ErrorContains(t, err, "go1.99 is not supported: open ", "a newer release is tried")
+	require.ErrorContains(t, err, "; upgrade windtunnel, or set GOTOOLCHAIN=go1.")
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.26", OS: "plan9", Arch: "386"}, t.TempDir())
 	require.EqualError(t, err, "plan9/386 is not supported, only Linux, macOS and Windows on amd64 and arm64")
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.24.9", OS: "linux", Arch: "amd64"}, t.TempDir())
-	require.EqualError(t, err, "go1.24.9"+only+": set GOTOOLCHAIN="+gotool.Newest())
+	require.EqualError(t, err, "go1.24.9"+only+": "+gotool.Remedy("go1.24.9"))
 }
 
 // Go accepts no overlay for files in the module cache, where it keeps the toolchains that it downloads.

@@ -52,20 +52,16 @@ func (t Toolchain) Replaced() (map[string]string, error) {
 	return gotool.ReadOverlay(gotool.Defaults(t.Flags).Value("overlay"), t.folder)
 }
 
-// checkSupported returns an error for a platform or a release that the patches are not made for. That they fit another
-// release does not show that they control all of its runtime.
+// checkSupported returns an error for a platform that the patches are not made for, or a release that is too old.
 func (t Toolchain) checkSupported() error {
 	if partsOf(t.OS, portable.On) == nil || t.Arch != "amd64" && t.Arch != "arm64" {
 		return fmt.Errorf("%s/%s is not supported, only Linux, macOS and Windows on amd64 and arm64", t.OS, t.Arch)
 	}
-	if slices.ContainsFunc(gotool.Releases(), func(known string) bool { return release(known) == release(t.Version) }) {
-		return nil
+	if release(t.Version) < release(gotool.Releases()[0]) {
+		return fmt.Errorf("%s is not supported, only %s: %s",
+			t.Version, gotool.ReleaseNames(), gotool.Remedy(t.Version))
 	}
-	remedy := "set GOTOOLCHAIN=" + gotool.Newest()
-	if release(t.Version) > release(gotool.Newest()) {
-		remedy = "upgrade windtunnel, or " + remedy
-	}
-	return fmt.Errorf("%s is not supported, only %s: %s", t.Version, gotool.ReleaseNames(), remedy)
+	return nil
 }
 
 // isBelow reports whether a path is below a folder. None is below "".
@@ -82,7 +78,8 @@ type Overlay struct {
 }
 
 // Prepare writes the overlay of a toolchain to a folder below cache, or finds it there. It includes what
-// Toolchain.Replaced returns. If a patch does not fit, the error names the place that is different.
+// Toolchain.Replaced returns. If a patch does not fit, the error names the place that is different. A release
+// that is newer than this package is tried. That the patches fit it does not show that they control all of its runtime.
 func Prepare(t Toolchain, cache string) (Overlay, error) {
 	if err := t.checkSupported(); err != nil {
 		return Overlay{}, err
@@ -104,7 +101,7 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 	library := filepath.Join(t.Root, "src")
 	files, err := patched(os.DirFS(library), release(t.Version), partsOf(t.OS, portable.On))
 	if err != nil {
-		return Overlay{}, fmt.Errorf("%s is not supported: %w", t.Version, err)
+		return Overlay{}, fmt.Errorf("%s is not supported: %w; %s", t.Version, err, gotool.Remedy(t.Version))
 	}
 	names := slices.Sorted(maps.Keys(files))
 	for _, name := range names {

@@ -26,6 +26,8 @@ const (
 	Recovered   Kind = shm.EntryRecovered   // a panic that Ginkgo may recover
 	Panic       Kind = shm.EntryPanic       // a panic that ends the process; its stack has the runtime's frames, too
 	NeedsLinux  Kind = shm.EntryNeedsLinux  // the portable overlay has ended the process; the text says why
+	Changed     Kind = shm.EntryChanged     // it has a path that package os was asked to create, write or remove
+	Entered     Kind = shm.EntryEntered     // it has the new working directory, or no name if that is not known
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
 	Broken       Kind = shm.EntryBroken       // it has the name of an invariant, and the text says how it is broken

@@ -38,6 +38,7 @@ const (
 	UsesGoroutines                       // a goroutine has run that is no test or subtest
 	UsesParallel                         // two or more subtests have called Parallel
 	UsesStartGoroutines                  // it has started a goroutine before its first test
+	UsesParallelTest                     // a top-level test has called Parallel
 )
 
 // Has reports whether the set has one of the members.
@@ -70,4 +71,6 @@ const (
 	EntryProgram
 	EntryPanic
 	EntryNeedsLinux
+	EntryChanged
+	EntryEntered
 )

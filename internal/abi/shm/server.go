@@ -9,6 +9,9 @@ const MaxLateVariable = 256
 // MaxSelection is the size of Server.Selection. Linux allows as many bytes in an argument.
 const MaxSelection = 128 << 10
 
+// NeighborSeparator stands between the names of several tests in Server.Selection, which then share a schedule.
+const NeighborSeparator = "+"
+
 // AllTests is the value of -test.run until Server.Selection replaces it.
 const AllTests = ""
 

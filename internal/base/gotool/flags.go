@@ -74,11 +74,16 @@ func (d Defaults) Without(names ...string) Defaults {
 
 // With returns the defaults with another value of a flag.
 func (d Defaults) With(name, value string) Defaults {
+	return d.Without(name).Plus("-" + name + "=" + value)
+}
+
+// Plus returns the defaults with one more flag, which must not have both kinds of quotes.
+func (d Defaults) Plus(flag string) Defaults {
 	quote := `'`
-	if strings.Contains(value, quote) {
+	if strings.Contains(flag, quote) {
 		quote = `"`
 	}
-	return d.Without(name) + Defaults(" "+quote+"-"+name+"="+value+quote)
+	return d + Defaults(" "+quote+flag+quote)
 }
 
 // Absolute returns defaults that name the same files in every folder as d does in this one.

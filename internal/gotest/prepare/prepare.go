@@ -2,6 +2,7 @@
 //
 // The portable overlay has not run on every system for which it is built. So before its first use with a toolchain, a
 // small program with a known race must give the known runs, and the guard must stop it where it leaves the process.
+// A toolchain that is newer than the supported releases gets the same self-check.
 //
 // Not promised: the self-check covers neither the race detector nor sockets in memory.
 //
@@ -15,6 +16,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -38,7 +40,7 @@ func Overlay(ctx context.Context, folder string) (o overlay.Overlay, _ error) {
 	if err != nil {
 		return o, err
 	}
-	if o, err = overlay.Prepare(toolchain, cache); err != nil || !portable.On {
+	if o, err = overlay.Prepare(toolchain, cache); err != nil || !portable.On && !gotool.IsNewer(toolchain.Version) {
 		return o, err
 	}
 	return o, checkOnce(ctx, o)
@@ -54,6 +56,9 @@ func checkOnce(ctx context.Context, o overlay.Overlay) error {
 	switch err := check(ctx, o); {
 	case ctx.Err() != nil:
 		return ctx.Err()
+	case err != nil && gotool.IsNewer(t.Version):
+		return fmt.Errorf("%s is not supported: the self-check has failed: %w; %s",
+			t.Version, err, gotool.Remedy(t.Version))
 	case err != nil:
 		return fmt.Errorf("the search %w", portable.NeedsLinux(
 			fmt.Sprintf("its self-check has failed with %s on %s/%s: %v", t.Version, t.OS, t.Arch, err)))

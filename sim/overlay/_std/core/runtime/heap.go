@@ -87,7 +87,7 @@ func seededMoveHeap() {
 	unlock(&allglock)
 	systemstack(func() {
 		pp := getg().m.p.ptr()
-		pp.sudogcache = pp.sudogbuf[:0]
+		seededDropWaiters(pp)
 		pp.deferpool = pp.deferpoolbuf[:0]
 		lock(&sched.gFree.lock)
 		ended := pp.gFree.size + sched.gFree.stack.size + sched.gFree.noStack.size // NumGoroutine subtracts them

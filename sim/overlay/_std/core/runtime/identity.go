@@ -2,6 +2,8 @@
 
 package runtime
 
+import _ "unsafe"
+
 // seededG is what the scheduler knows of a goroutine.
 type seededG struct {
 	id     uint32 // see seededIdentify
@@ -90,6 +92,18 @@ func seededIdentify(gp *g, b *synctestBubble) {
 		gp.seeded.rank = uint32(rank)
 		seededTake(gp, b, 0, rank)
 	}
+}
+
+// seededNamesNext lets the number of the next goroutine that the caller starts follow from the name of its test. The
+// delays of a test then still fit when some of the tests before it are left out.
+//
+//go:linkname seededNamesNext
+func seededNamesNext(test string) {
+	hash := uint64(0)
+	for i := range len(test) {
+		hash = seededHash(hash, uint64(test[i]), 0)
+	}
+	getg().seeded.children = uint32(hash >> 32)
 }
 
 // name gives a goroutine its number, and finds its delays.

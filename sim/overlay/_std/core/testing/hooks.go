@@ -21,6 +21,9 @@ func seededBegin() uint64
 //go:linkname seededSelection runtime.seededSelection
 func seededSelection() string
 
+//go:linkname seededNamesNext runtime.seededNamesNext
+func seededNamesNext(test string)
+
 //go:linkname seededEnd runtime.seededEnd
 func seededEnd()
 
@@ -42,7 +45,10 @@ const seededMaxParallel = 16
 // seededParallel reports whether t.Parallel has an effect. The subtests of a test with a cluster take turns: it has
 // one cluster at a time.
 func seededParallel(t *T) bool {
-	if t.level == 1 || seededPid() != 0 && seededLocal() == nil || seededFirstModel() {
+	if t.level == 1 {
+		seededUses(shm.UsesParallelTest)
+	}
+	if t.level == 1 && !seededNeighbors.selected || seededPid() != 0 && seededLocal() == nil || seededFirstModel() {
 		return false
 	}
 	seededCountParallel()
@@ -62,6 +68,10 @@ func seededSelect(m *M) {
 	*match = pattern
 	if len(os.Args) > 1 && os.Args[1] == "-test.run="+shm.AllTests {
 		os.Args[1] = "-test.run=" + pattern
+	}
+	if strings.Contains(name, shm.NeighborSeparator) { // The pattern selects them.
+		seededNeighbors.selected, m.examples, m.fuzzTargets = true, nil, nil
+		return
 	}
 	var selected []InternalTest
 	for _, test := range m.tests {
@@ -88,23 +98,49 @@ func (d seededDeps) MatchString(pattern, name string) (bool, error) {
 // seededLast is the largest number that a goroutine had when the latest top-level test began.
 var seededLast uint64
 
+// seededNeighbors is the state of several tests that share one schedule. As under go test, each begins at once when the
+// one before it has returned, and the parallel ones run side by side.
+var seededNeighbors struct {
+	selected, begun bool
+	others          int // the goroutines before the first test
+}
+
 // seededBefore is called before each top-level test. It returns how many goroutines there are.
-func seededBefore() (others int) {
+func seededBefore(t *T) (others int) {
 	if !seededOn() {
 		return 0
 	}
-	seededLast = seededBegin()
-	if local := seededLocal(); local != nil {
-		seededLocalMark(&local.Began)
+	n := &seededNeighbors
+	if !n.begun {
+		seededLast = seededBegin()
+		if local := seededLocal(); local != nil {
+			seededLocalMark(&local.Began)
+		}
+		n.begun, n.others = n.selected, runtime.NumGoroutine()
 	}
-	return runtime.NumGoroutine()
+	if n.selected {
+		seededNamesNext(t.name)
+	}
+	return n.others
 }
 
-// seededAfter is called after each top-level test. It reports the goroutines that the test has left behind.
+// seededAfter is called after each top-level test.
 func seededAfter(t *T, others int) {
-	if !seededOn() {
-		return
+	if seededOn() && !seededNeighbors.selected {
+		seededFinish(t, others)
 	}
+}
+
+// seededAfterNeighbors is called with the parent of all top-level tests, when these have ended.
+func seededAfterNeighbors(root *T) {
+	if seededNeighbors.begun {
+		seededNeighbors.begun = false
+		seededFinish(root, seededNeighbors.others)
+	}
+}
+
+// seededFinish reports the end of a test, and the goroutines that it has left behind.
+func seededFinish(t *T, others int) {
 	if local := seededLocal(); local != nil {
 		seededLocalMark(&local.Ended)
 	}
