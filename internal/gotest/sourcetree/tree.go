@@ -1,0 +1,186 @@
+package sourcetree
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+)
+
+// Tree restores the files of the modules of a search. The zero value is ready, and nil restores nothing. It is safe for
+// concurrent use.
+type Tree struct {
+	mu       sync.Mutex // guards the fields below, and those of each writer except running
+	before   snapshot
+	packages map[string]*writer // by folder
+}
+
+// writer is a package whose runs may write files.
+type writer struct {
+	running sync.RWMutex // Runs hold it for reading until one has left a file, and from then on for writing.
+
+	left    map[string]bool // the paths that runs have left, up to maxLeft
+	pending []change        // what is not restored yet
+}
+
+// change is a path that a run has changed, with the time at which that run began.
+type change struct {
+	path  string
+	since time.Time
+}
+
+const (
+	maxLeft = 1024
+	tick    = 20 * time.Millisecond // The times of files have a coarse clock.
+)
+
+// Run calls process, which makes a run of a package, and then restores what its records name. The runs of a package
+// are concurrent until one leaves a file. Run reports whether this run may have seen the file of another.
+func (t *Tree) Run(p gotest.Package, process func() records.Log) (disturbed bool) {
+	return t.run(p, func(*writer) []string { return changedPaths(p.Folder, process()) })
+}
+
+// RunPlain is Run for a process without records, such as plain go test. It restores the paths that earlier runs have
+// left, and the new files beside those that lie in testdata: their names often have the time.
+func (t *Tree) RunPlain(p gotest.Package, process func()) {
+	t.run(p, func(w *writer) (paths []string) {
+		process()
+		data := filepath.Join(p.Folder, "testdata") + string(filepath.Separator)
+		for _, path := range t.leftBy(w) {
+			paths = append(paths, path)
+			if folder := filepath.Dir(path); strings.HasPrefix(folder, data) {
+				beside, _ := os.ReadDir(folder) // The folder may be gone.
+				for _, file := range beside {
+					paths = append(paths, filepath.Join(folder, file.Name()))
+				}
+			}
+		}
+		return paths
+	})
+}
+
+func (t *Tree) run(p gotest.Package, process func(*writer) []string) (disturbed bool) {
+	if t == nil || p.Folder == "" || p.Cached {
+		process(nil)
+		return false
+	}
+	w := t.open(p)
+	w.running.RLock()
+	if isShared := !t.hasLeft(w); isShared {
+		began := time.Now()
+		t.note(w, process(w), began)
+		disturbed = t.hasLeft(w)
+		w.running.RUnlock()
+		if disturbed {
+			w.running.Lock()
+			defer w.running.Unlock()
+			t.restore(w)
+		}
+		return disturbed
+	}
+	w.running.RUnlock()
+	w.running.Lock()
+	defer w.running.Unlock()
+	t.restore(w)
+	began := time.Now()
+	t.note(w, process(w), began)
+	t.restore(w)
+	return false
+}
+
+// open returns the writer of a package. The first call takes its snapshot.
+func (t *Tree) open(p gotest.Package) *writer {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.packages == nil {
+		t.packages, t.before.entries = map[string]*writer{}, map[string]*entry{}
+	}
+	if t.packages[p.Folder] == nil {
+		t.packages[p.Folder] = &writer{left: map[string]bool{}}
+		t.before.list(p.Folder)
+		t.before.list(cmp.Or(p.Module, p.Folder))
+		t.before.keep(p.Folder, false)
+	}
+	return t.packages[p.Folder]
+}
+
+func (t *Tree) hasLeft(w *writer) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(w.left) > 0
+}
+
+func (t *Tree) leftBy(w *writer) []string {
+	if w == nil {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Sorted(maps.Keys(w.left))
+}
+
+// note finds the paths that a run has left in another state.
+func (t *Tree) note(w *writer, paths []string, began time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, path := range paths {
+		if c := (change{path, began.Add(-tick)}); t.before.differs(c.path, c.since) {
+			w.pending = append(w.pending, c)
+			if len(w.left) < maxLeft {
+				w.left[path] = true
+			}
+		}
+	}
+}
+
+// restore undoes the pending changes, a file before its folder. No run of the package may be active.
+func (t *Tree) restore(w *writer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	slices.SortStableFunc(w.pending, func(a, b change) int { return strings.Compare(b.path, a.path) })
+	for _, c := range w.pending {
+		t.before.restore(c.path, c.since)
+	}
+	w.pending = nil
+}
+
+// Left returns a path that a run of a package has left, or "".
+func (t *Tree) Left(p gotest.Package) string {
+	t.mu.Lock()
+	w := t.packages[p.Folder]
+	t.mu.Unlock()
+	left := t.leftBy(w)
+	if len(left) == 0 {
+		return ""
+	}
+	return left[len(left)-1]
+}
+
+// changedPaths returns the absolute paths that a process has changed. It has started in a folder.
+func changedPaths(folder string, log records.Log) (paths []string) {
+	resolve := func(path string) string {
+		switch {
+		case filepath.IsAbs(path):
+			return filepath.Clean(path)
+		case folder == "" || path == "":
+			return ""
+		}
+		return filepath.Join(folder, path)
+	}
+	for _, e := range log.Entries {
+		if e.Kind == records.Entered {
+			folder = resolve(e.Name)
+		} else if e.Kind == records.Changed && resolve(e.Name) != "" {
+			paths = append(paths, resolve(e.Name))
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
