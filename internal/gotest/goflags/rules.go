@@ -1,0 +1,82 @@
+package goflags
+
+import (
+	"slices"
+	"strings"
+)
+
+// A rule says what becomes of a flag of the go command.
+type rule struct {
+	isBool bool
+	// translate returns the flags that replace it. If it is nil or not ok, the flag is refused.
+	translate func(name, value string) (flags []string, ok bool)
+	advice    string // for a refusal; VALUE stands for the value of the flag
+}
+
+func renamed(own string) func(_, value string) ([]string, bool) {
+	return func(_, value string) ([]string, bool) { return []string{"--" + own + "=" + value}, true }
+}
+
+func same(name, value string) ([]string, bool) { return renamed(name)(name, value) }
+
+func forBuild(name, value string) ([]string, bool) {
+	return []string{"--build-flag=-" + name + "=" + value}, true
+}
+
+// only takes a flag whose value asks for what a search does with some flags.
+func only(values []string, flags ...string) func(_, value string) ([]string, bool) {
+	return func(_, value string) ([]string, bool) { return flags, slices.Contains(values, value) }
+}
+
+// rules has each flag of go help test, go help testflag and go help build, except -args.
+func rules() map[string]rule {
+	all := map[string]rule{}
+	add := func(names string, r rule) {
+		for name := range strings.FieldsSeq(names) {
+			r.isBool = strings.HasSuffix(name, "?")
+			all[strings.TrimSuffix(name, "?")] = r
+		}
+	}
+	take := func(names string, translate func(name, value string) ([]string, bool)) {
+		add(names, rule{translate: translate})
+	}
+	refuse := func(names, advice string) { add(names, rule{advice: advice}) }
+
+	// A name with a question mark is a boolean flag.
+	take("run skip tags timeout coverprofile race? short? cover?", same)
+	take("v?", renamed("verbose"))
+	take("json?", renamed("test2json"))
+	take("p", renamed("parallel"))
+	take("C", renamed("directory"))
+	take("a? asmflags buildvcs? gcflags installsuffix ldflags mod modcacherw? modfile overlay pgo pkgdir toolexec",
+		forBuild)
+
+	add("count", rule{translate: only([]string{"1"}), advice: "a search repeats each test; for that many runs, " +
+		"write --seeds VALUE"})
+	add("covermode", rule{translate: only([]string{"set"}, "--cover"), advice: "a search records only whether " +
+		"a statement has run; write -covermode=set"})
+	add("shuffle", rule{translate: only([]string{"off"}), advice: "a search runs each test alone, and after the " +
+		"tests before it; use go test for other orders"})
+	add("vet", rule{translate: only([]string{"off"}), advice: "a search does not vet; use go vet"})
+	add("buildmode", rule{translate: only([]string{"default", "exe"}), advice: "a search needs an ordinary " +
+		"executable; leave the flag out"})
+	add("compiler", rule{translate: only([]string{"gc"}), advice: "a search needs the compiler gc; leave the flag out"})
+
+	refuse("bench benchtime benchmem?", "a search runs no benchmarks; use go test")
+	refuse("fuzz fuzztime fuzzminimizetime", "a search varies schedules and not inputs; use go test for fuzzing")
+	refuse("blockprofile blockprofilerate cpuprofile memprofile memprofilerate mutexprofile mutexprofilefraction trace",
+		"runs have virtual time, so a profile or a trace would mislead; use go test")
+	refuse("coverpkg", "-cover measures all packages of the module; leave the flag out")
+	refuse("cpu", "a search runs one goroutine at a time, in many orders; use --parallel for the number of processes")
+	refuse("parallel", "up to 16 parallel tests interleave in a run; use --parallel for the number of runs at a time")
+	refuse("failfast?", "a search goes on after a failure, to shrink it; use --run or --for to end sooner")
+	refuse("fullpath?", "reports have paths relative to the module; leave the flag out")
+	refuse("list", "use go test -list, and --run with the same pattern")
+	refuse("artifacts? outputdir", "a search keeps no files of passing runs; use --out DIR for its failures and report")
+	refuse("c? o exec", "a search starts its test binaries itself; use --replay FILE --debug to inspect a run")
+	refuse("n? x? work?", "a search does not show its builds; use go test -c with that flag")
+	refuse("msan? asan?", "a search has only the race detector; use -race, or go test")
+	refuse("gccgoflags linkshared?", "a search links its own standard library with gc; leave the flag out")
+	refuse("trimpath?", "reports read the source files that stacks name; leave the flag out")
+	return all
+}
