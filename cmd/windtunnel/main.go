@@ -2,7 +2,7 @@
 // on it. `windtunnel --help` lists the commands, in groups:
 //
 //	demo, sim, replay, doctor, scenarios, vet   search simulated systems for races, and replay what is found
-//	test, races, ops, merge, verify, bisect     search existing Go tests, types, programs and services
+//	test, races, ops, accept, verify, ...       search existing Go tests, types, programs and services
 //	run, init, report, follow, compare, ...     run load tests and read their results
 //	up, gate, manager, worker, token, ledger    run the load tester's cluster
 //
@@ -51,6 +51,7 @@ type testCommands struct {
 	Replay searchcmd.ReplayCommand `cmd:"" help:"Replay a recorded failure."`
 	Ops    searchcmd.OpsCommand    `cmd:"" help:"Write a test that finds the concurrency bugs of a type."`
 	Merge  searchcmd.MergeCommand  `cmd:"" help:"Merge the shards of a search into one report and one corpus."`
+	Accept searchcmd.AcceptCommand `cmd:"" help:"Accept failures with a reason, so that they fail no search."`
 	Verify searchcmd.VerifyCommand `cmd:"" help:"Find out whether a failure is fixed."`
 	Bisect searchcmd.BisectCommand `cmd:"" help:"Find the commit that introduced a failure."`
 	Vet    searchcmd.VetCommand    `cmd:"" help:"Check code on core.Env against the determinism rules."`
@@ -195,7 +196,10 @@ func parse(c *console.Console, args []string) (parsed *kong.Context, code int, e
 			panic(cause) // a real panic
 		}
 	}()
-	args = loadcmd.CurlArguments(searchcmd.GoTestFlags(args))
+	if args, err = searchcmd.GoTestFlags(parser.Model, args); err != nil {
+		return nil, 0, err
+	}
+	args = loadcmd.CurlArguments(args)
 	parsed, err = parser.Parse(args)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w; see `%s`", explainMistake(err, args), helpAfter(err))

@@ -44,6 +44,9 @@ func explainMistake(err error, args []string) error {
 	}
 	if rest, is := strings.CutPrefix(text, "unknown flag "); is {
 		name, _, _ := strings.Cut(rest, ",")
+		if wrong.Context.Selected() != nil && wrong.Context.Selected().Name == "test" {
+			return fmt.Errorf("%w; a flag of your tests goes after -args", err)
+		}
 		if ours, known := otherNames[name]; known && wrong.Context.Command() != "" {
 			return fmt.Errorf("unknown flag %s: write %s", name, ours)
 		}

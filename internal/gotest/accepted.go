@@ -1,11 +1,16 @@
 package gotest
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
@@ -21,14 +26,17 @@ type Accepted map[string]string
 //	accepted:
 //	  counter.TestLoadsOnce-780c.json: both values are the same
 func ReadAccepted(folder string) (Accepted, error) {
-	path := filepath.Join(folder, acceptedFile)
-	text, err := os.ReadFile(path)
+	text, err := os.ReadFile(filepath.Join(folder, acceptedFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	root, err := yamlfile.Parse(path, text)
+	return parseAccepted(folder, text)
+}
+
+func parseAccepted(folder string, text []byte) (Accepted, error) {
+	root, err := yamlfile.Parse(filepath.Join(folder, acceptedFile), text)
 	if err != nil {
 		return nil, err
 	}
@@ -75,4 +83,55 @@ func (a Accepted) read(folder string, list yamlfile.Node) error {
 		a[path] = reason
 	}
 	return nil
+}
+
+// acceptedKey matches the line above the entries of the list, and captures its comment.
+var acceptedKey = regexp.MustCompile(`(?m)^accepted:(?:[ \t]*\{\})?([ \t]+#[^\r\n]*)?[ \t]*\r?(?:\n|\z)`)
+
+var firstEntry = regexp.MustCompile(`(?m)^( +)[^ #\r\n]`)
+
+// Accept adds a failure file to the list in its folder, whose other lines stay as they are. It returns the path of the
+// list, and the earlier reason if the list has the file already.
+func Accept(file, reason string) (list, earlier string, _ error) {
+	folder := filepath.Dir(file)
+	list = filepath.Join(folder, acceptedFile)
+	text, err := os.ReadFile(list)
+	if errors.Is(err, fs.ErrNotExist) {
+		text = []byte("format: 1\n")
+	} else if err != nil {
+		return list, "", err
+	}
+	before, err := parseAccepted(folder, text)
+	earlier = before[filepath.Join(folder, filepath.Base(file))]
+	if err != nil || earlier != "" {
+		return list, earlier, err
+	}
+	text = withEntry(text, yamlText(filepath.Base(file))+": "+yamlText(reason))
+	if after, err := parseAccepted(folder, text); err != nil || len(after) != len(before)+1 {
+		return list, "", fmt.Errorf("%s: write its key accepted with one failure on each line below it", list)
+	}
+	return list, "", outfile.Write(list, text)
+}
+
+// withEntry returns a list with a new first entry.
+func withEntry(text []byte, entry string) []byte {
+	at := acceptedKey.FindSubmatchIndex(text)
+	if at == nil {
+		return fmt.Appendf(bytes.TrimRight(text, "\n"), "\naccepted:\n  %s\n", entry)
+	}
+	comment, indent, rest := acceptedKey.FindSubmatch(text)[1], []byte("  "), text[at[1]:]
+	if first := firstEntry.FindSubmatch(rest); first != nil {
+		indent = first[1]
+	}
+	return fmt.Appendf(nil, "%saccepted:%s\n%s%s\n%s", text[:at[0]], comment, indent, entry, rest)
+}
+
+var plainText = regexp.MustCompile(`^[A-Za-z][\w ,.+/()-]{5,}[\w.)]$`)
+
+// yamlText returns a string of YAML, with quotes unless it certainly needs none.
+func yamlText(text string) string {
+	if plainText.MatchString(text) {
+		return text
+	}
+	return strconv.Quote(text)
 }

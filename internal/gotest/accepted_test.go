@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"testing"
@@ -34,5 +35,35 @@ func TestAcceptedFailuresNeedAFileAndAReason(t *testing.T) {
 			continue
 		}
 		require.ErrorContains(t, err, want, text)
+	}
+}
+
+func TestAcceptKeepsTheOtherLines(t *testing.T) {
+	const entry = `a.Test-1.json: "see #5: harmless"` + "\n"
+	for before, after := range map[string]string{
+		"":                          "format: 1\naccepted:\n  " + entry,
+		"format: 1\naccepted: {}\n": "format: 1\naccepted:\n  " + entry,
+		"format: 1\naccepted:":      "format: 1\naccepted:\n  " + entry,
+		"# ours\naccepted: # why\n    b.json: old # sic\nformat: 1\n": "# ours\naccepted: # why\n    " + entry +
+			"    b.json: old # sic\nformat: 1\n",
+		"format: 1\naccepted: {b.json: old}\n": "", // refused
+		"format: 2\n":                          "",
+	} {
+		folder := t.TempDir()
+		file := filepath.Join(folder, "a.Test-1.json")
+		for name, text := range map[string]string{filepath.Base(file): "{}", "b.json": "{}", acceptedFile: before} {
+			if text != "" {
+				require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
+			}
+		}
+		list, _, err := Accept(file, "see #5: harmless")
+		require.Equal(t, after == "", err != nil, "%q: %v", before, err)
+		text, _ := os.ReadFile(list)
+		require.Equal(t, cmp.Or(after, before), string(text))
+		if err == nil {
+			_, earlier, err := Accept(file, "again")
+			require.NoError(t, err)
+			require.Equal(t, "see #5: harmless", earlier)
+		}
 	}
 }

@@ -7,7 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +24,7 @@ import (
 // Package is a package with tests.
 type Package struct {
 	Path    string // Path is the import path.
+	Name    string // Name is set only for a package that was named by its files, and so has no import path.
 	Folder  string
 	Module  string // Module is the folder of its module.
 	Binary  string // Build sets it to the binary of the tests.
@@ -50,8 +54,8 @@ func Packages(
 	ctx context.Context, o overlay.Overlay, folder string, patterns []string, tags string,
 ) ([]Package, error) {
 	type described struct {
-		ImportPath, Dir string
-		Module          struct {
+		ImportPath, Dir, Name string
+		Module                struct {
 			Path, Dir string
 			Main      bool
 		}
@@ -59,7 +63,7 @@ func Packages(
 		TestImports, XTestImports []string
 		Error                     *struct{ Err string }
 	}
-	const fields = "-json=ImportPath,Dir,Module,TestGoFiles,XTestGoFiles,TestImports,XTestImports,Error"
+	const fields = "-json=ImportPath,Dir,Name,Module,TestGoFiles,XTestGoFiles,TestImports,XTestImports,Error"
 	args := slices.Concat([]string{"list", "-e", fields}, gotool.Build{Tags: tags}.Flags(), []string{"--"}, patterns)
 	all, err := gotool.List[described](o.Command(ctx, folder, args...))
 	if err != nil {
@@ -84,6 +88,9 @@ func Packages(
 			Cached:      strings.HasPrefix(listed.Dir, o.Toolchain.Modules+string(filepath.Separator)),
 			Replaced:    replaced,
 			Ginkgo:      slices.ContainsFunc(slices.Concat(listed.TestImports, listed.XTestImports), isGinkgo),
+		}
+		if p.Path == "command-line-arguments" {
+			p.Name = listed.Name
 		}
 		if p.Module != "" && !listed.Module.Main && !p.Cached {
 			p.Main = cmp.Or(mainModules()...)
@@ -137,24 +144,28 @@ func (p Package) PlainFiles(o overlay.Overlay) (map[string]string, error) {
 	return files, nil
 }
 
-const maxBinaryName = 200
-
-// binaryName returns a file name that no other package has: import paths have no comma. A long path is shortened,
-// because file systems allow 255 bytes.
-func (p Package) binaryName() string {
-	name := strings.ReplaceAll(p.Path, "/", ",")
-	if len(name) > maxBinaryName {
-		name = fmt.Sprintf("%s,%016x", name[len(name)-maxBinaryName:], choice.HashString(0, p.Path))
+// BinaryIn returns a path below a folder for the binary of the tests, which no other package has. Its last element is
+// the name that go test gives the binary: tests print it, and compare it.
+func (p Package) BinaryIn(folder string) string {
+	name := path.Base(p.Path)
+	if parent := path.Dir(p.Path); parent != "." && majorVersion.MatchString(name) {
+		name = path.Base(parent)
 	}
-	return name + ".test"
+	name = cmp.Or(p.Name, name) + ".test"
+	if runtime.GOOS == "windows" {
+		name += ".exe"
+	}
+	return filepath.Join(folder, fmt.Sprintf("%016x", choice.HashString(0, p.Path)), name)
 }
+
+var majorVersion = regexp.MustCompile(`^v([2-9]|[1-9]\d+)$`)
 
 // Build compiles the tests into a folder. If they do not build, Problem says why. The error means that ctx has ended.
 func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, flags []string) error {
 	if p.Problem != "" {
 		return nil
 	}
-	binary := filepath.Join(folder, p.binaryName())
+	binary := p.BinaryIn(folder)
 	in, pattern := p.Target()
 	command := o.BuildCommand(ctx, in, pattern, binary, flags...)
 	var messages bytes.Buffer

@@ -1,11 +1,22 @@
 package gotest
 
 import (
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-func TestPackagesHaveBinariesOfTheirOwn(t *testing.T) {
-	require.NotEqual(t, Package{Path: "example.com/a/b"}.binaryName(), Package{Path: "example.com/a_b"}.binaryName())
+func TestBinariesHaveTheNamesOfGoTestAndPathsOfTheirOwn(t *testing.T) {
+	seen := map[string]bool{}
+	for path, want := range map[string]string{
+		"example.com/shop": "shop.test", "example.com/a/shop": "shop.test", "example.com/shop/v2": "shop.test",
+		"example.com/shop/v1": "v1.test", "v2": "v2.test", "gopkg.in/yaml.v3": "yaml.v3.test",
+	} {
+		binary := Package{Path: path}.BinaryIn("build")
+		require.Equal(t, want, strings.TrimSuffix(filepath.Base(binary), ".exe"))
+		require.False(t, seen[binary], path)
+		seen[binary] = true
+	}
 }

@@ -1,9 +1,12 @@
 package gotest
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
 // selection is a pattern of go test -run or -skip. It has alternatives with an expression for each level of subtests:
@@ -53,6 +56,16 @@ func CheckPattern(pattern string) error {
 	return nil
 }
 
+// CheckArgs returns an error if arguments for a test binary have a flag of package testing, which the search sets.
+func CheckArgs(args []string) error {
+	for _, arg := range args {
+		if name, isFlag := strings.CutPrefix(strings.TrimLeft(arg, "-"), "test."); isFlag && arg[0] == '-' {
+			return fmt.Errorf("%s is a flag of package testing: write -%s, before -args", arg, name)
+		}
+	}
+	return nil
+}
+
 // below returns the pattern for the subtests of a test: all of them if it is empty. It is not ok if the test is not
 // selected.
 func (s selection) below(test string) (pattern string, ok bool) {
@@ -76,8 +89,11 @@ func Skips(pattern, test string) bool {
 }
 
 // PatternOf returns the value of -test.run for exactly one top-level test. What follows that in its name is a pattern
-// already: the user's pattern for subtests.
+// already: the user's pattern for subtests. The name of a group of Neighbors selects each of them.
 func PatternOf(test string) string {
+	if members := Neighbors(test); members != nil {
+		return Exactly(members...)
+	}
 	top, below, ok := strings.Cut(test, "/")
 	if !ok {
 		return "^" + top + "$"
@@ -87,6 +103,23 @@ func PatternOf(test string) string {
 		alternatives = append(alternatives, "^"+top+"$/"+strings.Join(levels, "/"))
 	}
 	return strings.Join(alternatives, "|")
+}
+
+// GroupOf returns the name under which top-level tests run in one process, as they do under go test: "TestA+TestB".
+// The name of a group with one member ends with the separator, because its goroutines have other numbers.
+func GroupOf(members ...string) string {
+	if len(members) == 1 {
+		return members[0] + shm.NeighborSeparator
+	}
+	return strings.Join(members, shm.NeighborSeparator)
+}
+
+// Neighbors returns the members of a name that GroupOf has made, and nil for the name of a test.
+func Neighbors(name string) []string {
+	if strings.Contains(name, "/") || !strings.Contains(name, shm.NeighborSeparator) {
+		return nil
+	}
+	return strings.Split(strings.TrimSuffix(name, shm.NeighborSeparator), shm.NeighborSeparator)
 }
 
 // Exactly returns the pattern for one level of tests that matches only some names.

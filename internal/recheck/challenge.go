@@ -68,6 +68,10 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 		}
 		o.account.Started++
 		ran, r := makeRun(plan)
+		if r.Failure != nil && s.isAccepted(fileFailureOf(r.Failure)) {
+			o.account.SetAside(account.Accepted, 1)
+			return provoke.Trial{Took: verdict.Duration(r.Result)}, true
+		}
 		o.count(r, len(ran.Outcome.Unknown) == 0)
 		trial := provoke.Trial{Fails: r.Failure != nil, Took: verdict.Duration(r.Result)}
 		trial.Crashes = trial.Fails && run.IsFault(r.Failure) && !verdict.InTestCode(r.Failure)
@@ -107,7 +111,9 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	if err != nil {
 		return o, Answer{Problem: err}
 	}
-	if usual.Failure != nil { // The same run has passed as the baseline of the search.
+	if usual.Failure != nil && s.isAccepted(fileFailureOf(usual.Failure)) {
+		return o, Answer{Account: acceptedRuns(usual.Failure.Key, 1)}
+	} else if usual.Failure != nil { // The same run has passed as the baseline of the search.
 		return o, Answer{Account: account.OfAside(account.NotRepeated, 1)}
 	}
 	test.MarksTimeouts = true

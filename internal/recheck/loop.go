@@ -45,7 +45,7 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 	}
 	l := &looped{marks: marks{scratch: s.scratch}, session: s, record: record}
 	test := loop.Test{Package: packages[0], Name: gotest.NameOf(name), Tags: s.Tags}
-	l.test, err = test.Build(ctx, plain, record.Race, filepath.Join(s.scratch, "loop.test"))
+	l.test, err = test.Build(ctx, plain, record.Race, test.Package.BinaryIn(filepath.Join(s.scratch, "loop")))
 	if err != nil || test.Package.Cached { // The go command replaces no file of the module cache.
 		return l, err
 	}
@@ -59,7 +59,7 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 	if plain.File, err = gotool.WriteOverlay(replace, s.scratch); err != nil {
 		return nil, err
 	}
-	l.watched, err = test.Build(ctx, plain, record.Race, filepath.Join(s.scratch, "watched.test"))
+	l.watched, err = test.Build(ctx, plain, record.Race, test.Package.BinaryIn(filepath.Join(s.scratch, "watched")))
 	return l, err
 }
 
@@ -90,7 +90,11 @@ func (l *looped) repeat(
 	ctx context.Context, test loop.Test, isWanted func(loop.Ended) bool, isDone func(Answer) bool,
 ) (a Answer) {
 	err := test.Repeat(ctx, l.record.Mode, loopLimit, func(e loop.Ended) bool {
-		a = a.plus(answerOfProcess(test.Name, e, isWanted))
+		if e.Failure != nil && !isWanted(e) && l.session.isAccepted(fileFailureOf(e.Failure)) {
+			a = a.plus(Answer{Account: acceptedRuns(e.Failure.Key, 1)})
+		} else {
+			a = a.plus(answerOfProcess(test.Name, e, isWanted))
+		}
 		return a.Problem == nil && !isDone(a)
 	})
 	return a.plus(Answer{Account: loop.Unfinished(err), Problem: err})

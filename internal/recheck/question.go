@@ -21,6 +21,8 @@ type Question struct {
 	// Seen is the failure as an earlier Answer has reported it, or nil. It replaces the failure of File, whose key may
 	// be of a released version.
 	Seen *explore.FileFailure
+	// Accepted has the failures of the test that the user accepts. A run with one of them shows nothing about File.
+	Accepted []explore.FileFailure
 	// Package and Pattern select, as for go test, the test of package simtest that has the scenario of File. They are
 	// empty for the failure of an ordinary test.
 	Package, Pattern string

@@ -35,7 +35,8 @@ func (s *session) searchConfig() search.Config {
 	return search.Config{
 		Suite: cmp.Or(typesearch.SuiteOf(s.File), races.SuiteOf(s.File)),
 		Tags:  s.Tags, With: s.With, Parallel: s.Parallel,
-		Out: io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
+		Accepts: func(f *explore.Failure) bool { return s.isAccepted(fileFailureOf(f)) },
+		Out:     io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
 }
 
@@ -63,6 +64,7 @@ func (t goTest) reached() []bool { return t.engine.Reached() }
 
 func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
 	result, err := t.engine.Replay(kept, nil)
+	result = withoutAccepted(result, t.isAccepted)
 	a := Answer{Problem: err, Account: result.Other}
 	for _, f := range result.Findings {
 		a.add(failureOf(f), t.isWanted(f), 0, "")
@@ -83,6 +85,7 @@ func (t goTest) search(_ context.Context, r round) Answer {
 		return r.untilFound && f != nil && t.session.isWanted(fileFailureOf(f))
 	}
 	result, err := t.engine.SearchAgain(t.session.File, again)
+	result = withoutAccepted(result, t.isAccepted)
 	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
 }
 

@@ -19,6 +19,7 @@ const (
 	Refused      Reason = "needed what is not simulated"
 	Unsearchable Reason = "failed in a test that never passed"
 	OtherMessage Reason = "failed with another message"
+	Accepted     Reason = "had an accepted failure"
 
 	NoResult      Reason = "ended without a result"
 	TimedOut      Reason = "timed out"
@@ -77,6 +78,7 @@ func table() []row {
 		{Inconclusive, Unchecked, "A check of a cluster, of a history or of `ops.Check` was undecided."},
 		{NoOrder, Unchecked, "The calls of a program of `ops.Check` do not return in any sequential order."},
 		{Probed, Unchecked, "`verify` has run the test with probes at the lines of the failure."},
+		{Accepted, Unchecked, "`verify` or `bisect` has met another failure, which `accepted.yaml` lists."},
 		{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
 		{Discarded, Unchecked, "The memory of the service may have affected the run, so its group began again."},
 		{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},

@@ -35,6 +35,7 @@ type Config struct {
 	TypeTest     string   // the source of the test, if --types has generated it
 	Tags         string   // the value of --tags
 	Short        bool     // the test has run with --short
+	Args         []string // the arguments that the user has given to the test binary
 
 	Rate        Rate
 	RatedTest   string // the test that has Rate, if that has generated the test of the file
@@ -74,6 +75,7 @@ const (
 	typeTestKey  = "type test v1"
 	tagsKey      = "build tags"
 	shortKey     = "short tests"
+	argsKey      = "test arguments"
 	filesKey     = "test files"
 	subtestKey   = "failing subtest"
 	copiesKey    = "copies of the check"
@@ -96,6 +98,9 @@ func Read(config map[string]string) Config {
 		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
 		Tags: config[tagsKey], Short: config[shortKey] != "", Subtest: config[subtestKey],
 		TypeTest: config[typeTestKey],
+	}
+	if Decode(Document(config[argsKey]), &c.Args) != nil {
+		c.Args = nil
 	}
 	copies, after, _ := strings.Cut(config[copiesKey], " ")
 	if count, err := strconv.Atoi(copies); err == nil {
@@ -138,6 +143,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(c.TypeTest != "", typeTestKey, c.TypeTest)
 	putIf(c.Tags != "", tagsKey, c.Tags)
 	putIf(c.Short, shortKey, "true")
+	putIf(len(c.Args) > 0, argsKey, string(Encode(c.Args)))
 	putIf(c.TestFiles.Hash != "", filesKey, c.TestFiles.Hash+" "+c.TestFiles.Folder)
 	putIf(c.Subtest != "", subtestKey, c.Subtest)
 	putIf(c.Copies.Count > 0, copiesKey, fmt.Sprintf("%d %s", c.Copies.Count, c.Copies.After))

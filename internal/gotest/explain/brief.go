@@ -94,6 +94,7 @@ func (f Finding) tone() screen.Tone {
 
 // briefCause adds what the failure needs, and what happens then.
 func (f Finding) briefCause(b *block) {
+	b.part(maxOutputLines, f.neighbors)
 	b.part(maxOutputLines, f.alsoIn)
 	b.part(maxAnomalyLines, func(w *strings.Builder) { f.Anomaly.Print(w) })
 	b.part(maxFaultLines, f.machines)

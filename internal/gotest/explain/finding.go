@@ -19,6 +19,8 @@ type Finding struct {
 	Test    string   `json:"test"`
 	Subtest string   `json:"subtest,omitempty"` // the full name of the subtest that has failed in its own search
 	Also    []string `json:"also,omitempty"`    // other tests of the package that fail in the same way
+	// Neighbors has the other tests that must run in the same process, before the test or beside it.
+	Neighbors []string `json:"neighbors,omitempty"`
 	// AlsoWrong has the tables and columns in which the same statements of a group leave wrong data in other runs.
 	AlsoWrong []string `json:"also_wrong,omitempty"`
 	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
@@ -118,6 +120,7 @@ const (
 func (f Finding) Text() string {
 	var b strings.Builder
 	f.heading(&b)
+	f.neighbors(&b)
 	if f.Note != "" {
 		indent(&b, fmt.Sprintf("%s: %s", account.Doubtful, f.Note))
 		indent(&b, f.Message)
@@ -238,5 +241,11 @@ func withoutRunner(stack string) string {
 func indent(b *strings.Builder, text string) {
 	for line := range strings.Lines(strings.Trim(text, "\n")) {
 		fmt.Fprintf(b, "  %s\n", strings.TrimRight(line, "\n"))
+	}
+}
+
+func (f Finding) neighbors(b *strings.Builder) {
+	if len(f.Neighbors) > 0 {
+		fmt.Fprintf(b, "it fails in one process with %s, as under go test\n", strings.Join(f.Neighbors, ", "))
 	}
 }

@@ -62,7 +62,7 @@ func (x Explainer) buildNative(
 	if x.Built != nil {
 		defer func(began time.Time) { x.Built(p, time.Since(began)) }(time.Now())
 	}
-	n := native{binary: filepath.Join(folder, "native.test"), copies: map[string]string{}}
+	n := native{binary: p.BinaryIn(folder), copies: map[string]string{}}
 	changed, err := withPauses(p, pauses)
 	if err != nil {
 		return n, err
@@ -241,7 +241,7 @@ func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (s
 func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()
-	args := append([]string{"-test.run=" + t.Pattern(), "-test.timeout=0"}, t.Arguments()...)
+	args := []string{"-test.run=" + t.Pattern(), "-test.timeout=0"}
 	if n.reportsLeaks { // The last value of a flag counts.
 		args = append(args, "-test.run="+t.Pattern()+"|^"+leakTest+"$", "-test.parallel=16")
 	}
@@ -249,9 +249,12 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 		args = append(args, "-test.v")
 	}
 	output := watchedOutput{until: n.until, stop: cancel}
-	process := n.process(t, args, append(slices.Clip(env), program.ReportVariable+"=1"), &output)
+	process := n.process(t, append(args, t.Arguments()...),
+		append(slices.Clip(env), program.ReportVariable+"=1"), &output)
 	process.Timeout = t.Timeout
-	ended, err := process.Run(running)
+	var ended sandbox.Ended
+	var err error
+	t.SourceTree.RunPlain(t.Package, func() { ended, err = process.Run(running) })
 	if portable.Refused(err) {
 		n.refused = err
 	}

@@ -89,7 +89,7 @@ func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (sp
 			fmt.Fprintf(l.config.Out, "searching %s with %v\n", l.target.Test, v)
 		}
 		if b := v.binary; b.Package.Binary == "" && b.problem == nil {
-			path := filepath.Join(l.folder, fmt.Sprintf("%d.test", slices.Index(l.variants, v)))
+			path := b.Package.BinaryIn(filepath.Join(l.folder, fmt.Sprint(slices.Index(l.variants, v))))
 			b.Test, b.problem = b.Build(ctx, l.overlay, b.race, path)
 		}
 		if v.binary.problem != nil {
@@ -132,7 +132,7 @@ func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
 func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duration) time.Duration {
 	b, cores, limit := v.binary, cmp.Or(l.config.Parallel, runtime.GOMAXPROCS(0)), l.limitOf(v, left)
 	m := v.mode(cores)
-	m.Short, m.Skip = l.config.Short, l.config.Without
+	m.Short, m.Skip, m.Args = l.config.Short, l.config.Without, l.config.Args
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var found []sighting

@@ -73,6 +73,7 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // It may have ended.
 		},
 	}
+	process.Args = append(process.Args, m.Args...)
 	if runtime.GOOS == "windows" { // Windows has no signals.
 		process.Env = append(process.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
 	}

@@ -21,10 +21,11 @@ type Mode struct {
 	Rounds    int  `json:"rounds"`    // of each process; with 0, they vary
 	Processes int  `json:"processes"` // that run side by side
 	// WholePackage runs all tests of the package. The failures of the others do not count.
-	WholePackage bool   `json:"whole_package,omitempty"`
-	Short        bool   `json:"short,omitempty"`
-	Skip         string `json:"skip,omitempty"`  // the value of -skip
-	Spins        bool   `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
+	WholePackage bool     `json:"whole_package,omitempty"`
+	Short        bool     `json:"short,omitempty"`
+	Skip         string   `json:"skip,omitempty"`  // the value of -skip
+	Args         []string `json:"args,omitempty"`  // the flags of the tests themselves
+	Spins        bool     `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
 }
 
 // Test is a test that can be repeated.
@@ -93,6 +94,12 @@ func (t Test) Command(m Mode) string {
 			name += "=" + textfmt.ShellQuote(value)
 		}
 		words = append(words, name)
+	}
+	if len(m.Args) > 0 {
+		words = append(words, "-args")
+	}
+	for _, arg := range m.Args {
+		words = append(words, textfmt.ShellQuote(arg))
 	}
 	return strings.Join(words, " ")
 }

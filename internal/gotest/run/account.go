@@ -130,16 +130,19 @@ func (b Baseline) After(earlier Baseline) Baseline {
 // runs that fail, with the first run of ForReplay, as they count if the replay passes.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
 	aside = new(t.probed)
-	t.saw = func(r Result) { *aside = aside.Plus(r.besideReplay()) }
+	t.saw = func(r Result) { *aside = aside.Plus(t.besideReplay(r)) }
 	// After an edit, the recorded delays may hit a timeout.
 	t.MarksTimeouts = gotest.NeedsLongDelay(recorded) || gotest.NeedsDeadline(recorded)
 	return t.Scenario(ctx).Body, aside
 }
 
 // besideReplay returns the failing processes of a run, as they count beside a replay that passes.
-func (r Result) besideReplay() account.Account {
+func (t Test) besideReplay(r Result) account.Account {
 	if r.Failure == nil {
 		return r.Replaced
+	}
+	if t.Accepts != nil && t.Accepts(r.Failure) {
+		r.Aside = account.Accepted
 	}
 	return r.Replaced.Plus(account.OfAside(cmp.Or(r.Aside, account.NearReplay), 1))
 }

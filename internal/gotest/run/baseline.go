@@ -77,6 +77,7 @@ type Baseline struct {
 	Specs     bool `json:"specs,omitempty"` // its subtests are specs of Ginkgo
 	// Concurrent reports that it has a goroutine that is no subtest, or that a deadline can pass.
 	Concurrent bool `json:"concurrent,omitempty"`
+	Parallel   bool `json:"parallel,omitempty"` // the test itself calls Parallel
 	// Diverges reports that its two runs had different traces. It is then Inexact, as Profile describes, or Differs.
 	Diverges      bool `json:"diverges,omitempty"`
 	Inexact       bool `json:"inexact,omitempty"`
@@ -174,6 +175,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	hasSubtests := r.Records.Has(records.Subtest) || b.Specs
 	b.Divisible = hasSubtests && !selectsSubtests && !b.Cluster && !r.PlaysPrograms && t.With == nil
 	b.Completed, b.Concurrent = r.Records.Completed, r.concurrent()
+	b.Parallel = r.Records.Uses.Has(shm.UsesParallelTest)
 	skips := slices.IndexFunc(r.Skipped, func(s verdict.Skip) bool { return s.Test == top })
 	switch f := r.Failure; {
 	case errors.Is(err, handshake.ErrOldCommand):

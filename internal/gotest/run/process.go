@@ -86,9 +86,7 @@ func (u usedTime) outlasts(ended usedTime) bool {
 
 // made runs the process, and adds its verdict.
 func (t trial) made() trial {
-	end := t.test.Leftovers.Watch(t.test.Package)
-	t.Result, t.err = t.test.harness().Start(t.ctx, t.test, t.process, t.options)
-	end(t.err != nil || t.TimedOut || t.Spinning || t.Exhausted || t.Records.Deadlocked)
+	t.Result, t.err = t.test.startRestoring(t.ctx, t.process, t.options)
 	if portable.Refused(t.err) {
 		t.Refused = t.err
 	}

@@ -31,7 +31,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 			dated, outcome := t.withPresentDate(ctx, probe.Failure)
 			t, probe.Aside = dated, account.Environment.After(outcome)
 		}
-		t.probed = probe.besideReplay()
+		t.probed = t.besideReplay(probe)
 	}
 	if t.Programs {
 		t.MaxSteps = maxProgramSteps

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/process/runserver"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -25,6 +26,7 @@ type Test struct {
 	Package gotest.Package
 	Name    string     // "TestX", or "TestX/sub" with a pattern for its subtests
 	Args    []string   // The test binary gets these arguments.
+	OwnArgs []string   // The user's arguments come last, because the first that is no flag ends the flags.
 	Outside bool       // connections to other machines are allowed
 	With    *Localhost // With is nil if the test has no servers on localhost.
 	Harness Harness    // GoTest by default
@@ -38,6 +40,8 @@ type Test struct {
 	// selects neither passes nor fails, so the caller must report these failures itself.
 	MayBeTimeout, Postpones func(*explore.Failure) bool
 	MarksTimeouts           bool
+	// Accepts, if it is set, selects the failures that cast no doubt on a replay that passes.
+	Accepts func(*explore.Failure) bool
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration
 	Profile
@@ -48,6 +52,7 @@ type Test struct {
 	Shared       *SharedResults       // If it is nil, each run computes them again.
 
 	Leftovers    *gotest.Leftovers // If it is nil, the files of a stopped process stay.
+	SourceTree   *sourcetree.Tree  // If it is nil, what runs write into the module stays.
 	RunServers   *runserver.Pool   // If it is nil, each run is a new process.
 	CommonStarts bool              // most seeds draw the common start
 
@@ -93,7 +98,7 @@ func (t Test) Pattern() string { return gotest.PatternOf(t.Name) }
 // Arguments returns the arguments of the test binary, except -test.run.
 func (t Test) Arguments() []string {
 	if !t.Package.Ginkgo {
-		return t.Args
+		return slices.Concat(t.Args, t.OwnArgs)
 	}
 	top, _, _ := strings.Cut(t.Name, "/")
 	args := slices.Concat(t.Args, gotest.SpecFlags("focus", t.Pattern(), top))
@@ -102,7 +107,7 @@ func (t Test) Arguments() []string {
 			args = append(args, gotest.SpecFlags("skip", pattern, top)...)
 		}
 	}
-	return args
+	return append(args, t.OwnArgs...)
 }
 
 // A Harness is a kind of test binary: GoTest, or the driver of package races.

@@ -22,6 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/prepare"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
@@ -46,6 +47,7 @@ type Build struct {
 	shared    *run.SharedResults
 	pool      *runserver.Pool
 	leftovers *gotest.Leftovers
+	tree      *sourcetree.Tree
 }
 
 // Config returns the settings of the search.
@@ -62,6 +64,9 @@ func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
 	defer b.SayBuilding()()
 	if b.Overlay, err = prepare.Overlay(b.env.ctx, folder); err != nil {
 		return nil, err
+	}
+	if used := b.Overlay.Toolchain.Version; gotool.IsNewer(used) {
+		b.env.printf("%s is newer than any Go that windtunnel was tested with; the self-check has passed\n", used)
 	}
 	return gotest.Modules(b.env.ctx, b.Overlay, folder), nil
 }
@@ -216,6 +221,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	if b.env.Short {
 		test.Args = append(test.Args, "-test.short")
 	}
+	test.OwnArgs, test.Accepts, test.SourceTree = b.env.Args, b.env.Accepts, b.tree
 	return test
 }
 

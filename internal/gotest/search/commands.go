@@ -23,7 +23,8 @@ func (t Config) replayCommand(path string) string {
 
 // VerifyCommand returns the command that finds out whether the failure of a file is fixed.
 func (t Config) VerifyCommand(path string) string {
-	return Config{Tags: t.Tags}.withFlags("windtunnel verify "+textfmt.ShellQuote(ShortPath(path))) + t.replayFlags()
+	command := "windtunnel verify " + textfmt.ShellQuote(ShortPath(path))
+	return Config{Tags: t.Tags, BuildFlags: t.BuildFlags}.withFlags(command) + t.replayFlags()
 }
 
 // Selection returns the arguments that decide which tests are searched, and how they are built.
@@ -52,6 +53,12 @@ func (t Config) withFlags(command string) string {
 	add(t.Short, "short")
 	add(t.Outside, "outside")
 	add(t.LongDelays, "long-delays")
+	for _, flag := range t.BuildFlags {
+		add(true, "build-flag="+textfmt.ShellQuote(flag))
+	}
+	for _, arg := range t.Args {
+		add(true, "arg="+textfmt.ShellQuote(arg))
+	}
 	return command
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
@@ -186,6 +187,9 @@ func (p *replayer) noteMissingFlags(kept findings.Kept) {
 	if stored.Tags != "" && stored.Tags != p.env.Tags {
 		flags += " --tags " + stored.Tags
 	}
+	if len(stored.Args) > 0 && !slices.Equal(stored.Args, p.env.Args) {
+		flags += " -args " + strings.Join(stored.Args, " ")
+	}
 	if flags == "" {
 		return
 	}
@@ -226,7 +230,11 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 // search. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test, too.
 func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok bool) {
 	path, name, _ := TestOf(kept)
-	for _, wanted := range []string{name, topOf(name)} {
+	owner := topOf(name)
+	if members := gotest.Neighbors(name); members != nil { // The last member of a group owns its failures.
+		owner = members[len(members)-1]
+	}
+	for _, wanted := range []string{name, owner} {
 		for _, test := range all {
 			if test.Package.Path == path && test.Name == wanted {
 				test.Name = name

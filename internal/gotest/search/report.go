@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings"
@@ -260,6 +261,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation, reduced bool, limit time.Duration) {
 	stored := settings.Config{Rate: settings.Rate{Failed: f.Times, Runs: f.Runs}, Busy: r.env.Busy}
 	stored.Lines, stored.Tags, stored.Short = linesOf(e, *f), r.env.Tags, r.env.Short
+	stored.Args = r.env.Args
 	if test.Name != e.Test.Name {
 		stored.RatedTest = test.Name
 	}
@@ -409,17 +411,20 @@ func (r *reducer) writePlain(f *explain.Finding, test run.Test, a narrative.Narr
 
 // findingOf returns what is known of a failure without another run.
 func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) explain.Finding {
-	return explain.Finding{
+	f := explain.Finding{
 		Package: test.Package.Path, Module: test.Package.Module, Test: test.Name,
 		Kind: explain.KindOf(cause, choices), Key: cause.Key,
 		Function: cause.Function, Message: cause.Message, Stack: cause.Stack, Inexact: test.Inexact,
 	}
+	nameNeighbors(&f, records.Log{})
+	return f
 }
 
 // describe adds the narrative of a run to its finding. A statement takes time, so a goroutine that another one
 // overtakes at a database is always delayed while timers fire: that alone does not make an anomaly a matter of timing.
 func describe(f *explain.Finding, a narrative.Narrative, choices explore.Choices) {
 	f.Describe(a)
+	nameNeighbors(f, a.Run.Records)
 	anomaly := a.Statements != nil && a.Statements.Anomaly != ""
 	if anomaly && f.Kind == explain.Timing && !gotest.NeedsLongDelay(choices) {
 		f.Kind = explain.WrongResult

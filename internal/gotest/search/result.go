@@ -38,6 +38,8 @@ type Result struct {
 	Novelty guide.Novelty
 	Cover   *cover.Summary // nil if code coverage was not measured
 	Flaky   []Reproduction // set by package flaky
+	// NeighborRuns counts the runs of several tests in one process. Runs does not include them.
+	NeighborRuns int
 	// Other has the runs and the gaps that are in the account of no test.
 	Other account.Account
 	// Unsimulated has the gaps that plain go test would close. Search adds them to Other.
@@ -300,10 +302,12 @@ func JSON(out io.Writer, r Result) (err error) {
 		Skipped         int `json:"skipped,omitempty"`
 		SkippedSubtests int `json:"skipped_subtests,omitempty"`
 
-		Account account.Account `json:"account,omitzero"`
+		Account      account.Account `json:"account,omitzero"`
+		NeighborRuns int             `json:"neighbor_runs,omitempty"`
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
 		r.subtestCoverage(), r.Total, r.Novelty, r.Cover, r.Flaky, skipped, skippedSubtests, r.Account(),
+		r.NeighborRuns,
 	}))
 }
 

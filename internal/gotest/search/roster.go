@@ -78,8 +78,10 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		return nil, fmt.Errorf("no %s matches %q and not %q", r.env.traits.Noun, r.env.Pattern, r.env.Without)
 	case len(all) == 0:
 		return nil, fmt.Errorf("no %s matches %q", r.env.traits.Noun, r.env.Pattern)
+	case len(all) < len(gotest.Neighbors(r.env.group)):
+		return nil, fmt.Errorf("one of the tests %s no longer exists", r.env.group)
 	}
-	return all, nil
+	return r.env.asGroup(all), nil
 }
 
 // admit returns the examined tests that can be searched, and accounts for the others.

@@ -29,6 +29,8 @@ type scheduler struct {
 	all    []*candidate // tests and subtests
 	shared *sharing     // the campaign of the candidates that were admitted
 	pace   pace
+
+	neighbors neighborhood
 }
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
@@ -65,8 +67,10 @@ func (s *scheduler) searchTests(all []run.Test) {
 	if len(s.roster.orders) == 0 { // The first runs may have taken all the time.
 		limit = max(limit, s.env.For/4-s.took)
 	}
-	s.search(limit, focus{})
+	reserved := s.neighborTime(tests, limit)
+	s.search(limit-reserved, focus{})
 	reports := s.shared.finish(s.env.ctx)
+	s.neighbors = s.searchNeighbors(s.groups(tests, reports), max(s.left(), reserved))
 	s.roster.reports = append(s.roster.reports, reports...)
 	s.remember(reports)
 	for _, c := range s.all {
@@ -204,7 +208,7 @@ func (s *scheduler) recall() {
 		if p.Binary == "" {
 			continue
 		}
-		flags := slices.Concat(s.build.Test(p, "").Args, []string{fmt.Sprint(s.env.Outside, s.env.Leaks)})
+		flags := slices.Concat(s.build.Test(p, "").Args, s.env.Args, []string{fmt.Sprint(s.env.Outside, s.env.Leaks)})
 		memory, err := Recall(p, s.build.cache, flags)
 		if err != nil {
 			s.env.Warn(err)

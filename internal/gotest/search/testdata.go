@@ -51,3 +51,16 @@ func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 	}
 	return ""
 }
+
+// reportFiles says what has become of the files that runs have written into the source tree.
+func (b *Build) reportFiles() {
+	for _, path := range b.leftovers.Moved() {
+		b.env.printf("a run that was stopped has left a file, which is now %s\n", ShortPath(path))
+	}
+	for _, p := range b.Packages {
+		if path := b.tree.Left(p); path != "" {
+			b.env.detailf("%s: its runs write files such as %s, so they ran one at a time, and each was undone\n",
+				p.Path, ShortPath(path))
+		}
+	}
+}

@@ -2,10 +2,12 @@ package searchcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/gotest/accept"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/recheck"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -15,23 +17,27 @@ import (
 type recheckFlags struct {
 	Tags     string `help:"Build tags, as for go test." placeholder:"TAGS"`
 	Parallel int    `help:"Number of runs at a time; 0 for one per core." default:"0"`
+	buildFlags
 	testServers
 }
 
 var errNoTest = errors.New("no test below this folder has the scenario")
 
 // question reads a failure file, and finds the test that can have its failure.
-func (f recheckFlags) question(path string) (recheck.Question, error) {
+func (f recheckFlags) question(ctx context.Context, path string) (recheck.Question, error) {
 	if f.Parallel < 0 {
 		return recheck.Question{}, fmt.Errorf("--parallel is %d, must not be negative", f.Parallel)
 	}
 	failure, err := resolve(path)
 	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.with(), Parallel: f.Parallel}
-	switch err := cmp.Or(err, f.validateServers(false)); {
+	switch err := cmp.Or(err, f.validateServers(false), f.export(ctx)); {
 	case err != nil:
 		return q, err
 	case failure.suite != nil:
-		return q, f.checkRecordedServers(q.File)
+		if home, unknown := accept.Home(ctx, failure.Kept, ""); unknown == nil { // The build reports a missing package.
+			q.Accepted, err = accept.OfTest(home, q.File.Scenario)
+		}
+		return q, cmp.Or(err, f.checkRecordedServers(q.File))
 	case q.With.IsSet():
 		return q, fmt.Errorf("--with is only for the failure of a Go test, and %s is of a simulation", path)
 	case failure.location == "":

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
@@ -14,8 +14,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/accept"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/test2json"
 	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
 )
@@ -49,6 +51,7 @@ type TestCommand struct {
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
 	Verbose  bool          `short:"v" help:"Print each failure with its stack, all steps and the passing order."`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
+	testGoFlags
 	testServers
 	testGuidance
 	simReports
@@ -63,15 +66,18 @@ func (*TestCommand) Help() string {
 		"connections in memory. Goroutines are delayed at random, and where earlier runs had races. A failure is " +
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
-		"There is no -bench or -fuzz. docs/testing/go-tests-limits.md has the limits.\n\n" +
+		"Each flag of go test works, or says what to use. docs/testing/go-tests-limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
-		"first. Failures that testdata/failures/accepted.yaml lists with a reason are no failures.\n\n" +
+		"first. Failures that windtunnel accept has listed with a reason are no failures.\n\n" +
 		exitcode.Search().Help()
 }
 
 // Run executes the command.
 func (t *TestCommand) Run(c *console.Console) error {
 	t.Debug = t.Debug || t.Node != ""
+	if err := t.applyGoFlags(c.Ctx); err != nil {
+		return exitcode.With(exitcode.Usage, err)
+	}
 	if err := t.validate(); err != nil {
 		return err
 	}
@@ -133,7 +139,7 @@ func (t *TestCommand) search(c *console.Console, base uint64) error {
 // config returns the search that the flags describe.
 func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	config := withOutput(search.Config{
-		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags,
+		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags, Args: t.Args, BuildFlags: t.Build,
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
@@ -142,6 +148,8 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	}, c)
 	if t.JSON {
 		config.Out = config.Err
+	} else if t.Test2JSON { // Its readers take each line of standard error for an error of the build.
+		config.Out, config.Err = io.Discard, io.Discard
 	}
 	return config
 }
@@ -167,6 +175,13 @@ func (t *TestCommand) finish(c *console.Console, result search.Result, failed, u
 	}
 	if t.JSON {
 		unwritten = errors.Join(unwritten, search.JSON(c.Data, result))
+	} else if t.Test2JSON {
+		unwritten = errors.Join(unwritten, test2json.Write(c.Data, result, t.Verbose, time.Now()))
+	}
+	if t.Replay == "" && !interrupted {
+		if err := accept.Remember(t.Failures, result.Findings); err != nil {
+			c.Problem(fmt.Errorf("accept --all will not know the failures of this search: %w", err))
+		}
 	}
 	unwritten = errors.Join(unwritten, t.write(c, result.Report()))
 	switch {
@@ -225,20 +240,4 @@ func (t *TestCommand) validate() error {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	return nil
-}
-
-// GoTestFlags returns the arguments with the flags of go test as this command spells them: -run X as --run X.
-func GoTestFlags(args []string) []string {
-	if len(args) == 0 || args[0] != "test" {
-		return args
-	}
-	spelled := slices.Clone(args)
-	known := []string{"run", "skip", "race", "tags", "short", "cover", "coverprofile"}
-	for i, arg := range spelled {
-		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "-"), "=")
-		if strings.HasPrefix(arg, "-") && slices.Contains(known, name) {
-			spelled[i] = "-" + arg
-		}
-	}
-	return spelled
 }

@@ -105,7 +105,7 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 	if err := cmp.Or(err, v.checkFlags()); err != nil {
 		return recheck.Verification{}, err
 	}
-	question, err := v.question(v.Failure)
+	question, err := v.question(c.Ctx, v.Failure)
 	if err != nil {
 		return recheck.Verification{}, err
 	}

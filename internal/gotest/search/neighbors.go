@@ -1,0 +1,271 @@
+package search
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Under go test, the tests of a package share a process: a goroutine of one may still run during the next, and the
+// parallel ones run side by side. So the search ends with groups of tests that have passed alone. A group runs like one
+// test, under the name that gotest.GroupOf gives it.
+
+const (
+	maxNeighbors    = 8                // the members of a group
+	neighborShare   = 8                // Groups get one part in this many of the time of a search.
+	minNeighborRuns = 50               // A group gets these runs, or a quarter of the runs of a test.
+	narrowingTime   = 10 * time.Second // to shrink a failure before members are left out
+)
+
+// neighborhood is what the search of groups has seen.
+type neighborhood struct {
+	reports []Report
+	account account.Account // the gaps, and the baselines that have not passed
+	runs    int
+}
+
+// member is what decides about the groups of a test.
+type member struct {
+	name                 string
+	concurrent, parallel bool
+}
+
+// groupsOf divides the tests of a package, which are in the order of its source, into groups. Go runs the parallel
+// tests last and all at once, so the seed decides which of them meet. Groups overlap by a member, so that each test
+// follows the one before it. A group in which nothing can overlap is left out.
+func groupsOf(tests []member, seed uint64) (groups [][]string) {
+	ordered := slices.DeleteFunc(slices.Clone(tests), func(m member) bool { return m.parallel })
+	parallel := slices.DeleteFunc(slices.Clone(tests), func(m member) bool { return !m.parallel })
+	for _, i := range rand.New(rand.NewPCG(seed, 0)).Perm(len(parallel)) {
+		ordered = append(ordered, parallel[i])
+	}
+	for from := 0; from < len(ordered)-1; from += maxNeighbors - 1 {
+		group := ordered[from:min(from+maxNeighbors, len(ordered))]
+		if slices.ContainsFunc(group[:len(group)-1], func(m member) bool { return m.concurrent || m.parallel }) {
+			var names []string
+			for _, m := range group {
+				names = append(names, m.name)
+			}
+			groups = append(groups, names)
+		}
+	}
+	return groups
+}
+
+// mayJoin reports whether a test can be a member of a group: it is an ordinary one, repeats exactly, and passes.
+func (s *scheduler) mayJoin(c *candidate) bool {
+	b, t := c.baseline, c.test
+	if !c.admitted || b.Obstacle != run.NoObstacle || b.Found != nil || len(s.known.Of(t.ScenarioName())) > 0 {
+		return false
+	}
+	return !b.Programs && !b.Cluster && !b.Inexact && !b.Specs && b.Begins.IsZero() && t.With == nil &&
+		!strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
+}
+
+// groups returns the groups of those tests that have no failure in some reports, in a random order.
+func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candidate) {
+	if _, isOrdinary := s.env.Suite.(GoTests); !isOrdinary || s.env.Wanted != nil {
+		return nil
+	}
+	failed := map[string]bool{}
+	for _, r := range reports {
+		owner := s.splitter.owner(r.Scenario)
+		failed[owner] = failed[owner] || len(r.Found) > 0 || r.Diverged != nil || r.Unjudged != nil
+	}
+	members, byName := map[string][]member{}, map[string]*candidate{}
+	for _, c := range tests {
+		if path, name := c.test.Package.Path, c.test.ScenarioName(); s.mayJoin(c) && !failed[name] {
+			members[path] = append(members[path], member{c.test.Name, c.baseline.Concurrent, c.baseline.Parallel})
+			byName[name] = c
+		}
+	}
+	for _, p := range s.build.Packages {
+		for _, names := range groupsOf(members[p.Path], s.env.Base) {
+			group := &candidate{test: byName[p.Path+"."+names[0]].test}
+			group.test.Name = gotest.GroupOf(names...)
+			for _, name := range names {
+				group.tookBefore += byName[p.Path+"."+name].baseline.Took
+			}
+			all = append(all, group)
+		}
+	}
+	rand.New(rand.NewPCG(s.env.Base, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all
+}
+
+// neighborTime returns the part of the remaining time that is reserved for groups.
+func (s *scheduler) neighborTime(tests []*candidate, left time.Duration) time.Duration {
+	if len(s.groups(tests, nil)) == 0 {
+		return 0
+	}
+	return min(s.env.For/neighborShare, left/2)
+}
+
+// searchNeighbors searches the groups for some time.
+func (s *scheduler) searchNeighbors(groups []*candidate, limit time.Duration) (n neighborhood) {
+	if len(groups) == 0 || s.env.ctx.Err() != nil {
+		return n
+	}
+	began := time.Now()
+	inParallel(s.env.Parallel, len(groups), func(i int) {
+		if c := groups[i]; time.Since(began)+2*c.tookBefore < limit/2 && s.env.ctx.Err() == nil {
+			c.baseline = new(c.test.Examine(s.env.ctx, max(minLastLimit, limitGrowth*c.tookBefore)))
+		}
+	})
+	var searched []Searched
+	late := len(groups)
+	for _, c := range only(groups, func(c *candidate) bool { return c.baseline != nil }) {
+		if test, needsRuns := s.admitGroup(c, &n); needsRuns {
+			searched = append(searched, test)
+		} else {
+			late--
+		}
+	}
+	campaign := Campaign{
+		Base: s.env.Base, Seeds: max(s.env.Seeds/4, min(s.env.Seeds, minNeighborRuns)), For: limit - time.Since(began),
+		Parallel: s.env.Parallel, LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, OwnStarts: s.ownStarts,
+	}
+	for _, report := range campaign.Explore(s.env.ctx, searched) {
+		n.reports, n.runs, late = append(n.reports, report), n.runs+report.Runs, late-min(report.Runs, 1)
+	}
+	if late > 0 && s.env.ctx.Err() == nil {
+		n.account.AddGap(textfmt.Plural(late, "group")+" of neighboring tests in one process", "use a longer --for")
+	}
+	return n
+}
+
+// admitGroup accounts for the baseline of a group, and reports whether the group needs runs.
+func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needsRuns bool) {
+	b, test := *c.baseline, c.baseline.Configure(c.test)
+	test.EndsAll = false // Each member has had its own search for leaks.
+	s.roster.tests[test.ScenarioName()] = test
+	if b.Obstacle == run.AlwaysFails {
+		b = s.judgeOrder(test, b)
+	}
+	n.account = n.account.Plus(b.Aside())
+	switch {
+	case b.Found != nil:
+		report := explore.Report{Scenario: test.ScenarioName(), Runs: 1, Found: []explore.Found{*b.Found}}
+		n.reports = append(n.reports, Report{Report: report, account: account.Account{Started: 1}})
+	case b.Obstacle != run.NoObstacle && s.env.ctx.Err() == nil:
+		problem, _, _ := strings.Cut(b.Problem, "\n")
+		n.account.AddGap(strings.Join(gotest.Neighbors(test.Name), ", ")+" in one process ("+problem+")",
+			"try them with go test -run")
+	}
+	return Searched{Test: test, Took: b.Took}, b.Obstacle == run.NoObstacle && b.Found == nil && !b.Alone
+}
+
+// judgeOrder returns the baseline of a group that fails under every schedule, as when a test changes a variable that a
+// later one reads. That is a failure if plain go test of the same members fails, too.
+func (s *scheduler) judgeOrder(group run.Test, b run.Baseline) run.Baseline {
+	if !s.roster.canTryPlainly(group, b) {
+		return b
+	}
+	switch _, outcome := s.roster.plainly(group, b); outcome {
+	case account.Gone:
+		return b.SetAside(account.Environment.After(outcome))
+	case account.Stands:
+		b.Found = group.Try(s.env.ctx, explore.Choices{})
+	default:
+	}
+	return b
+}
+
+// withNeighbors adds the failures that only groups have had to the reports of tests. It also returns the runs of groups
+// that have not passed; those that have are no runs of a test.
+func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, account.Account) {
+	n := e.scheduler.neighbors
+	e.result.NeighborRuns = n.runs
+	for _, report := range n.reports {
+		test, a := e.roster.tests[report.Scenario], report.account
+		a.Started, a.Passed, a.NotReached = a.Started-a.Passed, 0, nil
+		for _, found := range report.Found {
+			if found.Diverged != nil {
+				a.SetAside(account.NotRepeated, found.Times)
+				continue
+			}
+			a.Failed += found.Times
+			if !e.isReported(test.Package, found, report.Runs, reports) {
+				few, found := narrow(e.env, test, found)
+				e.roster.tests[few.ScenarioName()] = few
+				reports = append(reports,
+					explore.Report{Scenario: few.ScenarioName(), Runs: report.Runs, Found: []explore.Found{found}})
+			}
+		}
+		n.account = n.account.Plus(a)
+	}
+	return reports, n.account
+}
+
+// isReported reports whether a file or a report of a package has the failure of a group with some runs.
+func (e *Engine) isReported(p gotest.Package, found explore.Found, runs int, reports []explore.Report) bool {
+	key := found.Outcome.Failure.Key
+	for _, k := range e.replayer.known.All() {
+		if f := &k.finding; f.Package == p.Path && f.Key == key {
+			f.Times, f.Runs = cmp.Or(f.Times, found.Times), cmp.Or(f.Runs, runs)
+			return true
+		}
+	}
+	isSame := func(f explore.Found) bool { return f.Diverged == nil && f.Outcome.Failure.Key == key }
+	return slices.ContainsFunc(reports, func(r explore.Report) bool {
+		return e.roster.tests[r.Scenario].Package.Path == p.Path && slices.ContainsFunc(r.Found, isSame)
+	})
+}
+
+// narrow leaves out the members of a group that its failure does not need.
+func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Found) {
+	cause, choices := found.Outcome.Failure, found.File.Choices
+	if cause.Blocked { // Its delays are not known.
+		return group, found
+	}
+	shrinking := explore.Shrinking{For: narrowingTime, Parallel: 1}
+	if shrunk, err := shrinking.Shrink(e.ctx, group.Scenario(e.ctx).Body, found.File); err == nil {
+		choices = shrunk.File.Choices
+	}
+	for _, name := range gotest.Neighbors(group.Name) {
+		rest := slices.DeleteFunc(gotest.Neighbors(group.Name), func(other string) bool { return other == name })
+		if len(rest) == 0 {
+			break
+		}
+		fewer := group
+		fewer.Name = gotest.GroupOf(rest...)
+		if again := fewer.Try(e.ctx, choices); again != nil && again.Outcome.Failure.Same(cause) {
+			again.Times = found.Times
+			group, found = fewer, *again
+		}
+	}
+	return group, found
+}
+
+// nameNeighbors gives the finding of a group to the member that has failed first in a log, or else to the last one.
+func nameNeighbors(f *explain.Finding, log records.Log) {
+	members := gotest.Neighbors(f.Test)
+	if members == nil {
+		members = append(slices.Clone(f.Neighbors), f.Test)
+	}
+	failed, _ := log.First(records.Failed)
+	at := slices.Index(members, topOf(failed.Name))
+	if at < 0 {
+		at = len(members) - 1
+	}
+	f.Test, f.Neighbors = members[at], slices.Concat(members[:at], members[at+1:])
+}
+
+// asGroup replaces the members of the group that Engine.SearchAgain searches by that group.
+func (e *env) asGroup(members []run.Test) []run.Test {
+	if e.group == "" {
+		return members
+	}
+	members[0].Name = e.group
+	return members[:1]
+}
