@@ -234,3 +234,27 @@ func TestRecordsOfRevision5KeepTheirAccounts(t *testing.T) {
 		require.Equal(t, []string{"cannot tell: 1 run failed but did not fail again"}, problems)
 	}
 }
+
+// The sample has the record of a search with the race of a Go test.
+func TestRecordsOfRevision6DrawTheirRacesSideBySide(t *testing.T) {
+	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision6")
+	if need.Record() != "" {
+		r := sampleRecord(1, 0)
+		r.Shard, r.Tally.Assertions, r.Tally.Checks = Shard{}, nil, nil
+		r.Failures = []Failure{{Cause: Cause{Key: "a_test.go:9"}, Scenario: sampleBugs[0].test, Runs: 3}}
+		r.Failures[0].Race = &triage.Race{
+			Key: "a_test.go:9", LikelyIn: "product", Suspect: "likely a bug of the product", Steps: []triage.Step{
+				{Goroutine: "worker", Place: "a.go:3", Text: "c <- 1", Mark: "delayed", Essential: true},
+				{Goroutine: "closer", Place: "a.go:7", Text: "close(c)", Mark: "overtakes", Essential: true},
+				{Goroutine: "logger", Place: "a.go:12"},
+			},
+		}
+		writeShard(t, sample, r)
+	}
+	page := pageText(t, mergeInto(t, t.TempDir(), sample).folder)
+	require.Regexp(t, `(?s) open>.*<th>worker</th><th>closer</th></tr>.*data-mark="delayed"><code>c &lt;- 1.*`+
+		`<td class="paused"></td><td><div class="step" data-mark="overtakes">.*All 3 steps.*<th>logger</th>`, page)
+	for _, empty := range []string{"Over the nights", "Invariants and assertions", "First seen", "has no diagram"} {
+		require.NotContains(t, page, empty)
+	}
+}
