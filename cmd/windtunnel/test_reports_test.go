@@ -34,9 +34,9 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 		"a leak is confirmed":             confirmed + `\nreplay: .*TestLeaks`,
 		"the chosen case is shown":        `case <-time.After.*woken by a timer`,
 		"a wait that never ends is shown": `result <- 1  \(STILL WAITS`,
-		"a failure without a delay has its race": `it passes when test is delayed before queue_test.go:\d+, in test\n` +
-			`(.+\n)+likely a bug of the test: it passes if`,
-		"causes are counted": `\n5 failures: 3 likely bugs of the product, 1 likely bug of tests; -v shows more\n`,
+		"a failure without a delay has its race": `it passes when test is delayed before queue_test.go:66, ` +
+			`so that test.func1 reaches queue_test.go:64 first\n(.+\n)+likely a bug of the test: it passes if`,
+		"causes are counted": `\n5 failures: 3 likely bugs of the product, 1 likely bug of a test; -v shows more\n`,
 	} {
 		assert.Regexp(t, pattern, out, claim)
 	}

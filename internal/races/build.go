@@ -28,8 +28,6 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-const maxPrintedGroups = 40
-
 // ErrNoSuchData is a mistake in the arguments that shows only when the service runs.
 var ErrNoSuchData = errors.New("matches no table, column or host of --node")
 
@@ -67,11 +65,10 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	}
 	fmt.Fprintf(b.Config().Out, "%s, %d of them write; %s\n", textfmt.Plural(steps, "request"), writers,
 		textfmt.Plural(len(groups), "group"))
-	for _, g := range groups[:min(len(groups), maxPrintedGroups)] {
-		fmt.Fprintf(b.Config().Out, "  %s\n", g.Name())
-	}
-	if len(groups) > maxPrintedGroups {
-		fmt.Fprintf(b.Config().Out, "  and %d more; --json and --junit list all\n", len(groups)-maxPrintedGroups)
+	if b.Config().Verbose {
+		for _, g := range groups {
+			fmt.Fprintf(b.Config().Out, "  %s\n", g.Name())
+		}
 	}
 	if similar > 0 {
 		fmt.Fprintf(b.Config().Out, "left out: %s whose routes others have\n", textfmt.Plural(similar, "group"))

@@ -71,7 +71,9 @@ func TestTheSameStatementsOfAGroupAreOneCauseForAllColumnsOfATable(t *testing.T)
 	}
 	kept, merged := mergeCauses(all, signatureInGroup)
 	require.Equal(t, all[1:2], merged)
-	require.Contains(t, explain.Report(kept[:1]), "the same statements leave wrong data in t.token\n")
+	var printed strings.Builder
+	explain.Print(&printed, kept[:1], false)
+	require.Contains(t, printed.String(), "the same statements leave wrong data in t.token\n")
 
 	all[0].Accepted = "names may be lost"
 	_, merged = mergeCauses(all, signatureInGroup)

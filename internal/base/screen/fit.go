@@ -27,6 +27,12 @@ func Fold(line string, width int) (lines []string) {
 				break
 			}
 		}
+		for i := at; i > width*2/3; i-- { // The last cell of a table moves as a whole.
+			if rest[i] == ' ' && rest[i-1] == ' ' {
+				at = i
+				break
+			}
+		}
 		lines = append(lines, strings.TrimRight(string(rest[:at]), " "))
 		rest = []rune(indent + strings.TrimLeft(string(rest[at:]), " "))
 	}

@@ -55,3 +55,8 @@ func TestFoldSplitsOnlyWordsThatAreTooLong(t *testing.T) {
 	require.Equal(t, []string{"a " + strings.Repeat("ü", 58), "    üü end"},
 		Fold("a "+strings.Repeat("ü", 60)+" end", 60))
 }
+
+func TestFoldKeepsTheLastCellOfATableTogether(t *testing.T) {
+	statement := strings.Repeat("x", 50)
+	require.Equal(t, []string{statement, "    waits 20ms: UPDATE 1"}, Fold(statement+"  waits 20ms: UPDATE 1", 60))
+}

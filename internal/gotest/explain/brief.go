@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -148,25 +149,28 @@ func (f Finding) needsNoShrinking() bool {
 // briefDelays adds the delays that decide the failure, if no step shows them.
 func (f Finding) briefDelays(b *block) {
 	const maxDelays = 3
-	say := func(title string, delays []narrative.Delay) {
-		for _, d := range delays {
-			place, function := d.Place, d.Function
-			if d.Shown != nil {
-				place, function = d.Shown.Place, d.Shown.Function
-			}
-			b.add(screen.Delayed, fmt.Sprintf("%s when %s is delayed %s %s, in %s",
-				title, f.short(d.Goroutine), d.When, place, f.short(function)))
+	describe := func(d narrative.Delay) string {
+		place := d.Place
+		if d.Shown != nil {
+			place = d.Shown.Place
 		}
+		return fmt.Sprintf("when %s is delayed %s %s", f.short(d.Goroutine), d.When, place)
 	}
 	if len(f.Delays) > maxDelays {
 		b.add(screen.Plain, "goroutines were delayed at "+textfmt.Plural(len(f.Delays), "place"))
-	} else {
-		say("it fails", f.Delays)
+		return
 	}
-	if f.PassingSubtest != "" {
-		say(f.PassingSubtest+" passes", f.PassesWith)
-	} else {
-		say("it passes", f.PassesWith)
+	for _, d := range f.Delays {
+		b.add(screen.Delayed, "it fails "+describe(d))
+	}
+	for _, d := range f.PassesWith {
+		line := cmp.Or(f.PassingSubtest, "it") + " passes " + describe(d)
+		overtakes := func(s narrative.Step) bool { return s.Mark == narrative.Overtakes }
+		if at := slices.IndexFunc(f.PassingSteps, overtakes); at >= 0 {
+			s := f.PassingSteps[at]
+			line += fmt.Sprintf(", so that %s reaches %s first", f.short(s.Goroutine), s.Place)
+		}
+		b.add(screen.Delayed, line)
 	}
 }
 

@@ -47,16 +47,16 @@ var (
 	// raceAccess matches an access in a report of the race detector, with its stack.
 	raceAccess = regexp.MustCompile(`(?m)^((?:Previous )?(?i:(?:atomic )?(?:read|write))) at \S+ by .*\n((?: .*\n?)+)`)
 	raceFrame  = regexp.MustCompile(`(\S+)\(.*\)\n\s+(\S.*?:\d+)`)
-	otherRace  = regexp.MustCompile(`(?m)^this run has another data race .*`)
+	// ofRaceReport matches the lines that the race detector has written, and a command that replay replaces.
+	ofRaceReport = regexp.MustCompile(`^(\s|$|\.\.\.$|data race$|Goroutine \d+ |repeat it: |.* at 0x\w+ by )`)
 )
 
 // accessLines returns a line for each access of a data race, with the innermost function of the module. It is empty if
 // the message is no report of the race detector.
 func (f Finding) accessLines() string {
 	var lines []string
-	accesses := raceAccess.FindAllStringSubmatchIndex(f.Message, 2)
-	for _, at := range accesses {
-		frames := raceFrame.FindAllStringSubmatch(f.Message[at[4]:at[5]], -1)
+	for _, access := range raceAccess.FindAllStringSubmatch(f.Message, 2) {
+		frames := raceFrame.FindAllStringSubmatch(access[2], -1)
 		if len(frames) == 0 {
 			continue
 		}
@@ -65,14 +65,12 @@ func (f Finding) accessLines() string {
 			return inModule
 		}))]
 		place := gotest.Package{Module: f.Module}.Relative(frame[2])
-		lines = append(lines,
-			strings.ToLower(f.Message[at[2]:at[3]])+" at "+place+", in "+gotest.ShortFunction(frame[1]))
+		lines = append(lines, strings.ToLower(access[1])+" at "+place+", in "+gotest.ShortFunction(frame[1]))
 	}
 	if len(lines) == 0 {
 		return ""
 	}
-	// The calls of a generated test stand before the report.
-	before := strings.Split(strings.TrimSpace(f.Message[:accesses[0][0]]), "\n")
-	before = slices.DeleteFunc(before, func(line string) bool { return line == "" || line == "data race" })
-	return strings.Join(slices.Concat(before, lines, otherRace.FindAllString(f.Message, -1)), "\n")
+	// The message may also have further races, and the calls of a generated test.
+	others := slices.DeleteFunc(strings.Split(f.Message, "\n"), ofRaceReport.MatchString)
+	return strings.Join(append(lines, others...), "\n")
 }

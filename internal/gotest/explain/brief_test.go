@@ -103,9 +103,11 @@ Previous read at 0x00c000 by main goroutine:
 Goroutine 8 (running) created at:
   example.com/m.TestA()
       /m/q_test.go:9 +0x1
-this run has another data race at q.go:1 and q.go:2`
+this run has another data race at q.go:1 and q.go:2
+goroutine 1: Put(1)
+repeat it: go test`
 	require.Equal(t, "write at q.go:12, in m.(*Q).Put\nprevious read at q.go:20, in m.(*Q).Len\n"+
-		"this run has another data race at q.go:1 and q.go:2",
+		"this run has another data race at q.go:1 and q.go:2\ngoroutine 1: Put(1)",
 		Finding{Kind: Race, Module: "/m", Message: race}.BriefMessage())
 	const testify = "\nError Trace:\t/m/q_test.go:9\n/m/q_test.go:20\nError:      \tNot equal: \nexpected: 1\n" +
 		"actual  : 2\nTest:       \tTestA\nMessages:   \tafter Close"

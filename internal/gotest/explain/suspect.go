@@ -60,10 +60,10 @@ func (f Finding) suspectBySymptom() Suspect {
 		return product("the race detector reports an access in it")
 	case f.Program != nil:
 		return product("the test only calls its methods")
-	case f.Title != "":
-		return product("the test only sends its requests")
 	case f.Statements != nil && f.Statements.Anomaly != "":
 		return product("its statements form an anomaly")
+	case f.Title != "":
+		return product("the test only sends requests to it")
 	case f.Kind == Timing && len(f.Machines) == 0:
 		return test("it fails only if a sleep or a timeout ends while a goroutine is delayed")
 	case f.Kind == Crash && inProduct:
@@ -95,7 +95,7 @@ func (f Finding) suspectByRace() Suspect {
 	case len(f.Delays) > narrative.MaxDelays || len(f.Delays) > 2 && f.Remark != "":
 		return Suspect{Evidence: "the failure is not shrunk"}
 	case len(delayed) == 0 && len(f.PassesWith) > 0 && f.PassesWith[0].Origin == narrative.Test:
-		return test("it passes if %s comes later", f.short(f.PassesWith[0].Function))
+		return test("it passes if its own code waits a little")
 	case len(delayed) == 0 && len(f.PassesWith) > 0:
 		return Suspect{Evidence: "it passes if " + f.short(f.PassesWith[0].Function) + " comes later"}
 	case len(delayed) == 0 && len(f.ShortReads) > 0 && f.ShortReads[0].File != "":
@@ -124,7 +124,7 @@ func (f Finding) suspectOfDelay(delay narrative.Step, later []narrative.Step) Su
 	byTest := slices.ContainsFunc(later, func(s narrative.Step) bool { return s.Mark == narrative.Overtakes })
 	switch {
 	case delay.BetweenCalls && delay.Origin == narrative.Test:
-		return test("the delay is in its own code, which assumes an order")
+		return test("the delay is in its own code, not in the product")
 	case delay.BetweenCalls && gotest.IsTestFile(delay.File):
 		return test("the delay is between its calls, whose order it assumes")
 	case delay.BetweenCalls:

@@ -180,11 +180,7 @@ func (b *Build) testBinaries() (paths []string) {
 
 // SayBuilding prints that a long build still runs, until stop is called.
 func (b *Build) SayBuilding() (stop func()) {
-	next := "compiling" + firstBuild
-	return b.env.sayProgress(func() (text string) {
-		text, next = next, "compiling"
-		return text
-	})
+	return b.env.sayProgress(func() string { return "compiling" + firstBuild })
 }
 
 // sayProgram prints that a program is built for a node, until done is called.

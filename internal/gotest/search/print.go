@@ -87,14 +87,16 @@ func describeCauses(failures []explain.Finding) string {
 		causes[cause[0].Suspect().In]++
 	}
 	var parts []string
-	add := func(in narrative.Origin, noun, whose string) {
-		if causes[in] > 0 {
-			parts = append(parts, textfmt.Plural(causes[in], noun)+" of "+whose)
+	add := func(in narrative.Origin, one, many string) {
+		if n := causes[in]; n == 1 {
+			parts = append(parts, "1 "+one)
+		} else if n > 1 {
+			parts = append(parts, fmt.Sprint(n, " ", many))
 		}
 	}
-	add(narrative.Product, "likely bug", "the product")
-	add("", "bug", "the product or a test")
-	add(narrative.Test, "likely bug", "tests")
+	add(narrative.Product, "likely bug of the product", "likely bugs of the product")
+	add("", "bug of the product or a test", "bugs of the product or tests")
+	add(narrative.Test, "likely bug of a test", "likely bugs of tests")
 	return textfmt.Plural(len(failures), "failure") + ": " + strings.Join(parts, ", ")
 }
 

@@ -47,7 +47,7 @@ func (r *recorder) record(f explain.Finding) {
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
 	if !f.HasCluster() && f.Title == "" {
-		recorded.Race, recorded.Rank = new(raceOf(f)), f.Suspect().Rank()
+		recorded.Race, recorded.Rank = new(raceOf(f)), f.Suspect().Rank()*(int(explain.Timing)+1)+int(f.Kind)
 	}
 	for _, test := range f.Also {
 		recorded.Also = append(recorded.Also, f.Package+"."+test)
