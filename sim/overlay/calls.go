@@ -10,6 +10,7 @@ import (
 	"go/ast"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -73,19 +74,10 @@ func withPoints(text []byte) []byte {
 // ForPackages returns the overlay with more files, in which functions of sync/atomic are points of the schedule: those
 // that the go command compiles for some packages, except in the standard library and the module cache. args are the
 // flags and patterns for go list in a folder; -test includes the tests. The files are written to scratch, and needed as
-// long as the overlay is.
+// long as the overlay is. On Linux, the C code of these packages also gets virtual time.
 func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args ...string) (Overlay, error) {
-	type listed struct {
-		Dir               string
-		Standard          bool
-		GoFiles, CgoFiles []string
-		Module            struct {
-			Path, Dir string
-			Main      bool
-		}
-	}
-	args = append([]string{"list", "-e", "-deps", "-json=Dir,Standard,GoFiles,CgoFiles,Module"}, args...)
-	packages, err := gotool.List[listed](o.Command(ctx, folder, args...))
+	list := append([]string{"list", "-e", "-deps", "-json=" + listedFields}, args...)
+	packages, err := gotool.List[listedPackage](o.Command(ctx, folder, list...))
 	if err != nil {
 		return o, err
 	}
@@ -101,7 +93,7 @@ func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args .
 		}
 	}
 	slices.Sort(files)
-	return o.withPointsIn(slices.Compact(files), scratch)
+	return o.withPointsIn(slices.Compact(files), o.Toolchain.importsOfCTime(packages, args), scratch)
 }
 
 // ForModule is like ForPackages for the files of the module around a folder, whatever their build tags. It leaves out
@@ -126,15 +118,17 @@ func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
 	if err != nil {
 		return o, err
 	}
-	return o.withPointsIn(files, scratch)
+	return o.withPointsIn(files, nil, scratch)
 }
 
-// withPointsIn applies withPoints to files as the overlay has them.
-func (o Overlay) withPointsIn(files []string, scratch string) (Overlay, error) {
+// withPointsIn applies withPoints to files as the overlay has them, and adds others by their paths.
+func (o Overlay) withPointsIn(files []string, added map[string][]byte, scratch string) (Overlay, error) {
 	replace, err := gotool.ReadOverlay(o.File, o.Toolchain.folder)
 	if err := errors.Join(err, os.MkdirAll(scratch, 0o755)); err != nil {
 		return o, err
 	}
+	texts := map[string][]byte{}
+	maps.Copy(texts, added)
 	for _, path := range files {
 		source, replaced := replace[path]
 		if isBelow(path, o.Toolchain.Modules) || replaced && source == "" {
@@ -146,10 +140,11 @@ func (o Overlay) withPointsIn(files []string, scratch string) (Overlay, error) {
 		} else if err != nil {
 			return o, err
 		}
-		text = withPoints(text)
-		if text == nil {
-			continue
+		if text = withPoints(text); text != nil {
+			texts[path] = text
 		}
+	}
+	for path, text := range texts {
 		replace[path] = filepath.Join(scratch, fmt.Sprintf("%x.go", sha256.Sum256([]byte(path))))
 		if err := os.WriteFile(replace[path], text, 0o644); err != nil {
 			return o, err

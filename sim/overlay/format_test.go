@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"go/format"
+	"path"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -14,6 +15,9 @@ func TestAddedFilesAreFormatted(t *testing.T) {
 	require.Contains(t, added, "os/signal/windtunnel_hooks.go")
 	require.Contains(t, added, shmHome+"/windtunnel_run.go")
 	for name, text := range added {
+		if path.Ext(name) != ".go" {
+			continue
+		}
 		formatted, err := format.Source(text)
 		require.NoError(t, err, name)
 		assert.Equal(t, string(formatted), string(text), "%s: run gofmt", name)

@@ -19,6 +19,9 @@ const (
 // NotSimulated begins a note about something that the simulation lacks. Other notes are about the outside.
 const NotSimulated = "not simulated: "
 
+// RealWait is the note of a run in which C code has waited in real time, while virtual time stood still.
+const RealWait = NotSimulated + "a timeout of C code, which has expired in real time"
+
 // RunVariable is the environment variable that has the descriptor of a Run or, for the portable overlay, its path.
 const RunVariable = "WINDTUNNEL_RUN"
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
@@ -65,6 +66,8 @@ func (t trial) judged() trial {
 	t = t.checked().apply(runControls()...)
 	switch {
 	case t.Failures() == 0 || !t.options.isSearched:
+	case slices.Contains(t.Notes, shm.RealWait) && verdict.SymptomOf(t.Failure) != verdict.DataRace:
+		t.Failure, t.Aside = nil, account.Unconfirmed // No control run can give that wait virtual time.
 	case t.test.Postpones != nil && t.test.Postpones(t.Failure):
 		t.Failure, t.Aside = nil, account.OtherMessage
 	case t.test.MarksTimeouts && t.hasLongDelay():

@@ -1,0 +1,53 @@
+package overlay
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+)
+
+// listedPackage is what go list -deps says of a package. It lists each after its imports.
+type listedPackage struct {
+	Dir, ImportPath, Name                  string
+	Standard, DepOnly                      bool
+	GoFiles, CgoFiles, CgoLDFLAGS, Imports []string
+	Module                                 struct {
+		Path, Dir string
+		Main      bool
+	}
+}
+
+const listedFields = "Dir,ImportPath,Name,Standard,DepOnly,GoFiles,CgoFiles,CgoLDFLAGS,Imports,Module"
+
+// importsOfCTime returns a file for each program and each test binary with C code outside of the standard library, by
+// its path. The file imports the package that gives this code virtual time; see _std/full/runtime/msan. That package
+// needs the dynamic loader, so nothing gets it if flags or a package ask for static linking.
+func (t Toolchain) importsOfCTime(packages []listedPackage, flags []string) map[string][]byte {
+	isStatic := regexp.MustCompile(`-static(-pie)?($|[^-])`).MatchString
+	files, usesC, names := map[string][]byte{}, map[string]bool{}, map[string]string{}
+	if t.OS != "linux" || portable.On ||
+		slices.ContainsFunc(append(slices.Clip(flags), t.Flags, os.Getenv("CGO_LDFLAGS")), isStatic) {
+		return nil
+	}
+	for _, p := range packages {
+		if slices.ContainsFunc(p.CgoLDFLAGS, isStatic) {
+			return nil
+		}
+		usesC[p.ImportPath] = !p.Standard && len(p.CgoFiles) > 0 ||
+			slices.ContainsFunc(p.Imports, func(path string) bool { return usesC[path] })
+		file := "windtunnel_c.go"
+		if strings.HasSuffix(p.ImportPath, ".test") {
+			file = "windtunnel_c_test.go"
+		} else if names[p.Dir] = strings.TrimSuffix(p.Name, "_test"); slices.Contains(flags, "-test") {
+			continue
+		}
+		if p.Name == "main" && !p.DepOnly && usesC[p.ImportPath] && !isBelow(p.Dir, t.Modules) {
+			files[filepath.Join(p.Dir, file)] = []byte("package " + names[p.Dir] + "\n\nimport _ \"runtime/msan\"\n")
+		}
+	}
+	return files
+}
