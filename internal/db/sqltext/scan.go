@@ -25,6 +25,13 @@ type Dialect struct {
 	NestedComments bool
 	HashComments   bool // # begins a comment, and -- does so only before white space.
 	Hints          bool // The server reads /*! */, /*M! */ and /*+ */.
+	// AllForms says that `a` and [a] are names, too, and that ?1, :a, @a and $a are parameters.
+	AllForms bool
+}
+
+// SQLite returns the dialect of SQLite, which both its statements and its files have.
+func SQLite() *Dialect {
+	return &Dialect{StringQuotes: "'", NameQuote: '"', HexNumbers: true, AllForms: true}
 }
 
 // Kind is the class of a token.
@@ -53,8 +60,14 @@ func (d *Dialect) Scan(sql string) (Kind, int) {
 		return Space, space
 	case d.isHint(sql) && sql[2] != '!' && d.commentSize(sql) > 0:
 		return Hint, d.commentSize(sql)
-	case c == d.NameQuote:
+	case c == d.NameQuote, c == '`' && d.AllForms:
 		return scanThrough(sql, sql[:1], QuotedName)
+	case c == '[' && d.AllForms:
+		return scanThrough(sql, "]", QuotedName)
+	case strings.IndexByte("?:@$", c) >= 0 && d.AllForms:
+		return Parameter, len(sql) - len(strings.TrimLeftFunc(sql[1:], isWordRune))
+	case (c == 'x' || c == 'X') && d.AllForms && strings.HasPrefix(sql[1:], "'"):
+		return scanString(sql, 1, false)
 	case strings.IndexByte(d.StringQuotes, c) >= 0:
 		return scanString(sql, 0, d.Backslashes)
 	case c == '?' && !d.Dollars:
@@ -78,7 +91,7 @@ func (d *Dialect) Scan(sql string) (Kind, int) {
 	}
 	word := sql[:len(sql)-len(strings.TrimLeftFunc(sql, isWordRune))]
 	switch {
-	case strings.HasPrefix(sql[len(word):], "'") && d.Prefix.MatchString(word):
+	case strings.HasPrefix(sql[len(word):], "'") && d.Prefix != nil && d.Prefix.MatchString(word):
 		return scanString(sql, len(word), true)
 	case strings.EqualFold(word, "true"), strings.EqualFold(word, "false"):
 		return Scalar, len(word)

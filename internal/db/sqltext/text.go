@@ -18,7 +18,12 @@ type Token struct {
 }
 
 // Name returns a keyword or an identifier in lower case, without quotes.
-func (t Token) Name() string { return strings.ToLower(strings.Trim(t.Text, "\"`")) }
+func (t Token) Name() string {
+	if len(t.Text) > 2 && t.Text[0] == '[' {
+		return strings.ToLower(t.Text[1 : len(t.Text)-1])
+	}
+	return strings.ToLower(strings.Trim(t.Text, "\"`"))
+}
 
 // Tokens is a statement without its comments.
 type Tokens []Token

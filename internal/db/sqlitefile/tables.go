@@ -1,0 +1,153 @@
+package sqlitefile
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strings"
+)
+
+// Object is a row of sqlite_schema.
+type Object struct {
+	Type        string // table, index, view or trigger
+	Name, Table string
+	SQL         string
+	root        int64 // the page of its tree; 0 for a view, a trigger or a virtual table
+}
+
+// IsVirtual reports whether it is a table of a module such as FTS5, which keeps its data in shadow tables.
+func (o Object) IsVirtual() bool { return o.Type == "table" && o.root == 0 }
+
+func (o Object) hasRows() bool { return o.Type == "table" && o.root != 0 }
+
+// Table is a table with its rows.
+type Table struct {
+	Name    string
+	Columns []Column
+	Rows    [][]Value
+	Parents []string // the tables to which its foreign keys refer
+	Owner   string   // the virtual table whose shadow table it is, if any
+	// LastRowID is about a column that IsRowID: a new row gets an ID above it.
+	LastRowID int64
+}
+
+const sequenceTable = "sqlite_sequence"
+
+// Schema returns the objects of the database.
+func (m Image) Schema() (all []Object, _ error) {
+	if len(m) == 0 {
+		return nil, nil
+	}
+	r := treeReader{Image: m}
+	r.walk(1, func(_ int64, v []Value) {
+		if v = append(v, make([]Value, max(0, 5-len(v)))...); v[0].Type != Text {
+			r.err = errDamaged
+		}
+		all = append(all, Object{v[0].Bytes, v[1].Bytes, v[2].Bytes, v[4].Bytes, v[3].Integer})
+	})
+	return all, r.err
+}
+
+// Tables returns the tables that have rows of their own, except those of SQLite itself.
+func (m Image) Tables() (all []Table, _ error) {
+	schema, err := m.Schema()
+	r, sequences := treeReader{Image: m, err: err}, map[string]int64{}
+	for _, o := range schema {
+		switch {
+		case r.err != nil || !o.hasRows():
+		case o.Name == sequenceTable:
+			for _, row := range r.table(o).Rows {
+				if len(row) == 2 {
+					sequences[row[0].Bytes] = row[1].Integer
+				}
+			}
+		case !strings.HasPrefix(o.Name, "sqlite_"):
+			t := r.table(o)
+			t.Owner = ownerOf(schema, o.Name)
+			all = append(all, t)
+		}
+	}
+	for i, t := range all {
+		all[i].LastRowID = max(t.LastRowID, sequences[t.Name])
+	}
+	return all, r.err
+}
+
+// ownerOf knows the shadow tables of the modules that come with SQLite.
+func ownerOf(schema []Object, table string) string {
+	const suffixes = " _data _idx _content _docsize _config _segments _segdir _stat _node _parent _rowid "
+	for _, o := range schema {
+		if suffix, ok := strings.CutPrefix(table, o.Name); ok && o.IsVirtual() &&
+			strings.Contains(suffixes, " "+suffix+" ") {
+			return o.Name
+		}
+	}
+	return ""
+}
+
+func (r *treeReader) table(o Object) Table {
+	l := parseTable(o.SQL)
+	t := Table{Name: o.Name, Columns: l.columns, Parents: l.parents}
+	r.walk(uint32(o.root), func(rowID int64, record []Value) {
+		row := make([]Value, len(l.columns))
+		for at, i := range l.stored {
+			c := l.columns[i]
+			if row[i] = c.missing; c.IsRowID {
+				row[i], t.LastRowID = Value{Type: Integer, Integer: rowID}, max(t.LastRowID, rowID)
+			} else if at < len(record) {
+				row[i] = record[at]
+			}
+			if c.isReal && row[i].Type == Integer { // That is how a whole number is stored.
+				row[i] = Value{Type: Real, Real: float64(row[i].Integer)}
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	})
+	return t
+}
+
+// HasRowID reports whether the table has an INTEGER PRIMARY KEY.
+func (t Table) HasRowID() bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.IsRowID })
+}
+
+// WithShiftedRowIDs returns an image in which the next ID of each INTEGER PRIMARY KEY has jumped ahead by another
+// distance. For that, all these keys get AUTOINCREMENT. Some pages stay unused, which only an integrity check notices.
+func (m Image) WithShiftedRowIDs() (Image, error) {
+	const step = 1009
+	tables, err := m.Tables()
+	tables = slices.DeleteFunc(tables, func(t Table) bool { return !t.HasRowID() || t.Owner != "" })
+	if err != nil || len(tables) == 0 {
+		return m, err
+	}
+	text := func(s string) Value { return Value{Type: Text, Bytes: s} }
+	var sequences, objects [][]Value
+	for i, t := range tables {
+		last := t.LastRowID
+		if last < math.MaxInt64/2 {
+			last += step * int64(i+1)
+		}
+		sequences = append(sequences, []Value{text(t.Name), {Type: Integer, Integer: last}})
+	}
+	schema, _ := m.Schema() // Tables has read it.
+	m = bytes.Clone(m)
+	m.setField(autoVacuumField, 0) // Its pointer maps would lack the new pages.
+	m.setField(vacuumsField, 0)
+	schema = slices.DeleteFunc(schema, func(o Object) bool { return o.Name == sequenceTable })
+	root := m.addPage()
+	m.writeTree(root, sequences)
+	own := Object{"table", sequenceTable, sequenceTable, "CREATE TABLE " + sequenceTable + "(name,seq)", int64(root)}
+	for _, o := range append(schema, own) {
+		isShifted := slices.ContainsFunc(tables, func(t Table) bool { return t.Name == o.Name })
+		if at := parseTable(o.SQL).autoincrementAt; at > 0 && isShifted && o.hasRows() {
+			o.SQL = o.SQL[:at] + " AUTOINCREMENT" + o.SQL[at:]
+		}
+		sql := text(o.SQL)
+		if o.SQL == "" {
+			sql.Type = Null
+		}
+		objects = append(objects, []Value{text(o.Type), text(o.Name), text(o.Table), {Type: Integer, Integer: o.root}, sql})
+	}
+	m.writeTree(1, objects)
+	return m, nil
+}
