@@ -14,10 +14,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/mysql"
 	"github.com/windtunnel/windtunnel/internal/db/postgres"
 	"github.com/windtunnel/windtunnel/internal/db/redis"
+	"github.com/windtunnel/windtunnel/internal/db/sqlite"
 )
 
 // All has the known databases.
-var All = []*dbwire.Database{postgres.Database, mysql.Database, redis.Database}
+var All = []*dbwire.Database{postgres.Database, mysql.Database, redis.Database, sqlite.Database}
 
 var unknown = &dbwire.Database{Protocol: dbwire.Opaque}
 

@@ -31,12 +31,21 @@ import (
 // ErrNoSuchData is a mistake in the arguments that shows only when the service runs.
 var ErrNoSuchData = errors.New("matches no table, column or host of --node")
 
+// NoDatabaseError is another one: the search cannot compare the data of the service.
+type NoDatabaseError struct{ text string }
+
+func (e NoDatabaseError) Error() string { return e.text }
+
 // Validate finds the mistakes in the arguments and the job file before anything is started.
 func Validate(settings journey.Settings, with run.With) error {
 	if settings.File == "-" {
 		return errors.New("the journey must be a file, because a replay reads it again")
 	}
 	_, noServers := with.ServiceServers()
+	if settings.Instances > 1 && with.HasSQLite() {
+		return errors.New("--instances needs --with postgres or mysql: each instance would have its own file of " +
+			"SQLite; let one instance start several processes")
+	}
 	_, _, noProgram := goPackages(settings)
 	journeys, noJourneys := workspace.ReadJourneys(settings)
 	return cmp.Or(settings.Validate(), noServers, noProgram, noJourneys, settings.ValidateSteps(journeys))
@@ -51,7 +60,9 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	var steps, writers, similar, unlikely int
 	for _, j := range s.spec.Journeys {
 		effects, err := s.observe(ctx, b, j)
-		if err != nil {
+		if problem := s.unjudged[journey.NoDatabase]; problem != "" {
+			return NoDatabaseError{problem}
+		} else if err != nil {
 			return fmt.Errorf("the journey %q does not work when it is sent step by step: %w", j.Name, err)
 		}
 		if pattern := s.unjudged[j.Steps[0].ID]; pattern != "" {
@@ -143,6 +154,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	if err := b.Instrument(); err != nil {
 		return err
 	}
+	b.Programs.SQLite = s.spec.HasSQLite()
 	for _, program := range packages {
 		if _, err := b.Programs.Build(ctx, search.WorkingFolder(), program); err != nil {
 			return fmt.Errorf("%s does not build", program) // The engine adds the messages of the compiler.
@@ -252,7 +264,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	default:
 		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
 	}
-	if until <= marks[len(marks)-2].At { // The driver sends a query for each mark.
+	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() { // The driver sends a query for each mark.
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
 	if probe, ok := r.Records.First(records.Resumed); ok && waitingConnections(r.Guests, probe.At) == 1 {

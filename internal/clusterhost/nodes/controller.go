@@ -209,6 +209,10 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 		h.c.resume(n)
 	case control.BreakDisk, control.CutPower, control.CrashAgain, control.ReadFile, control.WriteFile:
 		return h.useDisk(n, r)
+	case control.ReadSQLite, control.SaveSQLite, control.RestoreSQLite, control.ShiftSQLite:
+		return h.useSQLite(n, r)
+	case control.FindSQLite:
+		reply.Streams, err = h.c.findSQLite(n)
 	case control.Signal:
 		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
 			n.excused = (n.excused || !n.ending) && !asksToStop(syscall.Signal(r.Signal))

@@ -30,8 +30,9 @@ type node struct {
 	policy     *restartPolicy // policy is nil if an exit is a failure.
 	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
-	guest      *guestNode // guest is nil unless it has the files of an installed server.
-	container  *container // container is nil unless the test has started the node through Docker.
+	guest      *guestNode  // guest is nil unless it has the files of an installed server.
+	sqlite     *sqliteNode // sqlite is nil unless the node stands for the file of a service.
+	container  *container  // container is nil unless the test has started the node through Docker.
 
 	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
 	outputRecorded int64         // outputRecorded is the offset up to which the trace has the output.

@@ -179,6 +179,8 @@ func (s *shell) receiveListeners(socket int) error {
 	messages, _ := unix.ParseSocketControlMessage(rights[:size]) // the kernel has written them
 	if len(messages) == 0 && n == 0 {
 		return errors.New("the process for the setup command has ended before it could start that")
+	} else if len(messages) == 0 && text[0] == 0 { // There are no servers.
+		return nil
 	} else if len(messages) == 0 {
 		return errors.New(string(text[:n]))
 	}

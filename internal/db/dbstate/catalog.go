@@ -3,8 +3,10 @@ package dbstate
 import "github.com/windtunnel/windtunnel/internal/abi/control"
 
 // Catalog returns what the host needs to decide which statements conflict.
-func (r *Reader) Catalog() *control.Catalog {
-	results := r.query(r.db.selectDefinitions())
+func (r *Reader) Catalog() *control.Catalog { return r.db.catalog(r) }
+
+func (r *Reader) queryCatalog(sql string) *control.Catalog {
+	results := r.query(sql)
 	catalog := &control.Catalog{Isolation: results[0].Values[0][0]}
 	for _, result := range results[1:] {
 		for _, row := range result.Values {
@@ -18,8 +20,8 @@ func (r *Reader) Catalog() *control.Catalog {
 // The first result of these queries is control.Catalog.Isolation, and each further row is a control.Definition. The
 // source "execute" stands for SQL that is not known.
 
-func (postgresDialect) selectDefinitions() string {
-	return `SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
+func (postgresDialect) catalog(r *Reader) *control.Catalog {
+	return r.queryCatalog(`SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
 			ELSE current_setting('default_transaction_isolation') END;
 		SELECT relname, 'table', '' FROM pg_class WHERE oid >= '16384' AND relkind IN ('r', 'p', 'm', 'f');
 		SELECT relname, 'view', pg_get_viewdef(oid) FROM pg_class WHERE oid >= '16384' AND relkind = 'v';
@@ -48,12 +50,12 @@ func (postgresDialect) selectDefinitions() string {
 				ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indisunique AND indrelid >= '16384'
 			UNION ALL SELECT attrelid, 'coupled', '' FROM pg_attribute WHERE attrelid >= '16384' AND attgenerated <> ''
 			UNION ALL SELECT tgrelid, 'coupled', '' FROM pg_trigger WHERE NOT tgisinternal
-		) definitions (id, use, source) ON id = oid WHERE oid >= '16384'`
+		) definitions (id, use, source) ON id = oid WHERE oid >= '16384'`)
 }
 
 // A table of another engine than InnoDB has no transactions.
-func (mysqlDialect) selectDefinitions() string {
-	return `/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
+func (mysqlDialect) catalog(r *Reader) *control.Catalog {
+	return r.queryCatalog(`/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
 		SELECT LOWER(REPLACE(@level, '-', ' '));
 		SELECT table_name, 'table', '' FROM information_schema.tables WHERE` + userDatabases + `;
 		SELECT table_name, IF(table_type = 'SEQUENCE', 'use', 'write'), 'execute' FROM information_schema.tables
@@ -75,5 +77,5 @@ func (mysqlDialect) selectDefinitions() string {
 			WHERE (extra LIKE '%on update%' OR generation_expression <> '') AND` + userDatabases + `;
 		SELECT table_name, 'coupled', '' FROM information_schema.tables
 			WHERE table_type <> 'BASE TABLE' AND` + userDatabases + `;
-		SELECT event_object_table, 'coupled', '' FROM information_schema.triggers`
+		SELECT event_object_table, 'coupled', '' FROM information_schema.triggers`)
 }

@@ -23,10 +23,9 @@ type dialect interface {
 	// isUnchanged reports whether it is sure that no transaction has written since a state was read.
 	isUnchanged(r *Reader, earlier *equivalence.State) bool
 	readTables(r *Reader, state *equivalence.State)
-	selectDefinitions() string
-	// prepareRestore sets up the session for Saved, and returns the tables and sequences. The names of its
-	// temporary tables begin with copies.
-	prepareRestore(r *Reader, copies string) []savedPart
+	catalog(r *Reader) *control.Catalog
+	// save copies the tables and sequences. If that fails, so does the function that puts them back.
+	save(r *Reader) (restore func() error)
 }
 
 // A session is a connection to a database.
@@ -65,7 +64,7 @@ type Reader struct {
 	ignored nameFilter
 	before  equivalence.State
 	wasOpen bool // wasOpen says that a transaction that has written was open at the last read.
-	// checksums has one for each table of a MySQL, from before the requests.
+	// checksums has one for each table of a MySQL or SQLite, from before the requests.
 	checksums map[string]string
 }
 
@@ -87,6 +86,8 @@ func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 	r.Service, r.db, r.ignored = s, postgresDialect{}, newNameFilter(s.SQL.Ignored)
 	if s.SQL.Kind == control.MySQL {
 		r.db = mysqlDialect{}
+	} else if s.SQL.Kind == control.SQLite {
+		r.db = sqliteDialect{}
 	}
 	r.connect()
 	if shift {

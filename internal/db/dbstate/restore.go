@@ -9,15 +9,21 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
-// Saved puts the tables, sequences and keys of a cluster back as they were, also those that are not compared. Its
-// copies are temporary tables of the reader's session.
+// Saved puts the tables, sequences and keys of a cluster back as they were, also those that are not compared.
 type Saved struct {
 	*Reader
-	State     equivalence.State
-	err       error // the first one of saving or restoring
+	State         equivalence.State
+	err           error // the first one of saving or restoring
+	restoreTables func() error
+	keys          [][]string // the result of saveKeys for each Redis
+}
+
+// savedParts has the tables and sequences of a server. Their copies are temporary tables of the reader's session.
+type savedParts struct {
+	*Reader
+	err       error
 	parts     []savedPart
 	checksums [][]string // for each part
-	keys      [][]string // the result of saveKeys for each Redis
 }
 
 // savedPart has the SQL for a table or a sequence.
@@ -46,13 +52,38 @@ end
 return 0`
 )
 
-// Save copies the current data, whose state was just read. It leaves out the tables that are only counted: if one
-// changes, the check begins again.
+// Save copies the current data, whose state was just read.
 func (r *Reader) Save(state equivalence.State) *Saved {
 	r.saves++
-	d := &Saved{Reader: r, State: state}
-	d.parts = r.db.prepareRestore(r, fmt.Sprint("windtunnel_saved", r.saves))
-	d.parts = slices.DeleteFunc(d.parts, func(p savedPart) bool { return slices.Contains(r.unread, p.name) })
+	d := &Saved{Reader: r, State: state, restoreTables: r.db.save(r)}
+	for _, server := range r.Service.Redis {
+		d.keys = append(d.keys, d.eval(server, saveKeys, nil))
+	}
+	return d
+}
+
+// Restore puts the data back.
+func (d *Saved) Restore() error {
+	for i, server := range d.Service.Redis {
+		d.eval(server, restoreKeys, d.keys[i])
+	}
+	d.ForgetCalls()
+	if d.err == nil {
+		d.err = d.restoreTables()
+	}
+	if d.err != nil {
+		return fmt.Errorf("the data cannot be restored: %w", d.err)
+	}
+	return nil
+}
+
+// copies returns how the names of the temporary tables of the latest Save begin.
+func (r *Reader) copies() string { return fmt.Sprint("windtunnel_saved", r.saves) }
+
+// saveParts leaves out the tables that are only counted: if one changes, the check begins again.
+func (r *Reader) saveParts(parts []savedPart) (restore func() error) {
+	d := &savedParts{Reader: r}
+	d.parts = slices.DeleteFunc(parts, func(p savedPart) bool { return slices.Contains(r.unread, p.name) })
 	d.checksums = d.readChecksums("")
 	for i, checksum := range d.checksums {
 		if p := d.parts[i]; p.save != "" && checksum[0] != "0" {
@@ -60,14 +91,11 @@ func (r *Reader) Save(state equivalence.State) *Saved {
 			d.parts[i].reset += ";" + p.fill
 		}
 	}
-	for _, server := range r.Service.Redis {
-		d.keys = append(d.keys, d.eval(server, saveKeys, nil))
-	}
-	return d
+	return d.restore
 }
 
 // readChecksums runs some statements first, each of which ends with a semicolon. After an error it returns nil.
-func (d *Saved) readChecksums(first string) (checksums [][]string) {
+func (d *savedParts) readChecksums(first string) (checksums [][]string) {
 	var sql strings.Builder
 	for _, p := range d.parts {
 		sql.WriteString(";" + p.checksum)
@@ -80,13 +108,9 @@ func (d *Saved) readChecksums(first string) (checksums [][]string) {
 	return checksums
 }
 
-// Restore rewrites the parts that have changed. MySQL fires triggers meanwhile, whose effects further rounds undo.
-func (d *Saved) Restore() error {
+// restore rewrites the parts that have changed. MySQL fires triggers meanwhile, whose effects further rounds undo.
+func (d *savedParts) restore() error {
 	const maxRounds = 4
-	for i, server := range d.Service.Redis {
-		d.eval(server, restoreKeys, d.keys[i])
-	}
-	d.ForgetCalls()
 	sql, name := "", ""
 	for range maxRounds {
 		checksums := d.readChecksums(sql)
@@ -96,16 +120,14 @@ func (d *Saved) Restore() error {
 				sql, name = sql+d.parts[i].reset+";", d.parts[i].name
 			}
 		}
-		if d.err != nil {
-			return fmt.Errorf("the data cannot be restored: %w", d.err)
-		} else if sql == "" {
-			return nil
+		if d.err != nil || sql == "" {
+			return d.err
 		}
 	}
-	return fmt.Errorf("%s cannot be restored", name)
+	return fmt.Errorf("%s keeps changing", name)
 }
 
-func (d *Saved) ask(sql string) (results []dbwire.Rows) {
+func (d *savedParts) ask(sql string) (results []dbwire.Rows) {
 	if d.err == nil {
 		results, d.err = d.session.ask(sql)
 	}
@@ -127,7 +149,9 @@ const preparePostgresRestore = `SET session_replication_role = replica; SET lock
 		FROM pg_class c WHERE oid >= '16384' AND relkind = 'r' AND relpersistence <> 't' ORDER BY c.oid;
 	SELECT oid::regclass, oid FROM pg_class WHERE relkind = 'S' AND relpersistence <> 't' ORDER BY 2`
 
-func (postgresDialect) prepareRestore(r *Reader, copies string) (parts []savedPart) {
+func (postgresDialect) save(r *Reader) (restore func() error) {
+	var parts []savedPart
+	copies := r.copies()
 	results := r.query(fmt.Sprintf(preparePostgresRestore, copies))
 	for i, row := range results[0].Values {
 		name, rowType, columns := row[0], row[1], row[2]
@@ -145,7 +169,7 @@ func (postgresDialect) prepareRestore(r *Reader, copies string) (parts []savedPa
 		p.reset = fmt.Sprintf("SELECT setval(%s, %s, '%s')", row[1], values[0], values[1])
 		parts = append(parts, p)
 	}
-	return parts
+	return r.saveParts(parts)
 }
 
 const prepareMySQLRestore = `SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO', lock_wait_timeout = 5,
@@ -154,7 +178,9 @@ const prepareMySQLRestore = `SET foreign_key_checks = 0, sql_mode = 'NO_AUTO_VAL
 		WHERE IFNULL(generation_expression, '') = '' AND` + userDatabases + ` ORDER BY ordinal_position`
 
 // The sequences of MariaDB keep advancing, which the renaming of IDs allows for.
-func (m mysqlDialect) prepareRestore(r *Reader, copies string) (parts []savedPart) {
+func (m mysqlDialect) save(r *Reader) (restore func() error) {
+	var parts []savedPart
+	copies := r.copies()
 	catalog, columns, conditions := m.readCatalog(r), map[string][]string{}, map[string]string{}
 	for _, row := range r.query(prepareMySQLRestore)[0].Values {
 		source := backquote(row[0]) + "." + backquote(row[1])
@@ -178,5 +204,5 @@ func (m mysqlDialect) prepareRestore(r *Reader, copies string) (parts []savedPar
 			})
 		}
 	}
-	return parts
+	return r.saveParts(parts)
 }

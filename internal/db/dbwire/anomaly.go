@@ -16,6 +16,8 @@ const (
 	CheckThenAct  AnomalyKind = "check-then-act"
 	DuplicateKey  AnomalyKind = "duplicate key"
 	UnknownCommit AnomalyKind = "unknown commit"
+	LockUpgrade   AnomalyKind = "write after read"
+	NoBusyTimeout AnomalyKind = "no busy timeout"
 )
 
 // Explanation says what the kind means, in a sentence.
@@ -27,6 +29,8 @@ func (k AnomalyKind) Explanation() string {
 		CheckThenAct:  "a client writes after a read whose result another one has changed meanwhile",
 		DuplicateKey:  "a client writes a key that another one has written since it was looked for",
 		UnknownCommit: "a change has taken effect, but its client has not received the reply",
+		LockUpgrade:   "SQLite does not wait for the lock once a transaction has read: begin it with BEGIN IMMEDIATE",
+		NoBusyTimeout: "a connection does not wait for the lock: give each one a PRAGMA busy_timeout",
 	}[k]
 }
 
@@ -41,7 +45,7 @@ const maxCompared = 200
 
 // finders return the anomaly of a transaction with some of the others, or the zero value.
 var finders = []func(t *Transaction, near []*Transaction) Anomaly{
-	deadlock, duplicateKey, lostUpdate, writeSkew, unknownCommit,
+	lockedAtOnce, deadlock, duplicateKey, lostUpdate, writeSkew, unknownCommit,
 }
 
 // FindAnomalies looks at transactions that are sorted by their beginning.
@@ -116,6 +120,25 @@ func deadlock(victim *Transaction, near []*Transaction) Anomaly {
 	a, waited := Anomaly{Deadlock, []*Transaction{victim}}, victim.Statements[at]
 	for _, t := range near {
 		if t.Covers(waited.At, waited.Done) && t.Conflicts(victim) {
+			a.Transactions = append(a.Transactions, t)
+		}
+	}
+	return a
+}
+
+// lockedAtOnce looks for "database is locked" without a wait, and the transactions that had the lock meanwhile.
+func lockedAtOnce(victim *Transaction, near []*Transaction) Anomaly {
+	at := slices.IndexFunc(victim.Statements, func(s *Statement) bool { return s.Cause == Busy && s.Waited() == 0 })
+	if at < 0 {
+		return Anomaly{}
+	}
+	a, failed := Anomaly{NoBusyTimeout, []*Transaction{victim}}, victim.Statements[at]
+	if earlier := (&Transaction{Statements: victim.Statements[:at]}); len(failed.Written) > 0 && !earlier.Writes() &&
+		slices.ContainsFunc(earlier.Statements, func(s *Statement) bool { return len(s.Read) > 0 }) {
+		a.Kind = LockUpgrade
+	}
+	for _, t := range near {
+		if t.Covers(victim.Statements[0].At, failed.Done) && (t.Writes() || a.Kind == NoBusyTimeout) {
 			a.Transactions = append(a.Transactions, t)
 		}
 	}

@@ -43,6 +43,7 @@ type Database struct {
 	NamesReplies        bool // Classify needs no request.
 	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
 	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
+	InProcess           bool // It runs within its client, which only announces the statements; see package sqlite.
 	SnapshotAtFirstRead bool // at REPEATABLE READ; otherwise at the first statement
 }
 
@@ -100,4 +101,5 @@ const (
 	OtherReply  ReplyClass = iota
 	Handshake              // a part of setting up the connection
 	Acknowledge            // a change has taken effect: the reply to a commit, or to a write outside of a transaction
+	Prompt                 // lets the client run its statement, and must not be delayed; see Database.InProcess
 )

@@ -18,6 +18,8 @@ type Statement struct {
 	// At is when it has reached the server, and Done when the server has replied; 0: never. Computing takes no virtual
 	// time, so a statement that takes some has waited.
 	At, Done time.Duration
+	Transit  time.Duration // the part of that time which is no waiting; see Database.InProcess
+	Shared   bool          // Its connection is in the transaction of another sender.
 	Access
 	Rows int // that it has returned or changed
 
@@ -25,6 +27,9 @@ type Statement struct {
 	SetsTTL      bool   // whether keys of Redis get a TTL, except a lease that SET NX takes
 	Publishes    bool   // whether the command sends a message that Redis does not store
 }
+
+// Waited returns for how long the statement was blocked.
+func (s *Statement) Waited() time.Duration { return max(s.Done-s.At-s.Transit, 0) }
 
 // MaxRows is the number of rows of a result that are shown.
 const MaxRows = 3
@@ -47,6 +52,7 @@ const (
 	NoParent  // of a foreign key
 	NoScript  // Redis lacks the source for a hash.
 	Undecoded // The statement stands for all those of a connection that cannot be read.
+	Busy      // SQLite says "database is locked".
 )
 
 // The default isolation levels of PostgreSQL and of MySQL.
@@ -138,6 +144,7 @@ type Connection struct {
 	DatabaseName      string
 	Isolation         string       // of the transactions that set none
 	Open              *Transaction // nil: the next statement begins one
+	InBlock           bool         // Open began with BEGIN. Only SQLite sets it, where a cursor keeps Open, too.
 	Requests, Replies []byte       // not yet whole messages
 }
 

@@ -97,7 +97,8 @@ func (m *matcher) renamedIDs() (differences []Difference) {
 	for _, from := range m.added {
 		if to := m.forward[from]; from.sequence != "" && to != from {
 			differences = append(differences, Difference{
-				Table: from.sequence, Column: "the ID of one row", Actual: to.text, Expected: from.text,
+				Table:  strings.TrimSuffix(from.sequence, Recycled),
+				Column: "the ID of one row", Actual: to.text, Expected: from.text,
 			})
 		}
 	}

@@ -142,7 +142,7 @@ func (l *learner) learnNumber(p *pattern, other string) bool {
 	for _, name := range slices.Sorted(maps.Keys(l.other.After.Sequences)) {
 		shift := l.other.Before.Sequences[name] - run.Before.Sequences[name]
 		switch {
-		case run.drew(name, a) && l.other.drew(name, b) && !l.other.drew(name, a):
+		case run.mayHaveDrawn(name, a) && l.other.drew(name, b) && !l.other.drew(name, a):
 			p.origin, p.sequence = sequence, name
 			return true
 		case shift > 0 && b-a == shift && run.After.Sequences[name] > run.Before.Sequences[name]:

@@ -178,10 +178,10 @@ func (m *matcher) matchID(p *pattern, text string) bool {
 	}
 	from, to := name{p.sequence, strconv.FormatInt(own, 10)}, name{p.sequence, strconv.FormatInt(other, 10)}
 	_, bound := m.forward[from]
-	isNew := m.reference.probed && m.reference.run.drew(p.sequence, own)
+	isNew := m.reference.probed && m.reference.run.mayHaveDrawn(p.sequence, own)
 	switch {
 	case m.phase == before, bound:
-	case isNew && !m.other.drew(p.sequence, other), !isNew && own != other:
+	case isNew && !m.other.mayHaveDrawn(p.sequence, other), !isNew && own != other:
 		return false
 	}
 	return m.bind(from, to)

@@ -88,7 +88,7 @@ func (r *Reference) fixedKey(table string, row *node) (key string) {
 		}
 		row.children[i].leafPattern().walk(func(p *pattern) {
 			id, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers come from a sequence.
-			if p.origin == computed || p.origin == sequence && !r.run.drew(p.sequence, id) {
+			if p.origin == computed || p.origin == sequence && !r.run.mayHaveDrawn(p.sequence, id) {
 				key += p.text + "\x00"
 			}
 		})

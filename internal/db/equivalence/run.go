@@ -26,6 +26,9 @@ type State struct {
 	Sequences map[string]int64 // Sequences has the latest value that was drawn from each.
 }
 
+// Recycled ends the name of a sequence that may hand out the value of a deleted row again, as the rowids of SQLite do.
+const Recycled = " (rowid)"
+
 // ReadsTable has the responses to requests that only read, and that were sent when the other tables had been read.
 const ReadsTable = "(later reads)"
 
@@ -240,6 +243,11 @@ func (r Run) StoresTime() bool {
 func (r Run) drew(sequence string, value int64) bool {
 	from, to := r.Before.Sequences[sequence], r.After.Sequences[sequence]
 	return from < value && value <= to || to <= value && value < from
+}
+
+// mayHaveDrawn is drew for a value that is known to be a new ID. The key of its row shows that no old row has it.
+func (r Run) mayHaveDrawn(sequence string, value int64) bool {
+	return r.drew(sequence, value) || value > 0 && strings.HasSuffix(sequence, Recycled)
 }
 
 // WithoutExpiring returns the state without the rows that have a TTL.

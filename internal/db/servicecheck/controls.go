@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/db/equivalence"
 )
 
@@ -17,7 +18,9 @@ func (s *Serial) blame(run equivalence.Run, request int) (equivalence.Culprit, e
 	if s.c.faulted {
 		return equivalence.Outside, nil
 	}
-	return s.c.timing.blame(run.Responses, request, s.Get)
+	t := s.c.timing
+	t.inProcess = s.c.Data.Service.SQL.Kind == control.SQLite && s.c.Mode != Retried
+	return t.blame(run.Responses, request, s.Get)
 }
 
 // blame decides by control runs whether the delays of a run explain the server error of a request.
@@ -28,14 +31,17 @@ func (t timing) blame(
 	if responses[request].Throttled() && len(admitted) == 1 && !t.conflict {
 		return equivalence.Outside, nil // The run counts as throttled.
 	}
-	if t.delay == 0 {
+	if t.delay == 0 && !t.inProcess {
 		return equivalence.Service, nil
 	}
 	// A timeout also fires in a serial run in which each round trip takes so long. Few latencies mean few starts.
-	const usual = time.Millisecond
+	usual := time.Millisecond
 	latency := 4 * usual
 	for 2*latency < min(t.took[request], t.delay+2*usual) {
 		latency *= 2
+	}
+	if t.inProcess {
+		usual, t.stalled = 10*time.Microsecond, true
 	}
 	slow, err := get(Plan{Order: t.ended, Latency: latency})
 	if err != nil || slow.Responses[request].Outcome == equivalence.Errored {

@@ -17,6 +17,8 @@ type timing struct {
 	delay    time.Duration
 	stalled  bool // The search has stalled a request, for whose locks another one may have waited.
 	conflict bool // see control.EndSlowReplies
+	// inProcess says that the database is SQLite, whose statements have round trips only because of the search.
+	inProcess bool
 }
 
 // Send is the Sender of the check's mode.
@@ -85,7 +87,10 @@ func (c *Check) SendInOrder(responses []equivalence.Response) (settles bool) {
 	senders.Wait()
 	reply := c.Host.Do(control.Request{Action: control.EndOrder})
 	// All orders try the same serial one first, because each other one may cost a start.
-	c.timing = timing{c.indexes(), took, reply.Delayed, reply.Order.Slept > 0, reply.Order.Conflict}
+	c.timing = timing{
+		ended: c.indexes(), took: took, delay: reply.Delayed, stalled: reply.Order.Slept > 0,
+		conflict: reply.Order.Conflict,
+	}
 	return reply.Order.Settles
 }
 

@@ -118,7 +118,7 @@ func withFewerStatements(all []*dbwire.Transaction) (shorter []*dbwire.Transacti
 func statementsOf(tx *dbwire.Transaction, client string, senders map[moment]gotest.Place) (all []Statement) {
 	for _, s := range tx.Statements {
 		all = append(all, Statement{
-			At: s.At, Client: client, Server: tx.Server, Text: s.Text, Result: s.Result, Waited: max(s.Done-s.At, 0),
+			At: s.At, Client: client, Server: tx.Server, Text: s.Text, Result: s.Result, Waited: s.Waited(),
 			Lost: tx.ReplyLost && s == tx.Last(), Place: senders[moment{tx.Conn, s.At}],
 		})
 	}

@@ -44,6 +44,9 @@ func (w With) Prepare(ctx context.Context) (*Localhost, error) {
 func (l *Localhost) String() string {
 	var all []string
 	for i, s := range l.servers {
+		if s.IsSQLite() {
+			continue
+		}
 		all = append(all, fmt.Sprintf("localhost:%d is a simulated %s\n", s.Port, l.local.Versions[i]))
 	}
 	if l.hasDocker() {

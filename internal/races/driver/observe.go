@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbstate"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
@@ -21,11 +22,13 @@ const idleTime = 15 * time.Second
 // observe sends a journey once, and records a journey.Mark after each step. The command reads the statements between
 // the marks from the traffic of the databases.
 func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
-	s := startService(t, newCluster(t, spec.Settings), spec, 0)
+	c, files := newCluster(t, spec.Settings), newSQLiteWatch(t, spec)
+	defer files.report(t)
+	s := startService(t, c, spec, 0)
 	latest, output := "", ""
 	var writer *journey.Step // the latest step that has written
 	mark := func(m journey.Mark) (wrote bool) {
-		next := s.writeMark()
+		next := s.writeMark(files)
 		m.Wrote, latest, output = next != latest, next, s.first.Output()
 		text, _ := json.Marshal(m) // Booleans cannot fail.
 		records.Mark.Send(j.Name, string(text))
@@ -96,7 +99,10 @@ func (s *service) probeOverlap(u *user, step journey.Step) {
 }
 
 // writeMark returns a text that changes when the SQL database is written.
-func (s *service) writeMark() string {
+func (s *service) writeMark(files *sqliteWatch) string {
+	if s.SQL.Kind == control.SQLite {
+		return files.mark()
+	}
 	if s.postgres != nil { // Only a transaction that writes takes an ID.
 		return s.postgres.Query("SELECT txid_snapshot_xmax(txid_current_snapshot())")[0][0]
 	}

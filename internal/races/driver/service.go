@@ -20,10 +20,11 @@ import (
 // service is one start of the service with its databases.
 type service struct {
 	dbstate.Service
-	// One of these is nil.
+	host *dbstate.Host
+	// At most one of these is set.
 	postgres *cluster.Postgres
 	mysql    *cluster.MySQL
-	database *cluster.Node // the node of the other one
+	database *cluster.Node // the node of that one, or the one that stands for SQLite
 	first    *cluster.Node // the instance that gets the steps of journeys
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.
@@ -42,7 +43,7 @@ func newCluster(t *testing.T, settings journey.Settings) *cluster.Cluster {
 // startService starts the instances one after the other, because each may run migrations. With only, it starts just the
 // instance with that number, from 1.
 func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int) *service {
-	s, settings := &service{}, spec.Settings
+	s, settings := &service{host: &dbstate.Host{T: t}}, spec.Settings
 	nodes := append(s.startServers(c, spec), settings.Hosts()...)
 	start := func(name, program string, args ...string) *cluster.Node {
 		node := c.Add(name)
@@ -65,10 +66,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 	}
 	address, _ := spec.Journeys[0].Steps[0].Address() // The command has checked it.
 	for i := range settings.Instances {
-		name := "service"
-		if settings.Instances > 1 {
-			name += strconv.Itoa(i + 1)
-		}
+		name := instanceName(settings, i)
 		if only > 0 && only != i+1 {
 			c.Add(name) // The next one keeps its address.
 			continue
@@ -82,7 +80,18 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 		s.routes = append(s.routes, address+":"+ip)
 	}
 	s.Quiet, s.Disturbed = settings.Quiet, dbstate.SurvivingCrashes(nodes, s.Redis)
+	if spec.HasSQLite() && s.Disturbed == nil { // SQLite cannot crash by itself.
+		s.Disturbed = nodes
+	}
 	return s
+}
+
+// instanceName returns the node of an instance of the service, from 0.
+func instanceName(settings journey.Settings, i int) string {
+	if settings.Instances > 1 {
+		return "service" + strconv.Itoa(i+1)
+	}
+	return "service"
 }
 
 // startServers starts the databases, and returns their names.
@@ -104,6 +113,15 @@ func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []s
 		})
 	}
 	for _, server := range spec.Servers {
+		if server.Kind == control.SQLite {
+			s.database = c.Add(server.Node)
+			s.SQL = dbstate.Server{Node: server.Node, Kind: server.Kind, Database: server.File, Ignored: tables}
+			s.host.Do(control.Request{
+				Action: control.Start, Node: server.Node, Guest: &control.Guest{Kind: server.Kind},
+				Args: []string{server.File}, Nodes: []string{instanceName(spec.Settings, 0)},
+			})
+			continue
+		}
 		nodes = append(nodes, server.Node)
 		var address string
 		switch server.Kind {

@@ -15,7 +15,10 @@ type Effect struct {
 	Footprint
 	Verb  string
 	Lease bool // it takes a lock that expires
+	// IsScript says that it has several statements of SQLite, between which others could run.
+	IsScript bool
 
+	takesFile    bool // it has the write lock of SQLite if it succeeds
 	seesData     bool
 	touchesLocks bool // it may release or check what its transaction holds
 }

@@ -95,7 +95,9 @@ func (f Footprint) MayWaitFor(locks Footprint) bool { return f[server] != 0 || f
 
 // String lists the tables.
 func (f Footprint) String() string {
-	return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(f)), isColumn), ",")
+	return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool {
+		return isColumn(name) || name == file || name == readers
+	}), ",")
 }
 
 // Transaction follows one of an SQL database. The zero value has had no statement.
@@ -103,6 +105,10 @@ type Transaction struct {
 	held          Footprint
 	mayBeSnapshot bool // the latest statement may have taken the snapshot
 	hasSnapshot   bool
+
+	// These are for SQLite.
+	latest   Effect
+	ownsFile bool // it is sure to have the write lock
 }
 
 // Run returns what a statement touches at once. An isolation level that is not known counts as the strictest.

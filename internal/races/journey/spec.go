@@ -49,6 +49,19 @@ type Server struct {
 	Node string
 	Kind control.GuestKind
 	Args []string // Args are the arguments of Redis.
+	File string   // File is the path of SQLite's file. It is empty if the user has named no database.
+}
+
+// NoDatabase is the name of a records.Unjudged by which the driver says that --with names no database of the service.
+const NoDatabase = "(database)"
+
+// NameADatabase is that record's text if nothing more is known.
+const NameADatabase = "--with must name the database that is compared: write --with sqlite:FILE, --with postgres, " +
+	"--with mysql, or its URL"
+
+// HasSQLite reports whether the database that is compared is a file of the service.
+func (s Spec) HasSQLite() bool {
+	return slices.ContainsFunc(s.Servers, func(server Server) bool { return server.Kind == control.SQLite })
 }
 
 // A Mark ends a period of a journey that is sent once. The first mark ends the start of the service, the second a

@@ -69,6 +69,8 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 			send(p.Frame)
 		}
 		return
+	case p.Kind == shm.FrameData && c.isSQLite() && c.awaited != nil: // It has the result of that statement.
+		c.observedLog(p.At).Request(c.id, "", p.Data, time.Duration(p.At))
 	case p.Kind == shm.FrameData:
 		wasIdle, isStepEmpty := c.exchange == nil, q.isOrdering() && q.order.step().Footprint == nil
 		c.noteRequest(p.Frame)
@@ -139,6 +141,9 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	if c.log.Database.SQL {
 		c.followTransaction(at)
 		e = c.q.catalog.Of(s)
+		if c.isSQLite() {
+			e = c.q.catalog.OfSQLite(s)
+		}
 	} else {
 		e = footprint.OfCommand(c.server, s)
 	}
@@ -151,7 +156,9 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 		c.q.lateMayRace = true
 	}
 	touched := e.Footprint
-	if c.open != nil {
+	if c.isSQLite() {
+		touched = c.tx.RunSQLite(e)
+	} else if c.open != nil {
 		touched = c.tx.Run(e, strings.Replace(c.open.Isolation, defaultIsolation, c.q.isolation, 1))
 	}
 	isPipelined := c.exchange != nil && c.open != nil && len(touched) > 0
@@ -165,7 +172,7 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	c.q.noteSent(c.exchange.request, s)
 	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
 	switch {
-	case isPipelined:
+	case isPipelined, e.IsScript:
 		c.q.order.step().Caveat = orders.Parallel
 	case e.Lease:
 		c.q.order.step().Caveat = orders.Timed
@@ -192,8 +199,11 @@ func (c *conn) followTransaction(at int64) {
 		return
 	}
 	c.touch("commit", c.tx.Held(), at)
-	if x := c.exchange; x != nil && x.writes && c.open != nil && c.open.Committed {
+	if x := c.exchange; x != nil && x.writes && c.open != nil && c.open.Committed && !c.isSQLite() {
 		c.q.order.Steps[x.step].Commit = orders.Undeferrable
+	}
+	if c.open != nil && c.isSQLite() && c.q.isOrdering() {
+		c.q.order.released = at
 	}
 	c.open, c.tx = c.decoder.Open, footprint.Transaction{}
 }
@@ -213,6 +223,9 @@ func (c *conn) noteReply(f network.Frame) {
 	}
 	if s := c.awaited; s != nil && s.Done != 0 {
 		c.awaited = nil
+		if c.isSQLite() {
+			c.noteOutlasting(s, f.At)
+		}
 		c.touch("snapshot", c.tx.Continue(), f.At)
 		if s.Failed {
 			c.noteFailure(s, f.At)
@@ -261,7 +274,8 @@ func (c *conn) touch(verb string, f footprint.Footprint, at int64) {
 // mayBeBlocked reports whether the locks of another connection explain that a statement has no reply.
 func (c *conn) mayBeBlocked() bool {
 	for _, other := range c.q.conns {
-		if other != c && other.server == c.server && c.exchange.footprint.MayWaitFor(other.tx.Held()) {
+		if other != c && other.server == c.server &&
+			(c.exchange.footprint.MayWaitFor(other.tx.Held()) || c.isSQLite() && other.open != nil) {
 			return true
 		}
 	}

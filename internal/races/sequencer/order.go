@@ -37,12 +37,13 @@ type order struct {
 	seen     control.Order
 	delayed  time.Duration // the maximum over its exchanges
 
-	running *request // the request of the latest step, until the step is complete
-	began   int64    // when that step began
-	latest  int64    // when something has last happened
-	timer   *eventqueue.Event
-	ended   bool
-	onEnd   func() // set when all requests have their responses
+	running  *request // the request of the latest step, until the step is complete
+	began    int64    // when that step began
+	latest   int64    // when something has last happened
+	released int64    // when a transaction of SQLite has last ended
+	timer    *eventqueue.Event
+	ended    bool
+	onEnd    func() // set when all requests have their responses
 }
 
 type request struct {
@@ -190,7 +191,7 @@ func (o *order) whenEnded(respond func()) {
 // advance takes the next step if the latest one is complete.
 func (o *order) advance() {
 	if o.running != nil {
-		if end := o.endOfStep(); end > o.clock.Now {
+		if end := max(o.endOfStep(), o.endOfRetries()); end > o.clock.Now {
 			o.advanceAt(end)
 			return
 		}
@@ -249,7 +250,9 @@ func (o *order) completeStep() {
 		o.bound(orders.Waiting)
 	}
 	for _, x := range r.exchanges {
-		if !x.replied { // A blocked statement has its snapshot already.
+		if x.isBlockedInSQLite() {
+			o.step().Footprint = o.step().Footprint.Plus(x.noteBlocked())
+		} else if !x.replied { // A blocked statement has its snapshot already.
 			o.step().Footprint = o.step().Footprint.Plus(x.conn.tx.Continue())
 		}
 	}

@@ -216,6 +216,9 @@ func (t *TestCommand) validate() error {
 			return exitcode.With(exitcode.Usage, fmt.Errorf("%s: %w", pattern.flag, err))
 		}
 	}
+	if t.suite == nil && t.Replay == "" && t.with().HasSQLite() {
+		return errors.New("--with sqlite is only for windtunnel races: tests use SQLite without a flag")
+	}
 	if err := cmp.Or(t.validateGuidance(t.Replay != ""), t.validateServers(t.Outside)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}

@@ -10,7 +10,7 @@ enum { WORLD_ROOM = 0x20373000 };
 _Static_assert(sizeof(struct world) <= WORLD_ROOM, "the world is too large");
 
 struct world *world;
-char preload_variable[256];
+char preload_variable[512];
 size_t page_size;
 
 // give_up ends a guest that cannot be simulated on this machine. The host says why.

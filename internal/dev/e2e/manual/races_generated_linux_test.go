@@ -110,7 +110,8 @@ CREATE VIEW state AS SELECT concat_ws(' ', (SELECT sum(n * id * id) FROM a), (SE
 // generatedServer is a database for generated services. The search must not recognize readState as a read.
 type generatedServer struct {
 	example, module, driver, source, setup, schema, readState string
-	journeys                                                  int // at night
+	journeys                                                  int      // at night
+	dialect                                                   []string // pairs for a strings.Replacer
 	with, statements                                          []string
 }
 
@@ -147,7 +148,35 @@ var generatedServers = map[string]generatedServer{
 			"() RETURNS int LANGUAGE sql AS 'SELECT 1 FROM redis FOR UPDATE';",
 		readState: `SELECT * FROM U&"\0073tate"`,
 	},
+	"sqlite-wal":    onSQLite("wal"),
+	"sqlite-delete": onSQLite("delete"),
 }
+
+// onSQLite returns the server for a journal mode. SQLite has no functions in SQL, and no locks of rows.
+func onSQLite(mode string) generatedServer {
+	const lock = "UPDATE guard SET id = 1"
+	g := generatedServer{
+		example: "examples/wiki", module: "modernc.org/sqlite", driver: "sqlite", journeys: 4,
+		with:   []string{"--with=sqlite:app.db"},
+		source: "file:app.db?_pragma=busy_timeout(5000)&_pragma=foreign_keys(1)&_pragma=journal_mode(" + mode + ")",
+		setup:  "sqlite3 -bail app.db", readState: "SELECT content FROM state",
+		dialect: []string{
+			"id serial", "id integer", "SELECT id FROM guard FOR UPDATE NOWAIT", lock, "SELECT id FROM guard FOR UPDATE", lock,
+		},
+		schema: `CREATE TRIGGER bump AFTER INSERT ON logged
+				BEGIN UPDATE b SET n = (2 * n + NEW.n) % 997 WHERE id = 1; END;
+			CREATE TRIGGER stamp AFTER UPDATE OF n ON stamped BEGIN UPDATE stamped SET m = 1; END;`,
+	}
+	for _, text := range slices.Concat(generatedStatements, compoundStatements, cursorStatements) {
+		if !strings.Contains(text, " FOR UPDATE") && !strings.Contains(text, "peek") {
+			g.statements = append(g.statements, text)
+		}
+	}
+	return g
+}
+
+// These keep their cursor open until the handler ends.
+var cursorStatements = []string{"OPEN SELECT n AS spare FROM a", "OPEN SELECT n AS spare FROM b"}
 
 // generatedHandler is the type handler of testdata/generated.
 type generatedHandler struct {
@@ -210,6 +239,8 @@ func (g generatedServer) copyService(t *testing.T) exampleCopy {
 	s := copyExample(t, g.example)
 	s.folder = filepath.Join(s.folder, "generated")
 	require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/generated")))
+	printed, err := exec.Command("go", "get", "-C", s.folder, module+"@v0.0.0", ".").CombinedOutput()
+	require.NoError(t, err, "%s", printed)
 	return s
 }
 
@@ -231,6 +262,7 @@ func (g generatedServer) search(
 	for name, text := range map[string]string{
 		"journey.yaml": journey, "schema.sql": schema, "driver.go": fmt.Sprintf("package main\nimport _ %q", g.module),
 	} {
+		text = strings.NewReplacer(g.dialect...).Replace(text)
 		require.NoError(t, os.WriteFile(filepath.Join(s.folder, name), []byte(text), 0o600))
 	}
 	flags := strings.Fields("races journey.yaml --json --seed=1 --seeds=1 --for=10h --shrink=0 --skip=:")
@@ -264,6 +296,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 	need.Postgres(t)
 	need.MySQL(t)
 	need.Redis(t)
+	need.Program(t, "sqlite3")
 	for kind, server := range generatedServers {
 		s := server.copyService(t)
 		command := slices.Concat(server.with, []string{"--", ".", server.driver, server.source})

@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/rand"
 	"database/sql"
+	"database/sql/driver"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,8 +34,9 @@ type handler struct {
 }
 
 type session interface {
-	Exec(string, ...any) (sql.Result, error)
-	QueryRow(string, ...any) *sql.Row
+	ExecContext(context.Context, string, ...any) (sql.Result, error)
+	QueryContext(context.Context, string, ...any) (*sql.Rows, error)
+	QueryRowContext(context.Context, string, ...any) *sql.Row
 }
 
 var (
@@ -52,7 +54,20 @@ func (h handler) run(r *http.Request) (results []int64, err error) {
 		}
 		defer tx.Rollback()
 		s, commit = tx, tx.Commit
+	} else if strings.Contains(strings.Join(h.Statements, ""), "OPEN ") { // Another one would wait for the cursor.
+		conn, err := db.Conn(r.Context())
+		if err != nil {
+			log.Fatal(err)
+		}
+		defer conn.Close()
+		s = conn
 	}
+	var cursors []*sql.Rows
+	defer func() {
+		for _, rows := range cursors {
+			rows.Close()
+		}
+	}()
 	var cache redis
 	defer cache.close()
 	for _, text := range h.Statements {
@@ -66,7 +81,7 @@ func (h handler) run(r *http.Request) (results []int64, err error) {
 		if h.Jitter > 0 {
 			time.Sleep(mathrand.N(h.Jitter))
 		}
-		n, err := ask(s, &cache, text)
+		n, err := ask(&cursors, s, &cache, text)
 		if err != nil {
 			return results, err
 		}
@@ -82,15 +97,22 @@ func (h handler) run(r *http.Request) (results []int64, err error) {
 	return results, commit()
 }
 
-func ask(s session, cache *redis, text string) (n int64, err error) {
+func ask(cursors *[]*sql.Rows, s session, cache *redis, text string) (n int64, err error) {
 	if commands, ok := strings.CutPrefix(text, "REDIS "); ok {
 		return cache.ask(commands), nil
 	}
-	if strings.HasPrefix(text, "SELECT") {
-		err = s.QueryRow(text).Scan(&n)
+	if query, ok := strings.CutPrefix(text, "OPEN "); ok {
+		rows, err := s.QueryContext(context.Background(), query)
+		if err == nil && rows.Next() {
+			*cursors, err = append(*cursors, rows), rows.Scan(&n)
+		}
 		return n, err
 	}
-	result, err := s.Exec(text)
+	if strings.HasPrefix(text, "SELECT") {
+		err = s.QueryRowContext(context.Background(), text).Scan(&n)
+		return n, err
+	}
+	result, err := s.ExecContext(context.Background(), text)
 	if err != nil {
 		return 0, err
 	}
@@ -104,10 +126,27 @@ var episode struct {
 	results []string
 }
 
+// readState uses the driver itself, because the search sees each statement of SQLite that passes database/sql.
 func readState() (state string) {
-	if err := db.QueryRow(os.Args[3]).Scan(&state); err != nil {
+	conn, err := db.Conn(context.Background())
+	if err == nil && os.Args[1] == "sqlite" {
+		err = conn.Raw(func(c any) error {
+			rows, err := c.(driver.QueryerContext).QueryContext(context.Background(), os.Args[3], nil)
+			if err != nil {
+				return err
+			}
+			row := make([]driver.Value, 1)
+			err = errors.Join(rows.Next(row), rows.Close())
+			state = fmt.Sprint(row[0])
+			return err
+		})
+	} else if err == nil {
+		err = conn.QueryRowContext(context.Background(), os.Args[3]).Scan(&state)
+	}
+	if err != nil {
 		log.Fatal(err)
 	}
+	conn.Close()
 	return state
 }
 

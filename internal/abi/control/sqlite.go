@@ -1,0 +1,21 @@
+package control
+
+// SQLite is no guest, but a file on the disk of a service; see package sqlite. A node stands for it, whose Start has
+// the path in Request.Args, and the node of the service in Request.Nodes.
+const SQLite GuestKind = "sqlite"
+
+// SQLitePort is the port of that node, and of localhost, to which a service announces its statements.
+const SQLitePort = 1
+
+// The actions on that node. Reply.Absent means that the file cannot be changed now, because the service uses it.
+const (
+	// ReadSQLite has a sqlite.Content as JSON in Reply.Output. That lacks the rows of the tables in Request.Args, and of
+	// those with more bytes than Request.Number.
+	ReadSQLite    Action = "read sqlite"
+	SaveSQLite    Action = "save sqlite"    // Reply.Code is the Request.Number for RestoreSQLite.
+	RestoreSQLite Action = "restore sqlite" // puts back what SaveSQLite has kept
+	ShiftSQLite   Action = "shift sqlite"   // lets the next rowids jump ahead
+)
+
+// FindSQLite asks which databases the programs of any node have created or changed. Reply.Streams has their paths.
+const FindSQLite Action = "find sqlite"

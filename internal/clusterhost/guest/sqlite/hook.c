@@ -1,0 +1,373 @@
+// A guest with this library announces the statements that it runs with a shared library of SQLite. Package sqlite
+// describes the messages. This is ordinary code of the guest: the other library catches its system calls.
+//
+// One task of a guest runs at a time, and nothing here changes shared state across a system call or a lock.
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <errno.h>
+#include <netinet/in.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#define THREAD_LOCAL __thread __attribute__((tls_model("initial-exec")))
+
+enum { PORT = 1, FIELDS = 6, MAX_SQL = 32 << 10, SHOWN_ROWS = 3, MAX_ROW = 1000 };
+enum { OK = 0, ROW = 100, DONE = 101, TEXT_TYPE = 3, BLOB_TYPE = 4 };
+
+typedef struct sqlite3 sqlite3;
+typedef struct sqlite3_stmt sqlite3_stmt;
+typedef int row_function(void *, int, char **, char **);
+
+// The functions of SQLite, each with its result and its parameters.
+#define FUNCTIONS(F) \
+	F(step, int, sqlite3_stmt *) F(reset, int, sqlite3_stmt *) F(finalize, int, sqlite3_stmt *) \
+	F(exec, int, sqlite3 *, const char *, row_function *, void *, char **) F(close, int, sqlite3 *) \
+	F(close_v2, int, sqlite3 *) F(prepare, int, sqlite3 *, const char *, int, sqlite3_stmt **, const char **) \
+	F(prepare_v2, int, sqlite3 *, const char *, int, sqlite3_stmt **, const char **) \
+	F(prepare_v3, int, sqlite3 *, const char *, int, unsigned, sqlite3_stmt **, const char **) \
+	F(stmt_busy, int, sqlite3_stmt *) F(stmt_readonly, int, sqlite3_stmt *) F(db_handle, sqlite3 *, sqlite3_stmt *) \
+	F(db_filename, const char *, sqlite3 *, const char *) F(get_autocommit, int, sqlite3 *) F(changes, int, sqlite3 *) \
+	F(next_stmt, sqlite3_stmt *, sqlite3 *, sqlite3_stmt *) F(errmsg, const char *, sqlite3 *) F(free, void, void *) \
+	F(sql, const char *, sqlite3_stmt *) F(expanded_sql, char *, sqlite3_stmt *) F(column_count, int, sqlite3_stmt *) \
+	F(column_type, int, sqlite3_stmt *, int) F(column_value, void *, sqlite3_stmt *, int) \
+	F(value_dup, void *, void *) F(value_text, const char *, void *) F(value_free, void, void *)
+
+// A library is one copy of SQLite. A module of an interpreter may bring its own.
+struct library {
+	struct library *next;
+	void *caller; // the base of the program or the module that calls it
+#define FIELD(name, result, ...) result (*name)(__VA_ARGS__);
+	FUNCTIONS(FIELD)
+};
+
+// A link is a connection to the host.
+struct link {
+	struct link *next; // in the pool
+	int fd;            // -1 before the first message, and after an error
+	bool is_busy;      // It has a statement whose result has no reply yet.
+};
+
+// A session is a connection to SQLite.
+struct session {
+	struct session *next;
+	sqlite3 *db;
+	bool is_compared;
+	struct link *link; // set while it has a transaction block or a cursor
+};
+
+// A statement was announced, and its result is not reported yet.
+struct statement {
+	struct statement *next;
+	const struct library *sqlite;
+	struct session *session;
+	sqlite3_stmt *handle;
+	struct link *link;
+	pthread_t thread;
+	long long began, count;
+	char rows[SHOWN_ROWS * (MAX_ROW + 1) + 1];
+};
+
+static struct library *libraries;
+static struct link *pool;
+static struct session *sessions;
+static struct statement *statements;
+static THREAD_LOCAL int depth; // SQLite runs statements of its own, as when it reads the schema.
+
+static void forget_parent(void) { pool = NULL, sessions = NULL, statements = NULL; }
+
+__attribute__((constructor)) static void begin(void) { pthread_atfork(NULL, NULL, forget_parent); }
+
+// library_of returns the SQLite that a caller would have got. An interpreter loads it for that module alone.
+static const struct library *library_of(void *address) {
+	static THREAD_LOCAL struct library *latest;
+	static THREAD_LOCAL void *latest_address;
+	if (latest && (depth > 0 || address == latest_address)) return latest;
+	Dl_info caller = {0};
+	dladdr(latest_address = address, &caller);
+	for (struct library *l = libraries; l; l = l->next)
+		if (l->caller == caller.dli_fbase) return latest = l;
+	void *scope = dlsym(RTLD_NEXT, "sqlite3_step") ? RTLD_NEXT : dlopen(caller.dli_fname, RTLD_LAZY | RTLD_NOLOAD);
+	if (!scope || !dlsym(scope, "sqlite3_errmsg")) return latest = latest ?: libraries; // It was a tail call.
+	struct library *l = calloc(1, sizeof *l);
+#define FIND(name, ...) l->name = dlsym(scope, "sqlite3_" #name);
+	FUNCTIONS(FIND)
+	l->caller = caller.dli_fbase, l->next = libraries;
+	return latest = libraries = l;
+}
+
+#define CALLED library_of(__builtin_return_address(0))
+#define INSIDE(call) ({ depth++; int result_ = call; depth--; result_; })
+
+// ---- Links
+
+static struct link *take_link(void) {
+	struct link *l = pool;
+	if (l) return pool = l->next, l;
+	l = calloc(1, sizeof *l);
+	l->fd = -1;
+	return l;
+}
+
+static void release_link(struct link *l) { l->next = pool, pool = l; }
+
+struct exchange {
+	struct link *link;
+	char *message;
+	size_t size;
+};
+
+// exchange leaves the reply in the first byte of the message. A fault may have cut the link, which must not concern
+// the service.
+static void *exchange(void *argument) {
+	struct exchange *x = argument;
+	struct link *l = x->link;
+	struct sockaddr_in host = {AF_INET, htons(PORT), {htonl(INADDR_LOOPBACK)}};
+	ssize_t done = 1;
+	if (l->fd < 0) {
+		l->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		done = connect(l->fd, (struct sockaddr *)&host, sizeof host) + 1;
+	}
+	for (size_t at = 0; done > 0 && at < x->size; at += done)
+		done = TEMP_FAILURE_RETRY(send(l->fd, x->message + at, x->size - at, MSG_NOSIGNAL));
+	if (done <= 0 || TEMP_FAILURE_RETRY(recv(l->fd, x->message, 1, 0)) <= 0) close(l->fd), l->fd = -1;
+	return NULL;
+}
+
+// Ruby keeps its interpreter lock while it calls SQLite. Other threads may run between two statements all the same.
+extern int ruby_thread_has_gvl_p(void) __attribute__((weak));
+extern int rb_during_gc(void) __attribute__((weak));
+extern void *rb_thread_call_without_gvl2(void *(*)(void *), void *, void *, void *) __attribute__((weak));
+
+static char ask(struct link *l, const char *const fields[FIELDS]) {
+	int error = errno;
+	struct exchange x = {l};
+	for (int i = 0; i < FIELDS; i++) x.size += strnlen(fields[i] ?: "", MAX_SQL) + 1;
+	char *end = x.message = malloc(x.size);
+	for (int i = 0; i < FIELDS; i++) end += sprintf(end, "%.*s", MAX_SQL, fields[i] ?: "") + 1;
+	if (ruby_thread_has_gvl_p && ruby_thread_has_gvl_p() && !rb_during_gc())
+		rb_thread_call_without_gvl2(exchange, &x, NULL, NULL); // It does nothing if the thread has an interrupt.
+	if (x.message[0] == fields[0][0]) exchange(&x);
+	char reply = x.message[0];
+	free(x.message);
+	errno = error;
+	return reply;
+}
+
+#define ASK(link, ...) ask(link, (const char *[FIELDS]){__VA_ARGS__})
+
+// ---- Statements
+
+// session_of returns NULL unless the connection has the file that is compared.
+static struct session *session_of(const struct library *sqlite, sqlite3 *db) {
+	static char compared[4096]; // Many services open a connection for each request.
+	struct session *s = sessions;
+	while (s && s->db != db) s = s->next;
+	if (s) return s->is_compared ? s : NULL;
+	const char *file = sqlite->db_filename(db, "main") ?: "";
+	bool is_compared = *file && !strcmp(file, compared);
+	if (!is_compared) {
+		struct link *l = take_link();
+		if ((is_compared = ASK(l, "F", file) != 'N')) snprintf(compared, sizeof compared, "%s", file);
+		release_link(l);
+	}
+	s = malloc(sizeof *s);
+	*s = (struct session){sessions, db, is_compared};
+	sessions = s;
+	return is_compared ? s : NULL;
+}
+
+static long long now(void) {
+	struct timespec t;
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return t.tv_sec * 1000000000LL + t.tv_nsec;
+}
+
+static const char *state_of(const struct library *sqlite, sqlite3 *db) {
+	if (!sqlite->get_autocommit(db)) return "T";
+	for (sqlite3_stmt *other = NULL; (other = sqlite->next_stmt(db, other));)
+		if (sqlite->stmt_busy(other)) return "C";
+	return "I";
+}
+
+// report sends a message with a state, and returns when the service may continue.
+static void report(struct session *s, struct link *l, const char *fields[FIELDS]) {
+	if (s->link && s->link != l) fields[1] = "I";
+	else s->link = *fields[1] == 'I' ? NULL : l;
+	l->is_busy = true;
+	ask(l, fields);
+	l->is_busy = false;
+	if (*fields[1] == 'I') release_link(l);
+}
+
+static void end(struct statement *s, bool has_failed) {
+	struct statement **at = &statements;
+	while (*at != s) at = &(*at)->next;
+	*at = s->next;
+	sqlite3 *db = s->session->db;
+	char count[24], took[24];
+	sprintf(count, "%lld", s->count);
+	sprintf(took, "%lld", now() - s->began);
+	const char *problem = has_failed ? s->sqlite->errmsg(db) : "";
+	report(s->session, s->link, (const char *[FIELDS]){"R", state_of(s->sqlite, db), problem, count, s->rows, took});
+	free(s);
+}
+
+static struct statement *statement_of(sqlite3_stmt *handle) {
+	struct statement *s = statements;
+	while (s && s->handle != handle) s = s->next;
+	return handle ? s : NULL;
+}
+
+// announce returns when the statement may run.
+static struct statement *announce(const struct library *sqlite, struct session *session, const char *sql,
+                                  const char *flag) {
+	struct statement *s = statements;
+	while (s && !pthread_equal(s->thread, pthread_self())) s = s->next;
+	if (s) end(s, false);
+	struct link *l = session->link;
+	if (l && l->is_busy) flag = "shared";
+	if (!l || l->is_busy) l = take_link();
+	l->is_busy = true;
+	ASK(l, "Q", sql, "", flag);
+	s = malloc(sizeof *s);
+	*s = (struct statement){statements, sqlite, session, NULL, l, pthread_self(), now()};
+	return statements = s;
+}
+
+// note_row reads copies of the values, because SQLite converts a value that is read as text.
+static void note_row(struct statement *s) {
+	if (++s->count > SHOWN_ROWS) return;
+	char *row = s->rows + strlen(s->rows);
+	for (int i = 0, used = 0; i < s->sqlite->column_count(s->handle) && used < MAX_ROW; i++, used = strlen(row)) {
+		int type = s->sqlite->column_type(s->handle, i);
+		void *copy = s->sqlite->value_dup(s->sqlite->column_value(s->handle, i));
+		const char *text = type == BLOB_TYPE ? "a blob" : s->sqlite->value_text(copy) ?: "NULL";
+		snprintf(row + used, MAX_ROW + 1 - used, type == TEXT_TYPE ? "%s'%s'" : "%s%s", i ? ", " : "", text);
+		s->sqlite->value_free(copy);
+	}
+	strcat(row, "\x1f");
+}
+
+static int note_timeout(void *timeout, int count, char **values, char **names) {
+	(void)count, (void)names;
+	*(int *)timeout = atoi(values[0]);
+	return 0;
+}
+
+// announce_write is announce for a statement that may write; see lockFlag.
+static struct statement *announce_write(const struct library *sqlite, struct session *session, const char *sql) {
+	const char *verb = sql + strspn(sql, " \t\r\n");
+	int timeout = 1;
+	if (sqlite->get_autocommit(session->db) && (!strncasecmp(verb, "insert", 6) || !strncasecmp(verb, "update", 6) ||
+	                                            !strncasecmp(verb, "delete", 6) || !strncasecmp(verb, "replace", 7)))
+		INSIDE(sqlite->exec(session->db, "PRAGMA busy_timeout", note_timeout, &timeout, NULL));
+	if (timeout) return announce(sqlite, session, sql, "");
+	struct statement *s = announce(sqlite, session, "BEGIN EXCLUSIVE", "lock");
+	int result = INSIDE(sqlite->exec(session->db, "BEGIN EXCLUSIVE", NULL, NULL, NULL));
+	end(s, result != OK);
+	s = announce(sqlite, session, sql, "");
+	if (result == OK) INSIDE(sqlite->exec(session->db, "ROLLBACK", NULL, NULL, NULL));
+	return s;
+}
+
+// note_close follows a cursor that has ended after its result was reported.
+static void note_close(const struct library *sqlite, sqlite3 *db) {
+	struct session *s = sessions;
+	while (s && s->db != db) s = s->next;
+	if (s && s->link && !s->link->is_busy && *state_of(sqlite, db) == 'I')
+		report(s, s->link, (const char *[FIELDS]){"C", "I"});
+}
+
+int sqlite3_step(sqlite3_stmt *handle) {
+	const struct library *sqlite = CALLED;
+	if (depth > 0 || !handle) return sqlite->step(handle);
+	sqlite3 *db = sqlite->db_handle(handle);
+	struct session *session = session_of(sqlite, db);
+	struct statement *s = statement_of(handle);
+	if (session && !s && !sqlite->stmt_busy(handle)) {
+		char *expanded = sqlite->expanded_sql(handle);
+		s = announce_write(sqlite, session, expanded ?: sqlite->sql(handle) ?: "");
+		s->handle = handle;
+		sqlite->free(expanded);
+	}
+	int result = INSIDE(sqlite->step(handle));
+	if (s && result == ROW) note_row(s);
+	if (s && result == DONE && !s->count && !sqlite->stmt_readonly(handle)) s->count = sqlite->changes(db);
+	if (s && result != ROW) end(s, result != DONE);
+	else if (result != ROW) note_close(sqlite, db);
+	return result;
+}
+
+static int close_cursor(const struct library *sqlite, int (*close)(sqlite3_stmt *), sqlite3_stmt *handle) {
+	if (depth > 0 || !handle) return close(handle);
+	sqlite3 *db = sqlite->db_handle(handle);
+	struct statement *s = statement_of(handle);
+	int result = INSIDE(close(handle));
+	if (s) end(s, result != OK);
+	else note_close(sqlite, db);
+	return result;
+}
+
+int sqlite3_reset(sqlite3_stmt *handle) {
+	const struct library *sqlite = CALLED;
+	return close_cursor(sqlite, sqlite->reset, handle);
+}
+
+int sqlite3_finalize(sqlite3_stmt *handle) {
+	const struct library *sqlite = CALLED;
+	return close_cursor(sqlite, sqlite->finalize, handle);
+}
+
+int sqlite3_exec(sqlite3 *db, const char *sql, row_function *on_row, void *argument, char **error) {
+	const struct library *sqlite = CALLED;
+	struct session *session = depth > 0 || !db || !sql ? NULL : session_of(sqlite, db);
+	struct statement *s = session ? announce_write(sqlite, session, sql) : NULL;
+	int result = INSIDE(sqlite->exec(db, sql, on_row, argument, error));
+	if (s) s->count = sqlite->changes(db), end(s, result != OK);
+	return result;
+}
+
+// close_session ends the transaction of a connection, which SQLite rolls back.
+static int close_session(const struct library *sqlite, int (*close)(sqlite3 *), sqlite3 *db) {
+	struct session **at = &sessions;
+	while (*at && (*at)->db != db) at = &(*at)->next;
+	struct session *session = *at;
+	for (struct statement *s = statements; session && s; s = s->next)
+		if (s->session == session) return INSIDE(close(db)); // It stays open until its cursor is closed.
+	struct statement *s = session && session->link ? announce(sqlite, session, "ROLLBACK", "") : NULL;
+	if (s) INSIDE(sqlite->exec(db, "ROLLBACK", NULL, NULL, NULL)), end(s, false);
+	int result = INSIDE(close(db));
+	for (at = &sessions; *at && *at != session;) at = &(*at)->next;
+	if (session && result == OK && !session->link) *at = session->next, free(session);
+	return result;
+}
+
+int sqlite3_close(sqlite3 *db) {
+	const struct library *sqlite = CALLED;
+	return close_session(sqlite, sqlite->close, db);
+}
+
+int sqlite3_close_v2(sqlite3 *db) {
+	const struct library *sqlite = CALLED;
+	return close_session(sqlite, sqlite->close_v2, db);
+}
+
+int sqlite3_prepare(sqlite3 *db, const char *sql, int size, sqlite3_stmt **handle, const char **rest) {
+	const struct library *sqlite = CALLED;
+	return INSIDE(sqlite->prepare(db, sql, size, handle, rest));
+}
+
+int sqlite3_prepare_v2(sqlite3 *db, const char *sql, int size, sqlite3_stmt **handle, const char **rest) {
+	const struct library *sqlite = CALLED;
+	return INSIDE(sqlite->prepare_v2(db, sql, size, handle, rest));
+}
+
+int sqlite3_prepare_v3(sqlite3 *db, const char *sql, int size, unsigned flags, sqlite3_stmt **handle, const char **rest) {
+	const struct library *sqlite = CALLED;
+	return INSIDE(sqlite->prepare_v3(db, sql, size, flags, handle, rest));
+}

@@ -1,0 +1,94 @@
+package sqlite
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/db/sqlitefile"
+	"github.com/windtunnel/windtunnel/internal/db/sqltext"
+)
+
+// Server replies to the hooks of a service, for one of its files.
+type Server struct {
+	path        string // absolute, on the disk of the service
+	links       map[uint64]*link
+	usage       Usage
+	isExclusive bool // A connection may never look at the file again; see PRAGMA locking_mode.
+	saved       []sqlitefile.Image
+}
+
+type link struct {
+	stream []byte
+	isBusy bool // It has a statement, a transaction or a cursor.
+}
+
+// Usage is what the hooks have announced so far.
+type Usage struct {
+	Opened bool     // The service has asked about the file.
+	Others []string // the paths of its other databases; "" for those in memory
+	Writes int      // the number of statements that may write
+}
+
+// unknownFile is the path of a database whose driver does not tell it. It counts as the compared one.
+const unknownFile = "?"
+
+// NewServer takes the path of the compared file.
+func NewServer(file string) *Server {
+	return &Server{path: path.Join("/", file), links: map[uint64]*link{}}
+}
+
+// Receive takes data of a link, and returns the replies.
+func (s *Server) Receive(conn uint64, data []byte) (replies []byte) {
+	if s.links[conn] == nil {
+		s.links[conn] = &link{}
+	}
+	l := s.links[conn]
+	l.stream = append(l.stream, data...)
+	for {
+		m, ok := cutMessage(&l.stream)
+		if !ok {
+			return replies
+		}
+		replies = append(replies, s.reply(l, m))
+	}
+}
+
+func (s *Server) reply(l *link, m message) byte {
+	const maxOthers = 16
+	switch {
+	case m[0] == fileMessage && (m[1] == unknownFile || m[1] != "" && path.Join("/", m[1]) == s.path):
+		s.usage.Opened = true
+		return yesReply
+	case m[0] == fileMessage:
+		if !slices.Contains(s.usage.Others, m[1]) && len(s.usage.Others) < maxOthers {
+			s.usage.Others = append(s.usage.Others, m[1])
+		}
+		return noReply
+	case m[0] == queryMessage:
+		sql := strings.ToLower(strings.TrimSpace(m[1]))
+		if verb := sqltext.Verb(sql); verb != "select" && verb != "pragma" || strings.Contains(sql, ";") {
+			s.usage.Writes++
+		}
+		s.isExclusive = s.isExclusive || strings.Contains(sql, "locking_mode") && strings.Contains(sql, "exclusive")
+		l.isBusy = true
+		return proceedReply
+	}
+	if l.isBusy = m[1] != isIdle; m.result().isConflict() {
+		return conflictReply
+	}
+	return doneReply
+}
+
+// Close forgets a link. The transaction of a process that has ended is over.
+func (s *Server) Close(conn uint64) { delete(s.links, conn) }
+
+// IsBusy reports whether the service has a statement, a transaction or a cursor, so that the file must not be replaced.
+func (s *Server) IsBusy() bool {
+	for _, l := range s.links {
+		if l.isBusy {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,74 @@
+package sqlite
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/db/internal/dialogue"
+)
+
+func encode(fields ...string) string {
+	return strings.Join(append(fields, "", "", "", "", "")[:len(message{})], "\x00") + "\x00"
+}
+
+// statement returns the turns of one that has a result.
+func statement(sql, parameters string, result ...string) []string {
+	return []string{encode("Q", sql, parameters), ">", encode(append([]string{"R"}, result...)...), "."}
+}
+
+var turns = join(
+	[]string{encode("F", "/app.db"), "Y"},
+	statement("SELECT a FROM `t` WHERE b = ? AND c = :c", "=1\x1fc='x'\x1f", "C", "", "4", "1\x1f2\x1f3\x1f"),
+	statement("UPDATE OR IGNORE [t] SET a = ?2 WHERE b = ?1", "=1\x1f=2\x1f", "C", "", "1"),
+	[]string{encode("C", "I"), "."},
+	statement("BEGIN", "", "T"),
+	statement("DELETE FROM t WHERE a = $1", "=NULL\x1f", "T", "database is locked"),
+	statement("ROLLBACK", "", "I"),
+)
+
+func join(parts ...[]string) (all []string) {
+	for _, part := range parts {
+		all = append(all, part...)
+	}
+	return all
+}
+
+func TestAnnouncementsBecomeTransactions(t *testing.T) {
+	for _, size := range []int{1, 1000} {
+		assert.Equal(t, []string{
+			"true | SELECT a FROM `t` WHERE b = 1 AND c = 'x' → 4 rows: (1) (2) (3) ... | " +
+				"UPDATE OR IGNORE [t] SET a = 2 WHERE b = 1 → UPDATE 1",
+			"false | BEGIN → BEGIN | DELETE FROM t WHERE a = NULL → ERROR: database is locked | ROLLBACK → ROLLBACK",
+		}, dialogue.Decode(Database, turns, size))
+	}
+	assert.Equal(t, []string{"t"}, statementOf(message{"Q", "UPDATE OR IGNORE [t] SET a = 1"}, 0).Written)
+}
+
+func TestDamagedAnnouncementsGiveOnlyText(t *testing.T) {
+	require.NoError(t, dialogue.Damage(Database, turns, "\x00\x1fQRCIT'[`?9:\xff", 2000))
+}
+
+func TestTheServerKnowsWhenTheFileIsInUse(t *testing.T) {
+	s := NewServer("data/../app.db")
+	for _, step := range []struct {
+		message, reply string
+		isBusy         bool
+	}{
+		{encode("F", "/app.db"), "Y", false},
+		{encode("F", "/other.db") + encode("F", ""), "NN", false},
+		{encode("Q", "SELECT 1"), ">", true},
+		{encode("R", "C"), ".", true},
+		{encode("C", "I"), ".", false},
+		{encode("Q", "DELETE FROM t") + encode("R", "I", "database is locked", "0", "", "100"), ">!", false},
+		{encode("Q", "DELETE FROM t") + encode("R", "T", "database is locked", "0", "", "5000000000"), ">.", true},
+	} {
+		assert.Equal(t, step.reply, string(s.Receive(1, []byte(step.message))), "%q", step.message)
+		assert.Equal(t, step.isBusy, s.IsBusy(), "%q", step.message)
+	}
+	s.Close(1)
+	assert.False(t, s.IsBusy())
+	assert.Equal(t, Usage{Opened: true, Others: []string{"/other.db", ""}, Writes: 2}, s.usage)
+}

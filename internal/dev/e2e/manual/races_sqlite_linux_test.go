@@ -1,0 +1,134 @@
+package manual_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// sqliteService is a copy of testdata/sqlite, with a journey.
+type sqliteService struct {
+	exampleCopy
+	t *testing.T
+}
+
+func newSQLiteService(t *testing.T, steps string) sqliteService {
+	need.CC(t)
+	need.Program(t, "/usr/bin/python3")
+	s := sqliteService{exampleCopy{t.TempDir(), sharedCommand(t)}, t}
+	require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/sqlite")))
+	journey := "name: j\ntarget: http://127.0.0.1:8080\nworkflows:\n- name: day\n  steps:\n"
+	for step := range strings.FieldsSeq(steps) {
+		journey += fmt.Sprintf("  - {name: %s, http: {method: POST, url: /%[1]s}}\n", step)
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(s.folder, "journey.yaml"), []byte(journey), 0o600))
+	return s
+}
+
+func (s sqliteService) run(wantCode int, args ...string) string {
+	command := exec.Command(s.windtunnel, args...)
+	command.Dir = s.folder
+	printed, _ := command.CombinedOutput() // The exit code is checked.
+	require.Equal(s.t, wantCode, command.ProcessState.ExitCode(), "%s", printed)
+	return string(printed)
+}
+
+// races takes the arguments of the service as one text.
+func (s sqliteService) races(wantCode int, service string, flags ...string) string {
+	return s.run(wantCode, slices.Concat(strings.Fields("races -v journey.yaml --seed=1 --seeds=1 --for=1h --shrink=0"),
+		flags, strings.Fields("-- /usr/bin/python3 app.py "+service))...)
+}
+
+const (
+	withSQLite = "--with=sqlite:app.db"
+	allOrders  = "distinct orders of the statements were run"
+)
+
+func TestRacesJudgesAServiceOnSQLite(t *testing.T) {
+	for _, c := range []struct {
+		steps, groups, service string
+		code                   int
+		want                   []string
+	}{
+		{"deposit", ".", "wal 5", 1, []string{"wrong data (lost update)", "UPDATE accounts SET balance = 110"}},
+		{"deferred", ".", "delete 5", 1, []string{"database is locked", "BEGIN IMMEDIATE"}},
+		{"add", ".", "wal 0", 1, []string{"database is locked", "PRAGMA busy_timeout"}},
+		{"sweep", ".", "wal 5", 1, []string{"server error", "database is locked"}},
+		{"misfile", ".", "delete 5", 1, []string{"wrong data", "notes"}},
+		{"immediate upload", ".", "delete 5", 0, []string{"3 groups: all", allOrders}},
+		{"ann bob", "^ann,bob$", "wal 5", 0, []string{allOrders}},
+	} {
+		t.Run(c.steps, func(t *testing.T) {
+			printed := newSQLiteService(t, c.steps).races(c.code, "app.db "+c.service, withSQLite, "--run="+c.groups)
+			for _, want := range c.want {
+				assert.Contains(t, printed, want)
+			}
+		})
+	}
+}
+
+// Each announcement takes virtual time, so this transaction outlasts a busy timeout that a real one never meets.
+func TestRacesDoesNotBlameSQLiteForItsOwnDelays(t *testing.T) {
+	need.Full(t)
+	printed := newSQLiteService(t, "load").races(3, "app.db wal 0.1", withSQLite, "--orders=0", "--seeds=2")
+	assert.NotContains(t, printed, "--- FAIL")
+	assert.Contains(t, printed, "timeout")
+}
+
+func TestRacesSaysWhyItCannotCompareSQLite(t *testing.T) {
+	for _, c := range []struct{ step, file, flag, want string }{
+		{"add", "app.db", "--copies=2", "opens the SQLite database app.db: pass --with sqlite:app.db"},
+		{"add", "app.db", "--with=sqlite:data/app.db", "does not write data/app.db, but opens app.db"},
+		{"add", ":memory:", withSQLite, "in memory"},
+		{"unseen", "app.db", withSQLite, "statements that windtunnel cannot see"},
+		{"encrypt", "app.db", withSQLite, "app.db: it is encrypted"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			assert.Contains(t, newSQLiteService(t, c.step).races(2, c.file+" delete 5", c.flag), c.want)
+		})
+	}
+}
+
+func TestRacesNeverChangesTheUsersFileOfSQLite(t *testing.T) {
+	const create = `/usr/bin/python3 -c "import sqlite3; sqlite3.connect('app.db').executescript('''
+		CREATE TABLE accounts (name TEXT PRIMARY KEY, balance); INSERT INTO accounts VALUES ('ann', 700)''')"`
+	s := newSQLiteService(t, "deposit")
+	file := filepath.Join(s.folder, "app.db")
+	assert.Contains(t, s.races(1, "app.db wal 5", withSQLite, "--setup="+create), "SET balance = 710")
+	assert.NoFileExists(t, file)
+	require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata")))
+
+	require.NoError(t, exec.Command("sh", "-c", "cd "+s.folder+" && "+create).Run())
+	before, err := os.ReadFile(file)
+	require.NoError(t, err)
+	assert.Contains(t, s.races(3, "app.db wal 5", withSQLite, "--setup="+create), "--setup would change app.db")
+	assert.Contains(t, s.races(1, "app.db wal 5", withSQLite), "SET balance = 710")
+	failures, _ := filepath.Glob(filepath.Join(s.folder, "testdata", "failures", "*.json"))
+	require.Len(t, failures, 1)
+	assert.Contains(t, s.run(1, "test", "--replay", failures[0]), "identical")
+	after, err := os.ReadFile(file)
+	require.NoError(t, err)
+	assert.Equal(t, before, after)
+
+	program, err := os.ReadFile(filepath.Join(s.folder, "app.py"))
+	require.NoError(t, err)
+	fixed := strings.Replace(string(program), "\ndef in_transaction", "\ndeposit = add\n\ndef in_transaction", 1)
+	require.NoError(t, os.WriteFile(filepath.Join(s.folder, "app.py"), []byte(fixed), 0o600))
+	assert.Contains(t, s.run(0, "verify", failures[0]), "fixed")
+}
+
+func TestRacesRetriesARequestOnSQLite(t *testing.T) {
+	need.Full(t)
+	s, flags := newSQLiteService(t, "add ann"), []string{withSQLite, "--idempotent=add,ann", "--seeds=30"}
+	assert.Contains(t, s.races(1, "app.db delete 5", append(flags, "--run=add:retry")...), "retried: wrong data")
+	s.races(0, "app.db delete 5", append(flags, "--run=ann:retry")...)
+}
