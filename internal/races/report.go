@@ -103,6 +103,10 @@ func signatureOf(f explain.Finding, v journey.Verdict) signature {
 	}
 	c.anomaly = f.Statements.Anomaly
 	for _, s := range f.Statements.Shown {
+		if isLocked := c.anomaly == dbwire.LockUpgrade || c.anomaly == dbwire.NoBusyTimeout; isLocked &&
+			!strings.HasPrefix(s.Result, "ERROR") { // Any other write could have had the lock.
+			continue
+		}
 		shape := journey.Shape(generatedName.ReplaceAllString(s.Text, "$1"))
 		c.statements = append(c.statements, fmt.Sprintln(s.Place, shape))
 	}

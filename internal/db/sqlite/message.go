@@ -86,7 +86,8 @@ type result struct {
 func (m message) result() result {
 	count, _ := strconv.Atoi(m[3]) // A damaged number counts as 0.
 	took, _ := strconv.ParseInt(m[5], 10, 64)
-	if took < int64(time.Millisecond) { // The busy handler sleeps for at least so long.
+	// The busy handler sleeps for at least a millisecond. A statement that succeeds may take some to sync the disk.
+	if took < int64(time.Millisecond) || m[2] == "" && took < int64(10*time.Millisecond) {
 		took = 0
 	}
 	return result{m[1], m[2], count, listOf(m[4]), time.Duration(took)}
