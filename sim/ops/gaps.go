@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 )
@@ -85,14 +86,19 @@ func isClipped(v reflect.Value, depth int) (clipped bool) {
 // calledOperations has the names of the operations in concurrent runs, and of those that have returned in any.
 type calledOperations struct{ Planned, Returned []string }
 
+// notePlanned adds the calls of a program, which may then be left out because they panic one after the other.
+func (c *checker) notePlanned(p program.Program) {
+	for _, call := range p.Calls() {
+		c.called.Planned = appendNew(c.called.Planned, c.operation(call.Operation).name)
+	}
+}
+
 // noteCalls adds the calls of a concurrent run.
 func (s *specification) noteCalls(o outcome) {
-	called := &s.c.called
+	s.c.notePlanned(s.p)
 	for i, call := range s.p.Calls() {
-		name := s.c.operation(call.Operation).name
-		called.Planned = appendNew(called.Planned, name)
 		if o.results[i].State == returned {
-			called.Returned = appendNew(called.Returned, name)
+			s.c.called.Returned = appendNew(s.c.called.Returned, s.c.operation(call.Operation).name)
 		}
 	}
 }
@@ -103,7 +109,8 @@ func (c calledOperations) plus(more calledOperations) calledOperations {
 
 const (
 	neverReturned       = ", which has returned in no run"
-	neverReturnedRemedy = "let another operation return its argument or unblock it, or raise ops.Patience"
+	neverReturnedRemedy = "see whether it always panics, let another operation return its argument or unblock it, " +
+		"or raise ops.Patience"
 )
 
 // send reports the operations to windtunnel test. One seeded process has too few programs to tell what never returns.

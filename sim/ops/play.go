@@ -175,6 +175,7 @@ func (c *checker) playProgram(
 	}
 	s, ok := c.specify(p)
 	if !ok {
+		c.notePlanned(p)
 		c.runs.Started++
 		c.runs.SetAside(account.NoOrder, 1+len(first))
 		return nil, runs - len(first)

@@ -86,6 +86,7 @@ func (c *checker) isSurveyOver() bool {
 func (c *checker) screen(p program.Program, maxRuns int) (suspect []outcome, passed int) {
 	s := &specification{c: c, p: p}
 	if c.runs.Started > 0 && !s.tryOrder(p.Orders()[0]) {
+		c.notePlanned(p)
 		c.runs = c.runs.Plus(account.OfAside(account.NoOrder, 1))
 		return nil, 0
 	}

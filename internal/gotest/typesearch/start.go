@@ -38,5 +38,8 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	case p.Seed%2 == 1:
 		p.Binary = s.WithRaceDetector(t).Package.Binary
 	}
-	return s.GoTests.Start(ctx, t, p, o)
+	r, err := s.GoTests.Start(ctx, t, p, o)
+	// A data race is certain, while a process that has then used up its steps may only give a note.
+	r.Exhausted = r.Exhausted && len(r.Records.Race) == 0
+	return r, err
 }
