@@ -127,10 +127,18 @@ func (b Baseline) After(earlier Baseline) Baseline {
 }
 
 // ReplayBody returns the body for a replay and its similar schedules, which must run one at a time. aside gets the
-// runs that fail, with the first run of ForReplay, as they count if the replay passes.
+// runs that fail, with the first run of ForReplay, as they count if the replay passes. It also gets the recorded
+// run if that skips the test.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
 	aside = new(t.probed)
-	t.saw = func(r Result) { *aside = aside.Plus(t.besideReplay(r)) }
+	isRecorded := true
+	t.saw = func(r Result) {
+		*aside = aside.Plus(t.besideReplay(r))
+		if isRecorded && r.Failure == nil && r.SkipsAll() {
+			*aside = aside.Plus(account.OfAside(account.Skipped, 1))
+		}
+		isRecorded = false
+	}
 	// After an edit, the recorded delays may hit a timeout.
 	t.MarksTimeouts = gotest.NeedsLongDelay(recorded) || gotest.NeedsDeadline(recorded)
 	return t.Scenario(ctx).Body, aside

@@ -253,11 +253,8 @@ func (b Baseline) measured(r Result) Baseline {
 
 // Try runs the test with some choices, and returns its failure, or nil.
 func (t Test) Try(ctx context.Context, choices explore.Choices) *explore.Found {
-	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil)})
-	if err != nil || r.Failure == nil || r.TimedOut {
-		return nil
-	}
-	return t.found(r, choices)
+	found, _ := t.Confirm(ctx, choices)
+	return found
 }
 
 // Trace runs the test with some choices, and records its visits.

@@ -142,3 +142,14 @@ func TestALongDelayExcusesOnlyAFailureThatNeedsIt(t *testing.T) {
 		require.Equal(t, needsIt, outcome.Failure == nil)
 	}
 }
+
+func TestAReplayThatSkipsItsTestIsSetAside(t *testing.T) {
+	h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {
+		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Skipped, Name: "TestX"}}
+		return r, nil
+	}}
+	replay, aside := Test{Name: "TestX", Harness: h}.ReplayBody(t.Context(), nil)
+	replay(choice.NewReplayer(nil, nil), false)
+	replay(choice.NewSeeded(1), false)
+	require.Equal(t, account.OfAside(account.Skipped, 1), *aside)
+}

@@ -35,8 +35,8 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
 	switch {
-	case outcome == account.Gone:
-		return b.SetAside(account.Environment.After(b.Configure(test).ConfirmCause(r.env.ctx)))
+	case outcome == account.Gone, outcome == account.Unrepeated:
+		return b.SetAside(account.Environment.After(outcome))
 	case outcome == account.Stands && r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible:
 		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
 		if b.Found != nil {
@@ -68,7 +68,8 @@ func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ accoun
 	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
 	passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder)
 	if err == nil && passes {
-		return ", but passes with plain go test, so it needs something that is not simulated", account.Gone
+		return ", but passes with plain go test, so it needs something that is not simulated",
+			b.Configure(test).ConfirmCause(r.env.ctx)
 	}
 	r.triedPlainly++
 	if err != nil {

@@ -74,7 +74,7 @@ func (s *scheduler) mayJoin(c *candidate) bool {
 
 // groups returns the groups of those tests that have no failure in some reports, in a random order.
 func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candidate) {
-	if _, isOrdinary := s.env.Suite.(GoTests); !isOrdinary || s.env.Wanted != nil {
+	if !s.env.traits.HasGroups || s.env.Wanted != nil {
 		return nil
 	}
 	failed := map[string]bool{}
@@ -172,7 +172,7 @@ func (s *scheduler) judgeOrder(group run.Test, b run.Baseline) run.Baseline {
 		return b
 	}
 	switch _, outcome := s.roster.plainly(group, b); outcome {
-	case account.Gone:
+	case account.Gone, account.Unrepeated:
 		return b.SetAside(account.Environment.After(outcome))
 	case account.Stands:
 		b.Found = group.Try(s.env.ctx, explore.Choices{})

@@ -56,6 +56,7 @@ type Traits struct {
 	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
 	AreGoTests     bool          // go test could run them, but would skip those with a cluster
 	SuggestsFlags  bool          // a search that finds nothing names the flags that it lacks
+	HasGroups      bool          // neighboring tests also run in one process
 
 	Runs      run.Traits
 	Generator Generator // nil if the tests have an author
@@ -98,7 +99,7 @@ type GoTests struct {
 // Traits implements Suite.
 func (GoTests) Traits() Traits {
 	return Traits{
-		Command: "test", Noun: "test", Narrow: "name packages", AreGoTests: true, SuggestsFlags: true,
+		Command: "test", Noun: "test", Narrow: "name packages", AreGoTests: true, SuggestsFlags: true, HasGroups: true,
 		Name: func(s Searchable) string { return gotest.NameOf(s.Name()) },
 		Skipped: func(tests, subtests int) string {
 			return textfmt.Plural(tests, "test") + " and " + textfmt.Plural(subtests, "subtest") + " are skipped"

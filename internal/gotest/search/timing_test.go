@@ -23,7 +23,7 @@ import (
 
 // timedSuite has concurrent tests whose runs take virtual time.
 type timedSuite struct {
-	GoTests
+	singleTests
 	took map[string]time.Duration
 	each func(run.Test, overlay.Run, *run.Result) // may be nil
 }

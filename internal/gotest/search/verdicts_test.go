@@ -26,7 +26,7 @@ import (
 
 // scripted is a suite whose processes end as a script says.
 type scripted struct {
-	GoTests
+	singleTests
 	folder string
 	takes  time.Duration // an ordinary process
 	names  []string
@@ -50,6 +50,15 @@ func scriptOf(input, folder string) *scripted {
 		}
 	}
 	return s
+}
+
+// singleTests is GoTests without groups of neighbors.
+type singleTests struct{ GoTests }
+
+func (s singleTests) Traits() Traits {
+	traits := s.GoTests.Traits()
+	traits.HasGroups = false
+	return traits
 }
 
 func (s *scripted) Build(_ context.Context, b *Build) error {

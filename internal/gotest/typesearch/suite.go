@@ -67,7 +67,8 @@ func SuiteOf(file explore.File) search.Suite {
 // Traits implements search.Suite.
 func (s *suite) Traits() search.Traits {
 	traits := s.GoTests.Traits()
-	traits.Noun, traits.Accounts, traits.Generator, traits.SuggestsFlags = "generated test", s.accounts, s, false
+	traits.Noun, traits.Accounts, traits.Generator = "generated test", s.accounts, s
+	traits.SuggestsFlags, traits.HasGroups = false, false
 	traits.Runs.Confine = s.confine
 	traits.Runs.Weight = func(t run.Test) int { return s.tests[testKey(t.Package.Path, t.Name)].Weight }
 	return traits
