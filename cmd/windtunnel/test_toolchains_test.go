@@ -2,8 +2,10 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -168,6 +170,24 @@ func TestNewestGoSearchesATestWithItsSyntax(t *testing.T) {
 	require.Regexp(t, `plain go test, with .*ms at seat/a\.go:\d+`, out)
 	requireSeatCovered(t)
 	replaysWithNewestGo(t, "tests", "the seat is taken twice")
+}
+
+// A script lets the newest toolchain claim a later release.
+func TestANewerGoIsTriedAfterASelfCheck(t *testing.T) {
+	need.Full(t)
+	need.Unix(t)
+	t.Setenv("GOTOOLCHAIN", gotool.Newest())
+	installed, err := exec.LookPath("go")
+	require.NoError(t, err)
+	folder := t.TempDir()
+	script := fmt.Sprintf(
+		"#!/bin/sh\n[ $1 = env ] || exec %[1]q \"$@\"\n%[1]q \"$@\" | sed '/GOVERSION/s/%s/go1.99/'\n",
+		installed, gotool.Newest())
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "go"), []byte(script), 0o700))
+	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	enterHall(t, sourceTree{"seat/a.go": racySeat})
+	require.Contains(t, findsTheSeatTakenTwice(t, "./...", "--shrink=0"),
+		"go1.99 is newer than any Go that windtunnel was tested with; the self-check has passed")
 }
 
 func TestNewestGoSearchesACluster(t *testing.T) {

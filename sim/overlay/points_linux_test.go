@@ -72,10 +72,10 @@ func mustPass(t *testing.T, run overlay.Run) overlay.Result {
 func TestEachOperationIsAPoint(t *testing.T) {
 	run := buildPrograms(t)
 	run.Test, run.Describe = "^TestCallsEachOperation$", true
-	hasPoint := map[string]bool{}
+	hasPoint, typeArguments := map[string]bool{}, regexp.MustCompile(`\[.*\]`)
 	for _, event := range mustPass(t, run).Events {
 		for _, frame := range event.Stack {
-			hasPoint[frame.Function] = true
+			hasPoint[typeArguments.ReplaceAllString(frame.Function, "[T]")] = true
 		}
 	}
 	toolchain, err := overlay.FindToolchain(t.Context(), run.Folder)

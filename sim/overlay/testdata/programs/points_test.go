@@ -9,8 +9,12 @@ import (
 	"time"
 )
 
+// callNewerOperations calls the operations that only some releases of Go have.
+var callNewerOperations = func() {}
+
 // It calls each operation whose point is not generated from the source of the standard library.
 func TestCallsEachOperation(t *testing.T) {
+	callNewerOperations()
 	var mu sync.Mutex
 	mu.TryLock()
 	changed := sync.NewCond(&mu)
