@@ -48,22 +48,33 @@ func (t *Tree) Run(p gotest.Package, process func() records.Log) (disturbed bool
 }
 
 // RunPlain is Run for a process without records, such as plain go test. It restores the paths that earlier runs have
-// left, and the new files beside those that lie in testdata: their names often have the time.
+// left. The names of those in testdata often have the time, so it also removes what appears beside them meanwhile.
 func (t *Tree) RunPlain(p gotest.Package, process func()) {
-	t.run(p, func(w *writer) (paths []string) {
+	t.run(p, func(w *writer) []string {
+		left, data := t.leftBy(w), filepath.Join(p.Folder, "testdata")
+		before := beside(left, data)
 		process()
-		data := filepath.Join(p.Folder, "testdata") + string(filepath.Separator)
-		for _, path := range t.leftBy(w) {
-			paths = append(paths, path)
-			if folder := filepath.Dir(path); strings.HasPrefix(folder, data) {
-				beside, _ := os.ReadDir(folder) // The folder may be gone.
-				for _, file := range beside {
-					paths = append(paths, filepath.Join(folder, file.Name()))
-				}
-			}
-		}
-		return paths
+		return append(left, slices.DeleteFunc(beside(left, data), func(path string) bool {
+			return slices.Contains(before, path)
+		})...)
 	})
+}
+
+// beside returns the entries of those folders below data in which some paths lie.
+func beside(paths []string, data string) (entries []string) {
+	listed := map[string]bool{}
+	for _, path := range paths {
+		folder := filepath.Dir(path)
+		if listed[folder] || !strings.HasPrefix(folder, data+string(filepath.Separator)) {
+			continue
+		}
+		listed[folder] = true
+		files, _ := os.ReadDir(folder) // The folder may not exist.
+		for _, file := range files {
+			entries = append(entries, filepath.Join(folder, file.Name()))
+		}
+	}
+	return entries
 }
 
 func (t *Tree) run(p gotest.Package, process func(*writer) []string) (disturbed bool) {

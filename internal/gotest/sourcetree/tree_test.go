@@ -73,6 +73,10 @@ func TestWhatARunHasChangedIsRestored(t *testing.T) {
 	}
 	tree.RunPlain(m.Package, func() { m.write("testdata/rapid/y.fail", "new") })
 	require.Equal(t, before, m.state())
+
+	m.write("testdata/rapid/of the user", "new")
+	tree.RunPlain(m.Package, func() {})
+	require.FileExists(t, m.path("testdata/rapid/of the user"))
 }
 
 func TestFilesOfTheUserStay(t *testing.T) {
