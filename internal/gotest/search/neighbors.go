@@ -21,10 +21,12 @@ import (
 // test, under the name that gotest.GroupOf gives it.
 
 const (
-	maxNeighbors    = 8                // the members of a group
-	neighborShare   = 8                // Groups get one part in this many of the time of a search.
-	minNeighborRuns = 50               // A group gets these runs, or a quarter of the runs of a test.
-	narrowingTime   = 10 * time.Second // to shrink a failure before members are left out
+	maxNeighbors    = 8  // the members of a group
+	neighborShare   = 8  // Groups get one part in this many of the time of a search.
+	minNeighborRuns = 50 // A group gets these runs, or a quarter of the runs of a test.
+
+	minSlowMember = 100 * time.Millisecond // A test with shorter runs joins a group in any search.
+	narrowingTime = 10 * time.Second       // to shrink a failure before members are left out
 )
 
 // neighborhood is what the search of groups has seen.
@@ -68,7 +70,7 @@ func (s *scheduler) mayJoin(c *candidate) bool {
 	if !c.admitted || b.Obstacle != run.NoObstacle || b.Found != nil || len(s.known.Of(t.ScenarioName())) > 0 {
 		return false
 	}
-	return !b.Programs && !b.Cluster && !b.Inexact && !b.Specs && b.Begins.IsZero() && t.With == nil &&
+	return !b.Programs && !b.Cluster && !b.Inexact && !t.Package.Ginkgo && b.Begins.IsZero() && t.With == nil &&
 		!strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
 }
 
@@ -111,9 +113,34 @@ func (s *scheduler) neighborTime(tests []*candidate, left time.Duration) time.Du
 	return min(s.env.For/neighborShare, left/2)
 }
 
-// searchNeighbors searches the groups for some time.
-func (s *scheduler) searchNeighbors(groups []*candidate, limit time.Duration) (n neighborhood) {
-	if len(groups) == 0 || s.env.ctx.Err() != nil {
+// withoutSlow returns the tests without those whose runs would take most of the time for groups. Each of these that
+// would have been a member is a gap.
+func withoutSlow(tests, groups []*candidate, limit time.Duration) (quick []*candidate, gaps account.Account) {
+	for _, c := range tests {
+		if c.baseline == nil || c.baseline.Took <= max(limit/(4*maxNeighbors), minSlowMember) {
+			quick = append(quick, c)
+			continue
+		}
+		if slices.ContainsFunc(groups, func(g *candidate) bool {
+			members := gotest.Neighbors(g.test.Name)
+			return g.test.Package.Path == c.test.Package.Path && slices.Contains(members, c.test.Name)
+		}) {
+			gaps.AddGap(c.test.Name+" in one process with other tests", longerSearch)
+		}
+	}
+	return quick, gaps
+}
+
+const longerSearch = "use a longer --for"
+
+// searchNeighbors searches the groups of those tests that have no failure in some reports, for some time.
+func (s *scheduler) searchNeighbors(tests []*candidate, reports []Report, limit time.Duration) (n neighborhood) {
+	if s.env.ctx.Err() != nil {
+		return n
+	}
+	tests, n.account = withoutSlow(tests, s.groups(tests, reports), limit)
+	groups := s.groups(tests, reports)
+	if len(groups) == 0 {
 		return n
 	}
 	began := time.Now()
@@ -139,7 +166,7 @@ func (s *scheduler) searchNeighbors(groups []*candidate, limit time.Duration) (n
 		n.reports, n.runs, late = append(n.reports, report), n.runs+report.Runs, late-min(report.Runs, 1)
 	}
 	if late > 0 && s.env.ctx.Err() == nil {
-		n.account.AddGap(textfmt.Plural(late, "group")+" of neighboring tests in one process", "use a longer --for")
+		n.account.AddGap(textfmt.Plural(late, "group")+" of neighboring tests in one process", longerSearch)
 	}
 	return n
 }
@@ -195,7 +222,7 @@ func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, acco
 				continue
 			}
 			a.Failed += found.Times
-			if !e.isReported(test.Package, found, report.Runs, reports) {
+			if !e.isReported(test, found, report.Runs, reports) {
 				few, found := narrow(e.env, test, found)
 				e.roster.tests[few.ScenarioName()] = few
 				reports = append(reports,
@@ -207,19 +234,28 @@ func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, acco
 	return reports, n.account
 }
 
-// isReported reports whether a file or a report of a package has the failure of a group with some runs.
-func (e *Engine) isReported(p gotest.Package, found explore.Found, runs int, reports []explore.Report) bool {
-	key := found.Outcome.Failure.Key
+// isReported reports whether a file or a report of the package has the failure of a group with some runs.
+func (e *Engine) isReported(group run.Test, found explore.Found, runs int, reports []explore.Report) bool {
+	cause := found.Outcome.Failure
 	for _, k := range e.replayer.known.All() {
-		if f := &k.finding; f.Package == p.Path && f.Key == key {
+		if f := &k.finding; covers(*f, group, cause.Key) {
 			f.Times, f.Runs = cmp.Or(f.Times, found.Times), cmp.Or(f.Runs, runs)
 			return true
 		}
 	}
-	isSame := func(f explore.Found) bool { return f.Diverged == nil && f.Outcome.Failure.Key == key }
+	isSame := func(f explore.Found) bool { return f.Diverged == nil && f.Outcome.Failure.Key == cause.Key }
 	return slices.ContainsFunc(reports, func(r explore.Report) bool {
-		return e.roster.tests[r.Scenario].Package.Path == p.Path && slices.ContainsFunc(r.Found, isSame)
+		isNew := e.replayer.known.Find(e.splitter.owner(r.Scenario), cause) == nil
+		return isNew && e.roster.tests[r.Scenario].Package.Path == group.Package.Path &&
+			slices.ContainsFunc(r.Found, isSame)
 	})
+}
+
+// covers reports whether a known finding stands for the failure of a group. A failure is accepted only in its tests.
+func covers(f explain.Finding, group run.Test, key string) bool {
+	isOwn := func(name string) bool { return name == topOf(f.Test) || slices.Contains(f.Neighbors, name) }
+	return f.Package == group.Package.Path && f.Key == key &&
+		(f.Counts() || slices.ContainsFunc(gotest.Neighbors(group.Name), isOwn))
 }
 
 // narrow leaves out the members of a group that its failure does not need.

@@ -3,12 +3,14 @@ package search
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
 )
 
 func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
@@ -42,4 +44,28 @@ func TestTheFailureOfAGroupBelongsToTheMemberThatFails(t *testing.T) {
 		nameNeighbors(&alone, records.Log{})
 		require.Equal(t, explain.Finding{Test: strings.TrimSuffix(name, "+")}, alone)
 	}
+}
+
+func TestASlowTestDoesNotKeepItsNeighborsFromMeeting(t *testing.T) {
+	test := func(name string, took time.Duration) *candidate {
+		return &candidate{test: run.Test{Name: name}, baseline: &run.Baseline{Took: took}}
+	}
+	tests := []*candidate{test("TestQuick", 0), test("TestSlow", time.Second), test("TestFar", time.Second)}
+	groups := []*candidate{test(gotest.GroupOf("TestQuick", "TestSlow"), 0)}
+	quick, gaps := withoutSlow(tests, groups, 8*time.Second)
+	require.Equal(t, tests[:1], quick)
+	require.Equal(t, "not checked: TestSlow in one process with other tests (use a longer --for)",
+		strings.Join(gaps.Lines(), "\n"))
+	quick, _ = withoutSlow(tests, groups, time.Minute)
+	require.Equal(t, tests, quick)
+}
+
+func TestAnAcceptedFailureCoversOnlyGroupsWithItsTests(t *testing.T) {
+	group := run.Test{Name: gotest.GroupOf("TestA", "TestB")}
+	require.True(t, covers(explain.Finding{Test: "TestC", Key: "k"}, group, "k"))
+	require.False(t, covers(explain.Finding{Test: "TestA", Key: "k"}, group, "other"))
+	accepted := explain.Finding{Test: "TestC", Key: "k", Accepted: "later"}
+	require.False(t, covers(accepted, group, "k"))
+	accepted.Neighbors = []string{"TestA"}
+	require.True(t, covers(accepted, group, "k"))
 }

@@ -70,7 +70,7 @@ func (s *scheduler) searchTests(all []run.Test) {
 	reserved := s.neighborTime(tests, limit)
 	s.search(limit-reserved, focus{})
 	reports := s.shared.finish(s.env.ctx)
-	s.neighbors = s.searchNeighbors(s.groups(tests, reports), max(s.left(), reserved))
+	s.neighbors = s.searchNeighbors(tests, reports, max(s.left(), reserved))
 	s.roster.reports = append(s.roster.reports, reports...)
 	s.remember(reports)
 	for _, c := range s.all {
