@@ -55,8 +55,11 @@ const ownPackage = "windtunnel"
 func Write(out io.Writer, r search.Result, verbose bool, now time.Time) (err error) {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
-	for _, e := range eventsOf(outcomesOf(r, verbose), r.Took) {
+	for i, e := range eventsOf(outcomesOf(r, verbose), r.Took) {
 		e.Time = now
+		if i == 0 { // Readers take the total time from the first event and the last.
+			e.Time = now.Add(-r.Took)
+		}
 		err = cmp.Or(err, encoder.Encode(e))
 	}
 	return err
