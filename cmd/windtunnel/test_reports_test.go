@@ -36,7 +36,8 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 		"a wait that never ends is shown": `result <- 1  \(STILL WAITS`,
 		"a failure without a delay has its race": `it passes when test is delayed before queue_test.go:66, ` +
 			`so that test.func1 reaches queue_test.go:64 first\n(.+\n)+likely a bug of the test: it passes if`,
-		"causes are counted": `\n5 failures: 3 likely bugs of the product, 1 likely bug of a test; -v shows more\n`,
+		"causes are counted": `\n5 failures: 3 likely bugs of the product, 1 likely bug of a test\n`,
+		"accept is named":    `: windtunnel accept --all --reason TEXT\n$`,
 	} {
 		assert.Regexp(t, pattern, out, claim)
 	}
@@ -76,4 +77,10 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 	for _, part := range []any{failure.Passing, failure.Evidence, failure.Stack} {
 		assert.NotEmpty(t, part, out)
 	}
+
+	code, out = exactCommandLine(t, "accept", "--all", "--reason", "planted")
+	require.Equal(t, exitcode.OK, code, out)
+	code, out = exactCommandLine(t, search...)
+	require.Equal(t, exitcode.OK, code, out)
+	assert.True(t, strings.HasSuffix(out, "\nnothing new has failed; 5 accepted\n"), out)
 }

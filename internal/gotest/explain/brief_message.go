@@ -24,7 +24,7 @@ func (f Finding) BriefMessage() string {
 		if label != nil {
 			inTrace, line = label[1] == "Error Trace" || label[1] == "Test", label[1]+": "+line[len(label[0]):]
 		}
-		if !inTrace && line != "" && !f.showsWait(line) {
+		if !inTrace && line != "" && !ofTesting.MatchString(line) && !f.showsWait(line) {
 			lines = append(lines, strings.TrimSuffix(line, " [recovered, repanicked]"))
 		}
 	}
@@ -44,6 +44,8 @@ func (f Finding) showsWait(line string) bool {
 var (
 	// testifyLabel matches the beginning of a part of testify's messages. Two parts repeat the heading and the key.
 	testifyLabel = regexp.MustCompile(`^\s*(Error Trace|Error|Test|Messages): *\t`)
+	// ofTesting matches the verdict of package testing, in a message that is the end of a test's output.
+	ofTesting = regexp.MustCompile(`^\s*--- FAIL: |^FAIL$`)
 	// raceAccess matches an access in a report of the race detector, with its stack.
 	raceAccess = regexp.MustCompile(`(?m)^((?:Previous )?(?i:(?:atomic )?(?:read|write))) at \S+ by .*\n((?: .*\n?)+)`)
 	raceFrame  = regexp.MustCompile(`(\S+)\(.*\)\n\s+(\S.*?:\d+)`)

@@ -110,7 +110,7 @@ repeat it: go test`
 		"this run has another data race at q.go:1 and q.go:2\ngoroutine 1: Put(1)",
 		Finding{Kind: Race, Module: "/m", Message: race}.BriefMessage())
 	const testify = "\nError Trace:\t/m/q_test.go:9\n/m/q_test.go:20\nError:      \tNot equal: \nexpected: 1\n" +
-		"actual  : 2\nTest:       \tTestA\nMessages:   \tafter Close"
+		"actual  : 2\nTest:       \tTestA\nMessages:   \tafter Close\n--- FAIL: TestA (1.00s)\nFAIL"
 	require.Equal(t, "Error: Not equal:\nexpected: 1\nactual  : 2\nMessages: after Close",
 		Finding{Kind: WrongResult, Message: testify}.BriefMessage())
 }

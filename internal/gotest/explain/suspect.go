@@ -103,6 +103,8 @@ func (f Finding) suspectByRace() Suspect {
 			return test("it expects a whole message from one read")
 		}
 		return product("it expects a whole message from one read")
+	case len(delayed) == 0 && len(f.Neighbors) > 0:
+		return test("it passes alone, and no delay is needed beside other tests")
 	case len(delayed) == 0:
 		return Suspect{Evidence: "no race is known"}
 	}

@@ -13,6 +13,8 @@ const (
 	maxWaits  = 6  // waits that never end
 	maxCauses = 2  // lines of the test that lead to a rival
 	maxEnding = 3  // last lines of the goroutine that fails
+
+	maxClosestWaits = 3 // the latest waits, which the short form prefers
 )
 
 // selection chooses the events of a run that a report shows.
@@ -164,6 +166,10 @@ func (s *selection) addWaits(passing *timeline, before int) {
 		waits++
 		s.add(maxSteps, i, s.influence(i))
 		s.promote(remote, s.influence(i))
+		s.promote(supporting, i)
+		if waits <= maxClosestWaits {
+			s.promote(closest, i)
+		}
 	}
 }
 

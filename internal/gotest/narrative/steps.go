@@ -115,12 +115,18 @@ func (t storyteller) withFailure(steps []Step, goroutine uint32, f *explore.Fail
 	}
 	place := t.placeOf(f)
 	if goroutine == 0 {
-		// The log of a deadlock ends before the wait that completes it.
-		n := len(steps) - 1
-		if n >= 0 && verdict.SymptomOf(f) == verdict.Deadlock && steps[n].Mark == "" &&
-			steps[n].File == place.File && steps[n].Line == place.Line {
-			steps[n].note(stillWaits, Stuck)
-			steps[n].rank = decisive
+		for i, s := range slices.Backward(steps) {
+			if s.File != place.File || s.Line != place.Line {
+				continue
+			}
+			// The log of a deadlock ends before the wait that completes it.
+			if i == len(steps)-1 && s.Mark == "" && verdict.SymptomOf(f) == verdict.Deadlock {
+				steps[i].note(stillWaits, Stuck)
+			}
+			if steps[i].Mark == Stuck {
+				steps[i].rank = decisive
+				break
+			}
 		}
 		return steps
 	}
@@ -184,7 +190,9 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 // placeOf returns the line of a failure, if its key has one.
 func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	if _, caller, ok := strings.Cut(f.Key, " called from "); ok { // The check is in a helper that many lines call.
-		f = &explore.Failure{Key: caller}
+		if place := t.placeOf(&explore.Failure{Key: caller}); strings.Contains(place.Text, "(") { // It is not deferred.
+			return place
+		}
 	}
 	file, number, _ := findings.Position(f)
 	place := gotest.Place{File: file}
@@ -275,7 +283,6 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 		step.note("DELAYED before it", Delayed)
 	case stuck && s.waitsForever(at):
 		step.note(stillWaits, Stuck)
-		step.rank = min(step.rank, closest)
 	case e.blocks:
 		step.note("waits", "")
 	case e.closed:

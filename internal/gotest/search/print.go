@@ -62,8 +62,7 @@ func (e *Engine) list() {
 		return
 	}
 	if !e.env.Verbose {
-		e.env.printf("\n")
-		e.env.printLine(screen.Failure, describeCauses(failures)+"; -v shows more")
+		e.printNextSteps(failures)
 		return
 	}
 	if len(failures) < 2 {
@@ -78,6 +77,19 @@ func (e *Engine) list() {
 		e.env.printf("  %s%s\n",
 			cmp.Or(f.Title, fmt.Sprintf("%-22s  %s.%s: %s", f.Kind, f.Package, f.Name(), f.Key)), same)
 	}
+}
+
+// printNextSteps ends the short form of a report.
+func (e *Engine) printNextSteps(failures []explain.Finding) {
+	e.env.printf("\n")
+	if len(explain.Causes(failures)) > 1 {
+		e.env.printLine(screen.Failure, describeCauses(failures))
+	}
+	next := "-v shows more"
+	if !slices.ContainsFunc(failures, func(f explain.Finding) bool { return f.File == "" }) {
+		next += "; to pass until a fix: windtunnel accept --all --reason TEXT"
+	}
+	e.env.printLine(screen.Command, next)
 }
 
 // describeCauses counts failures and their causes: "5 failures: 1 likely bug of the product, 2 likely bugs of tests".
