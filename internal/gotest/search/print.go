@@ -41,15 +41,19 @@ func (e *Engine) promisingFlags() (flags []string) {
 	if !e.env.traits.SuggestsFlags || e.env.Wanted != nil || e.result.Account().Failed > 0 {
 		return nil
 	}
-	var concurrent, timed bool
+	var concurrent, timed, leaves bool
 	for _, b := range e.roster.examined {
 		concurrent, timed = concurrent || !b.Alone, timed || !b.Alone && b.ReadsClock
+		leaves = leaves || len(b.Left) > 0
 	}
 	if concurrent && !e.env.Race {
 		flags = append(flags, "--race")
 	}
 	if timed && !e.env.LongDelays {
 		flags = append(flags, "--long-delays")
+	}
+	if leaves && !e.env.Leaks {
+		flags = append(flags, "--leaks (tests leave goroutines behind)")
 	}
 	return flags
 }

@@ -410,7 +410,7 @@ const maxLeft = 10
 // leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
 // reports them.
 func (r *roster) leftBehind(examined []*candidate) {
-	if r.env.Leaks {
+	if r.env.Leaks || !r.env.Verbose { // See promisingFlags.
 		return
 	}
 	tests := map[string][]string{} // by place
@@ -425,11 +425,6 @@ func (r *roster) leftBehind(examined []*candidate) {
 		}
 	}
 	if len(places) == 0 {
-		return
-	}
-	if !r.env.Verbose {
-		r.env.printf("tests leave goroutines behind at %s; -v lists them, and --leaks makes them failures\n",
-			textfmt.Plural(len(places), "place"))
 		return
 	}
 	r.env.printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")

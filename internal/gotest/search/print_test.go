@@ -1,0 +1,32 @@
+package search
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest/run"
+)
+
+func TestOnlyFlagsThatApplyToThePassingTestsAreSuggested(t *testing.T) {
+	for name, c := range map[string]struct {
+		config   Config
+		baseline run.Baseline
+		failed   int
+		want     []string
+	}{
+		"one goroutine": {baseline: run.Baseline{Alone: true, ReadsClock: true}},
+		"goroutines":    {want: []string{"--race"}},
+		"a failure":     {failed: 1},
+		"a clock":       {Config{Race: true}, run.Baseline{ReadsClock: true}, 0, []string{"--long-delays"}},
+		"a goroutine that is left": {
+			Config{Race: true}, run.Baseline{Left: []string{"a.go:1"}}, 0,
+			[]string{"--leaks (tests leave goroutines behind)"},
+		},
+	} {
+		e := New(t.Context(), c.config)
+		e.roster.examined["a.TestA"], e.result.Other = c.baseline, account.Account{Failed: c.failed}
+		require.Equal(t, c.want, e.promisingFlags(), name)
+	}
+}
