@@ -35,16 +35,24 @@ func (e *Engine) printCounts() {
 	e.env.printf("%s\n", line)
 }
 
+var timerCalls = []string{"time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "time.Tick"}
+
 // promisingFlags returns the flags that may find something in tests that have passed. A test without goroutines has no
-// data race, and one that does not look at the clock is unlikely to have a timeout.
+// data race, and a package without clocks and timers has no timeout.
 func (e *Engine) promisingFlags() (flags []string) {
 	if !e.env.traits.SuggestsFlags || e.env.Wanted != nil || e.result.Account().Failed > 0 {
 		return nil
 	}
 	var concurrent, timed, leaves bool
-	for _, b := range e.roster.examined {
-		concurrent, timed = concurrent || !b.Alone, timed || !b.Alone && b.ReadsClock
+	folders := map[string]bool{}
+	for name, b := range e.roster.examined {
+		if !b.Alone {
+			concurrent, timed, folders[e.roster.tests[name].Package.Folder] = true, timed || b.ReadsClock, true
+		}
 		leaves = leaves || len(b.Left) > 0
+	}
+	for folder := range folders { // A run does not report its timers.
+		timed = timed || slices.ContainsFunc(timerCalls, func(call string) bool { return hasCall(folder, ".go", call) })
 	}
 	if concurrent && !e.env.Race {
 		flags = append(flags, "--race")

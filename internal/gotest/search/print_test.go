@@ -1,11 +1,14 @@
 package search
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 )
 
@@ -29,4 +32,13 @@ func TestOnlyFlagsThatApplyToThePassingTestsAreSuggested(t *testing.T) {
 		e.roster.examined["a.TestA"], e.result.Other = c.baseline, account.Account{Failed: c.failed}
 		require.Equal(t, c.want, e.promisingFlags(), name)
 	}
+}
+
+func TestLongDelaysAreSuggestedForAPackageWithTimers(t *testing.T) {
+	folder := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "a.go"), []byte("package a\nvar c = time.After(1)"), 0o600))
+	e := New(t.Context(), Config{Race: true})
+	e.roster.examined["a.TestA"] = run.Baseline{}
+	e.roster.tests["a.TestA"] = run.Test{Package: gotest.Package{Folder: folder}}
+	require.Equal(t, []string{"--long-delays"}, e.promisingFlags())
 }
