@@ -108,6 +108,12 @@ func (f Finding) briefCause(b *block) {
 		b.whole(screen.Plain, "what happens:")
 		b.lines = append(b.lines, stepLines(narrative.Essentials(f.Steps, f.Test), b.width)...)
 	}
+	// How long a goroutine is delayed matters only if a timeout may end meanwhile.
+	if at := slices.IndexFunc(f.Delays, func(d narrative.Delay) bool {
+		return d.Deadline || d.Timers && f.Kind == Timing
+	}); at >= 0 && len(f.Delays) <= narrative.MaxDelays {
+		b.add(screen.Plain, f.short(f.Delays[at].Goroutine)+" is delayed "+duration(f.Delays[at]))
+	}
 	if f.EndedNode != "" || !f.showsSteps() && len(f.Machines) == 0 && f.Statements == nil {
 		last := f
 		last.LastLines, last.Log = f.LastLines[max(0, len(f.LastLines)-maxOutputLines):], ""

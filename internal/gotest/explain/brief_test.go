@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
@@ -113,4 +114,12 @@ repeat it: go test`
 		"actual  : 2\nTest:       \tTestA\nMessages:   \tafter Close\n--- FAIL: TestA (1.00s)\nFAIL"
 	require.Equal(t, "Error: Not equal:\nexpected: 1\nactual  : 2\nMessages: after Close",
 		Finding{Kind: WrongResult, Message: testify}.BriefMessage())
+}
+
+func TestABlockHasTheLengthOfADelayOnlyIfATimeoutMayEnd(t *testing.T) {
+	f := Finding{Kind: Crash, Delays: []narrative.Delay{{Goroutine: "worker", Timers: true, Stall: time.Second}}}
+	require.NotContains(t, screen.Text(f.Brief(screen.MaxWidth)), "1s")
+	f.Delays[0].Deadline = true
+	require.Contains(t, screen.Text(f.Brief(screen.MaxWidth)),
+		"\nworker is delayed until its deadline or timeout has passed, 1s later\n")
 }

@@ -65,7 +65,7 @@ func (f Finding) suspectBySymptom() Suspect {
 	case f.Title != "":
 		return product("the test only sends requests to it")
 	case f.Kind == Timing && len(f.Machines) == 0:
-		return test("it fails only if a sleep or a timeout ends while a goroutine is delayed")
+		return test("it fails only if a sleep or a timeout ends during the delay")
 	case f.Kind == Crash && inProduct:
 		return product("it crashes outside of the test's code")
 	case f.EndedNode != "":
