@@ -141,7 +141,7 @@ func toolRules() []importRule {
 			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
 			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool",
 				"internal/process/sandbox"},
-			why:  "tools read source and need no world",
+			why: "tools read source and need no world",
 		}, {
 			of: []string{"sim/mutate/mutants"}, only: []string{"sim/mutate", "sim/explore"},
 			why: "the command of a tool knows which strategies there are, and no world either",
