@@ -80,10 +80,12 @@ func outcomesOf(r search.Result, verbose bool) (all []outcome) {
 	}
 	for _, t := range r.Tests {
 		o := outcome{t.Package, topOf(t.Test), pass, textfmt.Plural(t.Runs, "run") + "\n"}
-		if t.Status == search.WasSkipped || t.Status == search.CouldNotRun {
+		switch t.Status {
+		case search.WasSkipped, search.CouldNotRun:
 			o.action, o.text = skip, "not searched: "+t.Reason+"\n"
-		} else if t.Status == search.HasFailed {
+		case search.HasFailed: // Its findings decide.
 			o.text = ""
+		case search.WasSearched:
 		}
 		add(o)
 	}
