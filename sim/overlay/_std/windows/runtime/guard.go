@@ -67,8 +67,8 @@ func seededNarrow(buffer []byte, wide uintptr) string {
 	return unsafe.String((*byte)(noescape(unsafe.Pointer(&buffer[0]))), n)
 }
 
-// seededGuardDLL is called before each call of a DLL. The compiler of Go 1.28 sees a path to it from the profiler, which
-// the profiler never takes.
+// seededGuardDLL is called before each call of a DLL. The compiler of Go 1.28 sees a path to it from the profiler,
+// which the profiler never takes.
 //
 //go:yeswritebarrierrec
 //go:nosplit
