@@ -34,7 +34,7 @@ func TestRunServer(t *testing.T) {
 		"generated programs": checkGenerated, "obstacles": checkObstacles, "failures": checkRepeats,
 		"starts": checkStartsVary, "limits": checkLimits, "firewall": checkFirewall, "cancel": checkCancel,
 		"given rank": checkGivenRank, "one schedule": checkAlone, "first runs": checkFirstRuns,
-		"arguments": checkArguments, "other tests": checkOtherTestsStayServed,
+		"arguments": checkArguments, "other tests": checkOtherTestsStayServed, "failed start": checkFailedStart,
 	} {
 		t.Run(name, func(t *testing.T) { check(t, p) })
 	}
@@ -205,6 +205,17 @@ func checkRepeats(t *testing.T, p gotest.Package) {
 		require.Equal(t, served, r.Sharing.Served)
 	}
 	require.Contains(t, onlyServed.RunServers.Cost(p.Binary).Obstacle, "different in a new process")
+}
+
+func checkFailedStart(t *testing.T, p gotest.Package) {
+	for start, want := range map[string]string{"crash": "failed but did not fail again", "block": "timed out"} {
+		test, doubts := searched(t, p, "TestStart", "-start="+start), ""
+		test.Timeout = 5 * time.Second
+		for range 2 { // The second request starts a server.
+			doubts += runSeed(t, test, 1).Replaced.Doubts()
+		}
+		require.Equal(t, "1 run "+want, doubts, "%s: %+v", start, test.RunServers.Cost(p.Binary))
+	}
 }
 
 func checkStartsVary(t *testing.T, p gotest.Package) {

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -42,6 +43,14 @@ func TestMain(m *testing.M) {
 		os.WriteFile(filepath.Join(os.TempDir(), "data"), nil, 0o600)
 	case "open":
 		os.Open("go.mod")
+	case "crash":
+		if requestPipe() != 0 {
+			panic("in a server")
+		}
+	case "block":
+		if pipe := requestPipe(); pipe != 0 {
+			syscall.Read(pipe, make([]byte, 1))
+		}
 	case "thread":
 		runtime.LockOSThread()
 		runtime.UnlockOSThread()
@@ -102,4 +111,13 @@ func TestSpins(t *testing.T) {
 		for {
 		}
 	}
+}
+
+// requestPipe returns the descriptor at which a run server gets its requests, or 0 in another process.
+func requestPipe() int {
+	const moved = 60 // by seededServerInit
+	if target, _ := os.Readlink(fmt.Sprint("/proc/self/fd/", moved)); strings.HasPrefix(target, "pipe:") {
+		return moved
+	}
+	return 0
 }
