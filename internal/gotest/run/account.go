@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -126,13 +127,16 @@ func (b Baseline) After(earlier Baseline) Baseline {
 	return b.And(earlier.SetAside(reason))
 }
 
-// ReplayBody returns the body for a replay and its similar schedules, which must run one at a time. aside gets the
+// ReplayBody returns the body for a replay and its similar schedules. aside gets the
 // runs that fail, with the first run of ForReplay, as they count if the replay passes. It also gets the recorded
 // run if that skips the test.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
 	aside = new(t.probed)
 	isRecorded := true
+	var mu sync.Mutex // guards both, because the runs that explain a failure may be concurrent
 	t.saw = func(r Result) {
+		mu.Lock()
+		defer mu.Unlock()
 		*aside = aside.Plus(t.besideReplay(r))
 		if isRecorded && r.Failure == nil && r.SkipsAll() {
 			*aside = aside.Plus(account.OfAside(account.Skipped, 1))

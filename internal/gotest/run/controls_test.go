@@ -153,3 +153,15 @@ func TestAReplayThatSkipsItsTestIsSetAside(t *testing.T) {
 	replay(choice.NewSeeded(1), false)
 	require.Equal(t, account.OfAside(account.Skipped, 1), *aside)
 }
+
+func TestAFailureAfterTheListOfTestsMustComeAgain(t *testing.T) {
+	for failures, isListed := range []bool{true, false, true} {
+		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {
+			failures--
+			r.Passed, r.Records.Entries = failures < 0, []records.Entry{{Kind: records.Listed, Name: "TestX"}}
+			return r, nil
+		}}
+		_, err := h.List(t.Context(), Test{Harness: h}, "")
+		require.Equal(t, isListed, err == nil, err)
+	}
+}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
@@ -51,7 +52,9 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 		return nil, fmt.Errorf("in its TestMain or an init function, %w", r.Refused)
 	case err != nil:
 		return nil, err
-	case len(listed) > 0: // a failure after the list is one of each test, too
+	case len(listed) > 0 && r.Failure != nil && t.ConfirmCause(ctx) != account.Gone:
+		return nil, fmt.Errorf("its TestMain has failed once, but not again:\n%s", gotest.Clip(output, 20))
+	case len(listed) > 0: // A failure that follows each list is caused by that, or is one of each test, too.
 		return gotest.Select(pattern, listed), nil
 	case r.TimedOut:
 		return nil, fmt.Errorf("its test binary does not list its tests within %v: an init function or TestMain "+

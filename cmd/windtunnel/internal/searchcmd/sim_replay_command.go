@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
@@ -55,12 +56,29 @@ func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, search.ErrorIn(r.Failure, err))
 	}
-	body := test.Scenario(c.Ctx).Body
 	if r.point().IsSet() {
-		return r.stopTest(c, file, body)
+		return r.stopTest(c, file, test.Scenario(c.Ctx).Body)
 	}
 	failure.File = file
-	return r.replay(c, failure, body)
+	body, aside := test.ReplayBody(c.Ctx, file.Choices)
+	if err := r.replay(c, failure, body); err != nil {
+		return err
+	}
+	if err := replayDoubt(*aside); err != nil {
+		return exitcode.With(exitcode.NotStarted, err)
+	}
+	return nil
+}
+
+// replayDoubt returns why a replay that has not had its failure is no pass, or nil.
+func replayDoubt(aside account.Account) error {
+	doubt := aside.Confirm(account.NearReplay).Doubts() // A replay asks only about its own failure.
+	if aside.Count(account.Skipped) > 0 {
+		doubt = "the test skips itself"
+	} else if doubt == "" {
+		return nil
+	}
+	return errors.New("the replay has no verdict: " + doubt)
 }
 
 // simtestArgs returns the arguments of the go command that replays a failure of a test with package simtest: only the

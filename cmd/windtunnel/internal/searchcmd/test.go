@@ -12,7 +12,6 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/screen"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/accept"
@@ -109,8 +108,8 @@ func (t *TestCommand) Run(c *console.Console) error {
 	engine := search.New(c.Ctx, t.config(c, base))
 	defer engine.Close()
 	result, err := engine.Replay(failure.Kept, t.Packages)
-	if err == nil && result.Other.Count(account.Skipped) > 0 {
-		err = errors.New("the replay has no verdict: the test skips itself")
+	if err == nil {
+		err = replayDoubt(result.Other)
 	}
 	return t.finish(c, result, err, nil)
 }

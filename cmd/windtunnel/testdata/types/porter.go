@@ -15,8 +15,9 @@ func (p *Porter) Leave() { p.mu.Lock(); defer p.mu.Unlock(); _ = syscall.Exec("/
 // Drawer has a method that always panics.
 type Drawer struct {
 	mu    sync.Mutex
-	coins map[int]int
+	coins [1]int
+	next  int
 }
 
-func (d *Drawer) Put()     { d.mu.Lock(); defer d.mu.Unlock(); d.coins[1]++ }
-func (d *Drawer) Len() int { d.mu.Lock(); defer d.mu.Unlock(); return len(d.coins) }
+func (d *Drawer) Put()     { d.mu.Lock(); defer d.mu.Unlock(); d.coins[d.next+1]++ }
+func (d *Drawer) Len() int { d.mu.Lock(); defer d.mu.Unlock(); return d.coins[0] }
