@@ -56,6 +56,7 @@ func importRules() []importRule {
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall", "internal/process/portable",
 				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
+				"internal/process/sandbox",
 				"internal/base/textfmt", "internal/base/gotool", "internal/base/outfile",
 			},
 			tests: []string{"core/envtest"},

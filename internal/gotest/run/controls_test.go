@@ -88,17 +88,22 @@ func TestARunThatHasBlockedInItsServerMustBlockAgain(t *testing.T) {
 	}
 }
 
-func TestAStartThatHasCrashedInAServerIsNotForgotten(t *testing.T) {
-	h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
-		if !p.Sharing.NewProcess {
-			return r, runserver.StoppedError{Crashed: true}
-		}
-		r.Passed = true
-		return r, nil
-	}}
-	r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})
-	require.NoError(t, err)
-	require.Equal(t, "1 run failed but did not fail again", r.Replaced.Doubts())
+func TestAFailureInAServerThatHasStoppedIsNotForgotten(t *testing.T) {
+	for _, inStart := range []bool{true, false} {
+		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {
+			if p.Sharing.NewProcess {
+				r.Passed = true
+				return r, nil
+			}
+			if !inStart {
+				r.Records.Entries = []records.Entry{{Kind: records.Failed}}
+			}
+			return r, runserver.StoppedError{Crashed: inStart}
+		}}
+		r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})
+		require.NoError(t, err)
+		require.Equal(t, "1 run failed but did not fail again", r.Replaced.Doubts())
+	}
 }
 
 func TestRealSocketsExcuseOnlyAFailureInMemory(t *testing.T) {

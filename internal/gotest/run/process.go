@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
@@ -51,7 +52,7 @@ func (t trial) inNewProcess() (trial, account.Outcome) {
 	test, key := t.served()
 	switch stopped, isStopped := errors.AsType[runserver.StoppedError](t.err); {
 	case fresh.err != nil, isStopped && fresh.Failure != nil:
-	case stopped.Crashed:
+	case stopped.Crashed, isStopped && t.Records.Has(records.Failed):
 		t.setAside(account.NotRepeated)
 	case isStopped:
 		if fresh.Blocked > 0 { // A server lets no other goroutine run during a system call, and so causes the sleep.

@@ -380,7 +380,8 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 // confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
 // other tests are.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
-	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || r.env.traits.Generator != nil { // Check would start a process.
+	isConfined := r.env.traits.Generator != nil // Check would start a process.
+	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || isConfined {
 		return
 	}
 	native, err := r.explainer().Confirm(r.env.ctx, e.Test, e.Narrative, e.Cause)

@@ -146,6 +146,7 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	output, err := s.awaitMetered(ctx, limit)
 	err = errors.Join(err, s.clearFolder())
 	if err != nil {
+		_ = r.Read(s.memory.File) // A check may have failed before; the rest may be incomplete.
 		return Response{}, err
 	}
 	return Response{

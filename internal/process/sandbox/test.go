@@ -47,7 +47,8 @@ func (t Test) Run(ctx context.Context) (Ended, error) {
 	command := exec.CommandContext(limited, t.Binary, t.Args...)
 	command.Dir, command.Stdout, command.Stderr = t.Folder, t.Output, t.Output
 	command.Env = slices.Concat(command.Environ(), t.Env, group.TempVariables(folder)) // with PWD
-	command.WaitDelay = time.Second                                                    // A child process may keep the output open.
+	// A child process may keep the output open.
+	command.WaitDelay = time.Second
 	if t.Prepare != nil {
 		t.Prepare(command)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -42,4 +43,10 @@ func TestAStoppedTestShowsWhereItsGoroutinesAre(t *testing.T) {
 		require.Equal(t, c.code, in.ExitCode(c.r.stopTest(in, explore.File{}, body)))
 		require.Contains(t, out.String(), c.want)
 	}
+}
+
+func TestAReplayThatSkipsOrMayHaveFailedIsNoPass(t *testing.T) {
+	require.NoError(t, replayDoubt(account.OfAside(account.NearReplay, 1)))
+	require.ErrorContains(t, replayDoubt(account.OfAside(account.Skipped, 1)), "skips itself")
+	require.ErrorContains(t, replayDoubt(account.OfAside(account.NotRepeated, 1)), "did not fail again")
 }
