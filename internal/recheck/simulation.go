@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
@@ -181,7 +181,7 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 	}
 	report := filepath.Join(out, "report.jsonl")
 	var printed bytes.Buffer
-	process := sandbox.Test{Binary: m.binary, Folder: m.folder, Output: &printed, Outside: true, Args: append(flags,
+	process := group.Test{Binary: m.binary, Folder: m.folder, Output: &printed, Args: append(flags,
 		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")}
 	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for it.
 		process.Env = []string{fmt.Sprint("GOMAXPROCS=", n)}

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	processgroup "github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 var (
@@ -77,9 +77,9 @@ type process struct {
 // execute runs a test binary in a folder.
 func (r *runner) execute(ctx context.Context, binary program, folder string, args ...string) (process, error) {
 	var output bytes.Buffer
-	ended, err := sandbox.Test{
+	ended, err := processgroup.Test{
 		Binary: binary.path, Folder: folder, Args: args, Env: []string{activeVariable + "=" + binary.active},
-		Output: &output, Timeout: r.Timeout, Outside: true,
+		Output: &output, Timeout: r.Timeout,
 	}.Run(ctx)
 	p := process{output: output.String(), hung: ended.TimedOut, failed: err != nil}
 	if ctx.Err() != nil {

@@ -56,7 +56,6 @@ func importRules() []importRule {
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall", "internal/process/portable",
 				"internal/process/memfile", "internal/process/runserver", "internal/abi/records", "sim/...",
-				"internal/process/sandbox",
 				"internal/base/textfmt", "internal/base/gotool", "internal/base/outfile",
 			},
 			tests: []string{"core/envtest"},
@@ -141,7 +140,7 @@ func toolRules() []importRule {
 		}, {
 			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
 			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool",
-				"internal/process/sandbox"},
+				"internal/process/group"},
 			why: "tools read source and need no world",
 		}, {
 			of: []string{"sim/mutate/mutants"}, only: []string{"sim/mutate", "sim/explore"},

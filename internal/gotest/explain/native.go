@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -252,7 +253,7 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	process := n.process(t, append(args, t.Arguments()...),
 		append(slices.Clip(env), program.ReportVariable+"=1"), &output)
 	process.Timeout = t.Timeout
-	var ended sandbox.Ended
+	var ended group.Ended
 	var err error
 	t.SourceTree.RunPlain(t.Package, func() { ended, err = process.Run(running) })
 	if portable.Refused(err) {
@@ -267,10 +268,10 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 }
 
 // process returns a process of the binary. It reaches real servers only if the test may.
-func (n *native) process(t run.Test, args, env []string, output io.Writer) sandbox.Test {
-	return sandbox.Test{
-		Binary: n.binary, Folder: t.Package.Folder, Args: args, Env: env, Output: output, Outside: t.Outside,
-		Prepare: t.Traits.Confine,
+func (n *native) process(t run.Test, args, env []string, output io.Writer) group.Test {
+	return group.Test{
+		Binary: n.binary, Folder: t.Package.Folder, Args: args, Env: env, Output: output,
+		Sandbox: sandbox.Unless(t.Outside), Prepare: t.Traits.Confine,
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -64,8 +65,9 @@ func (e Ended) Account() account.Account {
 func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, error) {
 	var output tail
 	var abort *time.Timer // On SIGABRT, a Go program prints its goroutines and exits.
-	process := sandbox.Test{
-		Binary: t.Package.Binary, Folder: t.Package.Folder, Output: &output, Outside: t.Outside,
+	process := group.Test{
+		Binary: t.Package.Binary, Folder: t.Package.Folder, Output: &output,
+		Sandbox: sandbox.Unless(t.Outside),
 		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s"),
 		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
 		Timeout: limit + 10*time.Second, // The test may catch the signal.

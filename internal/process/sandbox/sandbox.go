@@ -11,7 +11,6 @@
 package sandbox
 
 import (
-	"os"
 	"os/exec"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -30,29 +29,33 @@ func Check() error {
 
 // Run is [group.Run] in a sandbox. The sockets that the command and its descendants create work as usual. If the error
 // is no *exec.ExitError, the command may not have run.
-func Run(command *exec.Cmd) error { return run(command, false, nil) }
+func Run(command *exec.Cmd) error { return run(command, func() {}) }
 
-// run is Run, unless outside is set. It calls started, unless that is nil.
-func run(command *exec.Cmd, outside bool, started func(*os.Process)) error {
+// Unless returns the value of group.Test.Sandbox for a test that may reach real servers, or may not.
+func Unless(outside bool) group.Runner {
+	if outside {
+		return nil
+	}
+	return run
+}
+
+func run(command *exec.Cmd, started func()) error {
 	var wall firewall.Firewall
 	defer wall.Close()
-	err := group.RunWith(command, func(command *exec.Cmd) error {
-		start := (*exec.Cmd).Start
-		switch {
-		case outside:
-		case portable.On:
+	err := group.RunWith(command, func(command *exec.Cmd) (err error) {
+		if portable.On {
 			command.Env = append(command.Environ(), shm.GuardVariable+"=1")
-		default:
+			err = command.Start()
+		} else {
 			Unshare(command)
-			start = wall.Start
+			err = wall.Start(command)
 		}
-		err := start(command)
-		if err == nil && started != nil {
-			started(command.Process)
+		if err == nil {
+			started()
 		}
 		return err
 	})
-	if portable.On && !outside && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
+	if portable.On && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
 		return portable.NeedsLinux("without --outside, a plain run may use no process, C code or raw socket")
 	}
 	return err

@@ -1,4 +1,4 @@
-package sandbox
+package group
 
 import (
 	"context"
@@ -7,8 +7,6 @@ import (
 	"os/exec"
 	"slices"
 	"time"
-
-	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 // Test is a process of a test binary as go test starts it, without the seeded scheduler.
@@ -18,11 +16,14 @@ type Test struct {
 	Env            []string      // added to the environment of this process
 	Output         io.Writer     // gets the standard output and error
 	Timeout        time.Duration // after which the process is killed; 0: never
-	Outside        bool          // It runs without a sandbox.
 
+	Sandbox Runner            // nil: it may reach real servers
 	Prepare func(*exec.Cmd)   // may change the command; may be nil
 	Started func(*os.Process) // may be nil
 }
+
+// A Runner is Run with a function that it calls when the command has started.
+type Runner func(command *exec.Cmd, started func()) error
 
 // Ended is how the process of a Test has ended.
 type Ended struct {
@@ -33,7 +34,7 @@ type Ended struct {
 // Run runs the process with a TMPDIR of its own. It then removes that, and kills the processes that are left. The error
 // is nil only if the test has passed.
 func (t Test) Run(ctx context.Context) (Ended, error) {
-	folder, err := group.RunFolder()
+	folder, err := RunFolder()
 	if err != nil {
 		return Ended{}, err
 	}
@@ -46,14 +47,32 @@ func (t Test) Run(ctx context.Context) (Ended, error) {
 	}
 	command := exec.CommandContext(limited, t.Binary, t.Args...)
 	command.Dir, command.Stdout, command.Stderr = t.Folder, t.Output, t.Output
-	command.Env = slices.Concat(command.Environ(), t.Env, group.TempVariables(folder)) // with PWD
+	command.Env = slices.Concat(command.Environ(), t.Env, TempVariables(folder)) // with PWD
 	// A child process may keep the output open.
 	command.WaitDelay = time.Second
 	if t.Prepare != nil {
 		t.Prepare(command)
 	}
-	defer group.KillMarked(command, "TMPDIR="+folder)
-	err = run(command, t.Outside, t.Started)
+	defer KillMarked(command, "TMPDIR="+folder)
+	run := t.Sandbox
+	if run == nil {
+		run = runOutside
+	}
+	err = run(command, func() {
+		if t.Started != nil {
+			t.Started(command.Process)
+		}
+	})
 	timedOut := err != nil && limited.Err() != nil && ctx.Err() == nil
 	return Ended{State: command.ProcessState, TimedOut: timedOut}, err
+}
+
+func runOutside(command *exec.Cmd, started func()) error {
+	return RunWith(command, func(command *exec.Cmd) error {
+		err := command.Start()
+		if err == nil {
+			started()
+		}
+		return err
+	})
 }
