@@ -21,6 +21,7 @@ func TestTemplatesAndTheirPagesNeedNoLaterRelease(t *testing.T) {
 		return string(text)
 	}
 	require.Contains(t, usesLater(t, "78240dc7")("windtunnel test --flaky TestA --seed 1"), "test --flaky")
+	require.Contains(t, usesLater(t, "80e9fd14")("kubectl wait job/a\nwindtunnel test --timeout 1m"), "test --timeout")
 
 	release := regexp.MustCompile(`(?m)^## ([0-9a-f]{8})$`).FindStringSubmatch(read("../../CHANGELOG.md"))[1]
 	later := usesLater(t, release)
@@ -48,8 +49,9 @@ func usesLater(t *testing.T, release string) func(text string) []string {
 	var then map[string][]string
 	require.NoError(t, json.Unmarshal(released(t, release+"/commands.json"), &then))
 	now, word := commandLine(t), regexp.MustCompile(`[\w-]+`)
+	kubectlWait := regexp.MustCompile(`kubectl wait( [\w=/-]+)+`) // Its --timeout is not that of test.
 	return func(text string) (later []string) {
-		words := word.FindAllString(text, -1)
+		words := word.FindAllString(kubectlWait.ReplaceAllString(text, ""), -1)
 		for command, names := range now {
 			if _, existed := then[command]; !existed && strings.Contains(text, "windtunnel "+command) {
 				later = append(later, command)
