@@ -1,7 +1,3 @@
-// Package screen prints the output of a search. A terminal gets colour, folded lines, and one line of progress that is
-// rewritten. Any other writer gets plain text.
-//
-//simvet:outside it writes to terminals
 package screen
 
 import (

@@ -97,7 +97,7 @@ func (f Finding) tone() screen.Tone {
 func (f Finding) briefCause(b *block) {
 	b.part(maxOutputLines, f.neighbors)
 	b.part(maxOutputLines, f.alsoIn)
-	b.part(maxAnomalyLines, func(w *strings.Builder) { f.Anomaly.Print(w) })
+	b.part(maxAnomalyLines, func(w *strings.Builder) { f.Anomaly.Essential().Print(w) })
 	b.part(maxFaultLines, f.machines)
 	b.part(2*maxStatements+2, f.Statements.Essential(maxStatements).Print)
 	b.part(maxFaultLines, func(w *strings.Builder) { f.Conditions.Print(w) })

@@ -73,6 +73,13 @@ func anomalyOf(events []trace.Event, involved []records.Operation) (a Anomaly) {
 	return a
 }
 
+// Essential returns the anomaly without the messages that have arrived.
+func (a Anomaly) Essential() Anomaly {
+	return slices.DeleteFunc(slices.Clone(a), func(e trace.Event) bool {
+		return e.Kind == trace.Send || e.Kind == trace.Deliver
+	})
+}
+
 // Print writes the anomaly for a report.
 func (a Anomaly) Print(w io.Writer) {
 	if len(a) > 0 {

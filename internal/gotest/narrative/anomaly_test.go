@@ -42,3 +42,8 @@ func TestAnAnomalyHasWhatHappensDuringItsEarliestOperation(t *testing.T) {
 	}
 	require.Len(t, anomalyOf(events, involved), 6+2*maxAnomalyMessages)
 }
+
+func TestTheShortFormOfAnAnomalyHasOnlyLostMessages(t *testing.T) {
+	a := Anomaly{{Kind: trace.Note}, {Kind: trace.Send}, {Kind: trace.Drop}, {Kind: trace.Deliver}, {Kind: trace.Fault}}
+	require.Equal(t, Anomaly{a[0], a[2], a[4]}, a.Essential())
+}
