@@ -371,3 +371,11 @@ int sqlite3_prepare_v3(sqlite3 *db, const char *sql, int size, unsigned flags, s
 	const struct library *sqlite = CALLED;
 	return INSIDE(sqlite->prepare_v3(db, sql, size, flags, handle, rest));
 }
+
+// PHP loads its extensions so that they would bypass the functions above. This must be a tail call, because dlopen
+// searches the folders of its caller.
+void *dlopen(const char *file, int flags) {
+	static void *(*real)(const char *, int);
+	if (!real) real = dlsym(RTLD_NEXT, "dlopen");
+	return real(file, file && strstr(file, "sqlite") ? flags & ~RTLD_DEEPBIND : flags);
+}

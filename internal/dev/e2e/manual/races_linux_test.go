@@ -14,7 +14,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The guide runs in a copy of the shop whose module does not require windtunnel.
+func TestTheWikiHasTheRaceOfTheGuide(t *testing.T) {
+	need.Compiler(t)
+	s := copyExample(t, "examples/wiki")
+	path := "PATH=" + filepath.Dir(s.windtunnel) + string(filepath.ListSeparator) + os.Getenv("PATH")
+	play(t, "docs/testing/races.md", s.folder, append(os.Environ(), path))
+	require.NoFileExists(t, filepath.Join(s.folder, "wiki.db"))
+}
+
+// The search runs in a copy of the shop whose module does not require windtunnel.
 func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
 	need.Postgres(t)
 	need.Redis(t)
@@ -26,8 +34,22 @@ func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
 	before, err := os.ReadFile(requirements)
 	require.NoError(t, err)
 
-	path := "PATH=" + filepath.Dir(s.windtunnel) + string(filepath.ListSeparator) + os.Getenv("PATH")
-	play(t, "docs/testing/races.md", s.folder, append(os.Environ(), path))
+	search := func() string {
+		command := exec.Command(s.windtunnel, strings.Fields("races journey.yaml --run=deposit,deposit --seed=1 "+
+			"--seeds=3 --for=1h --with=postgres://postgres@localhost/app --with=redis -v")...)
+		command.Args = append(command.Args, "--setup=cat migrations/*.sql journey.sql | psql -q -v ON_ERROR_STOP=1",
+			"--", ".", "-cache=localhost:6379", "-bug=lost-update")
+		command.Dir = s.folder
+		printed, _ := command.CombinedOutput() // The output says more than the exit code.
+		return string(printed)
+	}
+	require.Regexp(t, `(?s)--- FAIL: "deposit" twice: wrong data \(lost update\).*accounts.go:\d+ +SELECT balance`,
+		search())
+	patch(t, filepath.Join(s.folder, "accounts.go"), `-	if s.bug == "lost-update" {
+-		read = "SELECT balance FROM accounts WHERE name = $1"
+-	}
+`)
+	require.Regexp(t, `(?s)replayed testdata/failures/.*all 6 distinct orders.*\nno failures`, search())
 
 	after, err := os.ReadFile(requirements)
 	require.NoError(t, err)
