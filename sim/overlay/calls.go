@@ -140,7 +140,8 @@ func (o Overlay) withPointsIn(files []string, added map[string][]byte, scratch s
 		} else if err != nil {
 			return o, err
 		}
-		if text = withPoints(text); text != nil {
+		text = withPoints(text)
+		if text != nil {
 			texts[path] = text
 		}
 	}

@@ -39,13 +39,12 @@ func (t Toolchain) importsOfCTime(packages []listedPackage, flags []string) map[
 		}
 		usesC[p.ImportPath] = !p.Standard && len(p.CgoFiles) > 0 ||
 			slices.ContainsFunc(p.Imports, func(path string) bool { return usesC[path] })
-		file := "windtunnel_c.go"
-		if strings.HasSuffix(p.ImportPath, ".test") {
-			file = "windtunnel_c_test.go"
-		} else if names[p.Dir] = strings.TrimSuffix(p.Name, "_test"); slices.Contains(flags, "-test") {
-			continue
+		file, isBuilt := "windtunnel_c_test.go", true
+		if !strings.HasSuffix(p.ImportPath, ".test") {
+			file, isBuilt = "windtunnel_c.go", !slices.Contains(flags, "-test")
+			names[p.Dir] = strings.TrimSuffix(p.Name, "_test")
 		}
-		if p.Name == "main" && !p.DepOnly && usesC[p.ImportPath] && !isBelow(p.Dir, t.Modules) {
+		if isBuilt && p.Name == "main" && !p.DepOnly && usesC[p.ImportPath] && !isBelow(p.Dir, t.Modules) {
 			files[filepath.Join(p.Dir, file)] = []byte("package " + names[p.Dir] + "\n\nimport _ \"runtime/msan\"\n")
 		}
 	}

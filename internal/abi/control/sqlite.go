@@ -9,8 +9,8 @@ const SQLitePort = 1
 
 // The actions on that node. Reply.Absent means that the file cannot be changed now, because the service uses it.
 const (
-	// ReadSQLite has a sqlite.Content as JSON in Reply.Output. That lacks the rows of the tables in Request.Args, and of
-	// those with more bytes than Request.Number.
+	// ReadSQLite has a sqlite.Content as JSON in Reply.Output. That lacks the rows of the tables in Request.Args, and
+	// of tables with more bytes than Request.Number.
 	ReadSQLite    Action = "read sqlite"
 	SaveSQLite    Action = "save sqlite"    // Reply.Code is the Request.Number for RestoreSQLite.
 	RestoreSQLite Action = "restore sqlite" // puts back what SaveSQLite has kept

@@ -97,7 +97,8 @@ func (r sqliteRunner) deliver(f frame) {
 	case f.Kind == shm.FrameEnd, f.Kind == shm.FrameReset, f.Kind == shm.FrameTimedOut:
 		r.record(conn, overlay.Segment{At: sinceEpoch(f.At)})
 		r.node.sqlite.Close(f.Conn)
-		if delete(r.conns, f.Conn); f.Kind == shm.FrameEnd {
+		delete(r.conns, f.Conn)
+		if f.Kind == shm.FrameEnd {
 			r.respond(f, shm.FrameEnd, 0)
 		}
 	}

@@ -1,7 +1,8 @@
 // Package sqlhook makes a Go service announce its statements of SQLite, as package sqlite describes.
 //
 // It changes database/sql, which all usual drivers share. Some methods are renamed, and those of the folder _sql call
-// them. Only the service of windtunnel races is built so.
+// them. Only the service of windtunnel races is built so. The hook does not see what a service does with the driver's
+// own connection, as in Conn.Raw.
 //
 //simvet:outside it builds programs
 package sqlhook

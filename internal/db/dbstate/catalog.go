@@ -21,7 +21,7 @@ func (r *Reader) queryCatalog(sql string) *control.Catalog {
 // source "execute" stands for SQL that is not known.
 
 func (postgresDialect) catalog(r *Reader) *control.Catalog {
-	return r.queryCatalog(`SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
+	sql := `SELECT CASE WHEN EXISTS (SELECT FROM pg_db_role_setting WHERE setconfig::text LIKE '%isolation%') THEN ''
 			ELSE current_setting('default_transaction_isolation') END;
 		SELECT relname, 'table', '' FROM pg_class WHERE oid >= '16384' AND relkind IN ('r', 'p', 'm', 'f');
 		SELECT relname, 'view', pg_get_viewdef(oid) FROM pg_class WHERE oid >= '16384' AND relkind = 'v';
@@ -50,12 +50,13 @@ func (postgresDialect) catalog(r *Reader) *control.Catalog {
 				ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indisunique AND indrelid >= '16384'
 			UNION ALL SELECT attrelid, 'coupled', '' FROM pg_attribute WHERE attrelid >= '16384' AND attgenerated <> ''
 			UNION ALL SELECT tgrelid, 'coupled', '' FROM pg_trigger WHERE NOT tgisinternal
-		) definitions (id, use, source) ON id = oid WHERE oid >= '16384'`)
+		) definitions (id, use, source) ON id = oid WHERE oid >= '16384'`
+	return r.queryCatalog(sql)
 }
 
 // A table of another engine than InnoDB has no transactions.
 func (mysqlDialect) catalog(r *Reader) *control.Catalog {
-	return r.queryCatalog(`/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
+	sql := `/*!80003 SET @level = @@GLOBAL.transaction_isolation */ /*M! SET @level = @@GLOBAL.tx_isolation */;
 		SELECT LOWER(REPLACE(@level, '-', ' '));
 		SELECT table_name, 'table', '' FROM information_schema.tables WHERE` + userDatabases + `;
 		SELECT table_name, IF(table_type = 'SEQUENCE', 'use', 'write'), 'execute' FROM information_schema.tables
@@ -77,5 +78,6 @@ func (mysqlDialect) catalog(r *Reader) *control.Catalog {
 			WHERE (extra LIKE '%on update%' OR generation_expression <> '') AND` + userDatabases + `;
 		SELECT table_name, 'coupled', '' FROM information_schema.tables
 			WHERE table_type <> 'BASE TABLE' AND` + userDatabases + `;
-		SELECT event_object_table, 'coupled', '' FROM information_schema.triggers`)
+		SELECT event_object_table, 'coupled', '' FROM information_schema.triggers`
+	return r.queryCatalog(sql)
 }

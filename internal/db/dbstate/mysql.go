@@ -169,14 +169,19 @@ func (m mysqlDialect) readTables(r *Reader, state *equivalence.State) {
 			r.checksums[t.name] = checksum
 		}
 		if slices.Contains(r.unread, t.name) {
-			t.columns = []equivalence.Column{{Name: "the number of rows"}, {Name: "whether rows have changed"}}
-			state.Tables[t.name] = t.table([][]string{{"=" + count, fmt.Sprint("=", checksum != r.checksums[t.name])}})
+			state.Tables[t.name] = summaryOf(count, checksum != r.checksums[t.name])
 		} else {
 			state.Tables[t.name] = t.table(m.readRows(r, t, catalog.sources[t.name], number(count)))
 		}
 	}
 	r.measured = true
 	r.query("COMMIT")
+}
+
+// summaryOf stands for a table that is only counted.
+func summaryOf(count string, hasChanged bool) equivalence.Table {
+	t := relation{columns: []equivalence.Column{{Name: "the number of rows"}, {Name: "whether rows have changed"}}}
+	return t.table([][]string{{"=" + count, fmt.Sprint("=", hasChanged)}})
 }
 
 // mysqlValues puts a character before each value, which tells the text "NULL" from NULL.

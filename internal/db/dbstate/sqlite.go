@@ -3,7 +3,6 @@ package dbstate
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -70,7 +69,8 @@ func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 		}
 	}
 	for _, t := range content.Tables {
-		compared := withoutIgnored([]relation{{name: t.Name, bytes: t.Bytes, columns: slices.Clone(t.Columns)}}, r.ignored)
+		whole := relation{name: t.Name, bytes: t.Bytes, columns: slices.Clone(t.Columns)}
+		compared := withoutIgnored([]relation{whole}, r.ignored)
 		if !r.measured && t.Bytes > maxSmallTable {
 			r.unread = append(r.unread, t.Name)
 		}
@@ -81,9 +81,7 @@ func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 		switch {
 		case compared == nil:
 		case slices.Contains(r.unread, t.Name):
-			summary := relation{columns: []equivalence.Column{{Name: "the number of rows"}, {Name: "whether rows have changed"}}}
-			changed := checksum != r.checksums[t.Name]
-			state.Tables[t.Name] = summary.table([][]string{{fmt.Sprint("=", t.Count), fmt.Sprint("=", changed)}})
+			state.Tables[t.Name] = summaryOf(strconv.FormatInt(t.Count, 10), checksum != r.checksums[t.Name])
 		default:
 			r.requireComparable(compared[0])
 			state.Tables[t.Name] = withColumns(t.Table, compared[0].columns)
@@ -97,7 +95,8 @@ func withColumns(t equivalence.Table, columns []equivalence.Column) equivalence.
 	for i, row := range t.Rows {
 		t.Rows[i].Values = nil
 		for at, v := range row.Values {
-			if v.Text = asText(v.Text); slices.Contains(columns, t.Columns[at]) {
+			v.Text = asText(v.Text)
+			if slices.Contains(columns, t.Columns[at]) {
 				t.Rows[i].Values = append(t.Rows[i].Values, v)
 			}
 		}

@@ -47,7 +47,8 @@ func (d *decoder) Request(data []byte, at time.Duration) {
 		if !ok {
 			return
 		}
-		if d.latest = m; m[0] == queryMessage {
+		d.latest = m
+		if m[0] == queryMessage {
 			d.statement = statementOf(m, at)
 			d.Add(d.statement)
 		}
@@ -77,7 +78,8 @@ func bind(sql string, parameters []string) string {
 	for dialect := sqltext.SQLite(); sql != "" && len(parameters) > 0 && b.Len() < maxBytes; {
 		kind, size := dialect.Scan(sql)
 		text := sql[:size]
-		if sql = sql[size:]; kind == sqltext.Parameter {
+		sql = sql[size:]
+		if kind == sqltext.Parameter {
 			number, err := strconv.Atoi(text[1:])
 			if err != nil && (text == "?" || !slices.Contains(names, text)) {
 				names = append(names, text)
@@ -96,7 +98,8 @@ func bind(sql string, parameters []string) string {
 
 func valueOf(parameters []string, place string, number int) string {
 	for i, parameter := range parameters {
-		if name, value, _ := strings.Cut(parameter, "="); name == "" && i+1 == number || name != "" && name == place[1:] {
+		name, value, _ := strings.Cut(parameter, "=")
+		if name == "" && i+1 == number || name != "" && name == place[1:] {
 			return value
 		}
 	}
@@ -105,10 +108,12 @@ func valueOf(parameters []string, place string, number int) string {
 
 func (d *decoder) Reply(_ []byte, at time.Duration) {
 	m := d.latest
-	if d.latest = (message{}); m[0] == "" || m[0] == queryMessage || m[0] == fileMessage {
+	d.latest = (message{})
+	if m[0] == "" || m[0] == queryMessage || m[0] == fileMessage {
 		return
 	}
-	if d.InBlock = m[1] == inBlock; m[0] == resultMessage && d.statement != nil {
+	d.InBlock = m[1] == inBlock
+	if m[0] == resultMessage && d.statement != nil {
 		m.result().describe(d.statement, at)
 		d.statement = nil
 	}

@@ -1,11 +1,11 @@
 // Package sqlite makes the statements of SQLite, which runs within a service, look like the traffic of a server.
 //
 // A hook in the service announces each statement to a Server in the host, runs it, and reports its result. So the
-// statements can be ordered, delayed and shown like those of PostgreSQL. Go programs have the hook of package sqlhook,
-// and other programs that of guest/sqlite/hook.c. The Server also reads and restores the file; see Server.Read.
+// statements can be ordered, delayed and shown as for PostgreSQL. Go programs have the hook of package sqlhook,
+// and other programs have guest/sqlite/hook.c. The Server also reads and restores the file; see Server.Read.
 //
 // A hook has a pool of links, which are TCP connections to control.SQLitePort of localhost. It keeps a link for a
-// transaction or an open cursor, and otherwise for one statement. Each message gets a reply of one byte, and consists of
+// transaction or an open cursor, and otherwise for one statement. Each message gets a reply of one byte, and has
 // six fields that end with a zero byte:
 //
 //	F, the path of a database                     Is this the file that is compared? The reply is Y or N.
@@ -14,9 +14,9 @@
 //	C, a state                                    The last cursor of the link is closed.
 //
 // R follows when the statement has ended, or else before its thread begins another one. The state is T within a
-// transaction block, C outside of one while a cursor is open, and otherwise I. The count has the rows that were returned
-// or changed, and the time is that of the statement, in ns. Parameters are NAME=LITERAL. The byte 0x1f follows each
-// parameter and each row.
+// transaction block, C outside of one while a cursor is open, and otherwise I. The count has the rows that were
+// returned or changed, and the time is the statement's duration in ns. Parameters are NAME=LITERAL. The byte 0x1f
+// follows each parameter and each row.
 //
 //simvet:outside it serves the host of a cluster, and tests
 package sqlite

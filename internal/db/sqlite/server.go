@@ -74,7 +74,8 @@ func (s *Server) reply(l *link, m message) byte {
 		l.isBusy = true
 		return proceedReply
 	}
-	if l.isBusy = m[1] != isIdle; m.result().isConflict() {
+	l.isBusy = m[1] != isIdle
+	if m.result().isConflict() {
 		return conflictReply
 	}
 	return doneReply

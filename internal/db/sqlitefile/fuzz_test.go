@@ -45,7 +45,7 @@ func TestFilesThatCannotBeReadHaveACause(t *testing.T) {
 func FuzzDamagedFilesGiveAnErrorOrRows(f *testing.F) {
 	m := smallImage()
 	m.setField(pagesField, uint32(len(m)/smallPage))
-	journal := slices.Concat([]byte("\xd9\xd5\x05\xf9\x20\xa1\x63\xd7"), []byte{3: 1, 11: 5, 15: 32, 18: 2, 23: 0, 27: 9})
+	journal := append([]byte(journalMagic), []byte{3: 1, 11: 5, 15: 32, 18: 2, 23: 0, 27: 9}...)
 	whole := slices.Concat(m, m.logOfFirstPage(), journal, make([]byte, smallPage+4))
 	for at := 0; at < len(whole); at += 1 + at/64 {
 		damaged := slices.Clone(whole)

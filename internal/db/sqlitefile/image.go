@@ -88,10 +88,12 @@ func (f Files) Committed() (Image, error) {
 	return m, m.check()
 }
 
+const journalMagic = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7"
+
 // rolledBack undoes the transaction of a rollback journal, which is open or was interrupted.
 func (m Image) rolledBack(journal []byte) Image {
-	const magic, headerSize, checksumStep = "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7", 28, 200
-	if len(journal) < headerSize || !bytes.HasPrefix(journal, []byte(magic)) {
+	const headerSize, checksumStep = 28, 200
+	if len(journal) < headerSize || !bytes.HasPrefix(journal, []byte(journalMagic)) {
 		return m
 	}
 	pages, sector, size := int(be.Uint32(journal[16:])), int(be.Uint32(journal[20:])), int(be.Uint32(journal[24:]))
@@ -99,7 +101,7 @@ func (m Image) rolledBack(journal []byte) Image {
 		return m
 	}
 	m, limit := m[:min(len(m), pages*size)], min(pages*size, len(m)+len(journal))
-	for at := 0; at+sector <= len(journal) && bytes.HasPrefix(journal[at:], []byte(magic)); {
+	for at := 0; at+sector <= len(journal) && bytes.HasPrefix(journal[at:], []byte(journalMagic)); {
 		records, nonce := be.Uint32(journal[at+8:]), be.Uint32(journal[at+12:])
 		for at += sector; records > 0 && at+size+8 <= len(journal); at, records = at+size+8, records-1 {
 			page, sum := journal[at+4:][:size], nonce

@@ -42,14 +42,17 @@ func split(sql string, from, to int) []words {
 	for at := from; at < to; {
 		kind, size := dialect.Scan(sql[at:to])
 		text, last := sql[at:at+size], &parts[len(parts)-1]
-		switch at += size; {
+		at += size
+		switch {
 		case kind == sqltext.Space:
 		case text == "(":
-			if depth++; depth == 1 {
+			depth++
+			if depth == 1 {
 				opened = at - 1
 			}
 		case text == ")" && depth > 0:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				*last = append(*last, word{sql[opened:at], at})
 			}
 		case depth > 0:

@@ -148,7 +148,8 @@ func (g generator) schema() string {
 		sql += "CREATE TABLE " + quoted(d[0]) + d[1] + ";"
 	}
 	for i := range g.IntN(2) * g.IntN(120) { // The schema and the sequences get trees with several levels.
-		sql += fmt.Sprintf("CREATE TABLE more%d (id INTEGER PRIMARY KEY /* %s */);", i, strings.Repeat("x", g.IntN(900)))
+		comment := strings.Repeat("x", g.IntN(900))
+		sql += fmt.Sprintf("CREATE TABLE more%d (id INTEGER PRIMARY KEY /* %s */);", i, comment)
 	}
 	return sql + "CREATE INDEX of_a ON plain (a); CREATE VIRTUAL TABLE words USING fts5(a); COMMIT"
 }
@@ -158,11 +159,13 @@ func (g generator) changes() string {
 	for range 12 {
 		table := quoted(definitions[g.IntN(len(definitions))][0])
 		sql += g.oneOf(
-			fmt.Sprintf("INSERT INTO %s (a, b) SELECT %s, value FROM generate_series(1, %d);", table, g.value(), g.IntN(60)),
+			fmt.Sprintf("INSERT INTO %s (a, b) SELECT %s, value FROM generate_series(1, %d);",
+				table, g.value(), g.IntN(60)),
 			fmt.Sprintf("INSERT INTO %s (a, b) VALUES (%s, 7);", table, g.value()),
 			fmt.Sprintf("UPDATE %s SET a = %s WHERE b %% 5 = 1;", table, g.value()),
 			fmt.Sprintf("DELETE FROM %s WHERE b %% 3 = %d;", table, g.IntN(3)),
-			fmt.Sprintf("ALTER TABLE plain ADD COLUMN c%d DEFAULT %s;", g.Uint32(), g.oneOf("-3", "'it''s'", "1.5", "NULL")),
+			fmt.Sprintf("ALTER TABLE plain ADD COLUMN c%d DEFAULT %s;",
+				g.Uint32(), g.oneOf("-3", "'it''s'", "1.5", "NULL")),
 		)
 	}
 	return sql
@@ -171,7 +174,8 @@ func (g generator) changes() string {
 func forEachDatabase(t *testing.T, test func(*testing.T, generator, shell)) {
 	for seed := range need.AtFull(need.Of(2, 8), 400) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			g, s := generator{rand.New(rand.NewPCG(uint64(seed), 0))}, openShell(t, filepath.Join(t.TempDir(), "app.db"))
+			g := generator{rand.New(rand.NewPCG(uint64(seed), 0))}
+			s := openShell(t, filepath.Join(t.TempDir(), "app.db"))
 			s.run(g.schema())
 			s.run(g.changes())
 			test(t, g, s)
@@ -180,7 +184,7 @@ func forEachDatabase(t *testing.T, test func(*testing.T, generator, shell)) {
 }
 
 // The cache is so small that an open transaction writes pages to the file, or to the log.
-func TestTheCommittedRowsAreThoseThatSQLiteReads(t *testing.T) {
+func TestCommittedRowsAgreeWithSQLite(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, g generator, s shell) {
 		committed := s.rows()
 		require.Equal(t, committed, rowsOf(t, s.committed()))

@@ -40,7 +40,8 @@ func (m Image) Schema() (all []Object, _ error) {
 	}
 	r := treeReader{Image: m}
 	r.walk(1, func(_ int64, v []Value) {
-		if v = append(v, make([]Value, max(0, 5-len(v)))...); v[0].Type != Text {
+		v = append(v, make([]Value, max(0, 5-len(v)))...)
+		if v[0].Type != Text {
 			r.err = errDamaged
 		}
 		all = append(all, Object{v[0].Bytes, v[1].Bytes, v[2].Bytes, v[4].Bytes, v[3].Integer})
@@ -48,7 +49,7 @@ func (m Image) Schema() (all []Object, _ error) {
 	return all, r.err
 }
 
-// Tables returns the tables that have rows of their own, except those of SQLite itself.
+// Tables returns the tables that have rows of their own, except SQLite's own.
 func (m Image) Tables() (all []Table, _ error) {
 	schema, err := m.Schema()
 	r, sequences := treeReader{Image: m, err: err}, map[string]int64{}
@@ -92,7 +93,8 @@ func (r *treeReader) table(o Object) Table {
 		row := make([]Value, len(l.columns))
 		for at, i := range l.stored {
 			c := l.columns[i]
-			if row[i] = c.missing; c.IsRowID {
+			row[i] = c.missing
+			if c.IsRowID {
 				row[i], t.LastRowID = Value{Type: Integer, Integer: rowID}, max(t.LastRowID, rowID)
 			} else if at < len(record) {
 				row[i] = record[at]
@@ -146,7 +148,8 @@ func (m Image) WithShiftedRowIDs() (Image, error) {
 		if o.SQL == "" {
 			sql.Type = Null
 		}
-		objects = append(objects, []Value{text(o.Type), text(o.Name), text(o.Table), {Type: Integer, Integer: o.root}, sql})
+		page := Value{Type: Integer, Integer: o.root}
+		objects = append(objects, []Value{text(o.Type), text(o.Name), text(o.Table), page, sql})
 	}
 	m.writeTree(1, objects)
 	return m, nil

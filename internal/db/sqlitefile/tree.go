@@ -33,7 +33,8 @@ func (r *treeReader) cut(data []byte, n int) (head, rest []byte) {
 
 func (r *treeReader) page(number uint32) []byte {
 	size := r.pageSize()
-	if r.visits++; number == 0 || int(number) > len(r.Image)/size || r.visits > len(r.Image)/size {
+	r.visits++
+	if number == 0 || int(number) > len(r.Image)/size || r.visits > len(r.Image)/size {
 		r.err = errDamaged
 		return make([]byte, r.usable())
 	}
@@ -54,7 +55,8 @@ func (r *treeReader) walk(number uint32, visit func(rowID int64, record []Value)
 		_, cell := r.cut(page, int(be.Uint16(pointer)))
 		if kind&isLeaf == 0 {
 			child, cell = r.cut(cell, 4)
-			if r.walk(be.Uint32(child), visit); kind&hasRowIDs != 0 {
+			r.walk(be.Uint32(child), visit)
+			if kind&hasRowIDs != 0 {
 				continue
 			}
 		}
@@ -111,7 +113,8 @@ func (r *treeReader) varint(data []byte) (value int64, rest []byte) {
 		if i == 8 {
 			return value<<8 | int64(b), data[i+1:]
 		}
-		if value = value<<7 | int64(b&0x7f); b < 0x80 {
+		value = value<<7 | int64(b&0x7f)
+		if b < 0x80 {
 			return value, data[i+1:]
 		}
 	}
@@ -149,7 +152,8 @@ func (r *treeReader) record(payload []byte) (values []Value) {
 		var serial int64
 		var data []byte
 		v := Value{Type: Integer}
-		switch serial, types = r.varint(types); {
+		serial, types = r.varint(types)
+		switch {
 		case serial == 0:
 			v.Type = Null
 		case serial > 0 && serial <= int64Type:
@@ -165,7 +169,8 @@ func (r *treeReader) record(payload []byte) (values []Value) {
 			v.Integer = serial - zeroType
 		default:
 			data, body = r.cut(body, int(serial-firstBlobType)>>1)
-			if v = (Value{Type: Blob, Bytes: string(data)}); serial%2 == 1 {
+			v = (Value{Type: Blob, Bytes: string(data)})
+			if serial%2 == 1 {
 				v = Value{Type: Text, Bytes: r.decode(data)}
 			}
 		}
@@ -236,7 +241,8 @@ func (m Image) writePage(number uint32, cells [][]byte, last uint32) {
 	head, end := page[headerOffset(number):], len(page)
 	clear(head)
 	pointers := head[leafHeader:]
-	if head[0] = leafPage; last != 0 {
+	head[0] = leafPage
+	if last != 0 {
 		head[0], pointers = innerPage, head[innerHead:]
 		be.PutUint32(head[leafHeader:], last)
 	}
@@ -256,7 +262,8 @@ func (m *Image) leafCell(rowID int, record []byte) []byte {
 	for i, part := range parts {
 		number := m.addPage()
 		page := (*m)[len(*m)-m.pageSize():]
-		if copy(page[4:], part); i+1 < len(parts) {
+		copy(page[4:], part)
+		if i+1 < len(parts) {
 			be.PutUint32(page, number+1)
 		}
 		if i == 0 {

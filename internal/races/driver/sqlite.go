@@ -88,7 +88,8 @@ func (u sqliteUse) others(compared string) (names []string) {
 func (u sqliteUse) problem(compared string) string {
 	others := u.others(compared)
 	for _, name := range u.Others {
-		if name = strings.TrimPrefix(name, "/"); name != "" && !slices.Contains(others, name) {
+		name = strings.TrimPrefix(name, "/")
+		if name != "" && !slices.Contains(others, name) {
 			others = append(others, name)
 		}
 	}

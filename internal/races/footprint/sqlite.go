@@ -62,11 +62,13 @@ func (t *Transaction) RunSQLite(e Effect) Footprint {
 // transaction block, that is because of a cursor, and a write is committed all the same.
 func (t *Transaction) Outlast(hasFailed, inBlock bool) (more Footprint) {
 	e := t.latest
-	if t.latest = (Effect{}); e.seesData && len(e.Footprint) > 0 && !t.ownsFile {
+	t.latest = (Effect{})
+	if e.seesData && len(e.Footprint) > 0 && !t.ownsFile {
 		more = Footprint{file: Share}
 		t.held = t.held.Plus(more)
 	}
-	if t.ownsFile = inBlock && (t.ownsFile || e.takesFile && !hasFailed); !inBlock {
+	t.ownsFile = inBlock && (t.ownsFile || e.takesFile && !hasFailed)
+	if !inBlock {
 		return t.held
 	}
 	return more

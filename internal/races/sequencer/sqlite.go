@@ -16,7 +16,7 @@ const maxBusySleep = int64(110 * time.Millisecond)
 
 func (c *conn) isSQLite() bool { return c.log != nil && c.log.Database.InProcess }
 
-// noteOutlasting follows a statement of SQLite that has ended while its transaction or its cursor goes on.
+// noteOutlasting follows a statement of SQLite that has ended while its transaction or its cursor stays open.
 func (c *conn) noteOutlasting(s *dbwire.Statement, at int64) {
 	if c.open != nil {
 		c.touch("snapshot", c.tx.Outlast(s.Failed, c.decoder.InBlock), at)

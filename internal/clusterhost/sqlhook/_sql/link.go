@@ -160,7 +160,8 @@ func (s *seededStatement) noteRow(values []driver.Value) {
 	if s == nil {
 		return
 	}
-	if s.count++; s.count <= shown {
+	s.count++
+	if s.count <= shown {
 		literals := make([]string, len(values))
 		for i, v := range values {
 			literals[i] = seededLiteral(v)
@@ -205,14 +206,16 @@ func (s *seededStatement) report(kind string, fields ...string) {
 	case session.inBlock && isOwn:
 		state, session.link = "T", l
 	case l.cursors > 0:
-		if state = "C"; isOwn {
+		state = "C"
+		if isOwn {
 			session.link = l
 		}
 	case isOwn:
 		session.link = nil
 	}
 	l.ask(append([]string{kind, state}, fields...)...)
-	if l.isBusy = false; state == "I" {
+	l.isBusy = false
+	if state == "I" {
 		seededIdle = append(seededIdle, l)
 	} else if l.cursors == 0 && state == "C" { // Another goroutine has closed the cursor meanwhile.
 		l.isBusy = true

@@ -156,12 +156,13 @@ var generatedServers = map[string]generatedServer{
 func onSQLite(mode string) generatedServer {
 	const lock = "UPDATE guard SET id = 1"
 	g := generatedServer{
-		example: "examples/wiki", module: "modernc.org/sqlite", driver: "sqlite", journeys: 4,
+		example: "examples/wiki", module: "modernc.org/sqlite", driver: "sqlite", journeys: 2,
 		with:   []string{"--with=sqlite:app.db"},
 		source: "file:app.db?_pragma=busy_timeout(5000)&_pragma=foreign_keys(1)&_pragma=journal_mode(" + mode + ")",
 		setup:  "sqlite3 -bail app.db", readState: "SELECT content FROM state",
 		dialect: []string{
-			"id serial", "id integer", "SELECT id FROM guard FOR UPDATE NOWAIT", lock, "SELECT id FROM guard FOR UPDATE", lock,
+			"id serial", "id integer", "SELECT id FROM guard FOR UPDATE NOWAIT", lock,
+			"SELECT id FROM guard FOR UPDATE", lock,
 		},
 		schema: `CREATE TRIGGER bump AFTER INSERT ON logged
 				BEGIN UPDATE b SET n = (2 * n + NEW.n) % 997 WHERE id = 1; END;

@@ -1,4 +1,4 @@
-// Added to package msan by windtunnel: the runtime finds the memory that it shares with time.c, before any init function.
+// Added to package msan by windtunnel: the runtime finds what it shares with time.c, before any init function.
 
 //go:build cgo && !msan
 

@@ -1,7 +1,7 @@
 // Added to package msan by windtunnel: the functions of libc that concern time. Shared libraries call these, too.
 //
-// A goroutine that sleeps in C lets the others run, as in time.Sleep, and reads their clock. The scheduler does not know
-// the threads that C code starts, so from the first one on, all C code has real time. A wait for a descriptor, a
+// A goroutine that sleeps in C lets the others run, as in time.Sleep, and reads their clock. The scheduler does not
+// know the threads that C code starts, so from the first one on, all C code has real time. A wait for a descriptor, a
 // condition or a semaphore is always real. The run notes it if such a wait expires.
 
 //go:build !msan
