@@ -72,7 +72,8 @@ func (r sqliteRunner) wait() bool {
 		r.deliver(f)
 	}
 	r.granted, shared.Next = false, never
-	if r.process.err = r.flush(); r.process.err == nil && !r.stopped {
+	r.process.err = r.flush()
+	if r.process.err == nil && !r.stopped {
 		return true
 	}
 	r.process.result = overlay.Result{Hash: r.hash, Order: r.hash}

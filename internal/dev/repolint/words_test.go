@@ -16,7 +16,8 @@ import (
 
 func TestExportedNamesAreDocumented(t *testing.T) {
 	for _, s := range ours(t) {
-		if s.test || s.generated || s.syntax.Name.Name == "main" {
+		// The methods of package sqlhook replace methods that database/sql documents.
+		if s.test || s.generated || s.syntax.Name.Name == "main" || strings.Contains(s.name, "/sqlhook/_sql/") {
 			continue
 		}
 		for _, decl := range s.syntax.Decls {

@@ -47,7 +47,7 @@ func refusalOf(r overlay.Result, refused []nodes.Refusal) error {
 func serverAt(port int) (flag, name string) {
 	const nearby = 10
 	isLike := func(usual int) bool { return port%10_000 >= usual && port%10_000 < usual+nearby || port/10 == usual }
-	switch d := db.Find(func(d *dbwire.Database) bool { return isLike(d.Port) }); {
+	switch d := db.Find(func(d *dbwire.Database) bool { return !d.InProcess && isLike(d.Port) }); {
 	case port == shm.DockerPort, port == shm.DockerPort+1: // The second port has TLS.
 		return dockerServer, "Docker"
 	case port == d.Port && d.SQL:
