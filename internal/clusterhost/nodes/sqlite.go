@@ -21,7 +21,7 @@ import (
 // This file has the host's access to the file of SQLite that a service has on its disk.
 
 // maxSQLiteBytes bounds the file with which a service starts. The host reads all of it after each order.
-const maxSQLiteBytes = 256 << 20
+const maxSQLiteBytes = 64 << 20
 
 // sqliteNode is what a node keeps that stands for SQLite.
 type sqliteNode struct {
@@ -34,7 +34,7 @@ func (s LocalServer) realPath(folder string) string {
 	if _, err := os.Stat(s.File); filepath.IsAbs(s.File) && err == nil {
 		return s.File
 	}
-	return filepath.Join(folder, s.File)
+	return filepath.Join(cmp.Or(folder, "."), s.File)
 }
 
 func sqliteSuffixes() []string {

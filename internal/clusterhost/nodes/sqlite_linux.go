@@ -21,6 +21,9 @@ func (s LocalServer) prepareSQLite(setup Setup, runSetup func() error) ([]File, 
 	if setup.Command == "" {
 		return s.readSQLite(setup.Folder)
 	}
+	if s.File == "" {
+		return nil, errors.New("--setup needs the name of the file that it creates: write --with sqlite:FILE")
+	}
 	folder, err := os.Open(filepath.Clean(setup.Folder))
 	if err != nil {
 		return nil, err

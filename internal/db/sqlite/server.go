@@ -21,13 +21,14 @@ type Server struct {
 type link struct {
 	stream []byte
 	isBusy bool // It has a statement, a transaction or a cursor.
+	writes bool // Its latest statement may write.
 }
 
 // Usage is what the hooks have announced so far.
 type Usage struct {
 	Opened bool     // The service has asked about the file.
 	Others []string // the paths of its other databases; "" for those in memory
-	Writes int      // the number of statements that may write
+	Writes int      // grows when a statement that may write begins, and when it ends
 }
 
 // unknownFile is the path of a database whose driver does not tell it. It counts as the compared one.
@@ -51,6 +52,9 @@ func (s *Server) Receive(conn uint64, data []byte) (replies []byte) {
 			return replies
 		}
 		replies = append(replies, s.reply(l, m))
+		if l.writes && m[0] != fileMessage {
+			s.usage.Writes++
+		}
 	}
 }
 
@@ -67,9 +71,8 @@ func (s *Server) reply(l *link, m message) byte {
 		return noReply
 	case m[0] == queryMessage:
 		sql := strings.ToLower(strings.TrimSpace(m[1]))
-		if verb := sqltext.Verb(sql); verb != "select" && verb != "pragma" || strings.Contains(sql, ";") {
-			s.usage.Writes++
-		}
+		verb := sqltext.Verb(sql)
+		l.writes = verb != "select" && verb != "pragma" || strings.Contains(sql, ";")
 		s.isExclusive = s.isExclusive || strings.Contains(sql, "locking_mode") && strings.Contains(sql, "exclusive")
 		l.isBusy = true
 		return proceedReply

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +20,7 @@ func statement(sql, parameters string, result ...string) []string {
 	return []string{encode("Q", sql, parameters), ">", encode(append([]string{"R"}, result...)...), "."}
 }
 
-var turns = join(
+var turns = slices.Concat(
 	[]string{encode("F", "/app.db"), "Y"},
 	statement("SELECT a FROM `t` WHERE b = ? AND c = :c", "=1\x1fc='x'\x1f", "C", "", "4", "1\x1f2\x1f3\x1f"),
 	statement("UPDATE OR IGNORE [t] SET a = ?2 WHERE b = ?1", "=1\x1f=2\x1f", "C", "", "1"),
@@ -28,13 +29,6 @@ var turns = join(
 	statement("DELETE FROM t WHERE a = $1", "=NULL\x1f", "T", "database is locked"),
 	statement("ROLLBACK", "", "I"),
 )
-
-func join(parts ...[]string) (all []string) {
-	for _, part := range parts {
-		all = append(all, part...)
-	}
-	return all
-}
 
 func TestAnnouncementsBecomeTransactions(t *testing.T) {
 	for _, size := range []int{1, 1000} {
@@ -70,5 +64,5 @@ func TestTheServerKnowsWhenTheFileIsInUse(t *testing.T) {
 	}
 	s.Close(1)
 	assert.False(t, s.IsBusy())
-	assert.Equal(t, Usage{Opened: true, Others: []string{"/other.db", ""}, Writes: 2}, s.usage)
+	assert.Equal(t, Usage{Opened: true, Others: []string{"/other.db", ""}, Writes: 4}, s.usage)
 }
