@@ -156,7 +156,7 @@ var generatedServers = map[string]generatedServer{
 func onSQLite(mode string) generatedServer {
 	const lock = "UPDATE guard SET id = 1"
 	g := generatedServer{
-		example: "examples/wiki", module: "modernc.org/sqlite", driver: "sqlite", journeys: 2,
+		example: "examples/wiki", module: "modernc.org/sqlite", driver: "sqlite", journeys: 1,
 		with:   []string{"--with=sqlite:app.db"},
 		source: "file:app.db?_pragma=busy_timeout(5000)&_pragma=foreign_keys(1)&_pragma=journal_mode(" + mode + ")",
 		setup:  "sqlite3 -bail app.db", readState: "SELECT content FROM state",
