@@ -83,11 +83,14 @@ var ErrUnreadTable = errors.New("a large table has changed")
 // Begin returns the state of a new cluster. With shift, its sequences jump ahead first.
 func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 	r.host.T.Helper()
-	r.Service, r.db, r.ignored = s, postgresDialect{}, newNameFilter(s.SQL.Ignored)
-	if s.SQL.Kind == control.MySQL {
+	r.Service, r.ignored = s, newNameFilter(s.SQL.Ignored)
+	switch s.SQL.Kind {
+	case control.MySQL:
 		r.db = mysqlDialect{}
-	} else if s.SQL.Kind == control.SQLite {
+	case control.SQLite:
 		r.db = sqliteDialect{}
+	default:
+		r.db = postgresDialect{}
 	}
 	r.connect()
 	if shift {

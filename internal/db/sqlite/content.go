@@ -130,10 +130,10 @@ func definitionsOf(schema []sqlitefile.Object, tables []sqlitefile.Table) (all [
 		all = append(all, control.Definition{Name: name, Use: use, Source: source})
 	}
 	for _, o := range schema {
-		switch {
-		case o.Type == "table":
+		switch o.Type {
+		case "table":
 			add(o.Name, control.IsTable, "")
-		case o.Type == "trigger":
+		case "trigger":
 			add(o.Table, control.OnWrite, o.SQL)
 		}
 		if o.Type == "view" || o.IsVirtual() { // FTS5 may read another table.

@@ -179,7 +179,7 @@ func parseColumn(part words) Column {
 	has := func(s string) bool { return strings.Contains(typeName, s) }
 	c := Column{
 		Name: part[0].unquoted(), isInteger: typeName == "integer" && !part.at(2).isList(),
-		isReal: !has("int") && (has("real") || has("floa") || has("doub")),
+		isReal: !has("int") && (has("real") || has("floa") || has("doub")), //nolint:misspell // SQLite's own rule
 	}
 	value := part[1:].from("default")
 	text := strings.Trim(value.at(1).text, "()")
