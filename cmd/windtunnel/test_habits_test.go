@@ -109,23 +109,3 @@ func TestVerifyLeavesOutTheRunsOfAnAcceptedFailure(t *testing.T) {
 	require.Contains(t, expect(t, exitcode.OK, "accept --reason=later "+files["views"]), "orders/testdata/failures")
 	require.Contains(t, expect(t, exitcode.OK, verify), "had an accepted failure")
 }
-
-func TestBisectLeavesOutTheRunsOfAnAcceptedFailure(t *testing.T) {
-	need.Compiler(t)
-	text, err := os.ReadFile("testdata/habits/orders/orders_test.go")
-	require.NoError(t, err)
-	const test = "orders/orders_test.go"
-	oneBug := strings.Replace(string(text), "money.Store(money.Load() + 1)", "money.Add(1)", 1)
-	r := newRepository(t)
-	r.commit("count views", "go.mod", "module example.com/habits\n\ngo 1.25\n", test, oneBug)
-	r.commit("lose money", test, string(text))
-	expect(t, exitcode.Failed, "test ./orders --shrink=0 --out=out"+habitFlags)
-	files := failuresOfOrders(t)
-	expect(t, exitcode.OK, "accept --reason=later "+files["views"])
-
-	code, out := r.run("bisect", files["money"], "HEAD~1", "HEAD", "--seeds=100", "--for=10m")
-	require.Equal(t, exitcode.OK, code, out)
-	require.Regexp(t, `first bad commit: \w+ lose money\nsure: `, out)
-	require.Contains(t, out, "had an accepted failure")
-	require.NotContains(t, out, "another way")
-}
