@@ -49,7 +49,7 @@ func usesLater(t *testing.T, release string) func(text string) []string {
 	var then map[string][]string
 	require.NoError(t, json.Unmarshal(released(t, release+"/commands.json"), &then))
 	now, word := commandLine(t), regexp.MustCompile(`[\w-]+`)
-	kubectlWait := regexp.MustCompile(`kubectl wait( [\w=/-]+)+`) // Its --timeout is not that of test.
+	kubectlWait := regexp.MustCompile(`kubectl wait( [\w=/-]+)+`) // kubectl has a --timeout of its own.
 	return func(text string) (later []string) {
 		words := word.FindAllString(kubectlWait.ReplaceAllString(text, ""), -1)
 		for command, names := range now {

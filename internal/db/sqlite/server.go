@@ -20,7 +20,7 @@ type Server struct {
 
 type link struct {
 	stream []byte
-	isBusy bool // It has a statement, a transaction or a cursor.
+	isBusy bool // whether a statement, a transaction or a cursor is open
 	writes bool // Its latest statement may write.
 }
 

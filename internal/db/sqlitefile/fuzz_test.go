@@ -71,7 +71,7 @@ func FuzzDamagedFilesGiveAnErrorOrRows(f *testing.F) {
 			}
 			if shifted, notShifted := image.WithShiftedRowIDs(); err == nil {
 				require.NoError(t, notShifted)
-				_, _ = files.Replaced(shifted) // It must not panic.
+				_, _ = files.Replaced(shifted) // Replaced must not panic.
 			}
 		}
 	})

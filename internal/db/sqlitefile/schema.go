@@ -11,8 +11,8 @@ import (
 // Column is a column of a table whose values are stored.
 type Column struct {
 	Name    string
-	Key     bool // It is a part of the primary key.
-	IsRowID bool // It is the INTEGER PRIMARY KEY.
+	Key     bool // whether the column is a part of the primary key
+	IsRowID bool // whether the column is the INTEGER PRIMARY KEY
 
 	isReal, isInteger bool
 	missing           Value // stands in rows from before ALTER TABLE ADD COLUMN
@@ -120,7 +120,7 @@ func parseTable(sql string) (l layout) {
 					keys, l.autoincrementAt = append(keys, i), item.at(len(item)-1).end
 				}
 			}
-		case part.from("as") != nil && part.from("as").from("stored") == nil: // It is computed when it is read.
+		case part.from("as") != nil && part.from("as").from("stored") == nil: // The column is computed when it is read.
 		default:
 			c := parseColumn(part)
 			if key != nil {

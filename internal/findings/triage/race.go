@@ -37,8 +37,8 @@ type lanes struct {
 // cell is what a goroutine does at the time of a step.
 type cell struct {
 	*Step        // nil if the step belongs to another goroutine
-	Paused  bool // It is delayed meanwhile.
-	Waiting bool // It is in a wait that never ends.
+	Paused  bool // whether the goroutine is delayed meanwhile
+	Waiting bool // whether the goroutine is in a wait that never ends
 }
 
 // lanesOf returns the table of some steps. A goroutine of first keeps its place, so that two orders can be compared.

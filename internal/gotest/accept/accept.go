@@ -67,7 +67,7 @@ func Remember(failures string, all []explain.Finding) error {
 		_ = os.Remove(path)
 		return nil
 	}
-	text, _ := json.Marshal(last) // It has only strings and a number.
+	text, _ := json.Marshal(last) // Strings and a number always marshal.
 	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o755)); err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
 		Timeout: limit + 10*time.Second, // The test may catch the signal.
 		Started: func(p *os.Process) {
-			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // It may have ended.
+			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // The process may have ended.
 		},
 	}
 	process.Args = append(process.Args, m.Args...)

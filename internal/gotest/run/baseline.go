@@ -92,7 +92,7 @@ type Baseline struct {
 	timed     *explore.Failure // the failure of its first run, if that has read the clock
 	sockets   bool             // it listens or dials, and could do so with real sockets
 	runs      baselineRuns
-	isControl bool // It has replaced a baseline with another date or other sockets.
+	isControl bool // whether this run has replaced a baseline with another date or other sockets
 }
 
 // minTimeout is long enough for a test on a busy machine.

@@ -117,7 +117,7 @@ func (s *snapshot) restore(path string, since time.Time) {
 		}
 	default:
 		_ = os.MkdirAll(filepath.Dir(path), 0o755)
-		_ = os.Remove(path) // It may be a link by now.
+		_ = os.Remove(path) // The path may be a link by now.
 		if os.WriteFile(path, e.content, e.info.Mode().Perm()) == nil {
 			_ = os.Chtimes(path, time.Time{}, e.info.ModTime())
 		}

@@ -17,7 +17,7 @@ import (
 // Tree restores the files of the modules of a search. The zero value is ready, and nil restores nothing. It is safe for
 // concurrent use.
 type Tree struct {
-	mu       sync.Mutex // guards the fields below, and those of each writer except running
+	mu       sync.Mutex // guards the fields below, and the fields of each writer except running
 	before   snapshot
 	packages map[string]*writer // by folder
 }

@@ -17,7 +17,7 @@ import (
 // sqliteWatch follows the databases of SQLite that a service uses while a journey is sent once.
 type sqliteWatch struct {
 	host    *dbstate.Host
-	server  journey.Server // It is zero if the database that is compared is no SQLite.
+	server  journey.Server // zero unless the compared database is SQLite
 	service string         // the node
 
 	sqliteUse
@@ -56,7 +56,7 @@ func (w *sqliteWatch) mark() string {
 
 // report tells the command why the search could check nothing, or which files it does not compare.
 func (w *sqliteWatch) report(t *testing.T) {
-	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // It may not have started.
+	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // The service may not have started.
 	for _, name := range found.Streams {
 		w.changed = append(w.changed, string(name))
 	}

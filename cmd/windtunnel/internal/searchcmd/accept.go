@@ -68,7 +68,7 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 func (a *AcceptCommand) selection() (last accept.Search, err error) {
 	switch {
 	case a.All == (len(a.Files) > 0):
-		return last, errors.New("name failure files, or use --all for those of the last search")
+		return last, errors.New("name failure files, or use --all for the failures of the last search")
 	case strings.TrimSpace(a.Reason) == "":
 		return last, errors.New("--reason is empty, must say why the failures may stay")
 	case a.All:

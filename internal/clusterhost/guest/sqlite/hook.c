@@ -49,7 +49,7 @@ struct library {
 struct link {
 	struct link *next; // in the pool
 	int fd;            // -1 before the first message, and after an error
-	bool is_busy;      // It has a statement whose result has no reply yet.
+	bool is_busy;      // whether a statement's result awaits its reply
 };
 
 // A session is a connection to SQLite.
@@ -92,7 +92,7 @@ static const struct library *library_of(void *address) {
 	for (struct library *l = libraries; l; l = l->next)
 		if (l->caller == caller.dli_fbase) return latest = l;
 	void *scope = dlsym(RTLD_NEXT, "sqlite3_step") ? RTLD_NEXT : dlopen(caller.dli_fname, RTLD_LAZY | RTLD_NOLOAD);
-	if (!scope || !dlsym(scope, "sqlite3_errmsg")) return latest = latest ?: libraries; // It was a tail call.
+	if (!scope || !dlsym(scope, "sqlite3_errmsg")) return latest = latest ?: libraries; // A tail call hides the caller.
 	struct library *l = calloc(1, sizeof *l);
 #define FIND(name, ...) l->name = dlsym(scope, "sqlite3_" #name);
 	FUNCTIONS(FIND)
@@ -150,7 +150,7 @@ static char ask(struct link *l, const char *const fields[FIELDS]) {
 	char *end = x.message = malloc(x.size);
 	for (int i = 0; i < FIELDS; i++) end += sprintf(end, "%.*s", MAX_SQL, fields[i] ?: "") + 1;
 	if (ruby_thread_has_gvl_p && ruby_thread_has_gvl_p() && !rb_during_gc())
-		rb_thread_call_without_gvl2(exchange, &x, NULL, NULL); // It does nothing if the thread has an interrupt.
+		rb_thread_call_without_gvl2(exchange, &x, NULL, NULL); // Ruby skips the call if the thread has an interrupt.
 	if (x.message[0] == fields[0][0]) exchange(&x);
 	char reply = x.message[0];
 	free(x.message);
@@ -338,7 +338,7 @@ static int close_session(const struct library *sqlite, int (*close)(sqlite3 *), 
 	while (*at && (*at)->db != db) at = &(*at)->next;
 	struct session *session = *at;
 	for (struct statement *s = statements; session && s; s = s->next)
-		if (s->session == session) return INSIDE(close(db)); // It stays open until its cursor is closed.
+		if (s->session == session) return INSIDE(close(db)); // The connection stays open until its cursor is closed.
 	struct statement *s = session && session->link ? announce(sqlite, session, "ROLLBACK", "") : NULL;
 	if (s) INSIDE(sqlite->exec(db, "ROLLBACK", NULL, NULL, NULL)), end(s, false);
 	int result = INSIDE(close(db));

@@ -19,7 +19,7 @@ import (
 // seededLink is a connection to the host.
 type seededLink struct {
 	conn    net.Conn // nil before the first message, and after an error
-	isBusy  bool     // It has a statement whose result has no reply yet.
+	isBusy  bool     // whether a statement's result awaits its reply
 	cursors int
 }
 

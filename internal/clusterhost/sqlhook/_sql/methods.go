@@ -116,7 +116,7 @@ func (s *Stmt) seededAnnounce(ctx context.Context, args []any) *seededStatement 
 	case *Conn:
 		return s.db.seededIn(&owner.seeded).announce(s.query, args, "")
 	}
-	if s.db == nil { // It has only an error.
+	if s.db == nil { // The receiver holds only an error.
 		return nil
 	}
 	return s.db.seededAnnounce(ctx, s.query, args)
