@@ -43,7 +43,7 @@ type Database struct {
 	NamesReplies        bool // Classify needs no request.
 	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
 	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
-	InProcess           bool // whether the database runs within its client, which only announces the statements; see package sqlite.
+	InProcess           bool // whether the client runs the statements, and only announces them; see package sqlite
 	SnapshotAtFirstRead bool // at REPEATABLE READ; otherwise at the first statement
 }
 

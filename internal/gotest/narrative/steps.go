@@ -190,7 +190,7 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 // placeOf returns the line of a failure, if its key has one.
 func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	if _, caller, ok := strings.Cut(f.Key, " called from "); ok { // The check is in a helper that many lines call.
-		if place := t.placeOf(&explore.Failure{Key: caller}); strings.Contains(place.Text, "(") { // The call is not deferred.
+		if place := t.placeOf(&explore.Failure{Key: caller}); strings.Contains(place.Text, "(") { // not a deferred call
 			return place
 		}
 	}

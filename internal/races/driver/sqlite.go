@@ -56,7 +56,7 @@ func (w *sqliteWatch) mark() string {
 
 // report tells the command why the search could check nothing, or which files it does not compare.
 func (w *sqliteWatch) report(t *testing.T) {
-	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // The service may not have started.
+	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // nothing before a start
 	for _, name := range found.Streams {
 		w.changed = append(w.changed, string(name))
 	}

@@ -69,7 +69,7 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 			send(p.Frame)
 		}
 		return
-	case p.Kind == shm.FrameData && c.isSQLite() && c.awaited != nil: // The packet has the result of the awaited statement.
+	case p.Kind == shm.FrameData && c.isSQLite() && c.awaited != nil: // the result of the awaited statement
 		c.observedLog(p.At).Request(c.id, "", p.Data, time.Duration(p.At))
 	case p.Kind == shm.FrameData:
 		wasIdle, isStepEmpty := c.exchange == nil, q.isOrdering() && q.order.step().Footprint == nil
