@@ -8,10 +8,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/races/journey"
 )
 
 // This file accounts for the runs in reused clusters, and for the runs that confirm their failures. The engine counts
-// the random runs that have clusters of their own.
+// the random runs that have clusters of their own, and those that are reported to it.
 
 // runCounter is a nodes.Tap around the tap that decides what a cluster runs. It sees each run begin and end, whatever
 // the inner tap makes of the run.
@@ -21,17 +22,21 @@ type runCounter struct {
 }
 
 func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
-	runs := &c.cluster.members[c.cluster.current].runs
+	g := c.cluster.members[c.cluster.current]
 	switch r.Action {
 	case control.JudgeOrder:
-		runs.end(r.Judgement)
+		g.runs.running = false
+		if c.cluster.how != journey.RandomGroups || !g.noteScreened(r.Judgement) {
+			g.runs.add(r.Judgement)
+		}
 	case control.Clear: // The driver starts again if a run changes a large table that it has not read.
-		runs.abandon(account.Discarded)
+		g.runs.abandon(account.Discarded)
 	default:
 	}
 	return c.Tap.Serve(clock, r, func(reply control.Reply) {
 		if r.Action == control.BeginOrder && !reply.Absent {
-			runs.begin()
+			g.runs.abandon(account.NoResult)
+			g.runs.running = true
 		}
 		respond(reply)
 	})
@@ -44,13 +49,9 @@ type groupRuns struct {
 	failing []string // the key of each failure that no control run has decided yet; empty for a crash
 }
 
-func (r *groupRuns) begin() {
+// add counts a run that has been judged.
+func (r *groupRuns) add(j control.Judgement) {
 	r.account.Started++
-	r.running = true
-}
-
-func (r *groupRuns) end(j control.Judgement) {
-	r.running = false
 	switch {
 	case j.Key != "":
 		r.failing = append(r.failing, j.Key)
@@ -66,16 +67,14 @@ func (r *groupRuns) end(j control.Judgement) {
 // abandon ends the current run, if there is one, without a judgement.
 func (r *groupRuns) abandon(reason account.Reason) {
 	if r.running {
-		r.account.SetAside(reason, 1)
+		r.account = r.account.Plus(account.OfAside(reason, 1))
 	}
 	r.running = false
 }
 
 // crash notes that the cluster has failed or hung. Between two runs, that counts as a run of its own.
 func (r *groupRuns) crash() {
-	if !r.running {
-		r.account.Started++
-	}
+	r.account.Started++
 	r.running, r.failing = false, append(r.failing, "")
 }
 
@@ -100,13 +99,9 @@ func (r *groupRuns) discard() {
 	r.account.Passed = 0
 }
 
-// handOver removes runs that the engine counts from now on.
-func (r *groupRuns) handOver(passed, failed int) {
-	r.account = r.account.Plus(account.Account{Started: -passed - failed, Passed: -passed, Failed: -failed})
-}
-
 // final returns the account at the end of the search. Unless the group has a finding, an undecided failure is a doubt.
 func (r groupRuns) final(hasFinding bool) account.Account {
+	r.abandon(account.NoResult)
 	if hasFinding {
 		r.account.Failed += len(r.failing)
 	} else {

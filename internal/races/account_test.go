@@ -137,14 +137,13 @@ func TestARandomRunThatCannotBeRepeatedLeavesADoubt(t *testing.T) {
 	g := searchOf("a,a")
 	g.confirmed["known"] = explore.Found{}
 	c := clusterOf(g)
-	c.tap = &screener{reusedCluster: c}
+	c.tap, c.how = &screener{reusedCluster: c}, journey.RandomGroups
 	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Key: "new"}} {
 		c.ask(control.BeginOrder, control.Judgement{})
 		c.ask(control.JudgeOrder, j)
 	}
 	c.ask(control.BeginOrder, control.Judgement{}) // The tap refuses this request.
 	c.finish(run.Result{}, nil, false)
-	g.handOverScreened()
 	require.Equal(t, "1 run failed and could not be repeated", g.runs.final(false).Doubts())
 	require.Equal(t, account.Account{Started: 1, Failed: 1}, g.runs.final(true))
 }

@@ -134,17 +134,23 @@ func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) 
 		if at >= 0 {
 			choices = suspects[at].Choices
 		}
-		found, passed := try(choices)
-		switch {
-		case found != nil: // The engine counts the control run.
-			all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
-			g.runs.account.Failed += g.runs.take(key)
-		case passed:
-			g.runs.account = g.runs.account.Plus(account.Account{Started: 1, Passed: 1})
-			g.runs.account.SetAside(account.OnlyReused.After(account.Gone), g.runs.take(key))
-		default:
+		inNewCluster := func(*explore.Found) (*explore.Found, account.Outcome) {
+			found, passed := try(choices)
+			switch {
+			case found != nil: // The engine counts the control run.
+				all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
+				g.runs.account.Failed += g.runs.take(key)
+				return found, account.Stands
+			case passed:
+				g.runs.account = g.runs.account.Plus(account.Account{Started: 1, Passed: 1})
+				return nil, account.Gone
+			}
 			g.runs.account = g.runs.account.Plus(account.OfAside(account.Inconclusive, 1))
+			return nil, account.Unclear
 		}
+		found := account.Apply(nil,
+			func(_ *explore.Found, reason account.Reason) { g.runs.account.SetAside(reason, g.runs.take(key)) },
+			account.Control[*explore.Found]{Cause: account.OnlyReused, Run: inNewCluster})
 		if 0 <= at && at < len(g.Suspects) && (found == nil || found.Outcome.Failure.Key != key) {
 			g.Stop(orders.Irregular)
 		}

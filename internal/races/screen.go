@@ -35,7 +35,6 @@ func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
 	}
 	for _, g := range b[:c.current+1] {
 		g.suspected = g.suspected || !e.trusts(g)
-		g.handOverScreened()
 		e.Report(search.Enumerated{
 			Test: g.test, Orders: e.ordersOf(g), Passed: g.passed, Found: g.repeated,
 			Seen: run.Baseline{Assertions: r.Assertions},
@@ -65,8 +64,7 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 	case control.BeginOrder:
 		s.runs++
 		proceeds = !g.suspected && g.runsLeft(s.Seeds) > 0 && s.runs <= maxScreened && time.Now().Before(s.until)
-	case control.JudgeOrder:
-		g.noteScreened(r.Judgement)
+	case control.JudgeOrder: // The runCounter has noted it.
 	default:
 		return false
 	}
@@ -74,7 +72,8 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 	return true
 }
 
-func (g *groupSearch) noteScreened(j control.Judgement) {
+// noteScreened notes the judgement of a random run, and reports whether the engine gets that run.
+func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {
 	case j.Equal && j.Unchecked: // The data is right, so new clusters could only repeat the doubt about an error.
@@ -84,19 +83,14 @@ func (g *groupSearch) noteScreened(j control.Judgement) {
 	case j.Unchecked:
 	case j.Key == "":
 		g.passed++
+		return true
 	case known:
 		g.repeated = append(g.repeated, found)
+		return true
 	default:
 		g.suspected = true
 	}
-}
-
-// handOverScreened takes the random runs that are reported to the engine out of the group's account.
-func (g *groupSearch) handOverScreened() {
-	for key := range g.confirmed {
-		g.runs.account.Failed += g.runs.take(key)
-	}
-	g.runs.handOver(g.passed, len(g.repeated))
+	return false
 }
 
 // runsLeft returns how many random runs a group still gets if all its orders have run.

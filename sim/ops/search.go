@@ -69,19 +69,25 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 		w = program.Work{Programs: []string{text}, Repeats: true, For: replayTime}
 	}
 	found, total, misuse, err := c.searchFor(ctx, w)
-	if err == nil && needsRealTime(found, total, misuse) {
+	virtual := total.runs
+	inRealTime := func(w program.Work) (program.Work, account.Outcome) {
 		w.RealTime = true
-		virtual := total.runs
 		// What crashes when calls follow each other may only need more time between them.
 		found, total, _, err = c.searchFor(ctx, w)
-		control := account.Gone // A new finding stands by itself.
-		if total.runs.Passed == 0 && found == nil {
-			control = account.Unclear
+		total.RealTime, misuse = true, ""
+		if total.runs.Passed == 0 && found == nil { // A new finding stands by itself.
+			return w, account.Unclear
 		}
-		virtual.SetAside(account.Environment.After(control), virtual.Failed)
-		virtual.Failed = 0
-		total.RealTime, total.runs, misuse = true, total.runs.Plus(virtual), ""
+		return w, account.Gone
 	}
+	w = account.Apply(w, func(_ program.Work, reason account.Reason) {
+		virtual.SetAside(reason, virtual.Failed)
+		virtual.Failed = 0
+		total.runs = total.runs.Plus(virtual)
+	}, account.Control[program.Work]{
+		Cause: account.Environment, Run: inRealTime,
+		Applies: func(program.Work) bool { return err == nil && needsRealTime(found, total, misuse) },
+	})
 	total.runs = total.runs.Plus(total.Called.gaps())
 	if !raceDetector {
 		total.runs.AddGap("data races", "run go test -race")

@@ -36,27 +36,23 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 	require.Equal(t, fresh, string(text), "stale: run go generate ./internal/findings/account")
 }
 
-// failures is a trial with a number of failures, each of which hides the next.
-type failures int
-
-func (f failures) Failures() int { return min(int(f), 1) }
-
+// The trials are numbers of failures, each of which hides the next.
 func TestOnlyAControlThatPassesExcusesAFailure(t *testing.T) {
-	control := func(cause Cause, outcome Outcome) Control[failures] {
-		return Control[failures]{cause, func(f failures) bool { return f > 0 }, func(f failures) (failures, Outcome) {
+	control := func(cause Cause, outcome Outcome) Control[int] {
+		return Control[int]{cause, func(failures int) bool { return failures > 0 }, func(failures int) (int, Outcome) {
 			if outcome != Stands {
-				f--
+				failures--
 			}
-			return f, outcome
+			return failures, outcome
 		}}
 	}
-	var want Account
-	for had, next := range []Reason{Reason(Environment), Reason(LongDelay), Unconfirmed, NotRepeated, ""} {
-		left, aside := Apply(failures(had), control(RareResult, Stands), control(Environment, Gone),
-			control(LongDelay, Gone), control(OnlyAlone, Unclear), control(OnlyTogether, Unrepeated))
-		require.Equal(t, want, aside)
+	want := []Reason{Reason(Environment), Reason(LongDelay), Unconfirmed, NotRepeated}
+	for had := range len(want) + 1 {
+		reasons := []Reason{}
+		left := Apply(had, func(_ int, r Reason) { reasons = append(reasons, r) },
+			control(RareResult, Stands), control(Environment, Gone), control(LongDelay, Gone),
+			control(OnlyAlone, Unclear), control(OnlyTogether, Unrepeated))
+		require.Equal(t, want[:had], reasons)
 		require.Zero(t, left)
-		require.Equal(t, had > 2, aside.Doubts() != "")
-		want = want.Plus(OfAside(next, 1))
 	}
 }

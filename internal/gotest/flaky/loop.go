@@ -272,9 +272,8 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 		v.binary.oneProcess = true
 	default:
 		v.ended = "no run passes"
-		return account.NeverPassed
 	}
-	return account.LoopArtifact.After(account.Gone)
+	return s.Aside
 }
 
 // fewRuns is the number of failing runs up to which a test may only have been unlucky.

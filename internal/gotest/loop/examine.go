@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
@@ -18,6 +19,7 @@ type Sighting struct {
 	// Needs has a sentence for each condition without which the control runs have not had the failure.
 	Needs    []string
 	Artifact Artifact
+	Aside    account.Reason // why an Artifact is set aside
 }
 
 // An Artifact is a reason for which a failure is no flake of the test, but may follow from how the loop runs it.
@@ -87,14 +89,12 @@ func Examine(first Ended, m Mode, passed int, repeat Repeater, isSame func(Ended
 	again := x.take(m, unanimous, func(s sample) bool { return s.isConstant() || m.Processes > 1 && s.Failed > 0 })
 	s := Sighting{Ended: first, Mode: m}
 	s.Rate = settings.Rate{Failed: again.Failed + 1, Runs: again.Runs + 1 + passed/m.Rounds}
-	switch {
-	case passed+first.Passed+again.passed == 0:
+	if passed+first.Passed+again.passed == 0 {
+		s.Aside = account.NeverPassed
 		s.note(NoPass, "none of %s has passed", textfmt.Plural(s.Rate.Runs, "run"))
-	case m.Rounds > 1 && again.Runs > 1 && again.isConstant() && again.rounds[0] == m.Rounds:
-		s.note(LaterRound, "it does so in round %d of each process: the test cannot be repeated by -count", m.Rounds)
-	case m.Processes > 1:
-		x.tryAlone(&s, again)
+		return s
 	}
+	account.Apply(&s, func(s *Sighting, reason account.Reason) { s.Aside = reason }, x.controls(again)...)
 	if m.Rounds > 1 && !slices.Contains(again.rounds, 1) && s.Artifact == NoArtifact {
 		m.Rounds = 1
 		if control := x.take(m, 1, sample.isConstant); control.Failed == 0 {
@@ -105,8 +105,26 @@ func Examine(first Ended, m Mode, passed int, repeat Repeater, isSame func(Ended
 	return s
 }
 
+// controls returns the controls of a failure whose repetitions are in a sample.
+func (x examiner) controls(again sample) []account.Control[*Sighting] {
+	return []account.Control[*Sighting]{{
+		Cause: account.LoopArtifact,
+		Applies: func(s *Sighting) bool {
+			return s.Mode.Rounds > 1 && again.Runs > 1 && again.isConstant() && again.rounds[0] == s.Mode.Rounds
+		},
+		Run: func(s *Sighting) (*Sighting, account.Outcome) { // The first rounds of the sample are the control runs.
+			s.note(LaterRound, "it does so in round %d of each process: the test cannot be repeated by -count",
+				s.Mode.Rounds)
+			return s, account.Gone
+		},
+	}, {
+		Cause: account.LoopArtifact, Applies: func(s *Sighting) bool { return s.Aside == "" && s.Mode.Processes > 1 },
+		Run: func(s *Sighting) (*Sighting, account.Outcome) { return s, x.tryAlone(s, again) },
+	}}
+}
+
 // tryAlone makes the control runs for a failure of processes that run side by side. The machine stays busy.
-func (x examiner) tryAlone(s *Sighting, beside sample) {
+func (x examiner) tryAlone(s *Sighting, beside sample) account.Outcome {
 	alone := s.Mode
 	alone.Processes, alone.Spins = 1, true
 	control := x.take(alone, 1, func(c sample) bool { return beside.excludes(maxSample) && !beside.excludes(c.Runs) })
@@ -115,9 +133,11 @@ func (x examiner) tryAlone(s *Sighting, beside sample) {
 	case control.Failed > 0:
 	case beside.excludes(control.Runs):
 		s.note(Collision, "it needs "+others, runs)
+		return account.Gone
 	default:
 		s.note(NoArtifact, "it may need "+others, runs)
 	}
+	return account.Stands
 }
 
 func (s *Sighting) note(a Artifact, format string, args ...any) {

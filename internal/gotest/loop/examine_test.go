@@ -43,6 +43,7 @@ func TestControlRunsTellFlakesFromArtifacts(t *testing.T) {
 		first := Ended{Passed: c.round - 1, Failure: failure}
 		s := Examine(first, Mode{Processes: 4}, c.passed, repeat, func(Ended) bool { return true })
 		require.Equal(t, c.artifact, s.Artifact, name)
+		require.Equal(t, c.artifact == NoArtifact, s.Aside == "", name)
 		require.Regexp(t, c.needs, strings.Join(s.Needs, "\n"), name)
 		require.Equal(t, c.round, s.Mode.Rounds, name)
 	}

@@ -90,14 +90,9 @@ func (b Baseline) Aside() account.Account {
 	return a.Plus(account.OfAside(failed, b.runs.failed))
 }
 
-// SetAside returns the baseline with its failures set aside, or counted as failed if there is no reason.
+// SetAside returns the baseline with its failures set aside.
 func (b Baseline) SetAside(reason account.Reason) Baseline {
-	settled := account.Account{Started: b.runs.failed, Failed: b.runs.failed}
-	if reason != "" {
-		settled = account.OfAside(reason, b.runs.failed)
-	}
-	b.runs.failed = 0
-	return b.Plus(settled)
+	return b.WithoutFailures().Plus(account.OfAside(reason, b.runs.failed))
 }
 
 // Plus returns the baseline with more runs whose reasons are final.
@@ -106,10 +101,10 @@ func (b Baseline) Plus(aside account.Account) Baseline {
 	return b
 }
 
-// Replacing returns the baseline of a control with the runs of the one that it replaces, except the failing ones.
-func (b Baseline) Replacing(failed Baseline) Baseline {
-	failed.runs.failed = 0
-	return b.And(failed)
+// WithoutFailures returns the baseline without the failing runs that no control has decided.
+func (b Baseline) WithoutFailures() Baseline {
+	b.runs.failed = 0
+	return b
 }
 
 // And returns the baseline with the runs of another one, whose failures share the reason of its own.

@@ -108,7 +108,7 @@ const minOtherTime = time.Second
 // memory may keep it from passing, it is also examined with the real ones.
 func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 	t.Timeout = limit
-	return examination{ctx: ctx, test: t}.made(baselineControls()...).Baseline
+	return t.examineCounting(ctx).Apply(t.socketsControl(ctx), t.dateControl(ctx))
 }
 
 // Reexamine is Examine as a control, which shows whether the problem of a baseline has disappeared. A test that has
@@ -116,6 +116,15 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Duration) Baseline {
 	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && t.MayBeTimeout == nil && t.Postpones == nil
 	return t.Examine(ctx, limit)
+}
+
+// examineCounting is examine with the account of its runs.
+func (t Test) examineCounting(ctx context.Context) Baseline {
+	var runs baselineRuns
+	t.saw = func(r Result) { runs = runs.plus(runsOf(r)) }
+	b := t.examine(ctx)
+	b.runs = runs
+	return b
 }
 
 // examine returns the baseline with one date and one kind of sockets.

@@ -9,51 +9,62 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// baselineControls returns the controls of a baseline, in their order.
-func baselineControls() []account.Control[examination] {
-	return []account.Control[examination]{
-		{Cause: account.Environment, Applies: examination.mayNeedRealSockets, Run: examination.withRealSockets},
-		{Cause: account.Environment, Applies: examination.mayNeedPresentDate, Run: examination.withPresentDate},
+// A BaselineControl is a control for the failing runs of a baseline. Unless they stand, the baseline that it returns
+// must lack them: see WithoutFailures.
+type BaselineControl = account.Control[Baseline]
+
+// Apply applies controls to the baseline.
+func (b Baseline) Apply(controls ...BaselineControl) Baseline {
+	var aside account.Account
+	b = account.Apply(b, func(failed Baseline, reason account.Reason) {
+		aside = aside.Plus(account.OfAside(reason, failed.runs.failed))
+	}, controls...)
+	return b.Plus(aside)
+}
+
+// socketsControl examines the test with real sockets.
+func (t Test) socketsControl(ctx context.Context) BaselineControl {
+	real := t
+	real.realSockets = true
+	return BaselineControl{
+		Cause: account.Environment, Applies: Baseline.mayNeedRealSockets,
+		Run: func(b Baseline) (Baseline, account.Outcome) {
+			control := real.examineCounting(ctx)
+			return t.decide(ctx, b, control, control.improves(b))
+		},
 	}
 }
 
-// examination is a baseline with all that is needed to repeat it.
-type examination struct {
-	ctx  context.Context
-	test Test
-	Baseline
+// dateControl examines the test with the present date.
+func (t Test) dateControl(ctx context.Context) BaselineControl {
+	return BaselineControl{
+		Cause:   account.Environment,
+		Applies: func(b Baseline) bool { return b.Obstacle == AlwaysFails && b.timed != nil },
+		Run: func(b Baseline) (Baseline, account.Outcome) {
+			dated, outcome := t.withPresentDate(ctx, b.timed)
+			if outcome != account.Gone {
+				return b, outcome
+			}
+			control := dated.examineCounting(ctx).Apply(dated.socketsControl(ctx))
+			return t.decide(ctx, b, control, control.Obstacle != AlwaysFails)
+		},
+	}
 }
 
-// made makes the runs, and applies some controls to them.
-func (e examination) made(controls ...account.Control[examination]) examination {
-	var runs baselineRuns
-	t := e.test
-	t.saw = func(r Result) { runs = runs.plus(runsOf(r)) }
-	e.Baseline = t.examine(e.ctx)
-	e.runs = runs
-	e, aside := account.Apply(e, controls...)
-	e.Baseline = e.Plus(aside)
-	return e
-}
-
-// decide returns the control if it is better, and otherwise the examination with the runs of both.
-func (e examination) decide(control examination, isBetter bool) (examination, account.Outcome) {
+// decide returns the baseline of a control if it is better, and otherwise the test's own, with the runs of both.
+func (t Test) decide(ctx context.Context, own, control Baseline, isBetter bool) (Baseline, account.Outcome) {
 	switch {
 	case !isBetter:
-		e.Baseline = e.And(control.Baseline)
-		return e, account.Stands
+		return own.And(control), account.Stands
 	case control.Obstacle != NoObstacle && control.Obstacle != Skips: // The failures stay open.
-		control.Baseline = control.And(e.Baseline)
-		return control, account.Stands
+		return control.And(own), account.Stands
 	}
 	outcome := account.Gone
-	if e.Obstacle == AlwaysFails {
-		outcome = e.test.ConfirmCause(e.ctx)
+	if own.Obstacle == AlwaysFails {
+		outcome = t.ConfirmCause(ctx)
 	}
-	// The control also explains the runs that were stopped.
-	e.runs.endedUse = e.runs.stoppedUse
-	control.Baseline, control.isControl = control.Replacing(e.Baseline), true
-	return control, outcome
+	own.runs.endedUse, control.isControl = own.runs.stoppedUse, true // The control also explains the stopped runs.
+	return control.And(own.WithoutFailures()), outcome
 }
 
 // ConfirmCause completes a control that has passed, for a test that has failed in every run before it. The test must
@@ -66,13 +77,6 @@ func (t Test) ConfirmCause(ctx context.Context) account.Outcome {
 		return account.Unrepeated
 	}
 	return account.Gone
-}
-
-func (e examination) withRealSockets() (examination, account.Outcome) {
-	control := e
-	control.test.realSockets = true
-	control = control.made()
-	return e.decide(control, control.improves(e.Baseline))
 }
 
 // mayNeedRealSockets reports whether the sockets in memory may be the cause of a problem of a baseline. A test without
@@ -98,17 +102,6 @@ func (b Baseline) improves(inMemory Baseline) bool {
 		return false
 	}
 	return inMemory.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) < len(inMemory.Notes)+len(inMemory.Skipped)
-}
-
-func (b Baseline) mayNeedPresentDate() bool { return b.Obstacle == AlwaysFails && b.timed != nil }
-
-func (e examination) withPresentDate() (examination, account.Outcome) {
-	dated, outcome := e.test.withPresentDate(e.ctx, e.timed)
-	if outcome != account.Gone {
-		return e, outcome
-	}
-	control := examination{ctx: e.ctx, test: dated}.made(baselineControls()[0])
-	return e.decide(control, control.Obstacle != AlwaysFails)
 }
 
 // withPresentDate returns the test with runs that begin now, as a certificate of today needs, and what a run without

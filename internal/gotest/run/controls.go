@@ -28,9 +28,7 @@ func runControls() []runControl {
 }
 
 func onFailure(c account.Cause, applies func(trial) bool, run func(trial) (trial, account.Outcome)) runControl {
-	return runControl{
-		Cause: c, Applies: func(t trial) bool { return t.Failures() > 0 && applies(t) }, Run: run,
-	}
+	return runControl{Cause: c, Applies: func(t trial) bool { return t.hasFailed() && applies(t) }, Run: run}
 }
 
 // trial is a process of a run, with all that is needed to repeat it.
@@ -45,34 +43,22 @@ type trial struct {
 	err error
 }
 
-// Failures implements account.Trial.
-func (t trial) Failures() int {
-	if t.err != nil || t.Failure == nil {
-		return 0
-	}
-	return 1
-}
+func (t trial) hasFailed() bool { return t.err == nil && t.Failure != nil }
 
 func (t trial) setAside(reason account.Reason) { *t.aside = t.aside.Plus(account.OfAside(reason, 1)) }
 
-func (t trial) apply(controls ...runControl) trial {
-	t, aside := account.Apply(t, controls...)
-	*t.aside = t.aside.Plus(aside)
-	return t
-}
-
 // judged makes the process, and applies the controls to it.
 func (t trial) judged() trial {
-	t = t.checked().apply(runControls()...)
+	t = account.Apply(t.checked(), trial.setAside, runControls()...)
 	switch {
-	case t.Failures() == 0 || !t.options.isSearched:
+	case !t.hasFailed() || !t.options.isSearched:
 	case slices.Contains(t.Notes, shm.RealWait) && verdict.SymptomOf(t.Failure) != verdict.DataRace:
 		t.Failure, t.Aside = nil, account.Unconfirmed // No control run can give that wait virtual time.
 	case t.test.Postpones != nil && t.test.Postpones(t.Failure):
 		t.Failure, t.Aside = nil, account.OtherMessage
-	case t.test.MarksTimeouts && t.hasLongDelay():
-		_, outcome := t.withoutLongDelays()
-		t.Aside = account.LongDelay.After(outcome)
+	case t.test.MarksTimeouts: // The replay still gets the failure.
+		account.Apply(t, func(_ trial, reason account.Reason) { t.Aside = reason },
+			onFailure(account.LongDelay, trial.hasLongDelay, trial.withoutLongDelays))
 	}
 	return t
 }

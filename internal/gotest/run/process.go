@@ -16,7 +16,8 @@ import (
 // checked is made with a check of what a run server has returned.
 func (t trial) checked() trial {
 	t.process.Sharing.ReportsStop = true
-	return t.made().apply(runControl{Cause: account.Environment, Applies: trial.needsRepeat, Run: trial.inNewProcess})
+	return account.Apply(t.made(), trial.setAside,
+		runControl{Cause: account.Environment, Applies: trial.needsRepeat, Run: trial.inNewProcess})
 }
 
 // served returns how the pool knows the test, and the key of the failure, if there is one.
@@ -40,7 +41,7 @@ func (t trial) inNewProcess() (trial, account.Outcome) {
 	fresh = fresh.made()
 	fresh.process = t.process
 	outcome := account.Stands
-	if t.Failures() > 0 {
+	if t.hasFailed() {
 		outcome = t.outcomeOf(fresh)
 	}
 	// The server is the cause only if the failure comes again there, or if it has been ruled out meanwhile.
@@ -71,6 +72,10 @@ func (t trial) inNewProcess() (trial, account.Outcome) {
 
 // usedTime is how long a process has computed and slept.
 type usedTime struct{ cpu, slept time.Duration }
+
+// Used returns how long the process of the run has computed or slept. Unlike Took, it does not grow with the load of
+// the machine, unless a run server has made the run.
+func (r Result) Used() time.Duration { return r.Sharing.CPU + r.Sharing.Slept }
 
 func (r Result) usedTime() usedTime { return usedTime{r.Sharing.CPU, r.Sharing.Slept} }
 

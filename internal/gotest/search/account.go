@@ -105,7 +105,8 @@ func (e *Engine) countFailures(report *Report) {
 		case found.Diverged != nil:
 			report.account.SetAside(account.NotRepeated, found.Times)
 		case e.splitter.judge(test, found) == onlyAlone:
-			report.account.SetAside(account.OnlyAlone.After(e.splitter.parts[report.Scenario].control), found.Times)
+			part := e.splitter.parts[report.Scenario]
+			report.account.SetAside(part.unconfirmed[found.Outcome.Failure.Key], found.Times)
 		default:
 			report.account.Failed += found.Times
 		}

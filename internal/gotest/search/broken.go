@@ -26,24 +26,15 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 		}
 		return b
 	}
-	remark, outcome := likelyCause(b), account.Unclear
+	b, remark := r.tryPlainly(test, b, r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible)
 	if wantsOutside(b) {
 		b, remark = b.SetAside(account.AfterRefusal), remark+"; to get a verdict without it, use --skip"
-	} else if r.canTryPlainly(test, b) {
-		remark, outcome = r.plainly(test, b)
 	}
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
 	b.Problem = remark + ": " + b.Problem
-	switch {
-	case outcome == account.Gone, outcome == account.Unrepeated:
-		return b.SetAside(account.Environment.After(outcome))
-	case outcome == account.Stands && r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible:
-		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
-		if b.Found != nil {
-			r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
-			b.Obstacle = run.NoObstacle
-			return b.SetAside("")
-		}
+	if b.Found != nil {
+		r.env.printf("%s is not flaky: %s\n", test.ScenarioName(), remark)
+		b.Obstacle = run.NoObstacle
 	}
 	return b
 }
@@ -63,21 +54,32 @@ func wantsOutside(b run.Baseline) bool {
 	return len(outside) > 0 || b.Remedy != ""
 }
 
-// plainly makes the control run for a test that fails in every simulated run: plain go test.
-func (r *roster) plainly(test run.Test, b run.Baseline) (remark string, _ account.Outcome) {
-	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
-	passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder)
-	if err == nil && passes {
-		return ", but passes with plain go test, so it needs something that is not simulated",
-			b.Configure(test).ConfirmCause(r.env.ctx)
+// tryPlainly applies the control for a test that fails in every simulated run: plain go test. If that fails, too, and
+// isFinding is set, the baseline has Found the failure.
+func (r *roster) tryPlainly(test run.Test, b run.Baseline, isFinding bool) (_ run.Baseline, remark string) {
+	remark = likelyCause(b)
+	plainly := func(b run.Baseline) (run.Baseline, account.Outcome) {
+		defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
+		passes, err := r.build.explainer().PassesPlainly(r.env.ctx, test, &r.plainBuilds, r.build.Folder)
+		if err == nil && passes {
+			remark = ", but passes with plain go test, so it needs something that is not simulated"
+			return b.WithoutFailures(), b.Configure(test).ConfirmCause(r.env.ctx)
+		}
+		r.triedPlainly++
+		if err != nil {
+			return b, account.Stands
+		}
+		remark = ", and also with plain go test"
+		if b.ListsTestdata && hasFailuresInTestdata(test.Package) {
+			remark += ", perhaps because it reads testdata/failures (see --failures)"
+		}
+		if isFinding {
+			b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
+		}
+		return b, account.Stands
 	}
-	r.triedPlainly++
-	if err != nil {
-		return likelyCause(b), account.Unclear
+	if r.canTryPlainly(test, b) {
+		b = b.Apply(run.BaselineControl{Cause: account.Environment, Run: plainly})
 	}
-	remark = ", and also with plain go test"
-	if b.ListsTestdata && hasFailuresInTestdata(test.Package) {
-		remark += ", perhaps because it reads testdata/failures (see --failures)"
-	}
-	return remark, account.Stands
+	return b, remark
 }

@@ -208,10 +208,10 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 			continue
 		}
 		wasDisturbed := mayBeDisturbed(*c.baseline)
-		c.apply(account.Control[run.Baseline]{
+		c.baseline = new(c.baseline.Apply(run.BaselineControl{
 			Cause: account.OnlyTogether, Applies: mayBeDisturbed,
 			Run: func(run.Baseline) (run.Baseline, account.Outcome) { return s.env.withoutOthers(c, all) },
-		})
+		}))
 		if wasDisturbed && isUndisturbed(*c.baseline) {
 			reason = cmp.Or(reason, "its tests disturb each other")
 		}
@@ -227,12 +227,6 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 	s.serialize(p.Path)
 }
 
-// apply applies a control to the baseline of the test.
-func (c *candidate) apply(control account.Control[run.Baseline]) {
-	b, aside := account.Apply(*c.baseline, control)
-	c.baseline = new(b.Plus(aside))
-}
-
 // withoutOthers examines a test again, while no other one runs. If it then has no problem, the other tests are the
 // cause only if it fails beside them again.
 func (e *env) withoutOthers(c *candidate, all []*candidate) (run.Baseline, account.Outcome) {
@@ -244,10 +238,10 @@ func (e *env) withoutOthers(c *candidate, all []*candidate) (run.Baseline, accou
 	case !isUndisturbed(alone):
 		return b.Plus(alone.Aside()), account.Stands
 	case b.Failures() == 0, e.failsBeside(c, only(all, c.hasOverlapped)):
-		return alone.Replacing(b), account.Gone
+		return alone.And(b.WithoutFailures()), account.Gone
 	}
 	e.printf("%s has failed, and then passed alone and beside other tests; try --parallel 1\n", c.test.ScenarioName())
-	return alone.Replacing(b), account.Unrepeated
+	return alone.And(b.WithoutFailures()), account.Unrepeated
 }
 
 // hasOverlapped reports whether the baseline of another test has run at the same time as the baseline of this one.

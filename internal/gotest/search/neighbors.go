@@ -176,8 +176,8 @@ func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needs
 	b, test := *c.baseline, c.baseline.Configure(c.test)
 	test.EndsAll = false // Each member has had its own search for leaks.
 	s.roster.tests[test.ScenarioName()] = test
-	if b.Obstacle == run.AlwaysFails {
-		b = s.judgeOrder(test, b)
+	if b.Obstacle == run.AlwaysFails { // A test may change a variable that a later one reads.
+		b, _ = s.roster.tryPlainly(c.test, b, true)
 	}
 	n.account = n.account.Plus(b.Aside())
 	switch {
@@ -192,44 +192,24 @@ func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needs
 	return Searched{Test: test, Took: b.Took}, b.Obstacle == run.NoObstacle && b.Found == nil && !b.Alone
 }
 
-// judgeOrder returns the baseline of a group that fails under every schedule, as when a test changes a variable that a
-// later one reads. That is a failure if plain go test of the same members fails, too.
-func (s *scheduler) judgeOrder(group run.Test, b run.Baseline) run.Baseline {
-	if !s.roster.canTryPlainly(group, b) {
-		return b
-	}
-	switch _, outcome := s.roster.plainly(group, b); outcome {
-	case account.Gone, account.Unrepeated:
-		return b.SetAside(account.Environment.After(outcome))
-	case account.Stands:
-		b.Found = group.Try(s.env.ctx, explore.Choices{})
-	default:
-	}
-	return b
-}
-
-// withNeighbors adds the failures that only groups have had to the reports of tests. It also returns the runs of groups
-// that have not passed; those that have are no runs of a test.
+// withNeighbors adds the failures that only groups have had to the reports of tests. It also returns the account of the
+// groups.
 func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, account.Account) {
 	n := e.scheduler.neighbors
 	e.result.NeighborRuns = n.runs
 	for _, report := range n.reports {
-		test, a := e.roster.tests[report.Scenario], report.account
-		a.Started, a.Passed, a.NotReached = a.Started-a.Passed, 0, nil
+		e.countFailures(&report)
+		report.account.NotReached = nil // The members have had these gaps.
+		n.account = n.account.Plus(report.account)
+		test := e.roster.tests[report.Scenario]
 		for _, found := range report.Found {
-			if found.Diverged != nil {
-				a.SetAside(account.NotRepeated, found.Times)
-				continue
-			}
-			a.Failed += found.Times
-			if !e.isReported(test, found, report.Runs, reports) {
+			if found.Diverged == nil && !e.isReported(test, found, report.Runs, reports) {
 				few, found := narrow(e.env, test, found)
 				e.roster.tests[few.ScenarioName()] = few
 				reports = append(reports,
 					explore.Report{Scenario: few.ScenarioName(), Runs: report.Runs, Found: []explore.Found{found}})
 			}
 		}
-		n.account = n.account.Plus(a)
 	}
 	return reports, n.account
 }

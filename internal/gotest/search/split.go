@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -39,10 +40,8 @@ type part struct {
 	test        run.Test
 	inSuite     bool // see Searchable
 	failed      bool
-	failedAlone int      // the failing runs of its baseline
-	unconfirmed []string // the keys of failures that it has had only alone
-	// control is the outcome of the runs in its suite for these failures. An interrupt makes it Unclear.
-	control account.Outcome
+	alone       account.Account           // the failing runs of its baseline, if it is inSuite
+	unconfirmed map[string]account.Reason // the failures that it has had only alone, by key
 }
 
 const (
@@ -101,7 +100,8 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 			continue
 		}
 		for i, sub := range d.list.Subtests {
-			p := &part{Subtest: &d.list.Subtests[i], suite: d, test: subtests.Only(d.test, sub), control: account.Gone}
+			p := &part{Subtest: &d.list.Subtests[i], suite: d, test: subtests.Only(d.test, sub)}
+			p.unconfirmed = map[string]account.Reason{}
 			s.parts[p.test.ScenarioName()], d.parts, parts = p, append(d.parts, p), append(parts, p.test)
 		}
 	}
@@ -142,7 +142,12 @@ func (s *splitter) needsSuite(c *candidate) bool {
 		p.Broken = stopped && !p.suite.healthy()
 	}
 	p.inSuite = unconfirmed || stopped && !p.Broken
-	p.failedAlone = b.Failures()
+	if unconfirmed {
+		p.alone = account.OfAside(p.unconfirmed[b.Found.Outcome.Failure.Key], b.Failures())
+	} else if p.inSuite { // The control is the run that has listed the subtests, in which the part has passed.
+		listed := func(run.Baseline) (run.Baseline, account.Outcome) { return run.Baseline{}, account.Gone }
+		p.alone = b.Apply(run.BaselineControl{Cause: account.OnlyAlone, Run: listed}).Aside()
+	}
 	return p.inSuite
 }
 
@@ -167,10 +172,13 @@ func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 	case s.known.Find(s.owner(scenario), cause) != nil:
 		p.failed = true
 		return isNew // The reducer counts it for its file.
-	case slices.Contains(p.unconfirmed, cause.Key):
-		return onlyAlone
-	case *reporter == "" && !s.confirm(p, test, found):
-		p.unconfirmed = append(p.unconfirmed, cause.Key)
+	case *reporter == "" && p.unconfirmed[cause.Key] == "":
+		account.Apply(p, func(p *part, reason account.Reason) { p.unconfirmed[cause.Key] = reason },
+			account.Control[*part]{Cause: account.OnlyAlone, Run: func(p *part) (*part, account.Outcome) {
+				return p, s.tryInSuite(p, test, found)
+			}})
+	}
+	if p.unconfirmed[cause.Key] != "" {
 		return onlyAlone
 	}
 	p.failed, *reporter = true, cmp.Or(*reporter, scenario)
@@ -180,23 +188,23 @@ func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 	return isNew
 }
 
-// confirm tries the failure of a part in its suite, and reports whether it counts.
-func (s *splitter) confirm(p *part, test run.Test, found explore.Found) bool {
+// tryInSuite makes the control runs for the failure of a part.
+func (s *splitter) tryInSuite(p *part, test run.Test, found explore.Found) account.Outcome {
 	d, name, key := p.suite, gotest.NameOf(test.ScenarioName()), found.Outcome.Failure.Key
 	companions := d.list.Companions(d.test, p.Name, d.slow() || d.baseline.Took > slowSuite)
-	fails, ok := subtests.FailsInSuite(s.env.ctx, test, found, companions)
+	outcome := subtests.TryInSuite(s.env.ctx, test, found, companions)
 	switch {
-	case fails:
+	case outcome == account.Stands:
 	case s.env.ctx.Err() != nil:
-		p.control = account.Unclear
-	case !ok:
+		return account.Unclear
+	case outcome == account.Unclear:
 		s.env.printf("%s: its failure (%s) could not be tried beside the other subtests, and counts\n", name, key)
-		return true
+		return account.Stands
 	default:
 		s.env.printf("not counted: %s has failed alone (%s), but not beside the other subtests, on which it may "+
 			"depend; to see that failure, use --run %s\n", name, key, textfmt.ShellQuote(test.Pattern()))
 	}
-	return fails
+	return outcome
 }
 
 // filter returns the report of a test with only the failures that count.
@@ -231,13 +239,13 @@ func (s *splitter) nest(accounted []Searchable) (tests []Searchable) {
 func (p *part) account(suite, own Searchable) Searchable {
 	switch {
 	case p.inSuite:
-		own = Searchable{InSuite: true, Runs: suite.Runs, Earlier: suite.Earlier}
-		own.Account = account.OfAside(account.OnlyAlone.After(p.control), p.failedAlone)
+		own = Searchable{InSuite: true, Runs: suite.Runs, Earlier: suite.Earlier, Account: p.alone}
 		if suite.Reason != "" {
 			own.Reason = "it needs other subtests, and its suite was not searched"
 		}
 	case len(p.unconfirmed) > 0:
-		own.Reason = "it has failed alone, which was not confirmed beside the other subtests: " + p.unconfirmed[0]
+		own.Reason = "it has failed alone, which was not confirmed beside the other subtests: " +
+			slices.Sorted(maps.Keys(p.unconfirmed))[0]
 	case own.Skipped && p.Skipped:
 		for _, skip := range slices.Concat(suite.SkippedSubtests, own.SkippedSubtests) {
 			if skip.Test == suite.Test+"/"+p.Name {

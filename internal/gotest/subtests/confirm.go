@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -19,7 +20,7 @@ const (
 	maxRounds     = 3  // of an attempt: one delay may lead to the code of the next
 	minSearchRuns = 60
 	shrinkTime    = 20 * time.Second
-	attemptTime   = time.Minute // No attempt begins after this time.
+	attemptTime   = time.Minute // No attempt begins when the runs have used this much; see run.Result.Used.
 
 	// The neighbors of a subtest are the first and last ones, which may set up and tear down, and those before it.
 	firstNeighbors, previousNeighbors, lastNeighbors = 4, 8, 2
@@ -46,13 +47,12 @@ func (l List) Companions(suite run.Test, name string, slow bool) (selections []r
 	return append(selections, Only(suite, neighbors...))
 }
 
-// FailsInSuite reports whether the failure of a subtest that has run alone also happens among its companions, with
-// delays at the same operations or in a short search. The first selection that is not too long to trace decides. It is
-// not ok if all are.
-func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, companions []run.Test) (fails, ok bool) {
+// TryInSuite finds out whether the failure of a subtest that has run alone also happens among its companions, with
+// delays at the same operations or in a short search. The first selection whose runs have a result decides.
+func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, companions []run.Test) account.Outcome {
 	cause, choices := found.Outcome.Failure, found.File.Choices
 	if cause.Blocked { // Its delays are not known.
-		return false, false
+		return account.Unclear
 	}
 	shrunk, err := explore.Shrinking{For: shrinkTime, Parallel: 1}.Shrink(ctx, alone.Scenario(ctx).Body, found.File)
 	if err == nil {
@@ -60,7 +60,7 @@ func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, comp
 	}
 	r, err := alone.Trace(ctx, choices)
 	if err != nil {
-		return false, false
+		return account.Unclear
 	}
 	f := failure{cause: cause, anchors: anchorsOf(r.Result), conditions: explore.Choices{}}
 	f.sites, f.runs = sitesOf(r.Visits), minSearchRuns+maxPeriods*found.Index
@@ -72,11 +72,15 @@ func FailsInSuite(ctx context.Context, alone run.Test, found explore.Found, comp
 	for _, t := range companions {
 		t.Timeout, t.MaxSteps = alone.Timeout, alone.MaxSteps+run.SpareSteps
 		t.EndsAll = verdict.SymptomOf(cause) == verdict.Leak
-		if fails, ok := f.repeatIn(ctx, t); ok {
-			return fails || f.searchIn(ctx, t), true
+		outcome := f.repeatIn(ctx, t)
+		if outcome == account.Gone {
+			outcome = f.searchIn(ctx, t)
+		}
+		if outcome != account.Unclear {
+			return outcome
 		}
 	}
-	return false, false
+	return account.Unclear
 }
 
 // failure is what another selection of subtests needs to repeat a failure.
@@ -88,24 +92,24 @@ type failure struct {
 	runs       int             // for searchIn; more if it was hard to find
 }
 
-// repeatIn reports whether a test has the failure. It is not ok if the test is too long to trace.
-func (f failure) repeatIn(ctx context.Context, t run.Test) (fails, ok bool) {
+// repeatIn finds out whether a test has the failure. That is Unclear if the test is too long to trace.
+func (f failure) repeatIn(ctx context.Context, t run.Test) account.Outcome {
 	seed := choice.Choice{Kind: choice.Seed, Stream: choice.NewStream(choice.Seed, "program")}.Key()
-	for attempt, began := 0, time.Now(); attempt < maxAttempts && time.Since(began) < attemptTime; attempt++ {
+	for attempt, used := 0, time.Duration(0); attempt < maxAttempts && used < attemptTime; attempt++ {
 		conditions := maps.Clone(f.conditions)
 		if attempt > 0 { // What a goroutine draws for select and maps depends on its number, which has changed.
 			conditions[seed] = attempt
 		}
 		choices := conditions
-		for range 1 + maxRounds {
+		for round := range 1 + maxRounds {
 			r, err := t.Trace(ctx, choices)
 			if err == nil && r.Failure.Same(f.cause) {
-				return true, true
+				return account.Stands
 			}
-			if err != nil || r.TimedOut || !ok && len(r.Visits) == shm.MaxVisits {
-				return false, ok
+			if err != nil || r.TimedOut || attempt+round == 0 && len(r.Visits) == shm.MaxVisits {
+				return account.Unclear
 			}
-			ok = true
+			used += r.Used()
 			next := maps.Clone(conditions)
 			for _, d := range treeOf(r.Visits).resolve(f.anchors, attempt) {
 				next[gotest.ChoiceOf(d).Key()] = int(d.Kind)
@@ -116,5 +120,5 @@ func (f failure) repeatIn(ctx context.Context, t run.Test) (fails, ok bool) {
 			choices = next
 		}
 	}
-	return false, ok
+	return account.Gone
 }

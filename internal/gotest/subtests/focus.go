@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -16,11 +17,11 @@ import (
 
 // searchIn looks for the failure among the races that a test has during the subtest. Anchors do not fit goroutines
 // that subtests share, such as those of a server's connections, because earlier subtests have used them.
-func (f failure) searchIn(ctx context.Context, t run.Test) (fails bool) {
+func (f failure) searchIn(ctx context.Context, t run.Test) account.Outcome {
 	g := guide.New(guide.Options{
 		LongDelays: t.LongDelays, Bursts: true, Module: t.Package.Module, Folder: t.Package.Folder,
 	})
-	for i, began := 0, time.Now(); i < f.runs && time.Since(began) < attemptTime && g.Ready(); i++ {
+	for i, used := 0, time.Duration(0); i < f.runs && used < attemptTime && g.Ready(); i++ {
 		index, plan := g.Next(uint64(i))
 		if !plan.Quiet { // Random delays would mostly hit other subtests.
 			g.Ended(index, guide.Observation{})
@@ -31,13 +32,16 @@ func (f failure) searchIn(ctx context.Context, t run.Test) (fails bool) {
 			choices[gotest.ChoiceOf(overlay.Delay(d)).Key()] = int(d.Kind)
 		}
 		r, err := t.Trace(ctx, choices)
-		if err != nil || r.Failure.Same(f.cause) {
-			return err == nil
+		if err != nil {
+			return account.Unclear
 		}
-		r.Visits = focus(r.Visits, f.sites)
+		if r.Failure.Same(f.cause) {
+			return account.Stands
+		}
+		used, r.Visits = used+r.Used(), focus(r.Visits, f.sites)
 		g.Ended(index, guide.Observe(plan, r.Result, nil))
 	}
-	return false
+	return account.Gone
 }
 
 func sitesOf(visits []shm.Visit) map[uint32]bool {
