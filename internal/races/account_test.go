@@ -192,6 +192,8 @@ func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {
 		require.Contains(t, a.NotReached[0].What, cause)
 	}
 	require.Zero(t, accountOfProbe("bid", run.Result{}, nil))
+	crashed.EndedNode = "service"
+	require.NotEmpty(t, accountOfProbe("bid", crashed, nil).Doubts())
 }
 
 func TestAReplayHasMailTLSOnlyIfItsFileHadIt(t *testing.T) {

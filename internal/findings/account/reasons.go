@@ -17,7 +17,6 @@ const (
 	BadVariant   Reason = "ended while trying variants"
 	Discarded    Reason = "discarded with a reused cluster"
 	Refused      Reason = "needed what is not simulated"
-	Unsearchable Reason = "failed in a test that never passed"
 	OtherMessage Reason = "failed with another message"
 	Accepted     Reason = "had an accepted failure"
 
@@ -82,7 +81,6 @@ func table() []row {
 		{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
 		{Discarded, Unchecked, "The memory of the service may have affected the run, so its group began again."},
 		{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
-		{Unsearchable, Unchecked, "A constructor has returned an error for the arguments that `--types` has guessed."},
 		{OtherMessage, Unchecked, "`--flaky` reports this failure only if it does not find that of the log."},
 
 		{Reason(LongDelay), Caused, "The same run does not fail without the delay that has let a timeout expire."},
@@ -99,7 +97,8 @@ func table() []row {
 		{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
 		{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file. Try `--parallel 1`."},
 		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
-		{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried. Fix the test, or use `--skip`."},
+		{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried, as for a constructor that " +
+			"refuses the arguments of `--types`. Fix the test, or use `--skip`."},
 		{AfterRefusal, Doubtful, "The test always fails, and has looked for a real server, which no control run may " +
 			"reach. Use `--with`, or leave the test out with `--skip`."},
 		{NeverPassed, Doubtful, "No run of plain `go test` has passed."},

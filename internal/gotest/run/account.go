@@ -30,9 +30,6 @@ func runsOf(r Result) baselineRuns {
 		} else {
 			runs.stopped = 1
 		}
-		if r.Records.Uses.Has(shm.UsesProcess) { // A child, such as a compiler, may have filled a cache.
-			runs.stoppedUse.cpu = 0
-		}
 		return runs
 	case r.Failure != nil:
 		runs.failed = 1
@@ -44,12 +41,13 @@ func runsOf(r Result) baselineRuns {
 // GoTestTimeout is the default of go test -timeout.
 const GoTestTimeout = 10 * time.Minute
 
-// mayHang reports whether a stopped run has lasted for so much virtual time that go test would have ended it, or has
-// done little else than wait in a system call, with no child process or real socket to wait for.
+// mayHang reports whether a stopped run has lasted so long that go test would have ended it, or has done little else
+// than wait in a system call, with no child process or real socket to wait for.
 func (r Result) mayHang() bool {
 	const idleShare = 10
 	waitsForOthers := r.Records.Uses.Has(shm.UsesProcess | shm.UsesSocket)
-	return r.Nodes == 0 && (r.Virtual > GoTestTimeout || !waitsForOthers && r.Sharing.Slept > idleShare*r.Sharing.CPU)
+	return r.Nodes == 0 &&
+		(max(r.Virtual, r.Used()) > GoTestTimeout || !waitsForOthers && r.Sharing.Slept > idleShare*r.Sharing.CPU)
 }
 
 func (runs baselineRuns) plus(more baselineRuns) baselineRuns {

@@ -87,7 +87,6 @@ type Baseline struct {
 	// Begins is the time at which its runs begin, if it passes only with the present date. Otherwise it is zero.
 	Begins     time.Time `json:"-"`
 	ReadsClock bool      `json:"-"` // see overlay.Result
-	FailsCheck bool      `json:"-"` // Its first run has called Error or Fatal, and has neither crashed nor hung.
 
 	timed     *explore.Failure // the failure of its first run, if that has read the clock
 	sockets   bool             // it listens or dials, and could do so with real sockets
@@ -178,7 +177,6 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	}
 	b.Inexact, b.RealSockets, b.ListsTestdata = t.Inexact, t.realSockets, r.Records.Uses.Has(shm.UsesTestdata)
 	b.Children, b.sockets = r.Records.Uses.Has(shm.UsesProcess), r.Records.Uses.Has(shm.UsesSocket) && t.mayBeInexact(r)
-	b.FailsCheck = r.Failure != nil && verdict.IsWrongResult(r.Failure)
 	top, below, selectsSubtests := strings.Cut(t.Name, "/")
 	b.Specs = r.specs > 0
 	hasSubtests := r.Records.Has(records.Subtest) || b.Specs

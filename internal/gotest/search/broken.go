@@ -21,9 +21,6 @@ func (r *roster) reportBroken() {
 func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 	if g := r.env.traits.Generator; g != nil {
 		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
-		if b.FailsCheck { // Only the generated test has one. A crash or a hang is in the program.
-			b = b.SetAside(account.Unsearchable)
-		}
 		return b
 	}
 	b, remark := r.tryPlainly(test, b, r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible)

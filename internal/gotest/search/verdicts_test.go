@@ -91,6 +91,8 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		r.Passed, takes = true, 3*time.Minute/2
 	case "spin", "block":
 		takes = 24 * time.Hour
+	case "child+spin":
+		takes, r.Records.Uses = 24*time.Hour, shm.UsesProcess
 	case "poll":
 		takes, r.Virtual = 24*time.Hour, time.Hour
 	case "error+spin":
@@ -105,6 +107,8 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		r.Records.Entries = append(r.Records.Entries, records.Entry{Kind: records.Skipped, Name: t.Name})
 	case "crash":
 		r.Records.Dump = "panic: no"
+	case "fatal":
+		r.Records.Entries = []records.Entry{{Kind: records.Failed, Name: t.Name}, {Kind: records.EndedFailed}}
 	case "refused":
 		r.Records.Dump, r.Notes = "panic: no", []string{"refused tcp 192.0.2.1:80"}
 	case "lacking":
@@ -132,6 +136,20 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	return r, nil
 }
 
+// generatedTests is a script for tests that have no author.
+type generatedTests struct{ *scripted }
+
+func (g generatedTests) Traits() Traits {
+	traits := g.scripted.Traits()
+	traits.Generator = advising{}
+	return traits
+}
+
+type advising struct{ Generator }
+
+func (advising) Untested() []Searchable { return nil }
+func (advising) Advice(run.Test) string { return "edit it" }
+
 var verdictLine = regexp.MustCompile(`(?m)^(set aside:|--- |no failures|cannot tell|nothing was checked).*\n`)
 
 // The scripts give the processes of each test in their order. The first two are its baseline, and the first run of its
@@ -146,6 +164,12 @@ func TestVerdicts(t *testing.T) {
 		}
 		if d.HasArg("parallel") {
 			c.Parallel, suite.takes = 2, 0 // The clock stands still while a run waits for the lock of its package.
+		}
+		if d.HasArg("long") {
+			c.For = 5 * time.Hour
+		}
+		if d.HasArg("generated") {
+			c.Suite = generatedTests{suite}
 		}
 		if d.HasArg("broken-package") {
 			suite.broken = []gotest.Package{{Path: "broken", Folder: suite.folder}}

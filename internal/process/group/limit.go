@@ -30,10 +30,14 @@ func sleep(before, now Usage, interval time.Duration) time.Duration {
 }
 
 // A Meter samples the state of processes. The zero value is ready, and safe for concurrent use.
-type Meter struct{ slept atomic.Int64 }
+type Meter struct{ slept, user atomic.Int64 }
 
 // Slept returns for how long Await has seen the processes asleep. Except on Linux, that is all the time.
 func (m *Meter) Slept() time.Duration { return time.Duration(m.slept.Load()) }
+
+// User returns the latest Usage.User that Await has seen. Unlike the state of a process that was killed, it includes
+// the children that were still running.
+func (m *Meter) User() time.Duration { return time.Duration(m.user.Load()) }
 
 // Await waits until processes have computed or slept for some time, and reports whether that has happened before ctx
 // ends. On Linux, the time in which a busy machine keeps them waiting does not count.
@@ -50,6 +54,7 @@ func (m *Meter) Await(ctx context.Context, usage func() Usage, limit time.Durati
 		}
 		now := usage()
 		m.slept.Add(int64(sleep(before, now, interval)))
+		m.user.Store(int64(now.User))
 		before, limit, elapsed = now, limit-charge(before, now, interval), elapsed+interval
 	}
 	return true
