@@ -48,8 +48,8 @@ func (o *challenged) count(r run.Result, hasResult bool) {
 		if len(o.keys) < maxKeys && !slices.Contains(o.keys, r.Failure.Key) {
 			o.keys = append(o.keys, r.Failure.Key)
 		}
-	case r.SkipsAll():
-		o.account.SetAside(account.Skipped, 1)
+	case r.Aside != "":
+		o.account.SetAside(r.Aside, 1)
 	default:
 		o.account.Passed++
 	}

@@ -131,7 +131,7 @@ func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explo
 		mu.Lock()
 		defer mu.Unlock()
 		*aside = aside.Plus(t.besideReplay(r))
-		if isRecorded && r.Failure == nil && r.SkipsAll() {
+		if isRecorded && r.Aside == account.Skipped {
 			*aside = aside.Plus(account.OfAside(account.Skipped, 1))
 		}
 		isRecorded = false
@@ -141,12 +141,12 @@ func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explo
 	return t.Scenario(ctx).Body, aside
 }
 
-// besideReplay returns the failing processes of a run, as they count beside a replay that passes.
+// besideReplay returns the processes of a run that have failed or may have, as they count beside a replay that passes.
 func (t Test) besideReplay(r Result) account.Account {
-	if r.Failure == nil {
+	switch {
+	case r.Failure == nil && (r.Aside == "" || r.Aside.Effect() != account.Doubtful):
 		return r.Replaced
-	}
-	if t.Accepts != nil && t.Accepts(r.Failure) {
+	case r.Failure != nil && t.Accepts != nil && t.Accepts(r.Failure):
 		r.Aside = account.Accepted
 	}
 	return r.Replaced.Plus(account.OfAside(cmp.Or(r.Aside, account.NearReplay), 1))

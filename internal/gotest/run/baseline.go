@@ -264,6 +264,18 @@ func (t Test) Try(ctx context.Context, choices explore.Choices) *explore.Found {
 	return found
 }
 
+// Confirm is Try for a caller that must tell a run that has passed from a run without a verdict.
+func (t Test) Confirm(ctx context.Context, choices explore.Choices) (_ *explore.Found, passed bool) {
+	switch r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil)}); {
+	case err != nil, r.TimedOut:
+		return nil, false
+	case r.Failure != nil:
+		return t.found(r, choices), false
+	default:
+		return nil, r.Aside == ""
+	}
+}
+
 // Trace runs the test with some choices, and records its visits.
 func (t Test) Trace(ctx context.Context, choices explore.Choices) (Result, error) {
 	return t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil), visits: true})

@@ -159,6 +159,16 @@ func TestAReplayThatSkipsItsTestIsSetAside(t *testing.T) {
 	require.Equal(t, account.OfAside(account.Skipped, 1), *aside)
 }
 
+func TestAReplayThatFailsAfterARealWaitIsNoPass(t *testing.T) {
+	h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {
+		r.Notes = []string{shm.RealWait}
+		return r, nil
+	}}
+	replay, aside := Test{Name: "TestX", Harness: h}.ReplayBody(t.Context(), nil)
+	require.Nil(t, replay(choice.NewReplayer(nil, nil), false).Failure)
+	require.Equal(t, account.OfAside(account.Unconfirmed, 1), *aside)
+}
+
 func TestAFailureAfterTheListOfTestsMustComeAgain(t *testing.T) {
 	for failures, isListed := range []bool{true, false, true} {
 		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {

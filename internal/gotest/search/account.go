@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
@@ -29,14 +28,6 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 		a.SetAside(account.NoResult, 1)
 	case r.Aside != "":
 		a.SetAside(r.Aside, 1)
-	case r.Records.Has(records.Unconfirmed):
-		a.SetAside(account.Unconfirmed, 1)
-	case r.Throttled:
-		a.SetAside(account.Throttled, 1)
-	case r.SkipsAll():
-		a.SetAside(account.Skipped, 1)
-	case isInconclusive(r):
-		a.SetAside(account.Inconclusive, 1)
 	default:
 		a.Passed++
 	}
@@ -71,16 +62,6 @@ func (r *reach) gaps() (a account.Account) {
 		}
 	}
 	return a
-}
-
-// isInconclusive reports whether a check of a run, such as a workload or ops.Check, has neither passed nor failed.
-func isInconclusive(r run.Result) bool {
-	var tally assertions.Tally
-	tally.Add(assertions.OfRun(r.Result, false))
-	return r.Records.Has(records.Unjudged) || slices.ContainsFunc(tally.Counts(nil), func(c assertions.Count) bool {
-		_, undecided := c.Undecided()
-		return undecided && c.Held > 0
-	})
 }
 
 // accountOf returns the runs of a test: of its baseline, its enumeration and its campaign. unseeded is the number of

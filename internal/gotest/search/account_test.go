@@ -41,6 +41,8 @@ func fakeRun(end string) (r run.Result, _ error) {
 		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Throttled}}
 	case "unjudged":
 		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Unjudged}}
+	case "unconfirmed":
+		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Unconfirmed}}
 	case "undecided":
 		c := assertions.CountUndecided("it is linearizable")
 		r.Passed, r.Assertions = true, []overlay.Assertion{{Kind: c.Kind, Name: c.Name, Held: true}}
@@ -54,7 +56,10 @@ func fakeRun(end string) (r run.Result, _ error) {
 
 func TestEveryRunOfASearchIsCounted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		ways := []string{"pass", "pass", "skip", "throttle", "crash", "signal", "no start", "unjudged", "undecided"}
+		ways := []string{
+			"pass", "pass", "skip", "throttle", "crash", "signal", "no start", "unjudged", "undecided",
+			"unconfirmed",
+		}
 		ends := rapid.SliceOfN(rapid.SampledFrom(ways), 1, 6).Draw(t, "ends")
 		repeated, left := rapid.SampledFrom(ways).Draw(t, "end of a repetition"), ends
 		test := run.Test{Name: "TestX", Profile: run.Profile{Inexact: true}}
@@ -81,7 +86,7 @@ func TestEveryRunOfASearchIsCounted(t *testing.T) {
 		require.Equal(t, had["pass"], a.Passed)
 		require.Equal(t, had["skip"], a.Count(account.Skipped))
 		if a.Failed == 0 {
-			require.Equal(t, had["crash"]+had["signal"]+had["no start"] == 0 && had["pass"] > 0,
+			require.Equal(t, had["crash"]+had["signal"]+had["no start"]+had["unconfirmed"] == 0 && had["pass"] > 0,
 				strings.HasPrefix(result.conclusion("test"), "no failures"))
 		}
 	})
@@ -109,14 +114,6 @@ func TestARefusedRunLeavesTheVerdictToOtherTests(t *testing.T) {
 	a := account.Account{Started: 1}
 	countEnd(&a, explore.Outcome{Unknown: []string{"refused"}}, run.Result{Refused: &run.RefusedError{}}, false)
 	require.True(t, a.IsVacuous())
-}
-
-func TestAnUnconfirmedResultOfAProgramIsNoPass(t *testing.T) {
-	var r run.Result
-	r.Records.Entries = []records.Entry{{Kind: records.Unconfirmed}}
-	a := account.Account{Started: 2, Passed: 1}
-	countEnd(&a, explore.Outcome{}, r, false)
-	require.NotEmpty(t, a.Doubts())
 }
 
 func TestOtherTestsExcuseOnlyAFailureThatComesAgainBesideThem(t *testing.T) {
