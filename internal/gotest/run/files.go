@@ -14,16 +14,14 @@ func (t Test) startRestoring(ctx context.Context, p overlay.Run, o Options) (r R
 	if o.task != nil { // The run that waits for the task may have the package to itself.
 		tree = nil
 	}
-	end := t.Leftovers.Watch(t.Package)
-	process := func() records.Log {
+	process := func() (_ records.Log, wasStopped bool) {
 		r, err = t.harness().Start(ctx, t, p, o)
-		return r.Records
+		return r.Records, err != nil || r.TimedOut || r.Spinning || r.Exhausted || r.Records.Deadlocked
 	}
 	// Nodes have used up the choices of the run, and a debugger has a user.
 	if tree.Run(t.Package, process) && err == nil && !r.TimedOut && !r.OwnCluster && t.With == nil &&
 		o.prepare == nil {
 		tree.Run(t.Package, process)
 	}
-	end(err != nil || r.TimedOut || r.Spinning || r.Exhausted || r.Records.Deadlocked)
 	return r, err
 }

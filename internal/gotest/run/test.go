@@ -51,10 +51,9 @@ type Test struct {
 	Cover        *cover.Counters      // the blocks that runs reach; may be nil
 	Shared       *SharedResults       // If it is nil, each run computes them again.
 
-	Leftovers    *gotest.Leftovers // If it is nil, the files of a stopped process stay.
-	SourceTree   *sourcetree.Tree  // If it is nil, what runs write into the module stays.
-	RunServers   *runserver.Pool   // If it is nil, each run is a new process.
-	CommonStarts bool              // most seeds draw the common start
+	SourceTree   *sourcetree.Tree // If it is nil, what runs write into the module stays.
+	RunServers   *runserver.Pool  // If it is nil, each run is a new process.
+	CommonStarts bool             // most seeds draw the common start
 
 	saw    func(Result)    // is called with each run; nil if runs may be concurrent
 	probed account.Account // see ReplayBody

@@ -46,7 +46,6 @@ type Build struct {
 	binaries  *assertions.Binaries
 	shared    *run.SharedResults
 	pool      *runserver.Pool
-	leftovers *gotest.Leftovers
 	tree      *sourcetree.Tree
 }
 
@@ -204,7 +203,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
-	test.Features, test.Leftovers, test.Traits = b.env.Features, b.leftovers, b.env.traits.Runs
+	test.Features, test.Traits = b.env.Features, b.env.traits.Runs
 	if is := b.env.MayBeTimeout; is != nil {
 		test.MayBeTimeout = func(f *explore.Failure) bool { return is(findingOf(test, f, nil)) }
 	}

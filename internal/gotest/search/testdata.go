@@ -54,7 +54,7 @@ func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 
 // reportFiles says what has become of the files that runs have written into the source tree.
 func (b *Build) reportFiles() {
-	for _, path := range b.leftovers.Moved() {
+	for _, path := range b.tree.TakeMoved() {
 		b.env.printf("a run that was stopped has left a file, which is now %s\n", ShortPath(path))
 	}
 	for _, p := range b.Packages {

@@ -20,6 +20,7 @@ type Tree struct {
 	mu       sync.Mutex // guards the fields below, and the fields of each writer except running
 	before   snapshot
 	packages map[string]*writer // by folder
+	moved    []string           // see TakeMoved
 }
 
 // writer is a package whose runs may write files.
@@ -28,6 +29,7 @@ type writer struct {
 
 	left    map[string]bool // the paths that runs have left, up to maxLeft
 	pending []change        // what is not restored yet
+	strays  []string        // what is not moved yet
 }
 
 // change is a path that a run has changed, with the time at which that run began.
@@ -43,8 +45,17 @@ const (
 
 // Run calls process, which makes a run of a package, and then restores what its records name. The runs of a package
 // are concurrent until one leaves a file. Run reports whether this run may have seen the file of another.
-func (t *Tree) Run(p gotest.Package, process func() records.Log) (disturbed bool) {
-	return t.run(p, func(*writer) []string { return changedPaths(p.Folder, process()) })
+func (t *Tree) Run(p gotest.Package, process func() (_ records.Log, wasStopped bool)) (disturbed bool) {
+	return t.run(p, func(w *writer) []string {
+		began := time.Now()
+		log, wasStopped := process()
+		if wasStopped && w != nil {
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			w.strays = append(w.strays, t.before.strays(p, began.Add(-tick))...)
+		}
+		return changedPaths(p.Folder, log)
+	})
 }
 
 // RunPlain is Run for a process without records, such as plain go test. It restores the paths that earlier runs have
@@ -69,12 +80,18 @@ func beside(paths []string, data string) (entries []string) {
 			continue
 		}
 		listed[folder] = true
-		files, _ := os.ReadDir(folder) // The folder may not exist.
-		for _, file := range files {
-			entries = append(entries, filepath.Join(folder, file.Name()))
-		}
+		entries = append(entries, entriesOf(folder)...)
 	}
 	return entries
+}
+
+// entriesOf returns the paths in a folder, which may not exist.
+func entriesOf(folder string) (paths []string) {
+	entries, _ := os.ReadDir(folder)
+	for _, entry := range entries {
+		paths = append(paths, filepath.Join(folder, entry.Name()))
+	}
+	return paths
 }
 
 func (t *Tree) run(p gotest.Package, process func(*writer) []string) (disturbed bool) {
@@ -92,17 +109,17 @@ func (t *Tree) run(p gotest.Package, process func(*writer) []string) (disturbed 
 		if disturbed {
 			w.running.Lock()
 			defer w.running.Unlock()
-			t.restore(w)
+			t.restore(p, w)
 		}
 		return disturbed
 	}
 	w.running.RUnlock()
 	w.running.Lock()
 	defer w.running.Unlock()
-	t.restore(w)
+	t.restore(p, w)
 	began := time.Now()
 	t.note(w, process(w), began)
-	t.restore(w)
+	t.restore(p, w)
 	return false
 }
 
@@ -125,7 +142,7 @@ func (t *Tree) open(p gotest.Package) *writer {
 func (t *Tree) hasLeft(w *writer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(w.left) > 0
+	return len(w.left)+len(w.strays) > 0
 }
 
 func (t *Tree) leftBy(w *writer) []string {
@@ -152,14 +169,27 @@ func (t *Tree) note(w *writer, paths []string, began time.Time) {
 }
 
 // restore undoes the pending changes, a file before its folder. No run of the package may be active.
-func (t *Tree) restore(w *writer) {
+func (t *Tree) restore(p gotest.Package, w *writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	slices.SortStableFunc(w.pending, func(a, b change) int { return strings.Compare(b.path, a.path) })
 	for _, c := range w.pending {
 		t.before.restore(c.path, c.since)
 	}
-	w.pending = nil
+	for _, path := range w.strays {
+		if target := moveStray(path, filepath.Join(p.Folder, strayFolder)); target != "" {
+			t.moved = append(t.moved, target)
+		}
+	}
+	w.pending, w.strays = nil, nil
+}
+
+// TakeMoved returns where the files are now that stopped runs have left since the latest call.
+func (t *Tree) TakeMoved() (paths []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	paths, t.moved = slices.Compact(slices.Sorted(slices.Values(t.moved))), nil
+	return paths
 }
 
 // Left returns a path that a run of a package has left, or "".

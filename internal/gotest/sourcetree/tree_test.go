@@ -48,6 +48,11 @@ func (m module) state() map[string]string {
 	return state
 }
 
+// run makes a run that ends by itself.
+func (m module) run(tree *Tree, process func() records.Log) (disturbed bool) {
+	return tree.Run(m.Package, func() (records.Log, bool) { return process(), false })
+}
+
 func changed(names ...string) (log records.Log) {
 	for _, name := range names {
 		log.Entries = append(log.Entries, records.Entry{Kind: records.Changed, Name: name})
@@ -59,7 +64,7 @@ func TestWhatARunHasChangedIsRestored(t *testing.T) {
 	m, tree := newModule(t, "golden", "input", "testdata/a/b", "../go.mod"), &Tree{}
 	before := m.state()
 	for run := range 2 {
-		disturbed := tree.Run(m.Package, func() records.Log {
+		disturbed := m.run(tree, func() records.Log {
 			m.write("golden", "new")
 			m.write("testdata/rapid/x.fail", "new")
 			m.write("../out.log", "new")
@@ -81,7 +86,7 @@ func TestWhatARunHasChangedIsRestored(t *testing.T) {
 
 func TestFilesOfTheUserStay(t *testing.T) {
 	m, tree := newModule(t, "golden", "../.git/index"), &Tree{}
-	require.False(t, tree.Run(m.Package, func() records.Log { return changed("removed again") }))
+	require.False(t, m.run(tree, func() records.Log { return changed("removed again") }))
 	require.Empty(t, tree.Left(m.Package))
 
 	m.write("golden", "an edit before the run")
@@ -89,7 +94,7 @@ func TestFilesOfTheUserStay(t *testing.T) {
 	outside := filepath.Join(t.TempDir(), "outside")
 	require.NoError(t, os.WriteFile(outside, nil, 0o600))
 	var during map[string]string
-	tree.Run(m.Package, func() records.Log {
+	m.run(tree, func() records.Log {
 		for _, name := range []string{"notes", "shop.go", "out/of the user", "../.git/lock", "same name"} {
 			m.write(name, "new")
 		}
@@ -107,9 +112,9 @@ func TestFilesOfTheUserStay(t *testing.T) {
 func TestARunBesideTheFirstWriterIsDisturbed(t *testing.T) {
 	m, tree := newModule(t), &Tree{}
 	done := make(chan bool)
-	disturbed := tree.Run(m.Package, func() records.Log {
+	disturbed := m.run(tree, func() records.Log {
 		go func() {
-			done <- tree.Run(m.Package, func() records.Log {
+			done <- m.run(tree, func() records.Log {
 				m.write("lock", "")
 				return changed("lock")
 			})
@@ -123,4 +128,26 @@ func TestARunBesideTheFirstWriterIsDisturbed(t *testing.T) {
 	require.True(t, disturbed)
 	require.True(t, <-done)
 	require.NoFileExists(t, m.path("lock"))
+}
+
+func TestOnlyTheFilesOfAStoppedProcessAreClearedAway(t *testing.T) {
+	m, tree := newModule(t, "input"), &Tree{}
+	m.run(tree, func() records.Log {
+		m.write("cache", "")
+		require.NoError(t, os.Chtimes(m.path("cache"), time.Time{}, time.Now().Add(-time.Hour)))
+		return records.Log{}
+	})
+	tree.Run(m.Package, func() (records.Log, bool) {
+		for _, name := range []string{"input", "new.go", "testdata/failures/a.json", "testdata/lock", "out/a", "own"} {
+			m.write(name, "new")
+		}
+		require.NoError(t, os.Mkdir(m.path("empty"), 0o700))
+		return changed("own"), true
+	})
+	require.Equal(t, []string{
+		m.path(strayFolder), m.path("cache"), m.path("input"), m.path("new.go"), m.path("shop.go"), m.path("testdata"),
+	}, entriesOf(m.Folder))
+	require.Equal(t, []string{m.path("testdata/failures")}, entriesOf(m.path("testdata")))
+	require.Equal(t, []string{m.path(strayFolder + "/lock"), m.path(strayFolder + "/out")}, tree.TakeMoved())
+	require.FileExists(t, m.path(strayFolder+"/out/a"))
 }
