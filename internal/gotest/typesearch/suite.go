@@ -90,6 +90,9 @@ func (s *suite) accounts(all []search.Searchable) []account.Account {
 		if !test.ComparesResults {
 			accounts[i].AddGap("the results of "+test.Type, remedy)
 		}
+		if test.NeverCloses {
+			accounts[i].AddGap("the goroutines that "+test.Type+" leaves (it has no Close)", remedy)
+		}
 		for _, method := range test.LeftOut {
 			accounts[i].AddGap(test.Type+"."+method, remedy)
 		}

@@ -145,7 +145,7 @@ func (s *subject) adjust(m *method, all []method) {
 	}
 	switch {
 	case !m.isConcurrent():
-	case m.isRestricted() && m.does(synchronizes):
+	case m.isRestricted() && m.does(synchronizes), aliasDoc.MatchString(m.doc) && s.exposesState(*m):
 		m.doubt = restricted
 	case m.role == anyTime && s.isSetter(*m, all) && !m.writes.meets(s.stateOf(all)):
 		m.doubt = setter

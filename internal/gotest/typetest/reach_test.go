@@ -58,7 +58,7 @@ func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
 		"Log_2": {`return root.With("a", "a").With("a", "a").With("a", "a")`, "value.With(arg1, arg2)"},
 		"Table": {
 			"reach.NewTable(reach.NewAlways())", "reach.Entry.Drop", "ops.First(time.Sleep)", `last = errors.New(`,
-			"result := value.All() for _, element := range result", "(*reach.Table).Raw",
+			"result := value.All() for _, element := range result", "result := value.Raw() for",
 			"value.Merge(func() *reach.Table { return reach.NewTable(",
 			`}), ops.Beside("Hit", "Hit"), ops.Beside("Len", "Put", "Drop"),`,
 		},
@@ -71,6 +71,8 @@ func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
 		},
 	})
 	require.Equal(t, []int{2, 16}, []int{tests["Log"].Weight, tests["Table"].Weight})
+	require.Equal(t, restricted, p.Doubt(tests["Table"], race(t, "Raw;Put")), "its comment warns of the alias")
+	require.Equal(t, []bool{false, true}, []bool{tests["Table"].NeverCloses, tests["Session"].NeverCloses})
 	bus := tests["Bus"]
 	require.Empty(t, p.Doubt(bus, race(t, "Send;Send")), "both calls lock")
 	require.Equal(t, unpromised, p.Doubt(bus, race(t, "Send;Len")))

@@ -15,7 +15,7 @@ func (v *values) consuming(o operation, call string) string {
 	switch {
 	case o.isDrained():
 		use = "go func() {\nfor range result {\n}\n}()"
-	case v.exposesState(o):
+	case v.exposesState(o.method):
 		use = "for _, element := range result {\n" + v.qualified("runtime", "KeepAlive(element)") + "\n}"
 	default:
 		return ""
@@ -41,18 +41,18 @@ func (m method) isDrained() bool {
 	return ok && channel.Dir() == types.RecvOnly && (isStream(results.At(0)) || !signalName.MatchString(m.Name()))
 }
 
-// exposesState reports whether an operation takes a lock, and returns a map or a slice of its value without a copy. Its
-// caller reads that without the lock, unless a comment may warn against it.
-func (v *values) exposesState(o operation) bool {
-	if o.signature.Results().Len() != 1 || !o.does(locks) || aliasDoc.MatchString(o.doc) {
+// exposesState reports whether a method takes a lock, and returns a map or a slice of its value without a copy. Its
+// caller reads that without the lock.
+func (p *Package) exposesState(m method) bool {
+	if m.Signature().Results().Len() != 1 || !m.does(locks) {
 		return false
 	}
-	switch o.signature.Results().At(0).Type().Underlying().(type) {
+	switch m.Signature().Results().At(0).Type().Underlying().(type) {
 	case *types.Map, *types.Slice:
 	default:
 		return false
 	}
-	for _, f := range v.bodiesOf(o.Func) {
+	for _, f := range p.bodiesOf(m.Func) {
 		for n := range ast.Preorder(f.Body) {
 			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) == 1 {
 				if _, isField := r.Results[0].(*ast.SelectorExpr); isField {

@@ -45,6 +45,7 @@ type Test struct {
 	Weight      int      // its share of the time of a search, relative to other tests
 
 	ComparesResults bool
+	NeverCloses     bool // a value starts goroutines, and has no method after which they must have ended
 	MayPoll         bool // a value may leave goroutines behind that wake up again and again
 
 	call    string       // of Check

@@ -245,7 +245,10 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		!slices.ContainsFunc(all, func(o operation) bool { return o.does(blocks | joins | sleeps | spawns) })
 	all = values.callable(all, test)
 	isActive := func(o operation) bool { return o.does(spawns) || o.role == serving }
-	test.MayPoll = (c.spawns || slices.ContainsFunc(all, isActive)) && w.usesTime() != 0
+	spawns := c.spawns || slices.ContainsFunc(all, isActive)
+	test.MayPoll = spawns && w.usesTime() != 0
+	isLast := func(o operation) bool { return o.isClosing() || o.role == mayClose || o.role == joining }
+	test.NeverCloses = spawns && !slices.ContainsFunc(all, isLast)
 	needsEnd := test.MayPoll
 	for _, o := range all {
 		for _, rule := range rules[o.role] {
