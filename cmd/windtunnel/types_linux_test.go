@@ -47,6 +47,7 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Scanner: .*needs a value of reflect.Type`, out)
 	require.Regexp(t, `not searched: example.com/shop.TestTypes_Safe: it cannot be constructed: .*wrong code`, out)
 	require.Contains(t, out, "Put in TestTypes_Drawer, which has returned in no run")
+	require.Regexp(t, `no verdict: \S+_Drawer: 1 run had an operation that always panics`, out)
 	require.Contains(t, out, "refused to start /bin/true")
 	require.Contains(t, out, "refused to start /bin/false")
 	require.NotRegexp(t, `TestTypes_Till.*constructed|FAIL: \S+_Till`, out)

@@ -84,7 +84,21 @@ func isClipped(v reflect.Value, depth int) (clipped bool) {
 }
 
 // calledOperations has the names of the operations in concurrent runs, and of those that have returned in any.
-type calledOperations struct{ Planned, Returned []string }
+type calledOperations struct {
+	Planned, Returned []string
+	worked, panicked  []string // those that have returned or panicked in a sequential run
+}
+
+// noteOrder adds the calls of a sequential run.
+func (s *specification) noteOrder(o outcome) {
+	for i, call := range s.p.Calls() {
+		if name := s.c.operation(call.Operation).name; o.results[i].State == returned {
+			s.c.called.worked = appendNew(s.c.called.worked, name)
+		} else if o.results[i].State == panicked {
+			s.c.called.panicked = appendNew(s.c.called.panicked, name)
+		}
+	}
+}
 
 // notePlanned adds the calls of a program, which may then be left out because they panic one after the other.
 func (c *checker) notePlanned(p program.Program) {
@@ -104,7 +118,8 @@ func (s *specification) noteCalls(o outcome) {
 }
 
 func (c calledOperations) plus(more calledOperations) calledOperations {
-	return calledOperations{appendNew(c.Planned, more.Planned...), appendNew(c.Returned, more.Returned...)}
+	c.Planned, c.Returned = appendNew(c.Planned, more.Planned...), appendNew(c.Returned, more.Returned...)
+	return c
 }
 
 const (
@@ -121,6 +136,11 @@ func (c calledOperations) send(test string) {
 			kind = records.Reached
 		}
 		kind.Send(name+" in "+test+neverReturned, neverReturnedRemedy)
+		if kind == records.Reached || slices.Contains(c.worked, name) {
+			records.Reached.Send(name+" in "+test, "")
+		} else if slices.Contains(c.panicked, name) {
+			records.Panicked.Send(name+" in "+test, "")
+		}
 	}
 }
 

@@ -51,6 +51,7 @@ func (c *checker) specify(p program.Program) (s *specification, ok bool) {
 func (s *specification) tryOrder(order []int) bool {
 	c := s.c
 	o := c.sequential(s.p, order, atRest)
+	s.noteOrder(o)
 	if c.misuse == "" && o.has(panicked) {
 		c.misuse = c.describeAll(s.p, o.results)
 	}

@@ -64,8 +64,11 @@ const (
 	Gap Kind = Held + 23
 	// Unreached is a Gap only if no run of the test has a Reached with the same name.
 	Unreached Kind = Held + 40
-	// Reached has the name of an Unreached that the run has checked.
+	// Reached has the name of an Unreached or a Panicked that the run has checked.
 	Reached Kind = Held + 41
+	// Panicked names an operation of ops.Check that has panicked, and has never returned. Unless another run of the
+	// test has Reached it, that may be a bug.
+	Panicked Kind = Held + 42
 	// Stuck has as its text the stacks of the goroutines that a hang or a leak of ops.Check has left.
 	Stuck Kind = Held + 60
 	// Unconfirmed says that ops.Check has had no steps left for the sequential runs that judge a suspicious result.

@@ -25,6 +25,7 @@ const (
 	NotRepeated   Reason = "failed but did not fail again"
 	Unconfirmed   Reason = "failed and could not be repeated"
 	AlwaysFails   Reason = "failed under every schedule"
+	AlwaysPanics  Reason = "had an operation that always panics"
 	AfterRefusal  Reason = "failed after a refusal"
 	NeverPassed   Reason = "failed in a loop that never passed"
 	ShortWorkload Reason = "failed only after a short workload"
@@ -99,6 +100,8 @@ func table() []row {
 		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
 		{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried, as for a constructor that " +
 			"refuses the arguments of `--types`. Fix the test, or use `--skip`."},
+		{AlwaysPanics, Doubtful, "No call of an operation of `ops.Check` has returned, even without concurrency. A " +
+			"line `not checked` names it. Fix it, give it valid arguments, or leave it out."},
 		{AfterRefusal, Doubtful, "The test always fails, and has looked for a real server, which no control run may " +
 			"reach. Use `--with`, or leave the test out with `--skip`."},
 		{NeverPassed, Doubtful, "No run of plain `go test` has passed."},

@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ const (
 // Baseline is what the runs of a test without delays show.
 type Baseline struct {
 	Obstacle Obstacle `json:"-"`
-	Problem  string   `json:"-"` // Problem describes the obstacle.
+	Problem  string   `json:"-"` // Problem describes the obstacle, or why a test with OnlySkips skips itself.
 	// Remedy names the servers that the test has looked for in vain, with the flags for them.
 	Remedy string `json:"remedy,omitempty"`
 	// Found is a failure that needs no delay. Either another schedule passes, or plain go test does not report it: a
@@ -93,6 +94,9 @@ type Baseline struct {
 	runs      baselineRuns
 	isControl bool // whether this run has replaced a baseline with another date or other sockets
 }
+
+// NoReason stands for the reason of a test that skips itself without one.
+const NoReason = "it gives no reason"
 
 // minTimeout is long enough for a test on a busy machine.
 const minTimeout = time.Minute
@@ -203,11 +207,20 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	case !r.Ran:
 		return b.obstructed(NoRun, "there is no such test")
 	case skips >= 0 && !r.hasUnskipped(top):
-		return b.obstructed(Skips, r.Skipped[skips].Reason)
+		if selectsSubtests || !t.mayNotSkip(r, b) {
+			return b.obstructed(Skips, r.Skipped[skips].Reason)
+		}
+		b.Problem = cmp.Or(r.Skipped[skips].Reason, NoReason)
 	case selectsSubtests && (!hasSubtests || r.lacksNested(below)) && !r.PlaysPrograms: // A program is named like one.
 		return b.obstructed(NoRun, noSubtest(below))
 	}
 	return b
+}
+
+// mayNotSkip reports whether another schedule may keep a test from skipping itself, or make it fail before that.
+func (t Test) mayNotSkip(r Result, b Baseline) bool {
+	return r.Records.Uses.Has(shm.UsesGoroutines) && t.mayBeInexact(r) && !t.Package.Ginkgo &&
+		!b.Children && len(b.Notes) == 0 && b.Remedy == ""
 }
 
 // lacksNested reports whether a pattern has matched only the parents of the subtests that it names. The records have
@@ -248,8 +261,11 @@ func (b Baseline) measured(r Result) Baseline {
 	if !b.Inexact {
 		b.Hash = r.Hash
 	}
-	b.Skipped, b.OnlySkips = r.Skipped, len(r.Skipped) > 0 && r.Records.Completed == 0
-	if b.Diverges || b.RealSockets { // Real time may decide whether a goroutine is left.
+	b.Skipped, b.OnlySkips = r.Skipped, r.SkipsAll()
+	if b.Problem != "" { // The test skips itself for that reason.
+		b.Skipped = nil
+	}
+	if b.RealSockets || b.Diverges && b.Children { // Real time may decide whether a goroutine is left.
 		b.EndsAll = false
 	}
 	if r.PlaysPrograms { // they leave goroutines behind

@@ -38,27 +38,31 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	}
 }
 
-// reach collects the entries records.Unreached and records.Reached of the runs of a test.
-type reach struct {
-	unreached account.Account
-	reached   []string
-}
+// reach has the entries records.Unreached, Panicked and Reached of the runs of a test, each once.
+type reach []records.Entry
 
 func (r *reach) add(log records.Log) {
 	for _, e := range log.Entries {
-		if e.Kind == records.Unreached {
-			r.unreached.AddGap(e.Name, e.Text)
-		} else if e.Kind == records.Reached && !slices.Contains(r.reached, e.Name) {
-			r.reached = append(r.reached, e.Name)
+		if (e.Kind == records.Unreached || e.Kind == records.Panicked || e.Kind == records.Reached) &&
+			!r.has(e.Kind, e.Name) {
+			*r = append(*r, e)
 		}
 	}
 }
 
+func (r *reach) has(kind records.Kind, name string) bool {
+	return slices.ContainsFunc(*r, func(e records.Entry) bool { return e.Kind == kind && e.Name == name })
+}
+
 // gaps returns what no run has reached.
 func (r *reach) gaps() (a account.Account) {
-	for _, gap := range r.unreached.NotReached {
-		if !slices.Contains(r.reached, gap.What) {
-			a.AddGap(gap.What, gap.Remedy)
+	for _, e := range *r {
+		switch {
+		case r.has(records.Reached, e.Name):
+		case e.Kind == records.Panicked:
+			a = a.Plus(account.OfAside(account.AlwaysPanics, 1))
+		default:
+			a.AddGap(e.Name, e.Text)
 		}
 	}
 	return a

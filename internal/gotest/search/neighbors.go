@@ -71,7 +71,7 @@ func (s *scheduler) mayJoin(c *candidate) bool {
 		return false
 	}
 	return !b.Programs && !b.Cluster && !b.Inexact && !t.Package.Ginkgo && b.Begins.IsZero() && t.With == nil &&
-		!strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
+		!b.OnlySkips && !strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
 }
 
 // groups returns the groups of those tests that have no failure in some reports, in a random order.

@@ -182,7 +182,7 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	excluded.Reason, excluded.Missing = b.Problem, b.Obstacle == run.NoRun
 	switch b.Obstacle {
 	case run.Skips:
-		r.skip(excluded, withRemedy(cmp.Or(b.Problem, noReason), b))
+		r.skip(excluded, withRemedy(cmp.Or(b.Problem, run.NoReason), b))
 		return
 	case run.TooSlow:
 		excluded.Reason += cmp.Or(likelyCause(b),
@@ -246,9 +246,7 @@ func (r *roster) skip(skipped Searchable, reason string) {
 	r.accounted = append(r.accounted, skipped)
 }
 
-const noReason = "it gives no reason"
-
-func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, noReason) }
+func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, run.NoReason) }
 
 // maxSkipped is how many skipped tests are printed without -v.
 const maxSkipped = 5
@@ -376,8 +374,8 @@ func (r *roster) account(report *Report) {
 	}
 	switch {
 	case len(report.Found) > 0:
-	case baseline.OnlySkips:
-		r.skip(searched, withRemedy("so are all of its subtests", baseline))
+	case baseline.OnlySkips && searched.Account.Passed == 0:
+		r.skip(searched, withRemedy(cmp.Or(baseline.Problem, "so are all of its subtests"), baseline))
 		return
 	case searched.Runs == 0:
 	case searched.Throttled > 0 && searched.checkedRuns() <= 0:

@@ -87,6 +87,11 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 	switch end {
 	case "pass":
 		r.Passed = true
+	case "other", "leak":
+		r.Passed, r.Hash = true, 1
+		if end == "leak" {
+			r.Left = 1
+		}
 	case "slow", "sleep":
 		r.Passed, takes = true, 3*time.Minute/2
 	case "spin", "block":
@@ -102,8 +107,11 @@ func (s *scripted) Start(ctx context.Context, t run.Test, p overlay.Run, _ run.O
 		if !p.IgnoresLoad {
 			takes = 24 * time.Hour
 		}
-	case "skip":
+	case "skip", "go+skip":
 		r.Passed, r.Records.Completed = true, 0
+		if end == "skip" {
+			r.Records.Uses = 0
+		}
 		r.Records.Entries = append(r.Records.Entries, records.Entry{Kind: records.Skipped, Name: t.Name})
 	case "crash":
 		r.Records.Dump = "panic: no"
@@ -166,7 +174,7 @@ func TestVerdicts(t *testing.T) {
 			c.Parallel, suite.takes = 2, 0 // The clock stands still while a run waits for the lock of its package.
 		}
 		if d.HasArg("long") {
-			c.For = 5 * time.Hour
+			c.For, c.Seeds = 5*time.Hour, 100
 		}
 		if d.HasArg("generated") {
 			c.Suite = generatedTests{suite}
