@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -29,8 +30,11 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 		p.MaxSteps = quickSteps
 	}
 	p.MaxSpin = maxSpin
-	p.Prepare, p.Sharing.Pool = s.confine, nil // A run server would replace the only folder that it may write to.
-	t.Assertions = nil                         // Their log is outside of that folder.
+	p.Prepare, p.Sharing.Pool = s.confine, nil      // A run server would replace the only folder that it may write to.
+	t.Assertions = nil                              // Their log is outside of that folder.
+	if o.Play.Test != "" || o.Play.IsSequential() { // Shrinking and the controls make up to millions of calls.
+		p.Env = append(slices.Clip(p.Env), firewall.Repeats)
+	}
 	switch {
 	case o.Play.Test != "" || strings.Contains(t.Name, "/"): // Given programs get the binary that their failure needs.
 	case !t.Programs: // The baseline shows whether the constructor works.

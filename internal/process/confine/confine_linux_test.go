@@ -27,7 +27,8 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 	need.Compiler(t)
 	launcher, err := Build(t.Context(), t.TempDir())
 	require.NoError(t, err)
-	for _, isSupervised := range []bool{false, firewall.Check() == nil} {
+	for i, isSupervised := range []bool{false, firewall.Check() == nil, firewall.Check() == nil} {
+		repeats := i == 2
 		file, own := filepath.Join(t.TempDir(), "kept"), t.TempDir()
 		require.NoError(t, os.WriteFile(file, []byte("kept"), 0o600))
 		command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
@@ -36,6 +37,9 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 		command.Env = append(command.Env, group.TempVariables(own)...)
 		var out bytes.Buffer
 		command.Stdout, command.Stderr = &out, &out
+		if repeats {
+			command.Env = append(command.Env, firewall.Repeats)
+		}
 		launcher.Confine(command)
 		var wall firewall.Firewall
 		start := (*exec.Cmd).Start
@@ -44,12 +48,16 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 		}
 		require.NoError(t, group.RunWith(command, start), "%s", &out)
 		require.FileExists(t, filepath.Join(own, "made"))
+		want := []string{
+			"refused chmod " + file, "refused chtimes " + file, "refused a signal",
+			"refused a signal to a thread of another process",
+		}
+		if !repeats {
+			want = append(want, "refused write "+file, "refused write "+file+"2", "refused write "+file+"4",
+				"refused mkdir "+file+"3", "refused remove "+file)
+		}
 		if refused := wall.Close(); isSupervised {
-			require.ElementsMatch(t, []string{
-				"refused write " + file, "refused write " + file + "2", "refused mkdir " + file + "3",
-				"refused chmod " + file, "refused chtimes " + file, "refused remove " + file, "refused a signal",
-				"refused a signal to a thread of another process",
-			}, refused)
+			require.ElementsMatch(t, want, refused)
 		}
 	}
 }
@@ -58,6 +66,7 @@ func tryChanges(t *testing.T, file string) {
 	made := filepath.Join(os.TempDir(), "made")
 	require.NoError(t, os.WriteFile(made, nil, 0o600))
 	require.NoError(t, os.Symlink(file, made+".symlink"))
+	require.NoError(t, os.Symlink(filepath.Dir(file), made+".folder"))
 	require.DirExists(t, t.TempDir())
 	if os.Getenv("SUPERVISED") == "true" {
 		own, err := os.Open(made)
@@ -68,20 +77,21 @@ func tryChanges(t *testing.T, file string) {
 	require.NoError(t, syscall.Tgkill(os.Getpid(), os.Getpid(), 0))
 	require.Error(t, os.Link(file, made+".link"))
 	for name, err := range map[string]error{
-		"write":           os.WriteFile(file, nil, 0o600),
-		"by a link":       os.WriteFile(made+".symlink", nil, 0o600),
-		"create":          os.WriteFile(file+"2", nil, 0o600),
-		"mkdir":           os.Mkdir(file+"3", 0o700),
-		"truncate":        os.Truncate(file, 0),
-		"chmod":           os.Chmod(file, 0),
-		"chmod by a link": os.Chmod(made+".symlink", 0),
-		"tgkill":          syscall.Tgkill(os.Getppid(), os.Getppid(), 0),
-		"chtimes":         os.Chtimes(file, time.Unix(1, 0), time.Unix(1, 0)),
-		"rename":          os.Rename(file, made),
-		"remove":          os.Remove(file),
-		"start":           exec.Command(os.Args[0], "-test.run=^$").Run(),
-		"exec":            syscall.Exec("/bin/false", []string{"false"}, nil),
-		"signal":          syscall.Kill(os.Getppid(), 0),
+		"write":            os.WriteFile(file, nil, 0o600),
+		"by a link":        os.WriteFile(made+".symlink", nil, 0o600),
+		"create":           os.WriteFile(file+"2", nil, 0o600),
+		"create by a link": os.WriteFile(made+".folder/kept4", nil, 0o600),
+		"mkdir":            os.Mkdir(file+"3", 0o700),
+		"truncate":         os.Truncate(file, 0),
+		"chmod":            os.Chmod(file, 0),
+		"chmod by a link":  os.Chmod(made+".symlink", 0),
+		"tgkill":           syscall.Tgkill(os.Getppid(), os.Getppid(), 0),
+		"chtimes":          os.Chtimes(file, time.Unix(1, 0), time.Unix(1, 0)),
+		"rename":           os.Rename(file, made),
+		"remove":           os.Remove(file),
+		"start":            exec.Command(os.Args[0], "-test.run=^$").Run(),
+		"exec":             syscall.Exec("/bin/false", []string{"false"}, nil),
+		"signal":           syscall.Kill(os.Getppid(), 0),
 	} {
 		require.ErrorIs(t, err, os.ErrPermission, name)
 	}

@@ -54,9 +54,18 @@ var fileCalls = func() map[uint32]fileCall {
 	return calls
 }()
 
-// confinedProgram returns the BPF instructions that suspend kill, tgkill and the fileCalls. Other calls continue after
-// them.
-func confinedProgram() []syscall.SockFilter {
+// A scope says which calls a filter suspends. Each includes those before it.
+type scope int
+
+const (
+	socketCalls    scope = iota
+	unguardedCalls       // signals, and the fileCalls that Landlock does not cover
+	allFileCalls
+)
+
+// confinedProgram returns the BPF instructions that suspend kill, tgkill and the fileCalls of a scope. Other calls
+// continue after them.
+func confinedProgram(s scope) []syscall.SockFilter {
 	const (
 		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
 		ifEqual      = syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K
@@ -72,6 +81,9 @@ func confinedProgram() []syscall.SockFilter {
 		{Code: ifEqual, K: syscall.SYS_TGKILL, Jf: 1}, notify,
 	}
 	for number, c := range fileCalls {
+		if !c.isMetadata && s < allFileCalls {
+			continue
+		}
 		if c.flags == 0 {
 			program = append(program, syscall.SockFilter{Code: ifEqual, K: number, Jf: 1}, notify)
 			continue
@@ -85,27 +97,35 @@ func confinedProgram() []syscall.SockFilter {
 }
 
 // supervise makes the firewall judge the changes of a command with an environment, if that is confined.
-func (f *Firewall) supervise(env []string) {
+func (f *Firewall) supervise(env []string) scope {
 	at := slices.Index(env, Confined)
-	if at < 0 {
-		return
-	}
 	for _, variable := range env {
-		if folder, ok := strings.CutPrefix(variable, "TMPDIR="); ok {
+		if folder, ok := strings.CutPrefix(variable, "TMPDIR="); ok && at >= 0 {
 			f.folder, _ = filepath.EvalSymlinks(folder) // Without a folder, the launcher refuses all by itself.
 		}
 	}
-	if f.folder != "" {
-		env[at] = supervised
+	if f.folder == "" {
+		return socketCalls
 	}
+	env[at] = supervised
+	if slices.Contains(env, Repeats) {
+		return unguardedCalls
+	}
+	return allFileCalls
 }
 
 // handleChange replies to one of the fileCalls. It refuses a change of metadata outside of the folder. Landlock refuses
 // the other changes there, which are only noted.
 func (f *Firewall) handleChange(c call, change fileCall) {
-	path, err := c.changed(change)
+	isOwn := func(path string) bool { return f.folder != "" && strings.HasPrefix(path+"/", f.folder+"/") }
+	path, hasLinks, err := c.changed(change)
+	f.hasLinks = f.hasLinks || c.number == syscall.SYS_SYMLINKAT
+	// To resolve a path takes longer than the call. Landlock still refuses a write that this shortcut misjudges.
+	if err == nil && hasLinks && (change.isMetadata || f.hasLinks || !isOwn(path) || strings.Contains(path, "..")) {
+		path, err = resolve(path, change)
+	}
 	switch {
-	case err == nil && f.folder != "" && (path == f.folder || strings.HasPrefix(path, f.folder+"/")):
+	case err == nil && isOwn(path):
 	case change.isMetadata && errors.Is(err, fs.ErrNotExist):
 		c.finish(syscall.ENOENT)
 		return
@@ -121,36 +141,52 @@ func (f *Firewall) handleChange(c call, change fileCall) {
 	c.proceed()
 }
 
-// changed returns the path of the file that a call changes, without symbolic links.
-func (c call) changed(change fileCall) (string, error) {
+// changed returns the absolute path of the file that a call changes, and whether that may have symbolic links.
+func (c call) changed(change fileCall) (path string, hasLinks bool, _ error) {
 	const workingFolder = -100
 	base, name := c.proc("cwd"), ""
 	if change.descriptor > 0 && int32(c.args[change.descriptor-1]) != workingFolder {
 		base = c.proc("fd/" + strconv.Itoa(int(int32(c.args[change.descriptor-1]))))
 	}
 	if change.path > 0 && c.args[change.path-1] != 0 {
-		memory, err := os.Open(c.proc("mem"))
-		if err != nil {
-			return "", err
+		var err error
+		if name, err = c.readString(c.args[change.path-1]); err != nil {
+			return "", false, err
 		}
-		defer memory.Close()
-		raw := make([]byte, syscall.PathMax)
-		n, err := memory.ReadAt(raw, int64(c.args[change.path-1])) // The mapping may end after the path.
-		text, _, isWhole := bytes.Cut(raw[:n], []byte{0})
-		if !isWhole {
-			return "", errors.Join(err, syscall.ENAMETOOLONG)
-		}
-		name = string(text)
 	}
 	if name == "" {
-		return os.Readlink(base)
+		path, err := os.Readlink(base)
+		return path, false, err
 	} else if !filepath.IsAbs(name) {
 		name = base + "/" + name
 	}
-	if whole, err := filepath.EvalSymlinks(name); err == nil && (change.isMetadata || change.what == "write") {
-		return whole, nil
+	return name, true, nil
+}
+
+// readString reads a path from the caller's memory.
+func (c call) readString(address uint64) (string, error) {
+	memory, err := syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five calls.
+	if err != nil {
+		return "", err
 	}
-	folder, last := filepath.Split(strings.TrimRight(name, "/"))
+	defer syscall.Close(memory)
+	var raw [syscall.PathMax]byte
+	n, err := syscall.Pread(memory, raw[:], int64(address)) // The mapping may end after the path.
+	text, _, isWhole := bytes.Cut(raw[:max(n, 0)], []byte{0})
+	if !isWhole {
+		return "", errors.Join(err, syscall.ENAMETOOLONG)
+	}
+	return string(text), nil
+}
+
+// resolve returns the path of a change without the symbolic links that it follows.
+func resolve(path string, change fileCall) (string, error) {
+	if change.isMetadata || change.what == "write" {
+		if whole, err := filepath.EvalSymlinks(path); err == nil {
+			return whole, nil
+		}
+	}
+	folder, last := filepath.Split(strings.TrimRight(path, "/"))
 	folder, err := filepath.EvalSymlinks(folder)
 	return filepath.Join(folder, last), err
 }

@@ -23,6 +23,7 @@ type Firewall struct {
 	inodes   set        // The command has used the sockets with these inodes.
 	standIns set        // Those with these inodes are bound to standInAddress.
 	paths    set        // of the Unix sockets that the command has created
+	hasLinks bool       // A confined command has made a symbolic link.
 	refused  []string
 }
 
@@ -30,7 +31,7 @@ type Firewall struct {
 func Check() error { return check() }
 
 var check = sync.OnceValue(func() error {
-	t, err := takeThread(false)
+	t, err := takeThread(socketCalls)
 	if err == nil {
 		t.release()
 	}
@@ -39,8 +40,7 @@ var check = sync.OnceValue(func() error {
 
 // Start is command.Start behind the firewall. Call Close when the command has ended, or has failed to start.
 func (f *Firewall) Start(command *exec.Cmd) (err error) {
-	f.supervise(command.Env)
-	if f.thread, err = takeThread(f.folder != ""); err != nil {
+	if f.thread, err = takeThread(f.supervise(command.Env)); err != nil {
 		return err
 	}
 	f.thread.firewall.Store(f)
@@ -73,7 +73,7 @@ func (f *Firewall) Reset() (refused []string) {
 type thread struct {
 	commands chan *exec.Cmd
 	results  chan error
-	confines bool                     // Its filter also has the confinedProgram.
+	scope    scope
 	firewall atomic.Pointer[Firewall] // decides on the calls of the thread's descendants
 }
 
@@ -83,15 +83,15 @@ var idle struct {
 	threads []*thread
 }
 
-func takeThread(confines bool) (*thread, error) {
+func takeThread(s scope) (*thread, error) {
 	idle.Lock()
 	defer idle.Unlock()
-	if at := slices.IndexFunc(idle.threads, func(t *thread) bool { return t.confines == confines }); at >= 0 {
+	if at := slices.IndexFunc(idle.threads, func(t *thread) bool { return t.scope == s }); at >= 0 {
 		t := idle.threads[at]
 		idle.threads = slices.Delete(idle.threads, at, at+1)
 		return t, nil
 	}
-	t := &thread{commands: make(chan *exec.Cmd), results: make(chan error), confines: confines}
+	t := &thread{commands: make(chan *exec.Cmd), results: make(chan error), scope: s}
 	t.firewall.Store(&Firewall{})
 	go t.run()
 	if err := <-t.results; err != nil {
@@ -110,7 +110,7 @@ func (t *thread) release() {
 
 func (t *thread) run() {
 	runtime.LockOSThread() // never unlocked: no other goroutine may run under the filter
-	listener, err := installFilter(t.confines)
+	listener, err := installFilter(t.scope)
 	if err != nil {
 		t.results <- err
 		return

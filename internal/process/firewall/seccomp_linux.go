@@ -73,7 +73,7 @@ func filterProgram() []syscall.SockFilter {
 type listener uintptr
 
 // installFilter puts the calling thread under the filter.
-func installFilter(confines bool) (listener, error) {
+func installFilter(s scope) (listener, error) {
 	if abi.arch == 0 {
 		return 0, fmt.Errorf("%s is not supported", runtime.GOARCH)
 	}
@@ -82,8 +82,8 @@ func installFilter(confines bool) (listener, error) {
 		return 0, fmt.Errorf("kernel.yama.ptrace_scope is %s, and must be at most 1", s)
 	}
 	program := filterProgram()
-	if confines {
-		program = append(confinedProgram(), program...)
+	if s > socketCalls {
+		program = append(confinedProgram(s), program...)
 	}
 	filter := &syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	flags := uintptr(seccompFilterFlagNewListener | seccompFilterFlagSpecAllow | seccompFilterFlagWaitKillableRecv)
@@ -108,7 +108,7 @@ func installFilter(confines bool) (listener, error) {
 	if err := (call{listener: listener(fd)}).replaceDescriptor(int(fd)); !errors.Is(err, syscall.ENOENT) {
 		return 0, errors.Join(fmt.Errorf("SECCOMP_IOCTL_NOTIF_ADDFD: %w", err), syscall.Close(int(fd)))
 	}
-	if confines { // Such a command has many calls. Since Linux 6.6, it can hand its core to the listener.
+	if s > socketCalls { // Such a command has many calls. Since Linux 6.6, it can hand its core to the listener.
 		_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, seccompIoctlNotifSetFlags, seccompUserNotifSyncWakeUp)
 	}
 	return listener(fd), nil
