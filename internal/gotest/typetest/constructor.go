@@ -59,8 +59,7 @@ func isLiteral(e ast.Expr) bool {
 	if address, ok := e.(*ast.UnaryExpr); ok {
 		e = address.X
 	}
-	_, ok := e.(*ast.CompositeLit)
-	return ok
+	return is[*ast.CompositeLit](e)
 }
 
 // isAssembled reports whether an expression calls a helper of the tests that has a literal of the subject.
@@ -160,32 +159,30 @@ func (w *writer) guessedConstructor() (constructor, error) {
 // literalOf makes a value that has no constructor. It fills in the fields that would stay nil.
 func (w *writer) literalOf(t *types.Named) (constructor, error) {
 	var filled []string
-	if u, ok := t.Underlying().(*types.Struct); ok && w.IsOwn {
-		for field := range u.Fields() {
-			if w.isAssigned(field) {
-				continue
-			}
-			var value string
-			switch field.Type().Underlying().(type) {
-			case *types.Map, *types.Chan, *types.Interface, *types.Signature:
-				w.inside = true
-				value = w.argument(field.Type())
-			case *types.Pointer: // The zero value behind it is seldom valid.
-				w.inside = true
-				call, _ := w.constructed(field.Type())
-				value = cmp.Or(w.standardValue(field.Type()), call)
-				if value == "" {
-					value = w.lacking(field.Type())
-				}
-			default:
-				continue
-			}
-			if w.missing != "" && !w.isDraft {
-				return constructor{}, fmt.Errorf("no function returns a new one, no test constructs it in a way "+
-					"that can be copied, and its field %s needs a value of %s", field.Name(), w.missing)
-			}
-			filled = append(filled, field.Name()+": "+value)
+	for _, field := range fieldsOf(t) {
+		if !w.IsOwn || w.isAssigned(field) {
+			continue
 		}
+		var value string
+		switch field.Type().Underlying().(type) {
+		case *types.Map, *types.Chan, *types.Interface, *types.Signature:
+			w.inside = true
+			value = w.argument(field.Type())
+		case *types.Pointer: // The zero value behind it is seldom valid.
+			w.inside = true
+			call, _ := w.constructed(field.Type())
+			value = cmp.Or(w.standardValue(field.Type()), call)
+			if value == "" {
+				value = w.lacking(field.Type())
+			}
+		default:
+			continue
+		}
+		if w.missing != "" && !w.isDraft {
+			return constructor{}, fmt.Errorf("no function returns a new one, no test constructs it in a way "+
+				"that can be copied, and its field %s needs a value of %s", field.Name(), w.missing)
+		}
+		filled = append(filled, field.Name()+": "+value)
 	}
 	value := "new(" + w.name(t) + ")"
 	if len(filled) > 0 {

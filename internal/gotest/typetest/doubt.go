@@ -13,7 +13,7 @@ import (
 // The doubts that follow from the source and from the failing run. They mean "cannot tell", and never a pass.
 const (
 	unpromised account.Reason = "nothing says that the type is safe for concurrent use, and few of its methods lock"
-	deniedUse  account.Reason = "the type synchronizes, but its comment or its name denies concurrent use"
+	deniedUse  account.Reason = "the type synchronizes, but its comment denies concurrent use"
 	restricted account.Reason = "a method synchronizes, but its comment or its name restricts its use"
 	setter     account.Reason = "a method without a lock writes what no locking method writes, so it may be setup"
 	unlocked   account.Reason = "neither access is synchronized, and nothing says that these calls may be concurrent"

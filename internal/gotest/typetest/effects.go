@@ -171,9 +171,8 @@ func (p *Package) isDerived(f *ast.FuncDecl, o types.Object) bool {
 
 // isIteration reports whether a node is a loop over elements, and not one that retries or waits.
 func isIteration(n ast.Node) bool {
-	_, isRange := n.(*ast.RangeStmt)
 	loop, isFor := n.(*ast.ForStmt)
-	return isRange || isFor && loop.Post != nil
+	return is[*ast.RangeStmt](n) || isFor && loop.Post != nil
 }
 
 // noteWrite adds a change of a variable, or of one of its elements.
@@ -324,9 +323,8 @@ func hasSyncField(t types.Type, depth int) bool {
 	if named == nil || depth == 0 {
 		return false
 	}
-	s, isStruct := named.Underlying().(*types.Struct)
-	return isSyncPackage(named.Obj().Pkg()) || isStruct && slices.ContainsFunc(slices.Collect(s.Fields()),
-		func(field *types.Var) bool { return hasSyncField(field.Type(), depth-1) })
+	return isSyncPackage(named.Obj().Pkg()) ||
+		hasField(named, func(field *types.Var) bool { return hasSyncField(field.Type(), depth-1) })
 }
 
 // namedOf returns T for the types T and *T, or nil if T has no name.

@@ -82,8 +82,8 @@ type promise int
 
 const (
 	noPromise promise = iota
-	denied            // some methods synchronize, but its comment or its name denies concurrent use
-	disputed          // implied by its code, and denied by its comment or its name
+	denied            // some methods synchronize, but its comment denies concurrent use
+	disputed          // implied by its code, and denied by its comment
 	possible          // some methods synchronize, perhaps only with the type's own goroutines
 	implied           // half of the methods with changing state do
 	stated            // its comment says so, or tests use it so
@@ -112,8 +112,7 @@ func (s *subject) promise() promise {
 		}
 	}
 	isImplied := s.ownsSynchronization() && (2*guarded >= concurrent || synchronized == concurrent)
-	isDenied := denyingDoc.MatchString(doc) || exclusiveDoc.MatchString(doc) ||
-		strings.Contains(strings.ToLower(s.object.Name()), "unsafe")
+	isDenied := denyingDoc.MatchString(doc) || exclusiveDoc.MatchString(doc)
 	switch {
 	case s.isPackage():
 		return implied
@@ -143,12 +142,8 @@ func (s *subject) isExposed() bool {
 // ownsSynchronization reports false for a type such as an iterator or a transaction: it has no lock or channel, but
 // uses those of an exported type to which it points.
 func (s *subject) ownsSynchronization() bool {
-	u, ok := s.object.Type().Underlying().(*types.Struct)
-	if !ok {
-		return true
-	}
 	borrows := false
-	for field := range u.Fields() {
+	for _, field := range fieldsOf(namedOf(s.object.Type())) {
 		named := namedOf(field.Type())
 		if _, isChannel := field.Type().Underlying().(*types.Chan); isChannel ||
 			named != nil && isSyncPackage(named.Obj().Pkg()) {

@@ -52,7 +52,7 @@ func (x *excerpt) copy(code ast.Node) string {
 			return true
 		}
 		x.failed = x.failed || x.needsItsTest(e)
-		if !slices.ContainsFunc(stack, isFunctionLiteral) && !isFunctionLiteral(e) { // The sender is not copied.
+		if !slices.ContainsFunc(stack, is[*ast.FuncLit]) && !is[*ast.FuncLit](e) { // The sender is not copied.
 			receive, ok := e.(*ast.UnaryExpr)
 			x.failed = x.failed || ok && receive.Op == token.ARROW
 			call, ok := e.(*ast.CallExpr)
@@ -71,17 +71,11 @@ func (x *excerpt) copy(code ast.Node) string {
 	return b.String() + x.text(from, code.End())
 }
 
-func isFunctionLiteral(n ast.Node) bool {
-	_, ok := n.(*ast.FuncLit)
-	return ok
-}
-
 // needsItsTest reports whether an expression needs a file, a server or a command line that only its own test has.
 func (x *excerpt) needsItsTest(e ast.Expr) bool {
 	call, ok := e.(*ast.CallExpr)
 	if !ok || len(call.Args) == 0 {
-		_, isSelector := e.(*ast.SelectorExpr)
-		return isSelector && types.ExprString(e) == "os.Args"
+		return is[*ast.SelectorExpr](e) && types.ExprString(e) == "os.Args"
 	}
 	switch path := x.info.Types[call.Args[0]].Value; types.ExprString(call.Fun) {
 	case "os.Create", "os.OpenFile":
@@ -285,11 +279,10 @@ func (x *excerpt) setsFieldOf(s ast.Stmt, object types.Object) bool {
 func (x *excerpt) addSetup(v *variable, isSetup func(method string) bool) {
 	for _, s := range v.following {
 		at := slices.IndexFunc(x.usage.calls, func(c testCall) bool { return c.receiver == v && contains(s, c.Pos()) })
-		_, isDeferred := s.(*ast.DeferStmt)
 		switch {
 		case x.setsFieldOf(s, v.object):
 			x.add(x.copy(s))
-		case at < 0 || isDeferred:
+		case at < 0 || is[*ast.DeferStmt](s):
 		case !isSetup(x.usage.calls[at].method.Name()):
 			return
 		case s.Pos() == x.usage.calls[at].Pos(): // The call may begin a chain.

@@ -77,10 +77,8 @@ func (s *subject) exportedFunctions() (all []method) {
 // subject, and they use its fields.
 func (s *subject) functionsOn(receiver types.Type) (operations []operation) {
 	own := fields{}
-	if u, ok := s.named.Underlying().(*types.Struct); ok {
-		for field := range u.Fields() {
-			own[field] = true
-		}
+	for _, field := range fieldsOf(s.named) {
+		own[field] = true
 	}
 	for _, m := range s.exportedFunctions() {
 		parameters := slices.Collect(m.Signature().Params().Variables())

@@ -115,15 +115,11 @@ func (w *writer) lacking(t types.Type) string {
 // configuration returns a struct such as Config with its sizes and callbacks, which are often required, or "".
 func (w *writer) configuration(t types.Type) string {
 	named := namedOf(t)
-	if named == nil || named.Obj().Pkg() != w.types || !strings.HasSuffix(named.Obj().Name(), "Config") {
-		return ""
-	}
-	u, ok := named.Underlying().(*types.Struct)
-	if !ok {
+	if fieldsOf(named) == nil || named.Obj().Pkg() != w.types || !strings.HasSuffix(named.Obj().Name(), "Config") {
 		return ""
 	}
 	text := strings.Replace(w.name(t), "*"+w.name(named), "&"+w.name(named), 1) + "{\n"
-	for field := range u.Fields() {
+	for _, field := range fieldsOf(named) {
 		_, isFunction := field.Type().Underlying().(*types.Signature)
 		if basic, ok := field.Type().(*types.Basic); field.Exported() &&
 			(isFunction || ok && basic.Info()&types.IsInteger != 0) {

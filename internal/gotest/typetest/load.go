@@ -194,6 +194,12 @@ func withoutBodies(file *ast.File) *ast.File {
 	return &copied
 }
 
+// is reports whether a node has a type.
+func is[T ast.Node](n ast.Node) bool {
+	_, ok := n.(T)
+	return ok
+}
+
 func contains(n ast.Node, at token.Pos) bool { return n.Pos() <= at && at < n.End() }
 
 func (p *Package) isInTest(at token.Pos) bool {

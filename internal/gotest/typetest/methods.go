@@ -86,7 +86,6 @@ func (s *subject) does(a action) bool {
 var (
 	// formatName matches methods whose callers treat them in their own way.
 	formatName = regexp.MustCompile(`^(GoString|Format|Unmarshal.*|GobDecode)$`)
-	printName  = regexp.MustCompile(`^(String|Error|Marshal(JSON|Text))$`)
 	unsafeName = regexp.MustCompile(`Unsafe|...(Locked|Unlocked|NoLock|WithoutLock)$|^(Try)?R?(Lock|Unlock)$`)
 	fatalName  = regexp.MustCompile(`^(Fatal|Panic)(f|ln|w|Fn)?$|^Exit$`)
 	setupName  = regexp.MustCompile(`^(Init|Setup|Configure)`)
@@ -111,14 +110,10 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 			methods = append(methods, m)
 		}
 	}
-	written, undone := fields{}, fields{}
+	undone := fields{}
 	for _, m := range methods {
-		maps.Copy(written, m.writes)
 		maps.Copy(undone, m.undone)
 	}
-	methods = slices.DeleteFunc(methods, func(m method) bool { // Such a method has nothing to race with.
-		return printName.MatchString(m.Name()) && !m.does(synchronizes) && !m.touches.meets(written)
-	})
 	for i, m := range methods {
 		methods[i].role = s.roleOf(m, methods)
 		if m.Signature().Results().Len() > 0 && m.tests.meets(undone) || m.isObserver() && m.touches.meets(undone) {

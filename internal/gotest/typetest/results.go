@@ -54,10 +54,8 @@ func (p *Package) exposesState(m method) bool {
 	}
 	for _, f := range p.bodiesOf(m.Func) {
 		for n := range ast.Preorder(f.Body) {
-			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) == 1 {
-				if _, isField := r.Results[0].(*ast.SelectorExpr); isField {
-					return true
-				}
+			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) == 1 && is[*ast.SelectorExpr](r.Results[0]) {
+				return true
 			}
 		}
 	}

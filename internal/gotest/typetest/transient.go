@@ -34,17 +34,13 @@ func (p *Package) undoneIn(f *ast.FuncDecl) fields {
 	undone, earlier := fields{}, []change(nil)
 	ast.PreorderStack(f.Body, nil, func(n ast.Node, stack []ast.Node) bool {
 		if c := p.changeBy(n); c.field != nil {
-			undone[c.field] = undone[c.field] ||
-				slices.ContainsFunc(earlier, c.undoes) && !slices.ContainsFunc(stack, isConditional)
+			if slices.ContainsFunc(earlier, c.undoes) && !slices.ContainsFunc(stack, isConditional) {
+				undone[c.field] = true
+			}
 			earlier = append(earlier, c)
 		}
 		return true
 	})
-	for field, isUndone := range undone {
-		if !isUndone {
-			delete(undone, field)
-		}
-	}
 	return undone
 }
 
@@ -97,10 +93,8 @@ func (p *Package) fieldIn(e ast.Expr) *types.Var {
 	if address, ok := e.(*ast.UnaryExpr); ok {
 		e = address.X
 	}
-	if selector, ok := e.(*ast.SelectorExpr); ok {
-		if v, ok := p.info.Uses[selector.Sel].(*types.Var); ok && v.IsField() {
-			return v.Origin()
-		}
+	if v := p.variableOf(e); v != nil && v.IsField() {
+		return v
 	}
 	return nil
 }
@@ -118,7 +112,7 @@ func (p *Package) testedIn(f *ast.FuncDecl) fields {
 	ast.PreorderStack(f.Body, nil, func(n ast.Node, stack []ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.IfStmt:
-			if last := len(n.Body.List) - 1; last >= 0 && isReturn(n.Body.List[last]) {
+			if last := len(n.Body.List) - 1; last >= 0 && is[*ast.ReturnStmt](n.Body.List[last]) {
 				note(n.Cond)
 			}
 		case *ast.SendStmt:
@@ -129,9 +123,4 @@ func (p *Package) testedIn(f *ast.FuncDecl) fields {
 		return true
 	})
 	return tested
-}
-
-func isReturn(s ast.Stmt) bool {
-	_, ok := s.(*ast.ReturnStmt)
-	return ok
 }

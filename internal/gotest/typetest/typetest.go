@@ -84,7 +84,7 @@ func (p *Package) Tests() (tests []Test) {
 		switch s.promise() {
 		case noPromise:
 		case denied:
-			problem := errors.New("its comment or its name denies concurrent use, and few of its methods lock")
+			problem := errors.New("its comment denies concurrent use, and few of its methods lock")
 			tests = append(tests, Test{Type: name.Name(), Name: Prefix + name.Name(), Problem: problem})
 		default:
 			// Types behind one interface may share their constructors.

@@ -76,6 +76,7 @@ func TestPoolOperations(t *testing.T) {
 	},
 		(*pool.Pool).Acquire,
 		ops.Last((*pool.Pool).Close),
+		(*pool.Pool).String,
 		(*pool.Resource).Release,
 	)
 }

@@ -195,8 +195,7 @@ func startsGoroutine(n ast.Node) bool {
 		selector, ok := call.Fun.(*ast.SelectorExpr)
 		return ok && (selector.Sel.Name == "Go" || selector.Sel.Name == "RunParallel")
 	}
-	_, ok := n.(*ast.GoStmt)
-	return ok
+	return is[*ast.GoStmt](n)
 }
 
 // rootOf returns a for a.b[i].c, or nil.
