@@ -44,9 +44,6 @@ type Package struct {
 
 	// Failures is the folder of its failure files, relative to Folder. It is DefaultFailures if it is empty.
 	Failures string
-
-	// OneAtATime is held during each run if the tests disturb each other, for example by files in their folder.
-	OneAtATime *sync.Mutex
 }
 
 // Packages returns the packages that match patterns and have tests. tags are build tags.

@@ -195,7 +195,7 @@ func shuffle(tests []*candidate, seed uint64) []int {
 func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*candidate) {
 	all := tests
 	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
-	if len(tests) == 0 || tests[0].test.Package.OneAtATime != nil {
+	if len(tests) == 0 || s.build.tree.IsSerialized(p) {
 		return
 	}
 	memory := s.memory[p.Path]
@@ -224,7 +224,7 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 	if memory.Tests != nil {
 		s.memory[p.Path] = memory
 	}
-	s.serialize(p.Path)
+	s.build.tree.Serialize(p)
 }
 
 // withoutOthers examines a test again, while no other one runs. If it then has no problem, the other tests are the
@@ -276,26 +276,6 @@ func (e *env) failsBeside(c *candidate, others []*candidate) bool {
 		}
 	}
 	return false
-}
-
-// serialize lets the tests of a package run one at a time, including the tests of earlier batches.
-func (s *scheduler) serialize(path string) {
-	lock := &sync.Mutex{}
-	locked := func(t run.Test) run.Test {
-		if t.Package.Path == path {
-			t.Package.OneAtATime = lock
-		}
-		return t
-	}
-	for _, c := range s.all {
-		c.test = locked(c.test)
-	}
-	for name, t := range s.roster.tests {
-		s.roster.tests[name] = locked(t)
-	}
-	for i := range s.shared.seen {
-		s.shared.seen[i].test = locked(s.shared.seen[i].test)
-	}
 }
 
 // mayBeDisturbed reports whether a baseline has a problem that another test may have caused.

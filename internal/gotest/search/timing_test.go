@@ -105,7 +105,7 @@ func TestFirstFailureComesBeforeMostBaselines(t *testing.T) {
 func TestAWrittenFileAlsoSerializesEarlierBatches(t *testing.T) {
 	begun, unlocked := map[string]bool{}, 0
 	s := timedSuite{each: func(test run.Test, p overlay.Run, _ *run.Result) {
-		if len(begun) == 2*minBatch && p.DelaySeed != 0 && test.Package.OneAtATime == nil {
+		if len(begun) == 2*minBatch && p.DelaySeed != 0 && !test.SourceTree.IsSerialized(test.Package) {
 			unlocked++
 		}
 		if !begun[test.Name] && len(begun) == 2*minBatch-1 {
@@ -117,7 +117,7 @@ func TestAWrittenFileAlsoSerializesEarlierBatches(t *testing.T) {
 	require.Equal(t, 2*minBatch, countWithRuns(e, 1))
 	require.Zero(t, unlocked)
 	for _, test := range e.roster.tests {
-		require.NotNil(t, test.Package.OneAtATime, "shrinking uses this copy")
+		require.True(t, test.SourceTree.IsSerialized(test.Package), "shrinking uses this copy")
 	}
 }
 

@@ -25,11 +25,12 @@ type Tree struct {
 
 // writer is a package whose runs may write files.
 type writer struct {
-	running sync.RWMutex // Runs hold it for reading until one has left a file, and from then on for writing.
+	running sync.RWMutex // Runs hold it for reading until they have to run alone, and from then on for writing.
 
-	left    map[string]bool // the paths that runs have left, up to maxLeft
-	pending []change        // what is not restored yet
-	strays  []string        // what is not moved yet
+	isSerialized bool
+	left         map[string]bool // the paths that runs have left, up to maxLeft
+	pending      []change        // what is not restored yet
+	strays       []string        // what is not moved yet
 }
 
 // change is a path that a run has changed, with the time at which that run began.
@@ -95,16 +96,16 @@ func entriesOf(folder string) (paths []string) {
 }
 
 func (t *Tree) run(p gotest.Package, process func(*writer) []string) (disturbed bool) {
-	if t == nil || p.Folder == "" || p.Cached {
+	if t == nil || p.Folder == "" {
 		process(nil)
 		return false
 	}
 	w := t.open(p)
 	w.running.RLock()
-	if isShared := !t.hasLeft(w); isShared {
+	if isShared := !t.runsAlone(w); isShared {
 		began := time.Now()
 		t.note(w, process(w), began)
-		disturbed = t.hasLeft(w)
+		disturbed = t.runsAlone(w)
 		w.running.RUnlock()
 		if disturbed {
 			w.running.Lock()
@@ -132,17 +133,34 @@ func (t *Tree) open(p gotest.Package) *writer {
 	}
 	if t.packages[p.Folder] == nil {
 		t.packages[p.Folder] = &writer{left: map[string]bool{}}
-		t.before.list(p.Folder)
-		t.before.list(cmp.Or(p.Module, p.Folder))
-		t.before.keep(p.Folder, false)
+		if !p.Cached {
+			t.before.list(p.Folder)
+			t.before.list(cmp.Or(p.Module, p.Folder))
+			t.before.keep(p.Folder, false)
+		}
 	}
 	return t.packages[p.Folder]
 }
 
-func (t *Tree) hasLeft(w *writer) bool {
+// Serialize lets the runs of a package run one at a time, as after one that has left a file.
+func (t *Tree) Serialize(p gotest.Package) {
+	w := t.open(p)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(w.left)+len(w.strays) > 0
+	w.isSerialized = true
+}
+
+// IsSerialized reports whether Serialize was called for a package.
+func (t *Tree) IsSerialized(p gotest.Package) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.packages[p.Folder] != nil && t.packages[p.Folder].isSerialized
+}
+
+func (t *Tree) runsAlone(w *writer) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return w.isSerialized || len(w.left)+len(w.strays) > 0
 }
 
 func (t *Tree) leftBy(w *writer) []string {

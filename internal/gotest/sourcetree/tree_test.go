@@ -151,3 +151,12 @@ func TestOnlyTheFilesOfAStoppedProcessAreClearedAway(t *testing.T) {
 	require.Equal(t, []string{m.path(strayFolder + "/lock"), m.path(strayFolder + "/out")}, tree.TakeMoved())
 	require.FileExists(t, m.path(strayFolder+"/out/a"))
 }
+
+func TestASerializedPackageHasOneRunAtATime(t *testing.T) {
+	m, tree := newModule(t), &Tree{}
+	tree.Serialize(m.Package)
+	require.False(t, m.run(tree, func() records.Log {
+		require.False(t, tree.open(m.Package).running.TryRLock())
+		return records.Log{}
+	}))
+}
