@@ -97,7 +97,8 @@ func table() []row {
 		{NoResult, Doubtful, "The output names the error."},
 		{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
 		{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file. Try `--parallel 1`."},
-		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made."},
+		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made, as for a service that crashes " +
+			"on a variant of a request."},
 		{AlwaysFails, Doubtful, "Plain `go test` fails too, or could not be tried, as for a constructor that " +
 			"refuses the arguments of `--types`. Fix the test, or use `--skip`."},
 		{AlwaysPanics, Doubtful, "No call of an operation of `ops.Check` has returned, even without concurrency. A " +
