@@ -305,10 +305,11 @@ func (t Test) found(r Result, choices explore.Choices) *explore.Found {
 }
 
 // findPassing looks for a schedule under which a test passes that has failed without delays. If there is one, the test
-// has a race. Otherwise it is broken, or needs something that the simulation lacks. No run begins after limit.
+// has a race. Otherwise it is broken, or needs something that the simulation lacks. No run begins when the runs
+// have Used the limit.
 func (t Test) findPassing(ctx context.Context, failed Result, limit time.Duration) (_ Result, ok bool) {
 	t.Points, t.MaxSteps, t.Timeout = failed.Points, SpareSteps+100*failed.Steps, limit
-	for i, began := 0, time.Now(); i < otherSchedules && time.Since(began) < limit; i++ {
+	for i, used := 0, time.Duration(0); i < otherSchedules && used < limit; i++ {
 		r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(explore.SeedAt(1, i))})
 		if err != nil {
 			break
@@ -316,6 +317,7 @@ func (t Test) findPassing(ctx context.Context, failed Result, limit time.Duratio
 		if r.Failure == nil && r.Records.Completed > 0 {
 			return r, true
 		}
+		used += r.Used()
 	}
 	return Result{}, false
 }

@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -167,6 +168,20 @@ func TestAReplayThatFailsAfterARealWaitIsNoPass(t *testing.T) {
 	replay, aside := Test{Name: "TestX", Harness: h}.ReplayBody(t.Context(), nil)
 	require.Nil(t, replay(choice.NewReplayer(nil, nil), false).Failure)
 	require.Equal(t, account.OfAside(account.Unconfirmed, 1), *aside)
+}
+
+func TestABusyMachineTakesNoScheduleFromAFailingBaseline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		runs := 0
+		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {
+			time.Sleep(time.Minute) // The run waits for a core.
+			runs++
+			r.Ran, r.Passed, r.Sharing.CPU = true, runs > otherSchedules, time.Millisecond
+			r.Records = records.Log{Completed: 1, Entries: []records.Entry{{Kind: records.Ended}}}
+			return r, nil
+		}}
+		require.NotNil(t, Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Second).Found)
+	})
 }
 
 func TestAFailureAfterTheListOfTestsMustComeAgain(t *testing.T) {
