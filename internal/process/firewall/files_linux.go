@@ -169,7 +169,7 @@ func (c call) readString(address uint64) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer syscall.Close(memory)
+	defer func() { _ = syscall.Close(memory) }() // It was only read.
 	var raw [syscall.PathMax]byte
 	n, err := syscall.Pread(memory, raw[:], int64(address)) // The mapping may end after the path.
 	text, _, isWhole := bytes.Cut(raw[:max(n, 0)], []byte{0})
