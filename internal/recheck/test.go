@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/guide"
 	"github.com/windtunnel/windtunnel/internal/gotest/probe"
+	"github.com/windtunnel/windtunnel/internal/gotest/provoke"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
@@ -78,7 +79,7 @@ func (t goTest) search(_ context.Context, r round) Answer {
 	var onTarget atomic.Int64
 	again.Until = func(plan guide.Plan, ended run.Result) bool {
 		skips.note(ended.Verdict)
-		if r.planner != nil && plan.Quiet && len(ended.Delays) >= len(plan.Targets) {
+		if r.planner != nil && provoke.IsOnTarget(plan, ended.Result) {
 			onTarget.Add(1)
 		}
 		f := ended.Failure

@@ -20,6 +20,12 @@ const (
 	FailingDisks Fault = "failing disk" // 0.1 to 20 % of the operations of a disk fail
 )
 
+// Holds stops a goroutine of a Go program between two of its steps, and mostly begins one of the other faults or an
+// action at its node meanwhile. Without it, those find each goroutine waiting, because computing takes no virtual time.
+// A hold lasts 20 or 100 ms, and up to 2.5 s if the faults include Pauses. A program has one at a time, and at least
+// 100 ms between two. The search plans them from its ninth run on, at the lines that it has held least.
+const Holds Fault = "hold"
+
 // These kinds hit a single reply on a TCP connection, while all other connections continue. In a ready workload, and in
 // a cluster with an installed server, Cuts includes LostReplies, SlowLinks includes StalledReplies, and Pauses includes
 // PausedReaders.

@@ -32,6 +32,7 @@ type Node struct {
 
 	Realistic bool // whether the host retransmits a FrameDial until the node sends a FrameReset
 	Names     Names
+	Places    Places
 }
 
 // Frame is the head of a message between nodes. Size bytes of data follow it, padded to a multiple of 8.
@@ -69,6 +70,9 @@ const (
 	FrameCallers
 
 	FramePause // from the host: if Port is 1, the goroutine that next reads data waits until one whose Port is 0
+	// FrameHeld tells the host that a goroutine waits for the Hold at the position Port. It has a line for each line
+	// of the place: its number, its function and its file, separated by tabs.
+	FrameHeld
 )
 
 // ReachesLoopback is a bit of From in a FrameDial. If the receiver listens only on its loopback, the connection then

@@ -20,6 +20,11 @@ type Span struct {
 	First, Last uint64
 }
 
+// Has reports whether a span has a line of the file with a hash.
+func (s Span) Has(file, line uint64) bool {
+	return s.File == 0 || s.File == file && s.First <= line && line <= s.Last
+}
+
 // HashFile returns the hash of a file's name, as stacks have it. It is not 0.
 func HashFile(name string) uint64 {
 	hash := uint64(0)

@@ -117,6 +117,7 @@ func (c *cluster) boot(n *node) error {
 	n.life, n.diskErrors = c.lives[n.Name], n.failedOperations()
 	c.beginOutput(n)
 	c.shareNames(n, memory)
+	c.injector.allowHold(n, &memory.Value.Places)
 	if err := launch(n, p); err != nil {
 		memory.Close()
 		return err
@@ -155,6 +156,7 @@ func (c *cluster) grant(n *node) {
 	memory.Value.Now = uint64(n.resumed)
 	memory.Value.Until = uint64(until)
 	memory.Value.Skew = n.skew
+	c.injector.allowHold(n, &memory.Value.Places)
 	received := pending[:len(pending)-len(n.Pending)]
 	c.record.granted(n, received, until)
 	for _, f := range received {
@@ -210,6 +212,8 @@ func (c *cluster) route(n *node) {
 		to := f.Peer
 		f.Peer = n.Address
 		switch receiver := c.roster.byAddress[to]; {
+		case f.Kind == shm.FrameHeld:
+			c.injector.held(n, f)
 		case f.Kind == shm.FrameTimeouts, f.Kind == shm.FrameUnread:
 			c.net.NoteSocket(n.Endpoint, f)
 		case to == hostAddress:
@@ -241,6 +245,7 @@ func (c *cluster) noteFrame(sender, receiver *network.Endpoint, f frame, sent in
 	if from.isServer() && to.isServer() {
 		from.traffic.add(c.clock.Now)
 		to.traffic.add(c.clock.Now)
+		c.injector.noteServerMessage()
 	}
 	conn := c.net.Conn(f.Conn)
 	if c.injector.disturbed != nil && (f.Kind == shm.FrameData && conn != nil || f.Kind == shm.FrameDatagram) {
@@ -251,6 +256,7 @@ func (c *cluster) noteFrame(sender, receiver *network.Endpoint, f frame, sent in
 // gone notes that the process of the node has ended. Its machine closes the connections, unless the power is off.
 func (c *cluster) gone(n *node) {
 	command, lived := n.process.command, time.Duration(n.woke-n.process.began)
+	c.injector.collectPlaces(n)
 	n.closeProcess()
 	if n.isTest() {
 		return
@@ -351,6 +357,7 @@ func (c *cluster) finish() {
 // clear removes all nodes but the test, and all faults: the next subtest begins.
 func (c *cluster) clear() {
 	c.injector.stop()
+	c.injector.livelock = livelock{}
 	removed := slices.Clone(c.roster.nodes[1:])
 	open := c.net.ConnsOf(c.roster.test.Endpoint)
 	for _, n := range removed {

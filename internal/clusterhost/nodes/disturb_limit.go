@@ -16,19 +16,27 @@ func (in *injector) admit(lasts time.Duration, victims ...*node) bool {
 	if in.limit.nodes == 0 {
 		return true
 	}
-	faulty := 0
-	for _, n := range in.targets() {
-		if slices.Contains(victims, n) || n.faultyUntil > in.clock.Now || !n.canShutDown() {
-			faulty++
-		}
-	}
-	if faulty > in.limit.nodes {
+	if !in.withinLimit(victims...) {
 		return false
 	}
 	for _, n := range victims {
 		in.countAsFaulty(n, lasts)
 	}
 	return true
+}
+
+// withinLimit reports whether some nodes may be faulty now.
+func (in *injector) withinLimit(victims ...*node) bool {
+	if in.limit.nodes == 0 {
+		return true
+	}
+	faulty := 0
+	for _, n := range in.targets() {
+		if slices.Contains(victims, n) || n.faultyUntil > in.clock.Now || !n.canShutDown() {
+			faulty++
+		}
+	}
+	return faulty <= in.limit.nodes
 }
 
 func (in *injector) countAsFaulty(n *node, lasts time.Duration) {

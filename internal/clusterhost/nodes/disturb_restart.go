@@ -25,6 +25,7 @@ const gracePeriod = 30 * time.Second
 // A shutdown is the part of a graceful restart between the signal and the exit of the program.
 type shutdown struct {
 	disturbance *disturbance
+	began       int64         // began is when the program got the signal.
 	downtime    time.Duration // downtime passes between the exit and the start, and again before the next node stops.
 	remaining   []*node       // remaining are the nodes that a rolling restart has yet to stop.
 	required    bool          // required says that the program is not killed, but must exit.
@@ -64,7 +65,7 @@ func (n *node) stopSignal() (syscall.Signal, string) {
 func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 	signal, name := n.stopSignal()
 	fault.Text, fault.Effects = fmt.Sprintf("it gets %s, and starts again %v after its exit", name, s.downtime), 1
-	n.ending, n.shutdown = true, &s
+	s.began, n.ending, n.shutdown = in.clock.Now, true, &s
 	in.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: in.clock.Now, Port: uint64(signal)})
 	in.clock.After(gracePeriod, func() {
 		if n.shutdown == &s && !s.required && !in.roster.finished {

@@ -90,6 +90,7 @@ func (l *loop) nextStep() {
 	if !ok || schedule.Seed == l.run.Test.DelaySeed {
 		return
 	}
+	l.run.Holds = nil
 	l.run.Test.Delays, l.run.Test.DelaySeed, l.run.Test.Strategy = nil, schedule.Seed, l.run.Strategy(schedule.Seed)
 	for _, n := range l.roster.nodes {
 		if n.process != nil && n.program.Guest == nil {

@@ -2,10 +2,12 @@ package nodes
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/sim"
@@ -134,8 +136,11 @@ func (r *record) addFaults(faults []*overlay.Fault) {
 
 // faultText returns what a fault does. The report of the failure has the line of the program.
 func faultText(fault *overlay.Fault) string {
-	if len(fault.Stack) > 0 {
-		return fault.Text + " an operation on its disk"
+	switch {
+	case len(fault.Stack) == 0:
+		return fault.Text
+	case fault.Kind == HoldKind:
+		return fmt.Sprintf("%s %s:%d", fault.Text, shm.PlaceFile(fault.Stack[0].File), fault.Stack[0].Line)
 	}
-	return fault.Text
+	return fault.Text + " an operation on its disk"
 }

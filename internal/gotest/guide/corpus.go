@@ -110,13 +110,21 @@ func ReadFolder(folder string) (Corpus, error) {
 	return corpus, nil
 }
 
-func parse(text []byte) (Corpus, error) {
+// checkFormat returns an error unless a file has a format.
+func checkFormat(text []byte, format int) error {
 	var head struct{ Format int }
 	if err := json.Unmarshal(text, &head); err != nil {
-		return nil, err
+		return err
 	}
-	if head.Format != corpusFormat {
-		return nil, fmt.Errorf("it has format %d, and this version reads %d", head.Format, corpusFormat)
+	if head.Format != format {
+		return fmt.Errorf("it has format %d, and this version reads %d", head.Format, format)
+	}
+	return nil
+}
+
+func parse(text []byte) (Corpus, error) {
+	if err := checkFormat(text, corpusFormat); err != nil {
+		return nil, err
 	}
 	var file corpusFile
 	if err := json.Unmarshal(text, &file); err != nil {
@@ -158,7 +166,7 @@ func (c Corpus) WriteFolder(folder string) error {
 // none of them has. A corpus that cannot be read is an error, and the others are merged all the same.
 func MergeFolders(out string, folders []string) error {
 	var corpora []Corpus
-	var failed error
+	failed := mergePlaces(out, folders)
 	for _, folder := range folders {
 		corpus, err := ReadFolder(folder)
 		corpora, failed = append(corpora, corpus), errors.Join(failed, err)

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -20,10 +21,14 @@ const (
 	burstArm                 // adds many delays at once, in a big test
 	busyArm                  // preempts goroutines at random, as a busy machine does
 	startArm                 // interrupts the first start of a node
+	holdArm                  // holds goroutines at many places, and begins faults meanwhile
 	arms                     // the number of arms
 	siteArm                  // not an arm of its own: its mutations are for pairArm and longArm
 	corpusArm                // An entry of the corpus runs again.
 )
+
+// isContinued reports whether later runs may continue the runs of an arm. Some arms make too many changes for that.
+func (a arm) isContinued() bool { return a != burstArm && a != holdArm }
 
 // Options say how a test is searched.
 type Options struct {
@@ -31,6 +36,7 @@ type Options struct {
 	LongDelays bool // goroutines may be delayed for longer than overlay.MaxStall
 	OnlyBlind  bool // no run is mutated; features are counted all the same
 	Corpus     []Entry
+	Held       Held // from the corpus
 	// Busy gives most runs delays of up to MaxBusyStall. Points is how many a run without delays has.
 	Busy   bool
 	Points uint64
@@ -71,6 +77,7 @@ type Guide struct {
 
 	workload  bool // a run has had a ready workload
 	bursts    bursts
+	places    places
 	starts    []Plan // the plans of startArm that have not run
 	pools     [arms]pool
 	reward    [arms]float64 // the moving average of the part of an arm's runs that had a new feature
@@ -93,6 +100,7 @@ func New(o Options) *Guide {
 		options: o, open: map[int]*run{}, made: map[uint64]bool{}, costs: map[Feature]int{},
 		baseline: map[Feature]int{}, orders: map[uint64]bool{}, tolerance: 1,
 		bursts: bursts{usual: map[uint64]bool{}, tries: map[Feature]int{}},
+		places: places{stored: o.Held, byName: map[nodes.Place]*heldPlace{}},
 	}
 	if !o.OnlyBlind {
 		g.stored = slices.DeleteFunc(slices.Clone(o.Corpus), func(e Entry) bool {
@@ -132,7 +140,7 @@ func (g *Guide) Next(seed uint64) (index int, p Plan) {
 	r := g.plan(index, seed)
 	g.planned++
 	g.open[index] = r
-	if !r.plan.Blind() && !r.plan.Final() && r.arm != burstArm {
+	if !r.plan.Blind() && !r.plan.Final() && r.arm.isContinued() {
 		remember(g.made, r.plan.runID())
 	}
 	return index, r.plan
@@ -165,6 +173,12 @@ func (g *Guide) Quiet() int { return g.learned - g.novelty.Last }
 
 // Novelty returns when features were new.
 func (g *Guide) Novelty() Novelty { return Novelty{}.Plus(g.novelty) }
+
+// Places returns how far the holds have come.
+func (g *Guide) Places() PlaceCounts { return g.places.counts() }
+
+// Held returns the holds of this search and of the earlier ones, for the corpus.
+func (g *Guide) Held() Held { return g.places.held() }
 
 // Corpus returns the runs that had something new, and the stored ones that have not run again.
 func (g *Guide) Corpus() []Entry {
@@ -200,6 +214,8 @@ func (g *Guide) plan(index int, seed uint64) *run {
 		return blind
 	case burstArm:
 		return &run{plan: g.bursts.next(random), arm: a}
+	case holdArm:
+		return &run{plan: Plan{Seed: seed, Holds: g.places.plan(random)}, arm: a}
 	case busyArm:
 		return &run{plan: busyPlan(seed, g.options.Points, random), arm: a}
 	case startArm:
@@ -229,7 +245,7 @@ func (g *Guide) armWeight(a arm) float64 {
 	switch {
 	case (a == pairArm || a == dependencyArm) && g.options.Cluster:
 		weight *= clusterDelayWeight
-	case a == blindArm && g.workload:
+	case (a == blindArm || a == holdArm) && g.workload:
 		weight *= workloadBlindWeight
 	case a == longArm && g.options.Busy:
 		weight *= busyLongWeight
@@ -239,7 +255,7 @@ func (g *Guide) armWeight(a arm) float64 {
 	weight = float64(weight * (initialReward + g.reward[a]))
 	switch {
 	case a == blindArm, a == burstArm && g.bursts.available(g.planned), a == startArm && len(g.starts) > 0,
-		a == busyArm && g.options.Busy && !g.options.Cluster:
+		a == busyArm && g.options.Busy && !g.options.Cluster, a == holdArm && len(g.places.all) > 0:
 		return weight
 	case len(g.pools[a].candidates) == 0:
 		return 0
@@ -252,7 +268,8 @@ func (g *Guide) armWeight(a arm) float64 {
 // nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the blind ones, so that
 // they do not postpone the aimed runs of the module's own code.
 func (g *Guide) nextArm() arm {
-	if a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm, burstArm, busyArm, startArm); a != blindArm {
+	a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm, burstArm, busyArm, startArm, holdArm)
+	if a != blindArm {
 		return a
 	}
 	return g.blindTurns.next(g.armWeight, blindArm, dependencyArm, deadlineArm)

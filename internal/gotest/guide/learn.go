@@ -13,11 +13,11 @@ func (g *Guide) learn(r *run) {
 	if g.learned == quietRun {
 		g.starts = startPlans(r.plan.Seed, o.starts)
 	}
-	if r.arm != burstArm {
+	if r.arm.isContinued() {
 		g.addCandidates(r)
 	}
 	var fresh []Feature // features that are new, or were reached by a simpler plan than before
-	novel := 0
+	novel := g.places.learn(o.places)
 	for _, f := range o.features {
 		before, known := g.costs[f]
 		if !known {
@@ -34,7 +34,7 @@ func (g *Guide) learn(r *run) {
 	if r.arm == deadlineArm {
 		g.tolerance = movingAverage(g.tolerance, o.held)
 	}
-	if len(fresh) > 0 && !g.options.OnlyBlind && r.arm != burstArm {
+	if len(fresh) > 0 && !g.options.OnlyBlind && r.arm.isContinued() {
 		g.kept = append(g.kept, Entry{r.plan, fresh[:min(len(fresh), maxFeatures)]})
 		if len(g.kept) > 4*maxEntries {
 			g.kept = minimize(g.kept)

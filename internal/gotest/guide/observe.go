@@ -30,6 +30,7 @@ type Observation struct {
 	mutations []mutation
 	races     []mutation                  // that a burst can reverse
 	starts    []nodes.Trigger             // the first starts of its nodes
+	places    nodes.Trigger               // of its holds
 	order     uint64                      // in which its goroutines ran; 0: not known
 	workload  bool                        // a ready workload has asked for its faults
 	held      bool                        // a goroutine was delayed until a timer fired
@@ -92,6 +93,10 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	}
 	for _, t := range triggers {
 		o.workload = o.workload || t.OfWorkload
+		if t.Places != nil {
+			o.places = t
+			continue
+		}
 		if t.Operations > 0 {
 			o.starts = append(o.starts, t)
 			continue

@@ -22,7 +22,8 @@ type Plan struct {
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
 
-	// No run continues one with these two, so no corpus has them.
+	// No run continues one with these three, so no corpus has them.
+	Holds   []nodes.Hold `json:"-"`
 	Targets []shm.Target `json:"-"`
 	// Conditions has the choices of another run, whose time of day and short reads this one repeats.
 	Conditions map[string]int `json:"-"`
@@ -47,7 +48,7 @@ const maxDepth = 6
 func (p Plan) depth() int { return len(p.Delays) + len(p.Aims) }
 
 // Blind reports whether the plan is the ordinary run of its seed.
-func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 && !p.Final() }
+func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 && !p.Final() && len(p.Holds) == 0 }
 
 // Final reports whether the guide learns nothing from the run, which then need not record its visits.
 func (p Plan) Final() bool { return p.Targets != nil || p.Conditions != nil }
@@ -56,7 +57,7 @@ func (p Plan) Final() bool { return p.Targets != nil || p.Conditions != nil }
 func (p Plan) cost() int {
 	const class = maxDepth + 1
 	switch {
-	case p.generation > 0:
+	case p.generation > 0 || len(p.Holds) > 0:
 		return 3 * class
 	case p.InDependency || p.hasDeadline(): // What these have seen is new to the other arms.
 		return 2*class + p.depth()
@@ -118,6 +119,9 @@ func (p Plan) Choose(c choice.Choice) int {
 			return answer
 		}
 	}
+	if answer, ok := nodes.AnswerHolds(p.Holds, c); ok {
+		return answer
+	}
 	if c.Kind == choice.Config && len(p.Conditions) > 0 {
 		answer := p.Conditions[c.Key()]
 		if answer > 0 && answer < c.Alternatives && (c.Weights == nil || c.Weights[answer] > 0) {
@@ -126,6 +130,9 @@ func (p Plan) Choose(c choice.Choice) int {
 	}
 	if p.Quiet && nodes.DrawsFault(c) {
 		return 0
+	}
+	if len(p.Holds) > 0 {
+		c = nodes.BesideHolds(c)
 	}
 	return choice.NewSeeded(p.Seed).Choose(c)
 }

@@ -2,6 +2,7 @@ package guide
 
 import (
 	"math"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
@@ -21,6 +22,7 @@ var armWeights = [arms]float64{
 	burstArm: 4,  // Only big tests have these.
 	busyArm:  16, // A search with short delays has found nothing. These runs have no features, and so no reward.
 	startArm: 3,  // There are few of these, and each runs once.
+	holdArm:  8,  // The test has asked for these, and each tries dozens of faults.
 
 	// These two compete only with blindArm, for its runs.
 	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
@@ -30,8 +32,8 @@ var armWeights = [arms]float64{
 const (
 	// clusterDelayWeight scales pairArm and dependencyArm in a cluster, where more bugs need faults than delays.
 	clusterDelayWeight = 0.125
-	// workloadBlindWeight scales blindArm for a ready workload. That repeats its requests until random faults hit them,
-	// and the bugs that a replicated system has left mostly need several faults.
+	// workloadBlindWeight scales blindArm and holdArm for a ready workload. That repeats its requests until faults hit
+	// them, and the bugs that a replicated system has left mostly need several faults.
 	workloadBlindWeight = 8
 	// busyLongWeight scales longArm under Options.Busy, for the reason of busyArm.
 	busyLongWeight = 4
@@ -71,6 +73,20 @@ const (
 	// firstStepWeight applies to a deadline that passes before the goroutine's first step, and so not between two.
 	firstStepWeight = 0.25
 )
+
+// These decide where the holds of a run are.
+const (
+	minHoldsOfRun = 2    // A run plans for this many even if its faults last only milliseconds.
+	hotPasses     = 100  // A place is hot if the runs that reach it pass it more often than this.
+	hotWeight     = 0.25 // Short random delays already hit a hot place.
+	// maxRareHolds is the mean number of holds that a run plans at a place that it seldom passes. A hold there may keep
+	// the program from the rare places that follow.
+	maxRareHolds     = 0.5
+	maxFrequentHolds = 8 // the same for a frequent place, of which a small program has few
+)
+
+// holdGaps are the mean times between the holds of a run. Some systems need seconds to recover from each fault.
+var holdGaps = [...]time.Duration{100 * time.Millisecond, 250 * time.Millisecond, 600 * time.Millisecond}
 
 // timingWeights prefer the faults that interrupt a node between two steps of its own.
 var timingWeights = [...]float64{

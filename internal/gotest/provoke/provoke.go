@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
@@ -22,7 +23,11 @@ import (
 const libraryPrefix = "$GOROOT/src/"
 
 // AimsOf returns an aim for each delay of a described run. It is not ok if there are too many, or one has no stack.
+// For a cluster, it returns the aims of the holds.
 func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
+	if r.Nodes > 0 {
+		return holdAimsOf(p, r.Faults)
+	}
 	if len(r.Delays) > shm.MaxTargets {
 		return nil, false
 	}
@@ -117,6 +122,7 @@ func countWithin(points []overlay.Taken, spans []span) (n int) {
 type Planner struct {
 	Places  []string // where it delays goroutines: "a.go:7", or "a.go:5-12" for a function
 	targets []target
+	holds   []nodes.Hold
 	choices explore.Choices
 }
 
@@ -131,8 +137,19 @@ func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, cho
 	planner := Planner{choices: choices}
 	for _, a := range aims {
 		spans, ok := spansOf(p, a, scope)
-		if !ok || a.Kind == 0 || !a.Rank && a.Kind > shm.Deadline {
+		if !ok || a.Kind == 0 || !a.Rank && a.Kind > shm.Deadline && a.Kind != holdKind {
 			return Planner{}, false
+		}
+		if place := spans[0].String(); !slices.Contains(planner.Places, place) {
+			planner.Places = append(planner.Places, place)
+		}
+		if !a.Rank && a.Kind == holdKind {
+			moved := movedHolds(a, spans, choices)
+			if len(moved) == 0 {
+				return Planner{}, false
+			}
+			planner.holds = append(planner.holds, moved...)
+			continue
 		}
 		t := target{shm.Target{Kind: uint64(a.Kind)}, a.Points[scope], spans[0].String()}
 		if a.Rank {
@@ -144,9 +161,6 @@ func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, cho
 			}
 		}
 		planner.targets = append(planner.targets, t)
-		if !slices.Contains(planner.Places, t.place) {
-			planner.Places = append(planner.Places, t.place)
-		}
 	}
 	return planner, len(aims) <= shm.MaxTargets
 }
@@ -155,6 +169,9 @@ func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, cho
 // the order that goroutines have without any. If that order is all that the failure needs, two thirds do.
 func (p Planner) Plan(seed uint64) guide.Plan {
 	random := rand.New(rand.NewPCG(seed, 0))
+	if len(p.holds) > 0 {
+		return p.planHolds(seed, random)
+	}
 	plan := guide.Plan{Seed: seed, Quiet: (random.IntN(3) == 0) == (len(p.targets) == 0), Conditions: p.choices}
 	for _, t := range p.targets {
 		plan.Targets = append(plan.Targets, t.draw(random))

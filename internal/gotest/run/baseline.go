@@ -356,5 +356,8 @@ func (b Baseline) Configure(t Test) Test {
 	if b.Programs {
 		t.hasWrongResult = new(atomic.Bool)
 	}
+	if b.Cluster {
+		t.hasLivelock = new(atomic.Bool)
+	}
 	return t
 }

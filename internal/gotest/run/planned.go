@@ -100,11 +100,14 @@ func (p plannedChooser) Choose(c choice.Choice) int {
 	return answer
 }
 
-// scheduleOf returns the delays of a plan.
+// scheduleOf returns the delays and the holds of a plan.
 func scheduleOf(plan guide.Plan) *choice.Schedule {
 	schedule := &choice.Schedule{Seed: plan.DelaySeed(), Answers: map[string]int{}}
 	for _, d := range plan.Delays {
 		schedule.Answers[gotest.ChoiceOf(overlay.Delay(d)).Key()] = int(d.Kind)
+	}
+	for _, h := range plan.Holds {
+		h.AddTo(schedule.Answers)
 	}
 	return schedule
 }

@@ -86,6 +86,7 @@ type Profile struct {
 	start       Start
 	// hasWrongResult says that a control has confirmed a failure. All copies of a test with Programs share it.
 	hasWrongResult *atomic.Bool
+	hasLivelock    *atomic.Bool // the same for a livelock of a Cluster
 }
 
 // ScenarioName returns the name of the test as a scenario.

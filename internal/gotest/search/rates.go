@@ -27,11 +27,11 @@ func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time
 	c.Provocation = r.provoke(e, limit/2)
 }
 
-// provoke measures, within a time, how often aimed runs have a failure that was reduced. The faults of a cluster and
-// the programs of ops.Check belong to no line of source, so their failures get no such rate.
+// provoke measures, within a time, how often aimed runs have a failure that was reduced. The programs of ops.Check
+// belong to no line of source, so their failures get no such rate.
 func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p settings.Provocation) {
 	t, failing := e.Test, e.Narrative.Run
-	if t.Programs || t.Cluster || t.With != nil || !failing.Ran || failing.Nodes > 0 {
+	if t.Programs || t.With != nil || !failing.Ran {
 		return p
 	}
 	var ok bool

@@ -36,6 +36,7 @@ type Result struct {
 	// Total has the counts of all calls with the same folder; nil without one.
 	Total   *shards.Tally
 	Novelty guide.Novelty
+	Places  guide.PlaceCounts
 	Cover   *cover.Summary // nil if code coverage was not measured
 	Flaky   []Reproduction // set by package flaky
 	// NeighborRuns counts the runs of several tests in one process. Runs does not include them.
@@ -304,10 +305,12 @@ func JSON(out io.Writer, r Result) (err error) {
 
 		Account      account.Account `json:"account,omitzero"`
 		NeighborRuns int             `json:"neighbor_runs,omitempty"`
+
+		Places guide.PlaceCounts `json:"places,omitzero"`
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
 		r.subtestCoverage(), r.Total, r.Novelty, r.Cover, r.Flaky, skipped, skippedSubtests, r.Account(),
-		r.NeighborRuns,
+		r.NeighborRuns, r.Places,
 	}))
 }
 

@@ -134,6 +134,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 		return
 	}
 	gp.seeded.points++
+	seededNotePlace(gp, b)
 	if run.Flags&shm.FlagDescribe != 0 && run.Events < shm.MaxEvents && !gp.seeded.exempt {
 		event := (*seededTaken)(&run.FirstEvents[run.Events])
 		run.Events++

@@ -64,8 +64,7 @@ func seededSpansAt(pc uintptr) uint32 {
 		name, number := inlined.fileLine(frame)
 		file, line := shm.HashFile(name), uint64(number)
 		for bit := range 2 * shm.MaxTargets {
-			s := &seeded.run.Targets[bit/2].Spans[bit%2]
-			if s.File == 0 || s.File == file && s.First <= line && line <= s.Last {
+			if seeded.run.Targets[bit/2].Spans[bit%2].Has(file, line) {
 				known.spans |= 1 << bit
 			}
 		}

@@ -1,0 +1,142 @@
+package nodes
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/memfile"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+var janitor = Place{{"main.go", 43, 43}, {"serve.go", 7, 9}}
+
+func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
+	answers := map[string]int{
+		"fault hold/main.go:43 from serve.go:7-9/pass 1700": 2, "fault hold/main.go:43 from serve.go:7-9/kind 1700": 1,
+		"fault hold/main.go:43 from serve.go:7-9/time 1700": 1,
+		// A damaged file plans none of these.
+		"fault hold/main.go:5/kind 3": 1, "fault hold/main.go/pass 3": 1, "fault hold/main.go:x/pass 3": 1,
+		"fault hold/main.go:6/pass 3": -1, "fault hold/main.go:7/pass 3": MaxPasses + 1, "fault hold/": 1,
+		"fault hold/main.go:8/pass 18446744073709551615": 1, "fault disturb/crash/episode 3": 1,
+	}
+	holds := HoldsOf(answers)
+	require.Len(t, holds, 1)
+	h := holds[0]
+	require.Equal(t, Hold{Place: janitor, From: 1700 * time.Millisecond, Pass: 2, Kind: 1, recorded: h.recorded}, h)
+	for question, want := range map[string]int{passQuestion: 2, kindQuestion: 1, "time": 1, "length": 0} {
+		answer, ok := AnswerHolds(holds, h.choice(question, 4, nil))
+		require.True(t, ok)
+		require.Equal(t, want, answer, question)
+	}
+}
+
+// holding returns a cluster with a hold at janitor, whose questions a chooser answers.
+func holding(t *testing.T, chooser choice.Chooser, faults ...string) (c *rig, a, b *node) {
+	c, a, b = threeServers(chooser)
+	c.run.Holds = []Hold{{Place: janitor, Pass: 1}}
+	for _, n := range c.roster.servers() {
+		n.process.memory = memory{&memfile.Shared[shm.Node]{Value: new(shm.Node)}}
+	}
+	do(t, c, control.Request{Action: control.Disturb, Faults: append(faults, HoldKind)})
+	return c, a, b
+}
+
+// mayHoldFrom begins a window of a node, and returns from when it may hold a goroutine.
+func mayHoldFrom(c *rig, n *node) uint64 {
+	c.clock.Step++
+	c.injector.allowHold(n, &n.process.memory.Value.Places)
+	return n.process.memory.Value.Places.NotBefore
+}
+
+// hold lets a node report the hold, and returns how long its goroutine must wait.
+func hold(c *rig, n *node) time.Duration {
+	mayHoldFrom(c, n)
+	c.injector.held(n, frame{Kind: shm.FrameHeld, At: c.clock.Now, Data: []byte("43\tmain.sweep\t/src/main.go\n")})
+	return time.Duration(int64(n.countedPlaces().Until) - c.clock.Now)
+}
+
+// lastOf gives the last answer to the question about the length of a hold, and some others.
+type lastOf map[string]int
+
+func (l lastOf) Choose(c choice.Choice) int {
+	if c.Stream.Label() == (Hold{Place: janitor}).label()+"time" {
+		return c.Alternatives - 1
+	}
+	return l[c.Stream.Label()]
+}
+
+func TestOnlyPausesAllowLongHolds(t *testing.T) {
+	c, a, _ := holding(t, lastOf{}, gracefulRestart)
+	require.Equal(t, 100*time.Millisecond, hold(c, a))
+	require.Equal(t, 200*time.Millisecond, sinceEpoch(int64(mayHoldFrom(c, a))), "the node rests after it")
+
+	c, a, _ = holding(t, lastOf{}, "pause")
+	require.Equal(t, 2500*time.Millisecond, hold(c, a))
+	advance(c, time.Second)
+	places := a.countedPlaces()
+	c.injector.calm()
+	require.Equal(t, time.Second, sinceEpoch(int64(places.Until)), "Calm ends it")
+	require.False(t, places.Counts)
+}
+
+func TestAFaultBeginsDuringAHoldAndNothingHidesItsHang(t *testing.T) {
+	c, _, b := holding(t, lastOf{Hold{Place: janitor}.label() + kindQuestion: 1}, gracefulRestart, "crash")
+	hold(c, b)
+	advance(c, 10*time.Millisecond)
+	require.Equal(t, "b", shuttingDown(t, c))
+	require.Equal(t, "a goroutine is held for 100ms at main.go:43", faultText(c.outcome.faults[0]))
+	require.Equal(t, []string{gracefulRestart}, c.injector.holder.Places[janitor].Held)
+
+	crash := &episode{kind: "crash"}
+	require.False(t, c.injector.hidesHang(crash, b), "a crash may interrupt a shutdown")
+	advance(c, 2*time.Second)
+	require.True(t, c.injector.hidesHang(crash, b))
+}
+
+func TestHoldsCountTowardsTheLimit(t *testing.T) {
+	const forbidden = uint64(math.MaxUint64)
+	c, a, b := holding(t, lastOf{})
+	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
+	require.NotEqual(t, forbidden, mayHoldFrom(c, a))
+	c.injector.allowHold(b, &b.process.memory.Value.Places)
+	require.Equal(t, forbidden, b.countedPlaces().NotBefore, "both run in one window")
+
+	hold(c, a)
+	advance(c, 5*time.Second)
+	require.Equal(t, forbidden, mayHoldFrom(c, b))
+	require.False(t, c.injector.admit(0, b))
+	advance(c, 6*time.Second)
+	require.NotEqual(t, forbidden, mayHoldFrom(c, b))
+}
+
+func TestALivelockIsManyMoreMessagesThanUsual(t *testing.T) {
+	for name, c := range map[string]struct {
+		during, after []int // the messages of each second
+		want          bool
+	}{
+		"it follows the faults":       {[]int{90, 90, 90}, []int{600, 600, 600, 600, 600, 600}, true},
+		"it has begun during them":    {[]int{90, 900, 900, 900}, []int{900, 900, 900, 900, 900, 900}, true},
+		"the servers were silent":     {[]int{0, 0, 900, 900}, []int{900, 900, 900, 900, 900, 900}, true},
+		"the servers are always busy": {[]int{900, 900, 900}, []int{900, 900, 900, 900, 900, 900}, false},
+		"they catch up":               {[]int{90, 90, 90}, []int{600, 600, 600, 600, 90, 600, 600}, false},
+		"they have paused":            {[]int{90, 90, 90}, []int{600, 600, 600, 0, 600, 600, 600}, false},
+		"it has ended":                {[]int{90, 90, 90}, []int{600, 600, 600, 600, 600, 600, 0, 0}, false},
+	} {
+		l, now := livelock{began: epoch + int64(time.Second)}, int64(epoch)
+		for second, messages := range append(c.during, c.after...) {
+			now += int64(time.Second)
+			if second == len(c.during) {
+				l.faultsEnd(now)
+			}
+			for range messages {
+				l.add(now)
+			}
+		}
+		require.Equal(t, c.want, l.lastsAt(now), name)
+	}
+}

@@ -1,0 +1,187 @@
+package guide
+
+import (
+	"cmp"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
+)
+
+// Held counts the holds of a test: by their place, and then by the kind of fault that has begun during them. A hold
+// without one has the kind nodes.HoldKind.
+type Held map[string]map[string]int
+
+// maxHeld bounds the places of a Held. An edit leaves those behind whose lines have moved.
+const maxHeld = 1 << 13
+
+// merge adds the counts of another search, which may have started from the same ones, while there is room.
+func (h Held) merge(other Held) {
+	for _, place := range slices.Sorted(maps.Keys(other)) {
+		if h[place] == nil && len(h) < maxHeld {
+			h[place] = map[string]int{}
+		}
+		for kind, times := range other[place] {
+			if h[place] != nil {
+				h[place][kind] = max(h[place][kind], times)
+			}
+		}
+	}
+}
+
+// PlaceCounts says how far the holds of a search have come. The zero value is for a search without them.
+type PlaceCounts struct {
+	Seen int `json:"seen"` // The runs of this search have passed this many places.
+	// Held is how many of them have had a hold, and Met how many a fault or an action during one. These two include
+	// the earlier searches of the corpus.
+	Held int `json:"held"`
+	Met  int `json:"met_a_fault"`
+}
+
+// Plus returns the counts of two tests together.
+func (c PlaceCounts) Plus(other PlaceCounts) PlaceCounts {
+	return PlaceCounts{c.Seen + other.Seen, c.Held + other.Held, c.Met + other.Met}
+}
+
+// places is what the runs of a cluster with holds have shown of the places of its programs.
+type places struct {
+	stored Held // from the corpus
+	runs   int
+	kinds  []string      // the faults and actions that can begin during a hold
+	length time.Duration // of the longest disturbance
+	byName map[nodes.Place]*heldPlace
+	all    []*heldPlace // in the order in which they were seen
+}
+
+type heldPlace struct {
+	nodes.Place
+	runs, passes int // the runs that have reached it, and how often they have
+	holds        int
+	byKind       map[string]int // see Held
+}
+
+// learn takes the places of a run. It returns how many of them have met a kind of fault for the first time.
+func (ps *places) learn(t nodes.Trigger) (novel int) {
+	if t.Places == nil {
+		return 0
+	}
+	ps.runs, ps.kinds, ps.length = ps.runs+1, t.Kinds, max(ps.length, t.Left)
+	known := len(ps.all)
+	for name, use := range t.Places {
+		p := ps.placeOf(name)
+		p.runs, p.passes, p.holds = p.runs+1, p.passes+use.Passes, p.holds+len(use.Held)
+		for _, kind := range use.Held {
+			if p.byKind[kind] == 0 {
+				novel++
+			}
+			p.byKind[kind]++
+		}
+	}
+	slices.SortFunc(ps.all[known:], func(a, b *heldPlace) int { return strings.Compare(a.String(), b.String()) })
+	return novel
+}
+
+// placeOf returns a place, which it adds with the counts of the corpus if it is new.
+func (ps *places) placeOf(name nodes.Place) *heldPlace {
+	if p := ps.byName[name]; p != nil {
+		return p
+	}
+	p := &heldPlace{Place: name, byKind: map[string]int{}}
+	for kind, times := range ps.stored[name.String()] {
+		p.byKind[kind], p.holds = times, p.holds+times
+	}
+	ps.byName[name], ps.all = p, append(ps.all, p)
+	return p
+}
+
+func (ps *places) counts() (c PlaceCounts) {
+	for _, p := range ps.all {
+		c.Seen++
+		c.Held += min(p.holds, 1)
+		c.Met += min(p.holds-p.byKind[nodes.HoldKind], 1)
+	}
+	return c
+}
+
+// held returns the counts for the corpus, with the stored ones of places that this search has not seen.
+func (ps *places) held() Held {
+	own, all := Held{}, Held{}
+	for _, p := range ps.all {
+		if p.holds > 0 {
+			own[p.String()] = p.byKind
+		}
+	}
+	all.merge(own)
+	all.merge(ps.stored)
+	return all
+}
+
+// plan returns the holds of a run. Each place should get as many as the others, so one that few runs reach is planned
+// in many of them, and one that all reach in few.
+func (ps *places) plan(random *rand.Rand) (holds []nodes.Hold) {
+	wanted := max(minHoldsOfRun, float64(ps.length/holdGaps[random.IntN(len(holdGaps))]))
+	scale := ps.scaleFor(wanted)
+	for _, at := range random.Perm(len(ps.all)) {
+		p := ps.all[at]
+		for n := int(ps.planned(p, scale) + random.Float64()); n > 0 && len(holds) < nodes.MaxHolds; n-- {
+			holds = append(holds, ps.holdAt(p, random))
+		}
+	}
+	return holds
+}
+
+// planned returns the mean number of holds that a run plans at a place.
+func (ps *places) planned(p *heldPlace, scale float64) float64 {
+	weight := scale / float64((1+p.holds)*(1+p.holds))
+	if p.passes > hotPasses*p.runs {
+		weight = float64(weight * hotWeight)
+	}
+	most := min(max(float64(p.passes)/float64(4*p.runs), maxRareHolds), maxFrequentHolds)
+	return min(weight/ps.reach(p), most)
+}
+
+// reach returns the part of the runs that have passed a place.
+func (ps *places) reach(p *heldPlace) float64 { return float64(p.runs) / float64(ps.runs) }
+
+// scaleFor returns the scale at which a run is expected to have a number of holds, or as many as it can.
+func (ps *places) scaleFor(wanted float64) (scale float64) {
+	for scale = 1e-3; scale < 1e12; scale = float64(scale * 1.25) {
+		expected := 0.0
+		for _, p := range ps.all {
+			expected += float64(ps.planned(p, scale) * ps.reach(p))
+		}
+		if expected >= wanted {
+			break
+		}
+	}
+	return scale
+}
+
+// holdAt draws a hold. At a place that a run passes once, it waits from the beginning.
+func (ps *places) holdAt(p *heldPlace, random *rand.Rand) nodes.Hold {
+	passes := max(p.passes/p.runs, 1)
+	latest := ps.length - ps.length/time.Duration(passes)
+	h := nodes.Hold{
+		Place: p.Place, From: time.Duration(random.Int64N(latest.Milliseconds()+1)) * time.Millisecond, Pass: 1,
+		Kind: ps.kindFor(p, random), Seed: random.Uint64(),
+	}
+	if random.IntN(3) == 0 { // The first pass after a wait is always the first of a loop, or of a call.
+		h.Pass += random.IntN(min(1+passes/8, nodes.MaxPasses/2))
+	}
+	return h
+}
+
+// kindFor draws the position of a kind of fault, from 1, or 0 for none. It prefers those that a place has met least.
+func (ps *places) kindFor(p *heldPlace, random *rand.Rand) int {
+	var sums []float64
+	total := 0.0
+	for _, kind := range append([]string{nodes.HoldKind}, ps.kinds...) {
+		total += nodes.HeldKindWeight(kind) / float64(1+4*p.byKind[kind])
+		sums = append(sums, total)
+	}
+	at, _ := slices.BinarySearchFunc(sums, float64(random.Float64()*total), cmp.Compare)
+	return min(at, len(ps.kinds))
+}
