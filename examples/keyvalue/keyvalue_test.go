@@ -26,7 +26,7 @@ func TestTheStoreIsLinearizable(t *testing.T) {
 		c.Start(name, ".", "-servers=http://a:8080,http://b:8080,http://c:8080", "-data=/var/lib/keyvalue")
 	}
 	time.Sleep(time.Second)
-	c.Disturb(cluster.PowerCuts, cluster.Partitions, cluster.Pauses, cluster.Clocks)
+	c.Disturb(cluster.PowerCuts, cluster.Partitions, cluster.Pauses, cluster.Clocks, cluster.Holds)
 	history := c.NewHistory()
 	var clients sync.WaitGroup
 	for id := range 3 {

@@ -22,7 +22,7 @@ func checkRegister(t *testing.T, reads string) {
 	c.UseRealisticNetwork()
 	c.CheckRegister(cluster.Register{
 		Servers: startServers(c, reads),
-		Faults:  []cluster.Fault{cluster.Partitions},
+		Faults:  []cluster.Fault{cluster.Partitions, cluster.Holds},
 		Write: func(ctx context.Context, server string, value int) error {
 			_, err := ask(ctx, server, http.MethodPost, strconv.Itoa(value))
 			return err
