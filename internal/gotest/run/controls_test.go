@@ -184,6 +184,17 @@ func TestABusyMachineTakesNoScheduleFromAFailingBaseline(t *testing.T) {
 	})
 }
 
+func TestTheListHasExamplesAndFuzzTargets(t *testing.T) {
+	h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {
+		r.Passed, r.Records.Entries = true, []records.Entry{{Kind: records.Listed, Name: "TestX"}}
+		r.Output = []byte("Example data is loaded\nTestX\nBenchmarkX\nFuzzX\nExample\n")
+		return r, nil
+	}}
+	names, err := h.List(t.Context(), Test{Harness: h}, "")
+	require.NoError(t, err)
+	require.Equal(t, []string{"TestX", "FuzzX", "Example"}, names)
+}
+
 func TestAFailureAfterTheListOfTestsMustComeAgain(t *testing.T) {
 	for failures, isListed := range []bool{true, false, true} {
 		h := funcHarness{start: func(overlay.Run, Options) (r Result, _ error) {

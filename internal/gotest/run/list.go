@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,8 +23,11 @@ var ErrSkipsAll = errors.New("its TestMain exits without running the tests")
 // listTimeout limits how long a test binary may take to list its tests: its init functions and TestMain run first.
 const listTimeout = time.Minute
 
-// List implements Harness. The binary lists its tests in a simulated run, because its init functions and its TestMain
-// must not reach real servers.
+// exampleLine matches an Example or a fuzz target in the output of -test.list. These have no records.
+var exampleLine = regexp.MustCompile(`(?m)^(Example|Fuzz)[\pL\d_]*$`)
+
+// List implements Harness. It includes the Examples and fuzz targets, which no search runs. The binary lists its tests
+// in a simulated run, because its init functions and its TestMain must not reach real servers.
 func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error) {
 	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list=."), listTimeout, nil
 	if t.With != nil { // its TestMain may migrate a database
@@ -45,6 +49,7 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 	for _, entry := range r.Records.All(records.Listed) {
 		listed = append(listed, entry.Name)
 	}
+	examples := exampleLine.FindAllString(string(r.Output), -1)
 	switch {
 	case portable.Refused(err):
 		return nil, fmt.Errorf("its TestMain or an init function %w", err)
@@ -55,7 +60,7 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 	case len(listed) > 0 && r.Failure != nil && t.ConfirmCause(ctx) != account.Gone:
 		return nil, fmt.Errorf("its TestMain has failed once, but not again:\n%s", gotest.Clip(output, 20))
 	case len(listed) > 0: // A failure that follows each list is caused by that, or is one of each test, too.
-		return gotest.Select(pattern, listed), nil
+		return gotest.Select(pattern, append(listed, examples...)), nil
 	case r.TimedOut:
 		return nil, fmt.Errorf("its test binary does not list its tests within %v: an init function or TestMain "+
 			"waits%s", t.Timeout, remedy)
@@ -65,5 +70,5 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 		last := cmp.Or(gotest.LastLines(output, 1), "it prints nothing")
 		return nil, fmt.Errorf("%w%s: %s", ErrSkipsAll, remedy, last)
 	}
-	return nil, nil
+	return gotest.Select(pattern, examples), nil
 }

@@ -2,7 +2,6 @@ package search
 
 import (
 	"go/ast"
-	"go/doc"
 	"go/parser"
 	"go/token"
 	"go/types"
@@ -17,7 +16,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
@@ -73,57 +71,23 @@ func (r *roster) clockGaps() (a account.Account) {
 	return a
 }
 
-// exampleGaps names the selected Examples with an output, and the fuzz targets, which go test runs like tests.
-func (b *Build) exampleGaps() (a account.Account) {
-	for _, p := range b.Packages {
-		var names []string
-		for _, file := range filesWith(p.Folder, "_test.go", "func Example", "func Fuzz") {
-			for _, example := range doc.Examples(file) {
-				if example.Output != "" || example.EmptyOutput {
-					names = append(names, "Example"+example.Name)
-				}
-			}
-			for _, d := range file.Decls {
-				if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Fuzz") {
-					names = append(names, f.Name.Name)
-				}
-			}
-		}
-		for _, name := range gotest.Select(b.env.Pattern, names) {
-			if !gotest.Skips(b.env.Without, name) {
-				a.AddGap(name, "only go test runs Examples and fuzz targets")
-			}
-		}
-	}
-	return a
-}
-
-// hasCall reports whether the files of a folder that have a suffix call a function.
+// hasCall reports whether the files of a folder that have a suffix call a function. It ignores what it cannot read.
 func hasCall(folder, suffix, function string) bool {
-	return slices.ContainsFunc(filesWith(folder, suffix, function), func(file *ast.File) bool {
-		return slices.ContainsFunc(slices.Collect(ast.Preorder(file)), func(n ast.Node) bool {
+	entries, _ := os.ReadDir(folder)
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		if !strings.HasSuffix(entry.Name(), suffix) {
+			return false
+		}
+		text, err := os.ReadFile(filepath.Join(folder, entry.Name()))
+		if err != nil || !strings.Contains(string(text), function) {
+			return false
+		}
+		file, err := gotool.ParseFile(token.NewFileSet(), entry.Name(), text, parser.SkipObjectResolution)
+		return err == nil && slices.ContainsFunc(slices.Collect(ast.Preorder(file)), func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			return ok && types.ExprString(call.Fun) == function
 		})
 	})
-}
-
-// filesWith parses the files of a folder that have a suffix and one of some texts. It ignores what it cannot read.
-func filesWith(folder, suffix string, texts ...string) (files []*ast.File) {
-	entries, _ := os.ReadDir(folder)
-	for _, entry := range entries {
-		if !strings.HasSuffix(entry.Name(), suffix) {
-			continue
-		}
-		source, _ := os.ReadFile(filepath.Join(folder, entry.Name()))
-		if !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(string(source), text) }) {
-			continue
-		}
-		if file, err := gotool.ParseFile(token.NewFileSet(), entry.Name(), source, parser.ParseComments); err == nil {
-			files = append(files, file)
-		}
-	}
-	return files
 }
 
 // acceptedGaps returns a gap for each test with an accepted failure, because a run reports only its first failure.

@@ -88,22 +88,6 @@ func TestWhatAnyRunHasReachedIsNoGap(t *testing.T) {
 	require.Equal(t, []string{"not checked: Put (unblock it)"}, r.gaps().Lines())
 }
 
-func TestExamplesAndFuzzTargetsAreNamed(t *testing.T) {
-	b := &Build{env: &env{Config: Config{Pattern: ".", Without: "Other"}}}
-	b.Packages = []gotest.Package{{Folder: t.TempDir()}}
-	require.NoError(t, os.WriteFile(filepath.Join(b.Packages[0].Folder, "a_test.go"), []byte(`package a
-func Example() {
-	// Output: 1
-}
-func ExampleOnlyCompiled() {}
-func FuzzParse(f *testing.F) {}
-func FuzzOther(f *testing.F) {}`), 0o600))
-	require.Equal(t, []string{"not checked: Example; FuzzParse (only go test runs Examples and fuzz targets)"},
-		b.exampleGaps().Lines())
-	b.env.Pattern = "^Test"
-	require.Zero(t, b.exampleGaps())
-}
-
 func TestAnOperationThatHasOnlyPanickedIsADoubt(t *testing.T) {
 	var r reach
 	r.add(records.Log{Entries: []records.Entry{{Kind: records.Panicked, Name: "Put"}}})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
@@ -30,10 +31,11 @@ type roster struct {
 	passed       map[string]int             // see Enumerated
 	reports      []Report                   // their searches
 	tally        assertions.Tally
-	accounted    []Searchable // the tests whose outcome is known
-	excluded     int          // see maxExcluded
-	unchecked    []string     // tests that could not run, and that go test skips
-	triedPlainly int          // see maxPlain
+	examples     account.Account // a gap for each Example and fuzz target
+	accounted    []Searchable    // the tests whose outcome is known
+	excluded     int             // see maxExcluded
+	unchecked    []string        // tests that could not run, and that go test skips
+	triedPlainly int             // see maxPlain
 	plainBuilds  explain.PlainBuilds
 	broken       []*candidate // see reportBroken
 	said         []string     // see sayOnce
@@ -65,7 +67,11 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		}
 		usable = usable || err == nil
 		for _, name := range names {
-			if !gotest.Skips(r.env.Without, topOf(name)) {
+			switch {
+			case gotest.Skips(r.env.Without, topOf(name)):
+			case r.env.traits.AreGoTests && !strings.HasPrefix(name, "Test"):
+				r.examples.AddGap(topOf(name), "only go test runs Examples and fuzz targets")
+			default:
 				all = append(all, r.build.Test(p, name))
 			}
 		}
