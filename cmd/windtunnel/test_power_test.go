@@ -92,13 +92,15 @@ func TestPowerCutsFindARaftLogWithoutSync(t *testing.T) {
 	enterModule(t, "../../examples/raft")
 	edit := exec.CommandContext(t.Context(), "go", "mod", "edit", "-replace=github.com/windtunnel/windtunnel="+root)
 	require.NoError(t, edit.Run())
-	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "12", "--for", "20m", "--shrink", "0")
+	code, out := testCommandLine(t, "test", ".", "--seed", "1", "--seeds", "16", "--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)
-	require.Contains(t, out, "raft.TestEntriesAreKept, 12 runs")
+	require.Contains(t, out, "raft.TestEntriesAreKept, 16 runs")
 	require.NotContains(t, out, "raft.TestEntriesAreKept:")
 	require.Regexp(t,
 		`(?s)--- FAIL: \S+raft\.TestEntriesAreKeptWithoutSync: .* of /var/lib/raft/raft\.db at \d+ are lost`, out)
 	require.NotContains(t, out, "raft.TestReadsAreLinearizable:")
 	require.Regexp(t, `--- FAIL: \S+raft\.TestReadsBy\w+: broken invariant.*\nthe register is linearizable\n`, out)
-	require.Regexp(t, `also in TestReadsBy\w+`, out)
+	for _, test := range []string{"TestReadsByLease", "TestReadsByLeaderFlag"} { // They may share a block.
+		require.Regexp(t, `(--- FAIL: \S+|also in )`+test, out)
+	}
 }

@@ -140,3 +140,13 @@ func TestALivelockIsManyMoreMessagesThanUsual(t *testing.T) {
 		require.Equal(t, c.want, l.lastsAt(now), name)
 	}
 }
+
+func TestHoldsWithoutAGoProgramAreAGap(t *testing.T) {
+	c, _, _ := holding(t, lastOf{})
+	for _, n := range c.roster.servers() {
+		n.program.Guest = &control.Guest{}
+	}
+	c.injector.calm()
+	require.Len(t, c.outcome.entries, 1)
+	require.Equal(t, "holds, which no disturbed node can have", c.outcome.entries[0].Name)
+}
