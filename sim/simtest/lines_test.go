@@ -132,38 +132,3 @@ func TestAReportShowsTheStartOfAHandlerAtItsLine(t *testing.T) {
     lines_test.go:\d+  env.Yield\("the handler"\)
     lines_test.go:\d+  revoke.Handle\(node, `, report.Text())
 }
-
-func serveOrder(env core.Env, isReady *bool) (isServed bool) {
-	_ = env.Sleep(env.Context(), 2*time.Millisecond)
-	env.Note(textFact("received"))
-	if !*isReady {
-		giveUp(env)
-	}
-	return *isReady
-}
-
-func giveUp(env core.Env) { env.Log().Warn("gave up") }
-
-func TestAReportNamesTheCodeThatOnlyTheFailingRunReaches(t *testing.T) {
-	body := func(r *check.Run) {
-		w, isReady, isServed := r.World(sim.Config{Stalls: sim.Quiet()}), false, false
-		w.After(check.Draw(r, "ready after", time.Millisecond, time.Second), "ready", func() { isReady = true })
-		w.AddNode("shop", func(env core.Env) { isServed = serveOrder(env, &isReady) })
-		w.After(time.Minute, "deadline", func() {
-			if !isServed {
-				r.Unreachable("orders are served", "one is not")
-			}
-		})
-		w.AddNode("idle", func(env core.Env) { _ = env.Sleep(env.Context(), time.Hour) })
-		w.Run()
-	}
-	scenario, end := check.Repeated("orders", body)
-	defer end()
-	found := searchSites(t, 20, body).Found
-	require.NotEmpty(t, found)
-	_, report := story.Reduce(t.Context(), explore.Shrinking{}, scenario.Body, 1, found[0])
-	require.Regexp(t, `(?m)^code to read first:
-  \+2ms shop/boot: logs "gave up" \(in 0 of 1 passing runs\)
-    giveUp at lines_test.go:\d+, from serveOrder at .*
-\S`, report.Text())
-}

@@ -88,7 +88,7 @@ func (s Story) Text() string {
 		s.closest(&b)
 		s.moments(&b)
 	}
-	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips, s.Closest))
+	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
 	s.origin(&b)
 	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
 		s.Outcome.Trace = s.Outcome.Trace[:moved+1]

@@ -2,6 +2,7 @@ package lines
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -131,4 +132,22 @@ func rarest(sites, run []trace.Site, n int) (found []trace.Site) {
 	}
 	slices.SortStableFunc(found, func(a, b trace.Site) int { return cmp.Compare(momentOf(a).Step, momentOf(b).Step) })
 	return found
+}
+
+// paths caches the lines of stacks. Equal stacks of one run share their memory.
+type paths map[*uintptr]string
+
+// of returns the innermost lines of a site, or "" if it has none in the code under test.
+func (p paths) of(s trace.Site) string {
+	if len(s.Stack) == 0 {
+		return ""
+	}
+	text, known := p[&s.Stack[0]]
+	if !known {
+		for _, line := range frames.UnderTest(s.Stack, delayedDepth) {
+			text += fmt.Sprint(line.File, line.Number)
+		}
+		p[&s.Stack[0]] = text
+	}
+	return text
 }

@@ -20,8 +20,8 @@ const (
 )
 
 // Text describes the delays among the choices that shrinking has kept, and the tasks that wait. flips has the results
-// of the run without each choice, as far as they are known. closest may be nil.
-func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip, closest *explore.Closest) string {
+// of the run without each choice, as far as they are known.
+func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip) string {
 	if len(o.Sites) == 0 {
 		return ""
 	}
@@ -30,11 +30,6 @@ func Text(o explore.Outcome, kept explore.Choices, flips map[string]explore.Flip
 	for _, d := range delays(o, kept, race.Find(o, kept, nil)) {
 		writeDelay(w, d, flips[d.Choice.Key].Passes)
 	}
-	var passing [][]trace.Site
-	if closest != nil {
-		passing = closest.Sites
-	}
-	writeSuspects(w, suspects(o, passing), len(passing))
 	tasks, facts := waiting(o)
 	for i, s := range tasks {
 		if i == maxWaiting {
@@ -72,24 +67,6 @@ func writeDelay(w io.Writer, d delay, passesWithout bool) {
 	}
 	if passesWithout {
 		fmt.Fprintf(w, "  the run passes if %s continues at once\n", d.Site.Lane)
-	}
-}
-
-func writeSuspects(w io.Writer, all []suspect, runs int) {
-	if len(all) > 0 {
-		fmt.Fprintln(w, "code to read first:")
-	}
-	for _, s := range all {
-		reason := "leads to the failure"
-		if s.passing < runs {
-			reason = fmt.Sprintf("in %d of %d passing runs", s.passing, runs)
-		}
-		var calls []string
-		for _, line := range frames.UnderTest(s.Stack, suspectDepth) {
-			calls = append(calls, fmt.Sprintf("%s at %v", line.Name(), line))
-		}
-		fmt.Fprintf(w, "  +%v %s: %s (%s)\n", s.At, s.Lane, oneLine(s.Fact), reason)
-		fmt.Fprintf(w, "    %s\n", strings.Join(calls, ", from "))
 	}
 }
 

@@ -16,11 +16,10 @@ const (
 	maxFacts   = 6
 )
 
-// isNoticedLate reports whether a failure may be far from its cause: no task and no assertion has failed the run.
-func isNoticedLate(f *explore.Failure) bool { return f.Stuck || f.Who == "" && f.Function == "" }
-
 // isHang reports whether a run has failed because something has not happened.
-func isHang(f *explore.Failure) bool { return isNoticedLate(f) && f.Kind != eventtext.WrongResult }
+func isHang(f *explore.Failure) bool {
+	return (f.Stuck || f.Who == "" && f.Function == "") && f.Kind != eventtext.WrongResult
+}
 
 // waiting returns the tasks that still wait at a hang, the longest first, and the last rare facts about the IDs in
 // the failure's message. If the names of some tasks have such an ID, or are in the message, the others are left out.
