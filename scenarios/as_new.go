@@ -96,6 +96,7 @@ func mayDiffer() []string {
 		"rpc.counters", "worker.requests", "store.Leader", "job.Manager", "job.ManagerProfile",
 		// What only the rules of a role need.
 		"gate.rules", "queue.Rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
+		"rpc.Node.traffic",
 		// Memory that is used again.
 		"core.Mailbox.items", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
 		"worker.Worker.encoded",

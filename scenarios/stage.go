@@ -178,18 +178,21 @@ func (s *Stage) attach(c *client.Client, job string, after uint64) *client.Sessi
 	return c.Attach(job, after)
 }
 
+// hasResult is the key of a failure in which a client withholds a result that it has.
+const hasResult = "result"
+
 // await returns the result of a job, which must arrive within bound.
 func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration) (protocol.JobResult, bool) {
 	ctx, cancel := env.WithTimeout(env.Context(), bound)
 	defer cancel()
 	result, err := session.Wait(ctx)
-	if errors.Is(err, client.ErrNotFinished) && s.audit.Ended(session.Job()) {
-		return result, false // disconnected for longer than the gate keeps an ended job
-	}
-	if errors.Is(err, client.ErrGateGone) {
-		return result, false // the liveness invariant checks that the gate was really gone
-	}
-	if err != nil {
+	switch {
+	case err == nil:
+	case ctx.Err() == nil && session.Books().Final != nil:
+		s.Run.Unreachable(hasResult, "the result of job %s has arrived, and Wait returns the error: %v", session.Job(), err)
+	case errors.Is(err, client.ErrNotFinished) && s.audit.Ended(session.Job()), errors.Is(err, client.ErrGateGone):
+		// The invariant "liveness" requires a fault that has kept the client away for long enough.
+	default:
 		s.Run.Errorf("no result of job %s within %v: %v", session.Job(), bound, err)
 	}
 	return result, err == nil

@@ -20,15 +20,23 @@ func newRules(c *Client) *rules {
 	if r.Rules == nil {
 		return nil
 	}
-	c.node.Observe(&duty.Calls{Clock: c.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding})
+	c.node.Observe(duty.NewCalls(c.env, r.calling, r.returned, r.responding))
 	return r
 }
 
 func (r *rules) calling(c duty.Call) {
-	r.Assert(c.To == r.c.gates.Current(), "each retry goes to the present gate")
+	r.Assert(c.To == r.c.gates.Current() || followsTransfer(c.Request), "each retry goes to the present gate")
 	if in, is := c.Request.(*protocol.Subscribe); is {
 		delete(r.behind, r.c.session(in.Job))
 	}
+}
+
+// followsTransfer reports whether a request is sent after rpc.Node.Preload. It must go to the gate that has its parts,
+// even if another call has found another gate meanwhile.
+func followsTransfer(request wire.Message) bool {
+	const maxInline = 16 << 10
+	in, is := request.(*protocol.Submit)
+	return is && len(wire.Marshal(&in.Spec)) > maxInline
 }
 
 // returned requires that a session subscribes again if the gate may now skip pushes that it lacks.

@@ -221,7 +221,6 @@ func (r *driverRules) subscribed(s *subscription, has uint64) {
 
 // pushed records how a client has responded to pushes.
 func (r *driverRules) pushed(c duty.Call, batch *pushlog.Batch) {
-	r.Assert(batch.Last <= r.d.feed.through, "only stored pushes are sent")
 	if f := r.followers[c.To]; f != nil && c.Sent >= f.since {
 		taken := c.Reply.(*protocol.PushTaken).Through
 		f.has, f.failed = max(f.has, taken), c.Err != nil || taken < batch.First

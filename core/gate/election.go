@@ -19,6 +19,7 @@ type election struct {
 	length   time.Duration
 	ctx      context.Context // ends when the gate has stopped
 	stop     context.CancelFunc
+	rules    *leaseRules
 	until    atomic.Int64                     // core.Instant at which the gate stops to lead unless it renews the lease
 	leader   atomic.Pointer[ledger.Candidate] // the other gate that leads, as far as is known
 	term     *term                            // may still read the ledger; nil while the gate stands by
@@ -40,6 +41,7 @@ func newElection(env core.Env, config *Config, shared ledger.Shared, listens cor
 		self: ledger.Candidate{ID: env.Rand().Uint64() | 1, Address: cmp.Or(config.Address, string(listens))},
 	}
 	e.ctx, e.stop = env.WithCancel(context.Background())
+	e.rules = newLeaseRules(e)
 	return e
 }
 
@@ -76,7 +78,9 @@ func (e *election) renew() {
 	sent := e.env.Now()
 	ctx, cancel := e.env.WithTimeout(e.env.Context(), e.length/renewals)
 	defer cancel()
+	returned := e.rules.calling()
 	holder, err := e.ledger.Lease(ctx, e.self, e.length)
+	returned(holder, err)
 	switch {
 	case err != nil:
 		if e.failure.Load() == nil && e.env.Context().Err() == nil {

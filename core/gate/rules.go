@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
 	"github.com/windtunnel/windtunnel/core/gate/internal/queue"
 	"github.com/windtunnel/windtunnel/core/internal/duty"
+	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -17,7 +18,8 @@ import (
 type rules struct {
 	core.Rules
 	duty.Keyed
-	t *term
+	t     *term
+	calls *duty.Calls
 
 	config    Config               // as the term began
 	lastOrder uint64               // of the job that was accepted last
@@ -31,10 +33,53 @@ func newRules(t *term) *rules {
 	}
 	r.Keyed = r.Rules.(duty.Keyed)
 	t.queue.Rules = &queue.Rules{Keyed: r.Keyed}
-	t.node.Observe(&duty.Calls{Clock: t.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding})
+	r.calls = duty.NewCalls(t.env, r.calling, r.returned, r.responding)
+	r.calls.Check(t.ctx, t.env, nil, r.beliefs)
+	t.node.Observe(r.calls)
 	r.AllowSpuriousWakeUps()
 	r.AfterStep(r.check)
 	return r
+}
+
+// beliefs lists what the gate believes about its managers.
+func (r *rules) beliefs() {
+	e := &r.calls.Evidence
+	for _, x := range r.t.members.managers {
+		peer := e.Peer(x.Boot)
+		e.BelievesUpTo(peer, duty.Heard, int64(x.lastMessage))
+		e.Believes(peer, duty.Leaving, x.leaving)
+	}
+	if len(r.t.order) == 0 {
+		e.ForgetJobs()
+	}
+}
+
+// leaseRules require that an election believes only in a lease that its ledger has granted. They are nil in production.
+type leaseRules struct {
+	duty.Evidence
+	e *election
+}
+
+func newLeaseRules(e *election) *leaseRules {
+	if core.NewRules(e.ctx, e.env, nil) == nil {
+		return nil
+	}
+	r := &leaseRules{e: e}
+	r.Check(e.ctx, e.env, nil, func() { r.BelievesUpTo(&r.Leader, duty.Leased, e.until.Load()) })
+	return r
+}
+
+// calling is called before a request for the lease, and the function that it returns is called with the result.
+func (r *leaseRules) calling() func(holder ledger.Candidate, err error) {
+	if r == nil {
+		return func(ledger.Candidate, error) {}
+	}
+	until := r.e.env.Now().Add(r.e.length)
+	return func(holder ledger.Candidate, err error) {
+		if err == nil && holder == r.e.self {
+			r.Leader.Raise(duty.Leased, int64(until))
+		}
+	}
 }
 
 func (r *rules) check() {
@@ -90,23 +135,17 @@ func (r *rules) returned(c duty.Call) {
 	}
 }
 
-func (r *rules) responding(request, reply wire.Message, err error) {
+func (r *rules) responding(request, _ wire.Message, err error) {
 	if in, is := request.(*protocol.NextAttempt); is {
 		r.Assert(*in != r.granted || !errors.Is(err, rpc.Conflict), "a successor that was opened is not refused later")
 		if err == nil {
 			r.granted = *in
 		}
 	}
-	hello, is := reply.(*protocol.GateHello)
-	if !is || hello.Standby {
-		return
-	}
-	switch in := request.(type) {
-	case *protocol.ManagerHello:
-		x := r.t.members.find(in.Datacenter)
-		r.Assert(x == nil || x.Term != hello.Term || x.stored, "a manager learns that it leads after that is stored")
-	case *protocol.ManagerHeartbeat:
+	if in, is := request.(*protocol.ManagerHeartbeat); is && err == nil {
 		x := r.t.members.find(in.Datacenter)
 		r.Assert(x != nil && x.Boot == in.Boot, "only the heartbeats of a leading manager are acknowledged")
+		r.Assert(x == nil || x.leaving == in.Leaving && x.cores == in.Cores && x.free == in.Free,
+			"a confirmed heartbeat is kept")
 	}
 }

@@ -12,12 +12,6 @@ import (
 type attemptRules struct {
 	*rules
 	a *attempt
-
-	// What its worker has confirmed.
-	answeredAt core.Instant // when the first response to a request to run it arrived; 0 until then
-	accepted   bool
-	deadline   core.Instant
-	changes    int
 }
 
 // ofAttempt returns the rules of a new attempt.
@@ -105,26 +99,11 @@ func (r *attemptRules) check() {
 	if a.state != stateRunning || x == nil {
 		return
 	}
-	r.Assert(r.answeredAt != 0, "the worker of a running attempt has been asked to run it")
 	r.Assert(!j.ended() || r.WakesBy(j.queryAt), "a timer asks how the load of an ended job has ended")
-	if r.accepted && !j.ended() && a.origin != adoptedEnded {
-		r.Assert(r.deadline.Add(rounding) >= j.endsAt() || r.Runs("extend/"+j.id+"/"+x.name),
+	if has := r.calls.Attempt(a.stream); has.Has(duty.Accepted) && !j.ended() && a.origin != adoptedEnded {
+		deadline := core.Instant(has.Value(duty.HasDeadline))
+		r.Assert(deadline.Add(rounding) >= j.endsAt() || r.Runs("extend/"+j.id+"/"+x.name),
 			"a worker is sent the newest deadline")
-		r.Assert(r.changes >= len(a.share.planChanges()), "a worker is sent the newest plan")
-	}
-}
-
-func (r *attemptRules) runAnswered(c duty.Call, in *protocol.Run) {
-	if r.answeredAt == 0 {
-		r.answeredAt = r.m.env.Now()
-	}
-	r.accepted = c.Err == nil
-	r.deadline, r.changes = max(r.deadline, c.Sent.Add(in.Deadline)), max(r.changes, len(in.Plan.Changes))
-}
-
-// extended records a confirmed extension, unless it may have reached the worker before the attempt did.
-func (r *attemptRules) extended(c duty.Call, in *protocol.Extend) {
-	if x := r.m.workerOf(r.a); x != nil && x.address == c.To && r.accepted && r.answeredAt <= c.Sent {
-		r.deadline = max(r.deadline, c.Sent.Add(in.Left))
+		r.Assert(has.Value(duty.HasChanges) >= int64(len(a.share.planChanges())), "a worker is sent the newest plan")
 	}
 }

@@ -18,11 +18,10 @@ import (
 type rules struct {
 	core.Rules
 	m     *Manager
-	calls duty.Calls
+	calls *duty.Calls
 
-	gateAnswered core.Instant      // when the latest call was sent that the gate has acknowledged to a leader
-	alive        []core.Address    // the processes that have responded to a ping, until they are admitted
-	admitted     map[string]uint64 // by name: the incarnation of the worker that registered last
+	alive    []core.Address    // the processes that have responded to a ping, until they are admitted
+	admitted map[string]uint64 // by name: the incarnation of the worker that registered last
 }
 
 func newRules(m *Manager) *rules {
@@ -30,8 +29,9 @@ func newRules(m *Manager) *rules {
 	if r.Rules == nil {
 		return nil
 	}
-	r.calls = duty.Calls{Clock: m.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding}
-	m.node.Observe(&r.calls)
+	r.calls = duty.NewCalls(m.env, r.calling, r.returned, r.responding)
+	r.calls.Check(m.ctx, m.env, m.wake, r.beliefs)
+	m.node.Observe(r.calls)
 	r.BeforeSleep(r.checkStanding)
 	r.BeforeSleep(r.checkMembers)
 	r.BeforeSleep(r.checkRelay)
@@ -39,12 +39,42 @@ func newRules(m *Manager) *rules {
 	return r
 }
 
+// beliefs lists what the manager believes about the gate and its workers.
+func (r *rules) beliefs() {
+	m, e := r.m, &r.calls.Evidence
+	e.BelievesUpTo(&e.Leader, duty.Acknowledged, m.gateAnsweredAt.Load())
+	e.Believes(&e.Leader, duty.ToldOfShutdown, m.announced)
+	for _, x := range m.members {
+		worker := e.Peer(x.incarnation)
+		e.BelievesUpTo(worker, duty.Heard, int64(max(x.receivedAt, x.answeredAt)))
+		e.Believes(worker, duty.Leaving, x.leaving)
+	}
+	for _, j := range m.jobs {
+		e.Believes(e.Job(j.id), duty.Cancelled, j.cancelled)
+		for _, s := range j.shares {
+			share := e.Share(j.id, s.workflow.Name)
+			e.Believes(share, duty.Opened, s.opened)
+			e.BelievesUpTo(share, duty.Changes, int64(len(s.planChanges())))
+			e.BelievesUpTo(share, duty.HasResult, int64(s.result.taken))
+			for _, a := range s.attempts {
+				attempt := e.Attempt(a.stream)
+				e.Believes(attempt, duty.Asked, a.state == stateRunning && m.workerOf(a) != nil)
+				e.Believes(attempt, duty.Ended, a.state == stateFinished || a.state == stateConfirming)
+				e.BelievesUpTo(attempt, duty.Window, a.through)
+				e.Believes(attempt, duty.LastEntry, a.reported == lastEntry)
+				e.Believes(attempt, duty.HasAllEntries, a.applied)
+			}
+		}
+	}
+	if len(m.jobs) == 0 && len(m.deliveries) == 0 {
+		e.ForgetJobs()
+	}
+}
+
 func (r *rules) checkStanding() {
 	m := r.m
 	r.Assert(m.standing.phase != standby || len(m.jobs)+len(m.members)+len(m.expected)+len(m.relay.reports) == 0,
 		"a standby has no jobs, workers or reports")
-	r.Assert(core.Instant(m.gateAnsweredAt.Load()) <= r.gateAnswered,
-		"the gate's silence counts from the sending of an acknowledged call")
 	r.Assert(m.awaitsJobs.Load() == (len(m.expected) > 0), "the gate task knows whether adoptions are expected")
 	r.Assert(m.withoutGate.Load() == m.standing.gateLost, "calls to workers know whether the gate is lost")
 	r.Assert(m.draining.Load() == m.leaving.Begun(), "heartbeats announce a shutdown")
@@ -162,29 +192,13 @@ func (r *rules) calling(c duty.Call) {
 }
 
 func (r *rules) returned(c duty.Call) {
-	if hello, is := c.Reply.(*protocol.GateHello); is && c.Err == nil && !hello.Standby {
-		r.gateAnswered = c.Sent
-	}
-	switch in := c.Request.(type) {
-	case *registration.Ping:
-		if registration.IsAlive(c.Err) {
-			r.alive = append(r.alive, c.To)
-		}
-	case *protocol.Run:
-		if a := r.m.find(in.Stream); a != nil && c.Answered() {
-			a.rules.runAnswered(c, in)
-		}
-	case *protocol.Extend:
-		if j := r.m.job(in.Job); j != nil && c.Answered() {
-			for a := range j.attempts() {
-				a.rules.extended(c, in)
-			}
-		}
+	if _, is := c.Request.(*registration.Ping); is && registration.IsAlive(c.Err) {
+		r.alive = append(r.alive, c.To)
 	}
 }
 
 // responding checks that a response is true, because its receiver does not ask again.
-func (r *rules) responding(request, _ wire.Message, err error) {
+func (r *rules) responding(request, reply wire.Message, err error) {
 	m := r.m
 	if err != nil {
 		switch request.(type) {
@@ -210,8 +224,13 @@ func (r *rules) responding(request, _ wire.Message, err error) {
 	case *protocol.Ended:
 		a := m.find(in.Stream)
 		r.Assert(a != nil && !a.state.mayRun(), "a confirmed end of an attempt is kept")
+	case *protocol.WorkerHeartbeat:
+		x := m.members.find(in.Worker)
+		r.Assert(reply.(*protocol.ManagerReply).Unknown || x != nil && (x.leaving || !in.Leaving),
+			"a confirmed shutdown is kept")
 	case *protocol.WorkerHello:
 		x := m.members.find(in.Worker)
+		r.Assert(x != nil && (x.leaving || !in.Leaving), "a confirmed shutdown is kept")
 		r.Assert(x != nil && !slices.ContainsFunc(in.Streams, func(s stats.Stream) bool { return r.ignores(x, s) }),
 			"the load of a worker that registers is known, awaits its job or is stopped")
 		r.registered(x, in)

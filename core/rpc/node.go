@@ -15,7 +15,8 @@ type Node struct {
 	env      core.Env
 	endpoint core.Endpoint
 	config   Config
-	observer Observer // may be nil
+	observer Observer        // may be nil
+	traffic  trafficObserver // the observer, or nil
 	methods  map[string]*method
 	serving  atomic.Bool
 	life     context.Context // ends with Serve, not earlier: a node that is shutting down still responds

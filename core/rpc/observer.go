@@ -14,8 +14,19 @@ type Observer interface {
 	Responding(request, reply wire.Message, err error)
 }
 
+// trafficObserver is an Observer that also sees the messages that need no response.
+type trafficObserver interface {
+	// Receiving is called before a handler of HandleInline.
+	Receiving(request wire.Message)
+	// Notified is called with the result of Notify.
+	Notified(m wire.Message, err error)
+}
+
 // Observe sets the node's Observer. It is not safe for concurrent use with other methods.
-func (n *Node) Observe(o Observer) { n.observer = o }
+func (n *Node) Observe(o Observer) {
+	n.observer = o
+	n.traffic, _ = o.(trafficObserver)
+}
 
 func (r Responder) observe(reply wire.Message, err error) {
 	if r.request != nil {

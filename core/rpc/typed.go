@@ -41,7 +41,11 @@ func Call[Resp any, P message[Resp]](ctx context.Context, n *Node, to core.Addre
 // Notify is Node.Notify with a message.
 func Notify(ctx context.Context, n *Node, to core.Address, class core.Class, method string,
 	m wire.Message) error {
-	return n.notify(ctx, to, class, method, payload{message: m})
+	err := n.notify(ctx, to, class, method, payload{message: m})
+	if n.traffic != nil {
+		n.traffic.Notified(m, err)
+	}
+	return err
 }
 
 // Handle is Node.Handle with messages. A request that cannot be decoded gets the response Invalid, and is counted as
@@ -76,6 +80,9 @@ func HandleInline[Req any, P message[Req]](n *Node, name string,
 		if n.observer != nil {
 			request := wire.Message(P(req))
 			r.request = &request
+		}
+		if n.traffic != nil {
+			n.traffic.Receiving(P(req))
 		}
 		h(from, req, r)
 	})

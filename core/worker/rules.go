@@ -17,31 +17,61 @@ import (
 type rules struct {
 	core.Rules
 	w     *Worker
-	calls duty.Calls
+	calls *duty.Calls
 
-	// When the latest heartbeat was sent that a leader has acknowledged, and the latest to which it had no gate.
-	acknowledged, withoutGate core.Instant
-	gateBoot, term            uint64   // of that leader
-	refused                   []*lease // the leases that a manager has refused to renew since then, for lack of a gate
+	attempts []*watched // until the sleep after the worker has forgotten them
+	refused  []*lease   // that a manager has refused to renew for lack of a gate, since its last acknowledgement
+}
 
-	changes map[stats.Stream]int // of the newest plan that was confirmed
+// watched is an attempt, and the traffic about it.
+type watched struct {
+	*attempt
+	claims   *duty.Claims
+	activity int          // of the claims, at the last sleep
+	quietAt  core.Instant // the first sleep after the latest activity
 }
 
 func newRules(w *Worker) *rules {
-	r := &rules{Rules: core.NewRules(w.ctx, w.env, w.wake), w: w, changes: map[stats.Stream]int{}}
+	r := &rules{Rules: core.NewRules(w.ctx, w.env, w.wake), w: w}
 	if r.Rules == nil {
 		return nil
 	}
-	r.calls = duty.Calls{Clock: w.env, OnCall: r.calling, OnReturn: r.returned, OnRespond: r.responding}
-	w.node.Observe(&r.calls)
+	r.calls = duty.NewCalls(w.env, r.calling, r.returned, r.responding)
+	r.calls.Check(w.ctx, w.env, w.wake, r.beliefs)
+	w.node.Observe(r.calls)
 	r.BeforeSleep(r.check)
 	return r
 }
 
+// beliefs lists what the worker believes about its manager and the gate.
+func (r *rules) beliefs() {
+	w, e := r.w, &r.calls.Evidence
+	e.BelievesUpTo(&e.Leader, duty.Acknowledged, w.leases.answered.Load())
+	e.Believes(&e.Leader, duty.Dismissed, w.dismissed)
+	for _, a := range r.attempts {
+		job := e.Job(a.run.Stream.Job)
+		e.BelievesUpTo(job, duty.Deadline, a.deadline.Load())
+		e.BelievesUpTo(a.claims, duty.Changes, int64(len(*a.changes.offered.Load())))
+		e.BelievesUpTo(a.claims, duty.HasEntry, int64(a.outbox.LastDurable()))
+		e.Believes(a.claims, duty.HasAllEntries, a.stream == streamComplete)
+		e.Believes(a.claims, duty.Closed, a.stream.isClosed() && !w.replaced)
+		if a.stream != streamOpen {
+			continue
+		}
+		e.Believes(job, duty.Stopped, a.state == stateStopping && a.cause == nil)
+		if a.outbox.Done() && !r.isOld(a.attempt) {
+			e.BelievesUpTo(a.claims, duty.HasEntry, a.claims.Value(duty.Sent))
+		}
+	}
+	r.attempts = slices.DeleteFunc(r.attempts, func(a *watched) bool { return !slices.Contains(w.attempts, a.attempt) })
+	if len(r.attempts) == 0 {
+		e.ForgetJobs()
+	}
+}
+
 func (r *rules) check() {
 	w, engines := r.w, 0
-	r.Assert(core.Instant(w.leases.answered.Load()) <= r.acknowledged,
-		"leases count from the sending of a heartbeat that the leader has acknowledged")
+	withoutGate := core.Instant(r.calls.Leader.Value(duty.WithoutGate))
 	for _, a := range w.attempts {
 		if !a.hasEnded() {
 			engines++
@@ -52,14 +82,11 @@ func (r *rules) check() {
 			r.Assert(!w.leaving.Begun() || r.WakesBy(w.leftAt.Add(w.config.StopWithin/2)),
 				"a timer hands over the load of a worker that leaves")
 		}
-		r.Assert(!errors.Is(a.cause, errNoGate) || a.lease.ended.Load() || a.began <= r.withoutGate,
+		r.Assert(!errors.Is(a.cause, errNoGate) || a.lease.ended.Load() || a.began <= withoutGate,
 			"the lack of a gate stops only load that had begun before")
 		entries, bound := a.outbox.Fill()
 		r.Assert(entries <= bound, "an outbox keeps its bound")
 		r.Assert(entries == 0 || w.sending || a.outbox.Sendable(core.Forever), "every batch of an outbox is settled")
-	}
-	if len(w.attempts) == 0 {
-		clear(r.changes)
 	}
 	r.Assert(len(w.leases.held) == engines, "each engine has one lease")
 }
@@ -74,29 +101,34 @@ func (r *rules) started(a *attempt) {
 	r.Assert(w.find(a.run.Stream) == a && !wasForgotten, "an attempt starts once")
 	r.Assert(a.began.Sub(core.Instant(a.run.Stamp)) < a.lease.silence,
 		"a worker starts nothing that its manager may have given up")
-	task := "attempt/" + name
+	task, own := "attempt/"+name, &watched{attempt: a, claims: r.calls.Attempt(a.run.Stream), activity: -1}
+	r.attempts = append(r.attempts, own)
 	r.Owe(core.Obligation{
 		Name: "the end of an engine is noticed", Subject: name,
 		Done: a.hasEnded, Served: func() bool { return r.Runs(task) },
 	})
 	r.Owe(core.Obligation{
 		Name: "measurements are sent until the gate has stored them", Subject: name,
-		Done: a.outbox.Done, Served: func() bool { return r.sendsEntries(a) },
+		Done: a.outbox.Done, Served: func() bool { return r.sendsEntries(own) },
 	})
 }
 
-func (r *rules) sendsEntries(a *attempt) bool {
+// sendsEntries reports whether the worker wakes in time to send the entries of an attempt, or to send them again.
+func (r *rules) sendsEntries(a *watched) bool {
 	w, now := r.w, r.w.env.Now()
-	due, _ := a.outbox.ResendAt()
+	if activity := a.claims.Activity(); activity != a.activity || w.sending {
+		a.activity, a.quietAt = activity, now
+	}
+	due := a.quietAt.Add(w.config.Resend)
 	switch {
-	case !slices.Contains(w.attempts, a):
+	case !slices.Contains(w.attempts, a.attempt):
 		return false
 	case !a.hasEnded():
 		return r.WakesBy(now.Add(a.untilCut(now)))
 	case a.outbox.Sendable(time.Duration(now)):
 		due = 0
 	}
-	return w.sending || r.WakesBy(max(core.Instant(due), w.nextReport))
+	return w.sending || r.WakesBy(max(due, w.nextReport))
 }
 
 // isOld reports whether the worker may give up an attempt.
@@ -164,17 +196,11 @@ func (r *rules) tellsEnd(stream stats.Stream, remainder bool) {
 }
 
 func (r *rules) returned(c duty.Call) {
-	reply, is := c.Reply.(*protocol.ManagerReply)
-	if is && errors.Is(c.Err, registration.NoGate) {
+	switch _, is := c.Reply.(*protocol.ManagerReply); {
+	case is && errors.Is(c.Err, registration.NoGate):
 		r.refused = slices.Clone(r.w.leases.held)
-	}
-	if !is || c.Err != nil || reply.Unknown || reply.GateBoot == r.gateBoot && reply.Term < r.term {
-		return
-	}
-	r.acknowledged, r.gateBoot, r.term = c.Sent, reply.GateBoot, reply.Term
-	r.refused = nil
-	if reply.NoGate {
-		r.withoutGate = c.Sent
+	case is && c.Err == nil && r.calls.Leader.Value(duty.Acknowledged) == int64(c.Sent):
+		r.refused = nil
 	}
 }
 
@@ -200,8 +226,8 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 		r.Assert(in.Incarnation == w.incarnation, "a worker runs only the attempts of its own process")
 		if a := w.find(in.Stream); a != nil {
 			hasTime(a, in.Deadline)
-			r.changes[in.Stream] = max(r.changes[in.Stream], len(in.Plan.Changes))
-			r.Assert(len(*a.changes.offered.Load()) >= r.changes[in.Stream], "a worker keeps a confirmed plan")
+			confirmed := r.calls.Attempt(in.Stream).Value(duty.Changes)
+			r.Assert(int64(len(*a.changes.offered.Load())) >= confirmed, "a worker keeps a confirmed plan")
 		}
 		if how := reply.(*protocol.Running); how.Ended {
 			r.tellsEnd(in.Stream, how.Rest)

@@ -1,8 +1,9 @@
-// Package duty has the obligation that all roles share: a call is repeated until it gets a response.
+// Package duty has the rules that all roles share: a role believes nothing about a peer that no message shows, and it
+// repeats a call until that gets a response.
 //
-// A role declares an Owed call where its state begins to require one. Calls observes the role's rpc.Node, and takes the
-// response from the call itself, because the role's own record of it may be the mistake. Only simulated nodes use this
-// package, so it is not safe for concurrent use.
+// Calls observes the role's rpc.Node, and collects Evidence from the messages themselves, because the role's own record
+// of them may be the mistake. A role lists its beliefs, and declares an Owed call where its state begins to require one.
+// Only simulated nodes use this package, so it is not safe for concurrent use.
 package duty
 
 import (
@@ -24,14 +25,17 @@ type Call struct {
 // Answered reports whether the peer has replied, or has refused for good.
 func (c Call) Answered() bool { return c.Err == nil || rpc.IsPermanent(c.Err) }
 
-// Calls is the rpc.Observer of a role. Its functions may be nil.
+// Calls is the rpc.Observer of a role.
 type Calls struct {
-	Clock     core.Clock
-	OnCall    func(Call)
-	OnReturn  func(Call)
-	OnRespond func(request, reply wire.Message, err error)
+	Evidence
+	onCall, onReturn func(Call)
+	onRespond        func(request, reply wire.Message, err error)
+	unanswered       []*Owed
+}
 
-	unanswered []*Owed
+// NewCalls returns the observer of a role, which passes each call, its result and each response on to the role's rules.
+func NewCalls(env core.Env, onCall, onReturn func(Call), onRespond func(_, _ wire.Message, _ error)) *Calls {
+	return &Calls{Evidence: Evidence{clock: env}, onCall: onCall, onReturn: onReturn, onRespond: onRespond}
 }
 
 // Owed is a call that a task has to repeat until it gets a response.
@@ -65,25 +69,27 @@ func Where[T wire.Message](matches func(T) bool) func(Call) bool {
 
 // Calling implements rpc.Observer.
 func (c *Calls) Calling(to core.Address, request wire.Message) func(wire.Message, error) {
-	call := Call{To: to, Sent: c.Clock.Now(), Request: request}
-	if c.OnCall != nil {
-		c.OnCall(call)
-	}
+	call := Call{To: to, Sent: c.clock.Now(), Request: request}
+	c.onCall(call)
 	return func(reply wire.Message, err error) {
 		call.Reply, call.Err = reply, err
+		c.returned(call)
 		c.unanswered = slices.DeleteFunc(c.unanswered, func(o *Owed) bool {
 			o.answered = o.Is(call) && call.Answered()
 			return o.answered || o.Needless()
 		})
-		if c.OnReturn != nil {
-			c.OnReturn(call)
-		}
+		c.onReturn(call)
 	}
 }
 
+// Receiving is called by package rpc before the role handles a request or a notification.
+func (c *Calls) Receiving(request wire.Message) { c.received(request) }
+
+// Notified is called by package rpc with the result of rpc.Notify.
+func (c *Calls) Notified(m wire.Message, err error) { c.notified(m, err) }
+
 // Responding implements rpc.Observer.
 func (c *Calls) Responding(request, reply wire.Message, err error) {
-	if c.OnRespond != nil {
-		c.OnRespond(request, reply, err)
-	}
+	c.responded(request, err)
+	c.onRespond(request, reply, err)
 }

@@ -2,6 +2,7 @@ package invariant
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -31,6 +32,7 @@ type unsavedDecisions struct {
 	job     string
 	all     []decision
 	writing int // how many of them the checkpoint has that is being written
+	commits int // of the job, when that checkpoint began
 }
 
 func ofJob(what, job string, number uint64) decision {
@@ -45,7 +47,12 @@ func (c *storedFirst) Observe(o check.Observation) error {
 	if c.audit.World == nil || !c.audit.Shape.Durable() {
 		return nil
 	}
-	c.observeGate(life{o.Node, o.Incarnation}, o)
+	by := life{o.Node, o.Incarnation}
+	if f, is := o.Event.(fact.Saved); is && c.lacksCommit(c.unsaved.get(keptKey{by, f.Job})) {
+		return fmt.Errorf("%s takes checkpoint %d of job %s as written, and its ledger has confirmed no commit of it",
+			o.Node, f.Number, f.Job)
+	}
+	c.observeGate(by, o)
 	switch f := o.Event.(type) {
 	case fact.Followed:
 		return c.learn(o.Node, ofJob("the acceptance", f.Job, 0))
@@ -84,7 +91,7 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 		c.decide(by, ofJob("the cancellation", f.Job, 0))
 	case fact.Stored:
 		u := c.unsaved.get(keptKey{by, f.Job})
-		u.writing = len(u.all)
+		u.writing, u.commits = len(u.all), c.audit.Model.Checkpoints(f.Job)
 	case fact.Saved:
 		c.save(c.unsaved.get(keptKey{by, f.Job}))
 	case fact.Restored: // the last write of an earlier gate may have had its effect
@@ -94,6 +101,13 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 			}
 		}
 	}
+}
+
+// lacksCommit reports whether a checkpoint with a new push or entry has not reached the ledger. Other decisions may
+// change no record.
+func (c *storedFirst) lacksCommit(u *unsavedDecisions) bool {
+	return slices.ContainsFunc(u.all[:u.writing], func(d decision) bool { return d.number > 0 }) &&
+		c.audit.Model.Checkpoints(u.job) == u.commits
 }
 
 func (c *storedFirst) decide(by life, d decision) {

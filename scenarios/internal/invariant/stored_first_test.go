@@ -17,7 +17,7 @@ func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 	applies, ends := fact.Applied{Stream: stream, N: 1}, fact.State{Job: "j1", To: protocol.JobCompleted}
 	writes, written := fact.Stored{Job: "j1"}, fact.Saved{Job: "j1"}
 	markAfter := func(facts ...core.Event) error {
-		c := storedFirst{stored: map[decision]bool{}}
+		c := storedFirst{audit: NewAudit(nil), stored: map[decision]bool{}}
 		for _, f := range facts {
 			c.observeGate(life{}, check.Observation{Event: f})
 		}
@@ -29,8 +29,19 @@ func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 	require.ErrorContains(t, markAfter(applies, ends, writes), "before the ledger has it")
 }
 
+func TestACheckpointIsWrittenOnlyIfTheLedgerHasConfirmedIt(t *testing.T) {
+	c := storedFirst{audit: NewAudit(nil), stored: map[decision]bool{}}
+	unsaved := c.unsaved.get(keptKey{life{}, "j1"})
+	c.observeGate(life{}, check.Observation{Event: fact.Stored{Job: "j1"}})
+	require.False(t, c.lacksCommit(unsaved), "nothing has changed")
+	for _, f := range []core.Event{fact.Pushed{Job: "j1", Number: 1}, fact.Stored{Job: "j1"}} {
+		c.observeGate(life{}, check.Observation{Event: f})
+	}
+	require.True(t, c.lacksCommit(unsaved))
+}
+
 func TestARestartedGateStoresACancelThatHadComeTooLate(t *testing.T) {
-	c, cancels, writes := storedFirst{stored: map[decision]bool{}}, fact.CancelTaken{}, fact.Stored{}
+	c, cancels, writes := storedFirst{audit: NewAudit(nil), stored: map[decision]bool{}}, fact.CancelTaken{}, fact.Stored{}
 	ends := fact.State{To: protocol.JobTimeout}
 	for n, f := range []core.Event{ends, writes, cancels, fact.Restored{}, cancels, writes, fact.Saved{}} {
 		c.observeGate(life{"g1", min(n/3, 1)}, check.Observation{Event: f}) // it restarts after three facts

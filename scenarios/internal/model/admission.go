@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -102,6 +103,9 @@ func (m *Model) checkSubmission(s *submission) error {
 		}
 	case s.err == nil:
 		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
+	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, core.ErrIndefinite) && s.began > m.faults.lastJoined &&
+		m.faults.took(s.began, s.ended) > reaction:
+		return fmt.Errorf("nothing has failed, and it gets no response: %w", s.err)
 	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
 		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):
 		lastTry := call{began: m.faults.before(s.ended, reaction), ended: s.ended}

@@ -1,0 +1,186 @@
+package duty
+
+import (
+	"context"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// Claim is something that messages can show about a peer. Its value only grows: it is a number, an instant, or 1 for
+// true.
+type Claim uint8
+
+// The claims. claimTexts says what each means, and traffic.go which messages show it.
+const (
+	// About the node's leader: the gate of a manager, the manager of a worker, or the ledger of a gate.
+	Acknowledged Claim = iota
+	WithoutGate
+	ToldOfShutdown
+	Dismissed
+	Leased
+
+	// About a process that has registered.
+	Heard
+	Leaving
+
+	// About a job, a share or an attempt.
+	Stopped
+	Cancelled
+	Opened
+	Changes
+	Deadline
+	HasResult
+	Asked
+	Accepted
+	HasDeadline
+	HasChanges
+	Ended
+	Window
+	LastEntry
+	Sent
+	HasEntry
+	HasAllEntries
+	Closed
+
+	claimCount
+)
+
+var claimTexts = [claimCount]string{
+	Acknowledged:   "the leader has acknowledged a call that was sent at this time",
+	WithoutGate:    "the manager has had no gate for a call that was sent at this time",
+	ToldOfShutdown: "the gate has been sent the shutdown",
+	Dismissed:      "the manager needs nothing more of a worker that leaves",
+	Leased:         "the ledger has granted the lease until this time",
+	Heard:          "a peer has called at this time",
+	Leaving:        "a peer is leaving",
+	Stopped:        "a job is to be stopped",
+	Cancelled:      "a job is cancelled",
+	Opened:         "the gate has opened a share",
+	Changes:        "a plan has this many changes",
+	Deadline:       "a job has this deadline",
+	HasResult:      "the gate has this result of a share",
+	Asked:          "a worker has responded to the request to run its attempt",
+	Accepted:       "a worker has accepted its attempt",
+	HasDeadline:    "a worker has this deadline",
+	HasChanges:     "a worker has this many changes of its plan",
+	Ended:          "an attempt has ended on its worker",
+	Window:         "an attempt has reported this window",
+	LastEntry:      "an attempt has reported its last entry",
+	Sent:           "this entry has been sent",
+	HasEntry:       "the gate has stored this entry",
+	HasAllEntries:  "the gate has all entries of an attempt, or wants no more",
+	Closed:         "the gate has closed an attempt",
+}
+
+// Claims is what the traffic has shown about one subject.
+type Claims struct {
+	values  [claimCount]int64
+	calls   []wire.Message // the subject's requests that wait for the node's response
+	changes int
+}
+
+// Value returns the highest value that a message has shown, or 0.
+func (c *Claims) Value(claim Claim) int64 { return c.values[claim] }
+
+// Has reports whether a message has shown a claim.
+func (c *Claims) Has(claim Claim) bool { return c.values[claim] != 0 }
+
+// Activity returns a number that grows with each message that sends or requests entries, or raises a claim.
+func (c *Claims) Activity() int { return c.changes }
+
+// Raise records that the traffic has shown a value.
+func (c *Claims) Raise(claim Claim, value int64) {
+	if value > c.values[claim] {
+		c.values[claim] = value
+		c.changes++
+	}
+}
+
+func (c *Claims) show(claim Claim, isTrue bool) {
+	if isTrue {
+		c.Raise(claim, 1)
+	}
+}
+
+// Evidence is what a node has really sent and received. A rule that reads a role's own record of that would read the
+// mistake too. So each role lists what it believes about its peers, and no belief may exceed the evidence.
+type Evidence struct {
+	Leader Claims
+
+	rules    core.Rules // of the beliefs
+	clock    core.Clock
+	peers    map[uint64]*Claims
+	streams  map[stats.Stream]*Claims
+	accepted []acceptedRun
+
+	gateBoot, term uint64 // of the manager that has acknowledged a call last
+}
+
+// Peer returns the claims about a process, by its incarnation or boot id.
+func (e *Evidence) Peer(id uint64) *Claims { return claimsOf(&e.peers, id) }
+
+// Job returns the claims about a job.
+func (e *Evidence) Job(job string) *Claims { return e.Share(job, "") }
+
+// Share returns the claims about a workflow in the node's datacenter.
+func (e *Evidence) Share(job, workflow string) *Claims {
+	return e.Attempt(stats.Stream{Job: job, Workflow: workflow})
+}
+
+// Attempt returns the claims about an attempt.
+func (e *Evidence) Attempt(stream stats.Stream) *Claims {
+	stream.Datacenter = "" // An adoption does not name it.
+	return claimsOf(&e.streams, stream)
+}
+
+func claimsOf[K comparable](all *map[K]*Claims, key K) *Claims {
+	c := (*all)[key]
+	if c == nil {
+		if *all == nil {
+			*all = map[K]*Claims{}
+		}
+		c = new(Claims)
+		(*all)[key] = c
+	}
+	return c
+}
+
+// ForgetJobs drops the claims about jobs, shares and attempts. Call it when the role has none.
+func (e *Evidence) ForgetJobs() { e.streams, e.accepted = nil, nil }
+
+// Check has list called to state the beliefs of a role: when the loop on wake begins to sleep, or after each step if
+// wake is nil, and after the step in which ctx ends. A belief often decides that the role may end.
+func (e *Evidence) Check(ctx context.Context, env core.Env, wake core.Signal, list func()) {
+	lasting, end := context.WithCancel(context.Background()) //simvet:allow only the simulator reads its Err
+	e.rules = core.NewRules(lasting, env, wake)
+	if wake != nil {
+		e.rules.BeforeSleep(list)
+	}
+	e.rules.AfterStep(func() {
+		if wake == nil || ctx.Err() != nil {
+			list()
+		}
+		if ctx.Err() != nil {
+			end()
+		}
+	})
+}
+
+// Believes fails the run if the role believes a claim that no message has shown.
+func (e *Evidence) Believes(of *Claims, claim Claim, believes bool) {
+	if believes {
+		e.BelievesUpTo(of, claim, 1)
+	}
+}
+
+// BelievesUpTo fails the run if the role believes a higher value than any message has shown.
+func (e *Evidence) BelievesUpTo(of *Claims, claim Claim, value int64) {
+	if claim == Heard && len(of.calls) > 0 { // The role may take note of a call at any time until it responds.
+		of.Raise(Heard, int64(e.clock.Now()))
+	}
+	if value > of.values[claim] {
+		e.rules.Assert(false, "no message shows that "+claimTexts[claim])
+	}
+}

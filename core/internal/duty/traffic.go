@@ -1,0 +1,195 @@
+package duty
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/wire"
+)
+
+// This file says which claims each message shows. It reads no state of a role.
+
+// acceptedRun is an attempt that a worker has accepted.
+type acceptedRun struct {
+	claims *Claims
+	job    string
+	worker core.Address
+	at     core.Instant
+}
+
+// caller returns the claims about the process that has sent a request, or nil if the request does not name it.
+func (e *Evidence) caller(request wire.Message) *Claims {
+	switch in := request.(type) {
+	case *protocol.ManagerHello:
+		return e.Peer(in.Boot)
+	case *protocol.ManagerHeartbeat:
+		return e.Peer(in.Boot)
+	case *protocol.WorkerHello:
+		return e.Peer(in.Incarnation)
+	case *protocol.WorkerHeartbeat:
+		return e.Peer(in.Incarnation)
+	}
+	return nil
+}
+
+// received takes a request or a notification, before the role handles it.
+func (e *Evidence) received(request wire.Message) {
+	if c := e.caller(request); c != nil {
+		c.calls = append(c.calls, request)
+	}
+	switch in := request.(type) {
+	case *protocol.Relay:
+		e.Peer(in.Boot).Raise(Heard, int64(e.clock.Now()))
+	case *protocol.ManagerHeartbeat:
+		e.Peer(in.Boot).show(Leaving, in.Leaving)
+	case *protocol.WorkerHello:
+		e.Peer(in.Incarnation).show(Leaving, in.Leaving)
+	case *protocol.WorkerHeartbeat:
+		e.Peer(in.Incarnation).show(Leaving, in.Leaving)
+	case *protocol.Ended:
+		e.Attempt(in.Stream).show(Ended, true)
+		e.Peer(in.Incarnation).show(Leaving, in.State == protocol.EndLeft)
+	case *protocol.Stop:
+		e.Job(in.Job).show(Stopped, true)
+	case *protocol.JobEnd:
+		e.Job(in.Job).show(Cancelled, in.State == protocol.JobCancelled)
+	case *protocol.Open:
+		e.Share(in.Job, in.Workflow).show(Opened, true)
+		e.Share(in.Job, in.Workflow).Raise(Changes, int64(len(in.Changes)))
+	case *protocol.Dispatch:
+		e.Share(in.Job, in.Workflow.Name).Raise(Changes, int64(len(in.Workflow.Plan.Changes)))
+	case *protocol.Adopt:
+		e.receivedAdoption(in)
+	case *protocol.Report:
+		for i := range in.Entries {
+			entry := &in.Entries[i]
+			e.Attempt(entry.Stream).Raise(Window, entry.K)
+			e.Attempt(entry.Stream).show(LastEntry, entry.Final)
+		}
+	case *protocol.Marks:
+		for i := range in.Marks {
+			e.receivedMark(&in.Marks[i])
+		}
+	}
+}
+
+func (e *Evidence) receivedAdoption(in *protocol.Adopt) {
+	for i := range in.Shares {
+		s := &in.Shares[i]
+		share := e.Share(in.Job, s.Workflow.Name)
+		share.show(Opened, len(s.Attempts) > 0)
+		share.Raise(Changes, int64(len(s.Workflow.Plan.Changes)))
+		stream := stats.Stream{Job: in.Job, Workflow: s.Workflow.Name}
+		for _, a := range s.Attempts {
+			stream.Shard, stream.Attempt = a.Attempt.Shard, a.Attempt.Attempt
+			e.Attempt(stream).show(HasAllEntries, a.Final)
+		}
+	}
+}
+
+func (e *Evidence) receivedMark(m *protocol.Mark) {
+	c := e.Attempt(m.Stream)
+	c.Raise(HasEntry, int64(m.Durable))
+	c.show(HasAllEntries, m.Ended)
+	c.show(Closed, m.Closed)
+	if m.Want > 0 {
+		c.changes++
+	}
+}
+
+// responded takes a request to which the role responds. A time that is left counts from the response at the latest.
+func (e *Evidence) responded(request wire.Message, err error) {
+	now := e.clock.Now()
+	if c := e.caller(request); c != nil {
+		c.calls = slices.DeleteFunc(c.calls, func(other wire.Message) bool { return other == request })
+		c.Raise(Heard, int64(now))
+	}
+	switch in := request.(type) {
+	case *protocol.Run:
+		e.Job(in.Stream.Job).Raise(Deadline, int64(now.Add(in.Deadline)))
+		if err == nil {
+			e.Attempt(in.Stream).Raise(Changes, int64(len(in.Plan.Changes)))
+		}
+	case *protocol.Extend:
+		e.Job(in.Job).Raise(Deadline, int64(now.Add(in.Left)))
+	}
+}
+
+// notified takes a notification that the role has sent.
+func (e *Evidence) notified(m wire.Message, err error) {
+	if report, is := m.(*protocol.Report); is {
+		for i := range report.Entries {
+			c := e.Attempt(report.Entries[i].Stream)
+			c.changes++
+			if !errors.Is(err, core.ErrDefinite) { // otherwise its number is used again
+				c.Raise(Sent, int64(report.Entries[i].N))
+			}
+		}
+	}
+}
+
+// returned takes a call of the role that has ended.
+func (e *Evidence) returned(c Call) {
+	if in, is := c.Request.(*protocol.ManagerHeartbeat); is { // A gate that is gone must not delay a shutdown.
+		e.Leader.show(ToldOfShutdown, in.Leaving)
+	}
+	if !c.Answered() {
+		return
+	}
+	switch in := c.Request.(type) {
+	case *protocol.ManagerHello, *protocol.ManagerHeartbeat:
+		if c.Err == nil && !c.Reply.(*protocol.GateHello).Standby {
+			e.Leader.Raise(Acknowledged, int64(c.Sent))
+		}
+	case *protocol.WorkerHello:
+		e.managerResponded(c, in.Leaving)
+	case *protocol.WorkerHeartbeat:
+		e.managerResponded(c, in.Leaving)
+	case *protocol.Result:
+		e.Share(in.Job, in.Workflow).Raise(HasResult, int64(in.Count))
+	case *protocol.CloseStream:
+		e.Attempt(in.Stream).show(HasAllEntries, true)
+	case *protocol.NextAttempt:
+		if plan := c.Reply.(*protocol.NextOpened).Plan; plan != nil {
+			e.Share(in.Stream.Job, in.Stream.Workflow).Raise(Changes, int64(len(plan.Changes)))
+		}
+	case *protocol.Run:
+		e.runReturned(c, in)
+	case *protocol.Extend:
+		for _, run := range e.accepted { // An extension that reaches a worker before an attempt does not apply to it.
+			if run.job == in.Job && run.worker == c.To && run.at <= c.Sent {
+				run.claims.Raise(HasDeadline, int64(c.Sent.Add(in.Left)))
+			}
+		}
+	}
+}
+
+// managerResponded takes the response to a worker, unless it comes from a manager that another one has replaced.
+func (e *Evidence) managerResponded(c Call, isLeaving bool) {
+	reply := c.Reply.(*protocol.ManagerReply)
+	if c.Err != nil || reply.Unknown || reply.GateBoot == e.gateBoot && reply.Term < e.term {
+		return
+	}
+	e.gateBoot, e.term = reply.GateBoot, reply.Term
+	e.Leader.Raise(Acknowledged, int64(c.Sent))
+	e.Leader.show(Dismissed, isLeaving && !reply.Assigned)
+	if reply.NoGate {
+		e.Leader.Raise(WithoutGate, int64(c.Sent))
+	}
+}
+
+func (e *Evidence) runReturned(c Call, in *protocol.Run) {
+	claims, how := e.Attempt(in.Stream), c.Reply.(*protocol.Running)
+	if c.Err == nil && !claims.Has(Accepted) {
+		e.accepted = append(e.accepted, acceptedRun{claims, in.Stream.Job, c.To, e.clock.Now()})
+	}
+	claims.show(Asked, true)
+	claims.show(Accepted, c.Err == nil)
+	claims.Raise(HasDeadline, int64(c.Sent.Add(in.Deadline)))
+	claims.Raise(HasChanges, int64(len(in.Plan.Changes)))
+	claims.show(Ended, how.Ended)
+	e.Peer(in.Incarnation).show(Leaving, how.Ended && how.State == protocol.EndLeft)
+}
