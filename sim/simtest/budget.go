@@ -1,6 +1,11 @@
 package simtest
 
 import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/sim"
@@ -15,6 +20,8 @@ type Scenario struct {
 	// Sometimes and Faults are used as in Options.
 	Sometimes []string
 	Faults    []sim.FaultKind
+	// Seeds replaces Options.Seeds for this scenario, unless it is zero. -sim.seeds overrides both.
+	Seeds int
 }
 
 // Budget distributes Options.For evenly over the scenarios that -run selects, one seed at a time, using all
@@ -24,7 +31,8 @@ type Scenario struct {
 // selects only a part, the results are only logged.
 //
 // Budget returns one report per selected scenario, in order. Failures are reported in the subtests, which end
-// after the calling test function has returned.
+// after the calling test function has returned. The first failure of a scenario also gets a line on the standard error
+// when it is found, and with go test -failfast it ends the search. Of failures with one key, three are shrunk.
 func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	t.Helper()
 	narrowed := o.narrowed()
@@ -36,9 +44,15 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	// Only go test knows which subtests -run selects, so each selected one registers itself and then pauses, as a
 	// parallel test does, until the caller has returned. By then the findings that it reports are available.
 	for _, scenario := range scenarios {
+		if scenario.Seeds < 0 {
+			t.Fatalf("simtest: Seeds of scenario %s is %d, must not be negative", scenario.Name, scenario.Seeds)
+		}
 		t.Run(scenario.Name, func(t *testing.T) {
 			m := s.add(t.Name(), scenario)
 			t.Parallel()
+			if hasSearched && s.isStopped && m.holds() {
+				t.Skipf("-failfast has ended the search after %d schedules", m.report.Runs)
+			}
 			if hasSearched {
 				m.reportTo(t)
 			}
@@ -50,4 +64,51 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 		return nil
 	}
 	return s.reports()
+}
+
+// shareRuns returns the Seeds and the Choose of a campaign in which scenarios take turns, each until it has had its runs.
+func shareRuns(members []*member, atLeast int) (most int, choose func(open []int) int) {
+	limits := make([]int, len(members))
+	for i, m := range members {
+		limits[i] = m.seeds
+	}
+	if len(slices.Compact(slices.Clone(limits))) <= 1 {
+		return cmp.Or(limits...), nil
+	}
+	if !slices.Contains(limits, 0) {
+		most = slices.Max(limits)
+	}
+	started := make([]int, len(members))
+	return most, func(open []int) int {
+		next := -1
+		for _, i := range open {
+			hasRunsLeft := limits[i] == 0 || started[i] < max(limits[i], atLeast)
+			if hasRunsLeft && (next < 0 || started[i] < started[next]) {
+				next = i
+			}
+		}
+		if next >= 0 {
+			started[next]++
+		}
+		return next
+	}
+}
+
+// announceFailures returns a Campaign.Each that names the first failure of each scenario at once: its report waits for
+// all other scenarios. With -failfast, it calls stop.
+func (s *suite) announceFailures(w io.Writer, stop func()) func(explore.Ran) {
+	announced := map[string]bool{}
+	return func(ran explore.Ran) {
+		f := ran.Outcome.Failure
+		if f == nil || announced[ran.Scenario] {
+			return
+		}
+		announced[ran.Scenario] = true
+		message, _, _ := strings.Cut(f.Message, "\n")
+		fmt.Fprintf(w, "simtest: %s fails with seed %d: %s: %.200s\n", ran.Scenario, ran.Seed, f.Key, message)
+		if flagValue("test.failfast") == "true" {
+			s.isStopped = true
+			stop()
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -45,6 +46,9 @@ type suite struct {
 	whole    bool // nothing was left out, so unmet demands are failures
 	members  []*member
 	pipeline *findings.Pipeline
+
+	isStopped bool           // by a failure, with -failfast
+	shrunk    map[string]int // numbers of failures, by key
 }
 
 // member is a scenario of a suite, with what is known about it so far.
@@ -53,12 +57,14 @@ type member struct {
 	play    func(*check.Run) // nil: a replay cannot stop in the middle
 	test    string           // the name of its test
 	demands explore.Demands
+	seeds   int // the maximum number of schedules; 0: no limit
 	finding
 }
 
 func (s *suite) add(test string, scenario Scenario) *member {
 	m := &member{Scenario: check.Scenario(scenario.Name, scenario.Body), play: scenario.Body, test: test}
 	m.report.Scenario, m.demands.Sometimes = scenario.Name, scenario.Sometimes
+	m.seeds = cmp.Or(*simFlags.seeds, scenario.Seeds, s.options.Seeds)
 	for _, kind := range scenario.Faults {
 		m.demands.Faults = append(m.demands.Faults, kind.String())
 	}
@@ -145,15 +151,16 @@ func (s *suite) search(t *testing.T) {
 	o, searched := s.options, s.where((*member).holds)
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	c := explore.Campaign{Base: o.Base, Seeds: o.Seeds, For: o.For, AtLeast: max(o.AtLeast, 1), TwinEvery: o.TwinEvery}
+	c := explore.Campaign{Base: o.Base, For: o.For, AtLeast: max(o.AtLeast, 1), TwinEvery: o.TwinEvery}
+	c.Seeds, c.Choose = shareRuns(searched, o.AtLeast)
 	s.explore(ctx, t, searched, c)
 	for _, m := range searched {
 		m.failures = append(m.failures, s.confirmElsewhere(t, m)...)
 		if m.holds() {
-			m.failures = cutShort(ctx, m.report.Runs, max(o.Seeds, o.AtLeast))
+			m.failures = cutShort(ctx, m.report.Runs, max(m.seeds, o.AtLeast))
 		}
 	}
-	if s.whole {
+	if s.whole && !s.isStopped {
 		s.requireDemands(t)
 		s.requireRare(t)
 	}
@@ -170,8 +177,14 @@ func (s *suite) search(t *testing.T) {
 // explore runs a campaign over some of the scenarios, and adds its results.
 func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c explore.Campaign) {
 	t.Helper()
-	if len(members) == 0 {
+	if len(members) == 0 || s.isStopped {
 		return
+	}
+	if len(s.members) > 1 {
+		var stop context.CancelFunc
+		ctx, stop = context.WithCancel(ctx)
+		defer stop()
+		c.Each = s.announceFailures(os.Stderr, stop)
 	}
 	c.Strategy, c.Parallel = s.strategy(t), s.options.Parallel
 	for _, m := range members {

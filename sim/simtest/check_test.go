@@ -37,6 +37,17 @@ func TestBudgetGivesEveryScenarioItsLeast(t *testing.T) {
 	}
 }
 
+func TestAScenarioOfABudgetHasItsOwnSeeds(t *testing.T) {
+	hold := func(r *check.Run) { race(r, true) }
+	var runs []int
+	for _, report := range simtest.Budget(t, simtest.Options{Seeds: 5}, []simtest.Scenario{
+		{Name: "usual", Body: hold}, {Name: "more", Body: hold, Seeds: 9}, {Name: "fewer", Body: hold, Seeds: 2},
+	}) {
+		runs = append(runs, report.Runs)
+	}
+	assert.Equal(t, []int{5, 9, 2}, runs)
+}
+
 func TestRapidDrawsWhatARunDoes(t *testing.T) {
 	runs := 0
 	simtest.Rapid(t, func(rt *rapid.T, r *check.Run) {

@@ -245,6 +245,21 @@ func TestBudgetFailsInTheSubtest(t *testing.T) {
 	assert.Contains(t, output, "replayed: identical")
 }
 
+func TestBudgetNamesFailuresAtOnceAndShrinksAFew(t *testing.T) {
+	output, _ := goTest(t, module(t), "failures", "-test.run=^TestFixtureFailures$", "-sim.out=found")
+	assert.Regexp(t, `^(simtest: breaks\d fails with seed 1: planted: it always fails\n){5}--- FAIL`, output)
+	assert.Equal(t, 2, strings.Count(output, "not shrunk: other scenarios fail in the same way"), output)
+}
+
+func TestFailfastEndsABudgetAtItsFirstFailure(t *testing.T) {
+	output, passed := goTest(t, module(t), "failures", "-test.run=^TestFixtureFailures$", "-sim.out=found",
+		"-test.failfast", "-test.v")
+	assert.False(t, passed)
+	assert.Equal(t, 1, strings.Count(output, "--- FAIL: TestFixtureFailures/"), output)
+	assert.Contains(t, output, "-failfast has ended the search after 1 schedules")
+	assert.NotContains(t, output, "--- PASS", "a scenario that was cut short has not passed")
+}
+
 func TestBudgetRunsOnlyWhatIsSelected(t *testing.T) {
 	folder := module(t)
 	output, passed := goTest(t, folder, "budget", "-test.run=^TestFixtureBudget$/holds", "-test.v")

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 )
 
 func newSuite(o Options) *suite {
-	s := &suite{options: o}
+	s := &suite{options: o, shrunk: map[string]int{}}
 	s.pipeline = &findings.Pipeline{
 		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: o.AllowUnjudged,
 		ReplayCommand: func(scenario, path string) string { return replayCommand(s.named(scenario).test, path) },
@@ -60,6 +61,9 @@ func (s *suite) addFailures(t *testing.T, m *member, r explore.Report) {
 	}
 }
 
+// maxShrunkOfKey bounds the time of a suite in which one mistake fails most scenarios.
+const maxShrunkOfKey = 3
+
 // shrink writes the files of the failures of a report and of the replays before it, and describes the last one.
 func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text string) {
 	t.Helper()
@@ -69,6 +73,14 @@ func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text str
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
+	if len(r.Found) > 0 {
+		key := r.Found[0].Outcome.Failure.Key
+		if s.shrunk[key]++; s.shrunk[key] > maxShrunkOfKey {
+			var end context.CancelCauseFunc
+			ctx, end = context.WithCancelCause(ctx)
+			end(errors.New("other scenarios fail in the same way; run this one alone"))
+		}
+	}
 	causes := s.pipeline.Finish(ctx, m.Body, r)
 	c := causes[len(causes)-1]
 	text = c.Story.Text()

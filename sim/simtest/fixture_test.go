@@ -154,6 +154,20 @@ func TestFixtureBudget(t *testing.T) {
 	})
 }
 
+func TestFixtureFailures(t *testing.T) {
+	if !fixture("failures") {
+		return
+	}
+	suite := []simtest.Scenario{{Name: "holds", Body: func(r *check.Run) { race(r, true) }}}
+	for n := range 5 {
+		suite = append(suite, simtest.Scenario{Name: fmt.Sprint("breaks", n), Body: func(r *check.Run) {
+			race(r, true)
+			r.Unreachable("planted", "it always fails")
+		}})
+	}
+	simtest.Budget(t, simtest.Options{Seeds: 20, Parallel: 1}, suite)
+}
+
 // chain has rounds in which three tasks race. If they arrive in one particular order of six, and did so in all
 // earlier rounds, the run reaches another state; after the last one it fails. 1 in 1,679,616 runs gets that
 // far.
