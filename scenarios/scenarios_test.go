@@ -1,28 +1,36 @@
 package scenarios_test
 
 import (
+	"bytes"
 	"flag"
 	"maps"
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios"
+	"github.com/windtunnel/windtunnel/sim/mutate"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
 // TestScenarios runs every scenario a few times, and a whole suite must take every rare branch. In a long run, and
 // with -sim.seeds or -sim.for, it must also reach every coverage state that its scenarios name, and be affected by
-// every kind of fault, which takes three times as many runs. If it does not, the absence of failures means little.
+// every kind of fault. If it does not, the absence of failures means little.
 func TestScenarios(t *testing.T) {
 	demands := need.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
+	quick := quickSeeds(t)
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
-		one := simtest.Scenario{Name: s.ID, Body: s.Play}
+		one := simtest.Scenario{Name: s.ID, Body: s.Play, Seeds: need.Of(quick[s.ID], max(quick[s.ID], 3, moreSeeds[s.ID]))}
+		if moreSeeds[s.ID] > 0 {
+			one.Seeds = max(one.Seeds, need.AtFull(0, 128))
+		}
 		if demands {
 			one.Sometimes, one.Faults = s.Sometimes, s.Faults
 		}
@@ -31,13 +39,49 @@ func TestScenarios(t *testing.T) {
 	// Some states are reached in one run of 70. Every change draws new schedules, and must not miss them by chance.
 	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches()}
 	if !isSet("sim.seeds") {
-		o.TwinEvery = -1 // a third of so few runs; TestMoreSeeds and longer searches check that runs are deterministic
+		o.TwinEvery = need.Of(-1, 64) // TestRunsAreDeterministic does for the level quick.
 	}
 	simtest.Budget(t, o, suite)
 }
 
-// moreSeeds has the number of schedules of the scenarios that need more than TestScenarios gives them. The generated
-// ones draw another cluster and other jobs each time. The others are those of the nine faults, or seldom reach what
+// quickSeeds returns the number of schedules of each scenario at the level quick. They go where they catch most: a
+// scenario gets three times as many as its hardest mutant usually needs, within bounds. The generated ones get more for
+// the mistakes that nobody has made yet.
+func quickSeeds(t *testing.T) map[string]int {
+	const least, ofGenerated, most = 2, 12, 20
+	mutants, err := mutate.Load("../testdata/mutants")
+	require.NoError(t, err)
+	page, err := os.ReadFile("../testdata/mutants/SCORE.md")
+	require.NoError(t, err)
+	record, err := mutate.ReadRecord(bytes.NewReader(page))
+	require.NoError(t, err)
+	seeds := map[string]int{}
+	for _, s := range scenarios.All() {
+		seeds[s.ID] = least
+		if strings.HasPrefix(s.Family, "generated") {
+			seeds[s.ID] = ofGenerated
+		}
+	}
+	for _, m := range mutants {
+		seeds[m.Scenario] = max(seeds[m.Scenario], min(3*record[m.ID].Median, most))
+	}
+	return seeds
+}
+
+func TestRunsAreDeterministic(t *testing.T) {
+	if isSet("sim.replay") {
+		t.Skip("TestScenarios replays the failures of all scenarios")
+	}
+	for _, s := range scenarios.All() {
+		if s.ID == "everything" || s.ID == "generated-calls" {
+			o := simtest.Options{Scenario: s.ID, Seeds: 4, TwinEvery: 1}
+			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
+		}
+	}
+}
+
+// moreSeeds has the number of schedules of some scenarios from the level long on. The generated ones
+// draw another cluster and other jobs each time. The others are those of the nine faults, or seldom reach what
 // they are about. At night, each gets at least 128.
 var moreSeeds = map[string]int{
 	"generated-calm": 160, "generated-worker-loss": 120, "generated-gate-away": 120, "everything": 80,
@@ -53,27 +97,14 @@ var moreSeeds = map[string]int{
 	"cloned-managers": 12,
 }
 
-func TestMoreSeeds(t *testing.T) {
-	if isSet("sim.replay") {
-		t.Skip("TestScenarios replays the failures of all scenarios")
-	}
-	t.Parallel() // with the tests that use one core
-	for _, s := range scenarios.All() {
-		if seeds := moreSeeds[s.ID]; seeds > 0 {
-			o := simtest.Options{Scenario: s.ID, Seeds: max(seeds, need.AtFull(0, 128)), TwinEvery: 64}
-			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
-		}
-	}
-}
-
 // The pattern also selects the other tests whose names begin with TestScenarios, and none of their subtests.
 func TestOneScenarioRunsByItsName(t *testing.T) {
 	self, err := os.Executable()
 	if assert.NoError(t, err) {
-		one := exec.CommandContext(t.Context(), self, "-test.run=TestScenarios/stale-level", "-test.v")
+		one := exec.CommandContext(t.Context(), self, "-test.run=TestScenarios/stop-overtakes-run", "-test.v")
 		out, err := one.CombinedOutput()
 		assert.NoError(t, err, "%s", out)
-		assert.Contains(t, string(out), "--- PASS: TestScenarios/stale-level")
+		assert.Contains(t, string(out), "--- PASS: TestScenarios/stop-overtakes-run")
 	}
 }
 
