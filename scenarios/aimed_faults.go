@@ -257,9 +257,9 @@ func (a *aimer) inject(f aimedFault, near place) {
 	}
 }
 
-// crashPeer crashes a node, unless it is the client, which runs the script.
+// crashPeer crashes a node, unless it is a client, which runs a script.
 func (a *aimer) crashPeer(f aimedFault, name string) {
-	if name != topo.Client(0) {
+	if !topo.IsClient(name) {
 		a.mayLose = a.mayLose || topo.IsWorker(name)
 		a.restart(name, false, f.lasts, a.begin(""))
 	}

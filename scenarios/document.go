@@ -18,6 +18,7 @@ Generated from package scenarios by "make generate"; do not edit.
 ## Run
 
     go test ./scenarios                                                    # all, on a few schedules each
+    go test ./scenarios -failfast                                          # until the first failure
     go test ./scenarios -run 'TestScenarios$/stale-level' -sim.seeds=200   # one, on more schedules
     go run ./cmd/windtunnel sim stale-level --seeds 200                    # such a search, by the command
     go run ./cmd/windtunnel sim --for 10m --out out                        # all; failures are written to out
@@ -44,7 +45,8 @@ page. [Contributing](CONTRIBUTING.md#adding-a-scenario) has an example.
 Every scenario runs in simulation under many schedules, and every run has three kinds of checks.
 
 1. **Each role has [rules](docs/simulation/rules.md)**, in the files "*rules.go" of core. Whatever it owes has a task or
-   a timer until its peer has responded. These find a mistake in the step that makes it, even if a retry would hide it.
+   a timer until its peer has responded, and it believes nothing about a peer that its messages do not show. These find
+   a mistake in the step that makes it, even if a retry would hide it.
 2. **Invariants** compare the facts that different nodes note. For example, each request is counted once.
 3. **The reference model** compares what clients are told with what they have submitted and the target has received.
 
@@ -76,7 +78,8 @@ Each family names the three invariants that it tests most, and each scenario the
 the faults of its script.
 Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
 reaches one of its coverage states, or if one of its kinds of faults never takes effect. Its source has the states and
-the cluster.
+the cluster. The suite also fails unless each kind of message is lost, delayed and duplicated, and each blocking call of
+a role meets a stop, a cancellation and a timeout.
 
 ## Verdicts
 
@@ -90,6 +93,7 @@ scenario's expectations.
 | invariant: NAME, obligation: NAME | A role keeps its rule of that name; the report has the line. |
 | lost wake-up | No loop of a role sleeps while it has work. |
 | settled | After the faults, the cluster settles and accepts a new job. |
+| result | A client that has the result of a job returns it, and no error. |
 | drained | A node that shuts down delivers what it has, and then ends without waiting for its timeout. |
 | as new | The probe job completes. Where a scenario lets all jobs expire, no role holds more than at its start. |
 `

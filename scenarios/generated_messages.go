@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -36,27 +37,21 @@ func generatedMessages() *Scenario {
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},
 		Invariants: []string{invariant.Liveness, invariant.Conservation},
 		Sometimes:  []string{"a successor was opened", "a manager adopted a job in parts", "a job was CANCELLED"},
-		Vary:       drawDeployment,
-		Body: func(s *Stage) {
-			r := &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}
-			s.watch(r.observe)
-			s.Client(0, r.play)
-			for _, node := range s.World.Nodes() {
-				node.SetStalls(sim.StallWeights{9400, 400, 200}) // none is long enough to excuse anything
-			}
-		},
+		Vary:       func(s *Stage) { drawDeployment(s, 0, 0, 0, 0, 0, 3) },
+		Body:       func(s *Stage) { newSettlingRun(s).startScript() },
 	}
 }
 
 // drawDeployment draws a small cluster of a shape that is deployed, with quick retries and slow last resorts.
-func drawDeployment(s *Stage) {
+// The number of its gates is one of the given ones.
+func drawDeployment(s *Stage, gates ...int) {
 	shape := &s.Shape
 	s.generated = &generatedRun{}
 	shape.Datacenters = check.Draw(s.Run, "datacenters", 1, 1, 1, 1, 2)
 	shape.Cores = check.Draw(s.Run, "cores of a worker, and workflows of the job", uint32(1), 2)
 	shape.Script.Latency = check.Draw(s.Run, "latency", 0, 300*time.Millisecond)
 	shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 0, 1)
-	shape.Gates = check.Draw(s.Run, "gates", 0, 0, 0, 0, 0, 3)
+	shape.Gates = check.Draw(s.Run, "gates", gates...)
 	if shape.Gates == 0 {
 		shape.Disk = &memory.Faults{Latency: 10 * time.Millisecond}
 	}
@@ -79,6 +74,20 @@ type settlingRun struct {
 	jobs    []*settlingJob
 	running map[stats.Stream]sim.Observation // where each attempt began
 	acting  int                              // the client's calls that are under way
+	hasData bool                             // jobs are too large for one message
+}
+
+func newSettlingRun(s *Stage) *settlingRun {
+	return &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}
+}
+
+// startScript is called once the cluster boots.
+func (r *settlingRun) startScript() {
+	r.watch(r.observe)
+	r.Client(0, r.play)
+	for _, node := range r.World.Nodes() {
+		node.SetStalls(sim.StallWeights{9400, 400, 200}) // none is long enough to excuse anything
+	}
 }
 
 type settlingJob struct {
@@ -149,6 +158,9 @@ func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
 func (r *settlingRun) spec(name string, duration time.Duration, cores uint32) protocol.JobSpec {
 	spec := r.job(name, 4, duration)
 	spec.Workflows[0].Cores, spec.Deadline, spec.ResultWait = cores, duration+2*time.Minute, 2*time.Minute
+	if r.hasData {
+		spec.Workflows[0] = generate.WithSomeData(spec.Workflows[0])
+	}
 	return spec
 }
 

@@ -21,6 +21,9 @@ func WithLargeData(r *check.Run, w protocol.WorkflowSpec) []protocol.WorkflowSpe
 	return all
 }
 
+// WithSomeData returns w with a data file that is just too large to travel with its request.
+func WithSomeData(w protocol.WorkflowSpec) protocol.WorkflowSpec { return withData(w, 'a', 17<<10) }
+
 func withData(w protocol.WorkflowSpec, content byte, size int) protocol.WorkflowSpec {
 	w.Target.URL += "${user}"
 	w.Target.Iteration = &load.Iteration{

@@ -16,8 +16,8 @@ type frame struct {
 	method, body []byte
 }
 
-// The kinds of frames that respond to a request.
-const replyFrame, refusalFrame = 2, 3
+// The kinds of frames other than plain requests and notifications.
+const replyFrame, refusalFrame, cancellationFrame, preloadedFrame = 2, 3, 4, 5
 
 // Fields implements wire.Message.
 func (f *frame) Fields(c *wire.Coder) {
@@ -30,15 +30,39 @@ func (f *frame) Fields(c *wire.Coder) {
 // MessageKinds tells kinds of messages apart. It has the methods of the calls that are under way.
 type MessageKinds map[uint64]string
 
+// read decodes a message, and records the method of a request.
+func (k MessageKinds) read(message []byte) (f frame) {
+	_ = wire.Unmarshal(message, &f) // a role has encoded it
+	if len(f.method) > 0 {
+		k[f.id] = string(f.method)
+	}
+	return f
+}
+
+// The names of messages other than requests. The method follows ResponseTo.
+const ResponseTo, Cancellation = "the response to ", "the cancellation of a call"
+
+// Name returns the method of a request, or the name of another message. A reply and a refusal are both responses.
+func (k MessageKinds) Name(message []byte) string {
+	switch f := k.read(message); f.kind {
+	case replyFrame, refusalFrame:
+		return ResponseTo + k[f.id]
+	case cancellationFrame:
+		return Cancellation
+	default:
+		return string(f.method)
+	}
+}
+
 // Of returns the kind of a message: its method, whether it is a response, and which of its fields are set.
 func (k MessageKinds) Of(message []byte) string {
-	var f frame
-	_ = wire.Unmarshal(message, &f) // a role has encoded it
+	f := k.read(message)
 	name := string(f.method)
-	if name != "" {
-		k[f.id] = name
-	} else {
+	if name == "" {
 		name = fmt.Sprintf("frame %d of %s", f.kind, k[f.id])
+	}
+	if f.kind == preloadedFrame { // Its body has holes.
+		f.body = nil
 	}
 	var fields uint64
 	for rest := f.body; len(rest) > 0; {

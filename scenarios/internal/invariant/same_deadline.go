@@ -20,6 +20,7 @@ import (
 type sameDeadline struct {
 	known   orderedMap[keptKey, knownDeadline]
 	pending []receivedDeadline
+	sent    orderedMap[uint64, bool] // by call: a scenario may send a copy later
 }
 
 // knownDeadline bounds the deadline that a manager has, on its own clock. It takes one in at some time between the
@@ -76,7 +77,8 @@ func (c *sameDeadline) checkFrame(e sim.Exchange, f *frame) error {
 	case e.Received:
 	case f.kind == replyFrame, f.kind == refusalFrame:
 		c.respond(key.life, f, e.Now)
-	case left > 0:
+	case left > 0 && c.sent.find(f.id) == nil:
+		*c.sent.get(f.id) = true
 		known := *c.known.get(key)
 		for _, r := range c.pending {
 			if r.keptKey == key {

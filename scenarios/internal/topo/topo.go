@@ -32,6 +32,9 @@ func IsManager(node string) bool { return strings.HasPrefix(node, "m-") }
 // IsWorker reports whether a node is a worker.
 func IsWorker(node string) bool { return strings.HasPrefix(node, "w-") }
 
+// IsClient reports whether a node is a client.
+func IsClient(node string) bool { return strings.HasPrefix(node, "c") }
+
 // Datacenter names a datacenter.
 func Datacenter(dc int) string { return "dc-" + string(rune('a'+dc)) }
 

@@ -22,6 +22,7 @@ func IsFramework(function, file string) bool {
 		"runtime.", "iter.", "context.", "time.", "sync.", "slices.", "maps.", "log/slog.",
 		module + "core.", module + "core/rpc.", module + "core/blocking.", module + "sim.",
 		module + "core/role.(*Commands).", module + "core/internal/duty.",
+		module + "scenarios/internal/intercept.",
 	}
 	return !strings.HasSuffix(file, "_test.go") &&
 		slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(function, prefix) })

@@ -1,0 +1,252 @@
+package scenarios
+
+import (
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/intercept"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// The targets of this scenario are not listed anywhere: they are the calls that the roles make, and the messages that
+// they send. Each fault that a target meets is a coverage state, and a test requires all that the source allows.
+
+const (
+	stall      = 1100 * time.Millisecond // longer than the timeout of any call
+	recoveryAt = 3500 * time.Millisecond // By then, a run has met the targets that need no fault.
+)
+
+// The fates of a message.
+const (
+	isLost       = "is lost"
+	isDelayed    = "is delayed"
+	isDuplicated = "is duplicated"
+)
+
+func generatedCalls() *Scenario {
+	return &Scenario{
+		ID: "generated-calls", Family: generatedFamily, InWorld: true, Usual: true, splitsAdoptions: true,
+		realistic: true,
+		Line: "any blocking call meets a stop, a cancellation or a timeout, and any message, also of the ledger, is " +
+			"lost, late or duplicated: the cluster settles where it would be without faults",
+		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 2, Cores: 1},
+		Invariants: []string{invariant.Liveness, invariant.Conservation, invariant.StoredFirst},
+		Sometimes:  []string{"a successor was opened", "a deadline was put off", "refused load was counted"},
+		Vary:       drawCallsDeployment,
+		Body:       func(s *Stage) { s.Host.(*callsRun).startFaults() },
+	}
+}
+
+// callsRun is a run of generated-calls. It is the Host of its nodes, so that it can wrap their environments.
+type callsRun struct {
+	*settlingRun
+	inner      Host
+	refused    string // the node whose running task has just found a queue full
+	callFaults int
+
+	calls, messages, copies candidates
+	sent                    invariant.MessageKinds
+}
+
+// candidates are the targets of one sort of fault. A target is a candidate when it first occurs, and less so after each
+// fault of the run. So a rare one is hit about as often as a heartbeat.
+type candidates struct {
+	seenBy map[string]int // the number of faults, from 1, when each was last seen
+	oneIn  uint32
+	// left and leftLate bound the faults, so that the cluster comes to rest. The second is for the targets that first
+	// occur in a recovery.
+	left, leftLate int
+}
+
+func drawCallsDeployment(s *Stage) {
+	drawDeployment(s, 0, 3)
+	shape := &s.Shape
+	shape.Datacenters = 1
+	stopWithin := check.Draw(s.Run, "nodes stop within", 0, 0, 2*time.Second)
+	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) {
+		c.StopWithin, c.Results = stopWithin, generate.Results{}
+		c.Lease = check.Draw(s.Run, "the lease lasts", time.Second, 2*time.Second)
+	})
+	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.StopWithin = stopWithin })
+	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = stopWithin })
+	patient := shape.Client
+	shape.Client = func(c *client.Config) {
+		patient(c)
+		c.StopWithin = stopWithin / 8
+		if c.Listen == s.Host.Address(topo.Client(1)) && check.Draw(s.Run, "c2 has one name for all gates", false, true) {
+			s.World.SetAddresses("gates", s.audit.Shape.GateNames()...)
+			c.Gate = core.Address(s.Host.Address("gates"))
+		}
+	}
+	s.Host = &callsRun{
+		settlingRun: newSettlingRun(s), inner: s.Host, sent: invariant.MessageKinds{},
+		calls:    candidates{seenBy: map[string]int{}, oneIn: 32, left: 5, leftLate: 3},
+		messages: candidates{seenBy: map[string]int{}, oneIn: 24, left: 6, leftLate: 10},
+		copies:   candidates{seenBy: map[string]int{}, oneIn: 24, left: 6, leftLate: 10},
+	}
+}
+
+func (r *callsRun) startFaults() {
+	kinds := invariant.MessageKinds{}
+	r.World.AddRule("any message", func(p sim.Packet) sim.Verdict {
+		kind := kinds.Name(p.Body)
+		if !r.hits(&r.messages, kind, kind) {
+			return sim.NextRule()
+		}
+		verdict, fate := r.hinder(kind+" is delayed by", nil), isDelayed
+		if r.delayed == 0 {
+			fate = isLost
+		}
+		r.Run.Reached(kind + " " + fate)
+		return verdict
+	})
+	if kind := check.Draw(r.Run, "the recovery follows", "", isolateWorker, isolateWorker, crashManager); kind != "" {
+		f := aimedFault{kind: kind}
+		if kind == isolateWorker {
+			f.lasts = quickGateTimeout
+		}
+		r.World.After(recoveryAt, "aim", func() { r.inject(f, place{}) })
+	}
+	r.hasData = check.Draw(r.Run, "the first job is large", false, true)
+	r.startScript()
+	r.Client(1, r.visit)
+}
+
+// hits reports whether the next fault of a sort comes at a target. label names the target in failure files.
+func (r *callsRun) hits(c *candidates, target, label string) bool {
+	faults := 1 + r.number + r.callFaults
+	if r.audit.Settling || c.seenBy[target] == faults {
+		return false
+	}
+	oneIn, left := c.oneIn, &c.left
+	switch {
+	case c.seenBy[target] > 0:
+		oneIn *= 8
+	case r.World.Now() >= recoveryAt:
+		oneIn, left = 4, &c.leftLate
+	}
+	c.seenBy[target] = faults
+	if *left == 0 || !r.World.Chance(choice.Fault, "a fault comes at "+label, 1, oneIn) {
+		return false
+	}
+	*left--
+	return true
+}
+
+// Boot implements Host.
+func (r *callsRun) Boot(name string, boot func(core.Env)) {
+	if boot == nil {
+		r.inner.Boot(name, nil)
+		return
+	}
+	r.inner.Boot(name, func(env core.Env) { boot(intercept.Env(env, r.directorOf(name))) })
+}
+
+// Workload implements Host.
+func (r *callsRun) Workload(node, name string, f func(core.Env)) {
+	r.inner.Workload(node, name, func(env core.Env) { f(intercept.Env(env, r.directorOf(node))) })
+}
+
+// Address implements Host.
+func (r *callsRun) Address(name string) string { return r.inner.Address(name) }
+
+// director aims faults at the calls of one node.
+type director struct {
+	*callsRun
+	node string
+}
+
+func (r *callsRun) directorOf(node string) director { return director{r, node} }
+
+// Aim implements intercept.Director. The first client runs the script, so it is never stopped.
+func (d director) Aim(site *intercept.Site) (stalls bool) {
+	isRefused := d.refused == d.node && d.World.Chance(choice.Fault, "a fault follows a full queue", 1, 2)
+	d.refused = ""
+	if d.node == topo.Client(0) || !isRefused && !d.hits(&d.calls, site.Places[0], site.Function) {
+		return false
+	}
+	const stop, timeout, both = "a stop", "a timeout", "a stop while it stalls"
+	fault := check.Draw(d.Run, site.Function+" meets", stop, both, both, timeout, timeout)
+	d.mayLose, d.callFaults = true, d.callFaults+1
+	if fault != stop {
+		var links []sim.Link
+		for _, other := range d.World.Nodes() {
+			links = append(links, sim.Link{From: other.Name(), To: d.node})
+		}
+		d.hold(stall, d.begin(""), links...)
+	}
+	if fault != timeout {
+		down := time.Duration(0)
+		if d.node == topo.Client(1) {
+			down = forGood
+		}
+		d.restart(d.node, true, down, d.begin(""))
+	}
+	return fault != stop
+}
+
+// Met implements intercept.Director.
+func (d director) Met(site *intercept.Site, e intercept.Event) {
+	for _, place := range site.Places {
+		d.Run.Reached(intercept.State(place, e))
+	}
+}
+
+// Refuses implements intercept.Director. It refuses only the callers that then wait; generated-sites has the others.
+func (d director) Refuses(site *intercept.Site) bool {
+	if site.Retrier == "" || !d.hits(&d.messages, site.Retrier, "the queue of "+site.Retrier) {
+		return false
+	}
+	d.refused = d.node
+	return true
+}
+
+// Duplicates implements intercept.Director.
+func (d director) Duplicates(m core.Message) bool {
+	kind := d.sent.Name(m.Body)
+	if !d.hits(&d.copies, kind, "a copy of "+kind) {
+		return false
+	}
+	d.Run.Reached(kind + " " + isDuplicated)
+	return true
+}
+
+// visit is a second client that makes each kind of call, about a job of its own, until it is stopped.
+func (r *callsRun) visit(env core.Env, c *client.Client) {
+	for len(r.running) == 0 && r.World.Now() < 5*time.Second {
+		r.sleep(env, 100*time.Millisecond)
+	}
+	defer r.begin("")()
+	ctx, model := env.Context(), r.audit.Model
+	spec := r.spec("visit", 2*shortJob, 1)
+	spec.Deadline, spec.Extensions, spec.Extension = shortJob, protocol.MaxExtensions, time.Minute
+	submitted, err := r.audit.Register(env, c, spec)
+	if err != nil || ctx.Err() != nil {
+		return // The model judges it.
+	}
+	job, session := submitted.Job, c.Follow(submitted)
+	r.audit.Witness(c, session, spec)
+	_, _ = session.Subscribe("slow", client.Callbacks{Status: func(protocol.JobStatus) { _ = env.Sleep(context.Background(), 300*time.Millisecond) }})
+	_, _ = r.audit.Status(env, c, job)
+	_, _ = model.List(ctx, c, 0)
+	_, _ = model.Kept(ctx, c, "", 0)
+	_, _ = model.KeptFile(ctx, c, "k1")
+	r.sleep(env, shortJob)
+	_, _ = model.Change(ctx, c, protocol.Change{Job: job, Workflow: "wf", Rate: load.PerSecond(5)})
+	if check.Draw(r.Run, "the visitor cancels", false, true) {
+		_, _ = r.audit.Cancel(env, c, job, "enough")
+	}
+	_, _ = session.Wait(ctx)
+}
