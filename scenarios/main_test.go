@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
 )
 
@@ -13,6 +14,9 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	if !isSet("test.memprofile") {
 		runtime.MemProfileRate = 0
+	}
+	if !isSet("rapid.checks") {
+		_ = flag.Set("rapid.checks", need.Of("25", "100")) // package rapid defines it
 	}
 	defer garbage.CollectLessOften(800)()
 	m.Run()

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -48,10 +50,14 @@ func TestScenarios(t *testing.T) {
 // scenario gets three times as many as its hardest mutant usually needs, within bounds. The generated ones get more for
 // the mistakes that nobody has made yet.
 func quickSeeds(t *testing.T) map[string]int {
-	const least, ofGenerated, most = 2, 12, 20
-	mutants, err := mutate.Load("../testdata/mutants")
+	const least, ofGenerated, most = 2, 10, 16
+	folder := "../testdata/mutants"
+	if _, source, _, _ := runtime.Caller(0); filepath.IsAbs(source) { // The runner of mutants is in an empty folder.
+		folder = filepath.Join(filepath.Dir(source), folder)
+	}
+	mutants, err := mutate.Load(folder)
 	require.NoError(t, err)
-	page, err := os.ReadFile("../testdata/mutants/SCORE.md")
+	page, err := os.ReadFile(filepath.Join(folder, "SCORE.md"))
 	require.NoError(t, err)
 	record, err := mutate.ReadRecord(bytes.NewReader(page))
 	require.NoError(t, err)

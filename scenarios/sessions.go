@@ -18,7 +18,27 @@ const sessionFamily = "what a session tells its user"
 
 // sessions returns the scenarios about the beginning, the end and the bounds of a client's session.
 func sessions() []*Scenario {
-	return []*Scenario{attachesAtTheNewest(), clientLeaves(), longSession(), gateForgetsAll(), sessionIsRefused()}
+	return []*Scenario{
+		attachesAtTheNewest(), clientLeaves(), longSession(), gateForgetsAll(), sessionIsRefused(), waitsLate(),
+	}
+}
+
+func waitsLate() *Scenario {
+	return &Scenario{
+		ID: "waits-late", Family: sessionFamily, InWorld: true, Usual: true,
+		Line:       "a client asks for its result when the gate has forgotten the job: it still has it",
+		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1, Cores: 1},
+		Invariants: []string{invariant.Liveness},
+		Sometimes:  []string{"a job was COMPLETED"},
+		Vary:       func(s *Stage) { s.Shape.Client = func(c *client.Config) { c.Silence = time.Second } },
+		Body: func(s *Stage) {
+			s.Client(0, func(env core.Env, c *client.Client) {
+				session := s.mustSubmit(env, c, s.job("j", 4, time.Second))
+				s.sleep(env, check.Draw(s.Run, "it waits after", 0, 3*time.Second, 12*time.Second, 20*time.Second))
+				s.awaitCompleted(env, session)
+			})
+		},
+	}
 }
 
 func attachesAtTheNewest() *Scenario {
