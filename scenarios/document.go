@@ -78,8 +78,7 @@ Each family names the three invariants that it tests most, and each scenario the
 the faults of its script.
 Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
 reaches one of its coverage states, or if one of its kinds of faults never takes effect. Its source has the states and
-the cluster. The suite also fails unless each kind of message is lost, delayed and duplicated, and each blocking call of
-a role meets a stop, a cancellation and a timeout.
+the cluster. Every kind of message, and every blocking call of a role, must meet its faults.
 
 ## Verdicts
 
@@ -93,7 +92,7 @@ scenario's expectations.
 | invariant: NAME, obligation: NAME | A role keeps its rule of that name; the report has the line. |
 | lost wake-up | No loop of a role sleeps while it has work. |
 | settled | After the faults, the cluster settles and accepts a new job. |
-| result | A client that has the result of a job returns it, and no error. |
+| result | A client returns a result that it has. |
 | drained | A node that shuts down delivers what it has, and then ends without waiting for its timeout. |
 | as new | The probe job completes. Where a scenario lets all jobs expire, no role holds more than at its start. |
 `
