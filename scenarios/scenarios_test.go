@@ -47,10 +47,9 @@ func TestScenarios(t *testing.T) {
 }
 
 // quickSeeds returns the number of schedules of each scenario at the level quick. They go where they catch most: a
-// scenario gets three times as many as its hardest mutant usually needs, within bounds. The generated ones get more for
-// the mistakes that nobody has made yet.
+// scenario gets three times as many as its hardest mutant usually needs, within bounds. A generated one has narrower
+// bounds: it costs more, and is there for the mistakes that nobody has made yet.
 func quickSeeds(t *testing.T) map[string]int {
-	const least, ofGenerated, most = 2, 10, 16
 	folder := "../testdata/mutants"
 	if _, source, _, _ := runtime.Caller(0); filepath.IsAbs(source) { // The runner of mutants is in an empty folder.
 		folder = filepath.Join(filepath.Dir(source), folder)
@@ -62,14 +61,15 @@ func quickSeeds(t *testing.T) map[string]int {
 	record, err := mutate.ReadRecord(bytes.NewReader(page))
 	require.NoError(t, err)
 	seeds := map[string]int{}
-	for _, s := range scenarios.All() {
-		seeds[s.ID] = least
-		if strings.HasPrefix(s.Family, "generated") {
-			seeds[s.ID] = ofGenerated
-		}
-	}
 	for _, m := range mutants {
-		seeds[m.Scenario] = max(seeds[m.Scenario], min(3*record[m.ID].Median, most))
+		seeds[m.Scenario] = max(seeds[m.Scenario], 3*record[m.ID].Median)
+	}
+	for _, s := range scenarios.All() {
+		least, most := 2, 48
+		if strings.HasPrefix(s.Family, "generated") {
+			least, most = 10, 16
+		}
+		seeds[s.ID] = min(max(seeds[s.ID], least), most)
 	}
 	return seeds
 }

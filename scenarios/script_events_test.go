@@ -114,8 +114,10 @@ func matters(event core.Event) bool {
 		fact.ResultIn, fact.Aggregated, fact.Ended, fact.WorkerHealth, fact.LoadAccepted, fact.LoadEnded,
 		fact.StopReached, fact.CancelTaken, fact.CancelAnswered, fact.WorkflowMoved, fact.WorkflowRefused,
 		fact.ContextMade, fact.StartQueued, fact.StartBegan, fact.TargetTaken, fact.TargetFreed,
-		fact.Extended, fact.Stuck, fact.Adopted, fact.Displaced, fact.Leaving:
+		fact.Extended, fact.Stuck, fact.Adopted, fact.Displaced:
 		return true
+	case fact.Leaving:
+		return f.Waits != "the manager" // When that begins and ends depends on the heartbeats.
 	case fact.PushHeld:
 		return f.Windows > 0
 	}

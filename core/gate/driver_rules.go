@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
@@ -80,6 +81,9 @@ func (r *driverRules) checkShared() {
 	}
 }
 
+// maxUnstored is how long a promise may wait for its checkpoint to begin. Peers send again, or call again, soon after.
+const maxUnstored = 500 * time.Millisecond
+
 // checkOwned is called before the driver sleeps.
 func (r *driverRules) checkOwned() {
 	d, now := r.d, r.d.env.Now()
@@ -88,7 +92,7 @@ func (r *driverRules) checkOwned() {
 	}
 	if d.writer != nil && d.writing == nil {
 		isStored := len(d.held) == 0 && d.lastPush <= d.feed.through
-		r.Assert(isStored || r.WakesBy(now.Add(checkpointInterval)), "a timer stores what a job has promised")
+		r.Assert(isStored || r.WakesBy(now.Add(maxUnstored)), "a timer stores what a job has promised")
 		r.Assert(!d.urgent, "a decision is stored at once")
 	}
 	stage := d.view.Load().Stage
@@ -98,6 +102,8 @@ func (r *driverRules) checkOwned() {
 		r.Assert(stage == job.Active, "only active jobs are in the queue")
 		r.Assert(r.Runs("job/"+d.ID+"/start/"+s.Workflow), "each start in the queue has its task")
 	}
+	r.Assert(hasTarget || stage != job.Active || !d.job.Involved() || len(d.Targets) == 0,
+		"a job that may send load has its targets")
 	isOver := stage >= job.Ended && !r.holds(func(p promise) bool { return p.Ended })
 	r.Assert(isOver == (d.specBytes == 0), "a job has its memory until its end is stored")
 	r.Assert(!isOver || !hasTarget, "a job frees its targets when its end is stored")
@@ -155,7 +161,9 @@ func (r *driverRules) fulfilled(p promise) {
 
 func (r *driverRules) oweNotice(n notice, after job.Event) {
 	d, name := r.d, "the leading manager is sent each opened share with its newest plan"
-	if n.Workflow == "" {
+	if n.Extensions > 0 {
+		name = "the leading manager is sent the newest deadline"
+	} else if n.Workflow == "" {
 		name = "the leading manager is sent the end of a job"
 	}
 	r.notices[n] = false
@@ -176,10 +184,17 @@ func (r *driverRules) confirmed(c duty.Call) {
 			decision := job.Decision{Datacenter: x.datacenter, Workflow: workflow, Changes: changes}
 			r.notices[notice{decision, x.incarnation}] = true
 		}
+		knowsDeadline := func() {
+			if decision, isExtended := r.d.job.DeadlineFor(x.datacenter); isExtended {
+				r.notices[notice{decision, x.incarnation}] = true
+			}
+		}
 		if x.address != c.To {
 			continue
 		}
 		switch in := c.Request.(type) {
+		case *protocol.Extend, *protocol.Dispatch:
+			knowsDeadline()
 		case *protocol.JobEnd:
 			knows("", 0)
 		case *protocol.Open:
@@ -191,6 +206,7 @@ func (r *driverRules) confirmed(c duty.Call) {
 			for i := range in.Shares { // A manager ignores the adoption of a job that it knows.
 				if s := &in.Shares[i]; len(s.Attempts) > 0 && in.Manager != r.first[x.datacenter] {
 					knows(s.Workflow.Name, len(s.Workflow.Plan.Changes))
+					knowsDeadline()
 				}
 			}
 			if !in.More {

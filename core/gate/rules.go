@@ -125,6 +125,10 @@ func (r *rules) returned(c duty.Call) {
 		id = in.Job
 	case *protocol.JobEnd:
 		id = in.Job
+	case *protocol.Extend:
+		id = in.Job
+	case *protocol.Dispatch:
+		id = in.Job
 	case *pushlog.Batch:
 		if d := r.t.jobs[in.Job()]; d != nil {
 			d.rules.pushed(c, in)

@@ -38,6 +38,10 @@ func (r *attemptRules) changed(from attemptState) {
 	if x := r.m.workerOf(a); x != nil && from.mayRun() && a.end == protocol.EndLeft {
 		r.Assert(!x.acceptsWork(), "a worker that has left an attempt gets no other")
 	}
+	if a.origin == adopted && from.mayRun() && a.end == protocol.EndLost && !r.m.config.WorkersEnded {
+		r.Assert(r.calls.Peer(a.shard.Incarnation).Has(duty.Heard) ||
+			r.m.env.Now() >= r.m.leadsSince.Add(r.m.config.giveUp()), "a worker gets its time to find a new manager")
+	}
 	switch state {
 	case stateStarting, stateQueried:
 		r.calls.Owe(r, duty.Owed{

@@ -20,8 +20,9 @@ type rules struct {
 	m     *Manager
 	calls *duty.Calls
 
-	alive    []core.Address    // the processes that have responded to a ping, until they are admitted
-	admitted map[string]uint64 // by name: the incarnation of the worker that registered last
+	alive    []core.Address     // the processes that have responded to a ping, until they are admitted
+	hello    protocol.GateHello // the response to the latest registration as the leader
+	admitted map[string]uint64  // by name: the incarnation of the worker that registered last
 }
 
 func newRules(m *Manager) *rules {
@@ -195,6 +196,12 @@ func (r *rules) returned(c duty.Call) {
 	if _, is := c.Request.(*registration.Ping); is && registration.IsAlive(c.Err) {
 		r.alive = append(r.alive, c.To)
 	}
+	if _, is := c.Request.(*protocol.ManagerHello); is && c.Err == nil && !c.Reply.(*protocol.GateHello).Standby {
+		hello := c.Reply.(*protocol.GateHello)
+		r.Assert(hello.GateBoot != r.hello.GateBoot || hello.Incarnation >= r.hello.Incarnation,
+			"the incarnations of a manager do not decrease while the gates keep its results")
+		r.hello = *hello
+	}
 }
 
 // responding checks that a response is true, because its receiver does not ask again.
@@ -216,6 +223,8 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 		lacks := func(s protocol.AdoptedShare) bool { return j == nil || j.share(s.Workflow.Name) == nil }
 		r.Assert(m.standing.registered() && !slices.ContainsFunc(in.Shares, lacks), "a confirmed adoption is kept")
 		r.Assert(in.Manager == 0 || in.Manager == m.incarnation, "a manager confirms only its own adoptions")
+		r.Assert(j == nil || !j.partial || j.ended() || slices.Contains(m.expected, j.id) ||
+			!slices.Contains(r.hello.Adopt, j.id), "a job is expected until the last part of its adoption")
 	case *protocol.Open:
 		r.oweOpen(m.job(in.Job), in)
 	case *protocol.Extend:

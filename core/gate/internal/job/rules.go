@@ -14,8 +14,9 @@ import (
 // Decision is something that the leading manager of a datacenter has to know.
 type Decision struct {
 	Datacenter string
-	Workflow   string // whose share is opened; empty for the end of the job
+	Workflow   string // whose share is opened; empty for the deadline or the end of the job
 	Changes    int    // of the share's plan
+	Extensions uint32 // of the deadline
 }
 
 // Decisions returns what the job's managers have to know now.
@@ -32,8 +33,16 @@ func (j *Job) Decisions() (all []Decision) {
 			continue
 		}
 		all = append(all, d)
+		if deadline, isExtended := j.DeadlineFor(x.datacenter); isExtended && d.Workflow != "" {
+			all = append(all, deadline)
+		}
 	}
 	return all
+}
+
+// DeadlineFor returns the latest extension of the deadline as a decision for a datacenter. ok is false without one.
+func (j *Job) DeadlineFor(datacenter string) (d Decision, ok bool) {
+	return Decision{Datacenter: datacenter, Extensions: j.extended.granted}, j.extended.granted > 0
 }
 
 // NeedsStart reports whether a workflow waits for its splits.
