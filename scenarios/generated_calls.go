@@ -85,7 +85,8 @@ func drawCallsDeployment(s *Stage) {
 	shape.Client = func(c *client.Config) {
 		patient(c)
 		c.StopWithin = stopWithin / 8
-		if c.Listen == s.Host.Address(topo.Client(1)) && check.Draw(s.Run, "c2 has one name for all gates", false, true) {
+		isVisitor := c.Listen == s.Host.Address(topo.Client(1))
+		if isVisitor && check.Draw(s.Run, "c2 has one name for all gates", false, true) {
 			s.World.SetAddresses("gates", s.audit.Shape.GateNames()...)
 			c.Gate = core.Address(s.Host.Address("gates"))
 		}
@@ -238,7 +239,8 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	}
 	job, session := submitted.Job, c.Follow(submitted)
 	r.audit.Witness(c, session, spec)
-	_, _ = session.Subscribe("slow", client.Callbacks{Status: func(protocol.JobStatus) { _ = env.Sleep(context.Background(), 300*time.Millisecond) }})
+	dawdle := func(protocol.JobStatus) { _ = env.Sleep(context.Background(), 300*time.Millisecond) }
+	_, _ = session.Subscribe("slow", client.Callbacks{Status: dawdle})
 	_, _ = r.audit.Status(env, c, job)
 	_, _ = model.List(ctx, c, 0)
 	_, _ = model.Kept(ctx, c, "", 0)

@@ -29,7 +29,8 @@ func TestScenarios(t *testing.T) {
 	quick := quickSeeds(t)
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
-		one := simtest.Scenario{Name: s.ID, Body: s.Play, Seeds: need.Of(quick[s.ID], max(quick[s.ID], 3, moreSeeds[s.ID]))}
+		long := max(quick[s.ID], 3, moreSeeds[s.ID])
+		one := simtest.Scenario{Name: s.ID, Body: s.Play, Seeds: need.Of(quick[s.ID], long)}
 		if moreSeeds[s.ID] > 0 {
 			one.Seeds = max(one.Seeds, need.AtFull(0, 128))
 		}

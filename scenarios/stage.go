@@ -189,7 +189,8 @@ func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration
 	switch {
 	case err == nil:
 	case ctx.Err() == nil && session.Books().Final != nil:
-		s.Run.Unreachable(hasResult, "the result of job %s has arrived, and Wait returns the error: %v", session.Job(), err)
+		s.Run.Unreachable(hasResult, "the result of job %s has arrived, and Wait returns the error: %v",
+			session.Job(), err)
 	case errors.Is(err, client.ErrNotFinished) && s.audit.Ended(session.Job()), errors.Is(err, client.ErrGateGone):
 		// The invariant "liveness" requires a fault that has kept the client away for long enough.
 	default:

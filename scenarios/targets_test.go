@@ -58,7 +58,7 @@ func TestEveryMessageAndBlockingCallMeetsItsFaults(t *testing.T) {
 	}, sc.Play)
 }
 
-// callTargets returns the coverage states that the blocking calls of the roles, and the starts of their tasks, must reach.
+// callTargets returns the coverage states that the roles' blocking calls, and the starts of their tasks, must reach.
 func callTargets(t *testing.T, loaded []*packages.Package) (states []string) {
 	unused := maps.Clone(impossible)
 	for _, p := range loaded {
@@ -130,7 +130,8 @@ func messageTargets(loaded []*packages.Package) (states []string) {
 	}
 	for _, p := range loaded {
 		eachCall(p, func(_ string, call *ast.CallExpr, callee *types.Func) {
-			if callee.FullName() == "github.com/windtunnel/windtunnel/core/rpc.Notify" && intercept.IsOfRole(p.PkgPath) {
+			notifies := callee.FullName() == "github.com/windtunnel/windtunnel/core/rpc.Notify"
+			if notifies && intercept.IsOfRole(p.PkgPath) {
 				hasResponse[constant.StringVal(p.TypesInfo.Types[call.Args[4]].Value)] = false
 			}
 		})

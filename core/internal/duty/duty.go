@@ -2,8 +2,8 @@
 // repeats a call until that gets a response.
 //
 // Calls observes the role's rpc.Node, and collects Evidence from the messages themselves, because the role's own record
-// of them may be the mistake. A role lists its beliefs, and declares an Owed call where its state begins to require one.
-// Only simulated nodes use this package, so it is not safe for concurrent use.
+// of them may be the mistake. A role lists its beliefs, and declares an Owed call where its state begins to require
+// one. Only simulated nodes use this package, so it is not safe for concurrent use.
 package duty
 
 import (

@@ -1,7 +1,7 @@
 // Package intercept shows a scenario each blocking call of a role, and each task that a role starts.
 //
-// [Env] wraps the environment of a simulated node. It asks a [Director] before each call, so that a fault can be aimed at
-// it, and reports how the call has ended. Calls are found by their stacks, so a new one needs no entry in a list.
+// [Env] wraps the environment of a simulated node. It asks a [Director] before each call, so that a fault can be aimed
+// at it, and reports how the call has ended. Calls are found by their stacks, so a new one needs no entry in a list.
 package intercept
 
 import (

@@ -41,7 +41,8 @@ func TestACheckpointIsWrittenOnlyIfTheLedgerHasConfirmedIt(t *testing.T) {
 }
 
 func TestARestartedGateStoresACancelThatHadComeTooLate(t *testing.T) {
-	c, cancels, writes := storedFirst{audit: NewAudit(nil), stored: map[decision]bool{}}, fact.CancelTaken{}, fact.Stored{}
+	c := storedFirst{audit: NewAudit(nil), stored: map[decision]bool{}}
+	cancels, writes := fact.CancelTaken{}, fact.Stored{}
 	ends := fact.State{To: protocol.JobTimeout}
 	for n, f := range []core.Event{ends, writes, cancels, fact.Restored{}, cancels, writes, fact.Saved{}} {
 		c.observeGate(life{"g1", min(n/3, 1)}, check.Observation{Event: f}) // it restarts after three facts
