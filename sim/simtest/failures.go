@@ -75,7 +75,8 @@ func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text str
 	defer cancel()
 	if len(r.Found) > 0 {
 		key := r.Found[0].Outcome.Failure.Key
-		if s.shrunk[key]++; s.shrunk[key] > maxShrunkOfKey {
+		s.shrunk[key]++
+		if s.shrunk[key] > maxShrunkOfKey {
 			var end context.CancelCauseFunc
 			ctx, end = context.WithCancelCause(ctx)
 			end(errors.New("other scenarios fail in the same way; run this one alone"))

@@ -2,6 +2,7 @@
 //
 // [Env] wraps the environment of a simulated node. It asks a [Director] before each call, so that a fault can be aimed
 // at it, and reports how the call has ended. Calls are found by their stacks, so a new one needs no entry in a list.
+// The package injects no fault in the network or the nodes, and sees no call that does not go through core.Env.
 package intercept
 
 import (
@@ -19,7 +20,7 @@ type Event string
 
 // The events.
 const (
-	Stop         Event = "a stop"         // the node is asked to stop during the call, or before a task's first step
+	Stop         Event = "a stop"         // the node shuts down during the call, or before a task's first step
 	Cancellation Event = "a cancellation" // the context of the call is cancelled
 	Timeout      Event = "a timeout"      // its time is over
 )
