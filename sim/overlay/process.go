@@ -60,12 +60,7 @@ func (r *Run) limit(ctx context.Context, meter *group.Meter) (context.Context, c
 	}
 	limited, cancel := context.WithCancel(ctx)
 	r.Started = func(p *os.Process) {
-		leader := p.Pid
-		go func() {
-			if meter.Await(limited, func() group.Usage { return group.UsageOf(leader) }, timeout) {
-				cancel()
-			}
-		}()
+		go meter.Limit(limited, p.Pid, timeout, cancel)
 		if started != nil {
 			started(p)
 		}

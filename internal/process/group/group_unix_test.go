@@ -79,3 +79,9 @@ func TestProcessesEndWithTheCommandThatStartedThem(t *testing.T) {
 type write func()
 
 func (w write) Write(text []byte) (int, error) { w(); return len(text), nil }
+
+func TestATestThatSleepsUsesUpItsLimit(t *testing.T) {
+	ended, err := Test{Binary: "sleep", Args: []string{"600"}, Timeout: time.Millisecond}.Run(t.Context())
+	require.Error(t, err)
+	require.True(t, ended.TimedOut)
+}

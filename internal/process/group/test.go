@@ -15,7 +15,7 @@ type Test struct {
 	Args           []string
 	Env            []string      // added to the environment of this process
 	Output         io.Writer     // gets the standard output and error
-	Timeout        time.Duration // after which the process is killed; 0: never
+	Timeout        time.Duration // of computing or sleeping, after which the process is killed; 0: never
 
 	Sandbox Runner            // nil: it may reach real servers
 	Prepare func(*exec.Cmd)   // may change the command; may be nil
@@ -39,12 +39,8 @@ func (t Test) Run(ctx context.Context) (Ended, error) {
 		return Ended{}, err
 	}
 	defer os.RemoveAll(folder)
-	limited := ctx
-	if t.Timeout > 0 {
-		var cancel context.CancelFunc
-		limited, cancel = context.WithTimeout(ctx, t.Timeout)
-		defer cancel()
-	}
+	limited, stop := context.WithCancel(ctx)
+	defer stop()
 	command := exec.CommandContext(limited, t.Binary, t.Args...)
 	command.Dir, command.Stdout, command.Stderr = t.Folder, t.Output, t.Output
 	command.Env = slices.Concat(command.Environ(), t.Env, TempVariables(folder)) // with PWD
@@ -59,6 +55,9 @@ func (t Test) Run(ctx context.Context) (Ended, error) {
 		run = runOutside
 	}
 	err = run(command, func() {
+		if t.Timeout > 0 {
+			go new(Meter).Limit(limited, command.Process.Pid, t.Timeout, stop)
+		}
 		if t.Started != nil {
 			t.Started(command.Process)
 		}
