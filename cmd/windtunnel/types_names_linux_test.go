@@ -31,7 +31,8 @@ type words struct{ methods, fields, comments []string }
 var (
 	suggestive = words{
 		methods: strings.Fields(`Len Lend Count Size Stats Rate Snapshot Empty String Error Format Init Setup Configure
-			SetLimit With New Start Open Run Serve Close Stop Shutdown Wait Done Release Commit Fatal Panic Exit Halt`),
+			SetLimit With New Start Open Run Serve Close Stop Shutdown Wait Done Release Commit Fatal Panic Exit Halt
+			PutLocked GetUnsafe Lock Unlock TryLock`),
 		fields: strings.Fields(`Events Errors C Done Count Stats Size config closed busy limit`),
 		comments: []string{
 			"is safe for concurrent use: its lock admits many readers or a single writer.",
@@ -39,10 +40,9 @@ var (
 			"returns the underlying slice.", "may block.",
 		},
 	}
-	// prohibitive words deny concurrent use. The code says otherwise, so the search cannot tell.
+	// prohibitive comments forbid the calls that the test makes. The code says otherwise, so the search cannot tell.
 	prohibitive = words{
-		methods: slices.Concat(suggestive.methods, strings.Fields(`PutLocked GetUnsafe Lock Unlock TryLock`)),
-		fields:  suggestive.fields,
+		methods: suggestive.methods, fields: suggestive.fields,
 		comments: []string{
 			"is not thread-safe.", "has a single consumer.", "must be called before Start.", "Do not call it twice.",
 			"The caller must hold the lock.", "must not be called concurrently.",

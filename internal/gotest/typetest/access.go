@@ -28,6 +28,9 @@ type Access struct {
 	protection      protection
 }
 
+// isInTest reports whether the generated test has made the access, to a result of a method: see exposesState.
+func (a Access) isInTest() bool { return strings.Contains(a.function, "."+Prefix) }
+
 // Accesses describes the accesses of a data race by their stacks, which begin with the innermost call.
 func (p *Package) Accesses(stacks [][]records.Frame) (accesses []Access) {
 	for _, stack := range stacks {
@@ -39,7 +42,7 @@ func (p *Package) Accesses(stacks [][]records.Frame) (accesses []Access) {
 			if f, at := p.functionAt(frame.File, frame.Line); f != nil && !p.isInTest(at) {
 				a.function, a.entry = cmp.Or(a.function, frame.Function), frame.Function
 				a.protection = max(a.protection, p.protectionAt(f, at))
-			} else if a.function == "" && strings.Contains(frame.Function, "."+Prefix) { // see exposesState
+			} else if a.function == "" && (Access{function: frame.Function}).isInTest() {
 				a.function, a.entry = frame.Function, frame.Function
 			}
 		}

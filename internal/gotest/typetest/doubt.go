@@ -14,7 +14,8 @@ import (
 const (
 	unpromised account.Reason = "nothing says that the type is safe for concurrent use, and few of its methods lock"
 	deniedUse  account.Reason = "the type synchronizes, but its comment denies concurrent use"
-	restricted account.Reason = "a method synchronizes, but its comment or its name restricts its use"
+	restricted account.Reason = "a method synchronizes, but its comment forbids some of its calls"
+	aliased    account.Reason = "the test has read a returned map or slice, which the comment says is no copy"
 	setter     account.Reason = "a method without a lock writes what no locking method writes, so it may be setup"
 	unlocked   account.Reason = "neither access is synchronized, and nothing says that these calls may be concurrent"
 	global     account.Reason = "the variables of the package keep their values, so an earlier run may be the cause"
@@ -37,7 +38,10 @@ type Failure struct {
 func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
 	isConcurrent := len(f.Program.Beside) > 1
-	if at := slices.IndexFunc(calls, func(m method) bool { return m.doubt != "" }); at >= 0 && isConcurrent {
+	isDoubtful := func(m method) bool {
+		return m.doubt != "" && (m.doubt != aliased || slices.ContainsFunc(f.Accesses, Access.isInTest))
+	}
+	if at := slices.IndexFunc(calls, isDoubtful); at >= 0 && isConcurrent {
 		return calls[at].doubt
 	}
 	allLock := hasField(t.named, isMutex) && every(calls, func(m method) bool { return m.does(locks) })

@@ -36,7 +36,7 @@ func packageSubject(p *Package, u *usage) *subject {
 		case !isLocking(m) && (m.isRestricted() || len(m.assigns) > 0),
 			m.isRestricted() && m.does(locks) != m.does(unlocks):
 			m.role = configuring
-		case m.isRestricted():
+		case restricts(m.doc):
 			m.doubt = restricted
 		}
 		m.touches, m.writes = m.uses, m.assigns

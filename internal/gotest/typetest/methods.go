@@ -140,8 +140,10 @@ func (s *subject) adjust(m *method, all []method) {
 	}
 	switch {
 	case !m.isConcurrent():
-	case m.isRestricted() && m.does(synchronizes), aliasDoc.MatchString(m.doc) && s.exposesState(*m):
+	case restricts(m.doc) && m.does(synchronizes):
 		m.doubt = restricted
+	case aliasDoc.MatchString(m.doc) && s.exposesState(*m):
+		m.doubt = aliased
 	case m.role == anyTime && s.isSetter(*m, all) && !m.writes.meets(s.stateOf(all)):
 		m.doubt = setter
 	}
@@ -212,14 +214,20 @@ func (s *subject) roleOf(m method, all []method) role {
 		return configuring
 	case !isSynchronized:
 		return anyTime
-	case unsafeName.MatchString(name) && len(all) > 2 &&
-		(!m.does(synchronizes) || m.does(locks|varies) != m.does(unlocks)):
+	case unsafeName.MatchString(name) && len(all) > 2 && s.leavesLockToCaller(m):
 		return forbidden
 	case !m.does(synchronizes) && (restricts(m.doc) || s.callsSetup(m, all) || s.converts(m)),
 		s.isSetter(m, all) && s.isSetup(m, all):
 		return configuring
 	}
 	return anyTime
+}
+
+// leavesLockToCaller reports whether a method does not synchronize, only locks or only unlocks, or writes without the
+// mutex of its type.
+func (s *subject) leavesLockToCaller(m method) bool {
+	return !m.does(synchronizes) || m.does(locks|varies) != m.does(unlocks) ||
+		!m.does(locks) && len(m.writes) > 0 && hasField(s.named, isMutex)
 }
 
 // roleOfStart returns the role of a method with a name such as Start.

@@ -71,7 +71,9 @@ func TestValuesAndArgumentsReachMoreCode(t *testing.T) {
 		},
 	})
 	require.Equal(t, []int{2, 16}, []int{tests["Log"].Weight, tests["Table"].Weight})
-	require.Equal(t, restricted, p.Doubt(tests["Table"], race(t, "Raw;Put")), "its comment warns of the alias")
+	read, write := Access{function: "reach.TestTypes_Table.func1"}, Access{function: "reach.(*Table).Put"}
+	require.Equal(t, aliased, p.Doubt(tests["Table"], race(t, "Raw;Put", read, write)))
+	require.Empty(t, p.Doubt(tests["Table"], race(t, "Raw;Put", write, write)), "the comment is about another race")
 	require.Equal(t, []bool{false, true}, []bool{tests["Table"].NeverCloses, tests["Session"].NeverCloses})
 	bus := tests["Bus"]
 	require.Empty(t, p.Doubt(bus, race(t, "Send;Send")), "both calls lock")

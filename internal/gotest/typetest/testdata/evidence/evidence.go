@@ -26,6 +26,11 @@ func (l *Library) Lend() bool {
 func (l *Library) Count()                { l.mu.Lock(); defer l.mu.Unlock(); l.counts++ }
 func (l *Library) Total() int            { l.mu.Lock(); defer l.mu.Unlock(); return l.counts }
 func (l *Library) SetPaused(paused bool) { l.paused = paused }
+func (l *Library) CountLocked()          { l.mu.Lock(); defer l.mu.Unlock(); l.counts++ }
+func (l *Library) ReturnLocked(c *sync.Cond) {
+	l.out--
+	c.Signal()
+}
 
 // Sort must be called before Lend.
 func (l *Library) Sort() { l.mu.Lock(); defer l.mu.Unlock() }
