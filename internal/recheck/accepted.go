@@ -14,16 +14,16 @@ func (s *session) isAccepted(f explore.FileFailure) bool {
 	return !s.isWanted(f) && slices.ContainsFunc(s.Accepted, func(a explore.FileFailure) bool { return same(a, f) })
 }
 
-// withoutAccepted sets the runs with accepted failures aside. They are no passes: such a failure may end a test before
-// the check that is looked for.
-func withoutAccepted(r search.Result, isAccepted func(explain.Finding) bool) search.Result {
-	for _, f := range r.Findings {
-		if isAccepted(f) {
-			r.Other = r.Other.Plus(acceptedRuns(f.Key, f.Times))
-			r.Other.Started, r.Other.Failed = r.Other.Started-f.Times, r.Other.Failed-f.Times
+// withoutAccepted removes the accepted findings. The search has set their runs aside, because such a failure may end a
+// test before the check that is looked for.
+func (t goTest) withoutAccepted(r search.Result) search.Result {
+	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f explain.Finding) bool {
+		isAccepted := t.session.isAccepted(failureOf(f)) && !t.isWanted(f)
+		if isAccepted {
+			r.Other = r.Other.Plus(acceptedRuns(f.Key, 0))
 		}
-	}
-	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), isAccepted)
+		return isAccepted
+	})
 	return r
 }
 
@@ -32,8 +32,4 @@ func acceptedRuns(key string, runs int) account.Account {
 	a := account.OfAside(account.Accepted, runs)
 	a.AddGap("what follows the accepted failure "+key, "fix that, too")
 	return a
-}
-
-func (t goTest) isAccepted(f explain.Finding) bool {
-	return t.session.isAccepted(failureOf(f)) && !t.isWanted(f)
 }

@@ -26,10 +26,12 @@ type Answer struct {
 	path string
 	// leaks has a gap for each place at which the test leaves goroutines behind without failing.
 	leaks account.Account
+	// enumerated is the number of passes that are orders of a group. Only random runs add to the confidence.
+	enumerated int
 }
 
-// runs returns the number of runs that were not set aside.
-func (a Answer) runs() int { return a.Times + a.Account.Passed + a.Failed }
+// runs returns the number of random runs that were not set aside.
+func (a Answer) runs() int { return a.Times + a.Account.Passed - a.enumerated + a.Failed }
 
 // plus returns what the runs of both answers have seen.
 func (a Answer) plus(more Answer) Answer {
@@ -37,7 +39,7 @@ func (a Answer) plus(more Answer) Answer {
 		a.Found, a.path = more.Found, more.path
 	}
 	a.Times, a.Account, a.Failed = a.Times+more.Times, a.Account.Plus(more.Account), a.Failed+more.Failed
-	a.leaks = a.leaks.Plus(more.leaks)
+	a.leaks, a.enumerated = a.leaks.Plus(more.leaks), a.enumerated+more.enumerated
 	a.Orders, a.OnTarget = max(a.Orders, more.Orders), a.OnTarget+more.OnTarget
 	a.Caveats, a.Problem = a.Caveats.Plus(more.Caveats), cmp.Or(a.Problem, more.Problem)
 	return a

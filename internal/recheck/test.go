@@ -65,7 +65,7 @@ func (t goTest) reached() []bool { return t.engine.Reached() }
 
 func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
 	result, err := t.engine.Replay(kept, nil)
-	result = withoutAccepted(result, t.isAccepted)
+	result = t.withoutAccepted(result)
 	a := Answer{Problem: err, Account: result.Other}
 	for _, f := range result.Findings {
 		a.add(failureOf(f), t.isWanted(f), 0, "")
@@ -86,8 +86,7 @@ func (t goTest) search(_ context.Context, r round) Answer {
 		return r.untilFound && f != nil && t.session.isWanted(fileFailureOf(f))
 	}
 	result, err := t.engine.SearchAgain(t.session.File, again)
-	result = withoutAccepted(result, t.isAccepted)
-	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
+	return skips.addTo(answerOf(t.withoutAccepted(result), err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
 }
 
 // skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only the skips of
@@ -147,8 +146,7 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 		a.add(failureOf(f), isWanted(f), f.Times, f.File)
 	}
 	for _, test := range result.Tests {
-		a.Account.Started -= test.Orders.Passed // Only random runs add to the confidence.
-		a.Account.Passed -= test.Orders.Passed
+		a.enumerated += test.Orders.Passed
 		if test.Orders.Suffice() {
 			a.Orders = test.Orders.Count
 		}

@@ -42,21 +42,18 @@ func (e Ended) TimedOut() bool {
 
 // Account returns the rounds of the process. A failing round counts only as started: the caller judges it.
 func (e Ended) Account() account.Account {
-	a := account.Account{Started: e.Passed + 1, Passed: e.Passed}
+	a := account.Account{Started: e.Passed, Passed: e.Passed}.Plus(account.OfAside(account.Skipped, e.skippedRounds))
 	switch {
 	case e.Failure != nil:
+		return a.Plus(account.Account{Started: 1})
 	case e.Lost != "":
-		a.SetAside(account.NoResult, 1)
-	case e.Passed+e.skippedRounds > 0:
-		a.Started--
+		return a.Plus(account.OfAside(account.NoResult, 1))
+	case a.Started > 0:
+		return a
 	case len(e.Skipped) > 0:
-		a.SetAside(account.Skipped, 1)
-	default:
-		a.SetAside(account.NotRun, 1)
+		return account.OfAside(account.Skipped, 1)
 	}
-	a.Started += e.skippedRounds
-	a.SetAside(account.Skipped, e.skippedRounds)
-	return a
+	return account.OfAside(account.NotRun, 1)
 }
 
 // Run runs one process with a time limit. The error means that its end says nothing about the test.

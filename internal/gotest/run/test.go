@@ -40,7 +40,7 @@ type Test struct {
 	// selects neither passes nor fails, so the caller must report these failures itself.
 	MayBeTimeout, Postpones func(*explore.Failure) bool
 	MarksTimeouts           bool
-	// Accepts, if it is set, selects the failures that cast no doubt on a replay that passes.
+	// Accepts, if it is set, selects the failures whose runs are set aside as accepted.
 	Accepts func(*explore.Failure) bool
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration

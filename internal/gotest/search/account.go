@@ -68,12 +68,15 @@ func (r *reach) gaps() (a account.Account) {
 	return a
 }
 
-// accountOf returns the runs of a test: of its baseline, its enumeration and its campaign. unseeded is the number of
-// failures that the first two have had.
-func (r *roster) accountOf(report *Report, unseeded int) account.Account {
+// accountOf returns the runs of a test: of its baseline, its enumeration and its campaign. unseeded has the failures of
+// the first two.
+func (r *roster) accountOf(report *Report, unseeded []explore.Found) account.Account {
 	test, passed := r.tests[report.Scenario], r.passed[report.Scenario]
 	a := report.account.Plus(r.examined[report.Scenario].Aside())
-	a = a.Plus(account.Account{Started: passed + unseeded, Passed: passed, Failed: unseeded})
+	a = a.Plus(account.Account{Started: passed + len(unseeded), Passed: passed})
+	for _, found := range unseeded {
+		countFailed(&a, test, found.Outcome.Failure, 1)
+	}
 	injected := slices.ContainsFunc(report.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
 	isSaid := slices.ContainsFunc(a.NotReached, func(g account.Gap) bool { return g.Remedy == records.SetFaults })
 	if test.Cluster && r.env.traits.AreGoTests && !injected && !isSaid {
@@ -93,8 +96,17 @@ func (e *Engine) countFailures(report *Report) {
 			part := e.splitter.parts[report.Scenario]
 			report.account.SetAside(part.unconfirmed[found.Outcome.Failure.Key], found.Times)
 		default:
-			report.account.Failed += found.Times
+			countFailed(&report.account, test, found.Outcome.Failure, found.Times)
 		}
+	}
+}
+
+// countFailed adds the ends of some runs whose failure stands to an account.
+func countFailed(a *account.Account, test run.Test, f *explore.Failure, runs int) {
+	if test.Accepts != nil && test.Accepts(f) {
+		a.SetAside(account.Accepted, runs)
+	} else {
+		a.Failed += runs
 	}
 }
 

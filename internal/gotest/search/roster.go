@@ -344,7 +344,7 @@ func (r *roster) account(report *Report) {
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
-	searched.Account = r.accountOf(report, len(unseeded))
+	searched.Account = r.accountOf(report, unseeded)
 	searched.skippedRuns = report.Progress.Unchecked
 	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
 		searched.checkedRuns() < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
