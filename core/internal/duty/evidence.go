@@ -2,6 +2,7 @@ package duty
 
 import (
 	"context"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -79,6 +80,7 @@ type Claims struct {
 	values  [claimCount]int64
 	calls   []wire.Message // the subject's requests that wait for the node's response
 	changes int
+	isUsed  bool // a message or a belief has named the peer since the last sweep
 }
 
 // Value returns the highest value that a message has shown, or 0.
@@ -114,12 +116,17 @@ type Evidence struct {
 	peers    map[uint64]*Claims
 	streams  map[stats.Stream]*Claims
 	accepted []acceptedRun
+	sweepAt  core.Instant
 
 	gateBoot, term uint64 // of the manager that has acknowledged a call last
 }
 
 // Peer returns the claims about a process, by its incarnation or boot id.
-func (e *Evidence) Peer(id uint64) *Claims { return claimsOf(&e.peers, id) }
+func (e *Evidence) Peer(id uint64) *Claims {
+	c := claimsOf(&e.peers, id)
+	c.isUsed = true
+	return c
+}
 
 // Job returns the claims about a job.
 func (e *Evidence) Job(job string) *Claims { return e.Share(job, "") }
@@ -150,9 +157,27 @@ func claimsOf[K comparable](all *map[K]*Claims, key K) *Claims {
 // ForgetJobs drops the claims about jobs, shares and attempts. Call it when the role has none.
 func (e *Evidence) ForgetJobs() { e.streams, e.accepted = nil, nil }
 
-// Check has list called to state the beliefs of a role: when the loop on wake begins to sleep, or after each step if
+// sweep drops the claims about processes that no message and no belief has named for a minute or two.
+func (e *Evidence) sweep(now core.Instant) {
+	if now < e.sweepAt {
+		return
+	}
+	e.sweepAt = now.Add(time.Minute)
+	for id, c := range e.peers { //simvet:allow the order has no effect
+		if !c.isUsed && len(c.calls) == 0 {
+			delete(e.peers, id)
+		}
+		c.isUsed = false
+	}
+}
+
+// Check calls a function that lists the beliefs of a role: when the loop on wake begins to sleep, or after each step if
 // wake is nil, and after the step in which ctx ends. A belief often decides that the role may end.
-func (e *Evidence) Check(ctx context.Context, env core.Env, wake core.Signal, list func()) {
+func (e *Evidence) Check(ctx context.Context, env core.Env, wake core.Signal, beliefs func()) {
+	list := func() {
+		beliefs()
+		e.sweep(env.Now())
+	}
 	lasting, end := context.WithCancel(context.Background()) //simvet:allow only the simulator reads its Err
 	e.rules = core.NewRules(lasting, env, wake)
 	if wake != nil {
