@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"flag"
 	"maps"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -47,9 +48,9 @@ func TestScenarios(t *testing.T) {
 	simtest.Budget(t, o, suite)
 }
 
-// quickSeeds returns the number of schedules of each scenario at the level quick. They go where they catch most: a
-// scenario gets three times as many as its hardest mutant usually needs, within bounds. A generated one has narrower
-// bounds: it costs more, and is there for the mistakes that nobody has made yet.
+// quickSeeds returns the number of schedules of each scenario at the level quick. They go where they catch most for
+// their time: a scenario gets those that find its mutants from the default base seed, if they are cheap, and one more
+// while that is likely enough to find such a bug from any seed. A generated one gets at least ten, for new mistakes.
 func quickSeeds(t *testing.T) map[string]int {
 	folder := "../testdata/mutants"
 	if _, source, _, _ := runtime.Caller(0); filepath.IsAbs(source) { // The runner of mutants is in an empty folder.
@@ -61,18 +62,47 @@ func quickSeeds(t *testing.T) map[string]int {
 	require.NoError(t, err)
 	record, err := mutate.ReadRecord(bytes.NewReader(page))
 	require.NoError(t, err)
-	seeds := map[string]int{}
+	scores := map[string][]mutate.Recorded{}
 	for _, m := range mutants {
-		seeds[m.Scenario] = max(seeds[m.Scenario], 3*record[m.ID].Median)
+		scores[m.Scenario] = append(scores[m.Scenario], record[m.ID])
 	}
+	seeds := map[string]int{}
 	for _, s := range scenarios.All() {
-		least, most := 2, 48
-		if strings.HasPrefix(s.Family, "generated") {
-			least, most = 10, 16
+		least := 2
+		if strings.HasPrefix(s.ID, "generated") || s.ID == "everything" {
+			least = 10
 		}
-		seeds[s.ID] = min(max(seeds[s.ID], least), most)
+		seeds[s.ID] = seedsFor(scores[s.ID], least, max(runCosts[s.ID], 1))
 	}
 	return seeds
+}
+
+// seedsFor returns the schedules of a scenario, given the scores of its mutants and the cost of a run.
+func seedsFor(scores []mutate.Recorded, least, cost int) int {
+	const minGain, maxCost = 0.02, 48
+	survivors := func(schedules int) (expected float64) {
+		for _, score := range scores {
+			expected += math.Pow(0.5, float64(schedules)/float64(max(score.Median, 1)))
+		}
+		return expected
+	}
+	n := least
+	for n < maxCost && survivors(n)-survivors(n+1) > minGain*float64(cost) {
+		n++
+	}
+	for _, score := range scores {
+		if len(score.First) > 0 && score.First[0]*cost <= maxCost {
+			n = max(n, score.First[0])
+		}
+	}
+	return n
+}
+
+// runCosts has the CPU time of a run, as a multiple of the usual one, for the slow scenarios with a hard mutant.
+var runCosts = map[string]int{
+	"narrow-links": 10, "worker-cut-off": 3, "generated-stops": 3, "two-takers": 3, "gate-and-manager-die": 2,
+	"broken-connections": 2, "stale-level": 2, "gates-crash-in-takeover": 2, "manager-restarts": 2,
+	"generated-calls": 2, "generated-gate-away": 2, "generated-verdicts": 2, "workflows-in-parallel": 2,
 }
 
 func TestRunsAreDeterministic(t *testing.T) {
@@ -133,6 +163,7 @@ func TestEveryScenarioSaysWhatItIs(t *testing.T) {
 		leantOn = append(leantOn, s.Invariants...)
 	}
 	assert.Subset(t, ids, slices.Collect(maps.Keys(moreSeeds)))
+	assert.Subset(t, ids, slices.Collect(maps.Keys(runCosts)))
 	unique := slices.Compact(slices.Sorted(slices.Values(ids)))
 	assert.Len(t, unique, len(ids), "two scenarios of one id")
 	assert.Subset(t, leantOn, known, "an invariant that no scenario was made for")
