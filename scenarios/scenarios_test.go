@@ -100,9 +100,10 @@ func seedsFor(scores []mutate.Recorded, least, cost int) int {
 
 // runCosts has the CPU time of a run, as a multiple of the usual one, for the slow scenarios with a hard mutant.
 var runCosts = map[string]int{
-	"narrow-links": 10, "worker-cut-off": 3, "generated-stops": 3, "two-takers": 3, "gate-and-manager-die": 2,
-	"broken-connections": 2, "stale-level": 2, "gates-crash-in-takeover": 2, "manager-restarts": 2,
-	"generated-calls": 2, "generated-gate-away": 2, "generated-verdicts": 2, "workflows-in-parallel": 2,
+	"narrow-links": 10, "generated-interruptions": 4, "worker-cut-off": 3, "generated-stops": 3, "two-takers": 3,
+	"gate-and-manager-die": 2, "broken-connections": 2, "stale-level": 2, "gates-crash-in-takeover": 2,
+	"manager-restarts": 2, "generated-calls": 2, "generated-gate-away": 2, "generated-verdicts": 2,
+	"workflows-in-parallel": 2,
 }
 
 func TestRunsAreDeterministic(t *testing.T) {
