@@ -134,8 +134,8 @@ func (s *subject) adjust(m *method, all []method) {
 	switch {
 	case m.launches && m.role == anyTime:
 		m.role = starting
-	case m.role == anyTime && m.does(closes) && m.Signature().Params().Len() == 0 && s.startsGoroutines(all) &&
-		!slices.ContainsFunc(all, method.isClosing):
+	case (m.role == anyTime || m.role == mayStart) && m.does(closes) && m.Signature().Params().Len() == 0 &&
+		s.startsGoroutines(all) && !slices.ContainsFunc(all, method.isClosing):
 		m.role = mayClose // Leaks are looked for only after such a call.
 	}
 	switch {

@@ -99,3 +99,12 @@ func (b *Booth) Take(valid bool) bool {
 }
 
 func (b *Booth) WithTicket() *Ticket { return &Ticket{} }
+
+// Valve ends its goroutine in Open.
+type Valve struct {
+	once sync.Once
+	open chan struct{}
+}
+
+func (v *Valve) Watch() { go func() { <-v.open }() }
+func (v *Valve) Open()  { v.once.Do(func() { close(v.open) }) }
