@@ -88,3 +88,12 @@ func TestALivelockEndsItsRunButNotTheSearch(t *testing.T) {
 	require.Zero(t, code, "the control run shows that the servers recover: %s", out)
 	require.Regexp(t, `hold [1-9]`, out)
 }
+
+func TestFaultsWaitOutAnOutageInSomeRunsWithHolds(t *testing.T) {
+	need.Compiler(t)
+	enterModule(t, "testdata/holds")
+	code, out := searchHolds(t, "TestOutage", "--seeds=24")
+	require.Zero(t, code, out)
+	require.Regexp(t, `crashes wait out the outage, and continue [1-9]`, out)
+	require.Regexp(t, `crashes continue during the outage [1-9]`, out)
+}

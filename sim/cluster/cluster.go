@@ -59,14 +59,17 @@ func New(t testing.TB) *Cluster {
 }
 
 // finish tells the host that the test has ended, so that its nodes stop.
-func (c *Cluster) finish() {
+func (c *Cluster) finish() { c.notify(control.Finished) }
+
+// notify sends a datagram to the host.
+func (c *Cluster) notify(text string) {
 	host, err := net.Dial("udp", control.Address)
 	if err == nil {
 		defer host.Close()
-		_, err = io.WriteString(host, control.Finished)
+		_, err = io.WriteString(host, text)
 	}
 	if err != nil {
-		c.t.Errorf("cluster: stop the nodes: %v", err)
+		c.t.Errorf("cluster: send %q to windtunnel: %v", text, err)
 	}
 }
 

@@ -49,6 +49,8 @@ type workload struct {
 	shortest, longest time.Duration // These are its bounds.
 
 	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
+	// reportsWrites says that the host wants to know of each successful write. It changes only while no client runs.
+	reportsWrites bool
 
 	mu        sync.Mutex // mu guards the fields below.
 	history   history
@@ -102,14 +104,19 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
 	}
 	w.length = w.drawLength()
-	early := !secondModel && len(w.faults) > 0 && !w.c.disturb(control.DisturbStart, w.disturbed, w.kinds()).Absent
+	reply := control.Reply{Absent: true}
+	if !secondModel && len(w.faults) > 0 {
+		reply = w.c.disturb(control.DisturbStart, w.disturbed, w.kinds())
+	}
+	early := !reply.Absent
 	if !early {
 		for _, p := range first {
 			w.require(p.name, p.call, "nothing can be checked: make sure that the servers start, and that they "+
 				"accept the requests of the workload")
 		}
-		w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
+		reply = w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
+	w.reportsWrites = reply.WantsWrites
 	awaitOperator := w.startOperator()
 	end := time.Now().Add(w.length)
 	served := !early || w.tryFirst(first, end)
@@ -118,6 +125,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.runClients(end)
 		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]})
 	}
+	w.reportsWrites = false
 	if w.everyServer {
 		w.c.do(control.Request{Action: control.Calm, By: recoveryTime})
 	} else {
@@ -310,6 +318,9 @@ func (w *workload) record(to *[]operation, server string, do func(context.Contex
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	values, err := do(ctx, index)
+	if err == nil && !isRead && w.reportsWrites {
+		w.c.notify(control.Written)
+	}
 
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -42,6 +42,8 @@ func (h *controller) converse(n *node, f frame) {
 	case h.serveDocker(n, f):
 	case f.Kind == shm.FrameDatagram && n.isTest() && string(f.Data) == control.Finished:
 		h.c.finish()
+	case f.Kind == shm.FrameDatagram && n.isTest() && string(f.Data) == control.Written:
+		h.c.injector.noteWrite()
 	case f.Kind == shm.FrameDial:
 		h.requests[f.Conn] = nil
 		send(shm.FrameAccepted, nil)
@@ -116,7 +118,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 		}
 		reply.Node = busiest(h.c.roster.servers(), h.c.clock.Now).Name
 	case control.Disturb, control.DisturbWorkload:
-		return reply, h.c.injector.disturbNodes(r)
+		return h.c.injector.disturbNodes(r)
 	case control.DisturbStart:
 		return h.c.starts.disturb(r)
 	case control.LimitFaults:

@@ -132,13 +132,14 @@ func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 		return control.Reply{Absent: true}, nil
 	}
 	in.supervisor = supervisor{until: never}
-	if err := in.disturbNodes(r); err != nil {
-		return control.Reply{}, err
+	reply, err := in.disturbNodes(r)
+	if err != nil {
+		return reply, err
 	}
 	for _, e := range aimed {
 		in.begin(in.disturbed, e)
 	}
-	return control.Reply{}, nil
+	return reply, nil
 }
 
 // firstStartLabel is the label of the choice whether the faults of a workload begin before its first request.

@@ -114,7 +114,8 @@ func (in *injector) allowHold(n *node, places *shm.Places) {
 	}
 	places.NotBefore = math.MaxUint64
 	isLimited := in.limit.nodes > 0 // The nodes of a window run at the same time, so only one of them may hold then.
-	if len(in.run.Holds) > 0 && in.withinLimit(n) && (!isLimited || in.holder.grantStep != in.clock.Step) {
+	isPossible := len(in.run.Holds) > 0 && !in.disturbed.isWaiting(in.clock.Now) && in.withinLimit(n)
+	if isPossible && (!isLimited || in.holder.grantStep != in.clock.Step) {
 		places.NotBefore = max(uint64(in.holder.restEnds), places.Until+uint64(holdRest))
 		in.holder.grantStep = in.clock.Step
 	}

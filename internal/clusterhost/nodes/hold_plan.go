@@ -165,7 +165,8 @@ func AnswerHolds(holds []Hold, c choice.Choice) (answer int, ok bool) {
 
 // BesideHolds returns a question with the weights that it has in a run with holds. Such a run is as long as possible,
 // because a short one mostly pays for its start and its checks. It has fewer kinds of random faults, so that the
-// servers still reach their places, and more kinds of actions, which lead to further places.
+// servers still reach their places, and more kinds of actions, which lead to further places. In half of
+// these runs, the faults wait out outages.
 func BesideHolds(c choice.Choice) choice.Choice {
 	if c.Kind != choice.Config {
 		return c
@@ -173,6 +174,8 @@ func BesideHolds(c choice.Choice) choice.Choice {
 	switch kind, isKind := strings.CutPrefix(c.Stream.Label(), "disturb/"); {
 	case strings.HasPrefix(c.Stream.Label(), lengthLabel):
 		c.Weights = append(make([]uint32, c.Alternatives-1), 1)
+	case strings.HasPrefix(c.Stream.Label(), outageLabel):
+		c.Weights = []uint32{1, 1}
 	case isKind && isAction(kind):
 		c.Weights = []uint32{1, 3}
 	case isKind:

@@ -150,3 +150,30 @@ func TestHoldsWithoutAGoProgramAreAGap(t *testing.T) {
 	require.Len(t, c.outcome.entries, 1)
 	require.Equal(t, "holds, which no disturbed node can have", c.outcome.entries[0].Name)
 }
+
+func TestFaultsAndHoldsWaitOutAnOutage(t *testing.T) {
+	const forbidden = uint64(math.MaxUint64)
+	for _, waits := range []bool{false, true} {
+		answers := lastOf{}
+		if waits {
+			answers[outageLabel] = 1
+		}
+		c, a, _ := holding(t, answers)
+		require.False(t, c.injector.disturbed.waitsOutOutages, "only a workload reports its writes")
+		c.injector.calm()
+		reply := do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut", HoldKind}})
+		require.Equal(t, waits, reply.WantsWrites)
+		begins := func() bool {
+			e := &episode{kind: "cut"}
+			c.injector.begin(c.injector.disturbed, e)
+			require.Equal(t, e.fault != nil, mayHoldFrom(c, a) != forbidden)
+			return e.fault != nil
+		}
+		advance(c, minOutage)
+		require.True(t, begins())
+		advance(c, time.Minute)
+		require.Equal(t, !waits, begins())
+		c.controller.converse(c.roster.test, frame{Kind: shm.FrameDatagram, Data: []byte(control.Written)})
+		require.True(t, begins())
+	}
+}

@@ -55,6 +55,8 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 		return world, "the workload lasts longer"
 	case strings.HasPrefix(label, focusLabel):
 		return world, "most faults hit one node"
+	case strings.HasPrefix(label, outageLabel):
+		return world, "faults wait while no write succeeds"
 	case strings.HasPrefix(label, slotLabel):
 		return world, "a fault of each kind may begin every " + slotSize(answer).String()
 	case question.Kind == choice.Config:

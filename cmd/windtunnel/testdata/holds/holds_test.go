@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -113,3 +114,35 @@ func retry(t *testing.T, lasts string) {
 
 func TestLivelock(t *testing.T)      { retry(t, "1h") }
 func TestBusyForAWhile(t *testing.T) { retry(t, "12s") }
+
+// TestOutage refuses all requests from the second to the tenth second, and counts the starts of its server.
+func TestOutage(t *testing.T) {
+	c := cluster.New(t)
+	began := time.Now()
+	a := c.StartFunc("a", func() {
+		println("started")
+		for {
+			stall()
+		}
+	})
+	var starts []int
+	counted := make(chan struct{})
+	go func() {
+		defer close(counted)
+		for _, at := range []time.Duration{4 * time.Second, 10 * time.Second, 15 * time.Second} {
+			time.Sleep(time.Until(began.Add(at)))
+			starts = append(starts, strings.Count(a.Output(), "started"))
+		}
+	}()
+	w := counter([]*cluster.Node{a}, func() error {
+		if passed := time.Since(began); passed > time.Second && passed < 10*time.Second {
+			return cluster.ErrRefused
+		}
+		return nil
+	}, cluster.Crashes, cluster.Holds)
+	w.For = 15 * time.Second
+	c.CheckCounter(w)
+	<-counted
+	assert.Sometimes(starts[1] == starts[0] && starts[2] > starts[1]+3, "crashes wait out the outage, and continue")
+	assert.Sometimes(starts[1] > starts[0]+3, "crashes continue during the outage")
+}
