@@ -116,7 +116,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		}
 		reply = w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
-	w.reportsWrites = reply.WantsWrites
+	w.reportsWrites = string(reply.Output) == control.Written
 	awaitOperator := w.startOperator()
 	end := time.Now().Add(w.length)
 	served := !early || w.tryFirst(first, end)

@@ -136,7 +136,8 @@ type Links struct {
 // Finished is the datagram that a test sends to Address when it has ended. It is no Request, which would take time.
 const Finished = "finished"
 
-// Written is the datagram that a workload sends to Address after each successful write; see Reply.WantsWrites.
+// Written is the datagram that a workload sends to Address after each successful write while its faults last, if
+// the reply that has begun them has this Output.
 const Written = "written"
 
 // Disk says what is to happen to the disk of a node.
@@ -164,9 +165,6 @@ type Reply struct {
 	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
 	Strict bool   `json:"strict,omitempty"` // the disk of the node that was added
 	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
-
-	// WantsWrites asks the workload whose faults begin to send Written until they end.
-	WantsWrites bool `json:"wants_writes,omitempty"`
 
 	Delayed time.Duration `json:"delayed,omitempty"` // see DrawLength, EndSlowReplies and EndOrder
 	Streams [][]byte      `json:"streams,omitempty"` // see Calls

@@ -3,6 +3,7 @@ package nodes
 import (
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -18,9 +19,13 @@ const (
 )
 
 // drawWaiting decides whether the faults of a disturbance wait out outages. Only BesideHolds lets a seed choose that.
-func (in *injector) drawWaiting(d *disturbance) {
+// The reply then asks the workload to report its writes.
+func (in *injector) drawWaiting(d *disturbance) (reply control.Reply) {
 	d.waitsOutOutages = d.ofWorkload && in.choices.weighted(choice.Config, outageLabel, []uint32{1, 0}) == 1
-	d.written = in.clock.Now
+	if d.waitsOutOutages {
+		d.written, reply.Output = in.clock.Now, []byte(control.Written)
+	}
+	return reply
 }
 
 // noteWrite serves control.Written.

@@ -162,7 +162,7 @@ func TestFaultsAndHoldsWaitOutAnOutage(t *testing.T) {
 		require.False(t, c.injector.disturbed.waitsOutOutages, "only a workload reports its writes")
 		c.injector.calm()
 		reply := do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut", HoldKind}})
-		require.Equal(t, waits, reply.WantsWrites)
+		require.Equal(t, waits, string(reply.Output) == control.Written)
 		begins := func() bool {
 			e := &episode{kind: "cut"}
 			c.injector.begin(c.injector.disturbed, e)
