@@ -20,8 +20,8 @@ Generated from package scenarios by "make generate"; do not edit.
     go test ./scenarios                                                    # all, on a few schedules each
     go test ./scenarios -failfast                                          # until the first failure
     go test ./scenarios -run 'TestScenarios$/stale-level' -sim.seeds=200   # one, on more schedules
-    go run ./cmd/windtunnel sim stale-level --seeds 200                    # such a search, by the command
-    go run ./cmd/windtunnel sim --for 10m --out out                        # all; failures are written to out
+    go run ./cmd/windtunnel sim stale-level --seeds 200                    # the same, by the command
+    go run ./cmd/windtunnel sim --for 10m --out out                        # all; failures go to out
 
 [The nine faults](docs/simulation/nine-faults.md) are a good start: the demo reintroduces each, and shows its failure.
 

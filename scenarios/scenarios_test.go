@@ -79,7 +79,7 @@ func quickSeeds(t *testing.T) map[string]int {
 
 // seedsFor returns the schedules of a scenario, given the scores of its mutants and the cost of a run.
 func seedsFor(scores []mutate.Recorded, least, cost int) int {
-	const minGain, maxCost = 0.02, 48
+	const minGain, maxCost = 0.04, 48
 	survivors := func(schedules int) (expected float64) {
 		for _, score := range scores {
 			expected += math.Pow(0.5, float64(schedules)/float64(max(score.Median, 1)))

@@ -86,7 +86,8 @@ func (t goTest) search(_ context.Context, r round) Answer {
 		return r.untilFound && f != nil && t.session.isWanted(fileFailureOf(f))
 	}
 	result, err := t.engine.SearchAgain(t.session.File, again)
-	return skips.addTo(answerOf(t.withoutAccepted(result), err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
+	result = t.withoutAccepted(result)
+	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
 }
 
 // skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only the skips of
