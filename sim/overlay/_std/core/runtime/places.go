@@ -19,8 +19,8 @@ type seededLine struct {
 	number uint64
 }
 
-// seededCall is what a return address adds to a place. Inlining may give it several lines.
-type seededCall struct {
+// seededPlaceCall is what a return address adds to a place. Inlining may give it several lines.
+type seededPlaceCall struct {
 	pc    uintptr
 	lines [2]seededLine
 	pool  bool // The contents of a sync.Pool depend on the collector.
@@ -31,7 +31,7 @@ type seededCall struct {
 
 // seededPlaces has no pointers, so the collector skips it.
 var seededPlaces struct {
-	calls [1 << 12]seededCall       // a cache, by the hash of the address
+	calls [1 << 12]seededPlaceCall  // a cache, by the hash of the address
 	index [2 * shm.MaxPlaces]uint16 // a hash table of positions in all, from 1
 	all   [shm.MaxPlaces]struct {
 		lines      [2]seededLine
@@ -74,7 +74,7 @@ func seededPassPlace(gp *g, b *synctestBubble) {
 func seededPlaceOf(gp *g, frame uintptr) (lines [2]seededLine, pcs [2]uintptr) {
 	found, calls, sent := 0, 0, false
 	for n := 0; n < seededMaxPlaceFrames && found < len(lines) && frame >= gp.stack.lo && frame < gp.stack.hi; n++ {
-		call := seededCallAt(*(*uintptr)(unsafe.Pointer(frame + goarch.PtrSize)))
+		call := seededPlaceCallAt(*(*uintptr)(unsafe.Pointer(frame + goarch.PtrSize)))
 		frame, sent = *(*uintptr)(unsafe.Pointer(frame)), sent || call.sent
 		if call.pool || call.locked && !sent {
 			return lines, [2]uintptr{}
@@ -93,12 +93,12 @@ func seededPlaceOf(gp *g, frame uintptr) (lines [2]seededLine, pcs [2]uintptr) {
 	return lines, pcs
 }
 
-func seededCallAt(pc uintptr) *seededCall {
+func seededPlaceCallAt(pc uintptr) *seededPlaceCall {
 	call := &seededPlaces.calls[(pc^pc>>12)%uintptr(len(seededPlaces.calls))]
 	if call.pc == pc {
 		return call
 	}
-	*call = seededCall{pc: pc}
+	*call = seededPlaceCall{pc: pc}
 	found := 0
 	seededEachLine(pc, func(function, file string, line int) {
 		switch {
