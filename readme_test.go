@@ -45,6 +45,6 @@ func TestTheReadmeSelectsScenariosThatExist(t *testing.T) {
 	for _, command := range commands {
 		printed, err := exec.Command("go", strings.Fields(command[1]+" -vet=off")...).CombinedOutput()
 		require.NoError(t, err, "%s", printed)
-		require.Contains(t, string(printed), "--- PASS: Test"+command[2]+" ")
+		require.Contains(t, string(printed), "--- PASS: "+command[2]+" ")
 	}
 }
