@@ -67,6 +67,16 @@ func (in *injector) drawPace(kinds []string) {
 	}
 }
 
+// focusNode returns the node that the pace selects, or nil.
+func (in *injector) focusNode() *node {
+	if in.pace.focus > 0 {
+		if targets := in.targets(); len(targets) > 0 {
+			return targets[in.pace.focus%len(targets)]
+		}
+	}
+	return nil
+}
+
 // slotOf returns the slot of a kind, or 0 without a pace. Actions are more frequent than faults: they leave the servers
 // running, and most of their bugs need a fault at the same time.
 func (p pace) slotOf(kind string) time.Duration {

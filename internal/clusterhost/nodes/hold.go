@@ -33,22 +33,32 @@ const (
 	suspectShutdown = time.Second
 )
 
-// The weights of holdTimes. A shutdown mostly needs little time to reach the held goroutine. A failover needs much
-// more, but a long hold takes the place of many short ones.
-var holdWeights, endingHoldWeights = []uint32{10, 2, 1, 1}, []uint32{16, 8, 2, 1}
-
-// The weights of the lengths of a hold's fault. A program that has ended should soon be back for the next hold.
-var heldFaultWeights, endingHeldFaultWeights = []uint32{1, 1, 1, 1, 1}, []uint32{8, 2, 2, 1, 1}
+// holdWeights returns the weights of holdTimes and of the lengths of the fault that begins during the hold. A program
+// that has ended should soon be back for the next hold.
+func holdWeights(kind string) (times, faultLengths []uint32) {
+	switch {
+	case kind == gracefulRestart:
+		// Many programs first drain their requests, and reach the held goroutine seconds later. A long hold costs
+		// nothing if the program exits without that goroutine.
+		return []uint32{2, 1, 1, 4}, []uint32{8, 2, 2, 1, 1}
+	case slices.Contains(endingKinds, kind):
+		return []uint32{16, 8, 2, 1}, []uint32{8, 2, 2, 1, 1}
+	}
+	// A failover needs a long hold, but that takes the place of many short ones.
+	return []uint32{10, 2, 1, 1}, []uint32{1, 1, 1, 1, 1}
+}
 
 // passWeights belong to a question to which every seed answers 0.
 var passWeights = append([]uint32{1}, make([]uint32, MaxPasses)...)
 
-// HeldKindWeight says how promising a kind of fault is during a hold, up to 1. It prefers those to which the other
+// HeldKindWeight says how promising a kind of fault is during a hold. It prefers those to which the other
 // goroutines of the node react. A crash between two steps differs little from one at a write or a message, and a pause
 // holds all goroutines anyway.
 func HeldKindWeight(kind string) float64 {
 	switch {
-	case kind == gracefulRestart, kind == sim.FaultPartition.String():
+	case kind == gracefulRestart:
+		return 2
+	case kind == sim.FaultPartition.String():
 		return 1
 	case kind == HoldKind, isAction(kind):
 		return 0.4
@@ -115,10 +125,17 @@ func (in *injector) allowHold(n *node, places *shm.Places) {
 	places.NotBefore = math.MaxUint64
 	isLimited := in.limit.nodes > 0 // The nodes of a window run at the same time, so only one of them may hold then.
 	isPossible := len(in.run.Holds) > 0 && !in.disturbed.isWaiting(in.clock.Now) && in.withinLimit(n)
-	if isPossible && (!isLimited || in.holder.grantStep != in.clock.Step) {
+	if isPossible && in.isInFocus(n) && (!isLimited || in.holder.grantStep != in.clock.Step) {
 		places.NotBefore = max(uint64(in.holder.restEnds), places.Until+uint64(holdRest))
 		in.holder.grantStep = in.clock.Step
 	}
+}
+
+// isInFocus is false if the pace of the run selects another Go program. Holds on all nodes leave a cluster little time
+// to serve, and then no node falls behind and has to catch up.
+func (in *injector) isInFocus(n *node) bool {
+	focus := in.focusNode()
+	return focus == nil || focus == n || focus.program.Guest != nil
 }
 
 // planHolds makes a process count its places, and wait for the holds that are not over.
@@ -204,10 +221,7 @@ func (in *injector) drawHold(h Hold, d *disturbance) (*episode, time.Duration) {
 		return in.choices.chooser.Choose(h.choice(question, alternatives, nil))
 	}
 	e := &episode{kind: append([]string{""}, d.kinds...)[draw(kindQuestion, 1+len(d.kinds))]}
-	times, faultLengths := holdWeights, heldFaultWeights
-	if slices.Contains(endingKinds, e.kind) {
-		times, faultLengths = endingHoldWeights, endingHeldFaultWeights
-	}
+	times, faultLengths := holdWeights(e.kind)
 	if e.kind != "" {
 		e.lasts = shortest << weighted("length", faultLengths)
 		e.side, e.strength = draw("side", sides/2), draw("strength", strengths) // Other sides select the busiest node.

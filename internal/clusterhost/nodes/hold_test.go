@@ -2,6 +2,7 @@ package nodes
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -84,6 +85,28 @@ func TestOnlyPausesAllowLongHolds(t *testing.T) {
 	require.False(t, places.Counts)
 }
 
+func TestHalfOfTheHoldsOutlastTheDrainOfAShutdown(t *testing.T) {
+	d := &disturbance{kinds: []string{gracefulRestart, "pause"}}
+	long := map[int]int{} // by the position of the kind
+	for seed := range uint64(400) {
+		h := Hold{Place: janitor, Pass: 1, Kind: int(seed % 2), Seed: seed}
+		c, _, _ := threeServers(holdChooser{h})
+		if _, lasts := c.injector.drawHold(h, d); lasts > time.Second {
+			long[h.Kind]++
+		}
+	}
+	require.InDelta(t, 100, long[1], 25)
+	require.Less(t, long[0], 30, "other holds are mostly short")
+}
+
+// holdChooser answers the questions about its holds.
+type holdChooser []Hold
+
+func (holds holdChooser) Choose(c choice.Choice) int {
+	answer, _ := AnswerHolds(holds, c)
+	return answer
+}
+
 func TestAFaultBeginsDuringAHoldAndNothingHidesItsHang(t *testing.T) {
 	c, _, b := holding(t, lastOf{Hold{Place: janitor}.label() + kindQuestion: 1}, gracefulRestart, "crash")
 	hold(c, b)
@@ -114,13 +137,26 @@ func TestHoldsCountTowardsTheLimit(t *testing.T) {
 	require.NotEqual(t, forbidden, mayHoldFrom(c, b))
 }
 
+func TestHoldsKeepToTheFocusOfARun(t *testing.T) {
+	const forbidden = uint64(math.MaxUint64)
+	c, a, b := holding(t, lastOf{})
+	c.injector.pace.focus = 1
+	require.Equal(t, forbidden, mayHoldFrom(c, a))
+	require.NotEqual(t, forbidden, mayHoldFrom(c, b))
+	b.program.Guest = &control.Guest{}
+	require.NotEqual(t, forbidden, mayHoldFrom(c, a), "an installed server has no holds")
+}
+
 func TestALivelockIsManyMoreMessagesThanUsual(t *testing.T) {
+	busy := func(seconds int) []int { return slices.Repeat([]int{900}, seconds) }
 	for name, c := range map[string]struct {
 		during, after []int // the messages of each second
 		want          bool
 	}{
 		"it follows the faults":       {[]int{90, 90, 90}, []int{600, 600, 600, 600, 600, 600}, true},
 		"it has begun during them":    {[]int{90, 900, 900, 900}, []int{900, 900, 900, 900, 900, 900}, true},
+		"it has begun early":          {append([]int{9, 90}, busy(18)...), busy(6), true},
+		"the first second is partial": {append([]int{9}, busy(19)...), busy(6), false},
 		"the servers were silent":     {[]int{0, 0, 900, 900}, []int{900, 900, 900, 900, 900, 900}, true},
 		"the servers are always busy": {[]int{900, 900, 900}, []int{900, 900, 900, 900, 900, 900}, false},
 		"they catch up":               {[]int{90, 90, 90}, []int{600, 600, 600, 600, 90, 600, 600}, false},

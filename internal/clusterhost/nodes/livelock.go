@@ -46,7 +46,8 @@ func (l *livelock) add(now int64) {
 	l.messages++
 }
 
-// faultsEnd takes the lower quartile of the seconds so far for a quiet one: the livelock may have begun long ago.
+// faultsEnd sets the rate of a busy second. The livelock may have begun long ago, so a quiet second is the lower
+// quartile of the seconds so far, or the first whole one if that had fewer messages.
 func (l *livelock) faultsEnd(now int64) {
 	if l.began == 0 {
 		return
@@ -55,7 +56,11 @@ func (l *livelock) faultsEnd(now int64) {
 	seconds := make([]int, max(int((now-l.began)/int64(time.Second)), len(l.usual)))
 	copy(seconds, l.usual)
 	slices.Sort(seconds)
-	l.busyRate, l.messages = max(minLivelockRate, livelockFactor*seconds[(len(seconds)-1)/4]), 0
+	quiet := seconds[(len(seconds)-1)/4]
+	if len(l.usual) > 2 {
+		quiet = min(quiet, l.usual[1])
+	}
+	l.busyRate, l.messages = max(minLivelockRate, livelockFactor*quiet), 0
 }
 
 // lastsAt reports whether the servers are in a livelock at a time.

@@ -3,6 +3,8 @@ package guide
 import (
 	"cmp"
 	"maps"
+	"math"
+	"math/bits"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -61,6 +63,7 @@ type heldPlace struct {
 	runs, passes int // the runs that have reached it, and how often they have
 	holds        int
 	byKind       map[string]int // see Held
+	limit        float64        // of the mean number of holds that a run plans there
 }
 
 // learn takes the places of a run. It returns how many of them have met a kind of fault for the first time.
@@ -119,10 +122,11 @@ func (ps *places) held() Held {
 	return all
 }
 
-// plan returns the holds of a run. Each place should get as many as the others, so one that few runs reach is planned
-// in many of them, and one that all reach in few.
+// plan returns the holds of a run. A place that few runs reach is planned in many of them, and one that all reach in
+// few.
 func (ps *places) plan(random *rand.Rand) (holds []nodes.Hold) {
 	wanted := max(minHoldsOfRun, float64(ps.length/holdGaps[random.IntN(len(holdGaps))]))
+	ps.limitHolds()
 	scale := ps.scaleFor(wanted)
 	for _, at := range random.Perm(len(ps.all)) {
 		p := ps.all[at]
@@ -133,25 +137,57 @@ func (ps *places) plan(random *rand.Rand) (holds []nodes.Hold) {
 	return holds
 }
 
-// planned returns the mean number of holds that a run plans at a place.
+// planned returns the mean number of holds that a run plans at a place. A frequent place gets fewer, because random
+// delays and production hit it anyway.
 func (ps *places) planned(p *heldPlace, scale float64) float64 {
-	weight := scale / float64((1+p.holds)*(1+p.holds))
-	if p.passes > hotPasses*p.runs {
-		weight = float64(weight * hotWeight)
-	}
-	most := min(max(float64(p.passes)/float64(4*p.runs), maxRareHolds), maxFrequentHolds)
-	return min(weight/ps.reach(p), most)
+	weight := scale / float64((1+p.holds)*(1+p.holds)) / math.Sqrt(p.frequency())
+	return min(weight/ps.reach(p), p.limit)
 }
+
+// limitHolds sets the limit of each place. The steps of an operation share about one hold each time that it runs: the
+// node rests after its first hold, so with more of them the later steps would get none.
+func (ps *places) limitHolds() {
+	steps := map[operation]int{}
+	for _, p := range ps.all {
+		steps[p.operation()]++
+	}
+	for _, p := range ps.all {
+		own := min(max(p.frequency()/4, maxRareHolds), maxFrequentHolds)
+		p.limit = min(own, (spareHolds+p.frequency())/float64(steps[p.operation()]))
+	}
+}
+
+// operation is what the steps of one operation have in common, such as those of a program's start. Different
+// operations may share one.
+type operation struct {
+	runs      int // that have reached a rare place
+	magnitude int // of the frequency of any other place
+}
+
+func (p *heldPlace) operation() operation {
+	if p.isRare() {
+		return operation{runs: p.runs}
+	}
+	return operation{magnitude: bits.Len(uint(p.frequency()))}
+}
+
+// frequency returns how often a run passes a place if it reaches it.
+func (p *heldPlace) frequency() float64 { return max(float64(p.passes)/float64(p.runs), 1) }
+
+func (p *heldPlace) isRare() bool { return p.frequency() < rarePasses }
 
 // reach returns the part of the runs that have passed a place.
 func (ps *places) reach(p *heldPlace) float64 { return float64(p.runs) / float64(ps.runs) }
 
-// scaleFor returns the scale at which a run is expected to have a number of holds, or as many as it can.
+// scaleFor returns the scale at which a run is expected to have a number of holds, or as many as it can. Those at
+// rare places are extra, because most of them wait in vain.
 func (ps *places) scaleFor(wanted float64) (scale float64) {
 	for scale = 1e-3; scale < 1e12; scale = float64(scale * 1.25) {
 		expected := 0.0
 		for _, p := range ps.all {
-			expected += float64(ps.planned(p, scale) * ps.reach(p))
+			if !p.isRare() {
+				expected += float64(ps.planned(p, scale) * ps.reach(p))
+			}
 		}
 		if expected >= wanted {
 			break

@@ -1,6 +1,8 @@
 package guide
 
 import (
+	"math"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
@@ -12,8 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// searchPlaces searches a workload that passes each of 2,000 places ten times. It returns the plans.
+// searchPlaces searches a workload that passes each of 2,000 places 200 times. It returns the plans.
 func searchPlaces(g *Guide, runs int) (plans []Plan) {
+	kinds := []string{nodes.HoldKind, "restart"}
 	for seed := range uint64(runs) {
 		g.Ready()
 		index, plan := g.Next(seed)
@@ -22,10 +25,10 @@ func searchPlaces(g *Guide, runs int) (plans []Plan) {
 			Places: map[nodes.Place]nodes.PlaceUse{},
 		}
 		for line := 1; line <= 2000; line++ {
-			t.Places[nodes.Place{{File: "a.go", First: line, Last: line}}] = nodes.PlaceUse{Passes: 10}
+			t.Places[nodes.Place{{File: "a.go", First: line, Last: line}}] = nodes.PlaceUse{Passes: 200}
 		}
 		for _, h := range plan.Holds {
-			t.Places[h.Place] = nodes.PlaceUse{Passes: 10, Held: []string{[]string{nodes.HoldKind, "restart"}[h.Kind]}}
+			t.Places[h.Place] = nodes.PlaceUse{Passes: 200, Held: []string{kinds[h.Kind]}}
 		}
 		g.Ended(index, Observe(plan, overlay.Result{Passed: true}, []nodes.Trigger{t}))
 		plans = append(plans, plan)
@@ -52,6 +55,31 @@ func TestTheNextSearchHoldsOtherPlaces(t *testing.T) {
 	searchPlaces(second, 20)
 	require.Greater(t, second.Places().Held, counts.Held*3/2, "with the same seeds")
 	require.Contains(t, second.Held(), "gone.go:1", "a later search may reach it again")
+}
+
+func TestHoldsReachTheLateStepsOfARareOperation(t *testing.T) {
+	const steps, runs = 60, 200
+	ps := places{byName: map[nodes.Place]*heldPlace{}}
+	run := nodes.Trigger{Left: 20 * time.Second, Places: map[nodes.Place]nodes.PlaceUse{}}
+	for line := 1; line <= steps; line++ {
+		run.Places[nodes.Place{{File: "a.go", First: line, Last: line}}] = nodes.PlaceUse{Passes: 1}
+	}
+	ps.learn(run)
+	held, late := 0, 0
+	for seed := range uint64(runs) {
+		first := math.MaxInt // The node rests after the first hold, while the operation ends.
+		for _, h := range ps.plan(rand.New(rand.NewPCG(seed, 0))) {
+			first = min(first, h.Place[0].First)
+		}
+		if first <= steps {
+			held++
+		}
+		if first > steps/3 && first <= steps {
+			late++
+		}
+	}
+	require.Greater(t, held, runs*3/4)
+	require.Greater(t, late, runs/5)
 }
 
 func TestPlacesOfFormat1AreReadAndMerged(t *testing.T) {

@@ -76,9 +76,9 @@ const (
 
 // These decide where the holds of a run are.
 const (
-	minHoldsOfRun = 2    // A run plans for this many even if its faults last only milliseconds.
-	hotPasses     = 100  // A place is hot if the runs that reach it pass it more often than this.
-	hotWeight     = 0.25 // Short random delays already hit a hot place.
+	minHoldsOfRun = 2 // A run plans for this many even if its faults last only milliseconds.
+	rarePasses    = 4 // A place is rare if the runs that reach it pass it less often.
+	spareHolds    = 2 // A run plans this many more holds in an operation than it is expected to run the operation.
 	// maxRareHolds is the mean number of holds that a run plans at a place that it seldom passes. A hold there may keep
 	// the program from the rare places that follow.
 	maxRareHolds     = 0.5
