@@ -131,8 +131,8 @@ func (in *injector) allowHold(n *node, places *shm.Places) {
 	}
 }
 
-// isInFocus is false if the pace of the run selects another Go program. Holds on all nodes leave a cluster little time
-// to serve, and then no node falls behind and has to catch up.
+// isInFocus reports whether the focus of the run lets a node hold. The other nodes then keep serving, so the focused
+// one falls behind and has to catch up. A focus on an installed server, which has no holds, restricts no node.
 func (in *injector) isInFocus(n *node) bool {
 	focus := in.focusNode()
 	return focus == nil || focus == n || focus.program.Guest != nil

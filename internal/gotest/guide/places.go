@@ -63,7 +63,7 @@ type heldPlace struct {
 	runs, passes int // the runs that have reached it, and how often they have
 	holds        int
 	byKind       map[string]int // see Held
-	limit        float64        // of the mean number of holds that a run plans there
+	limit        float64        // the most holds that a run plans there, on average
 }
 
 // learn takes the places of a run. It returns how many of them have met a kind of fault for the first time.
@@ -157,11 +157,11 @@ func (ps *places) limitHolds() {
 	}
 }
 
-// operation is what the steps of one operation have in common, such as those of a program's start. Different
-// operations may share one.
+// operation groups the places that runs pass about equally often, such as the steps of a program's start. This is an
+// estimate: unrelated places may fall into one group, and then get fewer holds.
 type operation struct {
-	runs      int // that have reached a rare place
-	magnitude int // of the frequency of any other place
+	runs      int // for a rare place, the number of runs that have reached it
+	magnitude int // for any other place, the number of bits of its frequency
 }
 
 func (p *heldPlace) operation() operation {

@@ -82,6 +82,12 @@ func TestHoldsReachTheLateStepsOfARareOperation(t *testing.T) {
 	require.Greater(t, late, runs/5)
 }
 
+func TestAFrequentPlaceGetsFewerHolds(t *testing.T) {
+	ps := places{runs: 1}
+	planned := func(passes int) float64 { return ps.planned(&heldPlace{runs: 1, passes: passes, limit: 8}, 1) }
+	require.Greater(t, planned(10), 2*planned(100))
+}
+
 func TestPlacesOfFormat1AreReadAndMerged(t *testing.T) {
 	const test = "example.com/store.TestSet"
 	other, out := t.TempDir(), t.TempDir()
