@@ -20,10 +20,11 @@ import (
 // job has promised, once a checkpoint has it. search_test.go has what must hold.
 type machine struct {
 	*rig
-	ledger  []byte    // the job at its last checkpoint
-	held    []Effects // of the steps since then
-	queue   []*Start  // with the shares that are still to be dispatched in pending
-	pending map[*Start][]Share
+	ledger   []byte     // the job at its last checkpoint
+	storedAt stats.Time // the time of that checkpoint
+	held     []Effects  // of the steps since then
+	queue    []*Start   // with the shares that are still to be dispatched in pending
+	pending  map[*Start][]Share
 
 	// What the others were told.
 	attempts  []*worker
@@ -109,6 +110,7 @@ func (m *machine) checkpoint(*rapid.T) {
 		return
 	}
 	m.ledger, m.world.Stored = wire.Marshal(m.Job), m.accounting.Pushes.Last()
+	m.storedAt = m.world.Time
 	m.storePushes()
 	m.checkRestored(m.restore(m.ledger))
 	for _, effects := range m.held {
@@ -170,7 +172,7 @@ func (m *machine) begin(stream stats.Stream, source stats.Source) *worker {
 // crash replaces the gate by one that has only the last checkpoint.
 func (m *machine) crash(*rapid.T) {
 	m.Job, m.held, m.queue, m.world.Failure = m.restore(m.ledger), nil, nil, nil
-	m.do(Resume{})
+	m.do(Resume{StoredAt: m.storedAt})
 }
 
 // dispatch asks a datacenter for the next split of a start.
