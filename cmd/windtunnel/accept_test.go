@@ -92,3 +92,35 @@ func TestAcceptLeavesOutAFixedBug(t *testing.T) {
 	require.Equal(t, exitcode.OK, code, out)
 	require.Contains(t, out, "accepted: example.com/pairs.TestServe: panic at ")
 }
+
+func TestAcceptingAWrongResultOfATypeHidesNoOther(t *testing.T) {
+	need.Compiler(t)
+	enterModule(t, "testdata/ops")
+	search := func(bugs, seed string) (out string, failed int) {
+		t.Setenv("BUGS", bugs)
+		code, out := testCommandLine(t, "test", "./counters", "--seed", seed, "--seeds", "40", "--for", "20m")
+		failed = strings.Count(out, "--- FAIL: ")
+		require.Equal(t, min(failed, exitcode.Failed), code, out)
+		return out, failed
+	}
+	acceptAll := func() {
+		code, out := testCommandLine(t, "accept", "--all", "--reason", "planted")
+		require.Equal(t, exitcode.OK, code, out)
+	}
+	out, failed := search("invoices", "1")
+	require.Equal(t, 1, failed, out)
+	acceptAll()
+	out, failed = search("orders,invoices", "2")
+	require.Equal(t, 1, failed, out)
+	require.Contains(t, out, "--- FAIL: example.com/planted/counters.TestCounters/Order;Order")
+
+	if need.AtFull(true, false) {
+		return
+	}
+	require.NoError(t, os.RemoveAll("counters/testdata"))
+	out, failed = search("orders,invoices", "2")
+	require.Equal(t, 2, failed, out)
+	acceptAll()
+	out, failed = search("orders,invoices", "3")
+	require.Zero(t, failed, "one round is enough\n%s", out)
+}

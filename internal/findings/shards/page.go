@@ -72,10 +72,12 @@ func (m *Merged) commands(f Finding) []triage.Command {
 		return nil
 	}
 	file := textfmt.ShellQuote(filepath.Join(m.folder, f.File))
+	bisect := bisectCommand(file, f.History)
+	bisect.Line += f.Flags
 	return []triage.Command{
 		{Name: "replay", Line: m.replay(f)},
-		{Name: "verify", Line: "windtunnel verify " + file, Note: "Run it on your fix."},
-		bisectCommand(file, f.History),
+		{Name: "verify", Line: "windtunnel verify " + file + f.Flags, Note: "Run it on your fix."},
+		bisect,
 	}
 }
 

@@ -88,6 +88,7 @@ type Failure struct {
 	Report   string   `json:"report"`             // for people, without the command that replays File
 	File     string   `json:"file,omitempty"`     // its name in the folder; empty if there is none
 	Replayer string   `json:"replayer,omitempty"` // the command that replays File, without that argument
+	Flags    string   `json:"flags,omitempty"`    // what verify and bisect need for File, each flag after a space
 	Accepted string   `json:"accepted,omitempty"` // why it does not count
 	Rank     int      `json:"rank,omitempty"`     // lower for more serious failures
 

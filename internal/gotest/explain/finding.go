@@ -85,6 +85,8 @@ type Finding struct {
 	// Failure is the failure as a run has reported it, which has its verdict.Identity. A suite may reword Message.
 	Failure  *explore.Failure `json:"-"`
 	Unplaced verdict.Identity `json:"-"` // identifies Failure across commits
+	// Operations has what the program of ops.Check calls concurrently after it was shrunk.
+	Operations verdict.Operations `json:"-"`
 	// FailedIn is the subtest that has failed, whether or not it has had a search of its own.
 	FailedIn string `json:"failed_in,omitempty"`
 	// OnlyInSearch says that the search has had a Known failure, but the replay of its file has not.

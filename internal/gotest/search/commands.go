@@ -23,8 +23,12 @@ func (t Config) replayCommand(path string) string {
 
 // VerifyCommand returns the command that finds out whether the failure of a file is fixed.
 func (t Config) VerifyCommand(path string) string {
-	command := "windtunnel verify " + textfmt.ShellQuote(ShortPath(path))
-	return Config{Tags: t.Tags, BuildFlags: t.BuildFlags}.withFlags(command) + t.replayFlags()
+	return "windtunnel verify " + textfmt.ShellQuote(ShortPath(path)) + t.recheckFlags()
+}
+
+// recheckFlags returns the flags that verify and bisect need for a failure file of the search.
+func (t Config) recheckFlags() string {
+	return Config{Tags: t.Tags, BuildFlags: t.BuildFlags}.withFlags("") + t.replayFlags()
 }
 
 // Selection returns the arguments that decide which tests are searched, and how they are built.

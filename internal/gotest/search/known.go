@@ -48,6 +48,7 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 	for _, k := range all {
 		switch {
 		case !k.covers(scenario):
+		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
 		case verdict.Same(k.pkg, k.seen, f):
 			return k
 		case k.seen == nil && k.stored.Is(f):
@@ -139,9 +140,11 @@ func (p *replayer) addUnaccepted(test run.Test, report *Report) {
 	}
 }
 
-// sameAs returns a function that reports whether a run of a test has the failure of another run.
+// sameAs returns a function that reports whether the failure of another run of a test explains the failure of found.
 func sameAs(test run.Test, found explore.Found) func(explore.Found) bool {
-	return func(other explore.Found) bool { return test.Same(other.Outcome.Failure, found.Outcome.Failure) }
+	return func(other explore.Found) bool {
+		return verdict.Explains(test.Package, other.Outcome.Failure, found.Outcome.Failure)
+	}
 }
 
 // knownAs returns the known failure that the search has found again, or nil. An older release may have stored the same

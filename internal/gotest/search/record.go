@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings"
@@ -50,8 +51,9 @@ func (r *recorder) record(f explain.Finding) {
 		Cause: causeOf(f), Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
-	if id := f.Unplaced; id != (verdict.Identity{Key: id.Key}) {
-		recorded.Cause.Variant = fmt.Sprintf("%08x", uint32(choice.HashString(0, id.Subtest+" "+id.Form+" "+id.Waits)))
+	if id := f.Unplaced; id != (verdict.Identity{Key: id.Key}) || len(f.Operations) > 0 {
+		variant := strings.Join(append([]string{id.Subtest, id.Form, id.Waits}, f.Operations...), " ")
+		recorded.Cause.Variant = fmt.Sprintf("%08x", uint32(choice.HashString(0, variant)))
 	}
 	if !f.HasCluster() && f.Title == "" {
 		recorded.Race, recorded.Rank = new(raceOf(f)), f.Severity()
@@ -66,6 +68,7 @@ func (r *recorder) record(f explain.Finding) {
 		} else {
 			recorded.File = filepath.Base(path)
 			recorded.Replayer = r.env.withFlags("windtunnel test") + r.env.replayFlags() + " --replay"
+			recorded.Flags = r.env.recheckFlags()
 			f.Replay, f.Page = "", ""
 		}
 	}

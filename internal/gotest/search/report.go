@@ -62,6 +62,8 @@ type foundFailure struct {
 	scenario string
 	runs     int
 	also     []string // other tests that fail at the same place of the program
+	// variants has the failures of the test that differ from this failure only in their verdict.Operations.
+	variants []*foundFailure
 }
 
 // add adds a test that fails at the same place. The failure with the fewest steps is the one to report.
@@ -101,6 +103,10 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 				continue // A test that runs after other tests also has their failures.
 			}
 			f := &foundFailure{Found: found, scenario: report.Scenario, runs: report.Runs}
+			if at := slices.IndexFunc(all, func(first *foundFailure) bool { return f.isVariantOf(test, first) }); at >= 0 {
+				all[at].variants = append(all[at].variants, f)
+				continue
+			}
 			// Failed checks of different tests are never merged: all workloads use the same names for their checks,
 			// whatever servers they test.
 			isCheck := cause.Invariant && cause.Who == nodes.TestName && test.Races == ""
@@ -161,6 +167,10 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	for i, f := range found {
 		r.progress.beginNext()
 		reduced = append(reduced, r.report(f, shareOf(total, time.Since(began)-r.overtime, i, len(found))))
+	}
+	for i, f := range found {
+		variants := r.reportVariants(f, &reduced[i], func() time.Duration { return total - time.Since(began) + r.overtime })
+		reduced = append(reduced, variants...)
 	}
 	stop()
 	// Only a reduced failure shows its final kind.
@@ -244,6 +254,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
 	f.Function, f.Native, f.FailedIn = e.Cause.Function, e.Native, e.Cause.Subtest
+	f.Operations = verdict.OperationsOf(e.Cause)
 	f.Undescribed = r.env.ctx.Err() != nil && !e.Narrative.Run.Ran
 	describe(&f, e.Narrative, e.File.Choices)
 	r.env.weigh(test, &f)
@@ -427,7 +438,7 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 		Kind: explain.KindOf(cause, choices), Key: cause.Key, Failure: cause, FailedIn: cause.Subtest,
 		Function: cause.Function, Message: cause.Message, Stack: cause.Stack, Inexact: test.Inexact,
 	}
-	f.Unplaced = verdict.Unplaced(test.Package, cause)
+	f.Unplaced, f.Operations = verdict.Unplaced(test.Package, cause), verdict.OperationsOf(cause)
 	nameNeighbors(&f, records.Log{})
 	return f
 }

@@ -407,13 +407,15 @@ func (r *roster) account(report *Report, known knownFailures) {
 	r.accounted = append(r.accounted, searched)
 }
 
-// addUnseeded adds failing runs that no seed has made. Each replaces the random run with the same failure.
+// addUnseeded adds failing runs that no seed has made. Each replaces the random runs that it explains.
 func (r *Report) addUnseeded(test run.Test, unseeded []explore.Found) {
 	for _, found := range unseeded {
 		r.Runs++
-		same := sameAs(test, found)
-		if at := slices.IndexFunc(r.Found, same); at >= 0 {
-			found.Times += r.Found[at].Times
+		same := func(other explore.Found) bool { return sameAs(test, other)(found) }
+		for _, other := range r.Found {
+			if same(other) {
+				found.Times += other.Times
+			}
 		}
 		r.Found = slices.Insert(slices.DeleteFunc(r.Found, same), 0, found)
 	}

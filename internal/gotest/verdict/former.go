@@ -50,7 +50,10 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 	if s.Guessed || strings.HasSuffix(s.Message, " other places") { // Released versions have listed only ten places.
 		stored.Form, stored.Waits = now.Form, now.Waits
 	}
-	return stored.Agrees(now)
+	if hasOwnName(s.Failure) && stored.Form == "" { // Early versions of ops.Check have not named what is left.
+		stored.Form = now.Form
+	}
+	return stored.Agrees(now) && OperationsOf(f).Include(OperationsOf(s.Failure))
 }
 
 // mayHaveMovedTo reports whether a failure differs from the stored failure only in lines that could not be followed.

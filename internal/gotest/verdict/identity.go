@@ -22,7 +22,7 @@ type Identity struct {
 // IdentityOf returns the identity of a failure of a package's tests. It reads only what a failure file keeps.
 func IdentityOf(p gotest.Package, f *explore.Failure) Identity {
 	if hasOwnName(f) {
-		return Identity{Key: f.Key}
+		return Identity{Key: f.Key, Form: programForm(p, f)}
 	}
 	return Identity{
 		Key: f.Key, Subtest: withoutRandomNumbers(f.Subtest), Form: p.Vocabulary.Form(decidingText(f)),
@@ -78,10 +78,10 @@ var (
 	longNumber   = regexp.MustCompile(`(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{8,}|\d{5,}`)
 )
 
-// hasOwnName reports whether the key alone names a failure: of an invariant, of cluster.Store or of ops.Check. Their
-// messages list generated operations, which differ from run to run.
+// hasOwnName reports whether a failure is one of an invariant, of cluster.Store or of ops.Check. The messages of these
+// failures list generated operations, which differ from run to run.
 func hasOwnName(f *explore.Failure) bool {
-	return f.Invariant || storeKey.MatchString(f.Key) || strings.Contains(f.Message, "repeat it: go test -run ")
+	return f.Invariant || storeKey.MatchString(f.Key) || repeatLine.MatchString(f.Message)
 }
 
 // ownMessage returns the message of a failure without the second failure of its run, and without the end of its node.

@@ -26,6 +26,13 @@ func TestFailuresDifferInAllButTheirValues(t *testing.T) {
 		return &explore.Failure{Key: "a_test.go:7", Subtest: subtest, Message: text}
 	}
 	deadlock := func(text string) *explore.Failure { return &explore.Failure{Key: "deadlock at a.go:1", Message: text} }
+	ofOps := func(kind Symptom, text string) *explore.Failure {
+		return &explore.Failure{Key: string(kind) + " in TestA", Message: text + "\nrepeat it: go test -run '^TestA$/A;B'"}
+	}
+	panics := func(text string) *explore.Failure { return ofOps(CallPanics, "goroutine 1: A() panics: "+text+"; B()") }
+	leak := func(starter string, line int) *explore.Failure {
+		return ofOps(CallsLeak, fmt.Sprintf("the goroutine that %s has started at a.go:%d (select)", starter, line))
+	}
 	const park, stats = "a.park is at a.go:4 (select)\n", "a.stats is at a.go:9 (select)\n"
 	for name, c := range map[string]struct {
 		a, b *explore.Failure
@@ -40,6 +47,10 @@ func TestFailuresDifferInAllButTheirValues(t *testing.T) {
 		"other waits":      {deadlock(park), deadlock(stats), false},
 		"further waits":    {deadlock(park), deadlock(park + stats), false},
 		"order and counts": {deadlock(park + stats), deadlock(stats + "3 times: " + park), true},
+		"values of a call": {panics("key 1 is lost"), panics("key 2 is lost"), true},
+		"panics of a call": {panics("key 1 is lost"), panics("key 1 is refused"), false},
+		"a moved start":    {leak("a.Open", 3), leak("a.Open", 4), true},
+		"another start":    {leak("a.Open", 3), leak("a.Watch", 3), false},
 	} {
 		require.Equal(t, c.same, Same(p, c.a, c.b), name)
 	}
@@ -74,4 +85,21 @@ func TestAStoredFailureFollowsItsLineAmongEqualLines(t *testing.T) {
 		require.Equal(t, slices.Equal(accepted, other), stored.MayBe(CauseOf(fileOf(after, other)), nil))
 		require.True(t, StoredIn(p, released, false).MayBe(moved, nil))
 	})
+}
+
+func TestAStoredProgramCoversOnlyThoseWithItsOperations(t *testing.T) {
+	fileOf := func(key, program string) explore.File {
+		found := "goroutine 1: Put()\nrepeat it: go test -run '^TestA$/^small$/" + program + "'\n"
+		return explore.File{Failure: explore.FileFailure{Key: key, Message: found}}
+	}
+	const hang, race = "a call never returns in TestA", "data race at a.go:3"
+	for program, isCovered := range map[string]bool{
+		"Get;Put.2": true, "Len,Put;Get;Get": true, "before:Put;Get;Len": false, "12@Put": false,
+	} {
+		stored := StoredIn(gotest.Package{}, fileOf(hang, "before:Open;Put.1;Get;after:Len"), false)
+		require.Equal(t, isCovered, stored.Is(CauseOf(fileOf(hang, program))), program)
+		require.Equal(t, isCovered, stored.MayBe(CauseOf(fileOf(hang, program)), nil), program)
+		stored = StoredIn(gotest.Package{}, fileOf(race, "Put;Get"), false)
+		require.True(t, stored.Is(CauseOf(fileOf(race, program))), "a line identifies a data race")
+	}
 }
