@@ -24,7 +24,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// checkOnce refuses flags that make no sense with --once.
+// checkOnce refuses flags that contradict --once. A flag that only names a file for the result gets a warning, so that
+// --once can be added to the command of a load test.
 func (r *RunCommand) checkOnce(job *jobfile.Job) error {
 	for _, w := range job.Spec.Workflows {
 		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is {
@@ -49,7 +50,7 @@ func (r *RunCommand) checkOnce(job *jobfile.Job) error {
 	}
 	for _, o := range r.outputs() {
 		if o.path != "" {
-			return fmt.Errorf("--once: leave out %s: it prints what it does, and has no result", o.flag)
+			job.Warnings = append(job.Warnings, fmt.Sprintf("%s is not written: --once has no result", o.flag))
 		}
 	}
 	return checkOutputs(r.Job, r.report())
