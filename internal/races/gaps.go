@@ -18,6 +18,9 @@ func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 		gaps = append(gaps, journey.Gap{
 			What:   "all orders of the statements, and variants of the requests",
 			Remedy: "raise --seeds, and add steps that send other values",
+		}, journey.Gap{
+			What:   "whether the service handles requests at the same time",
+			Remedy: "start it with as many workers as it has in production",
 		})
 	}
 	for _, gap := range s.recorded.NotReached {

@@ -235,14 +235,13 @@ func (s *suite) whyUnjudged(test string) string {
 }
 
 // mayNeverMeet reports whether a group has had only random runs on a service that seems to have one worker. Only
-// orders show whether requests overlap. A service with sessions may merely lock them.
+// orders show whether requests overlap, or whether the service merely locks a session.
 func (s *suite) mayNeverMeet(test string) bool {
 	isKnown := slices.ContainsFunc(s.searches, func(g *groupSearch) bool {
 		return g.Distinct() > 0 || g.test.Name == test && g.claim() != orders.NoTime
 	})
 	g, _ := s.group(test)
-	return s.oneAtATime != "" && !isKnown && !g.Retries() &&
-		!slices.ContainsFunc(s.groups, journey.Group.HasTwoBrowsers)
+	return s.oneAtATime != "" && !isKnown && !g.Retries()
 }
 
 // verdictOf returns the verdict of the runs that have failed with a key.

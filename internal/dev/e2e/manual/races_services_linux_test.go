@@ -1,6 +1,7 @@
 package manual_test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,6 +40,7 @@ func TestRacesFindsWhatTheSessionLockOfPHPHides(t *testing.T) {
 	workers := advised(t, printed, "add")
 
 	s = newSQLiteService(t, "enter login deposit add")
+	assert.Contains(t, s.search(3, "--orders=0 --run=^deposit,deposit"+php), "no order was run")
 	assert.Contains(t, s.search(0, workers+" --run=^add"+php), "the service locks the session")
 	assert.Contains(t, s.search(1, workers+" --run=^deposit,deposit"+php), "twice from two browsers: wrong data")
 	failures, _ := filepath.Glob(filepath.Join(s.folder, "testdata", "failures", "*.json"))
@@ -68,7 +70,8 @@ func TestRacesSearchesAServiceWithItsOwnSQLite(t *testing.T) {
 	for _, mode := range []string{"delete", "wal"} {
 		const words = withSQLite + " --seeds=8 -- ./bundled"
 		start := "PRAGMA journal_mode = " + mode + "; CREATE TABLE t AS SELECT 0 AS n"
-		assert.Contains(t, s.search(0, words, start, "BEGIN IMMEDIATE;"+deposit+"COMMIT"), "not all orders were run")
+		assert.Regexp(t, "(?s)not checked: whether the service handles requests at the same time.*not all orders were run",
+			s.search(0, words, start, "BEGIN IMMEDIATE;"+deposit+"COMMIT"))
 		assert.Contains(t, s.search(1, words, start, deposit), "wrong data in t.n")
 		require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata")))
 	}
@@ -133,6 +136,10 @@ func init() {
 	}
 	const words = "--with=sqlite:wiki.db --run=^like,like$ -- ."
 	assert.Regexp(t, `(?s)no settings.*read .config/key: no such file.*--files`, s.search(3, words))
+	for i := range 2001 {
+		require.NoError(t, os.WriteFile(filepath.Join(s.folder, fmt.Sprint(i, ".txt")), nil, 0o600))
+	}
+	assert.Contains(t, s.search(3, words), "name those that the service needs with --files")
 	s.search(0, "--files=.config,uploads "+words)
 }
 

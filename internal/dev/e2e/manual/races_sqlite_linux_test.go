@@ -21,6 +21,8 @@ type sqliteService struct {
 	t *testing.T
 }
 
+// newSQLiteService returns a service whose journey calls some functions of app.py. The step bid?n=5 has the name bid5,
+// and the step GET reads what the step add has written.
 func newSQLiteService(t *testing.T, steps string) sqliteService {
 	need.CC(t)
 	need.Program(t, "/usr/bin/python3")
@@ -28,7 +30,11 @@ func newSQLiteService(t *testing.T, steps string) sqliteService {
 	require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/sqlite")))
 	journey := "name: j\ntarget: http://127.0.0.1:8080\nworkflows:\n- name: day\n  steps:\n"
 	for step := range strings.FieldsSeq(steps) {
-		journey += fmt.Sprintf("  - {name: %s, http: {method: POST, url: /%[1]s}}\n", step)
+		name, request := strings.Replace(step, "?n=", "", 1), "POST, url: '/"+step+"'"
+		if step == "GET" {
+			request = "GET, url: /add"
+		}
+		journey += fmt.Sprintf("  - {name: %s, http: {method: %s}}\n", name, request)
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(s.folder, "journey.yaml"), []byte(journey), 0o600))
 	return s

@@ -1,7 +1,7 @@
 """A service on SQLite with a thread and a connection for each request.
 
 Its arguments are the file, the journal mode and the busy timeout. The path of a request names a function below."""
-import os, socket, socketserver, sqlite3, sys
+import os, random, socket, socketserver, sqlite3, sys, threading, time
 
 FILE, MODE, TIMEOUT = sys.argv[1:]
 SCHEMA = """
@@ -83,6 +83,98 @@ def charge(db):
         pass
 
 
+def redis(*words):
+    with socket.create_connection(("localhost", 6379), float(os.getenv("REDIS_TIMEOUT", 600))) as peer:
+        peer.sendall(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w.encode()) for w in words))
+        peer.recv(1000)
+
+
+def cache(db):
+    add(db), redis("SET", "cached", "yes", "EX", "3600")
+
+
+def announce(db):
+    add(db), redis("PUBLISH", "news", "added")
+
+
+def enqueue(db):
+    add(db), redis("RPUSH", "news", "added")
+
+
+def tick(db):
+    """It starts background work that never ends."""
+    def work():
+        own = connect()
+        while True:
+            own.execute("UPDATE logins SET name = name || 'x' WHERE id = 1")
+            time.sleep(3)
+    add(db)
+    if not hasattr(tick, "thread"):
+        tick.thread = threading.Thread(target=work, daemon=True)
+        tick.thread.start()
+
+
+def scatter(db):
+    """It changes a row at random, as a sharded counter does."""
+    db.execute("UPDATE logins SET name = name || 'x' WHERE id = ?", [int(os.getenv("ROW") or random.randint(1, 2))])
+    add(db)
+
+
+def ticket(db, apart=0):
+    """A random suffix hides that its number may repeat."""
+    (number,) = db.execute("SELECT count(*) + 1 FROM notes").fetchone()
+    name = f"T-{number:04}-{os.urandom(8).hex()}"
+    db.execute("INSERT INTO notes (picture, preview) VALUES (?, ?)", [name, number if apart else None])
+
+
+def borrow(db):
+    """Two requests can both take the last place below a limit that no repetition reaches."""
+    (taken,) = db.execute("SELECT count(*) FROM files WHERE kind = 'borrowed'").fetchone()
+    if taken < 300:
+        db.execute("INSERT INTO files (kind) VALUES ('borrowed')")
+
+
+def crowd(db):
+    db.execute("WITH n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n WHERE i < 299) "
+               "INSERT INTO files (kind) SELECT 'borrowed' FROM n")
+
+
+def bid(db, amount):
+    """It accepts only some amounts, and can replace a higher bid."""
+    if amount not in (500, 7301):
+        raise sqlite3.Error("no such amount")
+    (highest,) = db.execute("SELECT balance FROM accounts").fetchone()
+    if amount > highest:
+        db.execute("UPDATE accounts SET balance = ?", [amount])
+
+
+def create_index(db):
+    db.execute("CREATE VIRTUAL TABLE IF NOT EXISTS words USING fts5(word, content='')")
+
+
+def index(db, stored=0):
+    """Its write skew is in a full-text index, and perhaps also in a table."""
+    add(db)
+    (count,) = db.execute("SELECT count(*) FROM words('tea')").fetchone()
+    word = "milk" if count else "tea"
+    db.execute("INSERT INTO words (word) VALUES (?)", [word])
+    if stored:
+        db.execute("INSERT INTO notes (picture) VALUES (?)", [word])
+
+
+def peek(_):
+    """It reads no table, as if it had a cache, and its response is random."""
+    return random.choice(["north", "south", "east", "west", "up", "down"])
+
+
+def ask(db):
+    """It also writes to PostgreSQL."""
+    import psycopg2
+    add(db)
+    with psycopg2.connect("postgres://postgres@localhost/app") as other:
+        other.cursor().execute("CREATE TABLE IF NOT EXISTS asked (n int); INSERT INTO asked VALUES (1)")
+
+
 def prepare(_):
     sqlite3.connect("second.db").executescript(SCHEMA)
 
@@ -128,7 +220,8 @@ class Handler(socketserver.StreamRequestHandler):
             pass
         status, text, db = 200, "ok", connect()
         try:
-            result = globals()[line[1][1:]](db)
+            name, *numbers = line[1][1:].split("?n=")
+            result = globals()["peek" if line[0] == "GET" else name](db, *map(int, numbers))
             text = result if isinstance(result, str) else text
         except sqlite3.Error as error:
             status, text = 500, str(error)
