@@ -93,16 +93,21 @@ report
 	code, said, _ = windtunnel(t, "run", target.URL+"/login", "--once")
 	require.Zero(t, code, said)
 	require.Contains(t, said, "\n1 of 1 requests ok\n")
-	result := filepath.Join(t.TempDir(), "results.json")
-	code, _, problems := windtunnel(t, "run", target.URL+"/login", "--once", "--out", result)
-	require.Zero(t, code, problems)
-	require.Contains(t, problems, "warning: --out is not written")
-	require.NoFileExists(t, result)
 	for _, flags := range [][]string{{"--gate", "127.0.0.1:1"}, {"--rate", "1/s"}, {"--threshold", "p95 < 1s"}} {
 		code, _, problems := windtunnel(t, append([]string{"run", target.URL, "--once"}, flags...)...)
 		require.Equal(t, exitcode.Usage, code)
 		require.Contains(t, problems, "--once: leave out "+flags[0]+": ")
 	}
+}
+
+func TestADryRunSaysThatItWritesNoResult(t *testing.T) {
+	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer target.Close()
+	result := filepath.Join(t.TempDir(), "results.json")
+	code, _, problems := windtunnel(t, "run", target.URL, "--once", "--out", result)
+	require.Zero(t, code, problems)
+	require.Contains(t, problems, "warning: --out is not written")
+	require.NoFileExists(t, result)
 }
 
 func TestAJobFileRunsForAMomentWithLessLoad(t *testing.T) {

@@ -65,7 +65,7 @@ func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 	content := d.read(r, maxBytes)
 	for _, name := range content.Indexes {
 		if isFirst && !r.ignored.matches(name) {
-			records.Gap.Send("the index of the virtual table "+name, "if no table has the indexed text, store it in one")
+			records.Gap.Send("the index of the virtual table "+name, "if no table has its text, store it in one")
 		}
 	}
 	for _, t := range content.Tables {

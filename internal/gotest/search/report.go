@@ -103,7 +103,8 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 				continue // A test that runs after other tests also has their failures.
 			}
 			f := &foundFailure{Found: found, scenario: report.Scenario, runs: report.Runs}
-			if at := slices.IndexFunc(all, func(first *foundFailure) bool { return f.isVariantOf(test, first) }); at >= 0 {
+			at := slices.IndexFunc(all, func(first *foundFailure) bool { return f.isVariantOf(test, first) })
+			if at >= 0 {
 				all[at].variants = append(all[at].variants, f)
 				continue
 			}
@@ -168,8 +169,9 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 		r.progress.beginNext()
 		reduced = append(reduced, r.report(f, shareOf(total, time.Since(began)-r.overtime, i, len(found))))
 	}
+	left := func() time.Duration { return total - time.Since(began) + r.overtime }
 	for i, f := range found {
-		variants := r.reportVariants(f, &reduced[i], func() time.Duration { return total - time.Since(began) + r.overtime })
+		variants := r.reportVariants(f, &reduced[i], left)
 		reduced = append(reduced, variants...)
 	}
 	stop()

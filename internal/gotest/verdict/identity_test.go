@@ -27,7 +27,8 @@ func TestFailuresDifferInAllButTheirValues(t *testing.T) {
 	}
 	deadlock := func(text string) *explore.Failure { return &explore.Failure{Key: "deadlock at a.go:1", Message: text} }
 	ofOps := func(kind Symptom, text string) *explore.Failure {
-		return &explore.Failure{Key: string(kind) + " in TestA", Message: text + "\nrepeat it: go test -run '^TestA$/A;B'"}
+		text += "\nrepeat it: go test -run '^TestA$/A;B'"
+		return &explore.Failure{Key: string(kind) + " in TestA", Message: text}
 	}
 	panics := func(text string) *explore.Failure { return ofOps(CallPanics, "goroutine 1: A() panics: "+text+"; B()") }
 	leak := func(starter string, line int) *explore.Failure {

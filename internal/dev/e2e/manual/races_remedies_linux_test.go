@@ -34,7 +34,9 @@ type remedyCase struct {
 func followRemedies(t *testing.T, cases []remedyCase) {
 	for _, c := range cases {
 		t.Run(c.remedy, func(t *testing.T) {
-			search := func(a attempt) string { return newSQLiteService(t, a.steps).search(a.code, a.flags+pythonService) }
+			search := func(a attempt) string {
+				return newSQLiteService(t, a.steps).search(a.code, a.flags+pythonService)
+			}
 			assert.Contains(t, search(c.before), c.remedy)
 			if after := search(c.after); c.after.code != 1 || c.before.code == 1 {
 				assert.NotContains(t, after, c.remedy)
@@ -51,7 +53,7 @@ func TestRacesNamesFlagsThatHelp(t *testing.T) {
 		{attempt{"tell", "--orders=1", 0}, "more than --orders", attempt{"tell", "--orders=50", 0}},
 		{attempt{"tell", "", 0}, "fails with --responses", attempt{"tell", "--responses", 1}},
 		{attempt{"charge", "", 0}, "add a stand-in with --node", attempt{"charge", "--node=pay.test", 0}},
-		{attempt{"tick", "", 3}, "changing logins; leave that out with --ignore", attempt{"tick", "--ignore=logins", 0}},
+		{attempt{"tick", "", 3}, "logins; leave that out with --ignore", attempt{"tick", "--ignore=logins", 0}},
 		{attempt{"add GET", "", 0}, "in (later reads).response", attempt{"add GET", "--ignore=step:GET", 0}},
 		{attempt{"add", "--orders=0 " + oneWorker, 3}, "allow orders with --orders", attempt{"add", oneWorker, 3}},
 		{attempt{"deposit", oneWorker, 3}, "start it with them", attempt{"deposit", "", 1}},

@@ -70,7 +70,7 @@ func TestRacesSearchesAServiceWithItsOwnSQLite(t *testing.T) {
 	for _, mode := range []string{"delete", "wal"} {
 		const words = withSQLite + " --seeds=8 -- ./bundled"
 		start := "PRAGMA journal_mode = " + mode + "; CREATE TABLE t AS SELECT 0 AS n"
-		assert.Regexp(t, "(?s)not checked: whether the service handles requests at the same time.*not all orders were run",
+		assert.Regexp(t, "(?s)whether the service handles requests at the same time.*not all orders were run",
 			s.search(0, words, start, "BEGIN IMMEDIATE;"+deposit+"COMMIT"))
 		assert.Contains(t, s.search(1, words, start, deposit), "wrong data in t.n")
 		require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata")))
