@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -184,6 +185,8 @@ func managerReplacedAfterCancel() *Scenario {
 		Shape: Shape{
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2,
 			Disk: &memory.Faults{Latency: 200 * time.Millisecond},
+			// A worker may need two heartbeats to find the new manager, which must still remember the job then.
+			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 6 * time.Second },
 		},
 		Invariants: []string{invariant.Liveness, invariant.OneOutcome, invariant.Conservation, invariant.Capacity},
 		Sometimes:  []string{"a job was CANCELLED", "a manager adopted attempts after the end of their job"},
