@@ -4,8 +4,8 @@
 //	Engine   wraps a load engine, whose requests become rows
 //	Close    ends the table
 //
-// The table must not slow down the load, so rows never wait for the disk: what it cannot take is left out, and Close
-// says how much.
+// No row is dropped, and the load does not wait for the table's output: rows that it cannot take yet wait in memory,
+// and then in a temporary file. Only if that file cannot be written either do requests wait, which shows as their delay.
 //
 //simvet:outside it writes files while real requests are sent
 package samples
@@ -25,10 +25,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/export"
 )
 
-// Rows wait for the disk in blocks.
+// Rows wait for the output in blocks.
 const (
 	blockSize = 256 << 10 // bytes
-	maxBlocks = 256       // 64 MB, or seconds of a high rate
+	maxBlocks = 128       // before the temporary file, and as many after it: 64 MB in all
 )
 
 // header names the columns. Times of day are UTC, durations are milliseconds.
@@ -42,33 +42,33 @@ type Table struct {
 
 	mu     sync.Mutex
 	block  []byte // the one that is being filled
-	rows   uint64 // in it
-	lost   uint64
 	closed bool
 }
 
 // Create starts a table. write is called in a goroutine, with a function that writes the content and returns after
 // Close. marked begins the table with a byte order mark, which Excel needs for names beyond ASCII.
 func Create(write func(fill func(io.Writer) error) error, marked bool) *Table {
-	return create(write, marked, maxBlocks)
+	return create(write, marked, maxBlocks, &spool{})
 }
 
-func create(write func(fill func(io.Writer) error) error, marked bool, waiting int) *Table {
-	t := &Table{blocks: make(chan []byte, waiting), written: make(chan error, 1)}
+func create(write func(fill func(io.Writer) error) error, marked bool, waiting int, overflow *spool) *Table {
+	t := &Table{blocks: make(chan []byte, waiting), written: make(chan error, 2)}
 	if marked {
 		t.block = append(t.block, "\ufeff"...)
 	}
 	t.block = append(t.block, header...)
+	out := make(chan []byte, waiting)
+	go func() { t.written <- overflow.pass(t.blocks, out) }()
 	go func() {
 		t.written <- write(func(w io.Writer) (err error) {
-			for block := range t.blocks {
+			for block := range out {
 				if err == nil { // After an error, only drain the channel.
 					_, err = w.Write(block)
 				}
 			}
 			return err
 		})
-		for range t.blocks { // the file could not be opened
+		for range out { // the file could not be opened
 		}
 	}()
 	return t
@@ -78,15 +78,12 @@ func create(write func(fill func(io.Writer) error) error, marked bool, waiting i
 func (t *Table) Close() error {
 	t.mu.Lock()
 	t.closed = true
-	last, lost := t.block, t.lost
+	last := t.block
 	t.mu.Unlock()
 	t.blocks <- last
 	close(t.blocks)
-	err := <-t.written
-	if lost > 0 {
-		err = errors.Join(err, fmt.Errorf("%d rows are missing: the disk was too slow", lost))
-	}
-	return err
+	first := <-t.written
+	return errors.Join(first, <-t.written)
 }
 
 // Engine returns an engine that does the same as another one, and adds a row for each request.
@@ -147,18 +144,10 @@ func (r *rows) add(step string, s *load.Sample) {
 		return
 	}
 	t.block = r.appendRow(t.block, step, s)
-	t.rows++
-	if len(t.block) < blockSize {
-		return
-	}
-	select {
-	case t.blocks <- t.block:
+	if len(t.block) >= blockSize {
+		t.blocks <- t.block
 		t.block = make([]byte, 0, blockSize+blockSize/16)
-	default:
-		t.lost += t.rows
-		t.block = t.block[:0]
 	}
-	t.rows = 0
 }
 
 func (r *rows) appendRow(b []byte, step string, s *load.Sample) []byte {

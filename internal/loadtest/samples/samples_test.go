@@ -6,8 +6,12 @@ import (
 	"encoding/csv"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -76,28 +80,56 @@ func TestEachRequestIsARow(t *testing.T) {
 	require.EqualValues(t, 3, counted.Counts.Failed, "everything is passed on")
 }
 
-// The load does not wait for the disk.
-func TestWhatTheDiskCannotTakeIsLeftOutAndReported(t *testing.T) {
-	stalled, full := make(chan struct{}), errors.New("no space left")
-	table := create(func(fill func(io.Writer) error) error {
-		return fill(writer(func() error {
-			<-stalled
-			return full
-		}))
-	}, false, 2)
-	var tally load.Tally
-	row := load.Sample{Cause: strings.Repeat("c", blockSize)}
+// addRows adds numbered rows, each of which fills a block.
+func addRows(t *testing.T, table *Table, n int) {
 	require.NoError(t, table.Engine(sending(func(to load.Recorder) {
-		for range 10 {
-			to.Done(row)
+		for i := range n {
+			to.Done(load.Sample{Status: 200, BytesSent: uint64(i), Cause: strings.Repeat("c", blockSize)})
 		}
-	})).Run(t.Context(), machine{}, load.Assignment{}, &tally))
-	close(stalled)
-	err := table.Close()
-	require.ErrorIs(t, err, full)
-	require.Regexp(t, `\n[78] rows are missing: the disk was too slow`, err.Error())
+	})).Run(t.Context(), machine{}, load.Assignment{}, &load.Tally{}))
 }
 
-type writer func() error
+func requireRows(t *testing.T, table io.Reader, n int) {
+	all, err := csv.NewReader(table).ReadAll()
+	require.NoError(t, err)
+	require.Equal(t, n+1, len(all))
+	for i, row := range all[1:] {
+		require.Equal(t, strconv.Itoa(i), row[len(row)-2])
+	}
+}
 
-func (w writer) Write(b []byte) (int, error) { return len(b), w() }
+func TestAStalledOutputCostsNoRowAndDelaysNoRequest(t *testing.T) {
+	var out bytes.Buffer
+	stalled, folder := make(chan struct{}), t.TempDir()
+	table := create(func(fill func(io.Writer) error) error {
+		<-stalled
+		return fill(&out)
+	}, false, 2, &spool{folder: folder})
+	addRows(t, table, 20)
+	close(stalled)
+	require.NoError(t, table.Close())
+	requireRows(t, &out, 20)
+	left, err := os.ReadDir(folder)
+	require.NoError(t, err)
+	require.Empty(t, left)
+}
+
+func TestWithoutATemporaryFileRowsWaitForTheOutput(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		table := create(func(fill func(io.Writer) error) error {
+			synctest.Wait() // until all queues are full
+			return fill(&out)
+		}, false, 2, &spool{folder: filepath.Join(t.TempDir(), "missing")})
+		addRows(t, table, 20)
+		require.NoError(t, table.Close())
+		requireRows(t, &out, 20)
+	})
+}
+
+func TestAnOutputThatFailsIsReported(t *testing.T) {
+	full := errors.New("no space left")
+	table := create(func(func(io.Writer) error) error { return full }, false, 2, &spool{folder: t.TempDir()})
+	addRows(t, table, 20)
+	require.ErrorIs(t, table.Close(), full)
+}
