@@ -2,6 +2,8 @@ package sim
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
@@ -178,4 +180,21 @@ func (e *endpoint) Close() error {
 	}
 	e.closeConnections((*conn).close)
 	return nil
+}
+
+// Sign implements peers.Notary. A simulated proof is the node's identity and the text, which no simulated node forges.
+func (e *endpoint) Sign(text []byte) []byte {
+	if e.node.identity == nil {
+		return nil
+	}
+	return slices.Concat([]byte(e.node.identity.Role+"\n"+e.node.identity.Name+"\n"), text)
+}
+
+// Signer implements peers.Notary.
+func (*endpoint) Signer(text, proof []byte) (core.Peer, bool) {
+	parts := strings.SplitN(string(proof), "\n", 3)
+	if len(parts) < 3 || parts[2] != string(text) {
+		return core.Peer{}, false
+	}
+	return core.Peer{Role: parts[0], Name: parts[1]}, true
 }

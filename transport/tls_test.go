@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
@@ -177,4 +178,31 @@ func (s remoteSocket) RemoteAddr() net.Addr { return s.address }
 func TestAnUnknownPeerIsNamedWithoutItsPort(t *testing.T) {
 	socket := remoteSocket{address: &net.TCPAddr{IP: net.IPv6loopback, Port: 40001}}
 	require.Equal(t, core.Peer{Name: "::1", Role: "unknown node at"}, transport.UnknownPeer(socket))
+}
+
+func TestAProofNamesItsSignerAndFitsOnlyItsText(t *testing.T) {
+	notary := func(settings *transport.TLS) peers.Notary {
+		return listen(t, newNode(t, transport.Config{Name: "a", TLS: settings})).(peers.Notary)
+	}
+	refusing := secured(t, "eva")
+	refusing.Identify = func([]*x509.Certificate, bool) (core.Peer, error) { return core.Peer{}, errors.New("not you") }
+	stop, ben := []byte("stop"), notary(secured(t, "ben"))
+	proof := notary(secured(t, "ann")).Sign(stop)
+	signer, ok := ben.Signer(stop, proof)
+	require.True(t, ok)
+	require.Equal(t, "ann", signer.Name)
+
+	stolen := secured(t, "eva") // the certificate of ann, without its key
+	stolen.Certificate = func() (*tls.Certificate, error) {
+		own := certificate(t, "ann")
+		own.PrivateKey = certificate(t, "eva").PrivateKey
+		return own, nil
+	}
+	for _, wrong := range [][]byte{nil, proof[:len(proof)-1], ben.Sign([]byte("go")), notary(stolen).Sign(stop)} {
+		_, ok = ben.Signer(stop, wrong)
+		require.False(t, ok)
+	}
+	_, ok = notary(refusing).Signer(stop, proof)
+	require.False(t, ok)
+	require.Nil(t, notary(nil).Sign(stop))
 }

@@ -44,6 +44,7 @@ func New(env core.Env, config Config) (*Gate, error) {
 		return nil, fmt.Errorf("gate: %w", err)
 	}
 	g := &Gate{env: env, config: config, node: node}
+	g.stops.signer = endpoint
 	g.handle()
 	if shared, is := config.Ledger.(ledger.Shared); is {
 		g.election = newElection(env, &g.config, shared, node.Addr())

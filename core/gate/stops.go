@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -15,7 +14,8 @@ import (
 // stopBook has the cancellations (stops.Order) that this gate has received, until a ledger is known to have them. It is
 // kept when the gate gains or loses leadership. See package stops.
 type stopBook struct {
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	signer  core.Endpoint // the gate's; never changed
+	mu      sync.Mutex    //simvet:allow leaf lock: nothing waits or yields under it
 	orders  *stops.List
 	addedAt core.Instant // of the newest order
 }
@@ -24,6 +24,7 @@ type stopBook struct {
 const keepStopsFor = time.Minute
 
 func (b *stopBook) add(o stops.Order, now core.Instant) (dropped uint64) {
+	o = o.SignedBy(b.signer)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.orders, dropped = b.orders.With(o)
@@ -40,7 +41,7 @@ func (b *stopBook) list() *stops.List {
 func (b *stopBook) remove(settled *stops.List) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.orders = b.orders.Without(func(o stops.Order) bool { return slices.Contains(settled.All(), o) })
+	b.orders = b.orders.Without(settled.Has)
 }
 
 // expire is called while another gate leads. That gate gets the orders from their clients, or from managers.
@@ -74,9 +75,9 @@ func (g *Gate) cancel(from core.Address, in *protocol.Cancel, r rpc.Responder) {
 		return
 	}
 	refusal, order := g.election.standsBy(), g.config.orderOf(in, r.Peer())
-	if len(in.Reason) <= maxReason && !slices.Contains(g.stops.list().All(), order) {
+	if len(in.Reason) <= maxReason && !g.stops.list().Has(order) {
 		g.counters.stopsDropped.Add(g.stops.add(order, g.env.Now()))
-		if peer := r.Peer(); peer != nil && slices.Contains(g.stops.list().All(), order) {
+		if peer := r.Peer(); peer != nil && g.stops.list().Has(order) {
 			core.LogDecision(g.env.Log(), *peer, "pass on "+protocol.MethodCancel+" "+in.Job, nil)
 		}
 	}

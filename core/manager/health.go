@@ -39,7 +39,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 		})
 		return
 	}
-	m.keepStops(in.Stops)
+	m.keepStopsOfWorker(in.Stops, r.Peer())
 	m.displaceOthers(in.Worker, in.Incarnation)
 	i, known := m.members.search(in.Worker)
 	if !known && len(m.members) == maxWorkers {

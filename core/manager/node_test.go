@@ -26,6 +26,7 @@ var few = simtest.Options{Seeds: 20}
 
 // stage is a manager and a peer whose script plays both its gate and its worker "w".
 type stage struct {
+	peer    *sim.Node // plays the gate and the workers
 	run     *check.Run
 	manager *sim.Node
 	program *Manager // that the node runs
@@ -103,8 +104,8 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 		s.program = m
 		require.ErrorIs(r, m.Run(), s.ends)
 	})
-	peer := w.AddNode("p", func(core.Env) {})
-	w.Workload(peer, "script", func(env core.Env) {
+	s.peer = w.AddNode("p", func(core.Env) {})
+	w.Workload(s.peer, "script", func(env core.Env) {
 		endpoint, err := env.Listen("tcp", "p:1")
 		require.NoError(r, err)
 		s.env = env

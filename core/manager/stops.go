@@ -1,7 +1,7 @@
 package manager
 
 import (
-	"slices"
+	"errors"
 	"strings"
 	"sync/atomic"
 
@@ -51,9 +51,7 @@ func (m *Manager) exchangeStopsWith(gate core.Address) {
 	isWanted := m.stops.leaderless.Load()
 	m.commands.MustDo(func() {
 		kept := m.stops.orders.Load()
-		m.stops.orders.CompareAndSwap(kept, kept.Without(func(o stops.Order) bool {
-			return slices.Contains(reply.Settled.All(), o)
-		}))
+		m.stops.orders.CompareAndSwap(kept, kept.Without(reply.Settled.Has))
 		if isWanted {
 			m.keepStops(reply.Unstored)
 		}
@@ -73,6 +71,19 @@ func (m *Manager) keepStops(more *stops.List) {
 		m.obeyStops(j)
 	}
 }
+
+// keepStopsOfWorker stores the orders that a worker passes on. A worker with a certificate must prove each of them.
+func (m *Manager) keepStopsOfWorker(orders *stops.List, worker *core.Peer) {
+	m.keepStops(orders.Without(func(o stops.Order) bool {
+		if worker == nil || m.stops.orders.Load().Has(o) || o.IsOfGate(m.endpoint) {
+			return false
+		}
+		core.LogDecision(m.env.Log(), *worker, "pass on a cancellation", errUnsigned)
+		return true
+	}))
+}
+
+var errUnsigned = errors.New("no gate has signed it")
 
 // obeyStops ends a job if the manager holds a cancellation order that applies to the job.
 func (m *Manager) obeyStops(j *job) {

@@ -9,13 +9,18 @@
 // A gate that stands by does not know whose job it is. So an order has the rights of its client, and whoever has the
 // job compares them with the job's [Owner]. Managers forget an order when a leading gate reports it as settled.
 //
+// A worker may cancel nothing, so in a cluster with certificates the gate signs each order, and a manager takes from
+// workers only what a gate has signed.
+//
 // Not promised: that an order survives the restart of all nodes that have it.
 package stops
 
 import (
 	"slices"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
 
 // Method is a manager's call to any gate. The request is a List, and the response a Reply.
@@ -36,8 +41,9 @@ func (o *Owner) Fields(c *wire.Coder) {
 // Order is a client's request to cancel a job.
 type Order struct {
 	Job, Reason string
-	By          Owner // the client, and the group whose jobs it may cancel
-	Permitted   bool  // a gate has found that the client may cancel the job, whoever owns it
+	By          Owner  // the client, and the group whose jobs it may cancel
+	Permitted   bool   // a gate has found that the client may cancel the job, whoever owns it
+	Proof       string // the gate's signature of the other fields; empty in a cluster without certificates
 }
 
 // Fields implements wire.Message.
@@ -46,6 +52,35 @@ func (o *Order) Fields(c *wire.Coder) {
 	c.String(2, &o.Reason)
 	wire.Nested(c, 3, &o.By)
 	c.Bool(4, &o.Permitted)
+	c.String(5, &o.Proof)
+}
+
+// unsigned returns the order without its proof. Two gates may sign the same order.
+func (o Order) unsigned() Order {
+	o.Proof = ""
+	return o
+}
+
+func (o Order) text() []byte { return wire.Marshal(new(o.unsigned())) }
+
+// SignedBy returns the order with the proof of a gate, if the gate's endpoint has a certificate.
+func (o Order) SignedBy(gate core.Endpoint) Order {
+	if notary, is := gate.(peers.Notary); is {
+		if proof := notary.Sign(o.text()); len(proof) <= maxProof {
+			o.Proof = string(proof)
+		}
+	}
+	return o
+}
+
+// IsOfGate reports whether a manager's endpoint finds that a gate has signed the order.
+func (o Order) IsOfGate(manager core.Endpoint) bool {
+	notary, is := manager.(peers.Notary)
+	if !is {
+		return false
+	}
+	signer, ok := notary.Signer(o.text(), []byte(o.Proof))
+	return ok && signer.Role == "gate"
 }
 
 // Binds reports whether the order's client may cancel a job of an owner. The owner is nil if an older node has handed
@@ -63,8 +98,9 @@ func (l *List) Fields(c *wire.Coder) { wire.List(c, 1, &l.Orders) }
 
 // The bounds of a list, with which it fits into a message.
 const (
-	maxOrders   = 1024
-	maxOfClient = 256
+	maxOrders   = 512
+	maxOfClient = 128
+	maxProof    = 5 << 10    // bytes: a signature, and a chain of certificates
 	maxText     = 1024 + 512 // bytes of an order: its reason, and its names
 )
 
@@ -76,6 +112,11 @@ func (l *List) All() []Order {
 	return l.Orders
 }
 
+// Has reports whether the list has an order, whoever has signed it.
+func (l *List) Has(o Order) bool {
+	return slices.ContainsFunc(l.All(), func(x Order) bool { return x.unsigned() == o.unsigned() })
+}
+
 // With returns the list with further orders, and how many orders it has dropped for its bounds. A client with too many
 // orders loses its oldest one, so it cannot displace the orders of others.
 func (l *List) With(orders ...Order) (_ *List, dropped uint64) {
@@ -83,9 +124,9 @@ func (l *List) With(orders ...Order) (_ *List, dropped uint64) {
 		all := l.All()
 		own := l.Without(func(x Order) bool { return x.By.Client != o.By.Client }).All()
 		switch {
-		case slices.Contains(own, o):
+		case l.Has(o):
 			continue
-		case len(o.Job)+len(o.Reason)+len(o.By.Client)+len(o.By.Group) > maxText,
+		case len(o.Job)+len(o.Reason)+len(o.By.Client)+len(o.By.Group) > maxText, len(o.Proof) > maxProof,
 			len(own) == 0 && len(all) >= maxOrders:
 			dropped++
 			continue

@@ -13,3 +13,12 @@ type Redialer interface {
 	// Redial closes the connection to an address, so that the next Send may reach another node.
 	Redial(to core.Address)
 }
+
+// Notary is a core.Endpoint that signs with its node's certificate. A signed text can pass through nodes that are not
+// trusted with it.
+type Notary interface {
+	// Sign returns the proof that this node has issued a text, or nil if the node has no certificate.
+	Sign(text []byte) (proof []byte)
+	// Signer returns who has signed a text. ok is false unless the proof is of a node that this one would dial.
+	Signer(text, proof []byte) (signer core.Peer, ok bool)
+}

@@ -139,6 +139,7 @@ func (s *signal) Refuses() bool {
 // simulatedEndpoint is what an endpoint of a simulated node has beyond core.Endpoint.
 type simulatedEndpoint interface {
 	core.Endpoint
+	peers.Notary
 	peers.Placer
 	peers.Redialer
 }
