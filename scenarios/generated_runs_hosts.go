@@ -138,7 +138,6 @@ func (u *userRun) stopWithoutLeader() {
 	if check.Draw(u.Run, "a threshold has to stop it", false, false, true) {
 		u.file.WarmUp = 0
 		u.file.Thresholds = []generate.Threshold{{Figure: generate.Errors, Limit: 5, Aborts: true}}
-		u.expected.Leaderless = true
 		u.stallTarget(load.Stall{From: after, For: time.Hour}, true)
 		return
 	}

@@ -8,13 +8,18 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // StatusWithIncident is Status with the job's incident record, which is nil from a gate of an earlier version. The gate
 // also responds while it cannot write its ledger, so a restart may undo what this status says.
 func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.JobStatus, error) {
-	request := &protocol.StatusRequest{Job: job, Incident: true}
+	request := &protocol.StatusRequest{Job: job, Incident: true, Interim: measured.WantsInterim(ctx)}
 	status, err := call[protocol.JobStatus](ctx, c, protocol.MethodStatus, request)
+	if err == nil && status.StandsBy != "" { // the status has only interim totals
+		err = rpc.Errorf(rpc.StandBy, "%s", status.StandsBy)
+	}
 	if err != nil {
 		return status, fmt.Errorf("client: status of %s: %w", job, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/interim"
 	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -22,6 +23,7 @@ type Gate struct {
 	node     *rpc.Node
 	counters counters
 	stops    stopBook
+	interim  interim.Board
 	term     atomic.Pointer[term] // the last one that began; see leading
 	election *election            // nil: the gate has no peers, and always leads
 }
@@ -108,7 +110,7 @@ func (g *Gate) leading() *term {
 func (g *Gate) handle() {
 	handleInTerm(g, protocol.MethodSubmit, (*term).submit)
 	handleInTerm(g, protocol.MethodSubscribe, (*term).subscribe)
-	handleInTerm(g, protocol.MethodStatus, (*term).answerStatus)
+	rpc.HandleInline(g.node, protocol.MethodStatus, g.answerStatus)
 	handleInTerm(g, protocol.MethodList, (*term).answerList)
 	rpc.HandleInline(g.node, protocol.MethodCancel, g.cancel)
 	rpc.HandleInline(g.node, stops.Method, g.exchangeStops)

@@ -6,6 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // maxReason bounds the bytes of the reason for a cancel.
@@ -42,11 +43,13 @@ func (t *term) isPermitted(r rpc.Responder, of owner, id, method string) bool {
 	return err == nil
 }
 
-func (t *term) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Responder) {
+func (t *term) answerStatus(in *protocol.StatusRequest, interim []measured.Interim, r rpc.Responder) {
 	switch d := t.findFor(r, in.Job, protocol.MethodStatus); {
 	case d == nil:
 	case in.Incident:
-		r.Reply(d.statusWithIncident())
+		status := d.statusWithIncident()
+		status.Interim = interim
+		r.Reply(status)
 	case t.writer != nil: // go through the driver, which reports only stored state that survives a restart
 		d.request(job.Request{Message: in}, r)
 	default:

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // stopBook has the cancellations (stops.Order) that this gate has received, until a ledger is known to have them. It is
@@ -85,12 +87,38 @@ func (g *Gate) cancel(from core.Address, in *protocol.Cancel, r rpc.Responder) {
 }
 
 // exchangeStops takes the orders of a manager, and responds with the gate's own. It needs neither lease nor ledger.
-func (g *Gate) exchangeStops(_ core.Address, in *stops.List, r rpc.Responder) {
+func (g *Gate) exchangeStops(_ core.Address, in *stops.Request, r rpc.Responder) {
+	for i := range in.Interim {
+		if !g.interim.Put(&in.Interim[i], g.env.Now()) {
+			g.counters.entriesQueueFull.Add(1)
+		}
+	}
 	if t := g.leading(); t != nil {
-		r.Reply(&stops.Reply{Settled: t.obey(in), Unstored: t.unstoredStops()})
+		r.Reply(&stops.Reply{Settled: t.obey(in.Orders), Unstored: t.unstoredStops()})
 	} else {
 		r.Reply(&stops.Reply{Unstored: g.stops.list()})
 	}
+}
+
+// answerStatus responds to a request for a job's status. A gate that stands by has no status, but it may have interim
+// totals, by which the client decides whether to stop the job.
+func (g *Gate) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Responder) {
+	var sums []measured.Interim
+	if in.Interim {
+		sums = measured.Fit(g.interim.Of(in.Job, g.env.Now()))
+	}
+	if t := g.leading(); t != nil {
+		t.answerStatus(in, sums, r)
+		return
+	}
+	sums = slices.DeleteFunc(sums, func(s measured.Interim) bool {
+		return g.config.permit(owner{s.Client, s.Group}, r.Peer(), ShareLook) != nil
+	})
+	if len(sums) == 0 {
+		r.Fail(g.election.standsBy())
+		return
+	}
+	r.Reply(&protocol.JobStatus{Interim: sums, StandsBy: detailOf(g.election.standsBy())})
 }
 
 // obey cancels the job of each order whose client may cancel it. It returns the settled orders: they are stored in the

@@ -74,6 +74,10 @@ func (b *buffer) untilFlush(now core.Instant) time.Duration {
 // durable.
 func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 	m.commands.Offer(func() {
+		if len(in.Interim) > 0 {
+			m.keepInterim(in)
+			return
+		}
 		m.encoded = wire.Append(m.encoded[:0], in)
 		size := len(m.encoded)
 		if m.standing.phase == standby {

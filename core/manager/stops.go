@@ -4,11 +4,15 @@ import (
 	"errors"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/interim"
 	"github.com/windtunnel/windtunnel/core/internal/stops"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // stopKeeper has the cancellations that the manager keeps until a ledger has them. See package stops.
@@ -17,32 +21,68 @@ type stopKeeper struct {
 	// leaderless means that a gate may be alive, but none acknowledges this manager. The gate task sets it.
 	leaderless atomic.Bool
 	exchanging atomic.Bool // the task that calls the gates runs
+	interim    interim.Board
 }
 
-func (k *stopKeeper) needsGates() bool { return k.leaderless.Load() || k.orders.Load() != nil }
+func (k *stopKeeper) hasOrdersToExchange() bool { return k.leaderless.Load() || k.orders.Load() != nil }
+
+func (k *stopKeeper) needsGates(now core.Instant) bool {
+	return k.hasOrdersToExchange() || len(k.interim.Since(0, now)) > 0
+}
+
+// gatherFor is how long a manager holds back the first interim totals of a job, until all its workers have sent theirs.
+const gatherFor = 500 * time.Millisecond
+
+// requests returns what every gate is to be sent now. Interim totals may be large, so orders do not travel with them.
+func (k *stopKeeper) requests(now core.Instant) (all []*stops.Request) {
+	if k.hasOrdersToExchange() {
+		all = append(all, &stops.Request{Orders: k.orders.Load()})
+	}
+	if sums := measured.Fit(measured.Sum(k.interim.Since(gatherFor, now))); len(sums) > 0 {
+		all = append(all, &stops.Request{Interim: sums})
+	}
+	return all
+}
+
+// keepInterim stores the interim totals of a worker's attempts. A manager that has started while no gate leads cannot
+// know whose attempts they are.
+func (m *Manager) keepInterim(in *protocol.Report) {
+	for i := range in.Interim {
+		a := m.find(in.Interim[i].Stream)
+		isOwn := a != nil && a.shard.Worker == in.Worker && a.shard.Incarnation == in.Incarnation
+		if (isOwn || m.standing.phase == joining) && !m.stops.interim.Put(&in.Interim[i], m.env.Now()) {
+			m.counters.reportsDropped.Add(1)
+		}
+	}
+}
 
 // exchangeStops starts the task that exchanges orders with every gate once a heartbeat, for as long as that is needed.
-// The gate task cannot do it: that task calls one gate at a time, and backs off.
+// It also passes on interim totals. The gate task cannot do it: that task calls one gate at a time, and backs off.
 func (m *Manager) exchangeStops() {
-	if !m.stops.needsGates() || m.stops.exchanging.Swap(true) {
+	if !m.stops.needsGates(m.env.Now()) || m.stops.exchanging.Swap(true) {
 		return
 	}
 	m.env.Go("stops", func() {
 		defer m.stops.exchanging.Store(false)
-		for m.stops.needsGates() && m.ctx.Err() == nil {
-			for gate := range strings.SplitSeq(string(m.config.Gate), ",") {
-				m.env.Go("stops/"+gate, func() { m.exchangeStopsWith(core.Address(strings.TrimSpace(gate))) })
+		for m.stops.needsGates(m.env.Now()) && m.ctx.Err() == nil {
+			for _, request := range m.stops.requests(m.env.Now()) {
+				for gate := range strings.SplitSeq(string(m.config.Gate), ",") {
+					m.env.Go("stops/"+gate, func() { m.exchangeStopsWith(strings.TrimSpace(gate), request) })
+				}
 			}
 			_ = m.env.Sleep(m.ctx, m.config.Heartbeat)
 		}
 	})
 }
 
-func (m *Manager) exchangeStopsWith(gate core.Address) {
+func (m *Manager) exchangeStopsWith(gate string, request *stops.Request) {
 	ctx, cancel := rpc.WithTimeout(m.env, m.ctx, m.config.Heartbeat)
 	defer cancel()
-	own := &stops.List{Orders: m.stops.orders.Load().All()}
-	reply, err := rpc.Call[stops.Reply](ctx, m.node, gate, core.Critical, stops.Method, own)
+	class := core.Critical
+	if len(request.Interim) > 0 {
+		class = core.Low
+	}
+	reply, err := rpc.Call[stops.Reply](ctx, m.node, core.Address(gate), class, stops.Method, request)
 	if err != nil || reply == (stops.Reply{}) {
 		return // the gate task reports a gate that fails
 	}

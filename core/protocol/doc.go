@@ -14,7 +14,7 @@
 //	client  -> gate    job.change        another rate, or a pause        response: the workflows it affects
 //	manager -> gate    manager.register  datacenter, boot id, cores      response: the gate's boot id
 //	manager -> gate    manager.heartbeat level, free cores               response: the gate's boot id
-//	manager -> gate    manager.stops     cancellations that it keeps     response: new and settled ones
+//	manager -> gate    manager.stops     kept stops, or interim totals   response: new and settled ones
 //	worker  -> manager worker.register   node, incarnation, cores        response: the manager's level
 //	worker  -> manager worker.heartbeat  reading of its clock            response: the manager's level
 //	manager -> worker  worker.stops      cancellations, with a refusal   one way
@@ -24,7 +24,7 @@
 //	gate    -> manager job.extend        a later deadline                acknowledged, and relayed as
 //	manager -> worker  attempt.extend                                    acknowledged
 //	manager -> worker  attempt.run       one attempt of one shard        response: it runs, or has ended
-//	worker  -> manager worker.report     entries                         one way
+//	worker  -> manager worker.report     entries, or interim totals      one way
 //	manager -> gate    manager.relay     reports, unmerged               one way
 //	gate    -> manager gate.marks        durable, want, closed           one way, and relayed to workers as
 //	manager -> worker  worker.marks                                      one way

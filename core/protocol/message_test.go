@@ -25,7 +25,7 @@ func messages() []wire.Message {
 		&Adopt{}, &Extend{}, &NextAttempt{}, &NextOpened{}, &Cancel{}, &Cancelling{}, &Running{},
 		&Report{}, &Relay{}, &Marks{}, &Ended{}, &Refused{}, &CloseStream{}, &StreamClosed{}, &Result{},
 		&Change{}, &Changed{}, &KeptRequest{}, &KeptList{}, &KeptFileRequest{}, &KeptFile{},
-		&stops.List{}, &stops.Reply{},
+		&stops.List{}, &stops.Request{}, &stops.Reply{},
 	}
 }
 

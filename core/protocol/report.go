@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // MostEntries is the maximum number of entries in a Report: a manager's buffer must have room for one Report.
@@ -18,6 +19,7 @@ type Report struct {
 	Worker      string
 	Incarnation uint64
 	Entries     []stats.Entry
+	Interim     []measured.Interim // in place of entries, while those get no acknowledgement
 }
 
 // Fields implements wire.Message.
@@ -25,6 +27,7 @@ func (m *Report) Fields(c *wire.Coder) {
 	c.String(1, &m.Worker)
 	c.Uint64(2, &m.Incarnation)
 	wire.List(c, 5, &m.Entries)
+	wire.List(c, 6, &m.Interim)
 }
 
 // Relay carries reports to the gate, batched and not merged: when a manager dies, merged ones could not be separated

@@ -14,12 +14,14 @@ import (
 type StatusRequest struct {
 	Job      string
 	Incident bool // the response is to have the incident record, and not to wait for the ledger
+	Interim  bool // with Incident: the response is to have interim totals, even from a gate that stands by
 }
 
 // Fields implements wire.Message.
 func (m *StatusRequest) Fields(c *wire.Coder) {
 	c.String(1, &m.Job)
 	c.Bool(2, &m.Incident)
+	c.Bool(3, &m.Interim)
 }
 
 // JobStatus is a consistent snapshot of a job: it never holds a part of a merge.
@@ -52,6 +54,10 @@ type JobStatus struct {
 	// Only in the response to a StatusRequest for the incident record.
 	Measured      *measured.Totals // as in JobResult
 	LedgerFailing time.Duration    // for how long the gate has been unable to write its ledger; 0: it can
+
+	// Only in the response to a StatusRequest for interim totals.
+	Interim  []measured.Interim
+	StandsBy string // why the gate does not lead; the response then has nothing but Interim
 }
 
 // InRequests returns the counts of a job's requests so far, their causes, and how many were planned, or 0 if that is
@@ -88,6 +94,8 @@ func (m *JobStatus) Fields(c *wire.Coder) {
 	wire.Optional(c, 22, &m.Incident)
 	wire.Optional(c, 23, &m.Measured)
 	c.Duration(24, &m.LedgerFailing)
+	wire.List(c, 25, &m.Interim)
+	c.String(26, &m.StandsBy)
 }
 
 // WorkflowStatus is the status of one workflow of a job.

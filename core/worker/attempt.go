@@ -38,6 +38,7 @@ type attempt struct {
 	tally       load.Tally
 	recorded    stats.Tally // recorded since the last call of absorb; empty in between
 	inFlight    inFlight
+	soFar       soFar
 	window      int64        // the window of the last call of absorb
 	hasSteps    bool         // its engine has recorded steps, or requests of iterations
 	hasParts    bool         // its entries may have a measured part, or requests in flight
@@ -243,6 +244,9 @@ func (a *attempt) absorb(now core.Instant) {
 	if a.run.Measure != nil && !strings.HasPrefix(a.run.Engine, load.FunctionPrefix) {
 		iterates := a.run.Target.Iteration != nil && len(a.run.Target.Iteration.Steps) > 0
 		a.recorded.Waiting = a.inFlight.update(now, a.tally.WarmUpEnd, &a.recorded, position, iterates)
+	}
+	if a.run.Measure != nil {
+		a.soFar.add(&a.recorded)
 	}
 	a.hasParts = a.hasParts || a.recorded.Measured != nil || a.recorded.Waiting != nil
 	for i := range a.recorded.Failures {

@@ -59,6 +59,11 @@ func (w *Worker) report(now core.Instant) {
 	if w.sending || now < w.nextReport {
 		return
 	}
+	if due := w.gatherInterim(now); len(due) > 0 {
+		report := protocol.Report{Worker: w.config.Name, Incarnation: w.incarnation, Interim: due}
+		w.sending = w.reports.Put(outgoing{class: core.Low, report: report})
+		return
+	}
 	periodic := w.periodicDue(now)
 	out, full := w.gather(now, periodic)
 	if periodic && !w.partial && len(out.attempts) > 0 {

@@ -54,6 +54,8 @@ func (e *Evidence) received(request wire.Message) {
 	case *protocol.Ended:
 		e.Attempt(in.Stream).show(Ended, true)
 		e.Peer(in.Incarnation).show(Leaving, in.State == protocol.EndLeft)
+	case *stops.Request:
+		e.receivedOrders(in.Orders)
 	case *stops.List:
 		e.receivedOrders(in)
 	case *protocol.Stop:

@@ -21,9 +21,10 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/base/peers"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
-// Method is a manager's call to any gate. The request is a List, and the response a Reply.
+// Method is a manager's call to any gate, with a Request. The response is a Reply.
 const Method = "manager.stops"
 
 // WorkerMethod is the List that a manager sends, one way, to a worker whose heartbeat it must refuse.
@@ -150,6 +151,18 @@ func (l *List) Without(drop func(Order) bool) *List {
 // Stops reports whether the list has an order that binds a job.
 func (l *List) Stops(job string, of *Owner) bool {
 	return slices.ContainsFunc(l.All(), func(o Order) bool { return o.Job == job && o.Binds(of) })
+}
+
+// Request has what a manager tells every gate, whether or not it leads.
+type Request struct {
+	Orders  *List
+	Interim []measured.Interim // which may make a client stop a job
+}
+
+// Fields implements wire.Message.
+func (r *Request) Fields(c *wire.Coder) {
+	wire.Optional(c, 2, &r.Orders)
+	wire.List(c, 3, &r.Interim)
 }
 
 // Reply is a gate's response to the orders of a manager.

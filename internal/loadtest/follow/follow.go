@@ -133,7 +133,7 @@ func (j *Job) awaitResult(end *outcome.Ending) (protocol.JobResult, error) {
 		return result, err
 	}
 	if why := g.tripped.Load(); why != nil {
-		end.Aborted, end.Unguarded = why.crossed, why.crossed == nil
+		end.Aborted, end.Unguarded, end.ByInterim = why.crossed, why.crossed == nil, why.byInterim
 		return j.cancel(why.text, "")
 	}
 	end.Interrupted = true

@@ -11,62 +11,69 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
-	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 const (
 	checkInterval = time.Second
-	// maxUnguarded is how long a job with aborting thresholds may run while its gate cannot write the ledger. Workers
-	// then get no acknowledgements, and stop reporting when their buffers are full.
+	// maxUnguarded is how long a job with aborting thresholds may run without a gate that can write the ledger. Its
+	// thresholds then depend on interim totals, which older nodes do not send.
 	maxUnguarded = 30 * time.Second
 )
 
 // guard watches the thresholds that abort a job. The results that the gate pushes wait for its ledger, and lack
-// unwindowed requests, so guard also polls the gate for its totals.
+// unwindowed requests, so guard also polls the gates for their totals.
 type guard struct {
-	job        *Job
-	status     atomic.Pointer[protocol.JobStatus] // the newest response; nil before the first
-	leaderless atomic.Int64                       // time.Duration for which the gates that respond have all stood by
-	tripped    atomic.Pointer[trip]
+	job     *Job
+	known   atomic.Pointer[knowledge] // nil before the first response
+	tripped atomic.Pointer[trip]
+}
+
+// knowledge is what the gates have told a guard. A value never changes.
+type knowledge struct {
+	status     *protocol.JobStatus // the newest one of a leader; nil before the first
+	interim    []measured.Interim  // the newest ones of any gate
+	leaderless time.Duration       // for which the gates that respond have all stood by
 }
 
 // trip is why a guard has ended a job.
 type trip struct {
-	text    string
-	crossed *results.Threshold // nil: the thresholds cannot be checked
+	text      string
+	crossed   *results.Threshold // nil: the thresholds cannot be checked
+	byInterim bool
 }
 
 // start watches until ctx ends, and calls abort when the job must not continue. Polling and checking are separate
 // tasks, so a slow call to the gate delays no check.
 func (g *guard) start(ctx context.Context, abort func()) {
-	j, id := g.job, g.job.Session.Job()
+	j, id, responded := g.job, g.job.Session.Job(), g.job.env.NewSignal()
 	j.env.Go("guard/"+id+"/ask", func() {
+		var known knowledge
 		var since core.Instant // of the first response of a standby after the last one of a leader
 		for j.env.Sleep(ctx, checkInterval) == nil {
 			// After an error, the last totals stay. The session deals with a gate that is gone.
-			switch status, err := j.gate.StatusWithIncident(ctx, id); {
+			switch status, err := j.gate.StatusWithIncident(measured.WantingInterim(ctx), id); {
 			case err == nil:
-				g.status.Store(&status)
-				g.leaderless.Store(0)
-				since = 0
+				known, since = knowledge{status: &status, interim: status.Interim}, 0
 			case errors.Is(err, rpc.StandBy):
 				since = cmp.Or(since, j.env.Now())
-				g.leaderless.Store(int64(j.env.Now().Sub(since)))
+				known.leaderless = j.env.Now().Sub(since)
+				if len(status.Interim) > 0 {
+					known.interim = status.Interim
+				}
 			}
+			g.known.Store(new(known))
+			responded.Notify()
 		}
 	})
 	j.env.Go("guard/"+id, func() {
-		for j.env.Sleep(ctx, checkInterval) == nil {
-			status := g.status.Load()
-			why := check(j.config.Thresholds, j.Course, status)
-			mayRun := status == nil || status.State == protocol.JobRunning
-			if why == nil && mayRun && time.Duration(g.leaderless.Load()) >= maxUnguarded {
-				why = &trip{text: fmt.Sprintf("`or abort` cannot be checked: no gate has led for %v", maxUnguarded)}
-			}
-			if why != nil {
+		for ctx.Err() == nil {
+			_ = responded.Wait(ctx, 2*checkInterval)
+			if why := check(&j.config.Criteria, j.Course, g.known.Load()); why != nil && ctx.Err() == nil {
 				g.tripped.Store(why)
 				abort()
 			}
@@ -74,18 +81,41 @@ func (g *guard) start(ctx context.Context, abort func()) {
 	})
 }
 
-// check returns why a job must not continue, or nil. It checks nothing before the first status, which shows whether the
-// gate has measured totals. The windows are no substitute, since they include late responses to warm-up requests.
-func check(t threshold.Set, course *series.Recorder, status *protocol.JobStatus) *trip {
-	if status == nil {
+// check returns why a job must not continue, or nil.
+func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
+	if known == nil {
 		return nil
 	}
-	if c := outcome.Violated(t, course, status.Measured); c != nil {
-		return &trip{fmt.Sprintf("%s is %s, must be %s", c.Name, c.Seen, c.Limit), c}
+	if why := checkThresholds(c, course, known); why != nil {
+		return why
 	}
-	if status.LedgerFailing >= maxUnguarded && status.State == protocol.JobRunning {
+	switch status := known.status; {
+	case status != nil && status.State != protocol.JobRunning:
+	case status != nil && status.LedgerFailing >= maxUnguarded:
 		return &trip{text: fmt.Sprintf("`or abort` cannot be checked: the gate has not written its ledger for %v",
 			maxUnguarded)}
+	case known.leaderless >= maxUnguarded:
+		return &trip{text: fmt.Sprintf("`or abort` cannot be checked: no gate has led for %v", maxUnguarded)}
 	}
 	return nil
+}
+
+// checkThresholds returns the threshold that aborts a job, or nil. It checks nothing without totals, until a status has
+// shown that the gate keeps none. The windows are no substitute, since they include late responses to warm-up requests.
+func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
+	totals := &measured.Totals{WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window}
+	if known.status != nil && known.status.Measured != nil {
+		totals = known.status.Measured
+	}
+	var crossed *results.Threshold
+	newer, byInterim, whole := totals.WithInterim(known.interim)
+	if byInterim {
+		crossed = outcome.ViolatedByInterim(c.Thresholds, course, newer, whole)
+	} else if known.status != nil {
+		crossed = outcome.Violated(c.Thresholds, course, known.status.Measured)
+	}
+	if crossed == nil {
+		return nil
+	}
+	return &trip{fmt.Sprintf("%s is %s, must be %s", crossed.Name, crossed.Seen, crossed.Limit), crossed, byInterim}
 }

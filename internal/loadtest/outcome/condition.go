@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -17,7 +18,40 @@ import (
 // Violated returns the first aborting condition that does not hold, or nil. It is called while the job runs. totals are
 // the newest that the gate has reported, or nil; unlike the course, they need neither windows nor a ledger.
 func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals) *results.Threshold {
-	for i, f := range figuresSoFar(t, course, totals) {
+	return firstViolated(t, figuresSoFar(t, course, totals))
+}
+
+// interimSpread is how far apart the interim totals of two workers may end.
+const interimSpread = 2 * time.Second
+
+// ViolatedByInterim is like Violated for totals with interim sums, which are newer than the course. If they are whole,
+// rates are judged by them too, over the span that is most favorable to the target.
+func ViolatedByInterim(
+	t threshold.Set, course *series.Recorder, totals *measured.Totals, whole bool,
+) *results.Threshold {
+	all, counted := figuresSoFar(t, course, totals), series.MeasuredBy(totals)
+	for i := range t.Conditions {
+		c := &t.Conditions[i]
+		if !whole || c.Figure != threshold.PerSecond {
+			continue
+		}
+		spread := max(interimSpread, totals.Window)
+		if strings.HasPrefix(c.Operator, ">") {
+			spread = -spread
+		}
+		f := figuresOf(c, course, counted, func(of threshold.Part) figures {
+			return recent(of, counted, totals.Span(of.Workflow)+spread)
+		})
+		f.started = f.counts.Started
+		if f.span > max(spread, 0) {
+			all[i] = &f
+		}
+	}
+	return firstViolated(t, all)
+}
+
+func firstViolated(t threshold.Set, all []*figures) *results.Threshold {
+	for i, f := range all {
 		if c := &t.Conditions[i]; c.Abort && f.span >= c.After {
 			if judged := f.judgeSoFar(c); judged.Crossed && !judged.Undecided {
 				return &judged

@@ -21,6 +21,7 @@ type Ending struct {
 	Thresholds  []results.Threshold
 	Interrupted bool               // the user did not want to wait for the result
 	Aborted     *results.Threshold // the run was cancelled since this one was crossed
+	ByInterim   bool               // Aborted was crossed by interim totals, which may lack some workers
 	Unguarded   bool               // it was cancelled since its aborting thresholds could not be checked
 
 	// What only the client knows, for results.json.

@@ -53,7 +53,7 @@ func (e *Ending) Judge(t threshold.Set) {
 			continue
 		}
 		e.Thresholds[i] = *e.Aborted
-		if (!final.Crossed || final.Undecided) && e.Result.LateEntries > 0 && !e.stillHung(t) {
+		if (!final.Crossed || final.Undecided) && (e.Result.LateEntries > 0 || e.ByInterim) && !e.stillHung(t) {
 			e.Thresholds[i].Undecided = true
 			e.Thresholds[i].Meaning = "results were late at the abort, and with them the figure is " + final.Seen
 		}

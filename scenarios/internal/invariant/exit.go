@@ -15,7 +15,6 @@ type Expected struct {
 	Holes       bool // requests may be missing in the time series
 	WholeSeries bool // no fault may cost a window
 	LedgerFails bool
-	Leaderless  bool          // no gate leads while the ledger fails, so no measurement arrives
 	NeverRuns   string        // another job, which was cancelled while it waited
 	WholeAfter  time.Duration // the series must have the requests that end after this time; 0: it need not
 	Stalls      bool          // a worker stands still, which may cost the verdict

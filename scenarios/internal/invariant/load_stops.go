@@ -13,13 +13,11 @@ const (
 	// A pause takes effect a second after it is confirmed. The other 3 s allow for clock errors and for a late start of
 	// the plan.
 	pausesWithin = 4 * time.Second
-	// While the ledger fails, workers may stop reporting before a threshold is crossed.
-	abortsWithoutLedger = 40 * time.Second
 )
 
 // loadStops checks that the target stops receiving a job's requests soon after the user has interrupted or cancelled
-// the job, or after an aborting threshold is crossed at the target. Apart from abortsWithoutLedger, neither a failing
-// ledger nor a wrong wall clock extends the bounds.
+// the job, or after an aborting threshold is crossed at the target. Neither a failing ledger nor a wrong wall clock
+// extends the bounds.
 type loadStops struct{ audit *Audit }
 
 // Name implements check.Invariant.
@@ -47,19 +45,11 @@ func (c *loadStops) End() error {
 			if !t.Aborts {
 				continue
 			}
-			crossed, bound := seen.crossedAt(x.file, t, true), stopsWithin
-			if x.Leaderless ||
-				x.LedgerFails && (crossed > seen.first+x.file.Window*(workerBuffer-8) || c.audit.tookRareBranches()) {
-				bound = abortsWithoutLedger
-			}
-			if crossed > 0 && seen.last > crossed+bound {
+			if crossed := seen.crossedAt(x.file, t, true); crossed > 0 && seen.last > crossed+stopsWithin {
 				return fmt.Errorf("job %s has sent load %v after %q was crossed at the target, must stop within %v",
-					x.job, seen.last-crossed, t, bound)
+					x.job, seen.last-crossed, t, stopsWithin)
 			}
 		}
 	}
 	return nil
 }
-
-// workerBuffer is how many windows a worker reports without an acknowledgement.
-const workerBuffer = 64
