@@ -83,16 +83,13 @@ func (u *userRun) ledgerOutage(durations ...time.Duration) func(core.Env) {
 	}
 }
 
-// restartGate crashes the gate, which may restart with a different wall clock, as after a failover to a standby. If the
-// new clock is past the job's deadline, the job ends.
+// restartGate crashes the gate, which may restart with a different wall clock, as after a failover to a standby.
 func (u *userRun) restartGate(env core.Env) {
 	const second = time.Second
 	u.sleep(env, check.Draw(u.Run, "the gate crashes after", 6*second, second))
-	jump := check.Draw(u.Run, "the next gate is ahead by", 0, 8*second, -8*second, 30*second, -10*time.Minute)
+	jump := check.Draw(u.Run, "the next gate is ahead by", 0, 8*second, -8*second, 30*second, -10*time.Minute,
+		10*time.Minute)
 	u.World.Node(topo.Gate).JumpWall(jump)
-	for _, c := range u.clocks {
-		u.expected.MayLose = u.expected.MayLose || c.node == topo.Gate && c.jumpsAt > 0 && c.by > 0
-	}
 	down := check.Draw(u.Run, "the gate is down for", second, 8*second)
 	u.expected.Jumps[topo.Gate] = true
 	// In a longer outage, workers merge windows, so the time series may be incomplete.

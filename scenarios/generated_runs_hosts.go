@@ -96,9 +96,7 @@ func (u *userRun) suspendHost(env core.Env) {
 	}
 	u.expected.Holes, u.expected.WholeAfter = true, u.World.Now()+lasts+3*time.Second
 	u.sleep(env, lasts)
-	// Avoid two documented limits of a manager's restart: the new manager sends a large job again, and the worker needs
-	// a wall clock that has not jumped.
-	mayRestart := len(host) == 2 && host[1] == worker && !u.isLarge && !u.expected.Jumps[worker]
+	mayRestart := len(host) == 2 && host[1] == worker
 	if mayRestart && check.Draw(u.Run, "its manager restarts at once", false, true) {
 		u.expected.WholeAfter, u.expected.MayLose = u.expected.WholeAfter+4*time.Second, true
 		u.crashFor(env, manager, 0)

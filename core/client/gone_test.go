@@ -15,7 +15,7 @@ import (
 )
 
 // measured returns a push of one window in which requests took 10 ms each, and the status after it.
-func measured(number uint64, k int64, datacenter string, requests, total uint64) protocol.Push {
+func measuredBy(number uint64, k int64, datacenter string, requests, total uint64) protocol.Push {
 	part := stats.Part{Datacenter: datacenter, Workflow: "wf", Streams: 1, Entries: 1}
 	for range requests {
 		part.Tally.Sent(stats.Sample{Latency: 10 * time.Millisecond, Service: 10 * time.Millisecond})
@@ -34,7 +34,7 @@ func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		var silentSince core.Instant
 		play(r, func(s *stage) {
-			s.push(measured(1, 1, "a", 3, 3), measured(2, 2, "a", 4, 7), measured(3, 3, "b", 2, 9))
+			s.push(measuredBy(1, 1, "a", 3, 3), measuredBy(2, 2, "a", 4, 7), measuredBy(3, 3, "b", 2, 9))
 			s.sleep(time.Minute) // it answers, and has nothing to push
 			silentSince = s.env.Now()
 			s.world.Partition([]string{"g"}, []string{"c"})
@@ -65,7 +65,7 @@ func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 func TestTimeInWhichTheClientStoodStillDoesNotCount(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
-			s.push(measured(1, 1, "a", 3, 3))
+			s.push(measuredBy(1, 1, "a", 3, 3))
 			s.client.Pause()
 			s.sleep(5 * time.Minute)
 			s.client.Resume()
@@ -130,7 +130,7 @@ func TestResultSoFarHasTheCausesInEachWorkflowAndDatacenter(t *testing.T) {
 	refused := stats.Sample{Outcome: stats.Failed, Cause: "connection refused"}
 	s := &Session{job: "j", totals: newTotals(64, 1)}
 	for k, datacenter := range []string{"a", "b"} {
-		push := measured(uint64(k+1), int64(k), datacenter, 0, 0)
+		push := measuredBy(uint64(k+1), int64(k), datacenter, 0, 0)
 		push.Windows[0].Parts[0].Tally.Sent(refused)
 		push.Status.Causes = stats.Causes{{Outcome: stats.Failed, Name: "connection refused", Count: uint64(k + 1)}}
 		s.interim.take(push.Windows)

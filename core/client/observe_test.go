@@ -251,7 +251,7 @@ func TestAClientThatCannotServeSaysWhy(t *testing.T) {
 
 func TestResultSoFarHasRequestsEndedWorkflowsAndWhatIsLacking(t *testing.T) {
 	s := &Session{job: "j", totals: newTotals(64, 1)}
-	push := measured(1, 1, "a", 3, 3)
+	push := measuredBy(1, 1, "a", 3, 3)
 	tally := &push.Windows[0].Parts[0].Tally
 	for range 6 {
 		tally.Request(stats.Sample{Latency: time.Millisecond})

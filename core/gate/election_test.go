@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"sync/atomic"
 	"context"
 	"errors"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
@@ -147,5 +149,34 @@ func TestARestartedGateDoesNotNameItselfAsTheLeader(t *testing.T) {
 		s.sleep(time.Second)
 		require.Equal(r, "no gate leads until the lease of its earlier process has ended", s.program.StandsBy())
 		require.NoError(r, s.seen.Logged("INFO no gate leads until the lease of this gate's earlier process has ended"))
+	})
+}
+
+// slow is a ledger whose records take as long to arrive as a lease lasts.
+type slow struct {
+	ledger.Ledger
+	env core.Env
+}
+
+func (s slow) Read(ctx context.Context, each func(string, []byte) error) error {
+	return errors.Join(s.Ledger.Read(ctx, each), s.env.Sleep(ctx, defaultLease))
+}
+
+// A gate that shuts down no longer follows its lease, so nothing else would end such a term.
+func TestATermDoesNotBeginWithRecordsThatArriveAfterItsLease(t *testing.T) {
+	simtest.CheckWith(t, once, func(r *check.Run) {
+		w := r.World(sim.Config{})
+		w.Workload(w.AddNode("g", func(core.Env) {}), "term", func(env core.Env) {
+			config := DefaultConfig()
+			config.Listen = string(gateAt)
+			g, err := New(env, config)
+			require.NoError(r, err)
+			late := g.term.Load()
+			defer late.cancel()
+			late.until = &atomic.Int64{}
+			late.until.Store(int64(env.Now().Add(defaultLease / 2)))
+			require.ErrorContains(r, late.claim(slow{(&memory.Disk{}).Open(env), env}), "its lease has ended")
+		})
+		require.Nil(r, w.Run())
 	})
 }

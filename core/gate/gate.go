@@ -131,6 +131,7 @@ func handleInTerm[Req any, P interface {
 	wire.Message
 }](g *Gate, method string, handler func(*term, core.Address, *Req, rpc.Responder)) {
 	rpc.HandleInline[Req, P](g.node, method, func(from core.Address, in *Req, r rpc.Responder) {
+		g.interim.Expire(g.env.Now()) // managers call all the time, so the board needs no timer
 		if t := g.leading(); t != nil {
 			handler(t, from, in, r)
 		} else {

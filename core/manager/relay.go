@@ -156,7 +156,7 @@ func (m *Manager) timesOf(reports []protocol.Report, now core.Instant) (times []
 				continue
 			}
 			if j := m.job(id); j != nil && j.timing.Load() != nil {
-				times = append(times, jobclock.JobTime{Job: id, Earliest: j.timing.Load().clock.Earliest(now)})
+				times = append(times, j.timing.Load().clock.TimeOf(id, now))
 			}
 		}
 	}

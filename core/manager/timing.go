@@ -55,3 +55,16 @@ func (j *job) followWorker(at stats.Time, now core.Instant) {
 		j.timing.CompareAndSwap(t, &timing{t.clock.Add(lead), t.warmUp, t.stamp, t.lead + lead})
 	}
 }
+
+// adoptedTimes returns the times of the jobs of which a worker runs attempts that it has from an earlier manager.
+func (m *Manager) adoptedTimes(x *member) (times []jobclock.JobTime) {
+	for _, j := range m.jobs {
+		for a := range j.attempts() {
+			if t := j.timing.Load(); t != nil && x != nil && a.origin == adopted && a.assignedTo(x) && !j.ended() {
+				times = append(times, t.clock.TimeOf(j.id, m.env.Now()))
+				break
+			}
+		}
+	}
+	return times
+}

@@ -108,6 +108,9 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 		w.env.Log().Warn(jobclock.DescribeLoss(lost))
 		w.commands.MustDo(func() { w.catchUp(lost, sent) })
 	}
+	if times, source, received := reply.Times, reply.Pulse.Source, w.env.Now(); len(times) > 0 {
+		w.commands.Do(func() { w.compareClocks(times, source, received) }) // the next reply has the times again
+	}
 	w.roundTrips.Add(sent, w.env.Now())
 	w.env.Note(fact.Heartbeat{Answered: true, At: sent})
 	w.adoptTimes(c, reply)

@@ -40,7 +40,6 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 			return none, rpc.Errorf(rpc.Invalid, "worker %s: %v", w.config.Name, err)
 		}
 		a.changes.offer(run.Plan.Changes)
-		a.compareClock(run.Clock)
 		return a.running(), nil
 	}
 	if how, ended := w.tombstones.find(run.Stream); ended {

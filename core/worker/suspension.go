@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -13,8 +14,12 @@ import (
 // was suspended, so the plan, its changes and the windows stay in step with the rest of the job.
 type planClock struct {
 	core.Env
-	lost atomic.Int64  // time.Duration
-	lead time.Duration // the part of lost that no heartbeat has shown; owned by the streams task
+	lost atomic.Int64 // time.Duration
+
+	// The fields below are owned by the streams task.
+	lead         time.Duration // the part of lost that no pulse has shown
+	wallStep     time.Duration // the last jump of the wall clock since the attempt began
+	comparedWith uint64        // the manager whose time of the job was last compared with this clock
 }
 
 // Now implements core.Env.
@@ -36,27 +41,38 @@ func (w *Worker) catchUp(lost time.Duration, sent core.Instant) {
 	}
 }
 
-// compareClock advances the attempt's clock if a repeated run request shows that it is behind the job's clock. This
-// detects a suspension during a failover, which the heartbeats to a new manager cannot reveal. The local wall clock
-// must have jumped too, because the manager may have its time from a gate whose clock is wrong.
-func (a *attempt) compareClock(reading jobclock.Reading) {
-	w, now := a.worker, a.worker.env.Now()
-	reached := min(w.roundTrips.Bounds(reading, now).Earliest(now), stats.At(w.env.Wall()).Add(-a.clockAhead))
-	lost := reached.Sub(a.clock.At(time.Duration(a.planClock.at(now))))
-	if lost >= jobclock.MinReported && lost < a.lease.silence && w.wallJumpedAt > a.began {
-		w.env.Log().Warn(jobclock.DescribeLoss(lost))
-		a.planClock.lead += lost
-		a.planClock.lost.Add(int64(lost))
+// compareClocks advances the clocks of attempts that a new manager finds behind their jobs' clocks. This detects a
+// suspension during a failover, which the pulses of that manager cannot reveal. source identifies the manager, and
+// received is when its times have arrived.
+func (w *Worker) compareClocks(times []jobclock.JobTime, source uint64, received core.Instant) {
+	w.checkWall(w.env.Now())
+	for _, a := range w.attempts {
+		i := slices.IndexFunc(times, func(t jobclock.JobTime) bool { return t.Job == a.run.Stream.Job })
+		if i < 0 || a.planClock.comparedWith == source || a.began > received {
+			continue
+		}
+		a.planClock.comparedWith = source
+		own := a.clock.At(time.Duration(a.planClock.at(received)))
+		lost := times[i].Behind(own, received.Sub(a.began), a.planClock.wallStep)
+		if lost > 0 && lost < a.lease.silence {
+			w.env.Log().Warn(jobclock.DescribeLoss(lost))
+			a.planClock.lead += lost
+			a.planClock.lost.Add(int64(lost))
+		}
 	}
 }
 
-// checkWall sends a heartbeat at once if the wall clock has jumped forward, because the machine may have been
+// checkWall sends a heartbeat at once if the wall clock has jumped, because the machine may have been
 // suspended. Until the manager's response confirms the suspension, measurements may go into outdated windows.
 func (w *Worker) checkWall(now core.Instant) {
 	before := w.bootWall
 	w.bootWall = stats.At(w.env.Wall()).Add(-time.Duration(now))
-	if len(w.attempts) > 0 && w.bootWall.Sub(before) >= jobclock.MinReported {
-		w.wallJumpedAt = now
+	step := w.bootWall.Sub(before)
+	if before == 0 || step.Abs() < jobclock.MinReported {
+		return
+	}
+	for _, a := range w.attempts {
+		a.planClock.wallStep = step
 		w.wakeHeartbeat.Notify()
 	}
 }

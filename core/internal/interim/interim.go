@@ -75,6 +75,13 @@ func (b *Board) Of(id string, now core.Instant) []measured.Interim {
 	return slices.DeleteFunc(b.Since(0, now), func(in measured.Interim) bool { return in.Stream.Job != id })
 }
 
+// Expire frees the totals that are too old. The other methods do so, too.
+func (b *Board) Expire(now core.Instant) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.expire(now)
+}
+
 func (b *Board) expire(now core.Instant) {
 	b.jobs = slices.DeleteFunc(b.jobs, func(j *job) bool {
 		if now.Sub(j.last) <= keepFor {

@@ -29,6 +29,7 @@ type Arrival struct {
 type Reading struct {
 	Stamp            uint64 // of the heartbeat
 	Earliest, Latest stats.Time
+	Measured         bool // the time does not depend on the wall clock of a gate that has continued the job
 }
 
 // Fields implements wire.Message.
@@ -36,38 +37,44 @@ func (r *Reading) Fields(c *wire.Coder) {
 	c.Uint64(1, &r.Stamp)
 	wire.Int(c, 2, &r.Earliest)
 	wire.Int(c, 3, &r.Latest)
+	c.Bool(4, &r.Measured)
 }
 
 // Bounds are the slowest and the fastest clock that a job may have, for one node. The zero value has no bounds.
 type Bounds struct {
 	earliest, latest stats.Clock
 	known            bool
+	measured         bool // as in Reading
 }
 
 // Exactly returns bounds without uncertainty, for the gate, where the job's clock runs.
-func Exactly(clock stats.Clock) Bounds { return Bounds{clock, clock, true} }
+func Exactly(clock stats.Clock) Bounds { return Bounds{clock, clock, true, false} }
 
 // Read returns the reading for the sender of a heartbeat.
 func (b Bounds) Read(a Arrival) Reading {
 	if !b.known {
 		return Reading{}
 	}
-	return Reading{a.Stamp, b.earliest.At(time.Duration(a.At)), b.latest.At(time.Duration(a.At))}
+	return Reading{a.Stamp, b.earliest.At(time.Duration(a.At)), b.latest.At(time.Duration(a.At)), b.measured}
 }
-
-// Earliest returns the time that the job's clock has certainly reached at now, or 0 without bounds.
-func (b Bounds) Earliest(now core.Instant) stats.Time { return b.Read(Arrival{At: now}).Earliest }
 
 // JobTime is a time that a job's clock has reached.
 type JobTime struct {
 	Job      string
 	Earliest stats.Time // 0: not known
+	Measured bool       // as in Reading
 }
 
 // Fields implements wire.Message.
 func (t *JobTime) Fields(c *wire.Coder) {
 	c.String(1, &t.Job)
 	wire.Int(c, 2, &t.Earliest)
+	c.Bool(3, &t.Measured)
+}
+
+// TimeOf returns the time that the clock of a job has certainly reached at now.
+func (b Bounds) TimeOf(job string, now core.Instant) JobTime {
+	return JobTime{job, b.Read(Arrival{At: now}).Earliest, b.measured}
 }
 
 // Correct returns the job's clock, for a node whose wall clock shows wall at now. If that is outside the bounds by more
@@ -113,7 +120,7 @@ func (r *RoundTrips) Bounds(reading Reading, now core.Instant) Bounds {
 	}
 	return Bounds{
 		earliest: stats.NewClock(reading.Earliest, time.Duration(answered)),
-		latest:   stats.NewClock(reading.Latest, time.Duration(sent)), known: true,
+		latest:   stats.NewClock(reading.Latest, time.Duration(sent)), known: true, measured: reading.Measured,
 	}
 }
 

@@ -62,9 +62,28 @@ func (w *Watch) Take(p Pulse, sent, answered core.Instant) (lost time.Duration) 
 	return lost
 }
 
+// Behind returns for how long a node's clock has stood still, or 0. own is the job's time by that clock, which was set
+// age ago. wallStep is by how much the node's wall clock has last jumped since then, or 0.
+//
+// A monotonic clock may also drift, and a time that is not measured may be wrong. So unless neither can explain the
+// difference, the wall clock must have jumped too.
+func (t JobTime) Behind(own stats.Time, age, wallStep time.Duration) time.Duration {
+	lost := t.Earliest.Sub(own)
+	switch {
+	case !t.Measured:
+		lost = min(lost, wallStep)
+	case wallStep == 0 && lost < MinReported+age/maxDrift:
+		return 0
+	}
+	if lost < MinReported {
+		return 0
+	}
+	return lost
+}
+
 // Add returns the bounds of a clock that is ahead by d.
 func (b Bounds) Add(d time.Duration) Bounds {
-	return Bounds{stats.NewClock(b.earliest.At(d), 0), stats.NewClock(b.latest.At(d), 0), b.known}
+	return Bounds{stats.NewClock(b.earliest.At(d), 0), stats.NewClock(b.latest.At(d), 0), b.known, b.measured}
 }
 
 // DescribeLoss returns the warning of a node whose clock has stood still.

@@ -126,6 +126,15 @@ func (a *Accounting) CatchUp(stream stats.Stream, now stats.Time, elapsed time.D
 	}
 }
 
+// Postpone moves the times at which attempts were opened by d, for those that were opened until a time.
+func (a *Accounting) Postpone(until stats.Time, d time.Duration, now stats.Time) {
+	for i := 0; d != 0 && i < len(a.openings); i++ {
+		if o := &a.openings[i]; o.at <= until {
+			o.at = min(o.at.Add(d), now)
+		}
+	}
+}
+
 // ResumeAt is Elapsed for the successor of a closed attempt. A worker whose clock runs fast is ahead of the gate, so
 // the successor begins no earlier than after the last arrival which that worker has counted.
 func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {

@@ -72,6 +72,7 @@ func (a *Accounting) Reading(r jobclock.Reading) jobclock.Reading {
 	if a.clock.state == confirmed {
 		r.Earliest, r.Latest = a.clock.at(r.Earliest), a.clock.at(r.Latest)
 	}
+	r.Measured = r.Latest != 0 && a.clock.state != resumed
 	return r
 }
 

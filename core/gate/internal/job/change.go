@@ -116,8 +116,7 @@ func (j *Job) hasLoadLeft(w *workflow) bool {
 // changeAt returns the elapsed time of a workflow at which a change takes effect. Workers learn of it before that,
 // unless they are out of reach. It goes by the workers' clock, since a restarted gate may have a wrong one.
 func (j *Job) changeAt(w *workflow) time.Duration {
-	behind, _ := j.accounting.Behind()
-	at := j.now.Time.Sub(w.openedAt) - (behind - w.openedBehind) + j.config.Heartbeat
+	at := j.now.Time.Sub(j.planStart(w)) + j.config.Heartbeat
 	for _, earlier := range w.spec.Plan.Changes {
 		at = max(at, earlier.At)
 	}

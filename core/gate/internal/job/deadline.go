@@ -56,7 +56,9 @@ func (j *Job) left() time.Duration {
 }
 
 // waited returns how long the job has waited in the queue until a time, in all.
-func (j *Job) waited(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) - j.countdown.at(at) }
+func (j *Job) waited(at stats.Time) time.Duration {
+	return max(at.Sub(j.acceptedAt)-j.behind-j.countdown.at(at), 0)
+}
 
 // maxMissingWait is how long a job waits for a datacenter that is absent or has too few cores: workers may still join.
 // A job with a shorter deadline waits only for the length of its deadline.
@@ -68,14 +70,14 @@ func (j *Job) maxWait() (from stats.Time, d time.Duration) {
 	if j.missingSince != 0 && j.spec.QueueWait == 0 {
 		return j.missingSince, min(j.spec.Deadline, maxMissingWait)
 	}
-	return j.acceptedAt.Add(j.countdown.passed), cmp.Or(j.spec.QueueWait, j.config.QueueWait)
+	return j.acceptedAt.Add(j.behind + j.countdown.passed), cmp.Or(j.spec.QueueWait, j.config.QueueWait)
 }
 
 // expires returns when time is up for the job: at its deadline or, if all that is left of it waits in the queue, at the
 // end of its longest wait.
 func (j *Job) expires() stats.Time {
 	if j.countdown.runs || j.left() <= 0 {
-		return j.now.Time.Add(j.left())
+		return max(j.now.Time.Add(j.left()), j.awaitsClockUntil())
 	}
 	from, d := j.maxWait()
 	return from.Add(d)
@@ -115,7 +117,7 @@ func (j *Job) giveUpAt(w *workflow) stats.Time {
 		}
 		return j.expires()
 	}
-	planEnds := w.openedAt.Add(w.spec.Plan.Duration)
+	planEnds := j.planStart(w).Add(w.spec.Plan.Duration)
 	if w.spec.Target.Iteration != nil {
 		planEnds = planEnds.Add(w.spec.Target.Timeout) // the last iterations may take that long, with their pauses
 	}
@@ -262,18 +264,19 @@ func (j *Job) mayBeStuck(w *workflow, at stats.Time) bool {
 // stuckAt returns when a workflow counts as stuck if there is no progress before: the job's Stuck, and the timeout
 // of one request, after its next arrival was due.
 func (j *Job) stuckAt(w *workflow) stats.Time {
-	plan, since := &w.spec.Plan, max(w.progress.at, w.openedAt)
-	next := plan.Due(since.Sub(w.openedAt))
+	began := j.planStart(w)
+	plan, since := &w.spec.Plan, max(w.progress.at, began)
+	next := plan.Due(since.Sub(began))
 	if plan.Changed() {
 		next = max(next, j.position(w)) // a worker that learned of a change late may be ahead, and waits
 	}
 	switch {
 	case plan.Closed:
-		since = w.openedAt.Add(plan.NextIteration(since.Sub(w.openedAt)))
+		since = began.Add(plan.NextIteration(since.Sub(began)))
 	case next < plan.Arrivals():
-		since = max(since, w.openedAt.Add(plan.At(next)))
+		since = max(since, began.Add(plan.At(next)))
 	case plan.Changed():
-		since = max(since, w.openedAt.Add(plan.Duration))
+		since = max(since, began.Add(plan.Duration))
 	}
 	return since.Add(j.spec.Stuck + w.spec.Target.Timeout)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
+	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -15,6 +16,7 @@ import (
 // In one datacenter the last iterations may have failed at once, while they go on in the others.
 func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 	j := &Job{spec: &protocol.JobSpec{Deadline: time.Hour, ResultWait: 30 * time.Second}}
+	j.accounting = &accounting.Accounting{}
 	j.countdown.start(0)
 	w := &workflow{phase: phaseCompleting, firstWholeAt: stats.Time(time.Minute), spec: &protocol.WorkflowSpec{}}
 	w.spec.Plan.Duration, w.spec.Target.Timeout = time.Minute, 5*time.Minute

@@ -82,7 +82,9 @@ type Job struct {
 	changes               []protocol.WorkflowChange
 	history               history
 
-	pause jobPause
+	pause  jobPause
+	behind time.Duration // how far the workers' clock was last known to be behind the job's clock
+
 	// What follows from the plan.
 	id         string
 	spec       *protocol.JobSpec // see outline
@@ -98,6 +100,7 @@ type Job struct {
 	storedAt     stats.Time        // when it last became Kept
 	withheld     bool              // the level was REJECT since the last Tick began
 	stoppedBy    map[string]uint64 // by datacenter: the manager that was sent one of Effects.Stops
+	unqueued     []int             // workflows whose start a restored job has not queued again yet
 	attendance   attendance
 
 	// The step that is being taken.
@@ -129,6 +132,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	wire.Nested(c, 24, &j.history)
 	j.accounting.LaterFields(c)
 	wire.Nested(c, 28, &j.pause)
+	c.Duration(29, &j.behind)
 }
 
 // New returns a job of which nothing has started. now is the time of its clock.

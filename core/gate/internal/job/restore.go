@@ -69,19 +69,26 @@ func (e Resume) apply(j *Job) {
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
 	j.checkTime() // it may have run out while no gate ran
-	var waiting []int
 	for i, w := range j.all() {
 		switch {
 		case w.phase == phaseBlocked || w.phase == phaseDecided:
 		case w.isOpened():
 			j.sendOpens(w)
 		case j.stage == Active:
-			waiting = append(waiting, i)
+			j.unqueued = append(j.unqueued, i)
 		}
 	}
-	j.queue(waiting)
+	j.requeue()
 	if j.extended.granted > 0 || j.hasWaited() {
 		j.sendDeadline()
+	}
+}
+
+// requeue queues the starts that were under way at the gate before, once it is known that the job has time left.
+func (j *Job) requeue() {
+	if j.stage == Active && !j.mayBeOverdue() {
+		j.queue(j.unqueued)
+		j.unqueued = nil
 	}
 }
 

@@ -47,7 +47,7 @@ func (j *Job) DeadlineFor(datacenter string) (d Decision, ok bool) {
 
 // NeedsStart reports whether a workflow waits for its splits.
 func (j *Job) NeedsStart() bool {
-	return j.stage == Active && slices.ContainsFunc(j.workflows, func(w workflow) bool {
+	return j.stage == Active && !j.mayBeOverdue() && slices.ContainsFunc(j.workflows, func(w workflow) bool {
 		return w.phase == phaseStarted && !w.isOpened() && w.has(func(x *share) bool { return x.refused == "" })
 	})
 }
@@ -77,7 +77,7 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 		if j.stage == Active && w.phase != phaseDecided {
 			due = min(due, j.giveUpAt(w), j.expires())
 			complete, broken := j.dependencies(w)
-			r.Assert(w.phase != phaseBlocked || !complete && broken == nil,
+			r.Assert(w.phase != phaseBlocked || !complete && broken == nil || j.mayBeOverdue(),
 				"a workflow waits only for open dependencies")
 		}
 		for _, x := range w.all() {

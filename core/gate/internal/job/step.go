@@ -127,13 +127,11 @@ func (j *Job) transition() (changed bool) {
 	if !changed {
 		changed = j.decide()
 	}
-	if !changed && j.stage == Active {
-		changed = j.advance()
+	if changed || j.stage != Active || j.mayBeOverdue() {
+		return changed
 	}
-	if !changed && j.stage == Active {
-		changed = j.extend()
-	}
-	return changed
+	j.requeue()
+	return j.advance() || j.extend()
 }
 
 func (e Submitted) apply(j *Job) {

@@ -82,7 +82,8 @@ func (j *Job) reportLoss(closing stats.Closing, why string) {
 // mayHaveSuccessor reports whether a closed attempt may have a successor, and for how long its plan has load left.
 func (j *Job) mayHaveSuccessor(stream stats.Stream) (may bool, left time.Duration) {
 	w, x := j.shareOf(stream.Workflow, stream.Datacenter)
-	if x == nil || j.stage != Active || w.phase == phaseDecided || j.spec.LostWorkers != protocol.LostRedispatch ||
+	if x == nil || j.stage != Active || j.mayBeOverdue() || w.phase == phaseDecided ||
+		j.spec.LostWorkers != protocol.LostRedispatch ||
 		int(stream.Shard) >= len(x.attempts) || x.attempts[stream.Shard] != uint64(stream.Attempt) {
 		return false, 0
 	}

@@ -1,0 +1,69 @@
+package follow
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+func part(seconds int64, ok, failed uint64) measured.Part {
+	return measured.Part{
+		Datacenter: "dc", Workflow: "w", First: 1, Last: 1 + seconds,
+		Tally: stats.Tally{Counts: stats.Counts{OK: ok, Failed: failed}},
+	}
+}
+
+func tripOf(condition threshold.Condition, known knowledge) *trip {
+	condition.Abort = true
+	c := &criteria.Criteria{Recording: series.Config{Window: time.Second}}
+	c.Thresholds.Conditions = []threshold.Condition{condition}
+	return check(c, series.New(c.Recording), &known)
+}
+
+func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
+	errorRate := threshold.Condition{Figure: threshold.ErrorRate, Operator: "<", Limit: 0.1}
+	rate := threshold.Condition{Figure: threshold.PerSecond, Operator: ">", Limit: 9.5, After: time.Second}
+	status := &protocol.JobStatus{
+		State:    protocol.JobRunning,
+		Measured: &measured.Totals{Window: time.Second, Parts: []measured.Part{part(10, 100, 0)}},
+	}
+	for _, c := range []struct {
+		name      string
+		condition threshold.Condition
+		interim   measured.Part
+		aborts    bool
+	}{
+		{"errors", errorRate, part(12, 100, 20), true},
+		{"no errors", errorRate, part(12, 120, 0), false},
+		{"older than the status", errorRate, part(9, 90, 20), false},
+		{"a worker has not sent its totals yet", errorRate, part(12, 50, 10), false},
+		{"a worker stays silent", errorRate, part(14, 50, 20), true},
+		{"the rate has fallen", rate, part(14, 100, 0), true},
+		{"one worker's totals end earlier", rate, part(14, 125, 0), false},
+		{"a silent worker lowers no rate", rate, part(14, 70, 0), false},
+	} {
+		interim := measured.Interim{Stream: stats.Stream{Datacenter: "dc", Workflow: "w", Attempt: 1}, Part: c.interim}
+		why := tripOf(c.condition, knowledge{status: status, interim: []measured.Interim{interim}})
+		require.Equal(t, c.aborts, why != nil, c.name)
+	}
+}
+
+// Older nodes send no interim totals.
+func TestAJobDoesNotRunUnguardedForLong(t *testing.T) {
+	errors := threshold.Condition{Figure: threshold.Errors, Operator: "<", Limit: 1}
+	failing := func(d time.Duration) knowledge {
+		return knowledge{status: &protocol.JobStatus{State: protocol.JobRunning, LedgerFailing: d}}
+	}
+	require.Nil(t, tripOf(errors, failing(maxUnguarded-1)))
+	require.NotNil(t, tripOf(errors, failing(maxUnguarded)))
+	require.Nil(t, tripOf(errors, knowledge{leaderless: maxUnguarded - 1}))
+	require.NotNil(t, tripOf(errors, knowledge{leaderless: maxUnguarded}))
+}
