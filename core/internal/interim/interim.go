@@ -1,4 +1,9 @@
 // Package interim keeps the newest interim totals (measured.Interim) that a manager or a gate has received.
+//
+// A [Board] has one value for each stream, which the next one replaces. Workers repeat their totals every second for
+// as long as they are needed, so a board forgets a job soon after the last ones, and is never stored.
+//
+// Not promised: that a board has the totals of all streams of a job, or that they end at the same time.
 package interim
 
 import (

@@ -14,7 +14,9 @@ import (
 
 func TestStatusJSONHasEveryFieldOfAStatus(t *testing.T) {
 	// The JSON omits these fields, which only nodes and commands read.
-	internal := []string{"Measured", "LedgerFailing", "Version", "Context", "Criteria", "Incident", "Interim", "StandsBy"}
+	internal := []string{
+		"Measured", "LedgerFailing", "Version", "Context", "Criteria", "Incident", "Interim", "StandsBy",
+	}
 	none, err := StatusJSON(protocol.JobStatus{})
 	require.NoError(t, err)
 	status := reflect.TypeFor[protocol.JobStatus]()

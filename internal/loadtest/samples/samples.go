@@ -5,7 +5,8 @@
 //	Close    ends the table
 //
 // No row is dropped, and the load does not wait for the table's output: rows that it cannot take yet wait in memory,
-// and then in a temporary file. Only if that file cannot be written either do requests wait, which shows as their delay.
+// and then in a temporary file. Only if that file cannot be written either do requests wait, which shows as their
+// delay.
 //
 //simvet:outside it writes files while real requests are sent
 package samples

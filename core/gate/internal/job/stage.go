@@ -7,8 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// Stage is how far a gate is with a job. It only moves forward, except from Kept to Ended with each revision of the
-// result. It follows from what is stored. Clients see a protocol.JobState, which also shows what the datacenters do.
+// Stage is how far a gate is with a job. At one gate it only moves forward, except from Kept to Ended with each
+// revision of the result. It follows from what is stored, and from the time. Clients see a protocol.JobState, which
+// also shows what the datacenters do.
 type Stage uint8
 
 const (

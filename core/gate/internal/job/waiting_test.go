@@ -199,6 +199,7 @@ func TestEveryStoredFieldIsRestored(t *testing.T) {
 	w.spec, w.place, w.progress, x.job, x.datacenter, x.manager = nil, 0, progressMark{}, "", "", 0
 	full.id, full.spec, full.acceptedAt, full.stage, full.withheld, full.attendance = "", nil, 0, 0, false, attendance{}
 	full.restoredAt, full.missingSince, full.remindedAt, full.keptSince, full.storedAt = 0, 0, 0, 0, 0
+	full.unqueued = nil
 	full.history = history{record: full.history.record, terms: full.history.terms}
 	require.Equal(t, full, restored)
 }
