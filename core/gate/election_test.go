@@ -1,20 +1,20 @@
 package gate
 
 import (
-	"sync/atomic"
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )

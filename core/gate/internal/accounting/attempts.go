@@ -128,7 +128,7 @@ func (a *Accounting) CatchUp(stream stats.Stream, now stats.Time, elapsed time.D
 
 // Postpone moves the times at which attempts were opened by d, for those that were opened until a time.
 func (a *Accounting) Postpone(until stats.Time, d time.Duration, now stats.Time) {
-	for i := 0; d != 0 && i < len(a.openings); i++ {
+	for i := range a.openings {
 		if o := &a.openings[i]; o.at <= until {
 			o.at = min(o.at.Add(d), now)
 		}

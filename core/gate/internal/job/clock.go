@@ -7,33 +7,51 @@ import (
 )
 
 // synchronize estimates how far the workers' clock is behind the job's clock, from the send time of relayed entries.
-// The deadline goes by the workers' clock, so it moves with that estimate.
 func (j *Job) synchronize(e Entries) {
 	_, wasKnown := j.accounting.Behind()
 	j.accounting.Synchronize(e.Sent, j.now.Time)
-	behind, known := j.accounting.Behind()
-	if !known || j.stage >= Ended {
-		return
-	}
+	behind, _ := j.accounting.Behind()
 	for _, w := range j.all() {
 		if !wasKnown && w.openedAt > j.restoredAt { // This gate opened the workflow before it knew the clock offset.
 			w.openedBehind = behind
 		}
 	}
-	before := j.now.Time // what began until then has a time that the new estimate corrects
-	if !wasKnown {
-		before = j.restoredAt
+	if wasKnown {
+		j.correctSkew(behind, j.now.Time)
+	} else {
+		j.correctSkew(behind, j.restoredAt)
 	}
-	if d := &j.countdown; d.runs && d.since <= before {
-		d.since = min(d.since.Add(behind-j.behind), j.now.Time)
+}
+
+// maxReadingError is how far the time that a manager reports may be behind that of its workers.
+const maxReadingError = 2 * time.Second
+
+// correctSkew makes the deadline go by the workers' clock. behind is the new estimate for that clock, and corrects what
+// has begun until a time. An estimate is too high by the delay of its relay, which was sent after the job was restored.
+// So a higher one counts only if that cannot explain it.
+func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
+	change := behind - j.skew
+	certain := change - j.now.Time.Sub(j.restoredAt) - maxReadingError
+	if j.stage >= Ended || change >= 0 && certain <= 0 {
+		return
 	}
-	// For a clock that lags, see catchUp.
-	j.accounting.Postpone(before, max(behind, 0)-max(j.behind, 0), j.now.Time)
-	j.behind = behind
+	j.skew = behind
+	if d := &j.countdown; d.runs && d.since <= until {
+		d.since = min(d.since.Add(change), j.now.Time)
+	}
+	if certain > 0 { // A successor may skip load, but must repeat none. For a clock that lags, see catchUp.
+		j.accounting.Postpone(until, certain, j.now.Time)
+	}
 }
 
 // planStart returns when the plan of an opened workflow began, by the job's clock as it runs at this gate.
-func (j *Job) planStart(w *workflow) stats.Time { return w.openedAt.Add(j.behind - w.openedBehind) }
+func (j *Job) planStart(w *workflow) stats.Time {
+	behind, known := j.accounting.Behind()
+	if !known {
+		return w.openedAt
+	}
+	return w.openedAt.Add(behind - w.openedBehind)
+}
 
 // maxClockWait is how long a restored job waits for the time of its workers, if its deadline seems to have passed.
 const maxClockWait = 20 * time.Second

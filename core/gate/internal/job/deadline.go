@@ -57,7 +57,7 @@ func (j *Job) left() time.Duration {
 
 // waited returns how long the job has waited in the queue until a time, in all.
 func (j *Job) waited(at stats.Time) time.Duration {
-	return max(at.Sub(j.acceptedAt)-j.behind-j.countdown.at(at), 0)
+	return max(at.Sub(j.acceptedAt)-j.skew-j.countdown.at(at), 0)
 }
 
 // maxMissingWait is how long a job waits for a datacenter that is absent or has too few cores: workers may still join.
@@ -70,7 +70,7 @@ func (j *Job) maxWait() (from stats.Time, d time.Duration) {
 	if j.missingSince != 0 && j.spec.QueueWait == 0 {
 		return j.missingSince, min(j.spec.Deadline, maxMissingWait)
 	}
-	return j.acceptedAt.Add(j.behind + j.countdown.passed), cmp.Or(j.spec.QueueWait, j.config.QueueWait)
+	return j.acceptedAt.Add(j.skew + j.countdown.passed), cmp.Or(j.spec.QueueWait, j.config.QueueWait)
 }
 
 // expires returns when time is up for the job: at its deadline or, if all that is left of it waits in the queue, at the

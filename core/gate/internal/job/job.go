@@ -82,8 +82,8 @@ type Job struct {
 	changes               []protocol.WorkflowChange
 	history               history
 
-	pause  jobPause
-	behind time.Duration // how far the workers' clock was last known to be behind the job's clock
+	pause jobPause
+	skew  time.Duration // how far the job's clock is ahead of the workers', as far as the deadline allows for that
 
 	// What follows from the plan.
 	id         string
@@ -132,7 +132,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	wire.Nested(c, 24, &j.history)
 	j.accounting.LaterFields(c)
 	wire.Nested(c, 28, &j.pause)
-	c.Duration(29, &j.behind)
+	c.Duration(29, &j.skew)
 }
 
 // New returns a job of which nothing has started. now is the time of its clock.

@@ -204,7 +204,7 @@ func (j *Job) open(s *Start) {
 	for _, i := range s.Workflows {
 		w := &j.workflows[i]
 		w.openedAt = j.now.Time
-		w.openedBehind = j.behind
+		w.openedBehind, _ = j.accounting.Behind()
 		j.inheritPause(w)
 		for _, x := range w.all() {
 			if x.refused == "" {
