@@ -60,3 +60,36 @@ func TestAJobWithADamagedEndIsNotRestored(t *testing.T) {
 	_, err := Restore("j", b.plan, wire.Marshal(b.Job), nil, b.config, start)
 	require.ErrorIs(t, err, stats.ErrInvalid)
 }
+
+func TestTheDeadlineOfARestoredJobGoesByTheClockOfItsWorkers(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		wall, real time.Duration // without a gate
+		stage      Stage
+	}{
+		{"the gate is ahead", time.Hour, 2 * time.Second, Active},
+		{"the gate is behind", 0, 5 * time.Second, Active},
+		{"the gate is right", time.Hour, time.Hour, Overdue},
+	} {
+		b := running(t, nil)
+		b.storePushes()
+		b.world.Time = start.Add(c.wall)
+		b.Job = b.restore(wire.Marshal(b.Job))
+		b.settle(Resume{StoredAt: start})
+		require.Equal(t, Active, b.stage, c.name)
+		b.settle(Entries{Datacenter: "dc", Sent: start.Add(c.real)})
+		require.Equal(t, c.stage, b.stage, c.name)
+		require.Equal(t, b.spec.Deadline-c.real, b.left(), c.name)
+		require.Zero(t, b.status().Waited, c.name)
+		_, elapsed := b.accounting.Elapsed(b.stream(), b.world.Time)
+		require.LessOrEqual(t, elapsed, c.real+maxReadingError, "%s: a successor would skip load", c.name)
+	}
+}
+
+func TestARestoredJobDoesNotWaitForTheClockOfItsWorkersForever(t *testing.T) {
+	b := running(t, nil)
+	b.world.Time = start.Add(time.Hour)
+	b.restart()
+	b.wait(maxClockWait)
+	require.Greater(t, b.stage, Active)
+}
