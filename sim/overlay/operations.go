@@ -55,6 +55,7 @@ func readOperations(memory *os.File, result *Result) error {
 		result.Stacks[number] = Taken{Function: lines[0], Stack: parseStack(lines[1:])}
 		number += uint32(len(stack)) + 1
 	}
+	addPaths(result, number)
 	stackOf := map[Delay]uint32{}
 	for _, o := range result.Operations {
 		if o.Action == shm.IsDelayed {
@@ -64,9 +65,34 @@ func readOperations(memory *os.File, result *Result) error {
 	for i, d := range result.Delays {
 		if stack := stackOf[Delay{Goroutine: d.Goroutine, Point: d.Point}]; stack != 0 {
 			result.Delays[i].Stack, result.Delays[i].Cut = slices.Clone(result.Stacks[stack].Stack), false
+			result.Delays[i].File = result.Stacks[stack].File
 		}
 	}
 	return nil
+}
+
+// addPaths merges each entry of the action shm.NamesPaths into the entries of its point. Those get a stack of their own
+// with the paths. The numbers of such stacks begin at unused.
+func addPaths(result *Result, unused uint32) {
+	latest, numbers := map[uint32]shm.Operation{}, map[[2]uint32]uint32{} // by goroutine, and by stack and text
+	for i, o := range result.Operations {
+		named := latest[o.Goroutine]
+		if o.Action == shm.NamesPaths {
+			latest[o.Goroutine] = o
+		} else if named.Stack != 0 && named.Point == o.Point && named.Objects[0] == o.Objects[0] {
+			key := [2]uint32{o.Stack, named.Stack}
+			if numbers[key] == 0 {
+				point := result.Stacks[o.Stack]
+				point.File = strings.Split(result.Stacks[named.Stack].Function, "\t")
+				result.Stacks[unused], numbers[key] = point, unused
+				unused++
+			}
+			result.Operations[i].Stack, result.Operations[i].Objects = numbers[key], named.Objects
+		}
+	}
+	result.Operations = slices.DeleteFunc(result.Operations, func(o shm.Operation) bool {
+		return o.Action == shm.NamesPaths
+	})
 }
 
 // readRing returns what is left of the entries that were written to a ring, the oldest first.

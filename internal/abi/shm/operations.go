@@ -50,4 +50,7 @@ const (
 	IsWoken                 // is started, or its wait ends
 	Runs                    // is picked to run
 	Selects                 // has chosen a case of a select statement
+	// NamesPaths precedes the point of an operation on a file. Its Stack is the text of the operation and its paths,
+	// separated by tabs. Its Objects are each path, followed by the path's folder if the operation changes that.
+	NamesPaths
 )

@@ -97,6 +97,8 @@ const (
 	FlagFilesOfC                     // see overlay.Run.FilesOfC
 	FlagBlockingGC                   // see overlay.Run.BlockingGC
 	FlagAwaitsTimers                 // see overlay.Run.AwaitsTimers
+	FlagFilePoints                   // see overlay.Run.FilePoints
+	FlagBlockingSleeps               // see overlay.Run.BlockingSleeps
 )
 
 // Results is what the process writes while it runs.
@@ -162,7 +164,8 @@ type Point struct {
 }
 
 // Visit is a point at which the module under test or one of its dependencies is on the stack, or the moment at which a
-// goroutine becomes runnable or is delayed until a timer fires.
+// goroutine becomes runnable or is delayed until a timer fires. Of the other points, a run records the operations on
+// files, and on objects that a call of the module has used before.
 type Visit struct {
 	Goroutine, Point uint32
 	// Site is a hash of the two innermost lines of the module on the stack; 0: there is none. It depends neither on the
@@ -174,10 +177,24 @@ type Visit struct {
 	Inner  uint16
 	Access Access
 	Buffer BufferUse
-	Timer  uint8  // a hash of the timer until which the goroutine can be delayed here; 0: there is none
-	Object uint64 // the address of the lock, channel or atomic; 0: none. For Wakes, the waking goroutine; 0: a timer
+	Timer  uint8 // a hash of the timer until which the goroutine can be delayed here; 0: there is none
+	// Object is the address of the lock, channel or atomic, or a PathObject; 0: there is none. For Wakes, it is the
+	// waking goroutine, or 0 for a timer.
+	Object uint64
 	At     uint64 // ns of virtual time
 }
+
+// InStandardLibrary reports whether a visit is at a line of the standard library that no other code has called.
+func (v Visit) InStandardLibrary() bool { return v.Site == 0 && v.Dependency == 0 && v.Inner != 0 }
+
+// pathBit marks the objects of paths. No address has it.
+const pathBit = 1 << 62
+
+// PathObject returns the object that stands for a clean path.
+func PathObject(path string) uint64 { return HashFile(path) | pathBit }
+
+// IsPath reports whether an object is a PathObject.
+func IsPath(object uint64) bool { return object&pathBit != 0 }
 
 // Access says what a Visit does with its object.
 type Access uint8

@@ -21,6 +21,8 @@ const (
 	FilesOfC                              // see overlay.Run.FilesOfC
 	EarlyEnd                              // see control.LateEndVariable
 	BlockingGC                            // see overlay.Run.BlockingGC
+	FilePoints                            // see overlay.Run.FilePoints
+	BlockingSleeps                        // see overlay.Run.BlockingSleeps
 	AllFeatures      Features = 1<<iota - 1
 
 	// BusyFeatures make runs slower and dilute their delays, so only the search for a flaky test adds them.
@@ -31,7 +33,7 @@ const (
 // featureNames has the names in failure files. A released name never changes.
 var featureNames = []string{
 	"ends-after-failure", "monotonic", "clock-points", "collections", "late-selection", "recovery-checks",
-	"files-of-c", "early-end", "blocking-gc",
+	"files-of-c", "early-end", "blocking-gc", "file-points", "blocking-sleeps",
 }
 
 // String returns the names of the features.

@@ -21,6 +21,7 @@ var changedHabits = map[string]struct {
 	code   int
 	reason string
 }{
+	"./blocks":          {exitcode.OK, "no timer fired while a goroutine slept in a system call"},
 	"./children":        {exitcode.OK, "the undo of writes broke a fixture that a child process had completed"},
 	"./clocks":          {exitcode.OK, "C code had two clocks"},
 	"./collects":        {exitcode.OK, "no cleanup or finalizer ran during runtime.GC"},

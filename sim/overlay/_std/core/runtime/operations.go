@@ -111,17 +111,24 @@ func seededLogStack(gp *g, frame uintptr) uint32 {
 		pcs[n] = *(*uintptr)(unsafe.Pointer(frame + goarch.PtrSize))
 		frame, hash = *(*uintptr)(unsafe.Pointer(frame)), seededHash(hash, uint64(pcs[n]), 0)
 	}
+	return seededLogText(hash, func() {
+		seededLog.line.write(funcname(findfunc(gp.startpc)))
+		seededLogLine()
+		for _, pc := range pcs[:n] {
+			seededLogFrames(pc)
+		}
+	})
+}
+
+// seededLogText returns the value of shm.Operation.Stack for the text with a hash. It calls write if the log lacks it.
+func seededLogText(hash uint64, write func()) uint32 {
 	known := &seededLog.stacks[hash%uint64(len(seededLog.stacks))]
 	if known.hash == hash {
 		return known.stack
 	}
 	log := &seeded.run.Operations
 	begin := log.StackLen
-	seededLog.line.write(funcname(findfunc(gp.startpc)))
-	seededLogLine()
-	for _, pc := range pcs[:n] {
-		seededLogFrames(pc)
-	}
+	write()
 	if log.StackLen == shm.MaxStacks {
 		return 0
 	}

@@ -57,7 +57,7 @@ func seededKind(gp *g, point uint32) uint64 {
 	return shm.Yield
 }
 
-// seededPoint is the point of an operation whose object is not known, such as one on a file.
+// seededPoint is the point of an operation whose object is not known, such as one on the disk of a node.
 //
 //go:linkname seededPoint
 func seededPoint() { seededPointAt(0, shm.Writes, nil, 0) }
@@ -178,7 +178,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 		frame := getfp()
 		systemstack(func() { seededLogPoint(gp, shm.Performs, frame, object, access, cases) })
 	}
-	if run.ModuleLen != 0 && !gp.seeded.exempt {
+	if run.ModuleLen != 0 && !gp.seeded.exempt && !shm.IsPath(uint64(object)) { // See seededVisitPaths.
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
 		frame := getfp()
 		systemstack(func() { seededVisit(gp, frame, object, access, cases, sends) })

@@ -35,6 +35,7 @@ type seededCode struct {
 	dependency [2]uint32 // the innermost lines of dependencies that these have called
 	library    uint32    // the innermost line that these have called, of a dependency or of the standard library
 	pool       bool      // a sync.Pool, which goroutines share without affecting each other
+	testing    bool      // a function of package testing
 }
 
 // seededCodeCache has code by the hash of its address.
@@ -71,6 +72,7 @@ func seededCodeAt(pc uintptr) *seededCode {
 		case stringslite.HasPrefix(name, "sync.(*Pool)"):
 			code.pool = true
 		case own == 0 && !seededIsPrimitive(name):
+			code.testing = code.testing || stringslite.HasPrefix(name, "testing.")
 			if code.library == 0 {
 				code.library = seededLineHash("", line)
 			}
@@ -118,22 +120,21 @@ func seededLineHash(file string, line int) uint32 {
 	return uint32(seededHash(hash, uint64(line), 0)) | 1
 }
 
-// seededVisit records a point of a goroutine, whose stack begins at a frame pointer.
-func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase, sends int) {
-	if seeded.run.Visits == shm.MaxVisits {
-		return
-	}
-	v := shm.Visit{Goroutine: gp.seeded.id, Point: gp.seeded.points, Access: access, Object: uint64(object)}
-	own, foreign := 0, 0
+// seededVisitAt returns a visit with the lines of a stack, which begins at a frame pointer. It is not ok for an
+// operation that affects no other goroutine of the program.
+func seededVisitAt(gp *g, frame uintptr) (v shm.Visit, ok bool) {
+	v = shm.Visit{Goroutine: gp.seeded.id, Point: gp.seeded.points}
+	own, foreign, inTesting := 0, 0, false
 	for n := 0; n < seededMaxFrames && own < 2 && frame >= gp.stack.lo && frame < gp.stack.hi; n++ {
 		code := seededCodeAt(*(*uintptr)(unsafe.Pointer(frame + goarch.PtrSize)))
 		frame = *(*uintptr)(unsafe.Pointer(frame))
 		if code.pool && own == 0 {
-			return
+			return v, false
 		}
 		if own == 0 && v.Inner == 0 {
 			v.Inner = uint16(code.library)
 		}
+		inTesting = inTesting || code.testing
 		for _, line := range code.dependency {
 			if line != 0 && own == 0 && foreign < 2 {
 				v.Dependency = v.Dependency*62 + line
@@ -147,8 +148,38 @@ func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase,
 			}
 		}
 	}
-	// WaitGroup.Go signals after the function of the module has returned.
-	if own == 0 && access != shm.Signals && (foreign == 0 || seeded.run.Visits >= seededMaxForeign) {
+	if inTesting && own+foreign == 0 { // The bookkeeping of tests is no line to aim at.
+		v.Inner = 0
+	}
+	return v, true
+}
+
+// seededModuleObjects has the objects that calls of the module have used within libraries, by their hash. An object
+// replaces another one with the same index.
+var seededModuleObjects [1 << 9]uintptr
+
+// seededVisit records a point of a goroutine, whose stack begins at a frame pointer.
+func seededVisit(gp *g, frame, object uintptr, access shm.Access, cases []scase, sends int) {
+	if seeded.run.Visits == shm.MaxVisits {
+		return
+	}
+	v, ok := seededVisitAt(gp, frame)
+	v.Access, v.Object = access, uint64(object)
+	known := &seededModuleObjects[seededHash(0, v.Object, 0)%uint64(len(seededModuleObjects))]
+	switch {
+	case !ok:
+		return
+	case v.Site != 0:
+		if v.Inner != 0 {
+			*known = object
+		}
+	case access == shm.Signals: // WaitGroup.Go signals after the function of the module has returned.
+	case seeded.run.Visits >= seededMaxForeign:
+		return
+	case v.Dependency == 0:
+		if v.Inner != 0 && object != 0 && *known == object && seededNode == nil {
+			seededAddVisit(v)
+		}
 		return
 	}
 	v.Timer = seededNextDeadline(gp).tag()

@@ -44,29 +44,60 @@ func seededReadClock(trap, clock, result uintptr) (done bool) {
 const (
 	seededNanosleep      = 35*goarch.IsAmd64 + 101*goarch.IsArm64
 	seededClockNanosleep = 230*goarch.IsAmd64 + 115*goarch.IsArm64
+	seededSelect         = 23*goarch.IsAmd64 + 72*goarch.IsArm64 // On arm64, it is pselect6.
+	seededPselect        = 270*goarch.IsAmd64 + 72*goarch.IsArm64
+	seededPpoll          = 271*goarch.IsAmd64 + 73*goarch.IsArm64
 )
 
-// seededSleepCall takes the place of nanosleep and clock_nanosleep, and reports whether it has. C code that was
-// translated to Go sleeps by Syscall6, as the busy handler of modernc.org/sqlite does. syscall.Nanosleep stays real,
-// because tests use it to block a thread on purpose.
+// seededBlocksInSleeps reports whether syscall.Nanosleep, and a select or poll without descriptors, take virtual time.
+// Within a synctest.Test they stay real, as in Go: tests use them there to block without letting its clock advance.
+//
+//go:nosplit
+func seededBlocksInSleeps() bool {
+	return seeded.on && seeded.run.Flags&shm.FlagBlockingSleeps != 0 && seeded.run.Started != 0 && seededNode == nil &&
+		getg().bubble == seeded.bubble && seeded.bubble.seeded.exact == 0
+}
+
+// seededTimeCall is seededClockCall and seededSleepCall for syscall.Syscall, whose frame has no room for two calls.
+//
+//go:linkname seededTimeCall
+//go:nosplit
+func seededTimeCall(trap, a1, a2 uintptr) (done bool) {
+	if trap == seededNanosleep {
+		return seededBlocksInSleeps() && seededSleepCall(trap, a1, 0, 0, 0)
+	}
+	return seededClockCall(trap, a1, a2)
+}
+
+// seededSleepCall takes the place of a system call that only sleeps, and reports whether it has. C code that was
+// translated to Go sleeps by Syscall6, as the busy handler of modernc.org/sqlite does.
 //
 //go:linkname seededSleepCall
 //go:nosplit
-func seededSleepCall(trap, clock, flags, length uintptr) (done bool) {
+func seededSleepCall(trap, a1, a2, a3, a5 uintptr) (done bool) {
 	const absolute = 1
-	if trap == seededNanosleep {
-		clock, flags, length = 0, 0, clock
-	} else if trap != seededClockNanosleep {
-		return false
+	clock, flags, length, unit := uintptr(0), uintptr(0), uintptr(0), int64(1)
+	switch {
+	case trap == seededNanosleep:
+		length = a1
+	case trap == seededClockNanosleep:
+		clock, flags, length = a1, a2, a3
+	case !seededBlocksInSleeps():
+	case trap == seededPselect && a1 == 0:
+		length = a5
+	case trap == seededSelect && a1 == 0:
+		length, unit = a5, 1e3
+	case trap == seededPpoll && a2 == 0:
+		length = a3
 	}
 	if !seeded.on || getg().bubble == nil || length == 0 {
 		return false
 	}
 	t, now := *(*[2]int64)(unsafe.Pointer(length)), [2]int64{} // The stack may move from here on.
-	if t[0] < 0 || t[1] < 0 || t[1] >= 1e9 ||
+	if t[0] < 0 || t[1] < 0 || t[1] >= 1e9/unit ||
 		flags&absolute != 0 && !seededClockCall(seededGetClock, clock, uintptr(unsafe.Pointer(&now))) {
 		return false
 	}
-	timeSleep(max(1, min(t[0]-now[0], 1<<32)*1e9+t[1]-now[1]))
+	timeSleep(max(1, min(t[0]-now[0], 1<<32)*1e9+t[1]*unit-now[1]))
 	return true
 }

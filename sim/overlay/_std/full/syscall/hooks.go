@@ -17,7 +17,11 @@ func seededNoteCall(trap, a1, a2, a3, a4 uintptr)
 
 //go:linkname seededSleepCall runtime.seededSleepCall
 //go:nosplit
-func seededSleepCall(trap, a1, a2, a3 uintptr) bool
+func seededSleepCall(trap, a1, a2, a3, a5 uintptr) bool
+
+//go:linkname seededTimeCall runtime.seededTimeCall
+//go:nosplit
+func seededTimeCall(trap, a1, a2 uintptr) bool
 
 //go:linkname seededRefusesChildren runtime.seededRefusesChildren
 func seededRefusesChildren() bool

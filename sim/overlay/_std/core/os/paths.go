@@ -1,0 +1,178 @@
+// Added to package os by windtunnel: operations on files are points, and folders list their entries by name. Without
+// the feature, nothing here allocates, so that older failure files keep their addresses.
+
+package os
+
+import (
+	"internal/bytealg"
+	shm "internal/goos"
+	"io"
+	"io/fs"
+	"slices"
+	"sync"
+	_ "unsafe"
+)
+
+//go:linkname seededHasFilePoints runtime.seededHasFilePoints
+func seededHasFilePoints() bool
+
+//go:linkname seededIsTemporary runtime.seededIsTemporary
+//go:noescape
+func seededIsTemporary(name string) bool
+
+//go:linkname seededFilePoint runtime.seededFilePoint
+//go:noescape
+func seededFilePoint(operation string, access shm.Access, name, second string)
+
+func seededBeforeRead(operation, name string)  { seededFilePoint(operation, shm.Reads, name, "") }
+func seededBeforeWrite(operation, name string) { seededFilePoint(operation, shm.Writes, name, "") }
+
+// seededBeforeEntry is the point before a name is added to its folder, or removed.
+func seededBeforeEntry(operation, name string) { seededFilePoint(operation, shm.Signals, name, "") }
+
+func seededBeforeRename(from, to string) { seededFilePoint("rename", shm.Signals, from, to) }
+
+func seededBeforeOpen(name string, flag int) {
+	switch {
+	case flag&O_CREATE != 0:
+		seededBeforeEntry("open", name)
+	case flag&O_TRUNC != 0:
+		seededBeforeWrite("open", name)
+	default:
+		seededBeforeRead("open", name)
+	}
+}
+
+// seededJoin returns the path of a name in a folder, or "" if the folder is not known or no point needs the path.
+func seededJoin(folder, name string) string {
+	if folder == "" || !seededHasFilePoints() {
+		return ""
+	}
+	return joinPath(folder, name)
+}
+
+// seededHandle belongs to a file or a folder that a test has opened.
+type seededHandle struct {
+	hasPoints bool
+	closing   shm.Access
+
+	mu   sync.Mutex    // guards the reading of entries
+	rest []seededEntry // the entries that were read from the system, and not returned yet
+}
+
+// seededBegin is called when a file has been opened. A file that is only read has no further points, unless it is
+// temporary: the files of the machine differ in their sizes, and those of the module seldom change.
+func (f *File) seededBegin(flag int) {
+	if !seededHasFilePoints() {
+		return
+	}
+	f.seededHandle = &seededHandle{hasPoints: seededIsTemporary(f.name), closing: shm.Reads}
+	if mode := flag & (O_WRONLY | O_RDWR); (mode == O_WRONLY || mode == O_RDWR) && f.seeded.inode != 0 {
+		f.seededHandle.hasPoints, f.seededHandle.closing = true, shm.Writes
+	}
+}
+
+// seededSorts makes a folder that RemoveAll has opened list its entries by name.
+func (f *File) seededSorts() {
+	if seededHasFilePoints() {
+		f.seededHandle = new(seededHandle)
+	}
+}
+
+func (f *File) seededHasPoints() bool {
+	return f != nil && f.file != nil && f.seededHandle != nil && f.seededHandle.hasPoints
+}
+
+func (f *File) seededBefore(operation string, access shm.Access) {
+	if f.seededHasPoints() {
+		seededFilePoint(operation, access, f.name, "")
+	}
+}
+
+func (f *File) seededBeforeRead(operation string)  { f.seededBefore(operation, shm.Reads) }
+func (f *File) seededBeforeWrite(operation string) { f.seededBefore(operation, shm.Writes) }
+
+// seededBeforeReset is the point before Close or Seek, which both end a listing.
+//
+//go:norace
+func (f *File) seededBeforeReset(operation string) {
+	if f.file != nil && f.seededHandle != nil {
+		f.seededBefore(operation, f.seededHandle.closing)
+		f.seededHandle.rest = nil
+	}
+}
+
+// seededEntry is an entry of a folder. It has what the readdirMode of its listing has asked for.
+type seededEntry struct {
+	name  string
+	entry DirEntry
+	info  FileInfo
+}
+
+// seededReaddir is readdir in the order of names. File systems have orders of their own, on which the points of a
+// goroutine that handles the entries would depend.
+func (f *File) seededReaddir(n int, mode readdirMode) (names []string, entries []DirEntry, infos []FileInfo, _ error) {
+	if f.file == nil || f.seededHandle == nil {
+		return f.readdir(n, mode)
+	}
+	f.seededBeforeRead("list")
+	next, err := f.seededNextEntries(n, mode)
+	for _, e := range next {
+		if mode == readdirName {
+			names = append(names, e.name)
+		} else if mode == readdirDirEntry && e.entry != nil {
+			entries = append(entries, e.entry)
+		} else if info := e.stat(f.name); info != nil && mode == readdirDirEntry {
+			entries = append(entries, fs.FileInfoToDirEntry(info))
+		} else if info != nil {
+			infos = append(infos, info)
+		}
+	}
+	if n > 0 && err == nil && len(names)+len(entries)+len(infos) == 0 {
+		if len(next) > 0 { // These entries have vanished.
+			return f.seededReaddir(n, mode)
+		}
+		err = io.EOF
+	}
+	return names, entries, infos, err
+}
+
+// stat returns nil if the entry no longer exists.
+func (e seededEntry) stat(folder string) FileInfo {
+	if e.info == nil {
+		e.info, _ = lstatNolog(joinPath(folder, e.name))
+	}
+	return e.info
+}
+
+// seededNextEntries takes up to n entries of a folder, or all if n is not positive.
+//
+//go:norace
+func (f *File) seededNextEntries(n int, mode readdirMode) (next []seededEntry, err error) {
+	h := f.seededHandle
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.rest) == 0 {
+		h.rest, err = f.seededAllEntries(mode)
+	}
+	if n <= 0 || n > len(h.rest) {
+		n = len(h.rest)
+	}
+	next, h.rest = h.rest[:n], h.rest[n:]
+	return next, err
+}
+
+func (f *File) seededAllEntries(mode readdirMode) (all []seededEntry, _ error) {
+	names, entries, infos, err := f.readdir(-1, mode)
+	for _, name := range names {
+		all = append(all, seededEntry{name: name})
+	}
+	for _, entry := range entries {
+		all = append(all, seededEntry{name: entry.Name(), entry: entry})
+	}
+	for _, info := range infos {
+		all = append(all, seededEntry{name: info.Name(), info: info})
+	}
+	slices.SortFunc(all, func(a, b seededEntry) int { return bytealg.CompareString(a.name, b.name) })
+	return all, err
+}
