@@ -25,8 +25,11 @@ func OrderClass(r overlay.Result) (class uint64) {
 		if v.Access == shm.Wakes || v.Access == shm.Holds || v.Access == shm.Releases {
 			continue
 		}
+		if v.InStandardLibrary() && v.Object != 0 && v.Access != shm.Signals { // Only some of these are recorded.
+			continue
+		}
 		name := choice.Mix(goroutines[v.Goroutine]+uint64(v.Goroutine), uint64(v.Site)<<32|uint64(v.Dependency))
-		if v.Object != 0 || v.Inner != 0 { // Files and sockets count as one object.
+		if v.Object != 0 || v.Inner != 0 { // Sockets, and the files of a node, count as one object.
 			o := objects[v.Object]
 			if conflict(o.access, v.Access) && !isHandoff(o.access, v.Access) {
 				o = object{access: v.Access, before: o.since}

@@ -119,6 +119,9 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	if g.options.OnlyBlind || !simplest && !m.follows {
 		return
 	}
+	if m.arm == siteArm && m.onPath { // All accesses to files are recorded, so one without a race needs no delay.
+		return
+	}
 	if parent.depth() > 0 {
 		m.weight = float64(m.weight * g.relevance(m, r, simplest))
 	}
@@ -157,6 +160,8 @@ func armOf(m mutation, parent Plan) arm {
 	switch {
 	case m.arm == deadlineArm || parent.hasDeadline():
 		return deadlineArm
+	case m.inLibrary:
+		return libraryArm
 	case m.inDependency || parent.InDependency:
 		return dependencyArm
 	}

@@ -54,6 +54,8 @@ type mutation struct {
 	kind       int // of the fault, as a position in trigger.Kinds
 
 	inDependency bool // its sites are lines of dependencies
+	inLibrary    bool // it delays a goroutine of the standard library; see libraryRaces
+	onPath       bool // its first access is to a file
 	handoff      bool // one of its accesses waits for the other, such as a receive for a close
 }
 
@@ -90,6 +92,9 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 			m.inDependency = true
 			o.mutations = append(o.mutations, m)
 		}
+	}
+	if p.cost() == 0 {
+		o.mutations = append(o.mutations, libraryRaces(p, r)...)
 	}
 	for _, t := range triggers {
 		o.workload = o.workload || t.OfWorkload

@@ -18,6 +18,7 @@ const (
 	longArm                  // adds a delay above overlay.MaxStall
 	deadlineArm              // adds a delay until a timer fires, or continues a run that has one
 	dependencyArm            // adds a delay within a dependency, or continues a run that has one
+	libraryArm               // delays a goroutine of the standard library at an object that the module shares
 	burstArm                 // adds many delays at once, in a big test
 	busyArm                  // preempts goroutines at random, as a busy machine does
 	startArm                 // interrupts the first start of a node
@@ -33,6 +34,7 @@ func (a arm) isContinued() bool { return a != burstArm && a != holdArm }
 // Options say how a test is searched.
 type Options struct {
 	Cluster    bool // it starts nodes
+	Group      bool // it consists of several tests
 	LongDelays bool // goroutines may be delayed for longer than overlay.MaxStall
 	OnlyBlind  bool // no run is mutated; features are counted all the same
 	Corpus     []Entry
@@ -249,6 +251,8 @@ func (g *Planner) armWeight(a arm) float64 {
 		weight *= workloadBlindWeight
 	case a == longArm && g.options.Busy:
 		weight *= busyLongWeight
+	case a == libraryArm && g.options.Group:
+		weight *= groupLibraryWeight
 	case a == deadlineArm:
 		weight = float64(weight * max(g.tolerance, minTolerance))
 	}
@@ -268,7 +272,8 @@ func (g *Planner) armWeight(a arm) float64 {
 // nextArm returns the arm of the next run. deadlineArm and dependencyArm take their runs from the blind ones, so that
 // they do not postpone the aimed runs of the module's own code.
 func (g *Planner) nextArm() arm {
-	a := g.turns.next(g.armWeight, blindArm, pairArm, aimArm, longArm, burstArm, busyArm, startArm, holdArm)
+	a := g.turns.next(g.armWeight,
+		blindArm, pairArm, aimArm, longArm, burstArm, busyArm, startArm, holdArm, libraryArm)
 	if a != blindArm {
 		return a
 	}

@@ -295,7 +295,7 @@ func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm
 		s.found = append(s.found, mutation{
 			feature: f, arm: a, weight: accessWeight(*first, least, a),
 			longWeight: float64(accessWeight(*first, least, longArm) * unawaitedWeight),
-			handoff:    isHandoff(first.Access, second.Access),
+			handoff:    isHandoff(first.Access, second.Access), onPath: shm.IsPath(first.Object),
 		})
 		s.sites = append(s.sites, [2]uint32{first.Site, second.Site})
 	}

@@ -24,6 +24,8 @@ var armWeights = [arms]float64{
 	startArm: 3,  // There are few of these, and each runs once.
 	holdArm:  8,  // The test has asked for these, and each tries dozens of faults.
 
+	libraryArm: 1, // Few tests have these, and most of their windows are harmless.
+
 	// These two compete only with blindArm, for its runs.
 	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
 	deadlineArm:   0.5, // Many tests do not tolerate a timeout, and such a run shows nothing.
@@ -37,6 +39,9 @@ const (
 	workloadBlindWeight = 8
 	// busyLongWeight scales longArm under Options.Busy, where a search with short delays has already found nothing.
 	busyLongWeight = 4
+	// groupLibraryWeight scales libraryArm for a group of tests. Each member has had its own search, so what is left to
+	// find is in the objects that they share.
+	groupLibraryWeight = 4
 	// exhaustedWeight scales an arm that has tried each of its mutations: only other lengths and places are left.
 	exhaustedWeight = 0.25
 	// initialReward is the reward of an arm before its first run, and also what every arm gets on top of its reward.
@@ -59,7 +64,7 @@ const (
 	minProximity = 0.2
 	// repeatedWeight applies to a mutation of a run whose goroutines had the order of an earlier run.
 	repeatedWeight = 0.25
-	// siteWeight applies to a site without a pair: it may race for ordinary memory, for a file or with a timer.
+	// siteWeight applies to a site without a pair: it may race for ordinary memory, or with a timer.
 	siteWeight = 0.125
 	// releaseWeight applies to an unlock, which mostly has the effect of a delay at the goroutine's next operation.
 	releaseWeight = 0.5
@@ -130,4 +135,13 @@ func accessWeight(first access, least overlay.Kind, a arm) float64 {
 		weight *= siteWeight
 	}
 	return weight
+}
+
+// libraryWeight says how promising a delay of a goroutine of the standard library is. After an unlock, it has published
+// a change and has not acted on it yet. Before a lock it is merely late, which delays elsewhere bring about, too.
+func libraryWeight(a shm.Access) float64 {
+	if a == shm.Releases {
+		return 1
+	}
+	return 0.25
 }
