@@ -44,6 +44,7 @@ type Package struct {
 	Main string
 	// Replaced has the files that an -overlay in GOFLAGS replaces, each with the file that is compiled instead.
 	Replaced map[string]string
+	patched  map[string]string // the same for the files of the standard library that the overlay replaces
 
 	// Failures is the folder of its failure files, relative to Folder. It is DefaultFailures if it is empty.
 	Failures string
@@ -73,6 +74,12 @@ func Packages(
 	if err != nil {
 		return nil, err
 	}
+	patched, err := gotool.ReadOverlay(o.File, folder)
+	if err != nil {
+		return nil, err
+	}
+	library := Package{Library: filepath.Join(o.Toolchain.Root, "src")}
+	maps.DeleteFunc(patched, func(file, _ string) bool { return !library.Standard(file) })
 	mainModules := sync.OnceValue(func() []string { return Modules(ctx, o, folder) })
 	var found []Package
 	for _, listed := range all {
@@ -83,7 +90,8 @@ func Packages(
 			Path: listed.ImportPath, Folder: listed.Dir, Module: listed.Module.Dir,
 			ModulePath:  listed.Module.Path,
 			Go:          o.Toolchain.Version,
-			Library:     filepath.Join(o.Toolchain.Root, "src"),
+			Library:     library.Library,
+			patched:     patched,
 			ModuleCache: o.Toolchain.Modules,
 			Cached:      strings.HasPrefix(listed.Dir, o.Toolchain.Modules+string(filepath.Separator)),
 			Replaced:    replaced,

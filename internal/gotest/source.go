@@ -72,7 +72,11 @@ func (p Package) Place(source Source, operation string, at overlay.Frame) Place 
 	if at.File == "" {
 		return Place{}
 	}
-	place := Place{File: p.Relative(at.File), Line: at.Line, Text: source.line(p.Compiled(at.File), at.Line)}
+	name := p.Relative(at.File)
+	if below, ok := Below(p.Library, at.File); ok {
+		name, at.Line = "$GOROOT/src/"+below, p.unpatchedLine(source, at)
+	}
+	place := Place{File: name, Line: at.Line, Text: source.line(p.Compiled(at.File), at.Line)}
 	if called := Method(operation); called != "" && source.returns(p.Compiled(at.File), at.Line) {
 		place.Text = "deferred " + called + "()"
 	}
@@ -88,14 +92,19 @@ func Method(operation string) string { return operation[strings.LastIndexByte(op
 // Source caches the lines of source files.
 type Source map[string][]string
 
-// line returns a line without its indentation, or nothing if the file cannot be read.
-func (s Source) line(file string, number int) string {
+func (s Source) lines(file string) []string {
 	lines, known := s[file]
 	if !known {
 		text, _ := os.ReadFile(filepath.FromSlash(file)) // without it, the report has the position only
 		lines = strings.Split(string(text), "\n")
 		s[file] = lines
 	}
+	return lines
+}
+
+// line returns a line without its indentation, or nothing if the file cannot be read.
+func (s Source) line(file string, number int) string {
+	lines := s.lines(file)
 	if number < 1 || number > len(lines) {
 		return ""
 	}

@@ -147,6 +147,7 @@ func (x Explainer) Confirm(
 		return Confirmation{}, err
 	}
 	symptom := verdict.SymptomOf(cause)
+	built.position = libraryPosition(t.Package, cause)
 	built.reportsLeaks, built.reportsHangs = leaks, symptom == verdict.Deadlock || symptom == verdict.OutOfSteps
 	if _, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
 		built.until = func(output []byte) bool { return verdict.Logged(output, cause.Key) }

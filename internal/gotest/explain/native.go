@@ -14,12 +14,14 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
@@ -27,6 +29,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
@@ -35,6 +38,8 @@ type native struct {
 	binary string
 	// copies has the folder of the original for each copy of a module that was changed.
 	copies map[string]string
+	// position is where the standard library reports the failure, if it does: without and with the overlay.
+	position [2]string
 	// reportsLeaks says that the binary has the test of leakFile.
 	reportsLeaks bool
 	// reportsHangs says that a run prints its goroutines before it is stopped.
@@ -274,8 +279,24 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	for copied, original := range n.copies { // A failure is known by its place.
 		text = bytes.ReplaceAll(text, []byte(filepath.ToSlash(copied)), []byte(filepath.ToSlash(original)))
 	}
+	text = bytes.ReplaceAll(text, []byte(n.position[0]), []byte(n.position[1]))
 	isStopped := ended.TimedOut || !passed && running.Err() != nil
 	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: isStopped}
+}
+
+// libraryPosition returns native.position for a failure. The overlay moves lines, such as the one at which package
+// testing reports that it cannot remove a temporary folder.
+func libraryPosition(p gotest.Package, cause *explore.Failure) (position [2]string) {
+	file, number, _ := findings.Position(cause)
+	line, err := strconv.Atoi(number)
+	if err != nil || !p.Standard(file) {
+		return position
+	}
+	_, plain := p.PlainLine(overlay.Frame{File: file, Line: line})
+	for i, line := range []int{plain, line} {
+		position[i] = fmt.Sprintf(" %s:%d: ", filepath.Base(file), line)
+	}
+	return position
 }
 
 // dumpBeforeTimeout makes a process print its goroutines and exit when its time is over. The timer of -test.timeout

@@ -24,6 +24,19 @@ type pause struct {
 	once   bool          // Only that pass sleeps.
 	// simple keeps the sleep out of expressions, which needs no type parameters.
 	simple bool
+	// withinCall puts the sleep into the function of the standard library that the line calls.
+	withinCall bool
+}
+
+// site returns the line that gets the sleep, and the function that it calls.
+func (p pause) site(pkg gotest.Package) (operation string, at overlay.Frame) {
+	switch {
+	case p.withinCall:
+		return pkg.LibrarySite(p.at.Stack)
+	case p.where == inGoroutine:
+		return pkg.CallSite(p.at.Stack)
+	}
+	return pkg.Site(p.at.Stack)
 }
 
 // These limits keep a pause in a loop from taking for ever.
@@ -63,7 +76,10 @@ func pausesOf(pkg gotest.Package, a narrative.Narrative) []pause {
 	points := narrative.Points(a.Run)
 	for i, d := range a.Run.Delays {
 		p := pause{at: d, place: a.Delays[i].Place, length: sleepFor(d, a.Delays[i].Lasted), pass: a.Delays[i].Pass}
-		switch operation, _ := pkg.CallSite(d.Stack); {
+		p.withinCall = a.Delays[i].WithinCall
+		switch operation, at := p.site(pkg); {
+		case p.withinCall:
+			p.place = pkg.Place(gotest.Source{}, operation, at)
 		case d.Point == 0:
 			p.where, p.pass = inGoroutine, 0
 		case narrative.DelayedAfter(d, operation):
@@ -86,8 +102,8 @@ func (p pause) fits(pkg gotest.Package) bool {
 
 // movedTo returns the pause before another point.
 func (p pause) movedTo(pkg gotest.Package, point overlay.Taken) pause {
-	operation, at := pkg.CallSite(point.Stack)
-	p.at, p.where, p.place = point, before, pkg.Place(gotest.Source{}, operation, at)
+	operation, at := pkg.Site(point.Stack)
+	p.at, p.where, p.place, p.withinCall = point, before, pkg.Place(gotest.Source{}, operation, at), false
 	return p
 }
 
@@ -118,7 +134,7 @@ func simplified(pkg gotest.Package, pauses []pause) []pause {
 	pauses = slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
 	for i, p := range pauses {
 		_, at := pkg.CallSite(p.at.Stack)
-		if own := narrative.OwnFrame(pkg, p.at.Stack); own >= 0 && p.at.Stack[own] != at {
+		if own := narrative.OwnFrame(pkg, p.at.Stack); own >= 0 && (p.at.Stack[own] != at || p.withinCall) {
 			p.at.Stack = p.at.Stack[own:]
 			pauses[i] = p.movedTo(pkg, p.at)
 		}
@@ -205,17 +221,18 @@ func scheduled(pauses []pause, selected map[int]bool) []pause {
 func withPauses(pkg gotest.Package, pauses []pause) (changed map[string][]byte, err error) {
 	changed = map[string][]byte{}
 	for i, p := range pauses {
-		operation, at := pkg.CallSite(p.at.Stack)
+		operation, at := p.site(pkg)
 		if at.File == "" {
 			return nil, errNoPlace
 		}
+		file, line := pkg.PlainLine(at)
 		text, again := changed[at.File]
 		if !again {
-			if text, err = os.ReadFile(pkg.Compiled(at.File)); err != nil {
+			if text, err = os.ReadFile(file); err != nil {
 				return nil, err
 			}
 		}
-		inserted := sleep{at.Line, p.where, gotest.Method(operation), i, p.simple}
+		inserted := sleep{line, p.where, gotest.Method(operation), i, p.simple}
 		if changed[at.File], err = inserted.insert(text); err != nil {
 			return nil, err
 		}

@@ -41,6 +41,9 @@ func writeDelays(b *strings.Builder, title string, delays []narrative.Delay) {
 	fmt.Fprintln(b, title)
 	var shown []string
 	for _, d := range delays {
+		if d.FileOperation != "" {
+			d.Text += "  (" + d.FileOperation + ")"
+		}
 		fmt.Fprintf(b, "  %s  %s %s  %s  %s\n", d.Goroutine, d.When, d.Place, d.Text, duration(d))
 		if d.File == "" || slices.Contains(shown, d.String()) {
 			continue
@@ -75,10 +78,14 @@ func duration(d narrative.Delay) string {
 }
 
 func origin(o narrative.Origin) string {
-	if o == narrative.Dependency {
+	switch o {
+	case narrative.Dependency:
 		return "a dependency"
+	case "":
+		return "the standard library"
+	default:
+		return "the " + string(o)
 	}
-	return "the " + string(o)
 }
 
 func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {

@@ -28,6 +28,10 @@ type Delay struct {
 	Shown *Caller `json:"shown_at,omitempty"`
 	// Operation is the function of the standard library that the line calls: "sync.(*Mutex).Lock".
 	Operation string `json:"operation,omitempty"`
+	// FileOperation is the operation on a file that is delayed, with its path: "write $TMPDIR/a".
+	FileOperation string `json:"file_operation,omitempty"`
+	// WithinCall reports that the delay comes between two operations of the function Operation.
+	WithinCall bool `json:"-"`
 	// Timers reports that timers fire meanwhile, for at most Stall. Otherwise the goroutine continues when no other can
 	// run.
 	Timers bool          `json:"timers"`
@@ -59,10 +63,14 @@ const maxCallers = 3
 // delays describes the delays of a run.
 func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 	for _, taken := range r.Delays {
-		operation, at := t.Package.CallSite(taken.Stack)
+		operation, at := t.Package.Site(taken.Stack)
+		if taken.Point == 0 {
+			operation, at = t.Package.CallSite(taken.Stack)
+		}
 		d := Delay{
 			Goroutine: t.names[taken.Goroutine], When: "before", Place: t.Package.Place(t.source, operation, at),
-			Origin: OriginOf(t.Package, at.File), Function: functionName(at.Function), Operation: operation,
+			Origin: OriginOf(t.Package, at.File), Function: functionAt(taken.Stack, at), Operation: operation,
+			FileOperation: fileText(taken.File),
 		}
 		if taken.Point == 0 {
 			d.When = "from"
@@ -83,7 +91,14 @@ func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 			}
 		}
 		if len(r.Delays) <= MaxDelays {
-			d.Excerpt, d.Pass, d.Lasted = excerpt(at), t.passOf(r, taken), lasted(r, taken)
+			d.WithinCall, d.Lasted = t.isWithinCall(r, taken), lasted(r, taken)
+			if d.Origin != "" {
+				d.Excerpt = excerpt(at)
+			}
+			if d.WithinCall {
+				_, at = t.Package.LibrarySite(taken.Stack)
+			}
+			d.Pass = passesAt(r, taken, at)
 		}
 		delays = append(delays, d)
 	}
@@ -103,8 +118,9 @@ func lasted(r overlay.Result, d overlay.Taken) time.Duration {
 
 // delayedAfter reports whether the point follows its operation, including a go statement.
 func (t storyteller) delayedAfter(point overlay.Taken) bool {
-	operation, at := t.Package.CallSite(point.Stack)
-	return DelayedAfter(point, operation) || operation == "" && t.source.StartsGoroutine(at.File, at.Line)
+	operation, at := t.Package.Site(point.Stack)
+	starts := operation == "" && !t.Package.Standard(at.File) && t.source.StartsGoroutine(at.File, at.Line)
+	return DelayedAfter(point, operation) || starts
 }
 
 // DelayedAfter reports whether a goroutine was delayed after an operation of the standard library, not before: after it

@@ -79,9 +79,14 @@ func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) 
 
 // passOf returns how often any goroutine had reached the operation of a point before, at the same line.
 func (t narrator) passOf(r overlay.Result, point overlay.Taken) int {
+	_, at := t.Package.Site(point.Stack)
+	return passesAt(r, point, at)
+}
+
+// passesAt is passOf for a given line of the point's stack.
+func passesAt(r overlay.Result, point overlay.Taken, at overlay.Frame) int {
 	operations, stacks := operationsOf(r)
-	depth := 1 + slices.IndexFunc(point.Stack, func(f overlay.Frame) bool { return !t.Package.Standard(f.File) })
-	passes := 0
+	depth, passes := len(upTo(point.Stack, at)), 0
 	for _, o := range operations {
 		if o.Goroutine == point.Goroutine && o.Point >= point.Point {
 			break

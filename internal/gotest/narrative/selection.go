@@ -197,7 +197,7 @@ func (s *selection) fill(from, step int) {
 
 func (s *selection) addUnseen(limit int, seen map[line]bool, from, step int) {
 	for i := from; i >= 0 && i < s.end && len(s.chosen) < limit; i += step {
-		if e := s.events[i]; !seen[e.line()] && !e.unlocks() && e.origin != Dependency && e.phase != delayed {
+		if e := s.events[i]; !seen[e.line()] && !e.unlocks() && e.origin.inModule() && e.phase != delayed {
 			seen[e.line()] = true
 			s.add(limit, i)
 			s.promote(remote, i)

@@ -60,6 +60,18 @@ type site struct {
 	fails bool
 	// incidental reports that the operation only guards the test's log or a sync.Pool, which decides no race.
 	incidental bool
+	// file is the operation on files, if it is one; see overlay.Taken.File.
+	file []string
+}
+
+// siteOfPoint is siteOf with the point's files. For a stack that has only the standard library, it is a line there.
+func (t narrator) siteOfPoint(point overlay.Taken) *site {
+	s := t.siteOf(point.Stack)
+	if s.File == "" {
+		s.called, s.Frame = t.Package.LibrarySite(point.Stack)
+	}
+	s.file = point.File
+	return s
 }
 
 func (t narrator) siteOf(stack []overlay.Frame) *site {
@@ -92,9 +104,16 @@ func (t narrator) siteOf(stack []overlay.Frame) *site {
 type line struct {
 	file   string
 	number int
+	// operation tells apart the operations on files that one line has, such as "open" and "write" in os.WriteFile.
+	operation string
 }
 
-func (s *site) line() line { return line{s.File, s.Line} }
+func (s *site) line() line {
+	if s.file != nil {
+		return line{s.File, s.Line, s.file[0]}
+	}
+	return line{file: s.File, number: s.Line}
+}
 
 // unlocks reports whether the operation releases a lock. Reports prefer to show the line that has taken the lock.
 func (s *site) unlocks() bool { return !s.indirect && strings.HasSuffix(s.primitive, "Unlock") }

@@ -23,6 +23,8 @@ type Step struct {
 	Origin   Origin   `json:"origin,omitempty"` // of the code that operates, which may be a wrapper below the line
 	Mark     Mark     `json:"mark,omitempty"`
 	Notes    []string `json:"notes,omitempty"` // the function of the line, and what happens there: "woken by worker"
+	// FileOperation is what the step does with a file, and its path: "write $TMPDIR/a".
+	FileOperation string `json:"file_operation,omitempty"`
 	// Essential reports that the short form of a report shows the step.
 	Essential bool `json:"essential,omitempty"`
 
@@ -197,6 +199,9 @@ func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	file, number, _ := findings.Position(f)
 	place := gotest.Place{File: file}
 	place.Line, _ = strconv.Atoi(number) // 0 without a position
+	if t.Package.Standard(file) {
+		return t.Package.Place(t.source, "", overlay.Frame{File: file, Line: place.Line})
+	}
 	for _, folder := range []string{t.Package.Module, t.Package.ModuleCache, ""} {
 		if place.Text == "" && file != "" {
 			at := overlay.Frame{File: filepath.Join(folder, file), Line: place.Line}
@@ -220,7 +225,8 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 			continue
 		}
 		// A line with several operations, or with a wait, is shown once.
-		if n := len(steps) - 1; replaceable && steps[n].Goroutine == step.Goroutine && steps[n].Place == step.Place {
+		if n := len(steps) - 1; replaceable && steps[n].Goroutine == step.Goroutine && steps[n].Place == step.Place &&
+			(steps[n].FileOperation == step.FileOperation || steps[n].FileOperation == "") {
 			step.rank = min(step.rank, steps[n].rank)
 			steps = steps[:n]
 		}
@@ -247,8 +253,8 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	}
 	place, operand := t.placeOfEvent(shown)
 	step := Step{
-		Goroutine: t.names[e.goroutine], Place: place, Function: functionName(frame.Function), Origin: e.origin,
-		rank: s.rankOf(at),
+		Goroutine: t.names[e.goroutine], Place: place, Function: functionAt(point.Stack, frame), Origin: e.origin,
+		FileOperation: fileText(e.file), rank: s.rankOf(at),
 	}
 	step.obvious = t.isObvious(step.Function, step.Goroutine)
 	if !step.obvious {
@@ -261,6 +267,8 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	switch {
 	case e.phase == resumed:
 		step.note(t.wokenBy(e), "")
+	case e.file != nil:
+		step.Notes, step.happens = append(step.Notes, step.FileOperation), append(step.happens, shortFileText(e.file))
 	case e.indirect:
 		step.Notes = append(step.Notes, libraryOperation(e))
 	}
@@ -273,7 +281,7 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	switch {
 	case e.phase == delayed && e.point == 0:
 		step.note("started here, and DELAYED", Delayed)
-	case e.phase == delayed && e.indirect:
+	case e.phase == delayed && e.indirect && e.file == nil:
 		step.note("DELAYED in it", Delayed)
 	case e.phase == delayed && t.delayedAfter(point):
 		step.note("DELAYED after it", Delayed)

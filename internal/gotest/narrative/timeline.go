@@ -37,10 +37,11 @@ const (
 	resumed         // The goroutine has waited, and continues.
 )
 
-// use is an access to a lock, a channel or an atomic.
+// use is an access to a lock, a channel, an atomic or a path.
 type use struct {
 	object uint64
 	reads  bool
+	entry  bool // An entry of a folder is added or removed, which commutes with doing so for other entries.
 }
 
 // maxUses is the number of objects that an event remembers.
@@ -50,7 +51,7 @@ const maxUses = 16
 func (e event) conflicts(other event) bool {
 	return slices.ContainsFunc(e.uses, func(a use) bool {
 		return slices.ContainsFunc(other.uses, func(b use) bool {
-			return a.object == b.object && (!a.reads || !b.reads)
+			return a.object == b.object && (!a.reads || !b.reads) && (!a.entry || !b.entry)
 		})
 	})
 }
@@ -59,8 +60,11 @@ func (e event) conflicts(other event) bool {
 // channel counts as a read, because it can only detect a close.
 func (e *event) addUses(o shm.Operation, sent map[uint64]bool) {
 	receives := o.Access == shm.Awaits || o.Objects[1] != 0
-	for _, object := range o.Objects {
-		u := use{object, o.Access == shm.Reads || e.onlyReads() || receives && !sent[object]}
+	for i, object := range o.Objects {
+		u := use{object: object, reads: o.Access == shm.Reads || e.onlyReads() || receives && !sent[object]}
+		if shm.IsPath(object) {
+			u.reads, u.entry = o.Access == shm.Reads, i%2 == 1 // See shm.NamesPaths.
+		}
 		if object != 0 && len(e.uses) < maxUses && !slices.Contains(e.uses, u) {
 			e.uses = append(e.uses, u)
 		}
@@ -108,7 +112,7 @@ func (t narrator) timeline(r overlay.Result) *timeline {
 		switch o.Action {
 		case shm.Performs, shm.IsDelayed, shm.Blocks:
 			if sites[o.Stack] == nil {
-				sites[o.Stack] = t.siteOf(stacks[o.Stack].Stack)
+				sites[o.Stack] = t.siteOfPoint(stacks[o.Stack])
 			}
 			l.operate(o, sites[o.Stack])
 		case shm.IsWoken:
@@ -150,11 +154,12 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 	if e != nil && e.following == nil {
 		e.following = l.stacks[o.Stack].Stack
 	}
-	if o.Action != shm.IsDelayed && (s.File == "" || s.incidental) {
+	if o.Action != shm.IsDelayed && (s.origin == "" && s.file == nil || s.incidental) {
 		return
 	}
 	continues := e != nil && l.last[o.Goroutine] == len(l.events)-1 && e.line() == s.line() && e.phase != delayed &&
-		!e.blocks && o.Action != shm.IsDelayed && (e.phase == performed || e.called != "")
+		!e.blocks && o.Action != shm.IsDelayed && (e.phase == performed || e.called != "") &&
+		slices.Equal(e.file, s.file)
 	if !continues || l.failed != 0 && l.failedAt == len(l.events) {
 		l.add(event{site: s, goroutine: o.Goroutine, first: o.Point, stack: o.Stack, panicking: o.Panicking, cause: -1})
 		e = l.latest(o.Goroutine)

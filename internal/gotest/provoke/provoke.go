@@ -62,6 +62,9 @@ func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []settings.Anch
 			anchors = append(anchors, a)
 		}
 	}
+	if _, at := p.LibrarySite(stack); at.File != "" {
+		stack = stack[slices.Index(stack, at):]
+	}
 	for _, f := range stack {
 		file, ok := gotest.Below(p.Library, f.File)
 		if ok && len(anchors) == 0 && !strings.HasPrefix(file, "sync/") && !strings.HasPrefix(file, "internal/") {

@@ -470,7 +470,9 @@ func linesOf(e explain.Explanation, f explain.Finding) []settings.Line {
 	}
 	if len(f.Delays) <= narrative.MaxDelays { // A run with more delays is not shrunk, and most do not matter.
 		for _, d := range f.Delays {
-			add(settings.Racing, d.Place)
+			if d.Origin != "" { // No fix changes the standard library.
+				add(settings.Racing, d.Place)
+			}
 		}
 	}
 	if f.Statements != nil && f.Statements.Anomaly != "" {
