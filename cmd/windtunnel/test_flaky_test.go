@@ -46,6 +46,7 @@ func TestLoopNamesWhatAFailureNeeds(t *testing.T) {
 	search := searchIn(t, "testdata/flakes")
 	out := search(exitcode.OK, "--flaky", "TestRegisters", "--seeds", "10")
 	require.Regexp(t, `no failures(?s).*not counted: .* in round 2 of each process`, out)
+	require.Contains(t, out, "another test has failed first, at busy_test.go:")
 	out = search(exitcode.Failed, "--flaky", "TestAfterAnother", "--seeds", "50")
 	require.Regexp(t, `(?s)beside the other tests of its package has failed.*of: go test \S+ (-race )?-count=1\n`, out)
 }

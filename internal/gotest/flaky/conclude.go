@@ -11,9 +11,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
-// unsimulatedNeighbors describes what --flaky has not checked: it never simulates a test together with other tests.
-const unsimulatedNeighbors = "simulated runs beside other tests (search the package without --flaky)"
-
 // conclude returns the outcome of the search, and the sentence for it.
 func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	looped, unlooped, loopRuns := ts.loop.summary()
@@ -51,9 +48,12 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 	default:
 		o.Outcome, text = search.NoFailure, o.Account.Conclusion(ts.hasAccepted())
 	}
-	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for", unsimulatedNeighbors})
+	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for"})
+	if !ts.loop.config.Beside {
+		untried = append(untried, "simulated runs beside other tests (--no-loop)")
+	}
 	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
-		textfmt.Plural(ts.result.Runs(), "simulated run"), textfmt.Plural(loopRuns, "run"),
+		textfmt.Plural(ts.result.Runs()+ts.result.NeighborRuns, "simulated run"), textfmt.Plural(loopRuns, "run"),
 		strings.Join(o.Tried, "; "), strings.Join(untried, "; "))
 	for _, line := range o.Account.Lines() {
 		text += "\n  " + line
@@ -104,7 +104,7 @@ func (ts *targetSearch) doubts() string {
 // replay the failures of an earlier search.
 func add(total *search.Result, r search.Result) {
 	total.Took, total.Other = total.Took+r.Took, total.Other.Plus(r.Other)
-	total.Unsimulated = total.Unsimulated.Plus(r.Unsimulated)
+	total.Unsimulated, total.NeighborRuns = total.Unsimulated.Plus(r.Unsimulated), total.NeighborRuns+r.NeighborRuns
 	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
 	for _, f := range r.Findings {
 		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {

@@ -23,12 +23,16 @@ type stage struct {
 	delays delays
 	race   bool
 	whole  bool // A subtest runs with the others of its test.
+	beside bool // The test runs in one process with other tests of its package.
 }
 
 func (s stage) String() string {
 	text := string(s.delays)
 	if s.race {
 		text += " and --race"
+	}
+	if s.beside {
+		return text + " beside other tests"
 	}
 	if s.whole {
 		text += " in the whole test"
@@ -40,6 +44,8 @@ func (s stage) String() string {
 func weightOf(stages ...stage) (sum float64) {
 	for _, s := range stages {
 		switch {
+		case s.beside:
+			sum += 2
 		case s.whole, s.delays == long:
 			sum++
 		case s.race:
@@ -53,18 +59,19 @@ func weightOf(stages ...stage) (sum float64) {
 
 // stagesOf returns the searches for a target, the cheapest first: the race detector needs another build, and slows
 // each run down. Long delays come last, because they fail most tests that have a timeout. Flags that the user has set
-// apply to all, and so does --race if the log has a data race.
+// apply to all, and so does --race if the log has a data race. c.Beside allows the stage with other tests.
 func stagesOf(t Target, c search.Config) (stages []stage) {
 	race := c.Race || t.hasDataRace()
 	for _, s := range []stage{
-		{delays: short}, {delays: busy}, {delays: short, race: true}, {delays: busy, race: true},
+		{delays: short}, {delays: busy}, {delays: short, whole: true, beside: true},
+		{delays: short, race: true}, {delays: busy, race: true},
 		{delays: busy, whole: true}, {delays: short, race: true, whole: true}, {delays: long},
 	} {
 		s.race, s.whole = s.race || race, s.whole && t.Test != topOf(t.Test)
 		if c.LongDelays {
 			s.delays = long
 		}
-		if !slices.Contains(stages, s) {
+		if !slices.Contains(stages, s) && (c.Beside || !s.beside) {
 			stages = append(stages, s)
 		}
 	}
@@ -189,7 +196,9 @@ func (p plan) nextInPass(current phase, stages []stage, total time.Duration, see
 	for i := from; i < len(stages); i++ {
 		s := stages[i]
 		// An error with --race rules out no other stage: perhaps only the race detector is unavailable.
-		rulesOut := func(d doneStep) bool { return d.unable && !d.stage.race && d.stage.whole == s.whole }
+		rulesOut := func(d doneStep) bool {
+			return d.unable && !d.stage.race && !d.stage.beside && d.stage.whole == s.whole
+		}
 		if slices.ContainsFunc(done, rulesOut) || p.target.hasDataRace() && !s.race {
 			continue
 		}

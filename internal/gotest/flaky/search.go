@@ -18,7 +18,7 @@ import (
 // Options are the settings that no other search has.
 type Options struct {
 	Packages []string // replace the packages of a log
-	Loop     bool     // The tests also run by plain go test.
+	Loop     bool     // The tests also run by plain go test, and beside the other tests of their packages.
 }
 
 // Search searches each target until it has its failure, and prints the results. The targets share c.For. The error
@@ -62,6 +62,7 @@ func searchWith(
 		own := c
 		own.For = max((c.For-total.Took)/time.Duration(len(targets)-i), c.For/time.Duration(len(targets)))
 		own.Suite, own.Resume = search.GoTests{Packages: t.packages(o.Packages)}, false
+		own.Beside = o.Loop
 		ts := targetSearch{Target: t, loop: looper{target: t, config: own, problem: errors.New("--no-loop")}}
 		if o.Loop {
 			ts.loop.problem = ts.loop.open(ctx, t.packages(o.Packages))
@@ -216,17 +217,22 @@ func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 		}
 	}
 	add(&ts.result, r)
-	if err == nil {
-		ts.tried = withOnce(ts.tried, s.stage.String())
-	} else {
-		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s.stage, err))
+	runs := r.Runs()
+	if s.stage.beside {
+		runs = r.NeighborRuns
 	}
-	return doneStep{step: s, took: r.Took, runs: r.Runs(), unable: err != nil, hasSubtest: hasSubtest(r)}
+	switch {
+	case err != nil:
+		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s.stage, err))
+	case runs > 0 || !s.stage.beside: // If a neighbor was left out, the account says so.
+		ts.tried = withOnce(ts.tried, s.stage.String())
+	}
+	return doneStep{step: s, took: r.Took, runs: runs, unable: err != nil, hasSubtest: hasSubtest(r)}
 }
 
 // configOf returns the search of a stage.
 func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
-	c.Pattern, c.WholeSuites, c.Race = ts.pattern(s.whole), s.whole, s.race
+	c.Pattern, c.WholeSuites, c.Race, c.Beside = ts.pattern(s.whole), s.whole || s.beside, s.race, s.beside
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
 	if s.delays != short {
 		c.Features = settings.BusyFeatures

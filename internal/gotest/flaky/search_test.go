@@ -70,9 +70,16 @@ func TestOtherMessageAtTheLineOfTheLogDoesNotEndTheSearch(t *testing.T) {
 	}
 }
 
+func TestAMessageOfPackageTestingMatchesAtAnyLine(t *testing.T) {
+	const text = "TempDir RemoveAll cleanup: unlinkat /tmp/TestA1/001: directory not empty"
+	target := parseLog("--- FAIL: TestA (0.00s)\n    testing.go:1267: " + text + "\nFAIL\n")[0]
+	require.True(t, target.matches(explain.Finding{Key: "/go/src/testing/testing.go:1468", Message: text}))
+	require.False(t, target.matches(explain.Finding{Key: "raft/testing.go:1468", Message: text}))
+}
+
 func TestDataRaceOfALogIsSearchedFirst(t *testing.T) {
 	target := parseLog(logs["data race"].text)[0]
-	require.Equal(t, []stage{{short, true, false}, {busy, true, false}, {long, true, false}},
+	require.Equal(t, []stage{{delays: short, race: true}, {delays: busy, race: true}, {delays: long, race: true}},
 		stagesOf(target, search.Config{}))
 }
 

@@ -38,7 +38,9 @@ type clue struct {
 }
 
 func (c clue) equal(other clue) bool {
-	return c.symptom == other.symptom && c.file == other.file && c.line == other.line && !c.gist.Differs(other.gist)
+	// The lines of package testing differ between releases of Go, and with the overlay.
+	isSameLine := c.line == other.line || c.symptom == "" && (c.inLibrary || other.inLibrary)
+	return c.symptom == other.symptom && c.file == other.file && isSameLine && !c.gist.Differs(other.gist)
 }
 
 const (
@@ -139,7 +141,7 @@ func cluesOf(f explain.Finding) []clue {
 	}
 	switch c.symptom {
 	case "", verdict.LostSlot:
-		c.symptom, c.gist = "", message.Of(f.Message)
+		c.symptom, c.gist, c.inLibrary = "", message.Of(f.Message), strings.Contains(f.Key, "/src/testing/testing.go:")
 	case verdict.Panics, verdict.FatalError:
 		c.symptom, c.gist = verdict.Panics, message.Of(f.Message)
 	case verdict.OutOfSteps, verdict.WaitsOutside:

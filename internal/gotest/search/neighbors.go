@@ -138,9 +138,15 @@ func (s *scheduler) searchNeighbors(tests []*candidate, reports []Report, limit 
 		return n
 	}
 	tests, n.account = withoutSlow(tests, s.groups(tests, reports), limit)
-	groups := s.groups(tests, reports)
+	seeds := max(s.env.Seeds/4, min(s.env.Seeds, minNeighborRuns))
+	s.searchGroups(s.groups(tests, reports), Campaign{Seeds: seeds}, limit, &n)
+	return n
+}
+
+// searchGroups examines and searches groups for some time, and adds the results to n. It completes the campaign.
+func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit time.Duration, n *neighborhood) {
 	if len(groups) == 0 {
-		return n
+		return
 	}
 	began := time.Now()
 	inParallel(s.env.Parallel, len(groups), func(i int) {
@@ -151,23 +157,20 @@ func (s *scheduler) searchNeighbors(tests []*candidate, reports []Report, limit 
 	var searched []Searched
 	late := len(groups)
 	for _, c := range only(groups, func(c *candidate) bool { return c.baseline != nil }) {
-		if test, needsRuns := s.admitGroup(c, &n); needsRuns {
+		if test, needsRuns := s.admitGroup(c, n); needsRuns {
 			searched = append(searched, test)
 		} else {
 			late--
 		}
 	}
-	campaign := Campaign{
-		Base: s.env.Base, Seeds: max(s.env.Seeds/4, min(s.env.Seeds, minNeighborRuns)), For: limit - time.Since(began),
-		Parallel: s.env.Parallel, LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, OwnStarts: s.ownStarts,
-	}
+	campaign.Base, campaign.For, campaign.Parallel = s.env.Base, limit-time.Since(began), s.env.Parallel
+	campaign.LongDelays, campaign.UntilQuiet, campaign.OwnStarts = s.env.LongDelays, s.env.UntilQuiet, s.ownStarts
 	for _, report := range campaign.Explore(s.env.ctx, searched) {
 		n.reports, n.runs, late = append(n.reports, report), n.runs+report.Runs, late-min(report.Runs, 1)
 	}
 	if late > 0 && s.env.ctx.Err() == nil {
 		n.account.AddGap(textfmt.Plural(late, "group")+" of neighboring tests in one process", longerSearch)
 	}
-	return n
 }
 
 // admitGroup accounts for the baseline of a group, and reports whether the group needs runs.

@@ -31,6 +31,24 @@ func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
 	}
 }
 
+func TestGroupsAroundATestHaveThoseThatMayStillRun(t *testing.T) {
+	// A capital letter is a test with goroutines, and a digit is a parallel one. The test follows the dash.
+	for tests, want := range map[string]string{
+		"ab-cD": "", "A1b-cD": "Ac", "A1b-2C3": "AC132", "ABCDEFGHI-j": "CDEFGHIj ABj",
+	} {
+		var members []member
+		for _, c := range strings.Replace(tests, "-", "", 1) {
+			members = append(members, member{string(c), c >= 'A' && c <= 'Z', c <= '9'})
+		}
+		var got []string
+		at := strings.Index(tests, "-")
+		for _, group := range groupsAround(members[at], members[:at], members[at+1:]) {
+			got = append(got, strings.Join(group, ""))
+		}
+		require.Equal(t, want, strings.Join(got, " "), tests)
+	}
+}
+
 func TestTheFailureOfAGroupBelongsToTheMemberThatFails(t *testing.T) {
 	f := explain.Finding{Test: gotest.GroupOf("TestA", "TestB", "TestC")}
 	require.Equal(t, "^(TestA|TestB|TestC)$", gotest.PatternOf(f.Test))

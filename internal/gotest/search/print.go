@@ -22,6 +22,11 @@ func (e *env) detailf(format string, args ...any) {
 // printCounts prints how much was searched.
 func (e *Engine) printCounts() {
 	noun := e.env.traits.Noun
+	if e.env.Beside {
+		e.env.printf("%s beside other tests in %v from base seed %d\n",
+			textfmt.Plural(e.scheduler.neighbors.runs, "run"), e.scheduler.took.Round(time.Second), e.env.Base)
+		return
+	}
 	e.env.printf("%s\n", e.result.Coverage().describe(noun))
 	if parts := e.result.subtestCoverage(); e.env.Verbose || parts.Searched < parts.All() {
 		e.env.printf("%s", e.result.describeSubtests())

@@ -207,8 +207,7 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 		r.skip(excluded, withRemedy(cmp.Or(b.Problem, run.NoReason), b))
 		return
 	case run.TooSlow:
-		excluded.Reason += cmp.Or(likelyCause(test, b),
-			", which is all that was left for it; use a longer --for, or select it with --run")
+		excluded.Reason += cmp.Or(likelyCause(test, b), tooSlowAdvice)
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
 	case run.NeedsLinux:
@@ -246,7 +245,10 @@ func searchableOf(test run.Test, e run.Baseline) Searchable {
 	}
 }
 
-const noTime = "no time was left for it"
+const (
+	noTime        = "no time was left for it"
+	tooSlowAdvice = ", which is all that was left for it; use a longer --for, or select it with --run"
+)
 
 // outOfTime says that tests were left out for lack of time.
 func (r *roster) outOfTime(resumes bool) {

@@ -53,6 +53,12 @@ func (s *scheduler) searchTests(all []run.Test) {
 	s.admitAll(tests, minLastLimit)
 	s.admitDependent(tests)
 	s.describeBaselines(tests)
+	if s.env.Beside {
+		s.search(s.left()/4, focus{enoughWithin: s.env.For, onlyFirst: true})
+		s.neighbors = s.searchBeside(tests)
+		s.finish(s.shared.finish(s.env.ctx))
+		return
+	}
 	s.searchEnough()
 	if s.env.ctx.Err() == nil && !slices.ContainsFunc(tests, s.isUntried) {
 		parts := s.candidates(s.splitter.split(tests, s.memory, s.left()/3))
@@ -71,6 +77,11 @@ func (s *scheduler) searchTests(all []run.Test) {
 	s.search(limit-reserved, focus{})
 	reports := s.shared.finish(s.env.ctx)
 	s.neighbors = s.searchNeighbors(tests, reports, max(s.left(), reserved))
+	s.finish(reports)
+}
+
+// finish hands the reports of the campaign to the roster, and accounts for the tests without a baseline.
+func (s *scheduler) finish(reports []Report) {
 	s.roster.reports = append(s.roster.reports, reports...)
 	s.remember(reports)
 	for _, c := range s.all {

@@ -1,0 +1,3 @@
+module example.com/sharing
+
+go 1.25
