@@ -94,6 +94,10 @@ func (u *userRun) restartGate(env core.Env) {
 	u.expected.Jumps[topo.Gate] = true
 	// In a longer outage, workers merge windows, so the time series may be incomplete.
 	u.expected.WholeSeries = !u.expected.MayLose && down+5*second < 64*u.file.Window
+	if jump > 0 && down == second && check.Draw(u.Run, "a manager restarts with the gate", false, true) {
+		u.disturb(env, func() { u.crashFor(env, topo.Gate, down) }, func() { u.crashFor(env, topo.Manager(0), down) })
+		return
+	}
 	u.crashFor(env, topo.Gate, down)
 }
 

@@ -88,6 +88,9 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		m.end(j) // before its attempts are resumed
 	}
 	m.extendJob(j, in.Deadline)
+	if !in.Clock.Measured { // The deadline may only seem to have passed, and the gate needs time to find that out.
+		m.extendJob(j, 0)
+	}
 	j.partial = in.More
 	attempts := 0
 	for _, given := range in.Shares {

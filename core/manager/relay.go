@@ -152,11 +152,19 @@ func (m *Manager) timesOf(reports []protocol.Report, now core.Instant) (times []
 	for i := range reports {
 		for k := range reports[i].Entries {
 			id := reports[i].Entries[k].Stream.Job
-			if slices.ContainsFunc(times, func(t jobclock.JobTime) bool { return t.Job == id }) {
+			isOfJob := func(t jobclock.JobTime) bool { return t.Job == id }
+			if slices.ContainsFunc(times, isOfJob) {
 				continue
 			}
-			if j := m.job(id); j != nil && j.timing.Load() != nil {
+			j, ofWorker := m.job(id), slices.IndexFunc(reports[i].Times, isOfJob)
+			switch {
+			case j != nil && j.timing.Load() != nil:
+				if ofWorker >= 0 {
+					m.correctTiming(j, reports[i].Times[ofWorker].Earliest)
+				}
 				times = append(times, j.timing.Load().clock.TimeOf(id, now))
+			case ofWorker >= 0: // the job is not adopted yet
+				times = append(times, reports[i].Times[ofWorker])
 			}
 		}
 	}

@@ -15,6 +15,8 @@ type timing struct {
 	stamp  core.Instant // of the heartbeat by which the clock was read
 	// lead is how far followWorker has advanced the clock. catchUp subtracts it, so no suspension counts twice.
 	lead time.Duration
+	// doubted means that clock is from a gate that has just restored the job, and may be wrong: see correctTiming.
+	doubted bool
 }
 
 // setTiming stores a job's clock and warm-up, as sent by its gate. Only the first call has an effect, because workers
@@ -22,9 +24,19 @@ type timing struct {
 func (m *Manager) setTiming(j *job, reading jobclock.Reading, warmUp time.Duration) {
 	now := m.env.Now()
 	clock := m.roundTrips.Bounds(reading, now)
-	isFirst := j.timing.CompareAndSwap(nil, &timing{clock, warmUp, core.Instant(reading.Stamp), 0})
+	isFirst := j.timing.CompareAndSwap(nil, &timing{clock, warmUp, core.Instant(reading.Stamp), 0, !reading.Measured})
 	if _, ahead := clock.Correct(stats.At(m.env.Wall()), now, jobclock.MinReported); ahead != 0 && isFirst {
 		m.env.Log().Warn("this machine's clock is "+jobclock.Describe(ahead), "job", j.id)
+	}
+}
+
+// correctTiming sets back the clock of a job if the time that a worker has reported shows that the gate's wall clock
+// is ahead. A report is not much older than the manager's reading of that clock.
+func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
+	t, now := j.timing.Load(), m.env.Now()
+	ahead := t.clock.TimeOf(j.id, now).Earliest.Sub(ofWorker)
+	if t.doubted && ahead > now.Sub(t.stamp)+jobclock.MaxReadingError {
+		j.timing.CompareAndSwap(t, &timing{t.clock.Add(-ahead), t.warmUp, t.stamp, t.lead, false})
 	}
 }
 
@@ -34,7 +46,7 @@ func (m *Manager) catchUp(lost time.Duration, sent core.Instant) {
 	for _, j := range m.jobs {
 		if t := j.timing.Load(); t != nil && t.stamp < sent {
 			known := min(lost, t.lead)
-			j.timing.CompareAndSwap(t, &timing{t.clock.Add(lost - known), t.warmUp, t.stamp, t.lead - known})
+			j.timing.CompareAndSwap(t, &timing{t.clock.Add(lost - known), t.warmUp, t.stamp, t.lead - known, t.doubted})
 		}
 	}
 }
@@ -52,7 +64,7 @@ func (j *job) followWorker(at stats.Time, now core.Instant) {
 	}
 	lead := at.Sub(t.clock.Read(jobclock.Arrival{At: now}).Latest)
 	if lead > 0 && t.lead+lead >= jobclock.MinReported && lead <= maxWorkerLead {
-		j.timing.CompareAndSwap(t, &timing{t.clock.Add(lead), t.warmUp, t.stamp, t.lead + lead})
+		j.timing.CompareAndSwap(t, &timing{t.clock.Add(lead), t.warmUp, t.stamp, t.lead + lead, t.doubted})
 	}
 }
 

@@ -20,6 +20,7 @@ type Report struct {
 	Incarnation uint64
 	Entries     []stats.Entry
 	Interim     []measured.Interim // in place of entries, while those get no acknowledgement
+	Times       []jobclock.JobTime // of the jobs in Entries, by the clocks of their attempts
 }
 
 // Fields implements wire.Message.
@@ -28,6 +29,7 @@ func (m *Report) Fields(c *wire.Coder) {
 	c.Uint64(2, &m.Incarnation)
 	wire.List(c, 5, &m.Entries)
 	wire.List(c, 6, &m.Interim)
+	wire.List(c, 7, &m.Times)
 }
 
 // Relay carries reports to the gate, batched and not merged: when a manager dies, merged ones could not be separated

@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -121,6 +122,10 @@ func (w *Worker) gather(now core.Instant, periodic bool) (out outgoing, full boo
 			out.class = core.High
 		}
 		out.attempts = append(out.attempts, a)
+		if a.run.Measure != nil {
+			at := a.clock.At(time.Duration(a.planClock.at(now)))
+			out.report.Times = append(out.report.Times, jobclock.JobTime{Job: a.run.Stream.Job, Earliest: at})
+		}
 		out.report.Entries = slices.Grow(out.report.Entries, len(batch))
 		for _, e := range batch {
 			out.report.Entries = append(out.report.Entries, *e)

@@ -124,6 +124,9 @@ func (r *RoundTrips) Bounds(reading Reading, now core.Instant) Bounds {
 	}
 }
 
+// MaxReadingError is how far the time of a job that a node reports may be behind the true one, without any delay.
+const MaxReadingError = 2 * time.Second
+
 // MinReported is how far a clock must be off to be named in logs and results.
 const MinReported = time.Second
 

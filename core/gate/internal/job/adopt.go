@@ -95,5 +95,9 @@ func attemptOf(a stats.Account) protocol.Attempt {
 
 // readClock returns the job's time for the manager of a datacenter.
 func (j *Job) readClock(datacenter string) jobclock.Reading {
-	return j.accounting.Reading(j.now.Clock.Read(j.now.Managers[datacenter].Arrival))
+	clock := j.now.Clock
+	if _, known := j.accounting.Behind(); !known {
+		clock = clock.Add(-j.skew) // as the deadline does
+	}
+	return j.accounting.Reading(clock.Read(j.now.Managers[datacenter].Arrival))
 }

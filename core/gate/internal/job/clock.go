@@ -3,6 +3,7 @@ package job
 import (
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -21,17 +22,23 @@ func (j *Job) synchronize(e Entries) {
 	} else {
 		j.correctSkew(behind, j.restoredAt)
 	}
+	if j.skew > 0 && j.stage == Active && j.now.Time.Sub(j.restoredAt) < remindFor &&
+		j.now.Time.Sub(j.remindedAt) >= remindEvery {
+		j.remindedAt = j.now.Time
+		j.sendDeadline()
+	}
 }
 
-// maxReadingError is how far the time that a manager reports may be behind that of its workers.
-const maxReadingError = 2 * time.Second
+// A new manager may adopt a job with a deadline from before the correction of its skew, at any time while the adoption
+// is on its way. So a gate repeats the corrected deadline for a while.
+const remindEvery, remindFor = 5 * time.Second, time.Minute
 
 // correctSkew makes the deadline go by the workers' clock. behind is the new estimate for that clock, and corrects what
 // has begun until a time. An estimate is too high by the delay of its relay, which was sent after the job was restored.
 // So a higher one counts only if that cannot explain it.
 func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 	change := behind - j.skew
-	certain := change - j.now.Time.Sub(j.restoredAt) - maxReadingError
+	certain := change - j.now.Time.Sub(j.restoredAt) - jobclock.MaxReadingError
 	if j.stage >= Ended || change >= 0 && certain <= 0 {
 		return
 	}

@@ -95,7 +95,7 @@ type Job struct {
 	stage        Stage
 	restoredAt   stats.Time        // 0: this gate has accepted the job
 	missingSince stats.Time        // since when the job waits for an absent or too small datacenter; else 0
-	remindedAt   stats.Time        // when the deadline of the queued job was last resent to its managers
+	remindedAt   stats.Time        // when the deadline was last resent to its managers
 	keptSince    stats.Time        // when it was first Kept
 	storedAt     stats.Time        // when it last became Kept
 	withheld     bool              // the level was REJECT since the last Tick began

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -82,7 +83,7 @@ func TestTheDeadlineOfARestoredJobGoesByTheClockOfItsWorkers(t *testing.T) {
 		require.Equal(t, b.spec.Deadline-c.real, b.left(), c.name)
 		require.Zero(t, b.status().Waited, c.name)
 		_, elapsed := b.accounting.Elapsed(b.stream(), b.world.Time)
-		require.LessOrEqual(t, elapsed, c.real+maxReadingError, "%s: a successor would skip load", c.name)
+		require.LessOrEqual(t, elapsed, c.real+jobclock.MaxReadingError, "%s: a successor would skip load", c.name)
 	}
 }
 
