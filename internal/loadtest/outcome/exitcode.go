@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
@@ -52,7 +53,7 @@ func (e *Ending) ExitCode() int {
 	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || slices.ContainsFunc(e.Thresholds, lost)):
 		return exitcode.Incomplete
 	case r.State != protocol.JobCompleted && !(partial && r.AcceptLost):
-		if r.State == protocol.JobTimeout && !e.blamesTarget() {
+		if (r.State == protocol.JobTimeout || wasCutShort(r)) && !e.blamesTarget() {
 			return exitcode.Incomplete
 		}
 		return exitcode.Failed
@@ -75,6 +76,15 @@ func (e *Ending) ExitCode() int {
 func (e *Ending) blamesTarget() bool {
 	allFailed := e.nothingSucceeded() && sumOf(e.Result).Applied.Errors() > 0
 	return allFailed || e.responsesCrossed && !slices.ContainsFunc(e.Thresholds, byGenerator)
+}
+
+// wasCutShort reports whether a job has failed only because its datacenters have stopped its load before the end of the
+// plan, as a manager does that has given the job up.
+func wasCutShort(r *protocol.JobResult) bool {
+	return r.State == protocol.JobFailed && r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 &&
+		!slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
+			return w.State != protocol.EndLost && w.State != protocol.EndSkipped
+		})
 }
 
 // outageOf returns the first outage of the cluster that may have cost a job its time, if its time has run out.

@@ -128,6 +128,17 @@ func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	require.Contains(t, e.Summary(false), "because of the cluster (gate replaced)")
 }
 
+func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
+	e := withHole(true)
+	e.Result.State, e.Result.Workflows = protocol.JobFailed, []protocol.WorkflowResult{{State: protocol.EndLost}}
+	e.Result.Books.Sum.Applied.NotSent[stats.Cancelled] = 100
+	e.Judge(conditions(t, 2*time.Second, "requests > 500"))
+	require.Equal(t, exitcode.Incomplete, e.ExitCode())
+	require.Contains(t, e.Summary(false), "the cluster has stopped the load early")
+	e.Result.Workflows[0].State = protocol.EndFailed
+	require.Equal(t, exitcode.Failed, e.ExitCode())
+}
+
 func TestTheResultNamesAWrongClock(t *testing.T) {
 	e := withHole(true)
 	e.Result.Clocks = slices.Grow(e.Result.Clocks, 1)[:1] // The type of an element is internal to core.

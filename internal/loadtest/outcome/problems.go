@@ -27,7 +27,9 @@ func (e *Ending) problems(b *strings.Builder) {
 		add("%v; the measurements are corrected for that", o)
 	}
 	switch outage := outageOf(e.Result); {
-	case e.Result.State != protocol.JobTimeout || e.blamesTarget():
+	case e.Result.State != protocol.JobTimeout && !wasCutShort(e.Result), e.blamesTarget():
+	case wasCutShort(e.Result):
+		add("no verdict: the cluster has stopped the load early, and no measurement shows a failure of the target")
 	case outage != "":
 		add("no verdict: the time may have run out because of the cluster (%s)", outage)
 	default:
