@@ -37,6 +37,8 @@ var impossible = map[string][]intercept.Event{
 	"gate.Reply Notify":        {intercept.Cancellation, intercept.Timeout},
 	"manager.sendMarks Notify": {intercept.Cancellation, intercept.Timeout},
 	"manager.sendStops Notify": {intercept.Cancellation, intercept.Timeout},
+	// This only reads a value of its context.
+	"client.StatusWithIncident WantsInterim": {intercept.Stop, intercept.Cancellation, intercept.Timeout},
 	// This needs a ledger that a later version has written. The tests of package gate have one.
 	"gate.stopUnreadable Go": {intercept.Stop},
 }
