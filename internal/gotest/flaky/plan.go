@@ -44,9 +44,7 @@ func (s stage) String() string {
 func weightOf(stages ...stage) (sum float64) {
 	for _, s := range stages {
 		switch {
-		case s.beside:
-			sum += 2
-		case s.whole, s.delays == long:
+		case s.whole && !s.beside, s.delays == long:
 			sum++
 		case s.race:
 			sum += 2

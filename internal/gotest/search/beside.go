@@ -37,7 +37,8 @@ func groupsAround(test member, before, after []member) (groups [][]string) {
 	return groups
 }
 
-// searchBeside searches the groups around each of some tests, for the time that is left.
+// searchBeside searches the groups around each of some tests. They get all of Config.For: on a busy machine, the
+// baselines of the neighbors would leave them only a few runs.
 func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 	began := time.Now()
 	var groups []*candidate
@@ -50,7 +51,7 @@ func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 		}
 	}
 	campaign := Campaign{Seeds: s.env.Seeds, Settled: s.watch.isSettled, NewFailure: settle}
-	s.searchGroups(groups, campaign, max(s.left(), s.env.For/2), &n)
+	s.searchGroups(groups, campaign, s.env.For, &n)
 	for i := range n.reports {
 		report := &n.reports[i]
 		report.Found = slices.DeleteFunc(report.Found, func(found explore.Found) bool {
