@@ -78,13 +78,17 @@ func (e *Ending) blamesTarget() bool {
 	return allFailed || e.responsesCrossed && !slices.ContainsFunc(e.Thresholds, byGenerator)
 }
 
-// wasCutShort reports whether a job has failed only because its datacenters have stopped its load before the end of the
-// plan, as a manager does that has given the job up.
+// wasCutShort reports whether a job has failed only because of the cluster: its datacenters have stopped its load
+// before the end of the plan, as a manager does that has given the job up, or have lost all its workers. The latter
+// costs no request if the job is paused.
 func wasCutShort(r *protocol.JobResult) bool {
-	return r.State == protocol.JobFailed && r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 &&
-		!slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
-			return w.State != protocol.EndLost && w.State != protocol.EndSkipped
-		})
+	wasStopped, wasLost := r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0, len(r.Lost) > 0 && !r.AcceptLost
+	hasWorkers := func(dc protocol.DatacenterEnd) bool { return dc.State != protocol.EndLost }
+	return r.State == protocol.JobFailed && !slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
+		isExplained := w.State == protocol.EndSkipped || wasStopped && w.State == protocol.EndLost ||
+			wasLost && len(w.Datacenters) > 0 && !slices.ContainsFunc(w.Datacenters, hasWorkers)
+		return !isExplained
+	}) && (wasStopped || wasLost)
 }
 
 // outageOf returns the first outage of the cluster that may have cost a job its time, if its time has run out.

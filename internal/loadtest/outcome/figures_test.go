@@ -137,6 +137,12 @@ func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
 	require.Contains(t, e.Summary(false), "the cluster has stopped the load early")
 	e.Result.Workflows[0].State = protocol.EndFailed
 	require.Equal(t, exitcode.Failed, e.ExitCode())
+
+	e.Result.Books.Sum.Applied.NotSent[stats.Cancelled], e.Result.Lost = 0, []protocol.LostStream{{Worker: "w"}}
+	e.Result.Workflows[0].Datacenters = []protocol.DatacenterEnd{{State: protocol.EndLost}}
+	require.Equal(t, exitcode.Incomplete, e.ExitCode(), "a paused job has lost all its workers")
+	e.Result.Workflows[0].Datacenters[0].State = protocol.EndFailed
+	require.Equal(t, exitcode.Failed, e.ExitCode())
 }
 
 func TestTheResultNamesAWrongClock(t *testing.T) {
