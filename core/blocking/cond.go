@@ -38,10 +38,10 @@ func (c *Cond) Wait(ctx context.Context) error {
 	c.waiting = append(c.waiting, signal)
 	c.mu.Unlock()
 	c.locker.Unlock()
-	defer c.locker.Lock() // also when the task dies here, because its caller has deferred an Unlock
+	defer c.locker.Lock() // relock even if the task dies here, because the caller has deferred an Unlock
 	err := signal.Wait(ctx, core.Forever)
 	if err != nil && !c.withdraw(signal) {
-		return nil // a Signal chose this task, and no other
+		return nil // a Signal has chosen this task, so the wake-up would be lost with an error
 	}
 	return err
 }
@@ -65,7 +65,7 @@ func (c *Cond) Signal() { c.wake(1) }
 // Broadcast wakes all tasks that wait now.
 func (c *Cond) Broadcast() { c.wake(-1) }
 
-// wake wakes n tasks, or with -1 all.
+// wake wakes the n tasks that have waited longest, or all tasks if n is -1.
 func (c *Cond) wake(n int) {
 	c.mu.Lock()
 	if n < 0 || n > len(c.waiting) {

@@ -7,8 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// WaitGroup is a counter; any number of tasks can wait until it is zero. Unlike that of a sync.WaitGroup, the
-// count may increase again immediately: tasks that already waited are released all the same.
+// WaitGroup is a counter; any number of tasks can wait until it is zero. Unlike in a sync.WaitGroup, the count may
+// increase again immediately: tasks that already waited are released all the same.
 type WaitGroup struct {
 	env core.Env
 

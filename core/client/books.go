@@ -15,7 +15,7 @@ type Books struct {
 	// From is the number of the first push that is included: 1, unless the session started later. Earlier pushes
 	// are not included, and do not count as missing.
 	From   uint64
-	Status protocol.JobStatus                 // the newest
+	Status protocol.JobStatus                 // the newest status
 	Final  *protocol.JobResult                // the newest revision; nil before the end
 	Result map[string]protocol.WorkflowResult // by workflow, the newest revision
 	Gaps   []protocol.Gap                     // pushes that were dropped before they reached the session
@@ -25,7 +25,7 @@ type Books struct {
 	bound   int
 	folded  stats.Counts     // sum of the oldest windows, which were removed to stay within bound
 	through int64            // the newest window that was folded
-	record  *incident.Record // the newest that was pushed
+	record  *incident.Record // the newest incident record that was pushed
 }
 
 func newTotals(bound int, from uint64) Books {

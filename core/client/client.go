@@ -30,11 +30,11 @@ var (
 // for concurrent use.
 type Client struct {
 	env               core.Env
-	ctx               context.Context // outlives the node's until the client has shut down
+	ctx               context.Context // outlives the node's context, until the client has shut down
 	stop              context.CancelFunc
 	config            Config
 	node              *rpc.Node
-	endpoint          core.Endpoint // of node
+	endpoint          core.Endpoint // the endpoint that node uses
 	gates             *role.Gates
 	retries           rpc.RetryPolicy
 	counters          counters
@@ -117,7 +117,7 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 		mayBeAccepted = mayBeAccepted || errors.Is(err, core.ErrIndefinite)
 		c.gates.Called(gate, err)
 		if refused.add(err) == c.gates.Len() {
-			giveUp() // another try would have the same response
+			giveUp() // the certificate check has failed with every gate, so a retry cannot help
 		}
 		return err
 	}, c.mayRetry)
@@ -282,7 +282,7 @@ func (c *Client) register(s *Session) (session *Session, isNew bool) {
 	s.client, s.totals = c, newTotals(c.config.Windows, s.last+1)
 	s.signal, s.ended = c.env.NewSignal(), core.NewLatch(c.env)
 	if c.leaving {
-		s.closed, s.err = true, ErrStopped // no other task has it yet
+		s.closed, s.err = true, ErrStopped // needs no lock: no other task can see s yet
 		s.ended.Open()
 		return s, false
 	}

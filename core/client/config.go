@@ -17,9 +17,9 @@ type Config struct {
 	CancelUnattended time.Duration
 
 	CallTimeout time.Duration // for one response of the gate: 10 ms to 1 min
-	SubmitTries int           // of one submission or cancellation: 1 to 1,000
+	SubmitTries int           // maximum tries of a submission or cancellation: 1 to 1,000
 	RetryMost   time.Duration // maximum wait before a retry: 1 ms to 1 min
-	Silence     time.Duration // without a push, until the session subscribes again: 100 ms to 10 min
+	Silence     time.Duration // time without a push until a session resubscribes: 100 ms to 10 min
 	// GateTimeout is how long a session goes without a response or a push from the gate before it ends with
 	// ErrGateGone: 1 s to 24 h; 0: it never does.
 	GateTimeout time.Duration

@@ -41,7 +41,7 @@ func (s *Session) recordSoFar() *incident.Record {
 	from := status.Elapsed + s.lastMessage.Sub(s.statusAt)
 	lost := incident.Event{Kind: incident.GateLost, From: incident.MillisOf(from), Ongoing: gone}
 	lost.Until = lost.From
-	if !gone { // a lower bound: the gate may have been down until the session's next call
+	if !gone { // the gate was down at least until the last failed call, perhaps until the next call
 		lost.Until += incident.MillisOf(max(s.failedAt.Sub(s.lastMessage), 0))
 	}
 	kept := min(len(r.Events), incident.MaxEvents-1)

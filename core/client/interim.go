@@ -11,8 +11,8 @@ import (
 // interim adds up the windows of a job by datacenter and workflow, for ResultSoFar. A window may still be
 // replaced by a later revision as long as it is recent; older ones are summed.
 type interim struct {
-	recent []stats.Window // the newest revision of each, ascending
-	parts  int            // of the recent windows
+	recent []stats.Window // the newest revision of each recent window, ascending
+	parts  int            // number of parts in recent
 	summed []stats.Part   // ascending by datacenter, then workflow
 	before int64          // every window before this one is summed
 }

@@ -23,7 +23,7 @@ type Session struct {
 	job      string
 	gateBoot uint64      // 0 until the gate has responded; owned by the task that runs subscribeLoop
 	signal   core.Signal // wakes the task that runs subscribeLoop
-	ended    *core.Latch // open once the first result has arrived, or none will
+	ended    *core.Latch // opens when the first result arrives, or when no result can arrive any more
 
 	mu            sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	last          uint64     // number of the last push that was taken

@@ -184,7 +184,7 @@ func waitsOfAllKinds(k *kit, env core.Env) map[string]func() {
 		"waiter":   func() { _ = env.NewSignal().Wait(background(), core.Forever) },
 		"receiver": func() { _, _, _ = endpoint.Recv(background()) },
 		"holder":   holdAndSleep,
-		"locker":   holdAndSleep, // one of the two gets the lock
+		"locker":   holdAndSleep, // either "holder" or "locker" gets the lock, and the other waits
 		"worker": func() {
 			for {
 				_ = env.Sleep(background(), time.Microsecond)

@@ -20,7 +20,7 @@ type party struct {
 	env      core.Env
 	endpoint core.Endpoint
 	peer     core.Address
-	each     int // messages of a class
+	each     int // number of messages to send in each class
 	pause    int // the receiver sleeps briefly after this many messages
 	next     [core.ClassCount]int
 	gaps     int
@@ -47,7 +47,7 @@ func (k *kit) exchange(each int, before func(p *party, n int), after func(p *par
 			env.Go("receiver", p.receive)
 			p.send(func(n int) { before(p, n) })
 			done[i].open()
-			done[1-i].wait(env) // it needs this node's responses
+			done[1-i].wait(env) // keep running: the peer still needs this node's responses
 			after(p)
 		}})
 	}
@@ -93,7 +93,7 @@ func (p *party) receive() {
 		}
 		*next = n + 1
 		if p.next[tailClasses[0]] > p.each && p.next[tailClasses[1]] > p.each {
-			_ = p.endpoint.Send(background(), m.Sender, core.Message{}) // if it is lost, the end is sent again
+			_ = p.endpoint.Send(background(), m.Sender, core.Message{}) // if this reply is lost, the peer resends
 		}
 	}
 }

@@ -38,7 +38,7 @@ type Planned struct {
 	Arrivals   uint64
 	Deadline   time.Duration // from the start of its load
 	ResultWait time.Duration
-	QueueWait  time.Duration // the longest
+	QueueWait  time.Duration // maximum wait in the queue
 	Window     time.Duration // the size of its windows
 }
 
@@ -184,7 +184,7 @@ type NotApplied struct {
 	Stream stats.Stream
 	N      uint64
 	Result stats.Result // why it was refused
-	Why    string       // the same as text, with details
+	Why    string       // Result as text, with details
 	Broken bool         // no entry of its stream will be accepted any more
 }
 

@@ -28,7 +28,7 @@ type Allocated struct {
 	Workflow    string
 	Shard       uint32
 	Cores       uint32
-	Of          uint32 // the worker's cores
+	Of          uint32 // the worker's total number of cores
 	Adopted     bool   // allocated by an earlier manager, which may have freed them since
 }
 
@@ -84,8 +84,8 @@ type LoadAccepted struct {
 	Stream  stats.Stream
 	Worker  string
 	Planned uint64 // arrivals of its part of the plan
-	Cores   uint32 // of the worker's that it uses
-	Of      uint32 // as many as the worker has
+	Cores   uint32 // cores that the attempt uses
+	Of      uint32 // the worker's total number of cores
 }
 
 // AppendText implements core.Event.

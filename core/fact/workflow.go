@@ -19,7 +19,7 @@ func (f StoppedUnsaved) AppendText(b []byte) []byte {
 type CancelTaken struct {
 	Job      string
 	Accepted bool
-	Again    bool // it had been accepted before
+	Again    bool // a cancellation of the job had been accepted before
 }
 
 // AppendText implements core.Event.

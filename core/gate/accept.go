@@ -142,7 +142,7 @@ func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 	if datacenter := t.members.expected(now); datacenter != "" {
 		return &rpc.RemoteError{
 			Code: rpc.Busy, Detail: "datacenter " + datacenter + " has not registered yet since this gate leads",
-			// The wait doubles, so that the ten tries of a client outlast registerWithin.
+			// The wait doubles with each try, so that the ten tries of a client outlast registerWithin.
 			RetryAfter: min(max(now.Sub(t.members.began), registerWithin/50), registerWithin/5),
 		}
 	}

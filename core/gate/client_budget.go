@@ -44,7 +44,7 @@ func (t *term) usage(group string) (jobs int, rate float64) {
 	return jobs, rate
 }
 
-// highestRate is called under the term's lock.
+// highestRate returns the job's highest rate, including an admitted change. Called under the term's lock.
 func (h *handle) highestRate() float64 { return max(h.admitted, highestRate(*h.view.Load().Spec)) }
 
 func rateText(rate float64) string {

@@ -14,29 +14,29 @@ import (
 // Config is a gate's configuration. Start from DefaultConfig; New refuses a value out of its bounds.
 type Config struct {
 	Listen       string        // "host:port" that managers and clients dial
-	Address      string        // by which other gates name this one to clients; "": the address where it listens
-	Windows      stats.Config  // for jobs that set none
+	Address      string        // this gate's address, as other gates tell it to clients; "": the listen address
+	Windows      stats.Config  // default window settings of a job
 	PushInterval time.Duration // between periodic pushes of a job at level NONE: 10 ms to 1 min
-	// between heartbeats of a manager: 10 ms to 1 min; after three without one the manager counts as silent
+	// Heartbeat is the interval of a manager's heartbeats: 10 ms to 1 min. After three misses it counts as silent.
 	Heartbeat time.Duration
 
 	DispatchTimeout time.Duration // for the response to one dispatch: 10 ms to 1 min
-	DispatchTries   int           // until a datacenter is given up: 1 to 100
-	DeadlineSlack   time.Duration // added to the longest plan, where a job sets no deadline: 1 s to 24 h
-	QueueWait       time.Duration // in the queue, where a job sets none: 1 s to 31 days; 0: 24 h
-	ResultWait      time.Duration // after the first datacenter's result, where a job sets none: 1 s to 24 h
-	Stuck           time.Duration // without progress although load is due, where a job sets none: 1 s to 24 h
-	CancelWait      time.Duration // for the measurements of a cancelled job: 0 to 10 min
-	StopWithin      time.Duration // for the gate's own shutdown: 0 to 10 min
+	DispatchTries   int           // failed dispatches until a datacenter is given up: 1 to 100
+	DeadlineSlack   time.Duration // a job's default deadline is its longest plan plus this: 1 s to 24 h
+	QueueWait       time.Duration // default of a job's maximum wait in the queue: 1 s to 31 days; 0: 24 h
+	ResultWait      time.Duration // default wait for other datacenters after the first result: 1 s to 24 h
+	Stuck           time.Duration // default time that due load may make no progress: 1 s to 24 h
+	CancelWait      time.Duration // wait for the measurements of a cancelled job: 0 to 10 min
+	StopWithin      time.Duration // time limit of the gate's own shutdown: 0 to 10 min
 
-	Jobs        int           // kept at once, finished ones included: 1 to 100,000
+	Jobs        int           // jobs kept at once, finished ones included: 1 to 100,000
 	JobQueue    int           // commands and reports waiting for one job's task: 16 to 100,000
 	ReplayLog   int           // pushes kept for each job: 16 to 65,536
-	PushBytes   int           // one push, encoded: 1 KiB to half the message limit
+	PushBytes   int           // maximum size of an encoded push: 1 KiB to half the message limit
 	PushTimeout time.Duration // for a client's response to a push: 10 ms to 1 min
-	PushTries   int           // until a subscription is given up: 1 to 100
-	Retention   time.Duration // of a finished job: 0 to 24 h
-	KeyMemory   time.Duration // of an idempotency key, at least: 0 to 24 h
+	PushTries   int           // failed pushes until a subscription is given up: 1 to 100
+	Retention   time.Duration // how long a finished job is kept: 0 to 24 h
+	KeyMemory   time.Duration // minimum time that an idempotency key is kept: 0 to 24 h
 	// wait before the first retry of a call; doubles, with full jitter: from 1 ms
 	RetryFirst    time.Duration
 	RetryLongest  time.Duration // maximum of that wait: RetryFirst to 1 min
@@ -46,7 +46,7 @@ type Config struct {
 	// another 1/4.
 	Memory int64
 	// ActiveJobs is the maximum number of jobs that have not ended, running or waiting: 1 to 10,000; 0: 1,000. Each
-	// change of the queue examines all that wait.
+	// change of the queue examines all waiting jobs.
 	ActiveJobs int
 	// SharedJobs is what clients may do with jobs of others, in a cluster with certificates.
 	SharedJobs Sharing
@@ -56,7 +56,7 @@ type Config struct {
 	// Policy says what clients may do, in a cluster with certificates; nil: as SharedJobs, ClientJobs and ClientRate
 	// say.
 	Policy Policy
-	// Results keeps what jobs have measured, and serves clients who ask for it; nil: nobody does.
+	// Results archives what jobs have measured, for clients that ask for it later; nil: there is no archive.
 	Results Results
 	// Ledger keeps the jobs, so that a gate that is started again continues them. The gate owns it alone, unless it is
 	// a ledger.Shared: then the gates that have it choose one of them, which leads, and the others stand by. nil: a

@@ -31,9 +31,9 @@ type driver struct {
 	*handle
 	records       *store.Job    // nil without a ledger
 	outagesBefore time.Duration // how long the ledger had failed when the driver began
-	restoredAt    core.Instant  // 0: this gate has accepted the job
+	restoredAt    core.Instant  // when this gate restored the job; 0 if the job was submitted here
 
-	held       []promise // for the next checkpoint
+	held       []promise // promises that wait for the next checkpoint
 	urgent     bool      // the next checkpoint must not wait for checkpointInterval
 	savedAt    core.Instant
 	writing    *checkpoint // nil unless a checkpoint is being written
@@ -210,7 +210,7 @@ func (d *driver) fulfill(p promise) {
 	}
 }
 
-// call starts the task of a call, which ends when that gets a response or the job is forgotten.
+// call starts a task that sends the requests of c. It ends when all have a response, or the job is forgotten.
 func (d *driver) call(c job.Call) {
 	d.env.Go("job/"+d.ID+"/"+c.Name+"/"+c.Datacenter, func() {
 		for _, m := range c.Requests {
@@ -234,7 +234,7 @@ func (d *driver) call(c job.Call) {
 // untilCheckpoint returns the time until the job has to be written, or removed.
 func (d *driver) untilCheckpoint() time.Duration {
 	switch {
-	case d.writing != nil: // its end notifies the driver
+	case d.writing != nil: // the driver is notified when the write ends
 		return core.Forever
 	case d.view.Load().Stage == job.Expired, d.writer != nil && d.urgent:
 		return 0
@@ -272,7 +272,7 @@ func (d *driver) checkpoint() {
 	})
 }
 
-// finishCheckpoint lets subscribers have the pushes of a checkpoint that is written, and keeps its promises.
+// finishCheckpoint releases the pushes of a written checkpoint to subscribers, and fulfills its promises.
 func (d *driver) finishCheckpoint(c *checkpoint) {
 	d.writing = nil
 	if c.removal {

@@ -36,7 +36,7 @@ type notice struct {
 // follower records how a client has responded to pushes since it last subscribed.
 type follower struct {
 	since  core.Instant
-	has    uint64 // the last push
+	has    uint64 // number of the last push that the client has
 	failed bool   // the latest call to the client has failed
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// election is how a gate takes part in the choice of the leader. Its task owns it, except for what is atomic.
+// election is a gate's part in leader election. The election task owns all fields except the atomic ones.
 type election struct {
 	env      core.Env
 	ledger   ledger.Shared
@@ -20,12 +20,12 @@ type election struct {
 	ctx      context.Context // ends when the gate has stopped
 	stop     context.CancelFunc
 	rules    *leaseRules
-	stops    *stopBook                        // the gate's
+	stops    *stopBook                        // points to Gate.stops
 	until    atomic.Int64                     // core.Instant at which the gate stops to lead unless it renews the lease
 	leader   atomic.Pointer[ledger.Candidate] // the other gate that leads, as far as is known
-	term     *term                            // may still read the ledger; nil while the gate stands by
-	failure  atomic.Pointer[error]            // of the last call of the ledger; nil: it got a response
-	answered core.Instant                     // when the last call with a response of the ledger was sent
+	term     *term                            // nil on a standby; set while the term still reads the ledger
+	failure  atomic.Pointer[error]            // error of the last ledger call; nil if it succeeded
+	answered core.Instant                     // when the last successful ledger call was sent
 	outage   absence                          // the latest time in which the ledger did not respond
 }
 
@@ -56,7 +56,7 @@ func (e *election) run(prepare func() *term) {
 		e.followLease(prepare)
 		wait := e.length / renewals
 		if e.term == nil {
-			wait /= 2 // the lease may end at any moment
+			wait /= 2 // a standby polls more often, because the leader's lease may expire at any moment
 		}
 		_ = e.env.Sleep(e.env.Context(), max(wait-e.env.Now().Sub(started), 0))
 	}
@@ -121,7 +121,7 @@ func (e *election) logHolder(holder ledger.Candidate) {
 
 // followLease begins or ends the gate's term, as the lease says.
 func (e *election) followLease(prepare func() *term) {
-	if e.term != nil && e.term.ctx.Err() != nil { // it has failed, perhaps because another gate has claimed the ledger
+	if e.term != nil && e.term.ctx.Err() != nil { // the term has failed, e.g. another gate has claimed the ledger
 		if !e.term.begun.Load() {
 			e.giveWay()
 		}

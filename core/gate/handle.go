@@ -27,7 +27,7 @@ type handle struct {
 	end   context.CancelFunc
 	rules *driverRules
 
-	signal  core.Signal // of the driver
+	signal  core.Signal // wakes the driver
 	events  *core.Mailbox[queuedEvent]
 	entries *core.Mailbox[queuedEvent] // events of type job.Entries, which have their own bound and come second
 
@@ -36,18 +36,18 @@ type handle struct {
 	contact atomic.Int64  // job.Now.Contact
 
 	// Guarded by mu.
-	specBytes int      // as reserved; 0 once the job has ended
-	admitted  float64  // its highest rate, if a change has set one
+	specBytes int      // memory reserved for the specification; 0 once the job has ended
+	admitted  float64  // the job's highest rate, if a change has set one
 	replaced  []string // datacenters with a new manager, of which the job has not learned
 	unadopted []string // datacenters whose manager has not adopted the job yet; includes replaced
 
-	steppedAt core.Instant // of the last step, for the incident record; guarded by mu
+	steppedAt core.Instant // time of the job's last step, for the incident record; guarded by mu
 
-	// lock guards the job, which only the driver steps, and who follows it.
+	// lock guards job and feed. Only the driver calls job.Step.
 	lock     sync.Locker
 	job      *job.Job
 	feed     feed
-	logBytes atomic.Int64 // of its pushes, as the budget counts them; set under the lock
+	logBytes atomic.Int64 // size of the job's push log, as the budget counts it; set under the lock
 }
 
 // queuedEvent is an event, and who waits for its response, if anybody does.

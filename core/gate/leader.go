@@ -93,7 +93,7 @@ func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant
 	}
 }
 
-// restore records who led a datacenter at the gate before.
+// restore records which manager led a datacenter under the previous gate.
 func (m *members) restore(datacenter string, l *store.Leader, now core.Instant) {
 	if m.stored == nil {
 		m.stored = map[string]*manager{}

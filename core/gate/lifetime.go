@@ -18,7 +18,7 @@ func (t *term) begin() {
 	if t.writer != nil {
 		t.env.Go("ledger", t.write)
 	}
-	for _, d := range t.all() { // restored ones
+	for _, d := range t.all() { // the jobs that were restored from the ledger
 		t.drive(d)
 	}
 	t.begun.Store(true)

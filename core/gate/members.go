@@ -22,7 +22,7 @@ type members struct {
 	managers        []*manager
 	leaders         map[string]job.Manager // what jobs know of the managers; never changed, only replaced
 	lastIncarnation uint64                 // incarnations given so far
-	earlierTerms    uint64                 // no term of an earlier process of the gate is greater
+	earlierTerms    uint64                 // upper bound of the terms that earlier gate processes have given out
 	stored          map[string]*manager    // by datacenter: managers in the ledger that have not registered here
 	before          []string               // the datacenters of the ledger when the gate began to lead
 	began           core.Instant           // when the gate began to lead
@@ -40,7 +40,7 @@ type manager struct {
 	level       backpressure.Level
 	cores, free uint32
 	edition     uint32           // of the jobs that it understands
-	older       string           // as in its last heartbeat
+	older       string           // ManagerHeartbeat.Older of the last heartbeat
 	leaving     bool             // it accepts no new work
 	arrival     jobclock.Arrival // of its last heartbeat
 	profile     *job.ManagerProfile
@@ -170,8 +170,8 @@ func (m *members) nextExpiry(now core.Instant) (at core.Instant, ok bool) {
 // manager needs about 7 s if its connection to the previous gate is silently dead.
 const registerWithin = 10 * time.Second
 
-// expected returns a datacenter that is about to register at this gate, because it did at the one before, or "". A job
-// for all datacenters must not begin without it.
+// expected returns a datacenter that was registered at the previous gate and is about to register here, or "". A job
+// for all datacenters must not begin without that datacenter.
 func (m *members) expected(now core.Instant) string {
 	for _, datacenter := range m.before {
 		if now.Sub(m.began) < registerWithin && m.find(datacenter) == nil {

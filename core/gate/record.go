@@ -56,7 +56,7 @@ func (a absence) covers(other absence, margin time.Duration) bool {
 	return a != absence{} && other.from >= a.from.Add(-margin) && other.until <= a.until.Add(margin)
 }
 
-// minStall is how late a timer fires at least if the gate counts as stalled.
+// minStall is how late a timer must fire for the gate to count as stalled.
 const minStall = 2 * time.Second
 
 // sleep waits for a signal, at most for d. A wait that takes much longer is recorded as a stall of the gate.

@@ -18,7 +18,7 @@ func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 	var known bool
 	t.locked(func() { known = t.recordMessage(in.Datacenter, in.Boot, in.Level) != nil })
 	if !known {
-		t.counters.relaysUnregistered.Add(1) // it registers with its next heartbeat, and its workers send again
+		t.counters.relaysUnregistered.Add(1) // the manager will register again, and its workers will resend
 		return
 	}
 	from := relayer{&t.services, r.Caller()}

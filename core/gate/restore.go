@@ -46,7 +46,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 		}
 	}
 	slices.SortFunc(t.order, func(a, b *driver) int { return cmp.Compare(a.job.StartedAt(), b.job.StartedAt()) })
-	for _, d := range t.order { // groups take their turns as they would have at the gate before
+	for _, d := range t.order { // restore the order in which groups took turns at the previous gate
 		if d.job.StartedAt() != 0 {
 			t.queue.Serve(d.Group)
 		}

@@ -25,8 +25,8 @@ type groupPolicy interface {
 
 // Rights are what a client may do in a cluster with certificates.
 type Rights struct {
-	// Group is whose jobs are the client's own: it sees and cancels all jobs of its group, and shares a budget and its
-	// turns in the queue with them.
+	// Group names the client's group. The client sees and cancels all jobs of the group, and shares a budget and turns
+	// in the queue with the other members.
 	Group string
 	// All is true for operators, who see and cancel all jobs.
 	All bool
@@ -35,7 +35,7 @@ type Rights struct {
 	// Jobs and Rate are the budget of the group: jobs that have not ended, and the requests or iterations a second that
 	// these plan. 0: no bound.
 	Jobs, Rate uint32
-	// Datacenters are those that its jobs may name, and get if they name none; nil: all.
+	// Datacenters lists what the client's jobs may name, and is the default for jobs that name none; nil: all.
 	Datacenters []string
 	// Check returns why the client may not submit a job, for another reason; nil allows every job. It may add
 	// restrictions to the job, which runs as Check leaves it.

@@ -22,8 +22,8 @@ type services struct {
 	node     *rpc.Node
 	retries  rpc.RetryPolicy
 	counters *counters
-	boot     uint64        // drawn at boot, or kept from the gate before; differs after a restart without a ledger
-	until    *atomic.Int64 // shared with the gate's election; nil: the gate always leads
+	boot     uint64        // boot id: random, or the previous gate's id if the ledger has it
+	until    *atomic.Int64 // election.until, when this gate stops leading; nil: the gate always leads
 	writer   *store.Writer // writes to the ledger; nil without a ledger
 	budgets  budgets
 
@@ -117,7 +117,7 @@ func (s *services) deny(id string, to asker) {
 // are sent again, and acknowledged again.
 type relayer struct {
 	*services
-	address core.Address // of its process; another one may have its name, too
+	address core.Address // the manager's process address; its name may be shared with another process
 }
 
 // Reply sends marks.

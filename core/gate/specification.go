@@ -56,7 +56,7 @@ func targetsOf(spec *protocol.JobSpec) (targets []string) {
 		for _, request := range spec.Workflows[i].Target.Requests() {
 			u, err := load.ParseURL(request.URL)
 			if err != nil {
-				continue // it was validated
+				continue // cannot happen: the specification was validated
 			}
 			host := strings.TrimSuffix(strings.ToLower(u.Host), defaultPorts[u.Scheme])
 			if target := u.Scheme + "://" + host; !slices.Contains(targets, target) {

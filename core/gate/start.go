@@ -31,7 +31,7 @@ type starter struct {
 	start      *job.Start
 	queued     *queue.Start
 	wake       core.Signal
-	restoredAt core.Instant // when this gate restored the job; 0: it has accepted it
+	restoredAt core.Instant // when this gate restored the job; 0 if the job was submitted here
 }
 
 // beginStart queues a start, and starts its task.

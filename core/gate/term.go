@@ -25,18 +25,18 @@ type term struct {
 	life   context.Context // ends at the shutdown request, and with ctx
 	cancel context.CancelFunc
 	rules  *rules
-	stops  *stopBook             // the gate's
-	upkeep core.Signal           // wakes the task of that name
-	begun  atomic.Bool           // its jobs are restored, and it serves
-	failed atomic.Pointer[error] // why it ended by itself
+	stops  *stopBook             // points to Gate.stops
+	upkeep core.Signal           // wakes the task that runs keepUp
+	begun  atomic.Bool           // the jobs are restored, and the term serves requests
+	failed atomic.Pointer[error] // the error that has ended the term
 
-	unreadable map[string]*unreadable // does not change once it has begun
+	unreadable map[string]*unreadable // by job id; does not change once the term has begun
 
 	// Guarded by mu.
 	jobs      map[string]*driver
 	order     []*driver // the jobs by acceptance
 	accepted  uint64    // number of jobs accepted so far
-	leaving   bool      // it accepts no new jobs
+	leaving   bool      // the gate is shutting down, and accepts no new jobs
 	keys      keys
 	inbound   backpressure.Gauge // level of the jobs' queues
 	nextTries nextTries
@@ -45,7 +45,7 @@ type term struct {
 // unreadable is a job in the ledger that this version of the gate cannot read. Another version may be able to, and
 // continues the job when it leads. Until then the job's managers and workers keep what they have measured.
 type unreadable struct {
-	refusal error // of clients' requests
+	refusal error // the response to clients' requests about the job
 	owner   owner
 }
 

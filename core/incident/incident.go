@@ -148,9 +148,9 @@ const (
 // The kinds of events from revision 1 on. An idle worker runs no load of the job, but might have taken some over.
 const (
 	Queued         Kind = "queued"           // a workflow waits for other jobs
-	QueuedForCores Kind = "queued for cores" // it waits for a datacenter that is absent or too small
+	QueuedForCores Kind = "queued for cores" // a workflow waits for a datacenter that is absent or too small
 	GateStalled    Kind = "gate stalled"     // its process did not run
-	GateLost       Kind = "gate lost"        // the client has given it up, or it has forgotten the job
+	GateLost       Kind = "gate lost"        // the client has given up on the gate, or the gate forgot the job
 	WorkerSilent   Kind = "worker silent"    // it has stalled or is cut off, and has not been given up
 	IdleSilent     Kind = "idle worker silent"
 	IdleLost       Kind = "idle worker lost"

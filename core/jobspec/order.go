@@ -12,12 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// LoadDuration returns how long the load of a valid job takes: that of the longest chain of workflows that wait for
-// each other.
+// LoadDuration returns how long the load of a valid job takes: the duration of the longest chain of workflows that
+// wait for each other.
 func LoadDuration(workflows []protocol.WorkflowSpec) time.Duration {
 	o, err := orderOf(workflows)
 	if err != nil {
-		return 0 // it is not valid
+		return 0 // the job is not valid
 	}
 	return o.duration()
 }
@@ -27,7 +27,7 @@ func LoadDuration(workflows []protocol.WorkflowSpec) time.Duration {
 func Cores(workflows []protocol.WorkflowSpec, of func(*protocol.WorkflowSpec) uint32) (highest uint32) {
 	o, err := orderOf(workflows)
 	if err != nil {
-		return 0 // it is not valid
+		return 0 // the job is not valid
 	}
 	for i := range workflows {
 		start, sum := o.ends[i]-workflows[i].Plan.Duration, uint32(0)
@@ -54,7 +54,7 @@ type order struct {
 	workflows []protocol.WorkflowSpec
 	index     map[string]int  // by name
 	before    [][]bool        // before[i][k]: k has completed when i starts
-	ends      []time.Duration // when each ends, at the earliest; 0 until it is known
+	ends      []time.Duration // earliest end of each workflow; 0 until it is computed
 }
 
 // newOrder follows the dependencies of every workflow. It returns an *Error when a name is unknown, or when

@@ -85,7 +85,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	j.owner.Store(in.Owner)
 	m.obeyStops(j)
 	if in.Ended {
-		m.end(j) // before its attempts are resumed
+		m.end(j) // end the job first, so that its attempts are not resumed below
 	}
 	m.extendJob(j, in.Deadline)
 	if !in.Clock.Measured { // The deadline may only seem to have passed, and the gate needs time to find that out.
@@ -122,7 +122,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		m.updateResult(s)
 	}
 	if j.ended() {
-		m.stopAttempts(j) // the gate waits for how they ended
+		m.stopAttempts(j) // the gate needs to learn how the attempts ended
 	}
 	for _, open := range j.earlyOpens {
 		m.openShare(j, open)

@@ -113,7 +113,7 @@ func planShards(w protocol.WorkflowSpec, shards []protocol.Shard) error {
 	return nil
 }
 
-// allocateCores allocates a shard's cores on its worker for one attempt. A shard without any shares those in use.
+// allocateCores creates an attempt and allocates its shard's cores. A shard with 0 cores shares cores that are in use.
 func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, from origin) *attempt {
 	a := &attempt{share: s, shard: shard, origin: from, stream: m.streamOf(s, shard.Shard, number)}
 	a.rules = m.rules.ofAttempt(a)
@@ -125,7 +125,7 @@ func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, f
 	return a
 }
 
-// hold gives an attempt cores of its worker, or has it share them if it gets none.
+// hold allocates cores of its worker to an attempt. With 0 cores, the attempt shares cores that are in use.
 func (m *Manager) hold(a *attempt, cores uint32) {
 	a.shard.Cores, a.holdsCores = cores, true
 	of := uint32(0) // unknown for a worker that has not registered again yet

@@ -29,7 +29,7 @@ const (
 	stateQueried                               // its job has ended, and a task asks its worker how it ended
 	stateFinished                              // its worker ran it to its end; entries may still be in transit
 	stateClosing                               // it was given up or stopped early: the gate is asked to close it
-	stateConfirming                            // the gate is asked to close it, unless it has all entries
+	stateConfirming                            // it has finished: the gate is asked to close it if entries are missing
 	stateAwaitingSuccessor                     // it is closed, and another attempt may run the remainder
 	stateEnded                                 // nothing more is expected of it
 )
@@ -42,7 +42,7 @@ const (
 	runRequested
 	workerAwaited // it is opened, and its worker has not registered here yet
 	endQueried
-	workerAnswers // a request to run it, or a query
+	workerAnswers // the worker has responded to a run request or a query
 	workerFinishes
 	closeRequested
 	remainderLeft // the gate has closed it before the end of its plan
@@ -83,13 +83,13 @@ func (s attemptState) runs() bool { return s >= stateStarting && s.mayRun() }
 // done reports whether the manager can say how the attempt ended.
 func (s attemptState) done() bool { return s == stateFinished || s == stateEnded }
 
-// origin says how a manager came to an attempt. It never changes.
+// origin says whether this manager allocated an attempt or adopted it. It never changes.
 type origin uint8
 
 const (
 	allocatedHere origin = iota
-	adopted              // an earlier manager allocated it, and may have had it run
-	adoptedEnded         // and the gate had its last entry by then: its worker is only asked how it ended
+	adopted              // an earlier manager allocated the attempt, and may have started it
+	adoptedEnded         // adopted after the gate had its last entry: the worker is only asked how it ended
 )
 
 // reported says which entries of an attempt have passed through this manager.
@@ -118,13 +118,13 @@ type attempt struct {
 	state      attemptState
 	rules      *attemptRules
 	over       atomic.Bool  // !state.mayRun(), for the task that calls its worker
-	beganAt    core.Instant // once it is opened: the gate had begun the shard's plan by then
-	ahead      uint64       // of a later attempt: see load.Assignment
-	holdsCores bool         // or shares them, if its shard has none
+	beganAt    core.Instant // latest time at which the gate can have begun the shard's plan
+	ahead      uint64       // load.Assignment.Ahead; set only for a successor
+	holdsCores bool         // its cores are not freed yet; also true if it only shares cores
 	end        protocol.EndState
 	reason     string        // why it ended
 	stoppedAt  core.Instant  // by then its worker has certainly stopped
-	counted    *stats.Counts // all that it did, when that is known before the gate closes it; else nil
+	counted    *stats.Counts // the attempt's total counts, if known before the gate closes it; else nil
 	provided   []load.Value
 	successor  *successor // set in stateAwaitingSuccessor
 

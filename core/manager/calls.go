@@ -52,7 +52,7 @@ func (m *Manager) callWhile(wanted func() bool, method string, call func(context
 	return err
 }
 
-// repeatWhile asks wanted before each call, too: much may have happened during the wait since the last one.
+// repeatWhile retries call while wanted returns true. It also checks wanted after each backoff, which may be long.
 func (m *Manager) repeatWhile(wanted func() bool, call func(context.Context) error) error {
 	return m.retries.Call(m.ctx, m.env, func(ctx context.Context) error {
 		if !wanted() {

@@ -65,7 +65,7 @@ const (
 	shortStop          = time.Second
 	minRelayBuffer     = protocol.MostEntries // a smaller buffer could never hold a full report
 	maxRelayInterval   = time.Second          // also the maximum of Config.RelayEvery
-	frequentHeartbeats = 3                    // heartbeats in the time of one
+	frequentHeartbeats = 3                    // divides the heartbeat interval
 )
 
 // DefaultConfig returns the defaults of the control plane.
@@ -146,8 +146,8 @@ func (c Config) certainStop(silence time.Duration) time.Duration {
 // giveUp returns the time after the last acknowledged heartbeat at which a worker's attempts are given up.
 func (c Config) giveUp() time.Duration { return c.certainStop(c.silence()) }
 
-// suspected returns Suspected. For 0 it returns the default, or three heartbeats if one is longer than that, but at
-// most Dead.
+// suspected returns Suspected or, if that is 0, defaultSuspected. If the heartbeat interval is longer than the
+// default, it uses three intervals instead. The derived value is at most Dead.
 func (c Config) suspected() time.Duration {
 	derived := defaultSuspected
 	if c.Heartbeat > derived {
@@ -161,8 +161,8 @@ func (c Config) gateTimeout() time.Duration {
 	return max(cmp.Or(c.GateTimeout, defaultGateTimeout), 3*c.Heartbeat)
 }
 
-// answersWithoutGate returns how long workers that know several managers get responses although no gate responds to
-// this one. They run load for silence after the last response, so it stops at the gate timeout.
+// answersWithoutGate returns how long this manager, without a gate, keeps responding to workers that know several
+// managers. Workers run load for silence after the last response, so their load stops at the gate timeout.
 func (c Config) answersWithoutGate() time.Duration {
 	return max(c.gateTimeout()-c.silence(), 3*c.Heartbeat)
 }

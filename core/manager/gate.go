@@ -52,7 +52,7 @@ func (m *Manager) gateLoop() {
 			m.commands.MustDo(m.stopReplaced)
 			return
 		case err != nil && gate.registered() && rpc.IsPermanent(err):
-			gate.standing = gate.after(registrationDue) // another gate, or one that has forgotten this manager
+			gate.standing = gate.after(registrationDue) // the gate is new, or has forgotten this manager
 			continue
 		case err != nil:
 			m.gateFailed(&gate, sent, err)

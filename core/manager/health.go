@@ -48,7 +48,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 	}
 	if !known {
 		x := &member{name: in.Worker, incarnation: in.Incarnation, cores: in.Cores, edition: in.Edition, health: live}
-		x.held, x.sharing = m.heldOf(x) // it may return before all its earlier attempts are closed
+		x.held, x.sharing = m.heldOf(x) // a worker may return before all its earlier attempts are closed
 		m.members = slices.Insert(m.members, i, x)
 		m.env.Log().Info("worker registered", "worker", in.Worker, "cores", in.Cores)
 	}

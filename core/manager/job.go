@@ -19,23 +19,23 @@ import (
 type job struct {
 	id       string
 	token    uint64
-	term     uint64 // of the manager, when it took the job
+	term     uint64 // the manager's term when it took the job
 	gateBoot uint64
 	windows  stats.Config
 	deadline atomic.Int64                // core.Instant; it may be extended while tasks start the job's attempts
-	state    atomic.Uint32               // read by its tasks, too
+	state    atomic.Uint32               // jobActive, jobEnded or jobForgotten; other tasks read it, too
 	timing   atomic.Pointer[timing]      // set before it has a share
-	owner    atomic.Pointer[stops.Owner] // nil if an older gate has handed it out
+	owner    atomic.Pointer[stops.Owner] // nil if the job came from an older gate
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
 	// earlyOpens keeps Open requests that arrived before their share was adopted, at most one per share. They must be
 	// kept, because the adoption may predate the Open, and the gate does not repeat an acknowledged request.
 	earlyOpens []*protocol.Open
-	// cancelled means that a gate ended it because of a cancellation. A gate that takes over may not know of that.
+	// cancelled means that a gate ended the job for a cancellation. After a failover, the new gate may not know that.
 	cancelled bool
 	endedAt   core.Instant
-	queryAt   core.Instant // after its end: when workers that still run its load are asked how that ended
+	queryAt   core.Instant // once the job has ended: when to ask workers again how its attempts ended
 	hinted    bool
 	hint      int64 // the last "complete through" that was sent
 }

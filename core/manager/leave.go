@@ -13,7 +13,7 @@ func (m *Manager) awaitLeave() {
 	m.commands.MustDo(func() {
 		m.leaving.Begin(m.env.Now(), m.config.StopWithin)
 		m.draining.Store(true)
-		m.wakeGate.Notify() // the gate must send it nothing new
+		m.wakeGate.Notify() // tell the gate at once to send no new work
 	})
 }
 
@@ -63,7 +63,7 @@ func (m *Manager) waitsFor(now core.Instant) string {
 // resultTaken reports whether the gate knows how the share ended here, and has its measurements.
 func (s *share) resultTaken() bool {
 	if !s.opened {
-		return s.job.ended() // otherwise it may still be opened
+		return s.job.ended() // until its job ends, the gate may still open the share
 	}
 	if !s.job.ended() && slices.ContainsFunc(s.attempts, (*attempt).unconfirmed) {
 		return false // The end of an attempt may overtake its last entries, which need this manager.

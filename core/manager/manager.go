@@ -29,7 +29,7 @@ type Manager struct {
 	config        Config
 	node          *rpc.Node
 	gates         *role.Gates
-	endpoint      core.Endpoint // of node
+	endpoint      core.Endpoint // the endpoint that node uses
 	contact       role.Contact  // owned by the gate task
 	retries       rpc.RetryPolicy
 	callers       callers
@@ -75,13 +75,13 @@ type Manager struct {
 	leaving     role.Shutdown
 	announced   bool // a heartbeat that announces the shutdown has returned
 	relay       buffer
-	encoded     []byte // the last measured report; kept to reuse its memory
+	encoded     []byte // buffer in which reports are encoded to find their size
 	gauge       backpressure.Gauge
 	pressure    backpressure.Gauge
 	gateBoot    uint64
 	gateLevel   backpressure.Level
 	incarnation uint64 // assigned by the gate
-	term        uint64 // the one in which it leads; 0 before the first
+	term        uint64 // the term in which this manager leads; 0 before the first
 	leadsSince  core.Instant
 }
 

@@ -34,14 +34,14 @@ type member struct {
 	incarnation uint64
 	cores       uint32
 	edition     uint32         // of the jobs that it understands
-	held        uint32         // by attempts; after a takeover possibly more than cores
+	held        uint32         // cores allocated to attempts; may exceed cores after a failover
 	sharing     uint32         // attempts without a core of their own
 	leaving     bool           // shutdown was requested: it gets no new work
 	removed     atomic.Bool    // it is no longer a member; read by tasks that call it
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
 	receivedAt  core.Instant   // when its last heartbeat arrived
-	answeredAt  core.Instant   // when one was last acknowledged; later ones were refused, for lack of a gate
-	// arrival is that heartbeat. Its stamp is sent back with requests, also by other tasks.
+	answeredAt  core.Instant   // when a heartbeat was last acknowledged; refused ones do not count
+	// arrival is the last acknowledged heartbeat. Requests echo its stamp, so other tasks read it, too.
 	arrival atomic.Pointer[jobclock.Arrival]
 
 	health health

@@ -19,7 +19,7 @@ type buffer struct {
 	entries int
 	bytes   int
 	dueAt   core.Instant // when the reports have waited long enough
-	urgent  bool         // one has a final entry
+	urgent  bool         // a report has a final entry
 	sending bool         // the relay task has a relay
 }
 
@@ -81,7 +81,7 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 		m.encoded = wire.Append(m.encoded[:0], in)
 		size := len(m.encoded)
 		if m.standing.phase == standby {
-			m.counters.reportsDropped.Add(1) // its worker sends it again, to the manager that leads
+			m.counters.reportsDropped.Add(1) // the worker will resend the report to the leading manager
 			return
 		}
 		full := m.relay.entries+len(in.Entries) > m.config.RelayBuffer || m.relay.bytes+size > m.config.relayBytes()
@@ -138,11 +138,11 @@ func (m *Manager) flush(now core.Instant) {
 	}
 	out.relay.Reports = m.relay.take(maxEntries)
 	out.relay.Times = m.timesOf(out.relay.Reports, now)
-	if len(m.relay.reports) == 0 { // all reports up to the complete windows are in this relay
+	if len(m.relay.reports) == 0 { // the buffer is empty, so the "complete through" hints overtake no report
 		m.relay.urgent = false
 		out.relay.Complete = m.complete()
 	}
-	m.relay.sending = m.relays.Put(core.Publish(m.env, out)) // it has room, because nothing is being sent
+	m.relay.sending = m.relays.Put(core.Publish(m.env, out)) // never full: no other relay is being sent
 	m.publish()
 }
 

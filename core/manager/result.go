@@ -16,8 +16,8 @@ import (
 type statement struct {
 	current protocol.Result
 	exists  bool
-	taken   uint64 // the last count that the gate took
-	sending bool   // a task is sending it
+	taken   uint64 // the last Result.Count that the gate has acknowledged
+	sending bool   // a task is sending current to the gate
 	sends   uint64
 }
 

@@ -23,7 +23,7 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 		return // a task is asking already
 	}
 	if m.standing.gateLost {
-		m.wakeGate.Notify() // a gate has opened this attempt, so it is reachable again
+		m.wakeGate.Notify() // a gate has opened this attempt, so a gate is reachable again
 	}
 	to, changes := x.address, len(a.share.planChanges())
 	m.env.Go("run/"+a.stream.String(), func() {
@@ -31,7 +31,7 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 		m.commands.MustDo(func() {
 			m.runAnswered(a, how, deadline, err)
 			if len(a.share.planChanges()) > changes {
-				m.sendPlan(a) // it was changed in between
+				m.sendPlan(a) // the plan was changed during the call
 			}
 		})
 	})
@@ -112,7 +112,7 @@ func (m *Manager) runAnswered(a *attempt, how protocol.Running, deadline core.In
 		}
 		// A worker that refuses a query has accepted the attempt earlier, and has only forgotten it.
 		if !queried && (errors.Is(err, rpc.Conflict) || errors.Is(err, rpc.Invalid)) {
-			a.neverRan() // had it run, the worker would have responded with its end
+			a.neverRan() // if the attempt had run, the worker would have responded with how it ended
 		}
 		m.giveUpAttempt(a, end, why)
 	}

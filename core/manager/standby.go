@@ -55,7 +55,7 @@ func (m *Manager) forgetAll() {
 		x.removed.Store(true)
 	}
 	for i := range m.former {
-		m.former[i].answeredAt = 0 // another manager may respond to it from now on
+		m.former[i].answeredAt = 0 // another manager may respond to this worker from now on
 	}
 	m.jobs, m.waiting, m.awaited, m.members, m.expected = nil, nil, nil, nil, nil
 	m.awaitsJobs.Store(false)

@@ -10,8 +10,8 @@ import (
 
 // successor is the state of a closed attempt that waits for a worker to run the remainder of the plan.
 type successor struct {
-	endsAt core.Instant // then nothing of the plan is left
-	next   *attempt     // the gate was requested to open it; nil while there is no worker for it or it is too early
+	endsAt core.Instant // when the shard's plan ends
+	next   *attempt     // the attempt that the gate was asked to open; nil until a worker may take over
 }
 
 // afterClose returns how an attempt ended, given where the gate closed it, and whether another attempt runs the
@@ -78,7 +78,7 @@ func (m *Manager) untilSuccessor(now core.Instant) time.Duration {
 // openSuccessor allocates cores for the successor of a closed attempt, and asks the gate to open it.
 func (m *Manager) openSuccessor(a *attempt, x *member) {
 	shard := a.share.split.Shards[a.stream.Shard]
-	shard.Cores = min(max(shard.Cores, 1), x.free()) // none: it shares the cores of the load that runs there
+	shard.Cores = min(max(shard.Cores, 1), x.free()) // with 0 cores, the successor shares the cores in use
 	shard.Worker, shard.Incarnation = x.name, x.incarnation
 	next := m.allocateCores(a.share, shard, a.stream.Attempt+1, allocatedHere)
 	next.provided = a.provided
@@ -113,7 +113,7 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	a.apply(attemptEnds)
 	next.apply(gateOpens)
 	next.stream.Attempt, next.beganAt = opened.Attempt, answered.Add(-opened.Elapsed)
-	next.beganAt = min(next.beganAt, a.beganAt) // the gate may have lost time since the request
+	next.beganAt = min(next.beganAt, a.beganAt) // the gate's clock may have fallen behind since the request
 	next.ahead = opened.Ahead
 	if opened.Plan != nil {
 		m.change(a.share, opened.Plan.Changes) // the gate computed opened.Ahead with these changes

@@ -67,11 +67,11 @@ func (m *AdoptedShare) Fields(c *wire.Coder) {
 type AdoptedAttempt struct {
 	Attempt Attempt
 	Elapsed time.Duration // elapsed time of the plan when sent, counted from the opening; 0 in a first attempt
-	Final   bool          // applied through its final entry
-	Closed  bool          // closed before that
-	Next    bool          // closed before that, and a successor may run the remainder
+	Final   bool          // the gate has applied the attempt's final entry
+	Closed  bool          // the attempt was closed before its final entry
+	Next    bool          // Closed, and a successor may run the remainder
 	Left    time.Duration // with Next: time until nothing remains of the plan
-	Cores   uint32        // that its worker has for it; 0 in a first attempt: as many as its shard
+	Cores   uint32        // cores allocated on its worker; 0 in a first attempt, which has its shard's cores
 	Ahead   uint64        // as in load.Assignment
 }
 

@@ -5,11 +5,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Change asks a gate to change the load of a job that runs. Who may cancel the job may change it.
+// Change asks a gate to change the load of a running job. A client that may cancel the job may also change it.
 type Change struct {
 	Job string
-	Key uint64 // chosen by the client, not 0: a repeated request has the same one, and changes nothing
-	// Workflow is the one to change, with those that share its rate. Empty: all that run.
+	Key uint64 // idempotency key, chosen by the client; not 0
+	// Workflow names the workflow to change; workflows that share its rate change, too. Empty: all running workflows.
 	Workflow string
 	Action   load.Action
 	Rate     load.Rate // with load.SetRate: of all datacenters, and of all workflows that share it

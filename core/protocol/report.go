@@ -100,7 +100,7 @@ type Ended struct {
 	State       EndState
 	Error       string
 	Rest        bool         // its last entry is not final: a successor may run what is left of the plan
-	Counted     stats.Counts // with Rest: all that it did, every part of it durable
+	Counted     stats.Counts // with Rest: the attempt's total counts, all of which are durable
 	Provided    []load.Value // what its target's responses provided
 }
 
@@ -195,7 +195,7 @@ func (m *StreamClosed) Fields(c *wire.Coder) {
 // NextAttempt asks the gate to open the attempt after a closed one, for a worker whose cores are allocated. A
 // repeated request for the same worker gets the same attempt.
 type NextAttempt struct {
-	Stream      stats.Stream // the closed one
+	Stream      stats.Stream // the closed attempt
 	Token       uint64
 	Worker      string
 	Incarnation uint64
@@ -239,13 +239,13 @@ type Result struct {
 	Token         uint64
 	Incarnation   uint64 // of the manager; with Count it is the result number
 	Count         uint64 // raised when the statement changes
-	Send          uint64 // of this sending: distinguishes a retry from a network duplicate
+	Send          uint64 // numbers the tries: distinguishes a retry from a network duplicate
 	State         EndState
 	Error         string
 	Attempts      []AttemptEnd
 	Provided      []load.Value // by the first shard that provided any
-	// Cancelled means that a gate had the load stopped because the job was cancelled. The gate that receives the result
-	// may not know that, if the one before could not store it. Older gates find that the load was stopped early.
+	// Cancelled means that a gate had the load stopped because the job was cancelled. The receiving gate may not know
+	// that, if its predecessor could not store the cancellation. Older gates see only that the load was stopped early.
 	Cancelled bool
 }
 

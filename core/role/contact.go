@@ -27,8 +27,8 @@ type calls struct {
 	failures int          // failed calls since the last response
 	lost     bool         // the failure was logged
 	refused  bool         // the logged failure was a refusal by the peer
-	since    core.Instant // the first of these failures
-	next     core.Instant // when it is logged again
+	since    core.Instant // time of the first failed call
+	next     core.Instant // when the failure is logged again
 	interval time.Duration
 }
 

@@ -38,7 +38,7 @@ func (g *Gates) Called(gate core.Address, err error) (moved bool) {
 		return false
 	}
 	at := g.current.Load()
-	if g.list[at] == gate { // otherwise another call has moved it already
+	if g.list[at] == gate { // otherwise another call has already moved on to the next gate
 		g.current.CompareAndSwap(at, (at+1)%uint32(len(g.list)))
 	}
 	return true

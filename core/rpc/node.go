@@ -22,9 +22,9 @@ type Node struct {
 	life     context.Context // ends with Serve, not earlier: a node that is shutting down still responds
 	end      context.CancelFunc
 
-	calls      calls        // out
+	calls      calls        // outgoing
 	cancelling atomic.Int64 // tasks that send cancellations
-	requests   requests     // in
+	requests   requests     // incoming
 	preloaded  partStore
 	coders     coders
 	counters   counters

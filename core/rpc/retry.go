@@ -32,8 +32,8 @@ func (p RetryPolicy) Wait(random *rand.Rand, failed int) time.Duration {
 }
 
 // Call repeats a call until it gets a response, and returns the last call's error: nil, or a refusal for which
-// IsPermanent is true. After every other failure it calls again with the number of failed calls; if that returns false,
-// Call returns the failure. When ctx ends during a wait, it returns the last failure.
+// IsPermanent is true. After any other failure it passes the number of failed calls to the function again, and returns
+// the failure if that function returns false. When ctx ends during a wait, it returns the last failure.
 //
 // Repeat only calls that are harmless when they are handled twice: an error does not show whether a call that timed
 // out was handled.

@@ -9,9 +9,9 @@ import (
 // Books is a job's accounting: what its owner applied, and what it knows to be missing.
 type Books struct {
 	Applied    Counts                    // the newest revisions of all windows + Unwindowed
-	Unwindowed [UnwindowedReasons]Counts // the part of it that is in no window
+	Unwindowed [UnwindowedReasons]Counts // the part of Applied that is in no window, by reason
 	Late       uint64                    // entries for a closed window
-	Lateness   Sketch                    // how long after the window's end each of them came
+	Lateness   Sketch                    // how long after its window's end each late entry came
 	Results    [Results]uint64           // entries, by what happened to them
 	Evicted    uint64                    // windows that went into Unwindowed because too many were held
 	Accounts   []Account                 // one per stream, ascending
@@ -23,19 +23,19 @@ type Account struct {
 	Source   Source
 	Last     uint64 // the last applied entry
 	Applied  Counts // cumulative
-	Position uint64 // of the schedule, in that entry
+	Position uint64 // position in the schedule, as of entry Last
 	Final    bool   // its final entry was applied
 	Closed   bool
 	Broken   string // why it was broken; empty if it was not
 
-	RefusedEntries uint64 // that came after it was closed
+	RefusedEntries uint64 // entries that came after the stream was closed
 	Answered       bool   // its worker reported its total counts after the close
-	Refused        Counts // those counts beyond Applied
-	Unknown        uint64 // without a response: the maximum of arrivals that were executed beyond Applied
+	Refused        Counts // what the worker's total counts have beyond Applied
+	Unknown        uint64 // unless Answered: upper bound of the arrivals executed beyond Applied
 	Uncounted      bool   // an unknown number more may have been executed
 
-	Covered  uint64 // windows in which it counts
-	Expected uint64 // windows in which it should
+	Covered  uint64 // windows in which the stream is counted
+	Expected uint64 // windows in which the stream should be counted
 	Merged   uint64 // cut entries that were merged into others
 }
 
@@ -134,7 +134,7 @@ func (c *Collector) Causes() (all Causes) {
 	return all
 }
 
-// requests returns everything applied in requests, without times, or nil if each arrival is one.
+// requests returns the applied counts of requests, without times, or nil if each arrival is a single request.
 func (c *Collector) requests() *Requests {
 	if !slices.ContainsFunc(c.groups, func(g *group) bool { return g.requests != nil }) {
 		return nil

@@ -12,7 +12,7 @@ type stream struct {
 	group  int // index in Collector.groups
 	at     int // index in Collector.ordered
 
-	next       uint64 // the only number that is accepted
+	next       uint64 // number of the next entry; no other is accepted
 	cumulative Counts
 	position   uint64
 	final      bool
@@ -28,7 +28,7 @@ type stream struct {
 	due       Due
 	refusals  uint64 // entries refused because it was closed
 	answered  bool
-	statement Counts // cumulative, of the worker's response
+	statement Counts // the total counts that the worker reported after the close
 	changed   bool   // its slot changed since it was last taken
 }
 

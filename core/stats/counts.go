@@ -45,7 +45,7 @@ func (r Reason) String() string {
 // fields from Followed on are in no sum of arrivals.
 type Counts struct {
 	OK          uint64          // a response: status under 400, checks passed
-	Failed      uint64          // another response, refused, not resolved
+	Failed      uint64          // any other response, a refused connection, or a failed DNS lookup
 	Unknown     uint64          // sent, without a response: it may have reached the target
 	Interrupted uint64          // sent, and given up before its response, because the load ended
 	NotSent     [Reasons]uint64 // by reason
@@ -59,8 +59,8 @@ type Counts struct {
 	Connected     uint64 // connections that were made
 	Reused        uint64 // requests that were sent over a connection that existed before
 
-	// Started is how many requests were sent, each counted when it was sent; the others are counted when they end. 0
-	// from workers of an older version.
+	// Started is how many requests were sent, each counted when it was sent; the other fields count a request when it
+	// ends. It is 0 from workers of an older version.
 	Started uint64
 }
 

@@ -11,20 +11,20 @@ import (
 // passed to the network, so a number always has the same content.
 type Entry struct {
 	Stream     Stream
-	N          uint64 // from 1 in every attempt; 0 until it is passed to the network
+	N          uint64 // sequence number, from 1 in each attempt; 0 until the entry is first sent
 	K          int64  // the window; never decreases in a stream, and several entries may have the same one
 	Delta      Counts
 	Measures   Measures // of the samples in Delta; each sketch has all of them, or none if nothing is measured
-	Cumulative Counts   // the sum of Delta and all earlier ones
+	Cumulative Counts   // the sum of Delta and the deltas of all earlier entries
 	// Position is how many arrivals of the shard's schedule were due, at least Cumulative.Planned(); the difference
 	// is in flight. In a closed model it is how many were started.
 	Position uint64
 	Final    bool      // it is the last entry of its stream
 	Merged   uint32    // how many other cut entries were merged into this one; over 0 only under backpressure
-	Span     uint32    // how many windows before K the oldest of these belongs to
+	Span     uint32    // how many windows before K the oldest merged entry belongs to
 	Causes   Causes    // of Delta; empty from a worker of an older version
 	Steps    Steps     // since the entry before; an iteration's steps may be in earlier entries than the iteration
-	Requests *Requests // the same for the requests of iterations: see Tally
+	Requests *Requests // the requests of iterations since the previous entry: see Tally
 	Failures Failures  // examples of the causes
 	Followed Followed
 
@@ -45,7 +45,7 @@ type Entry struct {
 // Followed says which changes of its plan a stream follows.
 type Followed struct {
 	Changes uint32 // the number of changes, counted from the first
-	From    uint64 // the position in the shard's plan that it had reached when it learned of the last one
+	From    uint64 // the stream's position in the shard's plan when it learned of the last change
 }
 
 // Fields implements wire.Message.

@@ -152,7 +152,7 @@ func (l *Line) balance(attempts []*Account, plan Plan) {
 	known := l.Applied.Planned() + l.Refused.Planned()
 	if plan.Uncounted {
 		l.Planned = capped(known, l.Unknown)
-		l.Uncounted = l.Uncounted || l.Open > 0 // nothing says how much of it is missing
+		l.Uncounted = l.Uncounted || l.Open > 0 // an open attempt may have executed any number more
 		return
 	}
 	if known > l.Planned {

@@ -29,7 +29,7 @@ type Sketch struct {
 	first    int
 	zeros    uint64 // durations of 0 or less
 	count    uint64
-	sumHigh  uint64 // 128 bits, because at a million durations of 10 s per second, 64 would last half an hour
+	sumHigh  uint64 // the sum has 128 bits: at a million 10 s durations a second, 64 overflow in 30 min
 	sumLow   uint64
 	min, max time.Duration
 }

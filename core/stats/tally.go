@@ -13,11 +13,11 @@ type Outcome uint8
 
 const (
 	OK          Outcome = iota // a response: status under 400, checks passed
-	Failed                     // another response, refused, not resolved
+	Failed                     // any other response, a refused connection, or a failed DNS lookup
 	Unknown                    // sent, without a response before it was given up
 	NotSent                    // nothing reached the target, for a reason on the load generator's side: Sample.Reason
 	Interrupted                // sent, and given up before its response, because the load ended: no error of the target
-	outcomes                   // their number
+	outcomes                   // the number of outcomes
 )
 
 // String returns the outcome's name as results show it.

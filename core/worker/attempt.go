@@ -233,14 +233,14 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 	}
 }
 
-// absorb counts what the engine recorded since the last call. The first call in a new window counts it in the
-// window before. now is an instant of planClock.
+// absorb counts what the engine recorded since the last call. The first call in a new window attributes these counts
+// to the previous window. now is an instant of planClock.
 func (a *attempt) absorb(now core.Instant) {
 	defer a.recorded.Reset() // Reset keeps its memory
 	a.outbox.Follow(a.changes.following())
 	position, _ := a.tally.Drain(&a.recorded)
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
-	// A workload in Go records a request only when its next one starts, so a pause would look like a hanging request.
+	// Not for Go workloads: they record a request only when the next starts, so a pause would look like a hang.
 	if a.run.Measure != nil && !strings.HasPrefix(a.run.Engine, load.FunctionPrefix) {
 		iterates := a.run.Target.Iteration != nil && len(a.run.Target.Iteration.Steps) > 0
 		a.recorded.Waiting = a.inFlight.update(now, a.tally.WarmUpEnd, &a.recorded, position, iterates)

@@ -21,8 +21,8 @@ type connection struct {
 	registered bool
 	broken     bool          // a heartbeat got no response: reports may be lost, too
 	failed     int           // calls since the last reply
-	gateBoot   uint64        // of the gate for which the last manager that responded leads
-	term       uint64        // in which it leads
+	gateBoot   uint64        // boot id of the gate, from the last manager that responded
+	term       uint64        // term of the last manager that responded
 	interval   time.Duration // between heartbeats, as set by the manager
 	silence    time.Duration // as last logged
 	watch      jobclock.Watch
@@ -64,7 +64,7 @@ func (w *Worker) heartbeatLoop() {
 			wait = w.retries.Wait(w.env.Rand(), c.failed)
 		}
 		if len(w.managers.all) > 1 {
-			wait = min(wait, interval) // its load stops if it does not find the new leader in time
+			wait = min(wait, interval) // the worker's load stops if it does not find the new leader in time
 		}
 		_ = w.wakeHeartbeat.Wait(w.ctx, max(wait, 0)) // woken early by a change to report
 	}
@@ -180,7 +180,7 @@ func (w *Worker) stopWithoutGate(sent core.Instant) {
 // callManager makes one call: a registration, or a heartbeat.
 func (w *Worker) callManager(c *connection, sent core.Instant) (protocol.ManagerReply, error) {
 	timeout := c.interval
-	if !c.registered && len(w.managers.all) == 1 { // several are tried in turn, until one replies that it leads
+	if !c.registered && len(w.managers.all) == 1 { // with several managers, keep the timeout short and try the next
 		timeout = role.RegistrationTimeout(c.interval, w.config.RetryMost, c.failed)
 	}
 	ctx, cancel := rpc.WithTimeout(w.env, w.ctx, timeout)

@@ -44,7 +44,7 @@ func (l *leases) silent(now core.Instant) time.Duration {
 	return now.Sub(core.Instant(l.answered.Load()))
 }
 
-// grant begins a lease. It returns nil if no manager has responded for the silence.
+// grant begins a lease. It returns nil if the newest acknowledged heartbeat is already older than silence.
 func (l *leases) grant(now core.Instant, silence time.Duration) *lease {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -63,8 +63,8 @@ func (l *leases) release(old *lease) {
 	l.held = slices.DeleteFunc(l.held, func(x *lease) bool { return x == old })
 }
 
-// holds reports whether a lease still holds. It checks the silence first, because renew marks expired leases before
-// it ends the silence.
+// holds reports whether a lease still holds. It reads answered before x.ended, because renew writes them in the
+// opposite order: so a concurrent renew cannot make an expired lease look valid.
 func (l *leases) holds(x *lease, now core.Instant) bool {
 	return l.silent(now) < x.silence && !x.ended.Load()
 }

@@ -22,7 +22,7 @@ func (w *Worker) startLeaving() {
 	w.leftAt = w.env.Now()
 	w.leaving.Begin(w.leftAt, w.config.StopWithin)
 	w.draining.Store(true)
-	w.wakeHeartbeat.Notify() // the manager must send it nothing new
+	w.wakeHeartbeat.Notify() // tell the manager at once to send no new work
 }
 
 // leave hands over attempts that have not finished in time, and stops the worker when no attempt is left.

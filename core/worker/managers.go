@@ -9,18 +9,18 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// managers are the managers of the worker's datacenter, one of which leads. The heartbeat task looks for that one;
-// other tasks send to the one that it found last.
+// managers are the managers of the worker's datacenter, one of which leads. The heartbeat task looks for the leader;
+// other tasks send to the manager that the heartbeat task found last.
 type managers struct {
 	all   []core.Address // at least one
-	index atomic.Uint32  // of the current one, modulo their number
+	index atomic.Uint32  // index of the current manager, modulo len(all)
 }
 
 func (m *managers) current() core.Address { return m.all[int(m.index.Load())%len(m.all)] }
 
 func (m *managers) next() { m.index.Add(1) }
 
-// describe returns all of them, for the log.
+// describe returns the addresses of all managers, for the log.
 func (m *managers) describe() core.Address {
 	names := make([]string, len(m.all))
 	for i, address := range m.all {

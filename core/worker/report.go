@@ -25,10 +25,10 @@ type outgoing struct {
 // A report must fit into one message. Entries grow with the number of causes of failure, since each has an example.
 const (
 	maxReport = 3 << 20   // bytes of all entries; the network takes messages of core.DefaultMessageLimit
-	maxEntry  = 128 << 10 // bytes of one: eight full sketches and the maximum number of causes
-	maxSteps  = 640 << 10 // bytes of the steps and their requests in one
+	maxEntry  = 128 << 10 // bytes of one entry: eight full sketches and the maximum number of causes
+	maxSteps  = 640 << 10 // bytes of the steps and their requests in one entry
 
-	maxFailures = stats.MaxFailureBytes + 4<<10 // bytes of the failures in one
+	maxFailures = stats.MaxFailureBytes + 4<<10 // bytes of the failures in one entry
 )
 
 // cut makes entries of the windows that have ended.
@@ -74,7 +74,7 @@ func (w *Worker) report(now core.Instant) {
 		w.partial = full
 	}
 	if len(out.attempts) > 0 {
-		w.sending = w.reports.Put(out) // it has room, because nothing is being sent
+		w.sending = w.reports.Put(out) // never full: no other report is being sent
 	}
 }
 
@@ -190,7 +190,7 @@ func (w *Worker) reportSent(out outgoing, err error) {
 		a.outbox.Settle(errors.Is(err, core.ErrDefinite))
 	}
 	if err == nil {
-		core.Publish(w.env, out.report.Entries) // only now: an outbox may merge the entries that it gets back
+		core.Publish(w.env, out.report.Entries) // not earlier: an outbox may merge the entries of a failed report
 		w.failedReports = 0
 		return
 	}

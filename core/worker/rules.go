@@ -20,14 +20,14 @@ type rules struct {
 	calls *duty.Calls
 
 	attempts []*watched // An attempt stays listed until the worker's first sleep after it has forgotten the attempt.
-	refused  []*lease   // that a manager has refused to renew for lack of a gate, since its last acknowledgement
+	refused  []*lease   // leases not renewed for lack of a gate, since the last acknowledged heartbeat
 }
 
 // watched is an attempt, and the traffic about it.
 type watched struct {
 	*attempt
 	claims   *duty.Claims
-	activity int          // of the claims and the outbox, at the last sleep
+	activity int          // activity count of the claims and the outbox at the last sleep
 	quietAt  core.Instant // the first sleep after the latest activity
 }
 

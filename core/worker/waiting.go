@@ -20,7 +20,7 @@ type inFlight struct {
 type stepInFlight struct {
 	name     string
 	count    int64    // negative for a moment if the end of a request is drained before its start
-	ofWarmUp int64    // how many of them may belong to the warm-up
+	ofWarmUp int64    // how many of these requests may belong to the warm-up
 	cohorts  []cohort // the other requests, the oldest first
 }
 

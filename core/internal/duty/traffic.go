@@ -142,7 +142,7 @@ func (e *Evidence) notified(m wire.Message, err error) {
 		for i := range report.Entries {
 			c := e.Attempt(report.Entries[i].Stream)
 			c.changes++
-			if !errors.Is(err, core.ErrDefinite) { // otherwise its number is used again
+			if !errors.Is(err, core.ErrDefinite) { // after a definite error, the entry's number is reused
 				c.Raise(Sent, int64(report.Entries[i].N))
 			}
 		}

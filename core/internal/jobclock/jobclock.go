@@ -22,7 +22,7 @@ import (
 // Arrival is a heartbeat as its receiver remembers it.
 type Arrival struct {
 	Stamp uint64       // when it was sent, by the sender's monotonic clock
-	At    core.Instant // when it arrived, by the receiver's
+	At    core.Instant // when it arrived, by the receiver's monotonic clock
 }
 
 // Reading is the time of a job at the arrival of a heartbeat. It is zero in messages of older nodes.

@@ -27,7 +27,7 @@ func (p *Pulse) Fields(c *wire.Coder) {
 // machine is suspended. The wall clock cannot show that, since it also jumps when it is set. One task owns a Watch.
 type Watch struct {
 	last           Pulse
-	sent, answered core.Instant  // of the heartbeat with the last pulse
+	sent, answered core.Instant  // when the last pulse's heartbeat was sent, and when the response came
 	peerAlone      time.Duration // for how long only the peer's clock has stood still, unless the peer has reported it
 }
 

@@ -1,8 +1,8 @@
 // Package leaf has a lock under which nothing waits, and before which a simulated run may switch tasks.
 //
-// Without that switch, a task that takes such a lock twice in one step orders its accesses in between with the accesses
-// of all other users of the lock, and hides their data races. Only some of the runs with sim.Config.DataRaces switch
-// there. In production the lock is a sync.Mutex.
+// The switch exposes data races. If a task takes the lock twice and no other task runs in between, its accesses in
+// between look synchronized with all other users of the lock. Only some runs with sim.Config.DataRaces switch there.
+// In production the lock is a sync.Mutex.
 package leaf
 
 import "sync"
@@ -13,7 +13,7 @@ type Mutex struct {
 	point func()     // nil, except in a simulated run with finer steps
 }
 
-// Attach connects the lock with the simulator, if that has made the core.Signal. Call it before the first Lock.
+// Attach gives the lock its interleaving point if signal is a simulated core.Signal. Call it before the first Lock.
 func (m *Mutex) Attach(signal interface{ Notify() }) {
 	if simulated, is := signal.(interface{ FinerPoint() func() }); is {
 		m.point = simulated.FinerPoint()

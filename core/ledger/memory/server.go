@@ -19,10 +19,10 @@ import (
 // paused or cut off in one direction, requests and responses may be lost, late, or arrive twice, and its clock drifts.
 type Server struct {
 	token   uint64
-	commits uint64 // of this token: the number of the last one
+	commits uint64 // number of the last commit under the current token
 	records map[string]string
 	holder  ledger.Candidate
-	length  time.Duration // of its lease
+	length  time.Duration // duration of the holder's lease
 }
 
 // The methods of a server.
@@ -37,8 +37,8 @@ const (
 // pageSize is about how many bytes of records one response has.
 const pageSize = 1 << 20
 
-// Run serves until the node stops. A restart gives the holder of the lease its whole length again, as etcd does when
-// another member leads.
+// Run serves until the node stops. A restart renews the current lease for its full duration, as etcd does after a
+// leader election.
 func (s *Server) Run(env core.Env, listen string) error {
 	endpoint, err := env.Listen("tcp", listen)
 	if err != nil {
@@ -129,8 +129,8 @@ type remote struct {
 // callTimeout is how long a gate waits for a response from the server.
 const callTimeout = time.Second
 
-// Dial returns the ledger of a server. It listens on an address of the caller's node for the responses. The
-// ledger is also an io.Closer, which ends that.
+// Dial returns the ledger of a server. It listens on an address of the caller's node for the responses. The ledger is
+// also an io.Closer, whose Close stops the listening.
 func Dial(env core.Env, listen string, server core.Address) (ledger.Shared, error) {
 	endpoint, err := env.Listen("tcp", listen)
 	if err != nil {

@@ -53,7 +53,7 @@ func (t Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 			fmt.Errorf("rpchttp: scheme %q, must be http", request.URL.Scheme))
 	}
 	var message bytes.Buffer
-	if err := request.Write(&message); err != nil { // it closes the body
+	if err := request.Write(&message); err != nil { // Write closes the body
 		return nil, fmt.Errorf("rpchttp: %w", err)
 	}
 	// Without the port the address would be a node name, which is reachable only while there is a connection.

@@ -30,8 +30,8 @@ type Config struct {
 	Observer
 	Windows             stats.Config
 	PushInterval        time.Duration // between periodic pushes at level NONE
-	PushBytes           int           // of one push
-	LogPushes, LogBytes int           // that the push log keeps
+	PushBytes           int           // maximum size of one push
+	LogPushes, LogBytes int           // bounds of the push log
 }
 
 // Accounting is the accounting of one job.
@@ -44,12 +44,12 @@ type Accounting struct {
 	collector *stats.Collector
 	openings  openings
 	losses    losses
-	measured  *measured.Totals // nil unless the job has asked for them; Totals has them for other tasks
+	measured  *measured.Totals // nil unless Measure was called; other tasks read Totals.measured
 	clock     windowClock
 	offsets   []jobclock.Offset
-	pushedAt  stats.Time // of the last periodic push
-	due       bool       // windows have closed since then
-	held      int        // how many of them were noted as held
+	pushedAt  stats.Time // time of the last periodic push
+	due       bool       // windows have closed since pushedAt
+	held      int        // number of withheld windows, as last noted in a fact.PushHeld
 }
 
 // New returns the accounting of a job without attempts. Errors match stats.ErrInvalid.
@@ -61,7 +61,7 @@ func New(job string, config Config, now stats.Time) (*Accounting, error) {
 	}, err
 }
 
-// Measure has the accounting keep totals without a warm-up. Call it before any entry is applied.
+// Measure makes the accounting keep totals that exclude the warm-up. Call it before any entry is applied.
 func (a *Accounting) Measure(warmUp time.Duration) {
 	a.setMeasured(&measured.Totals{WarmUp: warmUp, Window: a.config.Windows.Size})
 }
@@ -74,7 +74,7 @@ func (a *Accounting) setMeasured(totals *measured.Totals) {
 // Fields visits fields 17 to 21 of a job's stored state.
 func (a *Accounting) Fields(c *wire.Coder) {
 	merges, collector := a.Totals.merges(a.Totals.shared.Snapshot()), []byte(nil)
-	if len(a.openings) > 0 { // until then the collector is empty, and only its clock changes
+	if len(a.openings) > 0 { // before the first attempt, the collector is empty and only its clock changes
 		collector = a.collector.State()
 	}
 	c.Uint64(17, &merges)

@@ -23,7 +23,7 @@ type opening struct {
 	cores  uint32
 
 	followed stats.Followed // the plan changes that the worker follows: as at the opening, or as it reports
-	began    time.Duration  // how much of the plan had elapsed when its worker began, if that has said so
+	began    time.Duration  // how much of the plan had elapsed when the worker began, once it reports that
 }
 
 // Fields implements wire.Message.
@@ -59,7 +59,7 @@ type loss struct {
 	stream stats.Stream
 	at     stats.Time
 	why    string
-	next   string // the worker of the attempt after it
+	next   string // the worker of the next attempt
 }
 
 // Fields implements wire.Message.
@@ -157,7 +157,7 @@ func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, t
 // Cores returns how many cores an opened attempt's worker has for it.
 func (a *Accounting) Cores(stream stats.Stream) uint32 { return a.openings.of(stream).cores }
 
-// Of returns the account of an attempt, which is empty if that was not opened.
+// Of returns the account of an attempt. The account is empty if the attempt was never opened.
 func (a *Accounting) Of(stream stats.Stream) stats.Account {
 	account, _ := a.collector.Account(stream)
 	return account

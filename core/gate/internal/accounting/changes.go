@@ -16,7 +16,7 @@ func (a *Accounting) Change(workflow string, changes []load.Change) {
 	}
 }
 
-// follow records which changes the worker of an entry follows. The entry was applied.
+// follow records which plan changes a worker follows, as an applied entry of that worker reports.
 func (a *Accounting) follow(e *stats.Entry) {
 	if e.Followed.Changes == 0 {
 		return
@@ -26,8 +26,8 @@ func (a *Accounting) follow(e *stats.Entry) {
 	}
 }
 
-// reach returns the maximum position in its plan that an attempt has reached before an elapsed time. Its worker may
-// follow any change from the last one that it has confirmed.
+// reach returns the furthest position in its plan that an attempt can have reached before an elapsed time. Its worker
+// follows the plan changes that it has confirmed, and may or may not know the later changes.
 func (o *opening) reach(elapsed time.Duration) uint64 {
 	return max(o.followed.From, o.plan.MaxBefore(int(o.followed.Changes), elapsed))
 }

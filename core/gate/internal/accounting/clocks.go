@@ -13,19 +13,19 @@ import (
 // workers keep their own time.
 // The job's own clock also falls behind while the gate's machine is suspended.
 type windowClock struct {
-	behind time.Duration // how far it is behind the job's clock; the only stored field
+	behind time.Duration // lag of the window clock behind the job's clock; the only stored field
 	state  clockState
 }
 
 type clockState uint8
 
 const (
-	original  clockState = iota // this gate has accepted the job
-	resumed                     // windows continue where the gate before has left them, until a manager reports
-	confirmed                   // a manager has reported
+	original  clockState = iota // the job was submitted to this gate
+	resumed                     // restored: the clock continues from the checkpoint until a manager reports
+	confirmed                   // a manager has reported the time of the window clock
 )
 
-// at converts a time of the job's clock.
+// at converts a time of the job's clock to the window clock.
 func (c *windowClock) at(now stats.Time) stats.Time { return now.Add(-c.behind) }
 
 // Resume restarts the window clock of a restored job where it stood at storedAt. The estimated downtime is left out,
@@ -67,7 +67,7 @@ func (a *Accounting) Behind() (behind time.Duration, known bool) {
 	return a.clock.behind, true
 }
 
-// Reading converts a reading of the job's clock to one by which a manager is to number windows.
+// Reading converts a reading of the job's clock to the window clock, by which managers number windows.
 func (a *Accounting) Reading(r jobclock.Reading) jobclock.Reading {
 	if a.clock.state == confirmed {
 		r.Earliest, r.Latest = a.clock.at(r.Earliest), a.clock.at(r.Latest)

@@ -49,7 +49,7 @@ func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (mark
 	core.Publish(a.config.Observer, a.Totals.shared.Snapshot())
 	a.config.Note(fact.Merged{Job: a.job})
 	if fresh && a.config.Rare("gate/withholds-first-marks") {
-		return nil // the workers send all of it again
+		return nil // without marks, the workers resend all these entries
 	}
 	return marks
 }
@@ -94,14 +94,14 @@ func (a *Accounting) markFor(e *stats.Entry, source stats.Source, token uint64, 
 	case stats.RefusedClosed, stats.RefusedForeign:
 		mark.Closed = true
 	case stats.RefusedMalformed, stats.RefusedBroken, stats.RefusedUnknown:
-		mark.Ended = true // no entry of it will be accepted any more
+		mark.Ended = true // no entry of this stream will be accepted any more
 	case stats.Applied, stats.AppliedLate, stats.AppliedUnwindowed, stats.Duplicate:
 		mark.Ended = a.Of(e.Stream).Final
 	}
 	return mark
 }
 
-// AddMark appends a mark. It replaces the last one if that is of the same stream: the new one includes its information.
+// AddMark appends a mark. If the last mark is for the same stream, the new mark supersedes and replaces it.
 func AddMark(marks []protocol.Mark, mark protocol.Mark) []protocol.Mark {
 	if n := len(marks); n > 0 && marks[n-1].Stream == mark.Stream {
 		marks = marks[:n-1]

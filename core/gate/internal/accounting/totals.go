@@ -52,7 +52,7 @@ func (a *Accounting) Tallies() []stats.Total { return a.collector.Totals() }
 func (a *Accounting) Requests(workflow string) (sum stats.Counts) {
 	for _, t := range a.Tallies() {
 		if t.Workflow == workflow {
-			sum, _ = sum.Add(t.Tally.InRequests().Counts) // it fits: it is a part of the total
+			sum, _ = sum.Add(t.Tally.InRequests().Counts) // cannot overflow: the sum is a part of the job's total
 		}
 	}
 	return sum

@@ -26,8 +26,8 @@ func (e *ending) Fields(c *wire.Coder) {
 	wire.Int(c, 3, &e.until)
 }
 
-// cancel handles a client's request, also while the ledger cannot be written. One that comes before the end is
-// accepted, and then the job ends CANCELLED.
+// cancel handles a client's cancellation, even while the ledger cannot be written. A cancellation that arrives before
+// the job has ended is accepted, and the job then ends CANCELLED.
 func (j *Job) cancel(reason string) {
 	before := j.state
 	accepted := j.takeCancel(cmp.Or(reason, "by its client"))
@@ -68,8 +68,8 @@ func (j *Job) takeCancel(reason string) (accepted bool) {
 	return accepted
 }
 
-// takeEarlierCancel accepts a cancel that the gate before has accepted, but could not store. A datacenter has reported
-// that its load was stopped because of that.
+// takeEarlierCancel accepts a cancellation that the previous gate accepted but could not store. This gate learns of it
+// from a datacenter, which reports that the cancellation has stopped its load.
 func (j *Job) takeEarlierCancel() {
 	if j.stage < Stopping {
 		j.takeCancel("its gate could not store the reason")

@@ -113,8 +113,8 @@ func (j *Job) hasLoadLeft(w *workflow) bool {
 	return w.isOpened() && w.phase != phaseDecided && j.changeAt(w) < w.spec.Plan.Duration
 }
 
-// changeAt returns the elapsed time of a workflow at which a change takes effect. Workers learn of it before that,
-// unless they are out of reach. It goes by the workers' clock, since a restarted gate may have a wrong one.
+// changeAt returns the elapsed time of a workflow at which a change takes effect: a heartbeat from now, so that
+// reachable workers learn of it in time. It uses the workers' clock, since a restarted gate's clock may be wrong.
 func (j *Job) changeAt(w *workflow) time.Duration {
 	at := j.now.Time.Sub(j.planStart(w)) + j.config.Heartbeat
 	for _, earlier := range w.spec.Plan.Changes {

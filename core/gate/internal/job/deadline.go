@@ -22,9 +22,9 @@ type extensions struct {
 // countdown measures how much of a job's deadline has passed: the time in which its load ran. It stands still while all
 // that is left of the job waits in the queue, because others decide how long that takes.
 type countdown struct {
-	passed time.Duration // before it was last started
+	passed time.Duration // time counted before the countdown was last started
 	runs   bool
-	since  stats.Time // when it was last started
+	since  stats.Time // when the countdown was last started
 }
 
 // Fields implements wire.Message.
@@ -42,7 +42,7 @@ func (d *countdown) start(now stats.Time) {
 
 func (d *countdown) stop(now stats.Time) { d.passed, d.runs = d.at(now), false }
 
-// at returns how much has passed.
+// at returns how much of the deadline has passed by now.
 func (d *countdown) at(now stats.Time) time.Duration {
 	if !d.runs {
 		return d.passed

@@ -8,16 +8,16 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Effects are what is to be done after a step: at once, but for the Promise. Pushes are in the job's log, from where
-// subscribers get them once they are stored.
+// Effects are what the driver must do after a step: at once, except for the Promise. Pushes are not effects: they are
+// in the job's log, from which subscribers get them once they are stored.
 type Effects struct {
 	Promise
 	Urgent     bool       // the state is to be stored now, not at the next interval
-	Refusal    error      // answers the event while nothing can be promised
-	Starts     []*Start   // are to be queued
-	DropStarts bool       // nothing of the job starts any more
-	Stops      []Call     // stop its load while the ledger cannot be written
-	Wake       stats.Time // of the next Tick; set by a Tick
+	Refusal    error      // the response to the event while the ledger cannot be written
+	Starts     []*Start   // starts to add to the queue
+	DropStarts bool       // remove all of the job's starts from the queue
+	Stops      []Call     // calls that stop the job's load while the ledger cannot be written
+	Wake       stats.Time // when the next Tick is due; set by a Tick
 }
 
 // Promise is what may be done only once the ledger has the state after the step.
@@ -32,19 +32,19 @@ type Promise struct {
 	Ended bool
 }
 
-// Call is requests to the manager of a datacenter. Each is repeated until it is answered, before the next one is sent.
+// Call is a series of requests to a datacenter's manager. Each is retried until it gets a response; then the next.
 type Call struct {
-	Name       string // for the task that makes it
+	Name       string // part of the name of the task that sends the requests
 	Datacenter string
 	Requests   []Message
-	Adopter    uint64 // the incarnation of the manager that has adopted the job once all are answered, or 0
+	Adopter    uint64 // incarnation of the manager that adopts the job by these requests, or 0
 }
 
 // Message is a request or an answer, which may be sent long after the step that has made it.
 type Message struct {
-	Method string // of a request
+	Method string // set only in a request
 	Body   wire.Message
-	Made   stats.Time // when the durations in it were right; 0: they do not change with time
+	Made   stats.Time // the time from which the durations in Body count; 0: they need no adjustment
 }
 
 // At returns the message with its durations adjusted for sending at now. If stopped is true, an adoption request also

@@ -41,11 +41,11 @@ type Plan struct {
 	Key        string
 	Digest     uint64           // of the submission
 	Spec       protocol.JobSpec // with every default filled in
-	Order      uint64           // of acceptance
+	Order      uint64           // the job's position in the order of acceptance
 	AcceptedAt stats.Time
-	Unattended time.Duration // without a client, after which the job is cancelled; 0: never
+	Unattended time.Duration // time without a client after which the job is cancelled; 0: never
 	Owner      string        // the client by its certificate; empty without one
-	Edition    uint32        // that a gate needs to continue the job
+	Edition    uint32        // the edition that a gate needs to continue the job
 	Team       string        // of the owner at acceptance, by the gate's policy; empty without a policy
 }
 
@@ -76,7 +76,7 @@ type Job struct {
 	endedAt               stats.Time
 	revision              uint64 // of the result
 	recounted             bool   // a closed attempt's worker has reported its counts since the last revision
-	duplicates, conflicts uint64 // of datacenters' results
+	duplicates, conflicts uint64 // numbers of duplicate and of conflicting results from datacenters
 	accounting            *accounting.Accounting
 	countdown             countdown
 	changes               []protocol.WorkflowChange
@@ -93,7 +93,7 @@ type Job struct {
 
 	// What only this gate knows.
 	stage        Stage
-	restoredAt   stats.Time        // 0: this gate has accepted the job
+	restoredAt   stats.Time        // when this gate restored the job; 0 if the job was submitted here
 	missingSince stats.Time        // since when the job waits for an absent or too small datacenter; else 0
 	remindedAt   stats.Time        // when the deadline was last resent to its managers
 	keptSince    stats.Time        // when it was first Kept

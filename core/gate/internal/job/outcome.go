@@ -22,7 +22,7 @@ func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bo
 		case x.whole:
 			uncut++
 			if x.result.State == protocol.EndFailed || x.result.State == protocol.EndLost {
-				failed++ // no worker ran it to its end
+				failed++ // no worker ran the share to its end
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func (j *Job) reason() string {
 			why = "" // Job.end states the reason for the stop once, before all other reasons
 		}
 		first := len(reasons)
-		var idle, waiting []string // datacenters that had not started it, or not finished it, when it was decided
+		var idle, waiting []string // datacenters that had not started, or not finished, w when it was decided
 		for _, x := range w.all() {
 			switch {
 			case x.refused != "":

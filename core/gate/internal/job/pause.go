@@ -40,8 +40,8 @@ func (j *Job) changesLaterWorkflows(in *protocol.Change) bool {
 		slices.ContainsFunc(j.workflows, func(w workflow) bool { return !w.isOpened() && w.phase != phaseDecided })
 }
 
-// inheritPause pauses a workflow that is about to be opened, if the job is paused. It gives up the shares whose nodes
-// would ignore that.
+// inheritPause pauses a workflow that is about to be opened, if the job is paused. It gives up the shares whose
+// manager or workers are too old to support a pause.
 func (j *Job) inheritPause(w *workflow) {
 	if !j.pause.on || w.phase == phaseDecided {
 		return

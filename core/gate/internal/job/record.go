@@ -24,8 +24,8 @@ type history struct {
 	// Not stored.
 	acceptedAt stats.Time
 	pushed     *incident.Record      // the record that clients have
-	profiles   []*ManagerProfile     // in the order of the datacenters: the last ones whose absences were recorded
-	reportedAt map[uint64]stats.Time // by the incarnation of a worker: until when its entries report
+	profiles   []*ManagerProfile     // for each datacenter, the last profile whose absences were recorded
+	reportedAt map[uint64]stats.Time // by worker incarnation: the latest time that its entries cover
 	loadUntil  stats.Time            // the end of the newest window of which entries have arrived
 }
 
@@ -38,7 +38,7 @@ func (h *history) Fields(c *wire.Coder) {
 // ManagerProfile is what the incident record needs to know of a manager.
 type ManagerProfile struct {
 	incident.Datacenter
-	Gap     time.Duration // from the last message of its predecessor to its own first one
+	Gap     time.Duration // time from the previous manager's last message to this manager's first
 	Standby bool          // the predecessor ran in another place
 	Leaving bool
 
@@ -56,7 +56,7 @@ type Outage struct {
 type Silence struct {
 	Datacenter string
 	For        time.Duration
-	Ended      time.Duration // how long ago it has returned, which is a part of For; 0: it has not
+	Ended      time.Duration // time since the manager returned, included in For; 0 if it is still absent
 }
 
 // beginHistory begins a record, unless the job has one. partial means that an older gate had the job.
@@ -78,7 +78,7 @@ func (j *Job) beginHistory(partial bool) {
 	for _, w := range pointers(s.Workflows) {
 		size := incident.Workflow{Duration: ms(w.Plan.Duration), Cores: w.Cores}
 		switch {
-		case w.Plan.Validate() != nil: // of a damaged ledger
+		case w.Plan.Validate() != nil: // only a damaged ledger can hold an invalid plan
 		case w.Plan.Closed:
 			size.Users = w.Plan.Users()
 		default:

@@ -90,8 +90,8 @@ func (h *history) ageOfUnix(unix incident.Millis) incident.Millis {
 	return h.age(stats.At(time.UnixMilli(int64(unix))))
 }
 
-// lastSignOfLife returns until when a worker has reported. If it never did to this gate, that is when the previous gate
-// was lost, or when the load began.
+// lastSignOfLife returns the latest time that a worker's reports cover. If this gate has no report of the worker, it
+// returns when the previous gate was lost, or else when the load began.
 func (j *Job) lastSignOfLife(incarnation uint64) incident.Millis {
 	if at, found := j.history.reportedAt[incarnation]; found {
 		return max(j.history.age(at), j.history.record.Started)
@@ -181,7 +181,7 @@ func (j *Job) recordAbsence(datacenter string, absence incident.Event, at incide
 	}
 	e.Until = max(age(absence.Until), e.From)
 	if e.Until == 0 && !e.Ongoing || CheckName("worker", e.Worker) != nil {
-		return // it is older than the job
+		return // the absence ended before the job was accepted, or the worker's name is invalid
 	}
 	if absence.Kind == incident.WorkerLeft {
 		e.Kind = incident.IdleLeft

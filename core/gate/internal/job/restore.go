@@ -37,11 +37,11 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	j.linkChanges()
 	for _, w := range j.all() {
 		if w.phase != phaseBlocked && w.phase != phaseDecided {
-			j.fillTarget(w) // as it was filled before
+			j.fillTarget(w) // the filled-in target is not stored, so compute it again
 		}
 		for _, x := range w.all() {
 			if !x.isOpened() {
-				x.split = nil // the datacenter is asked again, and answers the same
+				x.split = nil // the datacenter is asked again, and returns the same split
 			}
 		}
 	}

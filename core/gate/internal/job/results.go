@@ -71,7 +71,7 @@ func (j *Job) isComplete(x *share) bool {
 			return false
 		}
 		if stated.State == protocol.EndCompleted && !account.Final {
-			return false // its last entries were lost with its worker, and the manager is about to say so
+			return false // the last entries were lost with the worker, and the manager will revise its result
 		}
 	}
 	return true

@@ -17,9 +17,9 @@ import (
 type Start struct {
 	Workflows []int   // by their positions in the job
 	Shares    []Share // in the same order of datacenters for all jobs, so that no two wait for each other's cores
-	Cores     uint32  // that it needs in each datacenter
-	Apart     uint32  // the same, where workflows cannot share cores
-	Involved  bool    // managers may have allocated cores for it, under the gate's predecessor
+	Cores     uint32  // cores that the start needs in each datacenter
+	Apart     uint32  // replaces Cores in a datacenter whose manager cannot let workflows share cores
+	Involved  bool    // managers may have allocated cores for the start at the request of the previous gate
 }
 
 // Share names a workflow's part in a datacenter.
@@ -95,7 +95,7 @@ func (e Queued) apply(j *Job) {
 	changed, onlyWaits := false, true // onlyWaits: no other workflow is being dispatched
 	for i, w := range j.all() {
 		switch {
-		case w.phase == phaseDecided: // for example, refused, while the others of its start go on
+		case w.phase == phaseDecided: // for example, w was refused, while other workflows of its start go on
 		case slices.Contains(e.Start.Workflows, i):
 			changed = changed || w.place != e.Place || w.message != why
 			w.place, w.message = e.Place, why
@@ -155,7 +155,7 @@ func (j *Job) takeSplit(e Split) error {
 	case e.Refusal != nil:
 		j.giveUp(x, e.Refusal)
 	case j.now.Managers[x.datacenter].Incarnation != x.manager:
-		return errReplaced // its successor does not know the split, and must be called, too
+		return errReplaced // the new manager does not know the split, and must be called, too
 	case e.Split.Cancelled:
 		j.takeEarlierCancel()
 		return ErrNotActive
@@ -213,7 +213,7 @@ func (j *Job) open(s *Start) {
 		}
 	}
 	if j.pause.on {
-		j.linkChanges() // to the attempts that were just opened
+		j.linkChanges() // give the pause to the attempts that were just opened
 	}
 	if j.isRunning() {
 		j.countdown.start(j.now.Time)
@@ -251,7 +251,7 @@ func (j *Job) sendOpens(w *workflow) {
 	}
 }
 
-// openCall has a datacenter's manager run the current attempts with the current plan, unless it knows them.
+// openCall returns the call that makes a share's manager run the current attempts with the current plan.
 func (j *Job) openCall(x *share) Call {
 	open := &protocol.Open{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name, Changes: x.spec.Plan.Changes,

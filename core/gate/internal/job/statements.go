@@ -27,9 +27,9 @@ type statement struct {
 	received bool
 }
 
-// merge decides between the statement that is held and a new one: the greater (token, result number, digest) is
-// kept, so that every gate that receives the same results keeps the same one, in whatever order they arrive. A
-// conflict is decided the same way; held reports whether the new one is kept.
+// merge decides between the current statement and a new result. It keeps the greater by (token, result number,
+// digest), even in a conflict, so that all gates that receive the same results keep the same result, in whatever order
+// they arrive. held reports whether the new result is kept.
 func (s statement) merge(r protocol.Result, token uint64) (after statement, v verdict, held bool) {
 	arrived, byDigest := statement{result: r, received: true}, cmp.Compare(digestOf(s.result), digestOf(r))
 	switch order := s.compare(arrived); {

@@ -16,19 +16,19 @@ import (
 // as events they could wait in a queue and become stale.
 type Now struct {
 	Time      stats.Time         // by the job's clock, which never runs backwards, also not across restarts
-	Clock     jobclock.Bounds    // that clock, for managers
+	Clock     jobclock.Bounds    // the job's clock, in the form that is sent to managers
 	Level     backpressure.Level // in force for the job
-	Managers  map[string]Manager // that lead, by datacenter
+	Managers  map[string]Manager // the leading manager of each datacenter
 	Contact   stats.Time         // when a client last submitted the job, subscribed to it or took a push
 	Stored    uint64             // the ledger has the pushes up to this number
-	Delivered uint64             // and every subscriber those up to this one
+	Delivered uint64             // every subscriber has the pushes up to this number
 	Failure   error              // why the ledger cannot be written, or nil
-	Outage    time.Duration      // for how long it could not be written, in all, since this gate has the job
+	Outage    time.Duration      // total time that the ledger has failed since this gate took the job
 
 	// Only for the incident record.
 	Silent          []Silence  // the managers of the job that are absent
-	Outages         []Outage   // the latest ones of the gate and its ledger; they may be older than the job
-	PredecessorSeen stats.Time // the last sign of life of the gate before this one
+	Outages         []Outage   // latest outages of the gate and its ledger; they may predate the job
+	PredecessorSeen stats.Time // the last sign of life of the previous gate
 	StopRequested   stats.Time // when the shutdown of the gate was requested; 0: it was not
 }
 
@@ -46,8 +46,8 @@ type Manager struct {
 type Event interface{ apply(*Job) }
 
 type (
-	// Tick has the job do what follows from earlier events, and what is due by time. It is the event when no other
-	// waits: after any other, when something of Now has changed, and at Effects.Wake.
+	// Tick makes the job do what follows from earlier events, and what is due by now. The driver sends it when no
+	// other event is queued: after other events, when a condition in Now has changed, and at Effects.Wake.
 	Tick struct{}
 	// Submitted is a submission with the job's key. It is answered, with Refusal if that is set, once the job is
 	// stored.
@@ -69,19 +69,19 @@ type (
 	Entries struct {
 		Datacenter string
 		Reports    []accounting.Report
-		Sent       stats.Time         // of the reports, by the clock of their windows; 0: not known
+		Sent       stats.Time         // when the reports were sent, by the window clock; 0: not known
 		Complete   *protocol.Complete // instead of reports
 	}
-	// Queued says why a start waits. Missing means that it waits for what its datacenters do not have.
+	// Queued says why a start waits. Missing means that a datacenter is absent, or has too few cores.
 	Queued struct {
 		Start   *Start
 		Place   uint32
 		Why     string
 		Missing bool
 	}
-	// Turn says that a share's manager is about to be called. It is answered with the protocol.Dispatch for that.
+	// Turn says that a share's manager is about to be called. The response is the protocol.Dispatch to send.
 	Turn struct{ Share Share }
-	// Split is how that call has ended for good. It is answered with an error if the share has to be dispatched again.
+	// Split is the final outcome of a dispatch. The response is an error if the share has to be dispatched again.
 	Split struct {
 		Start   *Start
 		Share   Share
@@ -156,7 +156,7 @@ func (e Request) apply(j *Job) {
 	case *protocol.StatusRequest:
 		status := j.status()
 		status.Criteria = j.spec.Criteria
-		j.effects.Answer.Body = status // it can wait for the next checkpoint
+		j.effects.Answer.Body = status // not urgent: the response can wait for the next checkpoint
 	case *protocol.Subscribe:
 		j.answer(&protocol.Subscribed{Last: j.accounting.Pushes.Last(), GateBoot: j.config.Boot}, nil)
 	case *protocol.Result:
@@ -184,7 +184,7 @@ func (e Entries) apply(j *Job) {
 			j.accounting.Heard(e.Datacenter, j.now.Time)
 		}
 		if marks := j.accounting.Apply(e.Reports, Token, j.now.Time); len(marks) > 0 {
-			j.effects.Answer.Body = &protocol.Marks{Marks: marks} // they can wait for the next checkpoint
+			j.effects.Answer.Body = &protocol.Marks{Marks: marks} // not urgent: marks can wait for the next checkpoint
 		}
 	}
 }

@@ -86,8 +86,8 @@ func Planned(spec *protocol.JobSpec) (arrivals, requests uint64) {
 
 func (j *Job) status() *protocol.JobStatus { return j.View().Status(j.now.Time, j.now.Level) }
 
-// statusToPush returns the status with the incident record, if that has changed since it was last pushed. So a client
-// has the record although the gate is lost.
+// statusToPush returns the status, with the incident record if the record has changed since it was last pushed. So a
+// client has the record even if the gate is lost later.
 func (j *Job) statusToPush() *protocol.JobStatus {
 	j.recordStart()
 	status := j.status()
@@ -125,7 +125,7 @@ func (j *Job) degrade(text string) {
 // pushResult pushes the next revision of the result of a job that has ended.
 func (j *Job) pushResult() {
 	j.revision++
-	j.recounted = false // all counts so far are in it
+	j.recounted = false // this revision includes all counts so far
 	r := &protocol.JobResult{
 		Job: j.id, Name: j.spec.Name, State: j.state, Message: j.message, Revision: j.revision,
 		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,

@@ -16,12 +16,12 @@ type workflow struct {
 	state        protocol.WorkflowState
 	message      string
 	phase        phase
-	openedAt     stats.Time        // of its attempts
+	openedAt     stats.Time        // when the workflow's attempts were opened
 	openedBehind time.Duration     // how far the clock of the workers was behind openedAt
-	end          protocol.EndState // once decided
-	timedOut     bool              // it was decided because time was up
+	end          protocol.EndState // set once the workflow is decided
+	timedOut     bool              // the workflow was decided because time was up
 	firstWholeAt stats.Time        // when phaseCompleting began
-	revision     uint64            // of the aggregate; 0 before it
+	revision     uint64            // revision of the aggregated result; 0 until there is one
 	shares       []share
 
 	// Not stored.
@@ -49,10 +49,10 @@ type share struct {
 	involved bool            // its manager may have allocated cores for it
 	split    *protocol.Split // the manager's answer
 	refused  string          // why it was not dispatched, once that is final
-	attempts []uint64        // the current one of each shard; empty until they are opened
+	attempts []uint64        // number of each shard's current attempt; empty until attempts are opened
 	statement
-	whole    bool // its result names these attempts, and each has its final entry or is closed
-	included bool // in the aggregate, or in a revision of it
+	whole    bool // the result names the current attempts, and each has its final entry or is closed
+	included bool // the workflow's aggregated result includes this share
 
 	// Not stored.
 	job, datacenter string
@@ -106,7 +106,7 @@ func (j *Job) shareOf(name, datacenter string) (*workflow, *share) {
 	return nil, nil
 }
 
-// datacenters lists those with a share for which is returns true, each once.
+// datacenters lists, each once, the datacenters that have a share x for which is(x) is true.
 func (j *Job) datacenters(is func(*share) bool) (names []string) {
 	for _, x := range j.shares {
 		if is(x) && !slices.Contains(names, x.datacenter) {
@@ -137,15 +137,15 @@ func (x *share) isInvolved() bool { return x.involved }
 func (x *share) isOpened() bool   { return len(x.attempts) > 0 }
 func (x *share) isAwaited() bool  { return x.isOpened() && !x.whole }
 
-// isCut reports whether the datacenter has stopped its load before the end of the plan. If the gate has not requested
-// that, the deadline has passed while no gate ran, or a cancellation was lost with the gate; see stopUnstored.
+// isCut reports whether the datacenter has stopped its load before the end of the plan. Either this gate requested the
+// stop, or the deadline passed while no gate ran, or a lost gate had a cancellation; see stopUnstored.
 func (x *share) isCut() bool {
 	return x.whole && slices.ContainsFunc(x.result.Attempts, func(a protocol.AttemptEnd) bool {
 		return a.State == protocol.EndStopped
 	})
 }
 
-// has reports whether is returns true for one of the workflow's shares.
+// has reports whether the workflow has a share x for which is(x) is true.
 func (w *workflow) has(is func(*share) bool) bool {
 	for _, x := range w.all() {
 		if is(x) {

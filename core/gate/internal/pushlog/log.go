@@ -59,7 +59,7 @@ func New(job string, maxPushes, maxBytes int) Log {
 // Last returns the number of the newest push, or 0 before the first.
 func (l *Log) Last() uint64 { return l.first + uint64(len(l.kept)) - 1 }
 
-// Dropped returns how many pushes are no longer kept: those up to this number.
+// Dropped returns how many pushes are no longer kept, which is also the number of the last dropped push.
 func (l *Log) Dropped() uint64 { return l.first - 1 }
 
 // Bytes returns about how much memory the kept pushes take.
@@ -126,7 +126,7 @@ func (l *Log) newest() map[int64]uint64 {
 
 // Batch holds encoded pushes of one job in order of number, as they are sent in a protocol.PushBatch.
 type Batch struct {
-	First, Last uint64 // numbers; a gap counts with the last that it covers
+	First, Last uint64 // push numbers; a gap has the number of the last push that it covers
 	job         string
 	pushes      []string
 }

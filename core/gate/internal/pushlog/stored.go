@@ -14,11 +14,11 @@ type Record struct {
 	Encoded string
 }
 
-// stored is which pushes a ledger has.
+// stored records which pushes the ledger has, by their numbers.
 type stored struct {
 	first   uint64 // the oldest number that may have a record
-	whole   uint64 // the oldest with its content; earlier ones have the counts of their windows only
-	through uint64 // the newest
+	whole   uint64 // the oldest push that is stored in full; earlier records have only window counts
+	through uint64 // the newest stored push
 }
 
 // Changes returns the records to write to the ledger since the previous call. For a push that was dropped from the log,

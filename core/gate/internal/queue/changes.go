@@ -33,7 +33,7 @@ func (q *Queue) Drop(j *Job) {
 	q.Update()
 }
 
-// Restore gives its targets to a job that has had them at an earlier gate.
+// Restore gives a restored job the targets that it had at the previous gate.
 func (q *Queue) Restore(j *Job) { q.noteTaken(q.take(j)) }
 
 // Release frees the targets of a job that has ended.
@@ -51,7 +51,7 @@ func (q *Queue) Release(j *Job) {
 // queue and why it waits. missing is true if one of its datacenters is absent or too small.
 func (q *Queue) Turn(s *Start) (has bool, place uint32, why string, missing bool) {
 	if s.place <= 1 {
-		q.Update() // a manager may have fallen silent: the first start checks for all
+		q.Update() // a manager may have fallen silent: the head of the queue checks that for all starts
 	}
 	s.requested = s.requested || s.hasTurn
 	switch s.why {
@@ -126,7 +126,7 @@ func (q *Queue) Update() {
 			Datacenters: j.Datacenters,
 		}
 		switch {
-		case s.HoldsCores, s.requested && s.why == waitNothing: // it began before, and later starts cannot overtake it
+		case s.HoldsCores, s.requested && s.why == waitNothing: // s began earlier, so no later start can overtake it
 			q.Note(queued)
 		case s.hasTurn && !s.lacksRoom:
 			q.Note(fact.StartBegan{
@@ -137,7 +137,7 @@ func (q *Queue) Update() {
 			queued.Place, queued.Why = s.place, string(s.why)
 			q.Note(queued)
 		}
-		if s.changed { // a new place is shown at the next check, or each removal would wake all starts
+		if s.changed { // do not wake a start whose place alone has changed, or each removal would wake all starts
 			s.Wake()
 		}
 	}

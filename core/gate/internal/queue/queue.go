@@ -37,9 +37,9 @@ type Queue struct {
 // Job is what the queue knows of a job. It does not change.
 type Job struct {
 	ID          string
-	Group       string // with which its owner shares its turns
+	Group       string // the group of the job's owner; groups take turns in the queue
 	Priority    uint32
-	Order       uint64 // of acceptance
+	Order       uint64 // the job's position in the order of acceptance
 	Datacenters []string
 	Targets     []string // of all its workflows
 	ShareTarget bool
@@ -48,10 +48,10 @@ type Job struct {
 // Start is one or several workflows of a job that wait for their turn, or are being dispatched. They begin together.
 type Start struct {
 	Job        *Job
-	Workflow   string // the first of them
-	Nth        int    // its position in the job
+	Workflow   string // name of the first workflow
+	Nth        int    // position of Workflow in the job
 	Needs      Needs  // in each of the job's datacenters
-	HoldsCores bool   // in some datacenter: later starts cannot overtake it any more
+	HoldsCores bool   // some datacenter has allocated cores, so later starts cannot overtake this start
 	Wake       func() // is called when its turn, or what it waits for, may have changed
 
 	ahead     int    // waiting jobs of the same group and priority that were accepted earlier
@@ -64,7 +64,7 @@ type Start struct {
 	changed   bool // the last call of updateTurns changed more than its place
 }
 
-// Needs is how many cores a start needs at once. Managers of earlier versions do not have workflows share them.
+// Needs is how many cores a start needs at once: Shared if workflows may share cores, Apart under older managers.
 type Needs struct{ Shared, Apart uint32 }
 
 // in returns how many cores a start needs in a datacenter.
@@ -179,7 +179,7 @@ func (q *Queue) Serve(group string) {
 	q.turns[group] = q.turn
 }
 
-// mayHoldCores reports whether a start that overtook s might wait for cores that are kept for s.
+// mayHoldCores reports whether a datacenter may have allocated cores for s, which an overtaking start would wait for.
 func (s *Start) mayHoldCores() bool { return s.HoldsCores || s.requested }
 
 // before compares two starts by their order in the queue.

@@ -43,7 +43,7 @@ type Job struct {
 	Number uint64 // of the last checkpoint
 
 	key    Key
-	plan   []byte // nil once the ledger has it
+	plan   []byte // the encoded job.Plan; nil once the ledger has it
 	digest uint64 // of the state that was written last
 	marked bool   // the ledger has its changedRecord
 }
@@ -109,7 +109,7 @@ type Found struct {
 
 func (f *Found) add(record string, value []byte) error {
 	f.Bytes += len(value)
-	switch record { // both messages keep parts of their input, such as a request's body
+	switch record { // clone value: the ledger reuses it, and the decoded messages alias their input
 	case planRecord:
 		return wire.UnmarshalStored(slices.Clone(value), &f.Plan)
 	case stateRecord:

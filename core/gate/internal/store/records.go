@@ -72,9 +72,9 @@ type Leader struct {
 	Term        uint64 // counts how often another process began to lead
 	Boot        uint64
 	Place       string        // empty for an older manager, which cannot stand by
-	GateTimeout time.Duration // how long it answers its workers although the gate does not answer it
+	GateTimeout time.Duration // how long the manager keeps responding to workers while no gate responds
 	Displaced   []uint64      // boot ids of the managers that it replaced
-	Earlier     time.Duration // for how long these may answer workers, from when the record is written
+	Earlier     time.Duration // how long displaced managers may still respond to workers, from this write on
 }
 
 // Fields implements wire.Message.

@@ -26,7 +26,7 @@ const retryInterval = time.Second
 // Writer writes to a ledger. It is safe for concurrent use. A gate without a ledger has a nil Writer: everything
 // is stored at once, and nothing fails.
 type Writer struct {
-	Token  uint64 // of the claim
+	Token  uint64 // the fencing token that Ledger.Claim returned
 	Shared bool   // other gates may claim the ledger, without this one knowing
 
 	env    core.Env
@@ -42,8 +42,8 @@ type Writer struct {
 	outages  time.Duration // for how long the ledger could not be written, before the last success
 	overdue  bool          // the current changes have waited for maxHang
 	watched  bool          // the watch task waits for a timer
-	current  Outage        // of the changes that were last taken, however short it is
-	latest   Outage        // that has ended
+	current  Outage        // the wait of the changes that were taken last, even if too short to be an outage
+	latest   Outage        // the last outage that has ended
 }
 
 // Outage is a time in which changes waited for a ledger that failed or hung. It begins with their first commit.
@@ -154,8 +154,8 @@ func (w *Writer) Promise(changes []ledger.Change, done func()) error {
 	return nil
 }
 
-// Run writes until ctx ends, or returns why it never will again. It calls tried after each commit, with the time that
-// it took, and failing when the ledger begins to fail, and when it becomes overdue.
+// Run writes until ctx ends, or returns the error that makes further writes impossible. It calls tried with the
+// duration of each commit. It calls failing when the ledger begins to fail, and again when changes become overdue.
 func (w *Writer) Run(ctx context.Context, tried func(time.Duration), failing func()) error {
 	ctx, stop := w.env.WithCancel(ctx)
 	defer stop()
@@ -260,7 +260,7 @@ func (w *Writer) begin() {
 	}
 }
 
-// record records the result of a commit, and returns whether the one before had failed.
+// record records the result of a commit, and returns whether the previous commit had failed.
 func (w *Writer) record(err error) (failedBefore bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
