@@ -114,7 +114,7 @@ var errPanic = errors.New(causePanic)
 // errGone is the error of a function that has called runtime.Goexit, as FailNow of Go's tests does.
 var errGone = errors.New("the function ended its goroutine")
 
-// call runs the function in a goroutine of its own, which it may end, and turns a panic into an error.
+// call runs the function and turns a panic into an error. It uses a new goroutine, which runtime.Goexit may end.
 func (e engine) call(ctx context.Context, user *User) error {
 	ended := make(chan error, 1)
 	go func() {
@@ -147,7 +147,7 @@ func judge(ctx context.Context, err error, sample *load.Sample) {
 		sample.Outcome, sample.Cause = stats.Interrupted, load.CauseStopped
 	case errors.Is(err, errPanic):
 		sample.Cause = causePanic
-	case errors.As(err, &system): // without the addresses, which differ
+	case errors.As(err, &system): // omit the addresses, so that equal errors count as one cause
 		sample.Cause = errno.Text(system)
 	case refused != nil:
 		sample.Cause = firstLine(refused.Err)

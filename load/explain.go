@@ -12,7 +12,7 @@ import (
 // excerpt is the beginning of a response's body, as far as the function has read it.
 type excerpt struct {
 	io.ReadCloser
-	requests *requests // its lock guards the rest
+	requests *requests // requests.mu guards the fields below
 	part     []byte
 	whole    bool
 }

@@ -32,7 +32,7 @@ type requests struct {
 // exchange is one request of User.HTTP, with the redirects that it follows.
 type exchange struct {
 	load.Sample
-	request  *http.Request // the latest of the redirects; so is answer
+	request  *http.Request // the latest request in the chain of redirects; answer is its response
 	answer   *http.Response
 	body     *excerpt // of the response; nil if it is not kept
 	finished bool     // the response was read
@@ -44,7 +44,7 @@ func (r *requests) start(request *http.Request) *exchange {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sent++
-	if request.Response != nil { // of a redirect
+	if request.Response != nil { // the request follows a redirect
 		for _, e := range r.open {
 			if e.answer == request.Response {
 				e.Followed++

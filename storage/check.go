@@ -43,13 +43,13 @@ type meta struct {
 	root, freelist, pages, sequence uint64
 }
 
-// page is a page with those that continue it.
+// page is a page together with its overflow pages.
 type page struct {
 	id     uint64
 	kind   uint16
 	count  int
 	text   []byte // with its header
-	follow uint64 // number of pages that continue it
+	follow uint64 // number of overflow pages
 }
 
 // checker checks one file.
@@ -104,7 +104,7 @@ func readMeta(file io.ReaderAt) (newest meta, err error) {
 		return newest, err
 	}
 	sizes := []int{int(native.Uint32(first[headerSize+8:]))}
-	for size := 1 << 10; size <= maxPageSize; size *= 2 { // if the first root is damaged
+	for size := 1 << 10; size <= maxPageSize; size *= 2 { // try every page size, in case the first root is damaged
 		sizes = append(sizes, size)
 	}
 	for _, at := range append([]int{0}, sizes...) {

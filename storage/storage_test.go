@@ -154,7 +154,7 @@ func TestABackupIsALedgerAndReplacesNothing(t *testing.T) {
 	require.ErrorContains(t, f.Backup(copied), "exists: name a new file")
 	info, err := os.Stat(copied)
 	require.NoError(t, err)
-	if runtime.GOOS != "windows" { // It has no permission bits.
+	if runtime.GOOS != "windows" { // Windows has no permission bits.
 		require.Equal(t, os.FileMode(0o600), info.Mode().Perm())
 	}
 }

@@ -27,11 +27,11 @@ func openToRead(path string, within time.Duration) (f *File, err error) {
 		return nil, openError(path, err)
 	}
 	f = &File{db, path}
-	if err = f.Verify(); err == nil { // while nobody can write to it
+	if err = f.Verify(); err == nil { // the open file is locked against writers
 		err = db.View(func(tx *bbolt.Tx) error {
 			first, _ := tx.Cursor().First()
 			if first == nil {
-				return nil // the process that created it ended before it stored anything
+				return nil // the file's creator ended before it stored anything
 			}
 			if tx.Bucket([]byte(metaBucket)) == nil || tx.Bucket([]byte(recordsBucket)) == nil {
 				return fmt.Errorf("ledger: %s is not a ledger", path)
@@ -109,7 +109,7 @@ func Compact(folder string) (err error) {
 		return err
 	}
 	err = replace(f.path, func(compact string) error {
-		_ = os.Remove(compact) // of an earlier Compact that was killed
+		_ = os.Remove(compact) // left over if an earlier Compact was killed
 		db, err := bbolt.Open(compact, 0o600, nil)
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ type batcher struct {
 	sent    [core.ClassCount]int // bytes of a queue's first message that were already sent as fragments
 	begun   [core.ClassCount]bool
 	control control
-	written [core.ClassCount]load // framed since the last call of outbox.collect
+	written [core.ClassCount]load // what was framed since the last call of outbox.collect
 }
 
 func newBatcher(window uint32) *batcher {

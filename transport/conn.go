@@ -21,12 +21,12 @@ type conn struct {
 	identity identity
 	turns    bool // both sides speak a version with turn frames
 	out      *outbox
-	dead     chan struct{} // closed when it has ended
+	dead     chan struct{} // closed when the connection has ended
 	ending   sync.Once
 
 	dialled  core.Address   // empty if the peer has dialled
-	reads    atomic.Uint64  // of the socket, that have returned data
-	pongs    atomic.Uint64  // that were received
+	reads    atomic.Uint64  // reads of the socket that have returned data
+	pongs    atomic.Uint64  // pongs received
 	sent     atomic.Bool    // data was written since the last check
 	probing  atomic.Bool    // a probe has connected to the peer
 	liveness peers.Liveness // only checkSilence uses it
@@ -34,7 +34,7 @@ type conn struct {
 	window [core.ClassCount]atomic.Int64 // bytes that the peer may still send
 	// Guarded by the inbox's lock:
 	taken  [core.ClassCount]int // bytes that Recv took and that are not yet granted again
-	fenced bool                 // no more messages from it are accepted
+	fenced bool                 // the inbox accepts no more messages from this connection
 
 	turn uint64 // the connection's turn as reported by the peer; only the reader uses it
 }

@@ -28,8 +28,8 @@ type Counters struct {
 	ConnectionsRefused  uint64 // connections beyond Config.Connections
 	ConnectionsReplaced uint64 // connections whose peer dialled again
 	ConnectionsLost     uint64 // connections that broke; an orderly end of the peer does not count
-	HalfOpen            uint64 // of these, those whose peer did not respond
-	Violations          uint64 // of these, those whose peer broke the protocol
+	HalfOpen            uint64 // lost connections whose peer did not respond
+	Violations          uint64 // lost connections whose peer broke the protocol
 
 	TaskPanics uint64
 }

@@ -20,7 +20,7 @@ type outbox struct {
 	idle     bool // the writer waits on wake
 	draining bool // accepts no more messages; the writer ends when all are written
 	gone     bool
-	queued   [core.ClassCount]load // here and in the writer's batcher
+	queued   [core.ClassCount]load // unwritten messages, here and in the writer's batcher
 	incoming [core.ClassCount][][]byte
 	control  control
 }

@@ -34,7 +34,7 @@ func (e *endpoint) attach(c *conn, greeting peers.Greeting[*conn]) error {
 		return errReplaced
 	}
 	if replaced != nil {
-		e.inbox.fence(replaced) // before the new one can deliver anything
+		e.inbox.fence(replaced) // before the new connection can deliver anything
 	}
 	e.conns[c] = struct{}{}
 	c.start()

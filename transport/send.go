@@ -48,7 +48,7 @@ func (e *endpoint) send(ctx context.Context, to core.Address, m core.Message) er
 			e.node.count.queueFull[m.Class].Add(1)
 			return err
 		}
-		e.detach(c) // it is ending, and must not be found again
+		e.detach(c) // the connection is ending, and must not be found again
 	}
 	return &core.UnreachableError{Address: to, Reason: "connections end as they are made"}
 }

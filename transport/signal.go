@@ -21,7 +21,7 @@ func newSignal(n *Node) *signal { return &signal{node: n, pending: make(chan str
 func (s *signal) Notify() {
 	select {
 	case s.pending <- struct{}{}:
-	default: // one is remembered already
+	default: // a notification is pending already
 	}
 }
 

@@ -85,7 +85,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	mistakes, err := promlint.New(strings.NewReader(text)).Lint()
 	require.NoError(t, err)
 	require.Empty(t, mistakes)
-	if runtime.GOOS != "windows" { // It has no SIGTERM.
+	if runtime.GOOS != "windows" { // Windows has no SIGTERM.
 		require.Zero(t, up.stop(), up.problems)
 	}
 }

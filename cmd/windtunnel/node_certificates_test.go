@@ -38,7 +38,7 @@ func (s *secureCluster) token(role, name string) string {
 	require.Zero(s.t, code, problems)
 	file, err := os.Stat(path)
 	require.NoError(s.t, err)
-	if runtime.GOOS != "windows" { // It has no permission bits.
+	if runtime.GOOS != "windows" { // Windows has no permission bits.
 		require.Zero(s.t, file.Mode().Perm()&0o077, "only its owner may read it")
 	}
 	return path

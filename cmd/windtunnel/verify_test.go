@@ -32,7 +32,7 @@ func (r repository) verifyEdits(file, source, buggy string, edits []edit) {
 	for _, e := range edits {
 		require.NoError(r.t, os.WriteFile(source, []byte(strings.NewReplacer(e.replaced...).Replace(buggy)), 0o600))
 		code, out := r.run("verify", file, "--seed", "1", "--for", "1h", "--rarer", "4", "--out", r.t.TempDir(),
-			fmt.Sprint("--no-race=", !strings.Contains(e.says, "race detector"))) // It needs another build.
+			fmt.Sprint("--no-race=", !strings.Contains(e.says, "race detector"))) // -race needs another build.
 		require.Regexp(r.t, e.says, out, e.name)
 		require.Equal(r.t, e.code, code, "%s: %s", e.name, out)
 	}

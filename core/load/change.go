@@ -111,11 +111,11 @@ func (p Plan) afterPause(elapsed time.Duration) time.Duration {
 type piece struct {
 	begins  time.Duration
 	source  *schedule // of a plan without changes and shares; nil in a pause
-	before  uint64    // arrivals of the whole plan before it begins
+	before  uint64    // arrivals of the whole plan before the piece begins
 	skipped uint64    // arrivals of source before the piece begins
 }
 
-// piecesOf returns the pieces of an open plan: the one before its first change, and one for each.
+// piecesOf returns the pieces of an open plan: one before its first change, and one after each change.
 func piecesOf(p Plan) []piece {
 	changes := p.Changes
 	p.Changes, p.Shares = nil, nil

@@ -78,7 +78,7 @@ func (k Check) shown(limit int) string {
 	if k.Kind == CheckStatus {
 		return shortened(k.Want, limit)
 	}
-	return strconv.Quote(shortened(k.Want, limit/2)) // quoting may lengthen it
+	return strconv.Quote(shortened(k.Want, limit/2)) // half the limit, since quoting may lengthen the text
 }
 
 // shortened returns the start and the end of a text, so that texts that differ in either stay different.

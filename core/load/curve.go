@@ -74,7 +74,7 @@ func (s *segment) area(t uint64) uint128 {
 	return rate.mulDivUp(t, uint64(s.For))
 }
 
-// when returns the largest t, within the stage, whose area is at most this one. It searches near an estimate: the
+// when returns the largest t, within the stage, for which s.area(t) is at most area. It searches near an estimate: the
 // estimate only affects how long the search takes, so the result does not depend on how a CPU rounds.
 func (s *segment) when(area uint128) uint64 {
 	last := uint64(s.For) - 1

@@ -60,7 +60,7 @@ type Assignment struct {
 	// the Plan from which the engine follows them. It is called like Gate. nil: the plan stays as it is.
 	Changes func(next uint64) []Change
 	// Ahead is how many arrivals earlier attempts may have sent beyond the Plan, because they had not learned of a
-	// change. This attempt leaves out as many numbers.
+	// change. This attempt adds Ahead to its arrival numbers, so that no number is used twice.
 	Ahead uint64
 }
 

@@ -25,7 +25,7 @@ func (t Target) Placeholders() []string { return t.names(placeholder) }
 // or JSON; without one, a body is JSON if it begins with '{' or '['.
 //
 // Values are not searched for placeholders, so Fill must be called only once. A URL, header or body that grows beyond
-// its bound is cut off behind it, and Validate refuses the target.
+// its size limit is truncated, but stays over the limit, so Validate refuses the target.
 func (t Target) Fill(lookup func(name string) (string, bool)) (filled Target, missing string) {
 	return t.fill(placeholder, texts(lookup), false)
 }
@@ -116,15 +116,15 @@ type place interface {
 	encode(value Value) string // encodes a value for the current position
 }
 
-// maxPlaceholder is the number of bytes in which the end of a placeholder is looked for, more than the longest names
-// take. Without it, a long text with many beginnings and no end would be searched again from each of them.
+// maxPlaceholder is how many bytes after a "${" are searched for the "}". It exceeds the longest name. Without this
+// bound, a long text with many "${" and no "}" would take quadratic time.
 const maxPlaceholder = 512
 
 // filler replaces placeholders in texts.
 type filler struct {
 	parse   parser
 	lookup  func(name string) (Value, bool)
-	partial bool // the text will be filled again: what is marked with '!' stays marked, and inserted values get marks
+	partial bool // the text will be filled again: "${!" is kept, and a "${" in an inserted value is escaped as "${!"
 }
 
 // fill stops when inserted values have made the text longer than limit: a text that repeats a placeholder could become

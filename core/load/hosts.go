@@ -23,7 +23,7 @@ func (t Target) validateHosts() error {
 	}
 	if u, err := url.Parse(t.Proxy); t.Proxy != "" && (err != nil || u.Scheme != "http" || u.Hostname() == "" ||
 		len(t.Proxy) > MaxHeader || u.Path != "" && u.Path != "/") {
-		return invalid("proxy", "(given)", "like http://127.0.0.1:3128") // it may have a password
+		return invalid("proxy", "(given)", "like http://127.0.0.1:3128") // hide the URL, which may have a password
 	}
 	for _, entry := range t.Resolve {
 		if _, _, ok := splitResolve(entry); !ok {

@@ -192,7 +192,7 @@ func (i *Iteration) Generates(name string) bool {
 // Source returns the source of the values that the assignment's iterations generate.
 func (a Assignment) Source() *generate.Source { return a.source("") }
 
-// source returns one of several sources, which are independent.
+// source returns the assignment's source of values for a purpose. Sources for different purposes are independent.
 func (a Assignment) source(purpose string) *generate.Source {
 	seed := a.Stream.Job
 	if i := a.Target.Iteration; i != nil && i.Seed != 0 {

@@ -33,7 +33,7 @@ func (m masker) Replace(text string) string {
 	var out strings.Builder
 	done := 0
 	for _, s := range found {
-		if s.from >= done { // otherwise it overlaps the one before
+		if s.from >= done { // otherwise s overlaps the previous span, which is masked already
 			out.WriteString(text[done:s.from] + masked)
 		}
 		done = max(done, s.to)

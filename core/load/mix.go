@@ -42,8 +42,8 @@ func (p Plan) Mix(weights []uint32) ([]Plan, error) {
 	return parts, nil
 }
 
-// Weight returns the part that this plan's workflow has of the plan that several share: 7 of 10. It is 1 of 1 if it has
-// a plan of its own.
+// Weight returns the workflow's fraction of a plan that several workflows share, such as 7 of 10. It is 1 of 1 for a
+// workflow with a plan of its own.
 func (p Plan) Weight() (part, of uint64) {
 	part, of = 1, 1
 	for _, s := range p.Shares {

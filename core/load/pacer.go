@@ -35,7 +35,8 @@ func NewPacer(plan Plan, start core.Instant) *Pacer {
 func (p *Pacer) Due(now core.Instant) uint64 {
 	if p.of.Changes != nil && !p.Finished() {
 		if changes := p.of.Changes(p.next); len(changes) > len(p.schedule.plan.Changes) {
-			// Time beyond one interval is the caller's own delay, which must show as lag.
+			// The change counts as known at most changeInterval after the previous call. Any further delay is the
+			// caller's own, so arrivals that became due during it are sent late, and not skipped.
 			p.follow(changes, min(now.Sub(p.start), p.elapsed+changeInterval))
 		}
 	}

@@ -32,15 +32,15 @@ type Plan struct {
 	Rate     Rate          // of the whole plan; with Stages, its Count is 0
 	Duration time.Duration // over 0, at most MaxDuration; the sum of the Stages if there are any
 	Shares   []Share       // from the whole to this part, outermost first; none: the whole
-	Stages   []Stage       // how the rate changes, at most MaxStages; none: it is constant
+	Stages   []Stage       // how the rate changes, at most MaxStages; none: a constant rate
 	Seed     uint64        // determines random instants; 0: even intervals
 
 	Closed     bool          // the Stages count users; the Rate is zero
 	Pause      time.Duration // of each user between two iterations, at most MaxUserPause
 	Spread     Spread        // of the Pause, which is then the mean
-	Iterations uint32        // of each user, which ends after them; 0: as many as the Duration allows
+	Iterations uint32        // how many each user runs; 0: as many as the Duration allows
 
-	Changes []Change // that were made while it ran, in order; at most MaxChanges
+	Changes []Change // made while the plan ran, in order; at most MaxChanges
 
 	// First is the Number of the first arrival of an open plan, at most 2^62. It lets a job continue the counters and
 	// data rows of an earlier one.

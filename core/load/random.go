@@ -12,10 +12,10 @@ import (
 // alone, by halving: how many of an interval's points are in its first half is a binomial number, drawn from a
 // generator of this interval's own. So every part of a plan sees the same points.
 //
-// The last path of halvings is kept, because neighbors share most of it. One task uses a random.
+// The last path of halvings is cached, because neighboring points share most of it. Only one task may use a random.
 type random struct {
 	seed   uint64
-	path   []interval // from the whole to the last one visited
+	path   []interval // nested intervals, from the whole range to the one visited last
 	points []uint64   // of the last interval of the path, in order; nil if they are not drawn yet
 }
 

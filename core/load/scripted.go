@@ -94,7 +94,7 @@ type play struct {
 	pacer    *Pacer
 	began    core.Instant // the plan's instant 0
 	inFlight inFlightHeap
-	provided bool // its values were reported
+	provided bool // the values of Target.Provide were reported
 	taken    uint64
 	wakesAt  core.Instant // when the task planned to wake; arrivals due later were delayed by the node
 }
@@ -181,7 +181,7 @@ func (r *play) done(s Sample) {
 	}
 }
 
-// provide reports values that name the stream that provided them.
+// provide reports a made-up value for each entry of Target.Provide. The value names the stream that it comes from.
 func (r *play) provide() {
 	if r.a.Provided == nil {
 		return

@@ -12,9 +12,9 @@ type class uint8
 
 const (
 	measuredFully class = iota
-	inWarmUp            // its planned start is in the warm-up: nothing of it is measured, whenever it ends
-	withoutTime         // it counts as an error, but has no response time
-	classes             // their number
+	inWarmUp            // planned during the warm-up: not measured, whenever the request ends
+	withoutTime         // counted as an error, but without a response time
+	classes             // the number of classes
 )
 
 // minTimedFailure is how long a request without a response must take to count in the response times. Counting quick

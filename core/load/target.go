@@ -69,8 +69,8 @@ type Target struct {
 	// which is also the maximum.
 	MaxAnswer uint32
 	Checks    []Check // what a response must be like to be OK; at most MaxChecks
-	// TypedBody is set if Body is JSON in which a placeholder that is all of a value stands for one of any type: see
-	// Fill.
+	// TypedBody is set if Body is JSON, and a placeholder that forms a whole JSON value keeps the type of its value:
+	// 60 rather than "60". See Fill.
 	TypedBody bool
 
 	// Iteration is set if an arrival does more than send this one fixed request. Then only an engine that runs
@@ -83,7 +83,7 @@ type Target struct {
 
 	// Allowed restricts the hosts and networks to which any request of the target may connect, in addition to the
 	// worker's own rules; package targets has the syntax. A gate sets it from its policy. Empty: no restriction.
-	// The steps of an iteration have that of its target, not their own.
+	// The steps of an iteration use the Allowed of the iteration's target; their own is ignored.
 	Allowed []string
 }
 
@@ -278,7 +278,7 @@ func (t Target) validateCA() error {
 			return invalid("ca", "("+block.Type+")", "nothing but certificates")
 		}
 		if _, err := x509.ParseCertificate(block.Bytes); err != nil {
-			reason = err // system bundles contain some that Go refuses and that are not needed
+			reason = err // try the next certificate: system bundles contain some that Go refuses
 			continue
 		}
 		return nil

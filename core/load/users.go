@@ -89,12 +89,12 @@ func (p Plan) userFrom(user uint64, elapsed time.Duration) (from time.Duration, 
 		case t >= length:
 		case s.From > user && s.To >= s.From:
 			return begins + time.Duration(t), true
-		case s.From > user: // the number falls
+		case s.From > user: // the number of users falls
 			gone, left := product{s.From - s.To, t}.value(), product{s.From - user, length}.value()
 			if gone.less(left) {
 				return begins + time.Duration(t), true
 			}
-		case s.To > user: // it rises
+		case s.To > user: // the number of users rises
 			t = max(t, product{user - s.From, length}.value().div(s.To-s.From)+1)
 			if t < length {
 				return begins + time.Duration(t), true

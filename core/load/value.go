@@ -20,7 +20,7 @@ const (
 // Value is a value from a target's responses, for the targets of later workflows.
 type Value struct {
 	Name, Value string
-	// JSON is set if the value was no text in JSON: it is a number, true, false, null, an object or a list.
+	// JSON is set if the value is non-string JSON: a number, true, false, null, an object or a list.
 	JSON bool
 }
 

@@ -113,7 +113,7 @@ type Ledger struct {
 	unsure   bool       // the outcome of the last transaction is not known
 	isLarge  map[string]bool
 	compact  time.Time // when to compact the history next
-	revision int64     // up to which
+	revision int64     // the next compaction removes the history up to this revision
 	written  int       // bytes since that revision
 
 	leaseMu sync.Mutex // held during a call for the lease
@@ -192,7 +192,7 @@ func (l *Ledger) Read(ctx context.Context, f func(key string, value []byte) erro
 			return err
 		}
 		limit = nextPage(page, time.Since(asked))
-		if from == prefix { // all pages are as of the first
+		if from == prefix { // read all later pages at the first page's revision
 			options = append(options, clientv3.WithRev(page.Header.Revision))
 		}
 		for _, record := range page.Kvs {

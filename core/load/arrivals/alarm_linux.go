@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// minSleep is the minimum sleep of the pacer. Shorter ones would wake it more often than delays of this size
-	// matter.
+	// minSleep is the minimum sleep of the pacer. Shorter sleeps would wake it more often, only to avoid delays that
+	// are too small to matter.
 	minSleep = 50 * time.Microsecond
 	// maxBlocked is the maximum sleep in which the pacer keeps its thread.
 	maxBlocked = time.Millisecond
@@ -29,9 +29,9 @@ var blocked atomic.Int64
 // do (golang/go#44343). The system's timerfd wakes it within tens of microseconds, and takes no CPU time until
 // then.
 //
-// To wait for it like for a connection costs Go's scheduler more than the sleep itself. So in short sleeps the pacer
-// blocks in the system call, and keeps its thread and its place in the scheduler (a P). At least one P always remains
-// for responses that arrive meanwhile.
+// Waiting for the timerfd through Go's network poller costs more than a short sleep itself. So in short sleeps the
+// pacer blocks in the system call, and keeps its thread and its place in the scheduler (a P). At least one P always
+// remains for responses that arrive meanwhile.
 type alarm struct {
 	env core.Env
 	fd  int
@@ -76,7 +76,7 @@ func (a *alarm) wait(ctx context.Context, d time.Duration) {
 	_ = a.env.Sleep(ctx, d) // the caller checks whether the context has ended
 }
 
-// block sleeps and keeps the thread. It returns false if it did not sleep, because too many others do the same.
+// block sleeps and keeps the thread. It returns false if it did not sleep, as when too many pacers block already.
 func (a *alarm) block(d time.Duration) bool {
 	if a.blocking < 0 {
 		return false

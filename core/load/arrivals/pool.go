@@ -10,7 +10,7 @@ import (
 type pool struct {
 	bound    int
 	queue    chan Arrival // the capacity is the bound, so that give never waits
-	inFlight atomic.Int64 // given and not yet recorded
+	inFlight atomic.Int64 // arrivals passed to give and not yet recorded
 	started  int64
 	all      sync.WaitGroup
 	do       func(Arrival)

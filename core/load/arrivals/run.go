@@ -14,8 +14,8 @@ const MaxBurst = 256
 // Arrival is one arrival of a plan.
 type Arrival struct {
 	Planned core.Instant // when it is due
-	Number  uint64       // in the whole plan: see load.Plan.Number
-	User    uint32       // who it is, in a closed plan: counted from 0 in this part of the plan
+	Number  uint64       // the arrival's number in the whole plan: see load.Plan.Number
+	User    uint32       // the user's index in this part of a closed plan, from 0
 
 	pause *time.Duration // nil in an open plan
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// users releases the iterations of a closed plan. Each user has a goroutine, from its first iteration on. One that is
-// due again at once releases its next iteration itself, which saves two switches of goroutines; pace releases all
-// others.
+// users releases the iterations of a closed plan. Each user has a goroutine, from its first iteration on. A user whose
+// next iteration is due at once releases that iteration itself, which saves two goroutine switches; pace releases all
+// other iterations.
 type users struct {
 	ctx context.Context
 	env core.Env
@@ -20,7 +20,7 @@ type users struct {
 	do  func(Arrival)
 
 	all     sync.WaitGroup
-	work    []chan load.Turn // by user; only pace changes it
+	work    []chan load.Turn // a channel for each user; only pace changes the slice
 	changed chan struct{}    // a user waits for pace, or has ended
 
 	mu       sync.Mutex // guards the rest, and the calls of the assignment's gate
@@ -70,8 +70,8 @@ func (u *users) pace() error {
 	}
 }
 
-// releaseDue releases a burst of the iterations that are due. It returns the time until the next one, or that there
-// will be none, with the reason unless all users have ended.
+// releaseDue releases a burst of the iterations that are due, and returns the time until the next iteration. ended is
+// true if there will be none: err then says why the run had to stop, or is nil if all users have ended.
 func (u *users) releaseDue() (wait time.Duration, ended bool, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

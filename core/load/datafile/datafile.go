@@ -19,10 +19,10 @@ type File struct {
 	Rows    [][]string // each has a value for every column
 	// HasTitles reports that the first row was read as the names of the columns.
 	HasTitles bool
-	JSON      []string // columns of a JSON file that have no text: numbers, true, false, null, objects and lists
+	JSON      []string // columns of a JSON file with only non-string values, such as numbers or objects
 }
 
-// Options are what a file does not say itself. The zero value suits most files.
+// Options give what cannot be detected from a file's content. The zero value suits most files.
 type Options struct {
 	Columns   []string // names of the columns, for a file without a title row
 	Encoding  string   // such as "windows-1252"; by default UTF-8, or UTF-16 with a byte order mark

@@ -72,12 +72,12 @@ func withoutPath(err error) error {
 // indexer makes the index of a file.
 type indexer struct {
 	options  Options
-	block    int // bytes, at least
+	block    int // minimum size of a block, in bytes
 	table    rows.Table
 	layout   layout          // of a CSV file
-	decimals decimals        // of its columns
-	isText   map[string]bool // columns of a JSON file: whether one of the values is a text
-	lines    int             // before the present block
+	decimals decimals        // finds the CSV columns with decimal commas
+	isText   map[string]bool // for each column of a JSON file, whether any value is a string
+	lines    int             // number of lines before the current block
 }
 
 // readHead finds out what the rows look like, and where the first one is.
@@ -110,7 +110,7 @@ func (x *indexer) readHead(file io.Reader) error {
 		x.isText = map[string]bool{}
 		return nil
 	}
-	if cut && strings.Count(text, `"`)%2 == 1 { // a value with line ends is cut
+	if cut && strings.Count(text, `"`)%2 == 1 { // the head ends inside a quoted multi-line value
 		text = text[:strings.LastIndexByte(text, '"')]
 		text = text[:strings.LastIndexByte(text, '\n')+1]
 	}

@@ -77,8 +77,8 @@ type indexed struct {
 
 // block is a part of the file that begins and ends with a row.
 type block struct {
-	first  uint64 // row
-	offset int64  // bytes
+	first  uint64 // number of the block's first row
+	offset int64  // position in the file, in bytes
 	size   int
 	sum    uint32
 }
@@ -146,7 +146,7 @@ func (x *indexed) Row(row uint64) (rows.Row, error) {
 }
 
 // Close implements Rows.
-func (x *indexed) Close() { _ = x.file.Close() } // it was only read
+func (x *indexed) Close() { _ = x.file.Close() } // a read-only file loses nothing if Close fails
 
 func (x *indexed) read(b block) ([][]string, error) {
 	data := make([]byte, b.size)

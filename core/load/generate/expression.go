@@ -28,7 +28,7 @@ type Expression struct {
 type kind int
 
 const (
-	sameUUID kind = iota // the same in all of the iteration
+	sameUUID kind = iota // one UUID for the whole iteration
 	newUUID
 	counter
 	randomInt
@@ -37,7 +37,7 @@ const (
 	now
 )
 
-// layoutOf returns the layout of a time, by what follows "now"; none for a number.
+// layoutOf returns the time layout for a suffix of "now", such as ".iso". It is "" if the time is written as a number.
 func layoutOf(format string) (layout string, known bool) {
 	switch format {
 	case ".iso":

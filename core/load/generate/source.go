@@ -25,10 +25,10 @@ type Iteration struct {
 	drawn  uint64
 }
 
-// Iteration returns what makes the values of an iteration, by its number in the whole workflow, from 0.
+// Iteration returns the value generator of an iteration, given its number in the whole workflow, from 0.
 func (s *Source) Iteration(number uint64) Iteration { return Iteration{source: s, number: number} }
 
-// draw returns random bytes: number n of the iteration.
+// draw returns the iteration's nth block of random bytes.
 func (i *Iteration) draw(n uint64) [sha256.Size]byte {
 	input := make([]byte, 0, sha256.Size+16)
 	input = append(input, i.source.seed[:]...)

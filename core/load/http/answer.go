@@ -31,7 +31,8 @@ func (a *Answer) header(name string) (value string, ok bool) {
 	return values[0], true
 }
 
-// cookie returns the value that a cookie has after the response. One that was deleted has none.
+// cookie returns the value that a cookie has after the response. ok is false if the cookie was not set, or was
+// deleted.
 func (a *Answer) cookie(name string) (value string, ok bool) {
 	for _, c := range a.cookies() {
 		if c.Name == name && !isDeleted(c) {

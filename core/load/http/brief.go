@@ -15,7 +15,7 @@ type brief struct {
 	status    int
 	text      []byte // valid until the next read of the connection
 	head      int    // the length of what comes before the body
-	isEncoded bool   // it has a Content-Encoding
+	isEncoded bool   // the response has a Content-Encoding
 }
 
 // keepIn copies the body and the raw header into got. The header is parsed only when it is needed: see
@@ -32,7 +32,7 @@ func (b *brief) keepIn(got *Answer) {
 func (a *Answer) parseHeader() {
 	if a.head != nil {
 		_, lines, _ := bytes.Cut(a.head, []byte("\n"))
-		// takeBrief has validated it
+		// Parsing cannot fail: takeBrief has validated the header.
 		header, _ := textproto.NewReader(bufio.NewReader(bytes.NewReader(lines))).ReadMIMEHeader()
 		a.Header, a.head = http.Header(header), nil
 	}
@@ -84,7 +84,7 @@ func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) 
 	if length < 0 || int64(len(buffered)-head) < length {
 		return b, false
 	}
-	_, _ = from.Discard(head + int(length)) // it is buffered
+	_, _ = from.Discard(head + int(length)) // cannot fail: the bytes are buffered
 	b.status, b.text, b.head = status, buffered[:head+int(length)], head
 	return b, true
 }

@@ -90,7 +90,7 @@ func exhausted(err error) string {
 		{syscall.EADDRNOTAVAIL, causeNoPorts}, {syscall.EADDRINUSE, causeNoPorts},
 		{syscall.ENOMEM, causeNoMemory}, {syscall.ENOBUFS, causeNoMemory},
 	} {
-		var lookup *net.DNSError // it keeps only the text of its cause
+		var lookup *net.DNSError // a DNSError keeps only the text of its cause
 		if errno.Is(err, x.errno) || errors.As(err, &lookup) && strings.HasSuffix(lookup.Err, x.errno.Error()) {
 			return x.cause
 		}

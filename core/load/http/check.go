@@ -17,7 +17,7 @@ type checks struct {
 	all        []condition
 	needBody   bool
 	needHeader bool
-	anyStatus  bool // a check decides on the status
+	anyStatus  bool // a CheckStatus replaces the rule that a status of 400 or more fails
 }
 
 // condition is a check that is ready for use.
@@ -101,7 +101,7 @@ func (c *checks) judge(got *Answer) {
 			got.Cause = "check: " + err.Error()
 		case met:
 			continue
-		case k.Kind != load.CheckStatus: // Otherwise the status itself is the cause.
+		case k.Kind != load.CheckStatus: // A failed status check needs no cause: the status shows it.
 			got.Cause = k.failure
 		}
 		got.Outcome = stats.Failed

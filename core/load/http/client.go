@@ -23,14 +23,14 @@ type Client struct {
 	env    core.Env
 	config Config
 	dial   dialer
-	pause  func(n int) time.Duration // before a request is sent again, for the n-th time
-	// firstRetry is the wait before the first of load.Target.Retries. Each is twice as long as the one before.
+	pause  func(n int) time.Duration // the wait before the nth resend of a request
+	// firstRetry is the wait before the first of load.Target.Retries. The wait doubles with each retry.
 	firstRetry time.Duration
 
 	mu      sync.Mutex
 	open    map[*connection]struct{}
 	origins map[originKey]*origin
-	uses    uint64         // of origins
+	uses    uint64         // counts the uses of origins, for LRU eviction
 	closing sync.WaitGroup // connections that are being closed
 }
 
@@ -76,7 +76,7 @@ type Answer struct {
 	noHeader  bool           // the header is not needed
 	head      []byte         // the header as it has arrived, if it is not parsed
 	sent      *Request       // the latest of the request and its redirects
-	before    *load.Exchange // with the latest redirect, if it is wanted
+	before    *load.Exchange // the exchange of the latest redirect, if the recorder wants it
 	begun     core.Instant   // when the first byte of the response arrived
 }
 

@@ -16,14 +16,15 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// decompressed decodes the Content-Encoding of a body, or of its first part if it is not whole. It returns at most
-// MaxKept bytes, and whether they are all. It is not ok if the encoding is unknown, or the body does not have it.
+// decompressed decodes the Content-Encoding of a body, or of its first part if whole is false. It returns at most
+// MaxKept bytes; all reports whether they are the whole body. ok is false if the encoding is unknown, or the body is
+// not in that encoding.
 func decompressed(header http.Header, body []byte, whole bool) (part []byte, all, ok bool) {
 	if header["Content-Encoding"] == nil || len(body) == 0 { // The response to HEAD names an encoding, too.
 		return body, whole, true
 	}
 	encodings := strings.Split(strings.Join(header.Values("Content-Encoding"), ","), ",")
-	for _, encoding := range slices.Backward(encodings) { // the last one was applied last
+	for _, encoding := range slices.Backward(encodings) { // decode in the reverse order of encoding
 		encoding = strings.ToLower(strings.TrimSpace(encoding))
 		if encoding == "" || encoding == "identity" {
 			continue

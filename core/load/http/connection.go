@@ -33,14 +33,14 @@ type connection struct {
 	tcp           *counting
 	origin        *origin
 	http2         *shared       // nil with HTTP/1.1
-	reader        *bufio.Reader // of the present response; from readers, since most of the time there is none
+	reader        *bufio.Reader // borrowed from the pool readers while a response is read
 	readable      func()        // waits until there is something to read, if the system can do so without a buffer
 	writtenBefore uint64        // the bytes written before the present request
 	allowed       int64         // how many bytes may still be read
 	writing       chan error    // receives the result of writing a long request; nil if none is being written
 	last          bool          // the connection cannot carry another request
-	idleSince     time.Time     // when it became idle
-	idleFor       time.Duration // how long it was idle before the present request; 0 for a new one
+	idleSince     time.Time     // when the connection became idle
+	idleFor       time.Duration // idle time before the current request; 0 for a new connection
 }
 
 // counting counts the bytes of a TCP connection, below TLS.
@@ -79,7 +79,7 @@ func newConnection(o *origin, tcp *counting) *connection {
 // readerSize is the size of a reader's buffer, in bytes.
 const readerSize = 4 << 10
 
-// readers are for the connections on which a response is arriving.
+// readers pools the read buffers. A connection holds a buffer only while a response is arriving.
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, readerSize) }}
 
 // awaitAnswer returns when the first bytes of a response have arrived, or will not. A connection needs its buffer only

@@ -32,7 +32,7 @@ func parseSetCookie(line string) *http.Cookie {
 				c.Expires = at
 			}
 		case strings.EqualFold(name, "Max-Age"):
-			seconds, err := strconv.ParseInt(value, 10, 32) // beyond its range, the nearest value
+			seconds, err := strconv.ParseInt(value, 10, 32) // clamps a value that is out of range
 			if err == nil || errors.Is(err, strconv.ErrRange) {
 				c.MaxAge = int(seconds)
 				if seconds <= 0 {

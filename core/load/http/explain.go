@@ -68,7 +68,8 @@ func (a *Answer) describe() stats.Exchange {
 	return out
 }
 
-// Describe returns a request of net/http, and its response if there is one, of which part was read.
+// Describe converts a net/http request and its response, which may be nil, to an exchange. part is what was read of
+// the response's body, and whole reports whether that is all of it.
 func Describe(request *http.Request, answer *http.Response, part []byte, whole bool) stats.Exchange {
 	shown := *request.URL
 	shown.User = nil
@@ -89,7 +90,7 @@ func Describe(request *http.Request, answer *http.Response, part []byte, whole b
 	return out
 }
 
-// contentOf returns a response of which a part was read.
+// contentOf returns a response's header, and the part of its body that was read, as text.
 func contentOf(header http.Header, part []byte, whole bool) stats.Content {
 	out := stats.Content{Headers: lines(header), Cut: !whole}
 	if header.Get("Content-Encoding") != "" {

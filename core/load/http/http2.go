@@ -26,7 +26,7 @@ var errNoStreams = errors.New("the target allows no stream on a new HTTP/2 conne
 // Sizes of HTTP/2, in bytes unless they say otherwise.
 const (
 	frameSize      = 16 << 10 // the maximum, in both directions: what every peer accepts (RFC 9113, 4.2)
-	firstWindow    = 65535    // until settings or updates say more (6.9.2)
+	firstWindow    = 65535    // the initial flow-control window (RFC 9113, 6.9.2)
 	headerTable    = 4096
 	defaultStreams = 1000 // on a connection whose target names no limit
 	// ownWindow is what a target may send without waiting. Bodies are discarded as they arrive, so it costs no memory.
@@ -35,33 +35,33 @@ const (
 	lastStream = 1 << 30
 )
 
-// shared is an HTTP/2 connection. A request queues its stream and waits for its end. One goroutine writes all that is
-// queued at once (http2_write.go); another reads the responses into those who wait (http2_read.go).
+// shared is an HTTP/2 connection. A request queues its stream and waits for the stream to end. One goroutine writes
+// all that is queued at once (http2_write.go); another reads the responses into their streams (http2_read.go).
 //
-// Only frames and header compression come from a library. The client of net/http makes a call of the system and a
-// goroutine for each request, and does not tell whether a request was written.
+// Only frames and header compression come from a library. The client of net/http needs a system call and a goroutine
+// for each request, and does not tell whether a request was written.
 type shared struct {
 	*connection
-	limit    atomic.Int64 // of the requests in flight; 0 once it takes no more
-	closed   atomic.Bool  // it takes no more
-	lastRead atomic.Int64 // a core.Instant
+	limit    atomic.Int64 // maximum of requests in flight; 0 once closed is set
+	closed   atomic.Bool  // the connection takes no more requests
+	lastRead atomic.Int64 // the core.Instant of the last read
 
 	// Guarded by the origin's lock.
-	active int       // requests in flight on it
-	empty  time.Time // since when there are none
+	active int       // requests in flight on the connection
+	empty  time.Time // when active last fell to 0
 	silent silence
 
 	mu      sync.Mutex // guards the rest, and the streams; the origin's lock is not taken under it
-	work    sync.Cond  // the writer waits for it
+	work    sync.Cond  // wakes the writer
 	framer  *http2.Framer
-	streams map[uint32]*stream // that were written and have not ended
+	streams map[uint32]*stream // streams that were written and have not ended
 	outgoing
 	incoming
 }
 
-// newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the requests that may share
-// it, and the target refuses those beyond. If the limit is 0, it waits for a higher one (RFC 9113, 6.5.2). Its
-// goroutines end when the connection is closed.
+// newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the concurrent streams, and
+// the target refuses any stream beyond that limit. If the limit is 0, newShared waits for a higher one (RFC 9113,
+// 6.5.2). The reader and the writer end when the connection is closed.
 func newShared(ctx context.Context, c *connection) (*shared, error) {
 	s := &shared{connection: c, streams: map[uint32]*stream{}, empty: time.Now()}
 	s.work.L, s.nextID, s.window, s.streamWindow = &s.mu, 1, firstWindow, firstWindow
@@ -141,8 +141,8 @@ func (s *shared) reset(st *stream) {
 // living target acknowledges it.
 type silence struct {
 	since    time.Time // when a request timed out; zero if something was received afterwards
-	received uint64    // the bytes until then
-	before   bool      // little was received while that request waited, either: see stream.noteTimeout
+	received uint64    // bytes that the connection had received at that time
+	before   bool      // the second half of that request's wait was silent, too: see stream.noteTimeout
 }
 
 // maxSilence is how long a response to a PING may take.
@@ -182,12 +182,12 @@ type stream struct {
 	done    sync.WaitGroup
 
 	id     uint32 // 0 until the request is written
-	unsent []byte // of the request's body
-	window int64  // how much of it may be sent
+	unsent []byte // the rest of the request's body
+	window int64  // flow control: bytes of unsent that may be sent now
 
-	keep     int   // bytes of the response's body
-	received int64 // of them
-	length   int64 // that the header has stated; -1 if it has not
+	keep     int   // bytes of the response's body to keep
+	received int64 // bytes of the response's body so far
+	length   int64 // the response's Content-Length; -1 if it has none
 
 	ended    bool
 	failure  *failure

@@ -22,13 +22,13 @@ const maxUnwritten = 4 << 20
 
 // incoming is the state of the reader of an HTTP/2 connection.
 type incoming struct {
-	settled  chan error // receives whether the target's settings allow a stream
+	settled  chan error // receives nil once the target's settings allow a stream, or else an error
 	consumed uint32     // bytes of the connection's window, since it was last extended
 
 	decoder    *hpack.Decoder
 	fields     []hpack.HeaderField // of the present header
 	fieldsSize uint32              // in bytes
-	endsStream bool                // no body follows it
+	endsStream bool                // no body follows the current header
 }
 
 // timedReader notes when something was last read.
@@ -141,7 +141,7 @@ func (s *shared) process(frame http2.Frame) (err error) {
 		}
 	case *http2.GoAwayFrame:
 		s.takeGoAway(f.LastStreamID)
-	case *http2.PushPromiseFrame: // the settings forbid it
+	case *http2.PushPromiseFrame: // our settings disable server push
 		err = errMalformed
 	}
 	if s.unwritten.Len() > maxUnwritten {
@@ -239,7 +239,7 @@ func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
 	return nil
 }
 
-// takeHeader begins the response. It gets a map of the fields only if somebody reads them.
+// takeHeader begins the response. It builds a map of the header fields only if they will be read.
 func (st *stream) takeHeader(head responseHead, fields []hpack.HeaderField) {
 	got, status := st.got, head.status
 	got.Status, st.keep, st.length = status, got.keep, head.length

@@ -18,8 +18,8 @@ import (
 
 // outgoing is what an HTTP/2 connection has to write, and how much flow control allows.
 type outgoing struct {
-	queued    []*stream     // that are not written yet
-	uploading []*stream     // whose bodies are not written completely
+	queued    []*stream     // streams that are not written yet
+	uploading []*stream     // streams whose bodies are not written completely
 	unwritten bytes.Buffer  // frames for the next write
 	pinged    bool          // a PING has no response yet
 	leaving   bool          // GOAWAY is among the frames
@@ -27,12 +27,12 @@ type outgoing struct {
 	written   chan struct{} // closed when the writer has ended
 
 	nextID        uint32
-	window        int64  // bytes of bodies that may be sent
-	streamWindow  int64  // the same, of a new stream
-	maxHeaderList uint32 // bytes that the target accepts
+	window        int64  // the connection's flow-control window, in bytes
+	streamWindow  int64  // the initial window of a new stream
+	maxHeaderList uint32 // largest header that the target accepts, in bytes
 
 	encoder *hpack.Encoder
-	block   bytes.Buffer        // what it has encoded
+	block   bytes.Buffer        // the encoder's output
 	header  []hpack.HeaderField // of the present request
 }
 
@@ -140,7 +140,7 @@ func (s *shared) open(st *stream) {
 	}
 }
 
-// appendFields appends the header for HTTP/2: the target's in their order, and only what the protocol requires.
+// appendFields appends the HTTP/2 header fields: those that the protocol requires, then the target's in their order.
 func (r *Request) appendFields(fields []hpack.HeaderField) []hpack.HeaderField {
 	add := func(name, value string) { fields = append(fields, hpack.HeaderField{Name: name, Value: value}) }
 	add(":method", r.target.Method)
@@ -155,7 +155,7 @@ func (r *Request) appendFields(fields []hpack.HeaderField) []hpack.HeaderField {
 	for _, h := range r.target.Headers {
 		switch name := strings.ToLower(h.Name); {
 		case name == "te" && httpguts.HeaderValuesContainsToken([]string{h.Value}, "trailers"):
-			add(name, "trailers") // its only value in HTTP/2
+			add(name, "trailers") // the only value of TE that HTTP/2 allows
 		case name != "host" && !isConnectionSpecific(name) && !r.isForProxy(h):
 			add(name, strings.Trim(h.Value, " \t"))
 		}

@@ -21,7 +21,7 @@ func (j *Jar) SetCookies(u *url.URL, cookies []*http.Cookie) {
 		j.filled, _ = cookiejar.New(nil) // cannot fail without options
 	}
 	for _, c := range cookies {
-		if c.RawExpires != "" && c.Expires.IsZero() { // An http.Client has not understood the date.
+		if c.RawExpires != "" && c.Expires.IsZero() { // net/http could not parse the date.
 			if at, ok := parseCookieDate(c.RawExpires); ok {
 				c.Expires = at
 			}

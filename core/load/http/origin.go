@@ -32,7 +32,7 @@ type origin struct {
 	originKey
 	client   *Client
 	tls      *tls.Config  // nil: no TLS
-	users    atomic.Int64 // requests in flight to it
+	users    atomic.Int64 // requests in flight to the origin
 	lastUse  uint64       // a number from Client.uses; the client's lock guards it
 	mu       sync.Mutex   // released with unlock
 	idle     []*connection
@@ -40,8 +40,8 @@ type origin struct {
 	version  load.HTTPVersion // what the target speaks; HTTPAuto until it is known
 	making   *making          // the connection in progress that other requests wait for; nil if there is none
 	open     uint32           // connections that are open or being made, at most originKey.connections
-	waiting  turns            // the requests that wait for one of them
-	timerSet bool             // a timer will give the next of them its turn: see wait
+	waiting  turns            // requests that wait for a connection
+	timerSet bool             // a timer will wake the next waiting request: see wait
 	dropped  []*connection    // closed by unlock
 	// closesAfter is the shortest idle time after which the target closed a connection; 0 if it closed none.
 	closesAfter time.Duration
@@ -57,10 +57,10 @@ type making struct {
 // originKey identifies an origin. Requests with different settings do not share connections.
 type originKey struct {
 	scheme, address string
-	connectTo       string // the address itself, the one that the target has for it, or that of the proxy
+	connectTo       string // the address to dial: address, its replacement from Target.Resolve, or the proxy
 	proxy           proxy
 	insecure        bool
-	certificates    uint64 // a hash: they can be long, and every request looks up its origin
+	certificates    uint64 // a hash, since certificates can be long and every request looks up its origin
 	wanted          load.HTTPVersion
 	noKeepAlive     bool
 	connections     uint32 // the maximum; 0: as many as requests are in flight
@@ -146,8 +146,8 @@ func (o *origin) await(signal <-chan struct{}, deadline time.Time, late *failure
 
 // way is how a request gets a connection. If all fields are nil, the caller has to make one.
 type way struct {
-	carrier carrier         // an existing one
-	making  *making         // one that is being made: try again when it is done
+	carrier carrier         // an existing connection or stream
+	making  *making         // a connection in progress: try again when it is done
 	turn    <-chan struct{} // the maximum is reached: try again after this signal
 }
 
@@ -323,7 +323,7 @@ func (o *origin) connect(deadline time.Time, to *load.Sample) (carrier, *failure
 		o.drop(made)
 		return nil, unconnected(errNoStreams)
 	}
-	if s := o.share(); s != nil { // several were made at once, before it was known that one is enough
+	if s := o.share(); s != nil { // a concurrent dial has made a connection with a free stream
 		o.drop(made)
 		return s, nil
 	}

@@ -32,7 +32,7 @@ func valueAt(text []byte, pointer string) (value load.Value, ok bool) {
 		var node any
 		decoder := json.NewDecoder(bytes.NewReader(text))
 		decoder.UseNumber()
-		_ = decoder.Decode(&node) // it is valid
+		_ = decoder.Decode(&node) // cannot fail: text is valid JSON
 		return valueOf(node), true
 	}
 	return load.Value{Value: string(text), JSON: true}, true
@@ -92,6 +92,6 @@ func unquoted(text []byte) []byte {
 		return text[1 : len(text)-1]
 	}
 	var content string
-	_ = json.Unmarshal(text, &content) // it is valid
+	_ = json.Unmarshal(text, &content) // cannot fail: text is valid JSON
 	return []byte(content)
 }

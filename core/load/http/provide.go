@@ -75,7 +75,7 @@ func (p *provider) first(found []load.Value) (first []load.Value) {
 func search(got Answer, wanted []load.Provide) []load.Value {
 	extractor, err := NewExtractor(wanted)
 	if err != nil {
-		return nil // it was validated
+		return nil // not reached: wanted was validated with the target
 	}
 	return extractor.From(got)
 }
@@ -88,6 +88,6 @@ func valueOf(node any) load.Value {
 	var out bytes.Buffer
 	encoder := json.NewEncoder(&out)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(node) // it was decoded from JSON
+	_ = encoder.Encode(node) // cannot fail: node was decoded from JSON
 	return load.Value{Value: strings.TrimSuffix(out.String(), "\n"), JSON: true}
 }

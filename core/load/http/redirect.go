@@ -86,7 +86,7 @@ func escapeLocation(location string) string {
 		return url.PathEscape(found)
 	})
 	if origin == "" && rest != "" && !strings.ContainsAny(rest[:1], "/?#") {
-		return "./" + rest // Its first segment may have a colon.
+		return "./" + rest // A colon in the first segment must not be read as the end of a scheme.
 	}
 	return origin + rest
 }

@@ -41,11 +41,11 @@ func (o Order) Known() bool { return o <= Shuffled }
 // Table is the rows of a data file, compressed. The zero value is an empty table, without columns.
 type Table struct {
 	Columns []string // names, each once, whatever its letter case
-	Count   uint64   // of the rows
+	Count   uint64   // number of rows
 	Order   Order
 	Once    bool   // every row is used at most once, and not again from the start when all are used
 	Packed  []byte // see Pack
-	// JSON names the columns whose values are JSON, but no texts: numbers, true, false, null, objects and lists.
+	// JSON names the columns whose values are non-string JSON: numbers, true, false, null, objects and lists.
 	JSON []string
 	// File is set if the rows are not in Packed, which then has an index of them: see File.
 	File File
@@ -54,12 +54,12 @@ type Table struct {
 // File is a data file that is too large to be sent with a job. Workers read the rows that they need from a copy of it.
 // Package datafile makes and reads the index.
 type File struct {
-	Path      string // where the job was submitted; "" if there is no such file
+	Path      string // path on the machine that submitted the job; "" if there is no such file
 	Size      uint64 // bytes
-	Start     uint64 // of the first row, in bytes
+	Start     uint64 // byte offset of the first row
 	Separator uint64 // a character; 0: each row is a JSON object
-	// Places has which value of a row belongs to each column, counted from 0; Width is how many values a row has.
-	// Without them, the values are those of the columns, in their order.
+	// Places has, for each column, the index of its value in a row; Width is how many values a row has. If they are
+	// not set, a row has one value for each column, in order.
 	Places []uint64
 	Width  uint64
 	Commas []uint64 // columns, from 0, whose numbers have decimal commas
@@ -130,7 +130,7 @@ func (t *Table) Fits() bool {
 // Has reports whether a placeholder can name a column of the table.
 func (t *Table) Has(name string) bool { return find(t.Columns, name) >= 0 }
 
-// IsJSON reports whether a placeholder names one of the columns in JSON.
+// IsJSON reports whether a placeholder names one of the columns in t.JSON.
 func (t *Table) IsJSON(name string) bool { return find(t.JSON, name) >= 0 }
 
 // Row returns the row that iteration n of the whole plan uses. ok is false if all rows are used.

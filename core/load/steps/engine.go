@@ -51,7 +51,7 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 	defer client.Close()
 	for i := range r.plan {
 		if r.plan[i].request == nil {
-			continue // its host may depend on the iteration: it is checked when it is sent
+			continue // the host may depend on the iteration, so each request is checked when it is sent
 		}
 		if err := client.CheckTarget(ctx, r.plan[i].request); err != nil {
 			return err

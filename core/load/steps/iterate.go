@@ -31,13 +31,13 @@ type run struct {
 	plan         []prepared
 	table        *rows.Table // nil without a data file
 	rows         datafile.Rows
-	values       []load.Value // of earlier workflows
-	defined      []load.Value // by the iteration itself: see load.Iteration
+	values       []load.Value // values from earlier workflows
+	defined      []load.Value // values that the iteration defines: see load.Iteration
 	generated    map[string]generate.Expression
 	source       *generate.Source // of generated values and pauses
 	to           load.Recorder
-	requests     load.RequestRecorder  // nil if it counts neither requests nor steps
-	explains     load.ExchangeRecorder // nil if it wants no exchanges
+	requests     load.RequestRecorder  // nil if the recorder counts neither requests nor steps
+	explains     load.ExchangeRecorder // nil if the recorder wants no exchanges
 	several      bool                  // the arrivals are iterations: each has steps
 	provided     *provided
 	users        []user // of a closed plan; each is used by one goroutine at a time
@@ -48,8 +48,8 @@ type run struct {
 type user struct {
 	number uint64 // of the user, over all workers
 	jar    http.Jar
-	now    iteration   // the present one; its memory is used again
-	taken  []bool      // steps that it takes only once, and has taken
+	now    iteration   // the current iteration; reused to avoid allocations
+	taken  []bool      // by step: whether it is a once-only step that has succeeded
 	seen   []provision // the defined values, then the values that the taken steps have provided
 }
 
@@ -58,9 +58,9 @@ type iteration struct {
 	run  *run
 	user *user
 	row  rows.Row
-	seen []provision // defined, and by the steps so far
+	seen []provision // the defined values, then the values that steps have provided so far
 	made generate.Iteration
-	at   time.Time // of the present request, for its generated values
+	at   time.Time // the time of the current request, for generated values
 }
 
 // provision is a value that a step has provided.
@@ -95,7 +95,7 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 		}
 		if !first {
 			begun := r.env.Now()
-			if pause > 0 && r.env.Sleep(r.iterationCtx, pause) != nil { // it was given up
+			if pause > 0 && r.env.Sleep(r.iterationCtx, pause) != nil { // the drain time ended during the pause
 				whole.Outcome, whole.Status, whole.Cause = stats.Interrupted, 0, load.CauseStopped
 				break
 			}
@@ -151,7 +151,7 @@ func (r *run) done(whole load.Sample, paused time.Duration) {
 	r.to.Done(whole)
 }
 
-// takeRow reads the iteration's row of the data file, if there is one. It returns why there is none.
+// takeRow reads the iteration's row of the data file, if the job has one. It returns the cause of a failure, or "".
 func (it *iteration) takeRow(number uint64) (cause string) {
 	if it.run.table == nil {
 		return ""

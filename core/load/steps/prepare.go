@@ -15,13 +15,13 @@ import (
 type prepared struct {
 	name      string // empty for a target without steps
 	target    load.Target
-	request   *http.Request                // nil if it has placeholders: then fill builds one for each iteration
+	request   *http.Request                // nil if the step has placeholders: fill then builds each request
 	first     atomic.Pointer[http.Request] // the first request that fill has built; the template for later requests
 	extractor *http.Extractor
 	needed    []string // values that later steps need
 	pause     time.Duration
 	spread    load.Spread // of the pause
-	once      bool        // a user takes it only until it has succeeded
+	once      bool        // a user runs the step only until it has succeeded
 }
 
 // prepare prepares the steps of a valid target.
@@ -59,7 +59,8 @@ func (p *prepared) build() (err error) {
 		}
 	}
 	if len(p.target.IterationPlaceholders()) == 0 {
-		filled, _ := p.target.FillIteration(func(string) (string, bool) { return "", false }) // for ${!name}
+		// turns the escape ${!name} into ${name}
+		filled, _ := p.target.FillIteration(func(string) (string, bool) { return "", false })
 		p.request, err = http.NewRequest(filled)
 	}
 	return err

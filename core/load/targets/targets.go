@@ -105,8 +105,8 @@ func normalized(host string) (string, error) {
 	return ascii, err
 }
 
-// reserved are the addresses that are refused unless the list has them, or a network that is part of one of these: a
-// wide one such as 0.0.0.0/0 does not include them.
+// reserved are the networks that are refused by default. To allow an address in one, a list must name the address, or
+// a network within the reserved network: a wider entry such as 0.0.0.0/0 is not enough.
 var reserved = []struct {
 	network netip.Prefix
 	what    string

@@ -5,7 +5,7 @@
 //	a.Expire(time.Now())       removes what is over the limits; its owner calls it regularly
 //	a.List(), a.Read(job)      for a gate, which serves them to clients: it implements gate.Results
 //
-// The files are the only state, besides a note of the time. Whoever wants to keep a result for longer copies it.
+// The files are the only state, besides the saved time in clockFile. To keep a result for longer, copy its file.
 //
 //simvet:outside it reads and writes files
 package archive
@@ -95,7 +95,7 @@ func (a *Archive) readEntry(job string) (entry, error) {
 
 var jobID = regexp.MustCompile(`^[a-z0-9]{1,64}$`)
 
-// isJob reports whether a text can be the id of a job. Others could name a file elsewhere.
+// isJob reports whether a text can be the id of a job. Any other text could be a path outside the folder.
 func isJob(text string) bool { return jobID.MatchString(text) }
 
 func (a *Archive) path(job string) string { return filepath.Join(a.folder, job+".json") }

@@ -30,13 +30,13 @@ type clock struct {
 	now   time.Time // without a monotonic reading
 	read  time.Time // when now was last updated, with a monotonic reading
 	saved time.Time // the content of clockFile
-	lags  bool      // it is far behind the wall clock, and that was logged
+	lags  bool      // now is far behind the wall clock, and that was logged
 }
 
 // openClock continues with the time that an earlier process has saved, if any has.
 func openClock(folder string, now time.Time) clock {
 	c := clock{now: now.Round(0), read: now}
-	text, _ := os.ReadFile(filepath.Join(folder, clockFile)) // without it, the wall clock is all that is known
+	text, _ := os.ReadFile(filepath.Join(folder, clockFile)) // without the file, the wall clock is used
 	if saved, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text))); err == nil {
 		c.now, c.saved = advance(saved.Add(maxDowntime), c.now, 0), saved
 	}

@@ -97,7 +97,7 @@ func (b Browser) run(ctx context.Context, args ...string) (string, error) {
 	return out.String(), nil
 }
 
-// margin is how many of the empty rows stay.
+// margin is how many rows of empty pixels crop keeps at the bottom.
 const margin = 16
 
 // crop writes a picture without the empty rows at its end.

@@ -70,7 +70,7 @@ func CreateAuthority(dir string, now func() time.Time) (*Authority, error) {
 		}
 	}
 	if err := os.Rename(made, dir); err != nil {
-		// Another process may have been first, which Windows reports as denied access.
+		// Another process may have created the directory first. Windows reports that as denied access.
 		if _, missing := os.Stat(dir); missing != nil {
 			return nil, err
 		}

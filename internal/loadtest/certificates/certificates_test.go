@@ -319,7 +319,7 @@ func TestAnAuthorityIsMadeOnceAndOnlyForItsOwner(t *testing.T) {
 	for _, path := range []string{dir, filepath.Join(dir, keyFile)} {
 		info, err := os.Stat(path)
 		require.NoError(t, err)
-		if runtime.GOOS != "windows" { // It has no permission bits.
+		if runtime.GOOS != "windows" { // Windows has no permission bits.
 			require.Zero(t, info.Mode().Perm()&0o077, path)
 		}
 	}

@@ -40,18 +40,18 @@ var joinDialer netdial.Dialer
 type request struct {
 	Wanted []byte `json:"wanted"` // a certificate request (PKCS #10), signed by the new key
 
-	Claims []byte `json:"claims,omitempty"` // of the token
-	Proof  []byte `json:"proof,omitempty"`  // of Wanted, by the secret of the token
+	Claims []byte `json:"claims,omitempty"` // the token's claims
+	Proof  []byte `json:"proof,omitempty"`  // authenticates Wanted with the token's secret
 
-	Certificate []byte `json:"certificate,omitempty"` // the present one
-	Signature   []byte `json:"signature,omitempty"`   // of Wanted, by its key
+	Certificate []byte `json:"certificate,omitempty"` // the certificate to renew
+	Signature   []byte `json:"signature,omitempty"`   // signs Wanted with the key of Certificate
 }
 
 type response struct {
 	Certificate []byte `json:"certificate,omitempty"`
 	Authority   []byte `json:"authority,omitempty"`
-	Refused     string `json:"refused,omitempty"` // why: another try does not help
-	Failed      string `json:"failed,omitempty"`  // why: another try may help
+	Refused     string `json:"refused,omitempty"` // reason for a permanent refusal
+	Failed      string `json:"failed,omitempty"`  // reason for a failure that a retry may overcome
 }
 
 // RefusedError says why a node gets no certificate. Another try does not help.

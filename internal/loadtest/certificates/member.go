@@ -23,7 +23,7 @@ import (
 type Config struct {
 	Role string
 	Name string   // of the node
-	Via  []string // addresses of the nodes that it connects to: they provide certificates
+	Via  []string // addresses of the nodes to ask for a certificate
 	Now  func() time.Time
 	Log  *slog.Logger
 	// Revoked are the peers that the node refuses; nil: none.
@@ -34,11 +34,11 @@ type Config struct {
 type Member struct {
 	config    Config
 	authority *Authority // nil if the node issues no certificates
-	relays    bool       // it passes on the requests of others
+	relays    bool       // the node forwards other nodes' certificate requests
 	current   atomic.Pointer[credentials]
-	// renew returns fresh credentials, or the same if it is too early.
+	// renew returns fresh credentials, or the current ones if renewal is not due yet.
 	renew    func(context.Context, *credentials) (*credentials, error)
-	reminder reminder // of the certificate's end; used by newMember, and then by Run
+	reminder reminder // warns of the certificate's expiry; used by newMember, then by Run
 	token    tokenReminder
 }
 
@@ -184,7 +184,7 @@ func renewed(ctx context.Context, config Config, old *credentials) (*credentials
 }
 
 // obtain sends a request to the first node that responds. isAuthority recognizes the authority of the cluster: the
-// response may have come through a manager, which must not replace it.
+// response may have come through a manager, which must not be able to substitute another authority.
 func obtain(
 	ctx context.Context, config Config, key *ecdsa.PrivateKey, r request, isAuthority func(*x509.Certificate) bool,
 ) (*credentials, error) {

@@ -12,7 +12,7 @@ type reminder struct {
 	text string // of the last warning
 }
 
-// isDue reports whether to warn now, with this text, of a certificate that ends then.
+// isDue reports whether to warn now, with this text, of a certificate that expires at end.
 func (r *reminder) isDue(now, end time.Time, text string) bool {
 	interval := time.Hour
 	if end.Sub(now) > 24*time.Hour {
@@ -36,7 +36,7 @@ func endsSoon(c *x509.Certificate, now time.Time) bool {
 
 // tokenReminder warns twice: before a node's token ends, and when it has ended.
 type tokenReminder struct {
-	until time.Time // zero: the node has none
+	until time.Time // when the token expires; zero if the node has no token
 	text  string    // of the last warning
 }
 

@@ -26,7 +26,7 @@ type claims struct {
 	Role      string    `json:"role"`
 	Name      string    `json:"name,omitempty"` // of the certificate; empty: the node's name
 	Until     time.Time `json:"until"`
-	Authority []byte    `json:"authority"` // SHA-256 of its certificate, by which a node recognizes the cluster
+	Authority []byte    `json:"authority"` // SHA-256 of the authority's certificate; identifies the cluster
 }
 
 // tokenPrefix marks a text as a token, for people and for tools that look for secrets.

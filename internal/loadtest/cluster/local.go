@@ -25,16 +25,16 @@ type Local struct {
 	Datacenters []string
 	Workers     int           // in each datacenter: 1 to 100
 	Cores       uint32        // of each worker
-	StopWithin  time.Duration // of each node
+	StopWithin  time.Duration // time limit for each node's shutdown
 	// StartWorkers starts the workers of a datacenter, given its manager. If it is set, Workers is ignored.
 	StartWorkers func(manager core.Address) error
 	Log          *slog.Logger
-	Ledger       ledger.Ledger // keeps the gate's jobs; nil: they end with it
+	Ledger       ledger.Ledger // stores the gate's jobs; nil: they are lost when the gate stops
 	// Targets are the targets to which the workers may send; nil: all.
 	Targets *targets.Rules
-	// DataFiles is where the workers find large data files. Without Targets, it is anywhere.
+	// DataFiles is where the workers find large data files. If Targets is nil, they may read any path instead.
 	DataFiles datafile.Folder
-	// Engine wraps each engine of the workers; nil: they are as they are.
+	// Engine wraps each engine of the workers; nil leaves the engines unwrapped.
 	Engine func(load.Engine) load.Engine
 }
 

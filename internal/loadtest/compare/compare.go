@@ -25,7 +25,7 @@ import (
 // Comparison has the figures of two results side by side.
 type Comparison struct {
 	Lines []Line // by part: the whole job first, then each workflow that both have
-	only  string // the only workflow of both: its figures are those of the whole job
+	only  string // set if both jobs have only this workflow, whose figures then equal the whole job's
 }
 
 // Line is one figure of a part of both jobs.

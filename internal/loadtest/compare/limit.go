@@ -17,7 +17,7 @@ type Limit struct {
 	Figure string
 	Part   string  // a workflow; empty: the whole job
 	Change float64 // as in Line.Change
-	Below  bool    // a change below it exceeds it: "rate < -5%"
+	Below  bool    // Change is a lower bound, as in "rate < -5%"
 }
 
 var limitForm = regexp.MustCompile(

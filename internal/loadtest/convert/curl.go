@@ -17,22 +17,22 @@ import (
 // command is a curl command while it is read.
 type command struct {
 	request
-	folder  string // of the job file; "": this one
+	folder  string // folder of the job file; "": the working directory
 	stdin   string // what the shell gives to curl
 	address string
 	data    []data
 	query   []string
 	parts   []part
-	upload  string // file
+	upload  string // name of the file to upload
 	cookies []string
-	left    []string // headers that curl leaves out
+	left    []string // names of default headers that the command suppresses
 	flags   map[string]bool
 	hops    int // --max-redirs
 }
 
-// Curl converts a command line, as browsers and the documentation of APIs have it for a shell or for Windows. Files of
-// the command are named from the folder in which the job file will be; "" is the present one. With a
-// target, the request goes there.
+// Curl converts a curl command line for a POSIX shell or for Windows, as browsers and API documentation give it. The
+// job file refers to the command's files relative to folder, in which the job file will be; "" is the working
+// directory. If target is not empty, the request goes there.
 func Curl(text, folder, target string) (*File, error) {
 	plain, err := decode([]byte(text))
 	if err != nil {

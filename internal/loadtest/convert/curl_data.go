@@ -16,8 +16,8 @@ import (
 // data is a part of the body, or of the query with --get.
 type data struct {
 	text string // as a job file has it
-	file string // name of the file that has exactly this, if it can be sent from there
-	glue bool   // nothing stands between it and what is before
+	file string // name of a file with exactly this content, if the job can send the file
+	glue bool   // no "&" separates this part from the previous part
 
 	missing bool // the file does not exist
 }
@@ -26,10 +26,10 @@ type data struct {
 type content int
 
 const (
-	noFile          content = iota // it is a text that begins with @
-	asItIs                         // every byte
-	withoutLineEnds                // curl leaves them out
-	asJSON                         // every byte, and nothing stands before it
+	noFile          content = iota // "@FILE" is literal text
+	asItIs                         // the file is sent unchanged
+	withoutLineEnds                // the file is sent without its line ends
+	asJSON                         // like asItIs, but appended without a "&"
 )
 
 // addData adds a text or the content of a file to the body.

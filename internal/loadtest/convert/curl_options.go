@@ -11,8 +11,8 @@ import (
 type option struct {
 	name       string
 	needsValue bool
-	convert    func(c *command, value string) error // nil: see noted
-	noted      bool                                 // a comment says that it is left out
+	convert    func(c *command, value string) error // nil if the option is ignored
+	noted      bool                                 // a comment in the job file says that the option is ignored
 }
 
 // given is an option of a command.

@@ -16,8 +16,8 @@ import (
 // File is a job file that is made of requests.
 type File struct {
 	Text []byte
-	// Rows are the paths of many similar targets, for a data file with the name that the job file has for it. nil:
-	// none.
+	// Rows is the content of a data file with the paths of many similar targets, or nil. The job file refers to it by
+	// the name RowsFile.
 	Rows     []byte
 	RowsFile string
 	// Secrets names the environment variables that stand for the credentials of a recording, each with its first use.

@@ -18,7 +18,7 @@ type part struct {
 // setParts sends a multipart form.
 func (r *request) setParts(parts []part) {
 	r.set("multipart", partsInYAML(parts))
-	r.removeHeader("Content-Type") // has the boundary of another form
+	r.removeHeader("Content-Type") // the original header names the boundary of the original body
 }
 
 // setForm sends a URL-encoded form. As in Postman, the fields of one name follow the first of them.

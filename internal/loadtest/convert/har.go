@@ -57,7 +57,7 @@ type entry struct {
 
 	followed bool     // The response belongs to the request to which this one was redirected.
 	missing  string   // the part of the request that is not recorded
-	notes    []string // for its step
+	notes    []string // comments for the entry's step
 }
 
 type recordedHeader struct{ Name, Value string }
@@ -136,13 +136,13 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 	return j.ofEntries(chosen, options, false)
 }
 
-// ofEntries returns the job file in which the entries are the steps of one user. complete says that they have all
-// responses.
+// ofEntries returns the job file in which the entries are the steps of one user. complete says that the recording has
+// every response.
 func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*File, error) {
 	entries = followRedirects(entries)
 	w := stepWriter{secrets: secrets{remove: options.NoSecrets}}
 	for pass := 0; pass == 0 || pass == 1 && options.NoSecrets; pass++ {
-		// A secret may be sent before the request that shows it to be one. The second pass knows them all.
+		// A value may be sent before the request that reveals it as a secret. The second pass knows all secrets.
 		w = stepWriter{
 			complete: complete, names: names{}, responses: newResponses(), secrets: w.secrets, jar: map[string]string{},
 		}

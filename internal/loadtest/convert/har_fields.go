@@ -12,7 +12,7 @@ import (
 
 // field is a named value in a request: a segment of a path, a parameter, a member of JSON, a header or a cookie.
 type field struct {
-	name       string // A segment of a path has the name of the one before it.
+	name       string // for a path segment, the text of the previous segment
 	parent     string // the name of the enclosing object in JSON, or else the resource of the URL
 	value      string // decoded
 	start, end int    // The encoded value is between these offsets of its text.
@@ -61,7 +61,7 @@ func (f field) withMembers(written string) []field {
 	if !strings.ContainsAny(f.value, "{[") || !json.Valid([]byte(f.value)) {
 		return all
 	}
-	offsets := make([]int, 0, len(f.value)+1) // in the text, of each byte of the value and of its end
+	offsets := make([]int, 0, len(f.value)+1) // the text offset of each byte of the value, and of its end
 	for i := 0; i <= len(written); i++ {
 		offsets = append(offsets, f.start+i)
 		if len(written) != len(f.value) && strings.HasPrefix(written[i:], "%") {

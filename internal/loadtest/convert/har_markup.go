@@ -14,7 +14,7 @@ import (
 // markup is a page or a URL of a response, from which a job takes values by regular expressions.
 type markup struct {
 	text string
-	keys string // what precedes the key regex in a place
+	keys string // YAML keys that precede "regex:" in a place, such as "header: Location, "
 }
 
 // pattern is a regular expression for a value and its surroundings, without groups.

@@ -120,7 +120,7 @@ func (w *stepWriter) addReferer(header, value string) {
 	w.current.addHeader(header, value)
 }
 
-// addCookies adds the cookies that no response sets again.
+// addCookies adds those cookies of a Cookie header that no earlier response has set. The job's jar sends the others.
 func (w *stepWriter) addCookies(header, list string) {
 	if !w.complete && len(w.steps) > 0 {
 		return

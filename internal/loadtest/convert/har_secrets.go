@@ -60,10 +60,10 @@ func isNoLowerCase(r rune) bool { return (r < 'a' || r > 'z') && r != '-' && r !
 
 // secrets gives environment variables to the credentials of a recording. Equal values share one.
 type secrets struct {
-	remove    bool // Otherwise they stay in the file, and are only named.
+	remove    bool // if false, the credentials stay in the job file, and are only reported
 	variables envNames
 	values    []string // in the order of their first use
-	uses      []string // Each names the variable and the first use of a value.
+	uses      []string // for each value, its variable and its first use
 	step      string   // the name of the step that is being converted
 }
 
@@ -84,7 +84,8 @@ func (s *secrets) placeholder(name, value string) (string, bool) {
 	return "${secrets." + variable + "}", s.remove
 }
 
-// isRepeated reports whether a value is a secret wherever it is. One that is a plain word may be a name as well.
+// isRepeated reports whether a value is a known secret that is to be replaced wherever it occurs. A secret that is a
+// plain lower-case word is not, because the same word may also be a name.
 func (s *secrets) isRepeated(value string) bool {
 	return s.remove && len(value) >= minRepeated && strings.ContainsFunc(value, isNoLowerCase) &&
 		slices.Contains(s.values, value)

@@ -16,8 +16,8 @@ type files struct {
 	main    string  // path of the first file
 	roots   []*node // in the order in which they were read
 	targets map[*node]*node
-	passed  map[*node]bool // what references lead through, such as a file with many schemas
-	err     error          // the first one; the conversion continues as if the reference were missing
+	passed  map[*node]bool // nodes on the path to a reference's target, such as a file with many schemas
+	err     error          // the first error; the conversion continues as if the reference were missing
 }
 
 func (f *files) fail(err error) {

@@ -51,7 +51,7 @@ type postman struct {
 	names        names
 	scope        *scope
 	hasTarget    bool
-	firstProblem error // of a request that is left out
+	firstProblem error // why the first omitted request was left out
 }
 
 // inherited is what an item takes over from the folders around it.

@@ -94,7 +94,7 @@ func (p *postman) addGraphQL(r *request, content *node) {
 	for _, name := range []string{"query", "operationName", "variables"} {
 		field, text := content.field(name), ""
 		if name == "variables" && field.is(kindString) {
-			text = p.scope.expand(field.text()) // it is JSON already
+			text = p.scope.expand(field.text()) // the string contains JSON already
 		} else if field != nil {
 			text = p.inJSON(field)
 		}

@@ -20,14 +20,14 @@ const (
 
 // scope resolves the variables of a collection.
 type scope struct {
-	defined  map[string]*node  // by the collection
-	provided map[string]string // by the scripts so far, with their names in the job
-	values   names             // of the job
-	required envNames          // variables of an environment
+	defined  map[string]*node  // variables that the collection defines
+	provided map[string]string // variables that scripts have set so far, with their names in the job
+	values   names             // makes those names unique
+	required envNames          // the environment variables that stand for Postman's variables
 	empty    []string          // environment variables that may override empty variables of the collection
 	unknown  []string          // dynamic variables without an equivalent, in the current request
 	written  int
-	err      error // the first one; nothing is expanded after it
+	err      error // the first error; nothing is expanded after it
 }
 
 func newScope(variables *node) *scope {

@@ -98,7 +98,7 @@ func (r *Recorder) Record(ctx, stopNow context.Context) (*File, error) {
 	select {
 	case <-ctx.Done():
 	case err := <-failed:
-		r.say("the proxy has ended: %v", err) // What it has recorded is still written.
+		r.say("the proxy has ended: %v", err) // The requests recorded so far are still written.
 	}
 	drain, cancel := context.WithTimeout(stopNow, maxDrainTime)
 	defer cancel()

@@ -59,7 +59,7 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 			isDetour := redirectsToItself(in, response) && response.Request.Host != in.Host
 			if isDetour {
 				p.keepHost.Store(true)
-				response.StatusCode = http.StatusTemporaryRedirect // a browser would cache a permanent one
+				response.StatusCode = http.StatusTemporaryRedirect // a browser would cache a permanent redirect
 			}
 			replaceOrigin(response.Header, "Location", own, p.origin())
 			if !isDetour || len(response.Cookies()) > 0 {
@@ -103,13 +103,13 @@ func (p proxy) rewriteRequest(r *httputil.ProxyRequest, own string) {
 		replaceOrigin(out.Header, name, own, p.origin())
 	}
 	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
-		if values := r.In.Header[name]; values != nil { // ReverseProxy has removed them.
+		if values := r.In.Header[name]; values != nil { // ReverseProxy has removed these headers from out.
 			out.Header[name] = values
 		}
 	}
 	out.Header.Del("Accept-Encoding")
 	out.Header.Del("Expect")
-	if out.Method == http.MethodGet { // A response from the client's cache would hide its values.
+	if out.Method == http.MethodGet { // A 304 response would have no body to take values from.
 		out.Header.Del("If-None-Match")
 		out.Header.Del("If-Modified-Since")
 	}

@@ -13,7 +13,7 @@ import (
 // request is one request of a job file.
 type request struct {
 	name, method string
-	origin       string // scheme and host; "": those of the job's target
+	origin       string // scheme and host; "" means the job's target
 	url          string // starts with a slash
 	headers      []load.Header
 	settings     []setting // further keys under http, in their order
@@ -21,7 +21,7 @@ type request struct {
 	pause        time.Duration
 	status       int // an error status that is expected
 	weight       int
-	data         string // file
+	data         string // name of the data file
 	provides     []setting
 }
 

@@ -36,11 +36,11 @@ type generator struct {
 
 // goal describes the value to generate.
 type goal struct {
-	schemas  []*node           // it must fit all of them
-	examples []*node           // are preferred to those of the schemas
+	schemas  []*node           // the value must fit all of these schemas
+	examples []*node           // preferred to the schemas' own examples
 	decided  []*node           // the oneOf and anyOf keywords of which an alternative is among the schemas
 	tags     map[string]string // the values of discriminator properties
-	unique   bool              // it must be a constant, and none of others
+	unique   bool              // the value must be a constant that differs from every value in others
 	others   []*value
 }
 

@@ -24,7 +24,7 @@ type place int
 const (
 	inHeader place = iota // or anywhere else where values are inserted as they are
 	inSecret              // in a value that nobody should see
-	inURL                 // curl does not encode them here
+	inURL                 // in a URL, where curl does not percent-encode the value
 	inBody
 	inOrigin // in the scheme and host of a URL, or in a setting: no secret is allowed here
 	inPath
@@ -61,7 +61,7 @@ func shown(text string) string { return marked.ReplaceAllString(text, "$$$1") }
 // commandLine is a command as a shell gives it to a program.
 type commandLine struct {
 	words []string
-	stdin string // from the command line itself
+	stdin string // input given in the command line, such as a here-document
 	more  bool   // other commands follow
 }
 
@@ -147,7 +147,7 @@ func (l *commandLine) redirect(shell *expand.Config, redirect *syntax.Redirect) 
 	switch redirect.Op {
 	case syntax.Hdoc, syntax.DashHdoc:
 		text = redirect.Hdoc.Lit()
-		if redirect.Word.Lit() != "" { // <<'EOF' is taken as it is
+		if redirect.Word.Lit() != "" { // expand only an unquoted <<EOF; <<'EOF' is literal
 			text, err = expand.Document(shell, redirect.Hdoc)
 		}
 	case syntax.WordHdoc:

@@ -21,7 +21,7 @@ func (j *job) sendTo(target string) error {
 	for i := range j.requests {
 		r := &j.requests[i]
 		origin := r.origin
-		if strings.Contains(origin, "{") { // it is no URL yet
+		if strings.Contains(origin, "{") { // the origin has a variable, so it is not a URL yet
 			origin = strings.TrimPrefix(strings.TrimPrefix(origin, "http://"), "https://")
 		}
 		if origin != "" && origin != strings.TrimSuffix(target, "/") && !slices.Contains(replaced, origin) {

@@ -40,7 +40,7 @@ func (v *value) walk(visit func(*value)) {
 	}
 }
 
-// equal reports whether two values are the same in JSON. With a placeholder that is not known.
+// equal reports whether two values are the same in JSON. The result may be fitUnknown if either has a placeholder.
 func equal(a, b *value) fit {
 	switch {
 	case a.kind != b.kind || len(a.children) != len(b.children):

@@ -37,8 +37,8 @@ func Of(spec protocol.JobSpec, thresholds threshold.Set) Criteria {
 	return Criteria{thresholds, config, outcome.Plan(spec)}
 }
 
-// keptCriteria are criteria as the gate keeps them for those who follow the job: protocol.JobSpec.Criteria. Ledgers
-// have them, so the names of the fields stay.
+// keptCriteria are criteria as the gate keeps them for the job's followers: protocol.JobSpec.Criteria. They are stored
+// in ledgers, so the JSON names of the fields must not change.
 type keptCriteria struct {
 	Require     []string           `json:"require,omitempty"` // as in a job file
 	Limits      map[string]float64 `json:"limits,omitempty"`  // shares of 1, and nanoseconds

@@ -177,7 +177,7 @@ func failures(b *strings.Builder, all []results.Failure) {
 	}
 }
 
-// harmless replaces the characters of a text that have no place in a file for people.
+// harmless replaces the control characters of a text, except newlines and tabs.
 func harmless(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
@@ -235,5 +235,5 @@ func Code(text string) string {
 	return fence + strings.ReplaceAll(text, "|", `\|`) + fence
 }
 
-// plain returns a text of windtunnel for a table.
+// plain escapes windtunnel's own text for a table cell. A user's text needs Code instead.
 func plain(text string) string { return strings.ReplaceAll(text, "|", `\|`) }

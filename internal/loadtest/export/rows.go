@@ -13,8 +13,8 @@ import (
 
 // Row is a point of a job, or of one of its workflows, their steps or its datacenters.
 type Row struct {
-	Time       time.Time    `json:"time"`    // at which the point begins
-	Second     float64      `json:"second"`  // the same, since the first point
+	Time       time.Time    `json:"time"`    // when the point begins
+	Second     float64      `json:"second"`  // seconds since the first point began
 	Length     float64      `json:"seconds"` // of the point
 	Workflow   string       `json:"workflow,omitempty"`
 	Datacenter string       `json:"datacenter,omitempty"`

@@ -68,7 +68,7 @@ func Allowed(c *threshold.Condition) float64 {
 	case threshold.Quantile:
 		return 1 - c.Quantile
 	}
-	return 0.5 // an average is exceeded by all requests or by none
+	return 0.5 // for a mean, all requests or none count as bad, so any share between works
 }
 
 // SmallestShare returns the smallest share of bad requests that any criterion allows, such as 0.01 for a p99.

@@ -96,7 +96,7 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 		P50:    milliseconds(latency, 0.5), P99: milliseconds(latency, 0.99), DelayP99: milliseconds(delay, 0.99),
 		Result: results.StepHolds, Processors: t.Processors,
 	}
-	slow := false // the first criterion that does not hold is a response time
+	slow := false // whether the first criterion that fails is about response times
 	for i := range t.Criteria {
 		c := &t.Criteria[i]
 		bad, allowed, reason := badRequests(c, measured)
@@ -122,11 +122,11 @@ func (t *Taken) responseTime(c *threshold.Condition) time.Duration {
 	if c.Figure == threshold.Quantile || c.Figure == threshold.Mean {
 		return time.Duration(c.Limit)
 	}
-	return t.Timeout // then requests fail
+	return t.Timeout // requests fail once the queue delays them this long
 }
 
-// badRequests returns how many requests were too slow or failed, and how many may. Those that were not sent since too
-// many waited for their answers are bad, too.
+// badRequests returns how many requests were too slow or failed, and how many such requests are allowed. A request
+// that was not sent because too many were in flight is bad, too.
 func badRequests(c *threshold.Condition, measured *series.Measured) (bad, allowed float64, reason string) {
 	sum := measured.Of(c.Of.Datacenter, c.Of.Workflow)
 	counts, latency := sum.Counts, &sum.Measures.Latency

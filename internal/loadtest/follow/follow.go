@@ -44,7 +44,7 @@ type Config struct {
 	Settle time.Duration // how long to wait for what is missing in an incomplete result
 
 	Interrupt context.Context // ends at the user's first interrupt
-	StopNow   context.Context // ends at the second
+	StopNow   context.Context // ends at the second interrupt
 	Say       func(format string, args ...any)
 	Describe  func(error) error // puts the error of a call to the gate into the user's words
 }
@@ -155,7 +155,7 @@ func (j *Job) cancel(why, advice string) (protocol.JobResult, error) {
 		config.Say("%s: cancelling job %s and waiting for its result%s\n", why, s.Job(), advice)
 	})
 	_, err := j.gate.Cancel(ctx, s.Job(), why)
-	_ = said.Wait(ctx, time.Second) // so that later lines follow it
+	_ = said.Wait(ctx, time.Second) // so that this message precedes later output
 	if errors.Is(err, rpc.StandBy) {
 		return protocol.JobResult{}, Unconfirmed(s.Job(), config.Describe(err))
 	}

@@ -215,7 +215,7 @@ func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
 	if !isList {
 		items = []yamlfile.Node{n}
 	}
-	if to.kind == load.CheckStatus && isList { // any of them is OK
+	if to.kind == load.CheckStatus && isList { // a list of statuses is one check that accepts any of them
 		var all []string
 		for _, item := range items {
 			text, _ := item.Text()

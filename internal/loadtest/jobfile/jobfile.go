@@ -45,7 +45,7 @@ type Job struct {
 	Warnings   []string // about what is valid, but probably a mistake
 
 	target string   // prefix of URLs that start with a slash
-	seed   uint32   // of random values; 0: each run has others
+	seed   uint32   // seed of random values; 0: they differ from run to run
 	shared workflow // has the load that workflows share
 }
 
@@ -196,12 +196,12 @@ func (j *Job) complete(loadless bool) error {
 		w := &j.Spec.Workflows[i]
 		if w.Plan.Seed != 0 {
 			w.Plan.Seed = seedOf(j.Spec.Name, w.Name)
-			if len(w.Plan.Shares) > 0 { // it shares its arrivals with others
+			if len(w.Plan.Shares) > 0 { // workflows that share a plan need the same seed
 				w.Plan.Seed = seedOf(j.Spec.Name, "")
 			}
 		}
 		if w.Plan.Closed && w.Engine == "http" {
-			w.Engine = steps.Name // where users keep their cookies
+			w.Engine = steps.Name // this engine keeps each user's cookies
 		}
 		t := &w.Target
 		j.generate(w)

@@ -22,7 +22,8 @@ type key[T any] struct {
 	byGate   bool   // the gate applies the default, not the reader
 	without  string // what happens without the key, if no value describes it
 	required bool
-	// shorthand: the group may have the value of this key in place of a mapping, as thresholds has a list.
+	// shorthand is set if this key's value may replace the mapping of its group: "thresholds: [...]" stands for
+	// "thresholds: {require: [...]}".
 	shorthand bool
 	usual     bool // optional, but not commented out in the template
 	bounds    string
@@ -33,7 +34,7 @@ var defaults = gate.DefaultConfig()
 
 func upTo(n int, what string) string { return fmt.Sprintf("at most %d%s", n, what) }
 
-// jobKeys are the keys of a job. Its workflows are the last one.
+// jobKeys are the keys of a job. The last key is "workflows".
 var jobKeys = slices.Concat(settingKeys, verdictKeys, sharedKeys(), []key[Job]{{
 	name: "workflows", to: func(j *Job) any { return &j.Spec.Workflows }, required: true,
 	bounds: upTo(jobspec.MaxWorkflows, ""), text: "run in parallel, unless one waits for others",

@@ -16,14 +16,14 @@ import (
 
 // reader records the positions of values, for mistakes that are found later.
 type reader struct {
-	folder string                   // to which paths in the file are relative
+	folder string                   // base of the relative paths in the file
 	nodes  map[string]yamlfile.Node // by path: "workflows[0].http.url"
 	// implied are headers of the present workflow that follow from other keys; one without a name is the method.
 	implied []load.Header
 
 	environment *environment
 	sharing     []int    // the workflows that share the job's load
-	weights     []uint32 // of these
+	weights     []uint32 // the weight of each workflow in sharing
 	warnings    []string
 	loadless    bool // loadless says that a workflow does not need a load; see ReadJourneys.
 }

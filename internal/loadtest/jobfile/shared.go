@@ -34,8 +34,8 @@ func sharedKeys() (keys []key[Job]) {
 	return keys
 }
 
-// hasShared reports whether the job has a load that workflows share. Its keys may stand behind the workflows, and not
-// be read yet.
+// hasShared reports whether the job has a load that workflows share. It looks at the YAML, because the keys of that
+// load may follow the workflows in the file, and so may not have been read yet.
 func (r *reader) hasShared() bool {
 	pairs, _ := r.nodes[""].Pairs() // an error has been reported
 	return slices.ContainsFunc(pairs, func(p yamlfile.Pair) bool {

@@ -206,7 +206,7 @@ func (r *reader) join(path string, n yamlfile.Node, all []stage, to *stages) err
 			divisor := greatestDivisor(uint64(c.rate.Per), c.rate.Count)
 			count, times := c.rate.Count/divisor, per/(uint64(c.rate.Per)/divisor)
 			if count > math.MaxUint64/times {
-				count, times = math.MaxUint64, 1 // refused as out of bounds
+				count, times = math.MaxUint64, 1 // overflow: validation refuses this count
 			}
 			*c.to = count * times
 		}
@@ -269,7 +269,7 @@ func (a *arrivals) parse(text string) error {
 	case "even":
 		a.Seed = 0
 	case "poisson", "random":
-		a.Seed = 1 // replaced once the names are known
+		a.Seed = 1 // replaced by seedOf once the job's and workflow's names are known
 	default:
 		return errors.New("must be even or poisson")
 	}

@@ -20,7 +20,7 @@ type Screen struct {
 	mu     sync.Mutex
 	draw   func(width, height int, colour bool) []string // nil before the first Show
 	drawn  []string                                      // what is on the terminal now
-	width  int                                           // the terminal's, at that time
+	width  int                                           // the terminal's width when drawn was drawn
 	closed bool
 }
 
@@ -46,7 +46,7 @@ func (s *Screen) Show(draw func(width, height int, colour bool) []string) {
 	defer s.mu.Unlock()
 	if !s.closed {
 		s.draw = draw
-		_ = s.redraw(nil) // a terminal that is gone has no reader
+		_ = s.redraw(nil) // if the terminal is gone, nobody would see an error
 	}
 }
 
@@ -55,7 +55,7 @@ func (s *Screen) Resized() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if width, _ := s.size(); width != s.width && s.drawn != nil {
-		_ = s.redraw(nil) // a terminal that is gone has no reader
+		_ = s.redraw(nil) // if the terminal is gone, nobody would see an error
 	}
 }
 
@@ -137,7 +137,7 @@ func (s *Screen) redraw(print func() error) error {
 	return err
 }
 
-// rows returns how many rows of the terminal the lines take. One that has become narrower has wrapped them.
+// rows returns how many terminal rows the drawn lines take. If the terminal has become narrower, it has wrapped them.
 func (s *Screen) rows(width int) (rows int) {
 	for _, line := range s.drawn {
 		rows += max(1, (columns(line)+width-1)/width)

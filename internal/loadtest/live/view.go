@@ -17,7 +17,7 @@ import (
 type View struct {
 	Name    string
 	Status  protocol.JobStatus
-	Elapsed time.Duration  // since the job was accepted, now
+	Elapsed time.Duration  // time since the job was accepted
 	Series  *series.Series // nil before the first measurement
 	Silence time.Duration  // how long the gate has not answered
 }
@@ -27,7 +27,7 @@ const (
 	minWidth  = 44
 	maxWidth  = 110
 	plotRows  = 6
-	labelSize = 8 // of the axis, and of the names of short plots
+	labelSize = 8 // width of the axis labels, and of the names of one-row plots
 )
 
 // Lines returns what a terminal of this size shows: at most height-1 lines, so that nothing scrolls.
@@ -142,7 +142,7 @@ func (v *View) rates(points []series.Point, width int) []string {
 	}
 	size := min(max(10, width-labelSize-32), width-labelSize-10)
 	var causes []string
-	if columns(problems) > width-labelSize-size-2 { // they have a line of their own
+	if columns(problems) > width-labelSize-size-2 { // the problems need a line of their own
 		causes = []string{padded("", labelSize) + paint(colour, text(problems, width-labelSize))}
 		problems = fmt.Sprint(t.Errors() + t.NotSentTotal())
 	}

@@ -25,7 +25,7 @@ type Rule struct {
 // Fields implements wire.Message.
 func (r *Rule) Fields(c *wire.Coder) { c.Duration(1, &r.WarmUp) }
 
-// Totals are the sums of a job's entries after its warm-up. A value never changes, so any task may read it.
+// Totals are the sums of a job's entries after its warm-up. Totals are immutable, so any task may read them.
 type Totals struct {
 	WarmUp, Window time.Duration
 	Parts          []Part
@@ -34,17 +34,17 @@ type Totals struct {
 	// entry spans the end of the warm-up, or was left out before the job's first window was known.
 	Inexact bool
 
-	Entries uint64 // that were added, with the warm-up
+	Entries uint64 // number of entries so far, including the warm-up's
 	Begin   int64  // the job's first window
-	LeftOut int64  // how many windows from there on have entries of older workers that were left out
-	Divided uint64 // how many of the entries their workers have divided by a Rule
+	LeftOut int64  // number of windows from Begin to the last entry of an older worker that was left out
+	Divided uint64 // number of entries from which the worker has separated the warm-up by a Rule
 	Settled int64  // no request of the warm-up has ended in this window or later; 0 if none has ended at all
 }
 
 // Part is what was measured of one workflow in one datacenter.
 type Part struct {
 	Datacenter, Workflow string
-	First, Last          int64       // windows
+	First, Last          int64       // the first and the last window
 	Tally                stats.Tally // without examples of failures
 }
 
@@ -74,7 +74,7 @@ func (p *Part) Fields(c *wire.Coder) {
 // Windows returns how many windows of a size belong to a warm-up.
 func Windows(warmUp, size time.Duration) int64 { return int64((warmUp + size - 1) / size) }
 
-// With returns the totals after further entries. It keeps nothing of them.
+// With returns the totals after further entries. It keeps no reference to the entries.
 func (t *Totals) With(entries []*stats.Entry) *Totals {
 	next := *t
 	next.Parts = slices.Clone(t.Parts)

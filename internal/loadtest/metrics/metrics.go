@@ -22,7 +22,8 @@ import (
 // Process is what the nodes of a process have in common.
 type Process struct {
 	Version string
-	// CertificateEnds returns when somebody has to replace its first certificate or token; nil: it has none.
+	// CertificateEnds returns the earliest expiry of a certificate or token that an operator has to replace. It is nil
+	// if the process has no certificate.
 	CertificateEnds func() time.Time
 }
 
@@ -76,7 +77,7 @@ func gateMetrics(g *gate.Gate) func(emit func(prometheus.Metric)) {
 		}
 		partMetrics(reports, emit)
 		states := g.States()
-		for state := protocol.JobSubmitted; state.Known(); state++ { // those without a job are 0, not missing
+		for state := protocol.JobSubmitted; state.Known(); state++ { // a state without jobs is 0, not missing
 			emit(jobs.gauge(float64(states[state]), strings.ToLower(state.String())))
 		}
 		for state, n := range g.Ended() {
@@ -97,7 +98,7 @@ func jobMetrics(j *gate.JobReport, emit func(prometheus.Metric)) {
 	t, _, planned := j.Status.InRequests()
 	id, name := j.Status.Job, j.Name
 	jobRequests.with(nil).outcomes(&t, emit, id, name)
-	if planned > 0 { // it is not known while the number depends on the answers
+	if planned > 0 { // 0 means unknown: the number depends on the target's responses
 		emit(jobPlanned.gauge(float64(planned), id, name))
 	}
 	if j.Status.Requests != nil {

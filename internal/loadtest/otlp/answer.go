@@ -14,8 +14,8 @@ import (
 // refusal is why a collector has not taken a report.
 type refusal struct {
 	text  string
-	again bool          // it may take the same later
-	after time.Duration // how long it wants to be left alone; 0: it does not say
+	again bool          // the collector may accept the report later
+	after time.Duration // the collector's Retry-After; 0 if it gave none
 }
 
 func (r *refusal) Error() string { return r.text }

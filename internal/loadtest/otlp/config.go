@@ -33,10 +33,10 @@ const temporality = "OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE"
 // defaultEndpoint is where a collector on this machine listens.
 const defaultEndpoint = "http://localhost:4318"
 
-// FromEnvironment returns what the variables of OpenTelemetry ask for: nil if they ask for nothing. An endpoint that is
-// not empty has precedence over theirs.
+// FromEnvironment returns the configuration in OpenTelemetry's environment variables, or nil if they ask for no
+// export. If endpoint is not empty, it overrides the endpoint in the variables.
 func FromEnvironment(getenv func(string) string, endpoint string) (*Config, error) {
-	// A variable for metrics only has precedence over the one for everything.
+	// OTEL_EXPORTER_OTLP_METRICS_X takes precedence over OTEL_EXPORTER_OTLP_X.
 	of := func(name string) (value, from string) {
 		for _, from := range []string{"OTEL_EXPORTER_OTLP_METRICS_" + name, "OTEL_EXPORTER_OTLP_" + name} {
 			if value := strings.TrimSpace(getenv(from)); value != "" {
@@ -91,7 +91,7 @@ func FromEnvironment(getenv func(string) string, endpoint string) (*Config, erro
 	}
 	switch preference := strings.ToLower(strings.TrimSpace(getenv(temporality))); preference {
 	case "", "cumulative":
-	case "delta", "lowmemory": // they differ for kinds of metrics that a job does not have
+	case "delta", "lowmemory": // these two differ only for kinds of metrics that a job does not have
 		config.Delta = true
 	default:
 		return nil, fmt.Errorf("%s is %s, must be cumulative, delta or lowmemory", temporality, preference)

@@ -30,7 +30,7 @@ type Exporter struct {
 	after   func(time.Duration) <-chan time.Time // time.After
 
 	taken    []*metricspb.Metric // the state that the collector has, for Delta
-	failures int                 // since then
+	failures int                 // failed reports since the last success
 
 	busy      error // set if the collector has asked to be left alone until busyUntil
 	busyUntil time.Time
@@ -120,7 +120,7 @@ func (e *Exporter) last() {
 
 // say reports a problem, each only once.
 func (e *Exporter) say(err error) {
-	var withURL *url.Error // it would name the URL twice
+	var withURL *url.Error // unwrapped below, or the message would name the URL twice
 	if errors.As(err, &withURL) {
 		err = withURL.Err
 	}

@@ -71,7 +71,7 @@ func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (a
 
 // figuresSoFar returns the figures of each condition of a job that runs.
 func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (all []*figures) {
-	windowed := course.Measured() // once: there may be many conditions
+	windowed := course.Measured() // computed once for all conditions
 	var counted *series.Measured
 	if totals != nil && totals.WarmUp == t.WarmUp {
 		counted = series.MeasuredBy(totals)
@@ -79,7 +79,8 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 	for i := range t.Conditions {
 		c := &t.Conditions[i]
 		var f figures
-		if counted == nil || c.Figure == threshold.PerSecond { // the totals of workers end at different times
+		// a rate needs windows: workers' totals end at different times
+		if counted == nil || c.Figure == threshold.PerSecond {
 			f = figuresOf(c, course, windowed, func(of threshold.Part) figures {
 				return recent(of, windowed, spanOf(of, course, t.WarmUp))
 			})

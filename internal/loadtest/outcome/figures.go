@@ -16,9 +16,9 @@ type figures struct {
 	planned uint64
 	started uint64 // requests that were sent, ended or not; only for the rate of a job that runs
 	latency *stats.Sketch
-	delay   stats.Sketch  // of the generator, in the workflows that have these requests
+	delay   stats.Sketch  // the generator delay in the workflows that have these requests
 	waiting stats.Sketch  // how long requests in flight have waited so far
-	span    time.Duration // for which load was due
+	span    time.Duration // how long load was due
 	onTime  float64       // see series.Recorder.OnTime
 	pooled  bool          // There are no figures, because a step is not counted separately.
 
@@ -100,10 +100,10 @@ type evidence struct {
 	warmUp   time.Duration
 	measured *series.Measured // after the warm-up
 	exact    bool             // measured lacks no request that the result has
-	hasHoles bool             // the course lacks some requests
+	hasHoles bool             // the time series lacks some requests
 	ofGate   bool             // measured are the gate's totals, and not the sum of the windows
 	byPlan   bool             // the workers have left out the warm-up, by the planned starts
-	from     time.Duration    // when the warm-up ends, since the begin of the first window
+	from     time.Duration    // when the warm-up ends, since the start of the first window
 }
 
 // evidenceOf takes the gate's totals after the warm-up, or else the sum of the windows: older gates keep none, and a

@@ -106,7 +106,7 @@ func clocksOf(r *protocol.JobResult) (all []results.Clock) {
 	return all
 }
 
-// throughput returns the responses per second while load was due. Those that are in no window count, too.
+// throughput returns the responses per second while load was due, including unwindowed responses.
 func (e *Ending) throughput() float64 {
 	if !e.Result.State.Terminal() {
 		return e.Course.Throughput()

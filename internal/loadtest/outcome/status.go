@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// LocalDatacenter is the only one of a job that runs on this machine and names none. Tables leave it out.
+// LocalDatacenter is the datacenter of a local job that names no datacenter. Tables leave it out.
 const LocalDatacenter = "local"
 
 // State returns a job's state in one line, with its place in the queue.

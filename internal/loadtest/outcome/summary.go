@@ -17,7 +17,7 @@ import (
 // Ending is everything known about a job that has ended, or whose end will remain unknown.
 type Ending struct {
 	Result      *protocol.JobResult
-	Status      protocol.JobStatus // the newest; it has the reasons why workflows ended
+	Status      protocol.JobStatus // the newest status, with the reasons why workflows ended
 	Thresholds  []results.Threshold
 	Interrupted bool               // the user did not want to wait for the result
 	Aborted     *results.Threshold // the run was cancelled since this one was crossed
@@ -26,12 +26,13 @@ type Ending struct {
 
 	// What only the client knows, for results.json.
 	Started    time.Time
-	Windtunnel string // its version
+	Windtunnel string // the client's version
 	Plan       []results.Plan
 	WarmUp     time.Duration
 	Course     *series.Recorder
 
-	// Highest is what a search for the highest rate has found; nil without one. The rest is its best step.
+	// Highest is what a search for the highest rate has found; nil without a search. The other fields then describe
+	// the search's best step.
 	Highest *results.HighestRate
 
 	responsesCrossed bool // the times or errors of responses have crossed a threshold; set by Judge
@@ -121,7 +122,7 @@ func (e *Ending) requests(b *strings.Builder) {
 		fmt.Fprintf(b, "  %-16s %d%s\n", "not sent", n, shareOf(n, sum.Planned))
 		causeLines(b, causes, stats.NotSent)
 		for reason, n := range sum.NotSentByReason() {
-			if n > 0 && reason != stats.NoResources { // its causes are more specific
+			if n > 0 && reason != stats.NoResources { // causeLines has shown NoResources in more detail
 				fmt.Fprintf(b, "    %d x %s\n", n, e.reasonText(reason))
 			}
 		}

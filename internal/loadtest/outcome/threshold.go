@@ -20,7 +20,7 @@ const (
 	unwindowed  = "unwindowed"
 )
 
-// Judge compares a result with its thresholds. The course of the job has what is missing in the result.
+// Judge compares a result with its thresholds. course, the job's time series, supplies the figures that r lacks.
 func Judge(r *protocol.JobResult, t threshold.Set, course *series.Recorder) []results.Threshold {
 	delay := &r.Measures.SendLag
 	if m := r.Measured; m != nil && m.WarmUp == t.WarmUp && !m.Inexact {

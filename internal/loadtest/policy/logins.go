@@ -20,7 +20,7 @@ type Logins struct {
 }
 
 func (l *Logins) add(client string, value yamlfile.Node) error {
-	text, _ := value.Text() // anything else has no prefix
+	text, _ := value.Text() // a value that is not text fails the prefix check below
 	digits, isHash := strings.CutPrefix(text, "sha256:")
 	hash, err := hex.DecodeString(digits)
 	switch {

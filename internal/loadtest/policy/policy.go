@@ -54,12 +54,12 @@ func (n names) has(client string) bool {
 	})
 }
 
-// Rights returns what a client may do. A client that several teams list by a pattern belongs to the first, unless one
-// of them has its whole name.
+// Rights returns what a client may do. A client that matches the patterns of several teams belongs to the first of
+// these teams, unless a team lists the client's exact name.
 func (p *Policy) Rights(client string) gate.Rights {
 	rights := gate.Rights{Group: client, MaxPriority: protocol.MaxPriority}
 	if _, taken := p.TeamRights(client); taken {
-		rights.Group = "client " + client // it must not get the jobs of a team that has its name
+		rights.Group = "client " + client // a client named like a team must not get that team's jobs
 	}
 	if of := p.teamOf(client); of != nil {
 		rights = of.rights

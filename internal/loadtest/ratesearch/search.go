@@ -9,8 +9,8 @@ import (
 // Config bounds a search. Rates are in arrivals a second.
 type Config struct {
 	Start   float64       // the first rate
-	Lowest  float64       // if it does not hold, none does
-	Highest float64       // none above it is tried
+	Lowest  float64       // the search gives up if this rate does not hold
+	Highest float64       // no higher rate is tried
 	For     time.Duration // how long the search may take
 	// Allowed is the smallest share of bad requests that a criterion allows: 0.01 for a p99. Steps near the highest
 	// rate are long enough for this share to be at least one request.
@@ -21,15 +21,15 @@ type Config struct {
 type Step struct {
 	Rate     float64 // as planned
 	Took     time.Duration
-	Requests float64 // that ended after the warm-up
-	Answered float64 // a second, while the load was due
+	Requests float64 // requests that ended after the warm-up
+	Answered float64 // responses per second while the load was due
 	// Bad is how many requests were too slow or failed, and Allowed how many may be. Both refer to the criterion whose
 	// limit the step comes closest to, or exceeds the most.
 	Bad, Allowed float64
 	// Late is set if criteria were exceeded since the load generator was late. Such a step says nothing about the
 	// target.
 	Late bool
-	// Confirms is as in the Decision for the step.
+	// Confirms is copied from the Decision that started the step.
 	Confirms bool
 }
 
@@ -49,8 +49,8 @@ type State uint8
 const (
 	Searching State = iota
 	Found
-	NoneHolds   // not even the lowest rate
-	AllHold     // also the highest rate, or the last for which there was time
+	NoneHolds   // not even the lowest rate holds
+	AllHold     // every rate holds, up to Config.Highest or until the time was over
 	Generator   // the target sustains the highest rate that the load generator can send
 	Unconfirmed // what held in short steps has failed in a longer one, and the time is over
 )
@@ -152,10 +152,10 @@ func spent(steps []Step) (sum time.Duration) {
 // bracket is where the highest rate is.
 type bracket struct {
 	held   float64 // the highest rate that held; 0 if none did
-	failed float64 // the lowest above it at which the target failed; 0 if there is none
-	late   float64 // the lowest above it at which the load generator was late; 0 if there is none
+	failed float64 // the lowest rate above held at which the target failed; 0 if there is none
+	late   float64 // the lowest rate above held at which the load generator was late; 0 if there is none
 
-	failures, delays int // the number of such steps
+	failures, delays int // how many steps above held failed, and how many were late
 }
 
 func bracketOf(steps []Step) (b bracket) {

@@ -30,7 +30,7 @@ type line struct {
 
 // unit is what a chart's values are.
 type unit struct {
-	logarithmic bool // if they differ much
+	logarithmic bool // use a logarithmic scale if the values differ widely
 	value, tick func(float64) string
 }
 

@@ -144,12 +144,12 @@ func plannedRates(s *series.Series) []float64 {
 	return values
 }
 
-// mean returns n requests as an average rate while load was due. The answers after that are no part of the time.
+// mean returns n requests as an average rate while load was due. The wait for the last responses does not count.
 func mean(d *results.Document, n uint64) string {
 	length := d.Series.LengthMS / 1000
 	if d.Rate > 0 && d.Complete {
 		length = float64(d.Requests) / d.Rate
-	} else if d.Rate > 0 { // its totals may be newer than its points
+	} else if d.Rate > 0 { // the totals of an incomplete result may be newer than its points
 		length = float64(total(d.Series.Points, sent)) / d.Rate
 	}
 	if length <= 0 {

@@ -21,10 +21,10 @@ type highest struct {
 	Answer string
 	ByRate []results.RateStep // the steps, the lowest rate first
 	Curve  chart              // response times by rate
-	Dots   []line             // the steps in it
+	Dots   []line             // the steps as dots on Curve
 
-	At       float64 // of the highest rate in the chart, in percent of its width; 0: none
-	From, To float64 // of its interval
+	At       float64 // position of the highest rate, in percent of the chart's width; 0: none
+	From, To float64 // positions of the ends of that rate's interval
 }
 
 func highestOf(d *results.Document) *highest {

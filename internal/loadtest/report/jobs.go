@@ -11,9 +11,9 @@ import (
 // Job is a row in a list of jobs.
 type Job struct {
 	ID, Name, State string
-	Client          string // who has submitted it; "" without certificates
-	Place           uint32 // in the queue; 0 if it does not wait
-	Message         string // why it waits, or has ended as it has
+	Client          string // who submitted the job; "" without certificates
+	Place           uint32 // position in the queue; 0 if the job does not wait
+	Message         string // why the job waits, or why it ended
 	Elapsed         time.Duration
 	Planned         uint64
 	Requests        uint64
@@ -26,7 +26,7 @@ func (j Job) Running() bool { return running(j.State) }
 
 // Datacenter is a row in a list of datacenters.
 type Datacenter struct {
-	Name, Manager string // of the manager that leads, or led last
+	Name, Manager string // Manager is the manager that leads, or led last
 	Cores, Free   uint32
 	Leaving       bool
 }
@@ -51,7 +51,7 @@ type List struct {
 	Datacenters []Datacenter
 	// StandsBy says who leads in place of this gate, such as "the gate at 10.0.0.7:7400 leads". Then it has no jobs.
 	StandsBy string
-	Keeps    bool // it has a page of earlier results, at results
+	Keeps    bool // the gate keeps earlier results, and lists them at the path "results"
 }
 
 // WriteLiveJobs writes a list of jobs as a page that asks its server for updates, as WriteLive does. The page of a job

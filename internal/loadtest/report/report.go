@@ -52,7 +52,7 @@ type page struct {
 	Policy  string // the Content-Security-Policy: the browser may load nothing
 	Style   template.CSS
 	Script  template.JS
-	Updated bool // a server updates it
+	Updated bool // a server updates the page
 	Verdict verdict
 	Notes   []string // what the figures leave out
 	Tiles   []tile
@@ -63,18 +63,18 @@ type page struct {
 	Live    bool // the job is running
 
 	Times  []quantile           // of the response times
-	Limits []*results.Threshold // those of the job, and any that was crossed
-	Held   int                  // how many others there are
+	Limits []*results.Threshold // thresholds that the job states, and default ones that were crossed
+	Held   int                  // number of default thresholds that held, and are not in Limits
 
 	Highest *highest // what a search has found; nil without one
 
-	IsList      bool // it shows jobs, not one of them
+	IsList      bool // the page is a list of jobs
 	Jobs        []Job
 	Datacenters []Datacenter
 	StandsBy    string // see List
 	Keeps       bool   // see List
 
-	Runs *runs // results of earlier jobs, instead of one
+	Runs *runs // set if the page lists the results of earlier jobs
 }
 
 // Write writes a whole page.
@@ -190,7 +190,7 @@ func tilesOf(d *results.Document) []tile {
 		class = "bad"
 	}
 	planned := "sent"
-	if d.Planned > 0 { // it is not known while users wait for their answers
+	if d.Planned > 0 { // 0 means unknown, as in a closed plan
 		planned = fmt.Sprintf("of %s planned", grouped(d.Planned))
 	}
 	if d.Iterations != nil {
@@ -199,7 +199,7 @@ func tilesOf(d *results.Document) []tile {
 	out := []tile{{"Requests", grouped(d.Requests), planned, ""}}
 	if s := d.Series; s != nil && s.LengthMS > 0 {
 		rate := number(d.Rate)
-		if d.Rate == 0 && d.Measured == nil { // an older version has none in its results
+		if d.Rate == 0 && d.Measured == nil { // results of older versions have no rate
 			rate = mean(d, d.Requests)
 		}
 		out = append(out, tile{"Rate", rate + "/s", "sent", ""})
@@ -263,7 +263,7 @@ func endingsOf(d *results.Document) (out []ending) {
 	notSent := ending{Name: "not sent", Class: "none"}
 	for name, n := range d.NotSent {
 		notSent.Count += n
-		if name != "no_resources" { // its causes are more specific
+		if name != "no_resources" { // the causes of no_resources are listed individually
 			notSent.Causes = append(notSent.Causes, results.Cause{Cause: reason(name), Count: n, Outcome: "not_sent"})
 		}
 	}

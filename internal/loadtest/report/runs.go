@@ -14,7 +14,7 @@ import (
 
 // runs are the results of earlier jobs.
 type runs struct {
-	Name string // of all of them; empty if they differ
+	Name string // the jobs' common name; empty if their names differ
 	Rows []run  // the newest first
 }
 

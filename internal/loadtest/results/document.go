@@ -226,8 +226,8 @@ type Counts struct {
 const IterationsNote = "An older version has written this result: it counts a user's way through all steps as one " +
 	"request, with its pauses in the response times."
 
-// CountsIterations reports whether a version of windtunnel has written the result that counted each iteration as one
-// request, with its pauses in the response times.
+// CountsIterations reports whether the result is from an older version of windtunnel that counted each iteration as
+// one request, with its pauses in the response times.
 func (d *Document) CountsIterations() bool {
 	return slices.ContainsFunc(d.Workflows, func(w Workflow) bool { return len(w.Steps) > 0 && w.Iterations == nil })
 }
@@ -240,12 +240,12 @@ type Threshold struct {
 	Crossed bool   `json:"crossed"`
 	// Accepted is for lost load: accept_lost in the job file.
 	Accepted bool `json:"accepted,omitempty" jsonschema:"the run passes although it is crossed: the job accepts it"`
-	// Undecided implies Crossed, so that a program which does not know it sees no pass.
+	// Undecided implies Crossed, so a program that does not know this field does not report a pass.
 	Undecided bool `json:"undecided,omitempty" jsonschema:"crossed, but perhaps not by the target; no verdict"`
 
-	Unmeasured bool `json:"-"` // it is crossed because its figure was not measured
+	Unmeasured bool `json:"-"` // crossed because the figure was not measured
 
-	InFlight bool   `json:"-"` // it is crossed with the times of requests that were still in flight
+	InFlight bool   `json:"-"` // crossed when the waiting times of requests in flight are counted
 	Meaning  string `json:"meaning,omitempty" jsonschema:"what it means if it is crossed"`
 	Margin   string `json:"margin,omitempty" jsonschema:"how far the run's value is from the limit"`
 	Default  bool   `json:"default,omitempty" jsonschema:"it applies to every job that does not state another limit"`

@@ -167,7 +167,7 @@ func (r *rows) appendRow(b []byte, step string, s *load.Sample) []byte {
 	b = appendDuration(b, s.End.Sub(s.Planned))
 	b = appendDuration(b, s.Sent.Sub(s.Planned))
 	for _, phase := range [...]time.Duration{p.Lookup, p.Connect, p.TLS, p.FirstByte, p.Transfer} {
-		if phase == 0 { // the request did not have it
+		if phase == 0 { // the request had no such phase
 			b = append(b, ',')
 		} else {
 			b = appendDuration(b, phase)

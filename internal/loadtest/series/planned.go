@@ -54,9 +54,9 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 // delays are times by workflow.
 type delays map[string]time.Duration
 
-// startDelays returns how long after the begin of its first window the load of each workflow started. Windows begin at
-// round times, load does not. What was sent in the first window shows since when requests have been due. Windows
-// that are in the table already are not looked at again.
+// startDelays returns how long after the start of its first window the load of each workflow started. Windows start at
+// round times, but load starts at any moment. The number of arrivals in the first window shows for how much of that
+// window load was due. A workflow whose first window is in the table already keeps its earlier delay.
 func (r *Recorder) startDelays() delays {
 	all := delays{}
 	for name, first := range r.started {
@@ -95,7 +95,7 @@ func (r *Recorder) updateDelays() {
 	}
 }
 
-// loadStart returns how long after the begin of the first point the first load started. It is part of the first window.
+// loadStart returns how long after the start of the first point the first load started: at most one window.
 func (r *Recorder) loadStart() time.Duration {
 	start := r.config.Window
 	for name, first := range r.started {

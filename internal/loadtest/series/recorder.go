@@ -30,29 +30,29 @@ type Recorder struct {
 	end    func() // closes ended
 
 	mu      sync.Mutex
-	plans   map[place]load.Plan // of each workflow: the whole one, and its part in each datacenter
-	changes int                 // how many the plans have
+	plans   map[place]load.Plan // each workflow's whole plan, and its part in each datacenter
+	changes int                 // number of load changes that plans include
 	table   *table              // nil before the first window
 	started map[string]int64    // by workflow: its first window
 	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
 	iterate map[string]bool     // workflows whose arrivals are iterations
 	steps   map[place]activity  // by workflow and step
 	delays  delays              // by workflow: how far into its first window its load started
-	causes  map[string]uint64   // of failures, by name: as many as the table has
+	causes  map[string]uint64   // failures by cause that the table has counted so far
 
 	completed bool   // the job has sent all of its load
 	stopped   delays // see stoppedAfter; nil until the job has ended
 
-	recent       []stats.Window // the newest revision of each, ascending; not in the table yet
-	parts        int            // of the recent windows
+	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
+	parts        int            // total number of parts in recent
 	storedBefore int64          // every window before this one is in the table
 
-	warming, measured tallies // of the windows in the table: of the warm-up, and after it
+	warming, measured tallies // sums of the table's windows during the warm-up, and after it
 	mixed             bool    // see divide
 
 	points  map[place][]Point // as the last call of Series returned them
-	width   int64             // the table's, at that time
-	changed int64             // no window before this one has changed since
+	width   int64             // the table's width at that call
+	changed int64             // no window before this one has changed since that call
 }
 
 // Bounds of the recent windows. A gate changes a window for 5 s by default; a part takes about 2 KB.
@@ -210,7 +210,7 @@ func (r *Recorder) failures(causes stats.Causes) {
 	if len(r.recent) > 0 {
 		newest = r.recent[len(r.recent)-1].K
 	}
-	sums := map[string]uint64{} // a closed connection may be a failure, or leave a request without an answer
+	sums := map[string]uint64{} // one cause, such as a closed connection, can occur with both outcomes
 	for _, c := range causes {
 		if c.Outcome == stats.Failed || c.Outcome == stats.Unknown {
 			sums[c.String()] += c.Count

@@ -51,7 +51,7 @@ type Point struct {
 	DelayP50 *float64 `json:"send_lag_p50_ms" jsonschema:"generator delay"`
 	DelayP99 *float64 `json:"send_lag_p99_ms"`
 
-	// Phases has those that requests of this step had: lookup, connect, tls, first_byte, transfer.
+	// Phases has the phases that requests of this step had: lookup, connect, tls, first_byte, transfer.
 	Phases map[string]Phase `json:"phases,omitempty" jsonschema:"parts of the response times, as in phases"`
 
 	// Errors counts the failed and unanswered requests by cause. Only points of the whole job have it, and a cause

@@ -49,7 +49,8 @@ func (r *Recorder) due(workflow string, requests bool) (begin, end time.Duration
 			end, shift = to, delay
 		}
 	}
-	// Delays are estimates. Those of several workflows must not make a job longer than its plan.
+	// Delays are estimates. Shift both ends by the same delay, so that the differing delays of several workflows
+	// cannot make a job longer than its plan.
 	return begin + shift, end + shift
 }
 

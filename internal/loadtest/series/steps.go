@@ -11,7 +11,7 @@ import (
 // activity is the first and the last window in which a step of a workflow has sent.
 type activity struct {
 	first, last int64
-	exact       bool // its workers report when it sends; otherwise the windows are those in which it has ended
+	exact       bool // the workers report sends; otherwise first and last are windows in which requests ended
 }
 
 // noteSteps records in which window the steps of a part were active.

@@ -58,13 +58,13 @@ func (c *cell) clone() cell {
 	}
 }
 
-// table has the cells of all places. Its steps double when it has too many.
+// table has the cells of all places. When it has too many cells, it doubles the length of its time steps.
 type table struct {
 	first int64 // the window at which the series starts
-	width int64 // windows in a step
-	steps int   // the number in use
+	width int64 // windows in a time step
+	steps int   // number of time steps in use
 	lines map[place][]cell
-	named map[place]bool // the steps that have a line; shared with its copies
+	named map[place]bool // the workflow steps that have a line; shared with copies of the table
 }
 
 // newTable returns an empty table with steps of a second, or of one window if that is longer.
@@ -159,7 +159,7 @@ func (t *table) combined(where place, newer *table) []cell {
 	return cells
 }
 
-// sum returns one of these cells. The caller must not change it.
+// sum returns cell i at a place, with the same cell of newer added. The caller must not change the result.
 func (t *table) sum(where place, newer *table, i int) (sum cell) {
 	if line := t.lines[where]; i < len(line) {
 		sum = line[i]

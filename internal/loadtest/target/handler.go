@@ -12,7 +12,7 @@ type handler struct {
 	requests *recorder
 	queue    queue
 	json     string       // the body of successful answers; if empty, the text of the status
-	shop     http.Handler // answers in its place; may be nil
+	shop     http.Handler // if not nil, writes the responses instead
 }
 
 // ServeHTTP implements http.Handler.

@@ -9,10 +9,10 @@ import (
 // It works with planned times only, so late timers do not change the capacity: exactly the number of places, divided by
 // how long a request takes.
 type queue struct {
-	takes time.Duration // work on each request
+	takes time.Duration // service time of each request
 
 	mu   sync.Mutex
-	free []time.Time // when each place becomes free; none: it works on all at a time
+	free []time.Time // when each place becomes free; empty: no limit on concurrent requests
 }
 
 // enter returns when a request that arrives at now is answered.

@@ -16,8 +16,8 @@ import (
 
 // Bounds and habits of the shop.
 const (
-	products    = 100     // their ids are 1 to this
-	maxCarts    = 100_000 // with more, all are emptied
+	products    = 100     // product ids are 1 to products
+	maxCarts    = 100_000 // beyond this number, all carts are emptied
 	maxUserName = 100     // bytes
 	maxShopBody = 1 << 20 // bytes of a request that are used
 	slowAnswer  = 300 * time.Millisecond

@@ -86,7 +86,7 @@ type WorkflowTags struct {
 	Steps    map[string]map[string]string
 }
 
-// Tagged is what has the tag of a condition in one workflow: some of its steps, or all but some.
+// Tagged selects the steps of one workflow that have a condition's tag: Steps, or with AllBut all steps except Steps.
 type Tagged struct {
 	Workflow string
 	AllBut   bool

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
-// Set is the thresholds of a job. A run fails whose figures are worse.
-// Shares are of the planned requests, 0 to 1.
+// Set is the thresholds of a job. A run fails if its figures exceed them. The float64 fields are maximum shares of the
+// planned requests, 0 to 1.
 type Set struct {
 	Unwindowed  float64       // in no window
 	WorkerLost  float64       // not sent, because their worker was lost, stopped itself or never started
@@ -24,7 +24,7 @@ type Set struct {
 
 	Stated     map[string]bool // names of the above that the job file has; the others have their defaults
 	Conditions []Condition
-	WarmUp     time.Duration // from the first request on: Conditions leave it out
+	WarmUp     time.Duration // the time from the first request that Conditions ignore
 }
 
 // Condition is a threshold in words, like "p95{login} < 400ms or abort".
@@ -35,7 +35,7 @@ type Condition struct {
 	Figure   Figure
 	Quantile float64 // of the response times, 0 to 1; for the figure Quantile
 	Of       Part
-	Tagged   []Tagged // what has Of.Tag; see FindTagged
+	Tagged   []Tagged // the steps that have the tag Of.Tag; see FindTagged
 	Operator string   // <, <=, > or >=
 	Limit    float64  // nanoseconds, a share of 1, requests, or requests per second
 
@@ -53,7 +53,7 @@ const (
 	Quantile    Figure = iota // of the response times
 	Mean                      // of the response times
 	ErrorRate                 // share of the sent requests that failed or had no answer
-	SuccessRate               // share of the others
+	SuccessRate               // share of the sent requests that succeeded
 	SentRate                  // share of the planned requests that were sent
 	PerSecond                 // requests sent per second
 	Errors                    // requests that failed or had no answer

@@ -4,12 +4,12 @@
 //	NewPage(Result(source))      the page of one job, at its current state
 //	NewPage(List(source))        a list of jobs
 //
-// Pages are the reports of package report, made again every second while somebody looks at it. The browser receives it
-// as server-sent events and replaces the old one: it needs no library, no build and no other host. When the job has
-// ended, the page is its final report, which can be saved and printed.
+// A page is a report of package report, rendered again every second while somebody looks at it. The browser receives
+// each version as a server-sent event and replaces the old content: it needs no library, no build and no other host.
+// When the job has ended, the page is its final report, which can be saved and printed.
 //
-// A server that listens on a loopback address answers only requests for one: otherwise a web site could read results
-// through a name that leads to 127.0.0.1.
+// A server that listens on a loopback address responds only to requests whose Host is a loopback address. Otherwise a
+// web site could read results through a name that resolves to 127.0.0.1 (DNS rebinding).
 //
 //simvet:outside it serves HTTP
 package web

@@ -20,11 +20,11 @@ type Page struct {
 	mu         sync.Mutex
 	source     Source
 	final      bool      // the source does not change any more
-	lastViewed time.Time // when somebody last looked at it
+	lastViewed time.Time // when somebody last looked at the page
 	readers    int       // browsers that receive updates
 	updated    time.Time
 	body       []byte
-	control    Control // nil: it has no buttons
+	control    Control // nil if the page has no buttons
 	key        string
 }
 

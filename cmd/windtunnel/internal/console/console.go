@@ -19,7 +19,7 @@ import (
 // Console is the input and output of a command.
 type Console struct {
 	Ctx       context.Context // canceled by the first interrupt: shut down
-	StopNow   context.Context // canceled by the second one: stop at once
+	StopNow   context.Context // canceled by the second interrupt: stop at once
 	Interrupt func()          // has the same effect as a first interrupt
 	Out, Err  io.Writer       // what people read
 	Data      io.Writer       // standard output, for a file's content

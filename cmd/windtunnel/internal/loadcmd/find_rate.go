@@ -118,11 +118,11 @@ type search struct {
 	thresholds threshold.Set
 	config     ratesearch.Config
 	steps      []ratesearch.Step
-	ends       []ending // of the steps
+	ends       []ending // how each step ended
 
 	mu      sync.Mutex // guards found, which a page reads
 	found   results.HighestRate
-	stopped bool // from outside
+	stopped bool // the search was stopped from outside, as by an interrupt
 }
 
 // findRate runs a job at several rates, one after another; each run is a step of the search. It returns the result of

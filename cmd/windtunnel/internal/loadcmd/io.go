@@ -14,10 +14,10 @@ import (
 // commandIO is the console of a command that shows a job, with the views that are open on it.
 type commandIO struct {
 	*remote.Process
-	screen *live.Screen // draws a running job on the terminal; nil: it is shown as lines
+	screen *live.Screen // draws a running job on the terminal; nil: progress is printed as lines
 	title  string       // of the screen
 	step   string       // what follows the title in a step of a search
-	page   *web.Page    // shows the job in a browser; nil: nobody asked for it
+	page   *web.Page    // shows the job in a browser; nil without --web
 	site   *web.Server  // of the page
 }
 

@@ -117,7 +117,7 @@ func (s *StatusCommand) Run(c *commandIO) error {
 		if err != nil {
 			return err
 		}
-		if _, err := c.Out.Write(text); err != nil { // as it is: it is read by programs
+		if _, err := c.Out.Write(text); err != nil { // not sanitized, because programs read the JSON
 			return exitcode.With(exitcode.NotWritten, err)
 		}
 		return nil

@@ -20,7 +20,7 @@ type program struct {
 	temporary string // folder of a program that was built
 	cores     uint32
 	processes []*exec.Cmd
-	stdin     []io.Closer // of the workers, which end when it closes, also if this process is killed
+	stdin     []io.Closer // a worker ends when its stdin closes, also if this process is killed
 	console   *commandIO
 	stopping  atomic.Bool
 	ended     sync.WaitGroup
@@ -41,7 +41,7 @@ func newProgram(c *commandIO, path string, cores uint32) (*program, error) {
 	p.temporary, p.path = folder, filepath.Join(folder, "worker.exe") // Windows needs the extension
 	c.Printf("building %s\n", path)
 	build := exec.CommandContext(c.Ctx, "go", "build", "-o", p.path, path)
-	if file != nil && file.IsDir() { // build it there: it may be in another module than the working directory
+	if file != nil && file.IsDir() { // build in that folder, which may belong to another module
 		build.Dir, build.Args[len(build.Args)-1] = path, "."
 	}
 	build.Stdout, build.Stderr = c.Err, c.Err
@@ -60,7 +60,7 @@ func (p *program) start(manager core.Address) error {
 	command := exec.Command(p.path, "-child", "-manager", string(manager), "-cores", fmt.Sprint(p.cores),
 		"-name", fmt.Sprintf("program-%d", len(p.processes)+1))
 	command.Stdout, command.Stderr = p.console.Err, p.console.Err
-	command.SysProcAttr = ownGroup() // Ctrl-C must not end it before its requests are counted
+	command.SysProcAttr = ownGroup() // Ctrl-C must not end the worker before its requests are counted
 	stdin, err := command.StdinPipe()
 	if err != nil {
 		return err

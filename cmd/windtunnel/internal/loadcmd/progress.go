@@ -26,14 +26,14 @@ type progress struct {
 	status    protocol.JobStatus
 	at        time.Time // when status arrived; zero before the first
 	began     time.Time // when the job was accepted
-	state     string    // the last one printed
+	state     string    // the last state printed
 	since     time.Time // when the state last changed
 	workflows map[string]protocol.WorkflowState
 	lost      int           // how many of status.Degraded were printed
 	sent      uint64        // as last printed
 	elapsed   time.Duration // the job's time in the last printed line
 	recent    stats.Sketch  // response times of the windows since that line
-	answers   uint64        // in these windows
+	answers   uint64        // responses in the windows since that line
 	silent    bool          // the gate's silence was printed
 	refusal   func() error  // why the gate refuses to continue for now; nil: it is not known
 }

@@ -115,7 +115,7 @@ type try struct {
 	mask     func(string) string // removes the workflow's secrets from a text
 	wrong    bool                // a request of the present workflow has failed
 	shown    bool                // a request of the present workflow was printed
-	provided []load.Value        // by its latest request
+	provided []load.Value        // values from the present workflow's latest request
 }
 
 func (t *try) run(ctx context.Context, env core.Env, workflows []protocol.WorkflowSpec) error {

@@ -76,7 +76,7 @@ func (s *SetCommand) Run(c *commandIO) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	change.Key = rand.Uint64() | 1 // the same one if the request is repeated for another gate
+	change.Key = rand.Uint64() | 1 // an idempotency key, reused if the request is repeated for another gate
 	s.findGate()
 	err = s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		lines, err := changeJob(ctx, core.Address(s.Gate), gateClient, change)

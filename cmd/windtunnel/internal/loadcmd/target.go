@@ -107,7 +107,7 @@ func startTarget(c *commandIO, report output) (*targetProcess, error) {
 		command.Args = append(command.Args, "--report", report.path)
 	}
 	command.Stderr = os.Stderr       // the file itself, which stays writable after this process has ended
-	command.SysProcAttr = ownGroup() // Ctrl-C must not end it before the requests in transit have arrived
+	command.SysProcAttr = ownGroup() // Ctrl-C must not end the target before the requests in transit have arrived
 	stdin, err := command.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("target: %w", err)
@@ -122,7 +122,7 @@ func startTarget(c *commandIO, report output) (*targetProcess, error) {
 	t := &targetProcess{command: command, stdin: stdin, stdout: bufio.NewReader(stdout), console: c}
 	line, err := t.stdout.ReadString('\n')
 	if err != nil {
-		_ = t.stop() // it has printed the error
+		_ = t.stop() // the target has printed its own error
 		return nil, errors.New("the built-in target did not start")
 	}
 	t.address = strings.TrimSpace(line)

@@ -109,7 +109,7 @@ type TokenCommand struct {
 // Validate checks what the token is for. kong calls it before it reports missing flags.
 func (t *TokenCommand) Validate() error {
 	if t.Role == "" {
-		return nil // kong reports that it is missing
+		return nil // kong reports that the role is missing
 	}
 	return certificates.CheckToken(t.Role, t.Name, t.Valid)
 }
@@ -144,7 +144,7 @@ func writeSecret(path, text string) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(file.Name()) // fails once it is renamed
+	defer os.Remove(file.Name()) // cleans up after an error; fails harmlessly after the rename
 	_, err = file.WriteString(text)
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err

@@ -31,7 +31,7 @@ type refusals struct {
 }
 
 type refusal struct {
-	at      time.Time // when it was first logged in this interval
+	at      time.Time // when the warning was first logged in this interval
 	logged  int       // times logged in this interval
 	omitted int       // times suppressed in this interval
 }
@@ -94,7 +94,7 @@ func (d decisionHandler) Handle(ctx context.Context, r slog.Record) error {
 	}
 	if r.Message == core.DecisionMessage {
 		if d.decisions != nil {
-			_ = d.decisions.Handle(ctx, r.Clone()) // it is only queued
+			_ = d.decisions.Handle(ctx, r.Clone()) // only queues the record
 		}
 		if r.Level < slog.LevelWarn {
 			return nil

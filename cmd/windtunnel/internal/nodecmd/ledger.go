@@ -119,7 +119,7 @@ func printStoredJobs(c *remote.Process, jobs []gate.StoredJob) {
 
 func verifyLedger(c *remote.Process, arguments []string) error {
 	return readLedger(arguments[0], func(file *storage.File) error {
-		jobs, err := gate.Inspect(file) // opening it has checked its structure
+		jobs, err := gate.Inspect(file) // readLedger has already checked the file's structure
 		if err != nil {
 			return err
 		}

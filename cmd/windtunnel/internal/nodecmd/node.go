@@ -336,7 +336,7 @@ func serve(c *remote.Process, n *cluster.Node, flags *nodeFlags, gate core.Addre
 	if err := n.Wait(c.Ctx); err != nil {
 		ctx, cancel := context.WithTimeout(c.StopNow, remote.CloseTimeout)
 		defer cancel()
-		_ = n.Stop(ctx) // the reason why it ended is more useful
+		_ = n.Stop(ctx) // Wait's error is more useful than Stop's
 		return exitcode.With(exitcode.NotStarted, err)
 	}
 	return stopping(c, flags.StopWithin, n.Stop)

@@ -40,13 +40,13 @@ type resultKeeper struct {
 	kept   *archive.Archive
 	client *client.Client
 	log    *slog.Logger
-	jobs   map[string]keeping // that have ended, by id
+	jobs   map[string]keeping // the ended jobs, by id
 }
 
 // keeping is how far the result of a job is stored.
 type keeping struct {
 	done    bool      // the complete result was stored; it is not stored again after its file expires
-	retryAt time.Time // if it was incomplete, or could not be stored
+	retryAt time.Time // when to try again if the result was incomplete, or could not be stored
 	logged  bool      // a failure was logged
 }
 
@@ -83,7 +83,7 @@ func keepResults(
 
 // round stores the results that are due, and removes those that have expired.
 func (k *resultKeeper) round(ctx context.Context) {
-	jobs := map[string]keeping{} // without those that the gate has forgotten
+	jobs := map[string]keeping{} // drops the jobs that the gate has forgotten
 	for _, job := range k.gate.EndedJobs() {
 		state, known := k.jobs[job.ID]
 		if !known {

@@ -256,7 +256,7 @@ func (p *jobPages) page(id, viewer string) (jobPage, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if page, isOpen := p.open[id]; isOpen && p.gate.MaySee(viewer, page.owner, page.team) {
-		page.Seen() // under the lock: follow must not end it now
+		page.Seen() // under the lock, so that follow cannot drop the page as unseen now
 		return page, nil
 	}
 	job, known := p.gate.Job(id)

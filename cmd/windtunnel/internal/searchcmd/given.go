@@ -24,13 +24,13 @@ func (t *TestCommand) AfterApply(parsed *kong.Context) error {
 	return nil
 }
 
-// AfterApply gives shrinking its runs, unless --shrink is given.
+// AfterApply lets shrinking exceed its time to make its minimum number of runs, unless --shrink is given.
 func (r *RacesCommand) AfterApply(parsed *kong.Context) error {
 	r.overtime = !isGiven(parsed, "shrink")
 	return nil
 }
 
-// AfterApply gives shrinking its runs, unless --shrink is given.
+// AfterApply lets shrinking exceed its time to make its minimum number of runs, unless --shrink is given.
 func (s *SimCommand) AfterApply(parsed *kong.Context) error {
 	if !isGiven(parsed, "shrink") {
 		s.minShrinkRuns = findings.MinShrinkRuns

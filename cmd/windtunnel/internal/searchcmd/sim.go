@@ -333,7 +333,7 @@ func printRun(c *console.Console, ran explore.Ran) {
 	line := struct {
 		Scenario  string `json:"scenario"`
 		Seed      uint64 `json:"seed"`
-		Mutated   bool   `json:"mutated,omitempty"` // the seed alone does not reproduce it
+		Mutated   bool   `json:"mutated,omitempty"` // the seed alone does not reproduce the run
 		TraceHash string `json:"trace_hash"`
 		Steps     uint64 `json:"steps"`
 		VirtualMS int64  `json:"virtual_ms"`

@@ -29,7 +29,7 @@ func (r simReports) writable(failures string) error {
 		if _, err := os.Stat(folder); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
-		folder = parent // it is created with the first failure
+		folder = parent // a missing folder is created with the first failure, so check its parent
 	}
 	if err := outfile.Check(filepath.Join(folder, "failure.json")); err != nil {
 		return fmt.Errorf("failure files: %w; choose another folder with --out", err)
