@@ -42,7 +42,7 @@ func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 	})
 }
 
-// groupRuns counts the runs of a group. A started run is running, or in failing, or has its end in the account.
+// groupRuns counts the runs of a group. Each started run is in one place: running, failing, or account.
 type groupRuns struct {
 	account account.Account
 	running bool

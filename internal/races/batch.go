@@ -16,9 +16,9 @@ import (
 type isolation int
 
 const (
-	shared  isolation = iota // Other groups may have run in its cluster.
-	leading                  // It is the first group of its cluster.
-	alone                    // It has a cluster of its own, and so has each of its serial runs.
+	shared  isolation = iota // Other groups may have run in the group's cluster.
+	leading                  // The group runs first in its cluster.
+	alone                    // The group has a cluster of its own, and so has each of its serial runs.
 )
 
 // groupSearch is the search for the orders of one group.
@@ -27,11 +27,11 @@ type groupSearch struct {
 	group     journey.Group
 	test      run.Test
 	isolation isolation
-	confirmed map[string]explore.Found // its findings, by key
-	problem   string                   // why its cluster has ended early
+	confirmed map[string]explore.Found // the group's findings, by key
+	problem   string                   // why the group's cluster has ended early
 	runs      groupRuns
-	earlier   []orders.Suspect // from before it was isolated
-	// locksSession says that its requests run one after the other only because they share a session.
+	earlier   []orders.Suspect // the suspects from before the group was isolated
+	// locksSession says that the group's requests run one after the other only because they share a session.
 	locksSession bool
 
 	// The following fields are about the group's random runs in a shared cluster.
@@ -99,7 +99,7 @@ func batches(searches []*groupSearch, isWanted func(*groupSearch) bool) (all []b
 			all[at] = append(all[at], g)
 		}
 	}
-	for _, b := range all { // Neighbours with the same Needs send them once.
+	for _, b := range all { // Sort by Needs, so that neighbours with the same Needs send those steps only once.
 		slices.SortStableFunc(b, func(x, y *groupSearch) int {
 			return cmp.Or(cmp.Compare(y.isolation, x.isolation), slices.Compare(x.group.Needs, y.group.Needs))
 		})

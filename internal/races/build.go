@@ -172,7 +172,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 		return err
 	}
 	s.isGo = slices.Contains(packages, s.spec.Settings.Program)
-	if len(packages) > 0 { // Other programs read the working folder itself.
+	if len(packages) > 0 { // Only Go programs need a copy: others read the working folder itself.
 		if s.files, err = workspace.ReadFiles(".", s.spec.Settings.Files); err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	if err != nil {
 		return err
 	}
-	library := b.Overlay // without counters
+	library := b.Overlay // the overlay before coverage counters are added
 	b.Packages = []gotest.Package{{
 		Path: search.GroupPrefix + s.spec.Settings.Name(), Folder: search.WorkingFolder(),
 		Module: gotest.ModuleOf(program, modules), Binary: filepath.Join(b.Folder, "driver"),
@@ -304,7 +304,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	default:
 		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
 	}
-	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() { // The driver sends a query for each mark.
+	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() { // The query of a mark was not recorded.
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
 	if probe, ok := r.Records.First(records.Resumed); ok && waitingConnections(r.Guests, probe.At) == 1 {
@@ -344,7 +344,7 @@ func waitingConnections(guests []overlay.Guest, resumed time.Duration) (most int
 // serviceStatements returns what the service has asked of the databases, and when the driver has last asked one.
 func serviceStatements(guests []overlay.Guest) (statements []dbwire.Statement, driverAt time.Duration) {
 	for _, g := range guests {
-		if g.Protocol == "" { // The service is a guest, too.
+		if g.Protocol == "" { // Skip the service, which may be a guest, too.
 			continue
 		}
 		log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node}

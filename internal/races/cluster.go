@@ -17,7 +17,7 @@ import (
 
 const (
 	maxClusterTime = time.Minute     // the real time after which a cluster begins no further run
-	maxClusterAge  = 3 * time.Minute // the virtual time after which it begins no further group
+	maxClusterAge  = 3 * time.Minute // the virtual time after which a cluster begins no further group
 )
 
 // reusedCluster is one start of the service for many runs of some groups. It is their run.Harness.

@@ -29,7 +29,7 @@ func (*suite) IsEnumerated(choices explore.Choices) bool { return orders.IsOrder
 type enumerator struct {
 	*suite
 	search.Enumeration
-	most  int           // orders of a group in this round
+	most  int           // the most orders that a group gets in this round
 	share time.Duration // the time of a group in this round; the round may take half of what is left
 }
 

@@ -64,7 +64,7 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 	case control.BeginOrder:
 		s.runs++
 		proceeds = !g.suspected && g.runsLeft(s.Seeds) > 0 && s.runs <= maxScreened && time.Now().Before(s.until)
-	case control.JudgeOrder: // The runCounter has noted it.
+	case control.JudgeOrder: // The runCounter has already counted the run.
 	default:
 		return false
 	}

@@ -18,7 +18,7 @@ type callRecorder struct {
 	host    string
 	dialed  map[uint64]bool // the connections that the stand-in has opened itself
 	conns   []uint64
-	streams [][]byte // for each of conns
+	streams [][]byte // the received bytes of each of conns
 	bytes   int
 }
 

@@ -16,7 +16,7 @@ import "sync"
 // Mutex guards the state of a check that tasks call. Unlike a sync.Mutex it does not order the tasks, which would hide
 // their data races. Outside a Session it is a sync.Mutex.
 type Mutex struct {
-	before Visibility // of the goroutine that holds mu
+	before Visibility // the visibility that the holder of mu had before Lock
 	mu     sync.Mutex
 }
 

@@ -36,7 +36,7 @@ func Begin() (*Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a file for the reports: %w", err)
 	}
-	_ = os.Remove(log.Name()) // The open file stays.
+	_ = os.Remove(log.Name()) // The open file stays usable without its name.
 	turn.Lock()
 	s := &Session{log: log, cores: runtime.GOMAXPROCS(1)}
 	s.before = setOptions(options{reportFile: int32(log.Fd()), isUncounted: true})
@@ -50,13 +50,13 @@ func (s *Session) End() {
 	forgetAccesses()
 	setSession(nil)
 	setOptions(s.before)
-	unread, _ := s.Reports() // These have come after the last step.
+	unread, _ := s.Reports() // the races that were reported after the last step
 	for _, r := range unread {
 		s.Forward(r)
 	}
 	runtime.GOMAXPROCS(s.cores)
 	turn.Unlock()
-	_ = s.log.Close() // Nothing of it is needed any more.
+	_ = s.log.Close() // All reports have been read.
 }
 
 //go:norace

@@ -178,7 +178,7 @@ func forgetAccesses() {
 // because all pooled values share 128 edges. No goroutine may be inside a pool meanwhile. GOMAXPROCS 1 ensures this,
 // since a goroutine is not preempted there.
 func emptyPools() {
-	if runtime.GOMAXPROCS(0) != 1 { // Another test has changed it.
+	if runtime.GOMAXPROCS(0) != 1 { // Another test has changed GOMAXPROCS, so this is not safe.
 		return
 	}
 	procPin()

@@ -25,7 +25,7 @@ func stable() string {
 func isCandidate(release string) bool { return strings.Contains(release, "rc") }
 
 // IsNewer reports whether a toolchain is of a later release than all Releases, or is later than the release candidate
-// among them. So is a toolchain without a number, which was built from source.
+// among them. A toolchain without a number, which was built from source, also counts as newer.
 func IsNewer(toolchain string) bool { return isNewer(toolchain, Newest()) }
 
 func isNewer(toolchain, newest string) bool {

@@ -30,7 +30,7 @@ type Case struct {
 	Name    string   `xml:"name,attr"`
 	Failure *Problem `xml:"failure"` // the test failed
 	Error   *Problem `xml:"error"`   // there is no verdict
-	Skipped *Skipped `xml:"skipped"` // it did not run
+	Skipped *Skipped `xml:"skipped"` // the test did not run
 	Out     string   `xml:"system-out,omitempty"`
 }
 

@@ -33,8 +33,8 @@ type File[T any] struct {
 
 	// Only the goroutine that calls Refresh uses these.
 	last    []byte // what the file had at the last reading
-	applied []byte // the content that value has
-	problem string // the last one
+	applied []byte // the content from which value was parsed
+	problem string // the latest problem that was logged, or empty
 }
 
 // Read reads a file. The errors of parse must name it.
@@ -64,7 +64,7 @@ func (f *File[T]) read() ([]byte, error) {
 	return text, err
 }
 
-// apply replaces the value. With an error, it stays as it was.
+// apply parses a text and replaces the value. After an error, the value stays as it was.
 func (f *File[T]) apply(text []byte) error {
 	value, err := f.parse(text)
 	if err != nil {
@@ -83,7 +83,7 @@ func (f *File[T]) Refresh(log *slog.Logger, what string) {
 		f.last = text
 		switch {
 		case !same:
-			return // it may be incomplete
+			return // The file may be half written: wait for a second reading that agrees.
 		case !bytes.Equal(text, f.applied):
 			if err = f.apply(text); err == nil {
 				log.Info(what + " has changed")

@@ -27,9 +27,9 @@ const (
 // Queue has the writes to some outputs. The zero value is empty. It is safe for concurrent use.
 type Queue struct {
 	mu       sync.Mutex
-	items    []*item // the first one is being written
+	items    []*item // items[0] is being written
 	bytes    int
-	progress chan struct{} // closed when the first item is written; nil while there is none
+	progress chan struct{} // closed when items[0] has been written; nil while the queue is empty
 	lossless bool
 }
 

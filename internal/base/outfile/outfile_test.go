@@ -33,7 +33,7 @@ func TestAWrittenFileKeepsItsPermissions(t *testing.T) {
 	require.Equal(t, "second", contentOf(t, path))
 	info, err := os.Stat(path)
 	require.NoError(t, err)
-	if runtime.GOOS != "windows" { // It has no permission bits.
+	if runtime.GOOS != "windows" { // Windows has no permission bits.
 		require.Equal(t, os.FileMode(0o640), info.Mode().Perm())
 	}
 }

@@ -25,7 +25,7 @@ type Addresses struct {
 
 type addressState struct {
 	lastUse    uint64
-	avoidUntil time.Duration // 0 unless its last attempt has failed
+	avoidUntil time.Duration // 0 unless the last attempt at the address has failed
 }
 
 // Order returns the addresses for one dial. The least recently used one comes first, so dials take turns however the
@@ -49,7 +49,7 @@ func (a *Addresses) Order(resolved []string, now time.Duration) []string {
 		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(a.known[x].lastUse, a.known[y].lastUse))
 	})
 	if i := slices.IndexFunc(order, func(x string) bool { return rank(x) == fallback }); i > 1 {
-		other := order[i] // comes second, because a whole IP version may be broken
+		other := order[i] // Try this fallback second, because the preferred IP version may be broken as a whole.
 		order = slices.Insert(slices.Delete(order, i, i+1), 1, other)
 	}
 	// One dial at a time finds out whether a failed address has recovered.

@@ -50,7 +50,7 @@ const (
 
 // Liveness is the failure detector of one connection.
 type Liveness struct {
-	Dialled bool // by this side; the other side cannot dial again
+	Dialled bool // whether this side has dialled; the other side cannot dial again
 
 	checked    Traffic
 	doubted    int  // checks since the connection was last known to work in both directions
@@ -73,7 +73,7 @@ func (l *Liveness) Check(now Traffic, sent bool) Action {
 		l.silent, l.unanswered = 0, l.unanswered+1
 	}
 	// Each direction backs off on its own. So after an outage, only a pong shows that the peer receives again, too.
-	// The first one may be from before the outage.
+	// The first pong may be from before the outage, so two are needed.
 	switch {
 	case received && l.doubted <= doubtChecks, ponged && l.ponged:
 		l.doubted, l.ponged = 0, false

@@ -12,8 +12,8 @@ import (
 // a host name, and so do a pod and its replacement.
 type Place struct {
 	Stack      string // identifies the running kernel and the network namespace; empty if they are not known
-	Address    string // to which the endpoint is bound
-	Host, Node string // names
+	Address    string // the address to which the endpoint is bound
+	Host, Node string // the names of the machine and of the node
 	Endpoint   uint64 // the endpoint's random number
 }
 

@@ -12,7 +12,7 @@ const (
 type layer struct {
 	unit    float32 // the width, divided by 2^32
 	inner   uint32  // the number of units that are entirely under the density
-	density float32 // at the lower edge; layer 0 has the upper edge of layer 1
+	density float32 // the density at the layer's lower edge; layer 0 stores the upper edge of layer 1
 }
 
 var ziggurat = stackLayers()

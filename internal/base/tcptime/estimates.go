@@ -6,7 +6,7 @@ import "time"
 type estimates struct {
 	timeout        time.Duration // before the first retransmission
 	probeTimeout   time.Duration // before a tail loss probe
-	slack          time.Duration // by which its timer is late, so that new data can still restart it
+	slack          time.Duration // how late the retransmission timer may fire, so that new data can still restart it
 	window         int           // the congestion window, in segments
 	collapses      bool          // whether all segments fit into one retransmission
 	recoversSlowly bool          // whether new data waits until a gap is filled

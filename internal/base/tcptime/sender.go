@@ -29,13 +29,13 @@ type Sender[T any] struct {
 	Path Path[T]
 	Peer *Sender[T] // the other direction
 
-	queue           []segment[T] // not acknowledged; the flow control of the caller bounds it
-	delivered, sent int          // lengths of prefixes of queue
+	queue           []segment[T] // the unacknowledged segments; the caller's flow control bounds their number
+	delivered, sent int          // how many segments at the front of queue are delivered, and sent
 	acknowledged    int          // number of segments that have left queue
 	packets         int          // number of transmissions from queue
 
 	state           state
-	retransmissions int // by the timer, since the last progress
+	retransmissions int // retransmissions by the timer since the last progress
 	cancelTimer     func()
 	estimates       estimates // drawn when queue gets its first segment
 	history         history
@@ -45,7 +45,7 @@ type state uint8
 
 const (
 	open       state = iota // New data restarts the timer of the tail loss probe.
-	probed                  // It still does, which postpones the timeout, but no second probe is sent.
+	probed                  // New data still restarts the timer and postpones the timeout, without a second probe.
 	recovering              // An acknowledgement has shown a loss.
 	backingOff              // New data waits for an acknowledgement.
 )
@@ -53,8 +53,8 @@ const (
 type segment[T any] struct {
 	content T
 	arrived bool
-	packet  int           // the latest one that had it
-	sentAt  time.Duration // of that packet
+	packet  int           // the number of the latest packet that carried the segment
+	sentAt  time.Duration // when that packet was sent
 }
 
 // Send transmits a segment, or queues it.

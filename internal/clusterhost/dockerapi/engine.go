@@ -90,7 +90,7 @@ func (e *Engine) AcceptReaper(client Peer) *Conn {
 	return conn
 }
 
-// respond handles a request, unless reading it has failed.
+// respond handles a request, and responds with any error. err is the error of reading the request.
 func (e *Engine) respond(r *request, err error) {
 	if err == nil {
 		err = e.route(r)
@@ -103,7 +103,7 @@ func (e *Engine) respond(r *request, err error) {
 		status = failure.status
 	}
 	if e.noteRefusal(err) {
-		status = http.StatusNotImplemented // Clients do not retry it.
+		status = http.StatusNotImplemented // Clients do not retry this status.
 	}
 	r.json(status, struct {
 		Message string `json:"message"`

@@ -18,7 +18,7 @@ type execution struct {
 
 	container *container
 	started   bool
-	code      *int // code is nil until it has ended.
+	code      *int // code is the exit code, or nil until the command has ended.
 }
 
 // refusedCode is the exit code of a command that is refused. testcontainers takes 126 and 127 for an image without a

@@ -112,7 +112,7 @@ func (c *container) hasVolatileData() bool {
 	return slices.ContainsFunc(c.mounts(), func(m mount) bool { return m.Type == "tmpfs" && c.holdsData(m.Target) })
 }
 
-// readMounts copies the files that are mounted into the container. Nothing is ever written to them.
+// readMounts copies the files that are mounted into the container. The originals are never written to.
 func (c *container) readMounts() error {
 	for _, m := range c.mounts() {
 		switch {

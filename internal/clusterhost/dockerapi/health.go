@@ -21,7 +21,7 @@ const (
 	maxHealthLog         = 5
 )
 
-// command returns nil if there is no check. The simulated images have none of their own.
+// command returns the command of the health check, or nil. The simulated images have no default check.
 func (h *healthConfig) command() []string {
 	switch {
 	case h == nil || len(h.Test) < 2:

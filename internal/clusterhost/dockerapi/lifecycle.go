@@ -29,7 +29,7 @@ func (r *request) done(err error) error {
 	return err
 }
 
-// start starts the server of a container. As in Docker, it is no error if that exits at once.
+// start starts the server of a container. As in Docker, it is no error if the server exits at once.
 func (e *Engine) start(c *container) error {
 	if c.starts > 0 && c.hasVolatileData() {
 		return refuse("starting a container again whose data is on a tmpfs")
@@ -181,7 +181,7 @@ func (e *Engine) serveRestart(r *request, c *container) error {
 			return err
 		}
 	}
-	if c.state != exited && c.state != created { // Another request has started or removed it meanwhile.
+	if c.state != exited && c.state != created { // Another request has started or removed the container.
 		return failure(http.StatusInternalServerError, "container %s is %s", c.id, c.state)
 	}
 	return r.done(e.start(c))

@@ -102,7 +102,8 @@ func (c *container) mysqlAccounts() (a mysqlAccounts, err error) {
 
 func backquote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// statements turn the server of Server.Initialize into the one that the entry point would have made.
+// statements returns the SQL that turns the new server of Server.Initialize into the server that the image's entry
+// point would have made.
 func (a mysqlAccounts) statements() []string {
 	password := mysql.Quote(a.rootPassword)
 	all := []string{"ALTER USER root@localhost IDENTIFIED BY " + password + ", root@'%' IDENTIFIED BY " + password}

@@ -26,9 +26,9 @@ var (
 	healthcheckOptions = options{switches: "--connect --innodb_initialized --su-mysql --no-defaults"}
 )
 
-// parseMySQL is options.parse for a client whose option for the password takes only a value that is attached.
+// parseMySQL is options.parse for a MySQL client, which takes a password only in the same word, as in -pSECRET.
 func parseMySQL(known options, args []string) (givenOptions, []string, error) {
-	if slices.Contains(args, "-p") || slices.Contains(args, "--password") { // As from -p$PASSWORD, if that is empty.
+	if slices.Contains(args, "-p") || slices.Contains(args, "--password") { // as from -p$PASSWORD with an empty value
 		return nil, nil, refuse("a prompt of %s for a password", args[0])
 	}
 	return known.parse(args)

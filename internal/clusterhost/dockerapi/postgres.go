@@ -57,7 +57,7 @@ func (c *container) postgresServer() (s Server, err error) {
 	return s, nil
 }
 
-// secret returns a variable, or the content of the file that its twin with the suffix _FILE names.
+// secret returns the value of the variable NAME, or the content of the file that the variable NAME_FILE names.
 func (c *container) secret(name string) (string, error) {
 	if c.env(name+"_FILE") == "" {
 		return c.env(name), nil

@@ -20,7 +20,7 @@ type process struct {
 	stdin          io.Reader
 	stdout, stderr io.Writer
 	dial           Dial
-	depth          int // depth counts the scripts that have led to it.
+	depth          int // depth counts the nested scripts that have led to this process.
 }
 
 // maxDepth ends scripts that call themselves.

@@ -20,7 +20,7 @@ type task struct {
 	resume func() (struct{}, bool)
 	stop   func()
 	yield  func(struct{}) bool
-	ready  func() bool // ready is the condition for which it waits.
+	ready  func() bool // ready is the condition for which the task waits.
 }
 
 // spawn adds a coroutine. It begins in the current or the next call of run.
@@ -55,7 +55,8 @@ func (s *scheduler) await(condition func() bool) bool {
 	return condition() || t.yield(struct{}{})
 }
 
-// awaitUntil is await with a deadline, unless that is zero. The caller must look which of the two has ended the wait.
+// awaitUntil is await with a deadline; a zero deadline means none. The caller must check whether the condition holds
+// or the deadline has passed.
 func (s *scheduler) awaitUntil(deadline time.Time, condition func() bool) bool {
 	if deadline.IsZero() || condition() {
 		return s.await(condition)

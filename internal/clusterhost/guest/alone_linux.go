@@ -51,7 +51,7 @@ func (p *Program) RunAlone(ctx context.Context, f *Folder, args []string, seed u
 	case server.machine.err != nil: // An error of the machine is the cause of whatever else has failed.
 		return server.machine.err
 	case silent && !(server.awaited && exit.Success()):
-		printed, _ := os.ReadFile(log.Name()) // The error says enough without it.
+		printed, _ := os.ReadFile(log.Name()) // The error is still useful without the log.
 		return fmt.Errorf("%s %w:\n%s", p.Name, ErrNoStart, bytes.TrimSpace(printed))
 	}
 	return err

@@ -50,7 +50,7 @@ func cached(name string, create func(path string) error) (string, error) {
 		return "", err
 	}
 	if err := os.Rename(filepath.Join(draft, name), path); err != nil {
-		if _, missing := os.Stat(path); missing != nil { // otherwise another process was faster
+		if _, missing := os.Stat(path); missing != nil { // If the entry exists, another process has created it.
 			return "", err
 		}
 	}
@@ -58,7 +58,7 @@ func cached(name string, create func(path string) error) (string, error) {
 }
 
 func trimCache(cache string, now time.Time) {
-	entries, _ := os.ReadDir(cache) // what is not removed now is removed later
+	entries, _ := os.ReadDir(cache) // After an error, a later call trims the cache.
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && now.Sub(info.ModTime()) > maxUnused {
 			// Rename the entry first, so that no other process finds it half removed.

@@ -12,8 +12,8 @@ import (
 
 // Files says where a guest finds its files.
 type Files struct {
-	// Disk is its root. It must be the same in all lives, and belongs to the Folder until that is released. Without
-	// one, only the working folder outlives the Machine, and syncs take no time.
+	// Disk is the guest's root. It must be the same in all lives, and belongs to the Folder until the Folder is
+	// released. Without a disk, only the working folder outlives the Machine, and syncs take no time.
 	Disk *nodedisk.Disk
 	// TestFolder is set for a program of the test, which works in the root and finds this folder's files there. It is
 	// empty for a known server, which works in /data. A known server's syncs take no time unless the disk is slow,
@@ -105,11 +105,11 @@ func canonical(path string) (string, error) {
 	return filepath.EvalSymlinks(path)
 }
 
-// installation returns the folders in which the program is installed: more than one if it is a link.
+// installation returns the folders in which the program is installed: two if the binary is a link to another folder.
 func (p *Program) installation() []string {
 	target, err := canonical(p.Binary)
 	if err != nil {
-		target = p.Binary // The start will fail.
+		target = p.Binary // Starting the program will report the error.
 	}
 	return slices.Compact([]string{prefixOf(p.Binary), prefixOf(target)})
 }

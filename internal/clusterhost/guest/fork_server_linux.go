@@ -81,7 +81,7 @@ func takeForkServer(command *exec.Cmd) (*forkServer, error) {
 	return s, nil
 }
 
-// fork returns a child of this process that leads a group. The last of its files is its working folder.
+// fork returns a new child of this process, which leads a process group. The last of files is its working folder.
 func (s *forkServer) fork(files []*os.File) (*os.Process, error) {
 	var fds []int
 	for _, file := range files {
@@ -97,7 +97,7 @@ func (s *forkServer) fork(files []*os.File) (*os.Process, error) {
 	if pid < 0 {
 		return nil, unix.Errno(-pid)
 	}
-	_ = unix.Setpgid(int(pid), int(pid)) // The child does that itself, but may be killed first.
+	_ = unix.Setpgid(int(pid), int(pid)) // The child does this too, but a kill of its group may come first.
 	return os.FindProcess(int(pid))
 }
 

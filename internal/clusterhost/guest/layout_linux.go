@@ -19,8 +19,8 @@ type world struct {
 	now, skew           int64
 	random              uint64
 	lastID, usedTasks   int32
-	folder              [96]byte // of the node, on the real machine
-	name                [64]byte // of the node
+	folder              [96]byte // the node's folder on the real machine
+	name                [64]byte // the node's name
 	trace               uint64   // a hash of which task has waited when
 	order               uint64   // random numbers for the order of turns; 0: round robin
 	running             int32    // the index of the task that has the turn
@@ -28,8 +28,8 @@ type world struct {
 	lacks               lack
 	delayedCalls        CallClass
 	catchesInstructions bool
-	commitLog           [16]byte // see Program
-	keptFile            [24]byte // see Program
+	commitLog           [16]byte // see Program.CommitLog
+	keptFile            [24]byte // see Program.KeptFile
 	isPinned            bool
 	cpu                 uint32                 // the real CPU on which the guest runs, if it is pinned
 	refusals            [maxRefusals][128]byte // what the guest has used that is not simulated
@@ -47,14 +47,14 @@ type task struct {
 	endedChild           int32 // the real ID of a child that has exited since the last turn
 	isThread, signaled   bool
 	commitsFor           uint32 // 1 + the slot of the connection whose commit waits for the host, or 0
-	deadline             int64  // of its wait
+	deadline             int64  // when the task's wait ends
 	alarm, alarmInterval int64
-	object               uint64 // what it waits for
-	futexBits            uint32 // 0: it waits for no futex, or was woken
+	object               uint64 // what the task waits for: the address of a futex, or an awaits constant
+	futexBits            uint32 // 0 if the task waits for no futex, or was woken
 	tid                  int32  // the real ID of its thread
-	group                int32  // of its process, as the guest sees it
+	group                int32  // the process group, as the guest sees it
 	signaledByHost       bool
-	delayedCall          bool // it asks the host whether its system call is delayed
+	delayedCall          bool // whether the task is asking the host if its system call is delayed
 }
 
 type taskState uint32
@@ -132,35 +132,35 @@ type network struct {
 }
 
 type networkTask struct {
-	result int32  // of its request: 0 or an errno, and negative until then
-	epoll  uint32 // for which it waits
+	result int32  // the result of the task's request: 0 or an errno; negative while the request is pending
+	epoll  uint32 // the epoll instance for which the task waits
 }
 
 // A socket is a simulated socket. The library reads from it, and sets its options. The host makes all other changes.
 type socket struct {
-	inode    uint64 // of the unix socket that stands for it in the kernel; 0: it waits to be accepted
-	serial   uint32 // tells it from earlier sockets in its slot; 0: the slot is free
+	inode    uint64 // the inode of the placeholder unix socket in the kernel; 0 until the socket is accepted
+	serial   uint32 // distinguishes the socket from earlier sockets in its slot; 0: the slot is free
 	protocol protocol
 	state    socketState
 
 	isIPv6                         bool
-	boundAddress, boundPort        bool // the program has chosen them
-	releasedPort                   bool // it still shows the ephemeral port of a connection that has ended
+	boundAddress, boundPort        bool // whether the program has chosen the address, and the port
+	releasedPort                   bool // the socket still shows the ephemeral port of an ended connection
 	readShut, writeShut, peerEnded bool
 	connectPending                 bool // connect has not returned its result yet
 	wantsRoom                      bool // a write or a poll has found no room
 	isIncoming                     bool
-	isLocal                        bool // its peer is a socket of this guest
-	reportsCommit                  bool // the host wants to know when the next commit for it begins
+	isLocal                        bool // the peer is a socket of this guest
+	reportsCommit                  bool // the host wants to know when this connection's next commit begins
 
 	pendingError int32         // the error that the next call on the socket returns
-	holder       int32         // the ID of a task that is blocked in a call on it, which keeps it open
-	listener     uint32        // the serial of the socket in whose queue it waits
-	queued       uint32        // connections that wait in its own queue
-	begin, end   uint32        // of what is unread in its inbox
-	taken        uint32        // bytes that the program has read, and the peer does not know of
-	inFlight     uint32        // bytes that it has sent, and the peer has not confirmed
-	edges        [edges]uint32 // count the changes
+	holder       int32         // the ID of a task whose blocked call keeps the socket open
+	listener     uint32        // the serial of the listener in whose accept queue the socket waits
+	queued       uint32        // the length of a listener's accept queue
+	begin, end   uint32        // the range of the unread bytes in the inbox
+	taken        uint32        // bytes that the program has read, not yet confirmed to the peer
+	inFlight     uint32        // bytes that the program has sent, not yet confirmed by the peer
+	edges        [edges]uint32 // the number of changes of each kind; see edge
 	own, peer    endpoint
 	options      socketOptions
 	patience     [2]int64              // SO_RCVTIMEO and SO_SNDTIMEO in ns; 0: none
@@ -233,7 +233,7 @@ type datagramHead struct {
 type request struct {
 	kind                     requestKind
 	task, slot, serial, size uint32
-	how                      uint32 // of requestShutDown
+	how                      uint32 // the argument of shutdown(2), for requestShutDown
 	endpoint                 endpoint
 }
 
@@ -257,6 +257,6 @@ type interest struct {
 	slot, serial uint32
 	fd           int32
 	events       uint32
-	reported     uint32 // the sum of the edges when it was last reported
+	reported     uint32 // the sum of the socket's edge counters when epoll last reported the socket
 	data         uint64
 }

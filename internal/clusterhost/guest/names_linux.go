@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// This file is the name server of a guest. It responds on each loopback address, unless the program has that port
-// itself. trap/names.c leads resolvers to it.
+// This file is the name server of a guest. It responds at port 53 of each loopback address, unless the program has
+// bound that port itself. trap/names.c leads resolvers to it.
 
 const (
 	namePort = 53
@@ -106,7 +106,7 @@ func resolveNode(names *shm.Names, name string, kind dnsmessage.Type) resolution
 func (s *stack) resolveAddress(name string, kind dnsmessage.Type) resolution {
 	parts := strings.Split(strings.TrimSuffix(name, ".in-addr.arpa"), ".")
 	slices.Reverse(parts)
-	address, _ := netip.ParseAddr(strings.Join(parts, ".")) // the zero value matches no case
+	address, _ := netip.ParseAddr(strings.Join(parts, ".")) // An invalid address matches no case below.
 	var host string
 	switch {
 	case address.IsLoopback():

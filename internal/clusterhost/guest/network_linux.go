@@ -14,7 +14,7 @@ type Event struct {
 	Data []byte
 
 	Address, Port, From uint32        // the Peer, Port and From of the frame
-	Thread              int32         // of a FrameData of the guest: the task that has written last
+	Thread              int32         // for a FrameData of the guest: the task that has written last
 	Timeouts            shm.Timeouts  // of a FrameTimeouts
 	Patience            time.Duration // of a FrameDial: how long the guest waits for the reply
 	// ReturnsAfter is set for a datagram of the name server, which the guest itself is to receive that much later.
@@ -38,8 +38,8 @@ func (m *Machine) Dial(id uint64, port, peerAddress, peerPort uint32) bool {
 // Accept lets the guest take the connections that were dialed.
 func (m *Machine) Accept() { m.settle() }
 
-// Receive delivers what another node has done, and lets the guest run until it waits. It reports whether the guest has
-// a socket for that.
+// Receive delivers an event from another node, and lets the guest run until it waits. It reports whether the guest has
+// a socket for the event.
 func (m *Machine) Receive(e Event) bool {
 	if !m.network.receive(e) {
 		return false

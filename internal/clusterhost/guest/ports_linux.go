@@ -36,7 +36,7 @@ func (s *stack) isNode(address netip.Addr) bool {
 		uint64(numberOf(address)) != shm.AddressOf(shm.HostName)
 }
 
-// remoteOf returns the node and the port to which a TCP connection leads. It is not ok for one within the guest.
+// remoteOf returns the node and the port to which a TCP connection leads. ok is false if it stays within the guest.
 func (s *stack) remoteOf(to endpoint) (address, port uint32, ok bool) {
 	if !s.isLocal(to.addr()) {
 		return numberOf(to.addr()), to.Port, true
@@ -66,7 +66,7 @@ func (k *socket) blocks(address netip.Addr) bool {
 	return k.covers(address) || address == netip.IPv4Unspecified() && k.options[onlyIPv6] == 0
 }
 
-// sharesPort reports whether another socket has the port that a socket has, or wants.
+// sharesPort reports whether other is a second socket of k's protocol that holds port.
 func (k *socket) sharesPort(other *socket, port uint32) bool {
 	return other != k && other.protocol == k.protocol && other.own.Port == port && other.holdsPort()
 }
@@ -91,7 +91,7 @@ func (s *stack) ensurePort(k *socket) {
 	if k.releasedPort {
 		k.own.Port, k.releasedPort = 0, false
 	}
-	for k.own.Port == 0 { // there are more ports than sockets
+	for k.own.Port == 0 { // The loop ends, because there are more ports than sockets.
 		k.own.Port = firstEphemeral + s.ports%ephemeralPorts
 		s.ports++
 		for _, other := range s.sockets {
@@ -194,8 +194,8 @@ func (k *socket) rank(p protocol, from, to endpoint) int {
 	return 1
 }
 
-// find returns the socket that receives what is sent to an address, or nil. As on a Go node, the sender's port selects
-// one of several that share it.
+// find returns the socket that receives what is sent to an address, or nil. If several sockets share the address, the
+// sender's port selects among them, as on a Go node.
 func (s *stack) find(p protocol, from, to endpoint) *socket {
 	var found []*socket
 	best := 1

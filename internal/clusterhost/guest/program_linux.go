@@ -73,7 +73,7 @@ func lookUp(name string) (string, error) {
 	return binary, nil
 }
 
-// IsInstalled reports whether Find may find a program.
+// IsInstalled reports whether name is an executable that is not written in Go, and so a candidate for Find.
 func IsInstalled(name, folder string) bool {
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 		name = filepath.Join(folder, name)
@@ -122,7 +122,7 @@ func unsuitable(binary string) string {
 	if err != nil {
 		return "it is no program for Linux, and no script that begins with #!"
 	}
-	defer func() { _ = file.Close() }()      // it was only read
+	defer func() { _ = file.Close() }()      // The file was only read.
 	libraries, _ := file.ImportedLibraries() // a static program has none
 	info, err := os.Stat(binary)
 	switch {
@@ -142,7 +142,7 @@ func (p *Program) command(folder string, args []string) *exec.Cmd {
 	if p.Spins {
 		command.Env = append(command.Env, "WINDTUNNEL_SPINS=1")
 	}
-	if own := filepath.Dir(p.Binary); own != "/usr/bin" && own != "/bin" { // for the programs beside it
+	if own := filepath.Dir(p.Binary); own != "/usr/bin" && own != "/bin" { // Find its sibling programs first.
 		command.Env = append(command.Env, "PATH="+own+":"+guestPath)
 	}
 	return command

@@ -62,7 +62,7 @@ func readSnapshot(path string) (*Snapshot, error) {
 	return s, nil
 }
 
-// has reports whether a file is an unchanged copy of one in the snapshot.
+// has reports whether a file is an unchanged copy of the snapshot's file with the same name.
 func (s *Snapshot) has(info fs.FileInfo) bool {
 	return info.Mode() == fileMode && info.ModTime().Equal(s.files[info.Name()])
 }

@@ -32,7 +32,7 @@ type stack struct {
 	bySocket map[*socket]*conn
 	local    []Event // the events that are on their way over loopback
 	dials    uint64
-	ports    uint32 // how many ephemeral ones were tried
+	ports    uint32 // how many ephemeral ports were tried
 	refused  []string
 	sought   []int // see Machine.Sought
 	// hidden has the ports at which another node was refused, because the guest listens on loopback only.
@@ -49,7 +49,7 @@ func newStack(m *Machine) (*stack, *os.File, error) {
 	if err != nil {
 		return nil, nil, errors.Join(os.NewSyscallError("fcntl", err), unix.Close(monitor))
 	}
-	m.world.network.instance = rand.Uint64() // the program never sees it
+	m.world.network.instance = rand.Uint64() // The guest never sees this number, so runs still repeat.
 	return &stack{
 		m: m, shared: &m.world.network, address: addrOf(m.config.Address), monitor: monitor,
 		conns: map[uint64]*conn{}, bySocket: map[*socket]*conn{}, hidden: map[uint32]bool{},
@@ -129,7 +129,7 @@ func (s *stack) wake(index int) {
 	}
 }
 
-// receive reports whether the event has a socket.
+// receive delivers an event to its socket, and reports whether that socket exists.
 func (s *stack) receive(e Event) bool {
 	if e.Kind == shm.FrameDatagram || e.Kind == shm.FrameUnreachable {
 		return s.receiveDatagram(e)
@@ -147,7 +147,7 @@ func (s *stack) exchange() {
 		}
 	}
 	s.flushConns()
-	if !s.m.Ended() { // Otherwise the cluster ends the connections, and knows whether the machine has power.
+	if !s.m.Ended() { // For an ended guest, the cluster closes the connections: only it knows of a power cut.
 		s.closeUnused()
 		s.serveRequests()
 	}

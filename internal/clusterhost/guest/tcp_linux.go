@@ -18,7 +18,7 @@ type conn struct {
 	unsent   []byte // the data that the guest has written since the last exchange
 	writer   int32  // the ID of the task that has written last
 	withheld []byte // the data that has arrived, and for which the inbox has no room yet
-	ending   bool   // the peer sends nothing after that
+	ending   bool   // the peer sends nothing after the data in withheld
 
 	// The values that were last reported to the cluster.
 	timeouts shm.Timeouts
@@ -89,7 +89,7 @@ func (s *stack) listen(k *socket) unix.Errno {
 	return 0
 }
 
-// dial adds a connection to those that a port accepts, and reports whether it listens.
+// dial queues a connection at the listener of a port, and reports whether there is such a listener.
 func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	from := endpointOf(addrOf(peerAddress), peerPort&^shm.ReachesLoopback)
 	if from.addr().IsLoopback() {
@@ -250,7 +250,7 @@ func (s *stack) confirm(k *socket, size uint32) {
 	}
 }
 
-// fill moves to the inbox what it has room for. The end of the stream follows the last byte.
+// fill moves as much withheld data to the socket's inbox as fits. The end of the stream follows the last byte.
 func (s *stack) fill(c *conn) {
 	k := c.socket
 	if len(c.withheld) > 0 {
@@ -372,7 +372,7 @@ func (s *stack) disconnect(k *socket) {
 func (s *stack) closeConn(c *conn) {
 	k := c.socket
 	switch aborts := k.options[lingers] != 0 && k.options[lingerTime] == 0; {
-	case k.state == connecting: // the reply will find no socket
+	case k.state == connecting: // Send nothing: the reply to the dial will find no socket.
 	case aborts, c.hasUnread():
 		s.emit(c, Event{Kind: shm.FrameReset})
 	case !k.writeShut:

@@ -42,7 +42,7 @@ func (m *Machine) checkTurns(turns int) error {
 // nextReady returns the task that runs next, or -1.
 func (m *Machine) nextReady() int {
 	tasks, from := m.tasks(), int(m.world.running)
-	if m.world.order != 0 { // The library does the same for the threads of a process.
+	if m.world.order != 0 { // Start at a random task, as the library does for the threads of a process.
 		m.world.order = m.world.order*lcgFactor + lcgIncrement
 		from = int(m.world.order >> 33)
 	}

@@ -13,7 +13,7 @@ type folderWatcher struct {
 	mu      sync.Mutex       // guards the maps, and the reading of events
 	fd      int              // an inotify instance, or -1
 	folders map[int32]uint64 // the inode for each watch that has had no event
-	quiet   map[uint64]bool  // the inodes in folders
+	quiet   map[uint64]bool  // the set of the values of the map folders
 }
 
 var watcher = sync.OnceValue(func() *folderWatcher {

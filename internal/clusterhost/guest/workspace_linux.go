@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
-// nobody is the user of guests if the host runs as root, which PostgreSQL refuses.
+// nobody is the user ID of guests if the host runs as root, because PostgreSQL refuses to run as root.
 const nobody = 65534
 
 func isRoot() bool { return os.Geteuid() == 0 }
@@ -60,10 +60,10 @@ var workspace = sync.OnceValues(func() (string, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return "", os.NewSyscallError("prctl", err)
 	}
-	if err := group.GuardTempFolders(); err != nil { // the other folders of the search
+	if err := group.GuardTempFolders(); err != nil { // The search's other temporary folders need this, too.
 		return "", err
 	}
-	var pipe [2]int // the end for writing stays open for as long as this process lives
+	var pipe [2]int // The write end stays open until this process ends. The shell below then reads EOF, and cleans up.
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
 		return "", os.NewSyscallError("pipe2", err)
 	}
@@ -99,7 +99,7 @@ func temporaryFolder() string {
 	return folder
 }
 
-// Output runs a tool in a folder as the user of guests, without simulation. Its error has what it has printed.
+// Output runs a tool in a folder as the user of guests, without simulation. An error includes the tool's output.
 func Output(command *exec.Cmd, folder string) (string, error) {
 	return output(asGuest(command, folder))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
 )
 
-// Conn is a connection between two nodes. The host has the part of TCP that is about a peer that does not respond:
-// no keep-alive probes are simulated, only the moment at which they or the retransmissions would end the connection.
+// Conn is a connection between two nodes. For it, the host simulates how TCP detects an unresponsive peer. It sends no
+// keep-alive probes, and only computes when the probes or the retransmissions would end the connection.
 type Conn struct {
 	id      uint64
 	sockets [2]socket // the client's socket, then the server's
@@ -23,13 +23,13 @@ type Conn struct {
 type socket struct {
 	node *Endpoint
 	shm.Timeouts
-	unread bool // unread says that it has data that the program has not read.
-	gone   bool // gone says that it has ended, and the peer does not know.
+	unread bool // unread says that the socket has data that the program has not read.
+	gone   bool // gone says that the socket has ended, and the peer does not know.
 
-	heard   int64 // heard is when it last received something from the peer.
+	heard   int64 // heard is when the socket last received something from the peer.
 	silent  int64 // silent is when the peer became unable to respond.
-	unacked int64 // unacked is when it first sent data after that.
-	due     int64 // due is the time of timer.
+	unacked int64 // unacked is when the socket first sent data to the silent peer.
+	due     int64 // due is when timer fires.
 	timer   *eventqueue.Event
 }
 
@@ -61,7 +61,7 @@ func (s *socket) timeout() int64 {
 	switch {
 	case s.unacked != 0 && user != 0:
 		return s.unacked + user
-	case s.unacked != 0: // it sends no probes then
+	case s.unacked != 0: // With unacknowledged data, TCP sends no keep-alive probes.
 		return s.unacked + int64(maxRetransmission)
 	case s.KeepAlive == 0:
 		return eventqueue.Never
@@ -121,7 +121,8 @@ func (nw *Network) follow(from, to *Endpoint, f Frame) {
 	}
 }
 
-// delivered notes that a frame of a connection arrives. Its sender hears the acknowledgement, if that can pass.
+// delivered notes that a frame of a connection arrives. The sender hears the acknowledgement, unless the link back has
+// failed.
 func (nw *Network) delivered(to *Endpoint, f Frame) {
 	if conn := nw.conns[f.Conn]; conn != nil && !to.Off {
 		own, peer := conn.ends(to)
@@ -136,7 +137,7 @@ func (nw *Network) delivered(to *Endpoint, f Frame) {
 // nodes were paused when the test ended.
 func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
 	for ends, w := range nw.wires {
-		if ends[1] == test && len(w.held) > 0 { // also a reset, whose connection is no longer listed
+		if ends[1] == test && len(w.held) > 0 { // A held frame may be a reset, whose connection is not in nw.conns.
 			return true
 		}
 	}
@@ -219,7 +220,7 @@ func (nw *Network) nextBreak(conn *Conn, s *socket) (at int64, kind uint64) {
 		return s.timeout(), shm.FrameTimedOut
 	}
 	s.silent, s.unacked = 0, 0
-	if peer.gone && !nw.findStream(conn.id, peer.node).isBusy() { // its machine resets the next probe
+	if peer.gone && !nw.findStream(conn.id, peer.node).isBusy() { // The peer's machine resets the next probe.
 		return s.nextProbe(nw.Clock.Now), shm.FrameReset
 	}
 	return eventqueue.Never, 0
@@ -234,7 +235,7 @@ func (nw *Network) expire(conn *Conn, s *socket) {
 	if at, kind := nw.nextBreak(conn, s); at <= nw.Clock.Now {
 		_, peer := conn.ends(s.node)
 		nw.Arrive(s.node, Frame{Kind: kind, At: nw.Clock.Now, Conn: conn.id, Peer: peer.node.Address})
-		if w := nw.wires[[2]*Endpoint{s.node, peer.node}]; w != nil { // it sends nothing again
+		if w := nw.wires[[2]*Endpoint{s.node, peer.node}]; w != nil { // An ended socket retransmits nothing.
 			w.held = slices.DeleteFunc(w.held, func(f Frame) bool { return f.Conn == conn.id })
 		}
 		if out := nw.findStream(conn.id, s.node); out != nil {

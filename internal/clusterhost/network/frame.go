@@ -17,13 +17,13 @@ type Frame struct {
 	Kind uint64
 	At   int64 // virtual time at which it was sent, or arrives, in ns since 1970
 	Conn uint64
-	Peer uint64 // the address of the receiver, and of the sender when it is delivered
+	Peer uint64 // the receiver's address; on delivery, the sender's
 	Port uint64
 	From uint64
 	Data []byte
 
 	Thread, Parent uint64 // see shm.Frame
-	Event          uint64 // the ID of its sending, in a run that is recorded
+	Event          uint64 // the ID of the trace event that sent the frame, if the run is recorded
 }
 
 // IsDatagram reports whether the frame belongs to no connection: it may be lost, and overtake others.
@@ -103,7 +103,7 @@ func excerpt(data []byte) string {
 	return first
 }
 
-// firstLine returns the beginning of some data. It is not ok if that is empty, or no text.
+// firstLine returns the first line of data, cut to maxExcerpt characters. ok is false if the line is empty or binary.
 func firstLine(data []byte) (text string, ok bool) {
 	line, _, _ := bytes.Cut(data[:min(len(data), (maxExcerpt+1)*utf8.UTFMax)], []byte("\n"))
 	runes := bytes.Runes(bytes.TrimSuffix(line, []byte("\r")))

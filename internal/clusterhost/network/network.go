@@ -24,13 +24,13 @@ import (
 type Endpoint struct {
 	Name    string
 	Address uint64
-	Running bool // whether it has a process
+	Running bool // whether the node has a process
 	Paused  bool
 	Off     bool          // whether the machine has no power
-	Ran     int64         // end of its latest window
-	Slow    time.Duration // sum of the delays of its slow links
-	Frames  uint64        // number of frames from it and to it
-	Pending []Frame       // on their way to it, sorted by arrival
+	Ran     int64         // end of the node's latest window
+	Slow    time.Duration // sum of the delays of the node's slow links
+	Frames  uint64        // number of frames that the node has sent or received
+	Pending []Frame       // frames on their way to the node, sorted by arrival
 }
 
 // Network has the links and connections of a cluster. Set the first group of fields, and then call Reset.
@@ -90,7 +90,7 @@ func (nw *Network) ExtraLatency(level int) time.Duration {
 	return (nw.MaxLatency - nw.MinLatency) * time.Duration(level) / (latencyLevels - 1)
 }
 
-// wire is the way from a node to another one.
+// wire is one direction of the link between two nodes.
 type wire struct {
 	delays *choice.Stream
 	timers *choice.Stream // timers is nil until a stream has lost a packet.

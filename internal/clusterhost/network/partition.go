@@ -10,17 +10,17 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Partition is a fault of the links between two groups of nodes, which it has by their names.
+// Partition is a fault of the links between two groups of nodes, which are given by name.
 type Partition struct {
 	Side   []string
-	Others []string // nil: all that are not in Side, with the test and the nodes that are added later
+	Others []string // nil means all nodes outside Side, including the test and nodes that are added later
 	OneWay bool     // whether it affects only what Side sends
-	Loss   int      // of a thousand packets; 0: none passes
-	Seed   uint64   // decides which are lost
-	Open   bool     // set while a flapping partition lets all pass
+	Loss   int      // lost packets per thousand; 0 means that no packet passes
+	Seed   uint64   // decides which packets are lost
+	Open   bool     // set while a flapping partition lets all packets pass
 
 	packets  uint64 // the number of packets that could have been lost
-	Affected uint64 // frames that it has held, delayed or dropped
+	Affected uint64 // frames that the partition has held, delayed or dropped
 }
 
 // covers reports whether the partition affects what one node sends to another.

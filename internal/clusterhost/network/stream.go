@@ -19,7 +19,7 @@ type stream struct {
 	reverse  *stream
 	sender   tcptime.Sender[Frame]
 
-	dial       *Frame  // its SYN, until the response is on its way
+	dial       *Frame  // the stream's SYN, until the response is on its way
 	handshake  []Frame // a SYN or its response that was lost, and the frames that wait behind it
 	blackHoled bool
 	aborted    bool // The socket is gone, and its machine responds with resets.
@@ -78,7 +78,7 @@ func (s *stream) send(f Frame) {
 	switch {
 	case s.isDialing(): // The only frame that can follow an unanswered dial ends the connection.
 		s.abort()
-	case f.Kind == shm.FrameReset: // It is never retransmitted.
+	case f.Kind == shm.FrameReset: // A reset is never retransmitted.
 		s.abort()
 		if s.Carries() {
 			s.Deliver(f)
@@ -119,7 +119,7 @@ func (s *stream) shakeHands(retransmissions int) {
 // isDialing reports whether the stream, which may be nil, has a SYN of which its peer does not know.
 func (s *stream) isDialing() bool { return s != nil && s.dial != nil && len(s.handshake) > 0 }
 
-// losePower ends the socket of the sender. A peer that has had no response to its SYN sends that again.
+// losePower ends the sender's socket at a power cut. A peer whose SYN has had no response retransmits the SYN.
 func (s *stream) losePower() {
 	switch peer := s.reverse; {
 	case peer.dial == nil:
@@ -144,7 +144,7 @@ func (s *stream) unackedSince() int64 {
 	return 0
 }
 
-// settle updates the timeouts of the connection, or forgets the streams of one that has ended.
+// settle updates the timeouts of the connection. If the connection has ended, it forgets both streams once they idle.
 func (s *stream) settle() {
 	if conn := s.nw.conns[s.conn]; conn != nil {
 		s.nw.setTimers(conn)
@@ -190,7 +190,7 @@ func (s *stream) Now() time.Duration { return time.Duration(max(s.nw.Clock.Now, 
 
 func (s *stream) After(d time.Duration, f func()) (cancel func()) {
 	event := s.nw.Clock.At(int64(s.Now()+d), func() {
-		if s.nw.findStream(s.conn, s.from) == s { // or else the connection or the subtest has ended
+		if s.nw.findStream(s.conn, s.from) == s { // The stream is gone if the connection or the subtest has ended.
 			f()
 			s.settle()
 		}

@@ -11,8 +11,8 @@ import (
 
 // attributeChange is a change of a file's permissions or extended attributes that was not synced.
 type attributeChange struct {
-	number uint64 // of the operation that made it
-	stack  string // of the program, if it is known
+	number uint64 // the number of the operation that made the change
+	stack  string // the program's stack at that operation, if known
 	// What the file had before.
 	mode     uint64
 	extended map[string][]byte
@@ -28,7 +28,7 @@ func (i *inode) setAttributes(r record) {
 			return
 		}
 	} else {
-		i.extended = map[string][]byte{} // the old map stays as it is
+		i.extended = map[string][]byte{} // Copy the map, because before shares it.
 		maps.Copy(i.extended, before.extended)
 		delete(i.extended, r.name)
 		if r.Kind == shm.AttributeSet {

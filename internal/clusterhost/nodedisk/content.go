@@ -79,13 +79,13 @@ func (c *content) invert(offset, n int64) []byte {
 // change is a change of a file's content that was not synced. The system writes whole pages: a page that reaches the
 // disk has everything that the file had there at some moment.
 type change struct {
-	number  uint64  // of the operation that made it
-	resizes bool    // to size; there are no pages then
+	number  uint64  // the number of the operation that made the change
+	resizes bool    // whether the change only sets the file's size, and has no pages
 	first   int64   // the number of the first page
-	offset  int64   // at which the program has written, if that is known
-	pages   []*page // as they were after it
-	size    int64   // of the file after it
-	stack   string  // of the program, if it is known
+	offset  int64   // the offset at which the program has written, if known
+	pages   []*page // the content of the pages after the change
+	size    int64   // the size of the file after the change
+	stack   string  // the program's stack at the change, if known
 }
 
 // begin returns the offset of the first byte that has changed, as far as it is known.

@@ -21,7 +21,7 @@ type Lost struct {
 // Loss is one of the things that are lost.
 type Loss struct {
 	What  string // "the renaming of /new to /state is lost"
-	Stack string // the lines of the program that did it, as overlay.ParseStack reads them, if they are known
+	Stack string // the program's stack at the lost change, if known; overlay.ParseStack reads it
 }
 
 // maxLosses is how many a Lost lists. The last ones matter most.
@@ -37,7 +37,7 @@ func (l *Lost) add(what, stack string) {
 // chances draws which data a power cut loses. Its streams of choices continue from one power cut to the next.
 type chances struct {
 	chooser choice.Chooser
-	prefix  string // of the labels of its streams
+	prefix  string // begins the labels of the streams
 	streams map[string]*choice.Stream
 }
 
@@ -69,8 +69,8 @@ const (
 // What may be left of the changes of a file.
 const (
 	fileWhole  = iota
-	fileLost   // no change
-	filePrefix // the changes up to one, and a part of that
+	fileLost   // All changes are lost.
+	filePrefix // The first changes are kept, the next may be kept in part, and the rest are lost.
 	fileMixed  // each change is kept or lost by itself
 )
 
@@ -79,8 +79,8 @@ const (
 	changeWhole = iota
 	changeLost
 	changeEmpty // the file has its new size, with zeros
-	changeBegun // only its first sectors
-	changeEnded // only its last sectors
+	changeBegun // only the first sectors of the change are kept
+	changeEnded // only its last sectors are kept
 )
 
 // crash returns the disk after a loss of power: a new tree of files, all of which is on the disk. The state stays as it
@@ -119,7 +119,7 @@ func (c *crash) keepNames(s *state) {
 		kept -= c.decide.choose("names", weights...)
 	}
 	c.journaled = s.journaled
-	if !s.strict && kept > 0 { // The journal keeps these changes in order with the changes of names.
+	if !s.strict && kept > 0 { // The journal keeps attribute changes in order with the changes of names.
 		c.journaled = max(c.journaled, s.names[kept-1].number)
 	}
 	for i, change := range s.names {

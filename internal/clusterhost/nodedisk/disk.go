@@ -34,18 +34,18 @@ type Options struct {
 
 // Faults are what is wrong with a disk.
 type Faults struct {
-	Failing int           // how many of a thousand reads, writes and syncs fail
+	Failing int           // failures per thousand reads, writes and syncs
 	Full    bool          // no file can grow
-	Slow    time.Duration // by which each read, write and sync takes longer
+	Slow    time.Duration // added to each read, write and sync
 }
 
 // Status is what has happened to a disk.
 type Status struct {
 	Operations, Syncs      uint64 // in all lives of the node
-	Cut                    bool   // the power has failed, at the operation that CutPower says
-	After                  bool   // when the operation had taken effect
-	Stack                  string // of the program then, as overlay.ParseStack reads it
-	Operation              string // of a guest then, which has no stack: "a write to /log"
+	Cut                    bool   // the power has failed at the operation that CutPower has set
+	After                  bool   // the power has failed after that operation took effect
+	Stack                  string // the program's stack at the power cut, for overlay.ParseStack
+	Operation              string // describes that operation for a guest, which has no stack: "a write to /log"
 	Watched                bool   // a guest uses inotify
 	Slowed, Failed, Denied uint64 // operations that faults have affected
 }
@@ -60,17 +60,17 @@ type Disk struct {
 	node    string // the node's name, for the labels of choices
 	options Options
 	memory  *memfile.Shared[memory]
-	shared  *shm.Disk // in the memory; nil after Close
+	shared  *shm.Disk // points into memory; nil after Close
 	streams map[string]*choice.Stream
-	lock    sync.Mutex // for what follows: a process asks to have its records read at any moment
+	lock    sync.Mutex // guards what follows, since a process may ask to have its records read at any moment
 	state   *state
-	latest  *powerCut // nil before the first
-	failed  error     // to read records
+	latest  *powerCut // the latest power cut, or nil
+	failed  error     // the error of reading records, if any
 	pipes   []*os.File
-	written time.Time // of the latest WriteFile; zero if a process has got or lost the disk since
+	written time.Time // the time of the latest WriteFile; zero if a process has got or lost the disk since
 
 	hasGuest bool      // the latest program was given the disk by PrepareGuest
-	owner    int       // of the files that the host writes; see Guest.Owner
+	owner    int       // the user who gets the files that the host writes; see Guest.Owner
 	original *Original // snapshot files that the next read adds to state, or nil
 }
 
@@ -94,7 +94,7 @@ func New(folder, node string, options Options) (*Disk, error) {
 	options.SyncTime = cmp.Or(options.SyncTime, time.Millisecond)
 	folder, err := filepath.Abs(folder)
 	if err == nil {
-		folder, err = filepath.EvalSymlinks(folder) // as the system names it
+		folder, err = filepath.EvalSymlinks(folder) // The system reports paths without symbolic links.
 	}
 	if err != nil {
 		return nil, err

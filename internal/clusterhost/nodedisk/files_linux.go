@@ -59,5 +59,5 @@ func takeOver(path string, info fs.FileInfo) error {
 
 const (
 	seekData = 3 // whence of a Seek to the next byte that is not in a hole
-	seekHole = 4 // and to the next one that is
+	seekHole = 4 // whence of a Seek to the next hole
 )

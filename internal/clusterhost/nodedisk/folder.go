@@ -28,11 +28,11 @@ func differences(file *os.File, known *content, from, until int64) (
 		copy(is[:], data)
 		seen[number] = true
 		if was := known.pages[number]; was == nil && is != (page{}) || was != nil && is != *was {
-			kept := is // only a page that differs is allocated
+			kept := is // Copy the page here, so that only differing pages are allocated.
 			pages[number] = &kept
 		}
 	})
-	for number := range known.pages { // what is a hole now
+	for number := range known.pages { // Find the known pages that have become holes.
 		if !seen[number] && number*pageSize >= from && number*pageSize < until {
 			pages[number] = nil
 		}
@@ -79,7 +79,7 @@ type comparer struct {
 	// outside is called with each file that something else has changed.
 	outside func(name string)
 	skipped string // a path that is left out
-	only    string // if set, the path of a file: all but it and the folders above it is left out
+	only    string // if set, only this file and the folders above it are compared
 	owner   int    // who gets each file; see Guest.Owner
 	// setsTimes sets each file's modification time from the records, after a program that has left real times.
 	setsTimes bool

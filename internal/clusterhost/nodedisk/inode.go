@@ -25,27 +25,27 @@ type inode struct {
 	modified int64  // ns since 1970
 	target   string // where a symbolic link leads
 
-	extended         map[string][]byte // attributes; the map is replaced, never changed
+	extended         map[string][]byte // extended attributes; the map is replaced, never changed
 	attributeChanges []attributeChange // not synced, the oldest first
 
-	names  map[string]*inode // of a folder, as programs see it
-	stored map[string]*inode // as the disk has it
+	names  map[string]*inode // the entries of a folder, as programs see them
+	stored map[string]*inode // the entries that have reached the disk
 
-	now     content // as programs see it
-	disk    content // as it is if everything is lost that was not synced
+	now     content // the content that programs see
+	disk    content // the content that remains if all unsynced changes are lost
 	changes []change
-	mapped  bool // programs change it through their memory, too
+	mapped  bool // whether programs also change the file through mmap
 
-	original uint64 // the number on the machine of an Original whose content is unchanged, or 0
-	source   string // the file of the machine that has this content; now and disk have only the size until load
+	original uint64 // the real inode number of an Original whose content is unchanged, or 0
+	source   string // the real file that has the content; until load, now and disk have only the size
 
 	// touched is the number of the latest operation that changed the inode. allocated is the latest that changed
 	// metadata which is needed to find the data, such as the size. See state.sync.
 	touched, allocated uint64
 
-	folder *inode // one of its names, as programs see it; nil: it has none
+	folder *inode // folder and name are one of the file's names, as programs see it; nil if there is none
 	name   string
-	linked bool // it has had several names at a time
+	linked bool // whether the file has had several hard links at a time
 }
 
 func newInode(mode uint64, modified int64) *inode {
@@ -59,12 +59,12 @@ func newInode(mode uint64, modified int64) *inode {
 func (i *inode) isFolder() bool { return i.mode&typeMask == typeFolder }
 func (i *inode) isFile() bool   { return i.mode&typeMask == typeFile }
 
-// isPlainFolder reports whether it is a folder that its owner may change, without extended attributes.
+// isPlainFolder reports whether i is a folder that its owner may change, without extended attributes.
 func (i *inode) isPlainFolder() bool {
 	return i.isFolder() && i.mode&0o700 == 0o700 && len(i.extended) == 0
 }
 
-// isPlainFile reports whether it is a file with one name that its owner may change, without extended attributes.
+// isPlainFile reports whether i is a file with one name that its owner may change, without extended attributes.
 func (i *inode) isPlainFile() bool {
 	return i.isFile() && i.mode&0o200 != 0 && !i.linked && len(i.extended) == 0
 }

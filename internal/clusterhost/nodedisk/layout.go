@@ -8,7 +8,7 @@ const (
 	maxShownFiles = 1 << 20
 )
 
-// guestDisk follows shm.Disk. It outlives the processes.
+// guestDisk lies behind shm.Disk in the shared memory. It outlives the processes.
 type guestDisk struct {
 	started      bool // the first process of this life has run
 	unrecorded   bool // the host wants no records
@@ -17,8 +17,8 @@ type guestDisk struct {
 	hasFifos, hasMaps, isWatched, hasWhiteouts bool
 	usedFiles, lastNumber                      uint32
 
-	folders   [2032]byte // strings: the folder of the test, which may be empty, installed folders, and an empty one
-	operation [256]byte  // at which the power fails, for the report
+	folders   [2032]byte // strings: the test's folder (may be empty), the installed folders, and an empty string
+	operation [256]byte  // describes the operation at which the power fails, for the report
 	buckets   [fileBuckets]uint32
 	files     [maxShownFiles]shownFile
 }
@@ -27,12 +27,12 @@ type guestDisk struct {
 type shownFile struct {
 	device, inode uint64
 	modified      int64  // valid if hasTime is set
-	changed       int64  // of the status; 0 if that is the time of modification
+	changed       int64  // the ctime; 0 if it equals the modification time
 	number        uint32 // 0 until the guest meets the file
 	next          uint32 // 1 + the index of the next file of its bucket, or 0
 	hasTime       bool
-	isRemoved     bool // so the machine may give its inode to another file
-	isMapped      bool // the guest may change it through its memory
-	isShm         bool // it is the folder /dev/shm
-	isCopy        bool // it was copied to the disk from a lower layer; see guest/trap/layers.c
+	isRemoved     bool // the file is removed, so the machine may reuse its inode number
+	isMapped      bool // the guest may change the file through mmap
+	isShm         bool // the file is the folder /dev/shm
+	isCopy        bool // the file was copied to the disk from a lower layer; see guest/trap/layers.c
 }

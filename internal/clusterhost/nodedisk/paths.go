@@ -26,7 +26,7 @@ func (d *Disk) resolve(name string) (string, error) {
 		part, pending, _ = strings.Cut(pending, "/")
 		next := path.Join(resolved, part)
 		target, err := os.Readlink(filepath.Join(d.Folder, next))
-		if err != nil { // it is no link, or does not exist
+		if err != nil { // next is not a link, or does not exist.
 			resolved = next
 			continue
 		}

@@ -122,7 +122,8 @@ func (d *Disk) copyTo(folder string) (*inode, writer, error) {
 	return whole, w, w.write(whole, folder)
 }
 
-// catchUp follows the records and compares the files with them. It returns those that something else has changed.
+// catchUp applies the pending records, and compares the real files with the result. It returns the files that have
+// changed without a record.
 func (d *Disk) catchUp() (outside []string, err error) {
 	err = errors.Join(d.failed, d.read(), d.compare(func(name string) {
 		outside = append(outside, strings.TrimPrefix(name, d.Folder))

@@ -15,21 +15,21 @@ type state struct {
 	strict    bool // see Options.Strict
 	ordered   bool // see Guest.OrderedData
 	root      *inode
-	inodes    map[uint64]*inode // by the number that the files have on this machine
-	names     []nameChange      // not on the disk, the oldest first
-	failed    []Loss            // what syncs that failed were to write
+	inodes    map[uint64]*inode // by real inode number
+	names     []nameChange      // the changes of names that are not on the disk, the oldest first
+	failed    []Loss            // the data that failed syncs have lost
 	journaled uint64            // changes of attributes up to this operation are on the disk
 }
 
 // nameChange is a change of names that the file system makes as a whole.
 type nameChange struct {
-	number  uint64 // of the operation that made it
+	number  uint64 // the number of the operation that made the change
 	what    string // "the renaming of /a to /b"
-	stack   string // of the program, if it is known
+	stack   string // the program's stack at that operation, if known
 	entries []entry
 }
 
-// entry is a name that leads to a file from now on; to none if the file is nil.
+// entry is a name in a folder, with the file to which it leads from now on. A nil file removes the name.
 type entry struct {
 	folder *inode
 	name   string
@@ -100,7 +100,7 @@ func (s *state) open(r record, folder *inode) {
 	}
 	file := newInode(r.Mode, int64(r.Time))
 	file.target = string(r.data)
-	s.inodes[r.File] = file // also if an earlier file had the number
+	s.inodes[r.File] = file // This replaces a removed file whose inode number is reused.
 	if folder != nil {
 		s.change(r, "the creation of "+pathOf(folder, r.name), entry{folder, r.name, file})
 	}
@@ -138,7 +138,7 @@ func (s *state) change(r record, what string, entries ...entry) {
 		e.folder.names[e.name] = e.file
 		e.file.touched, e.file.allocated = r.Number, r.Number
 	}
-	for _, e := range entries { // after the old names are gone
+	for _, e := range entries { // Set the new names only now, or the loop above could clear them.
 		if e.file != nil {
 			e.file.folder, e.file.name = e.folder, e.name
 		}

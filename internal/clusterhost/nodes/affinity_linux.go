@@ -15,7 +15,7 @@ import (
 type affinity struct {
 	cpu          int
 	one, allowed unix.CPUSet
-	pinned       bool // the goroutine of the host
+	pinned       bool // whether the host's goroutine is pinned to cpu
 }
 
 // cpuRuns counts the runs of this process on each CPU.

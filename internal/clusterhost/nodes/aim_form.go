@@ -15,7 +15,7 @@ type Form struct {
 	Operation uint8 `json:"operation,omitempty"` // the disk operation at which the power fails; 0: at once
 }
 
-// answer returns the answer to a question of aimedEpisode. It is not ok if the form leaves that to a seed.
+// answer returns the answer to a question of aimedEpisode. ok is false if the form leaves the answer to a seed.
 func (f Form) answer(question string) (answer uint8, ok bool) {
 	answers := map[string]uint8{"kind": f.Kind, "length": f.Length, "shape": f.Shape, "operation": f.Operation}
 	answer, ok = answers[question]
@@ -40,8 +40,8 @@ const rollingWeight = 0.5
 // operationWeights prefer the first operations after an event.
 var operationWeights = [...]float64{1, 0.7, 0.7, 0.6, 0.5, 0.5, 0.4, 0.4, 0.3, 0.3, 0.2, 0.2}
 
-// KindWeight says how promising it is to aim the fault at a position of Kinds, up to 1. The moment matters most for
-// those that interrupt a node.
+// KindWeight says how promising it is, up to 1, to aim the fault t.Kinds[kind]. Faults that interrupt a node weigh
+// most, because their exact moment matters most.
 func (t Trigger) KindWeight(kind int) float64 {
 	switch t.Kinds[kind] {
 	case PowerCut, sim.FaultCrash.String(), gracefulRestart, sim.FaultVanish.String():
@@ -87,7 +87,7 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 		default:
 			forms = append(forms, f)
 		}
-		if lasts >= t.Left { // longer ones are the same
+		if lasts >= t.Left { // The fault already outlasts the disturbance, so longer faults add nothing.
 			break
 		}
 	}

@@ -376,7 +376,7 @@ func (c *cluster) clear() {
 		c.net.ResetEnd(conn, c.roster.test.Endpoint)
 	}
 	for _, n := range removed {
-		n.program = control.Request{} // no event that is left starts it again
+		n.program = control.Request{} // so that no pending event restarts the node
 		c.free(n)
 	}
 	maps.DeleteFunc(c.roster.byAddress, func(_ uint64, n *node) bool { return !n.isTest() })

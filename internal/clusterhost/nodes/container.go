@@ -16,9 +16,9 @@ const DockerPort = 12375
 
 // container is what a node has in addition if the test has started it through Docker.
 type container struct {
-	program    control.Request // The node itself has it only while the container is up.
+	program    control.Request // program starts the server. The node has a copy only while the container is up.
 	inSetup    bool            // inSetup says that the server has had no work since it was started; see dbwire.Setup.
-	stopping   bool            // stopping says that the test has asked it to end.
+	stopping   bool            // stopping says that the test has asked the container to end.
 	outputRead int64           // outputRead is the offset up to which the engine has the output.
 	onReady    func(at int64)  // onReady is called when the setup ends. It is nil in a run without faults.
 	onExit     func()

@@ -21,8 +21,8 @@ var hostAddress = shm.AddressOf(shm.HostName)
 // controller serves the host's own address, at which a test asks for actions on its cluster, and finds Docker.
 type controller struct {
 	c        *cluster
-	requests map[uint64][]byte // the unfinished ones, by connection
-	docker   *docker           // nil until the test dials it
+	requests map[uint64][]byte // the partly received requests, by connection
+	docker   *docker           // nil until the test dials Docker
 }
 
 // converse receives a frame of a connection to the host.
@@ -180,7 +180,7 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 	switch r.Action {
 	case control.Output:
 		reply.Output = n.printed()
-	case control.Wait: // for a process that has ended
+	case control.Wait: // The process has already ended here.
 		reply = n.exitReply()
 	case control.SetClock:
 		n.skew = int64(r.By)
@@ -189,7 +189,7 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 	case control.RestartOnExit:
 		n.policy = &restartPolicy{codes: r.Codes}
 	case control.PowerOff:
-		n.ending = true // also of a program that waits for its restart
+		n.ending = true // This also keeps a program that waits for its restart from starting.
 		h.c.cutPower(n)
 	case control.Kill:
 		n.ending = true

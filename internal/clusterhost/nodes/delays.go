@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// delays draws the delays of installed programs, which need no disturbance: of replies, commits and threads.
+// delays draws the delays of installed programs' replies, commits and threads. These happen without a disturbance.
 type delays struct {
 	run         *Run
 	roster      *roster
@@ -97,7 +97,7 @@ var commitDelays = [...]time.Duration{2 * time.Millisecond, 20 * time.Millisecon
 type commitState struct {
 	*dbwire.Database
 	inBlock bool
-	// A statement may be named in the latest request, or in the previous one that has prepared it.
+	// The latest two requests. A statement's text is in the latest, or in the previous request if that prepared it.
 	latest, previous []byte
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// diskFaults are the faults that a disk has at one time, by their causes. The cause nil is the test.
+// diskFaults are the faults that a disk has at one time, by their causes. The key nil has those that the test has set.
 type diskFaults map[*overlay.Fault]nodedisk.Faults
 
 // combined returns what all of them do: delays add up, and the highest rate of errors counts.
@@ -27,10 +27,10 @@ func (active diskFaults) bounded() nodedisk.Faults {
 
 // setDiskFaults replaces the faults that a disk has from one cause. The faults of other causes stay.
 func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
-	if err := n.disk.SetFaults(faults); err != nil { // they are not valid
+	if err := n.disk.SetFaults(faults); err != nil { // The faults are invalid.
 		return err
 	}
-	if n.diskFaults == nil || in.run.Test.FirstModel { // in that model, each change replaces all faults
+	if n.diskFaults == nil || in.run.Test.FirstModel { // In old failure files, each change replaces all faults.
 		n.diskFaults = diskFaults{}
 	}
 	n.diskFaults[cause] = faults
@@ -57,7 +57,8 @@ func (in *injector) failingDisk(e *episode, n *node) func() {
 	return in.breakDisk(e, n, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
 }
 
-// breakDisk gives the disk of a node one kind of fault. A program may end for it, and is then started again.
+// breakDisk gives the disk of a node one kind of fault. If the program exits meanwhile, it restarts when the fault
+// ends.
 func (in *injector) breakDisk(e *episode, n *node, text string, faults nodedisk.Faults) func() {
 	in.countEffects(e, func() uint64 {
 		status := n.disk.Status()

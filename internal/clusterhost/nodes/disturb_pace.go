@@ -11,10 +11,10 @@ import (
 // A pace spreads the faults of a ready workload evenly over its length. Growing slots would put most of them into the
 // first second, when the servers have no state yet. The zero value is for all other tests, whose length is unknown.
 //
-// Only the weights of its choices depend on each other, so shrinking can shorten a run without moving its faults.
+// The choices of a pace affect only each other's weights, so shrinking can shorten a run without moving its faults.
 type pace struct {
-	length time.Duration // of the clients and the faults
-	slot   time.Duration // of each kind of fault
+	length time.Duration // how long the clients run and faults are injected
+	slot   time.Duration // the length of a slot, for each kind of fault
 	gap    time.Duration // the mean time between two faults of any kind
 	// focus selects the node that gets most faults and actions, or is 0. Many bugs need several on one node, such as
 	// a shutdown during a snapshot on a slow disk, while the other nodes continue to serve.
@@ -26,7 +26,7 @@ const (
 	slotLabel   = "workload/slot"
 	focusLabel  = "workload/focus"
 
-	slotSizes = 6 // Each is half of the one before, and the last is a control.Beat.
+	slotSizes = 6 // Each slot size is half the previous size, and the last is a control.Beat.
 	minGap    = 500 * time.Millisecond
 	maxGap    = 4 * time.Second
 	offsets   = 16 // A fault begins up to this many milliseconds after a beat, while its requests are in flight.

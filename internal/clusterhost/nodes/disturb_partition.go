@@ -12,14 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// The shapes of the partitions that a run draws. Their numbers are in failure files. Unless it says otherwise, the test
-// and other clients reach all servers.
+// The shapes of the partitions that a run draws. Their numbers are in failure files. Unless a shape says otherwise,
+// the test and other clients reach all servers.
 const (
 	shapeCutOff   = iota // some servers are cut off from all other nodes, and from the test
 	shapeSplit           // the servers are split in two
 	shapeBusiest         // the busiest server is alone
 	shapeOneWay          // some servers hear the others and are not heard, or the opposite
-	shapeBridge          // the servers are split in two, but for one that reaches all
+	shapeBridge          // the servers are split in two, except for one server that reaches both sides
 	shapeFlapping        // a split comes and goes
 	shapeLossy           // some servers lose packets, also the packets of clients
 	shapes

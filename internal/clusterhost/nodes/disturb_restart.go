@@ -29,7 +29,7 @@ type shutdown struct {
 	downtime    time.Duration // downtime passes between the exit and the start, and again before the next node stops.
 	remaining   []*node       // remaining are the nodes that a rolling restart has yet to stop.
 	required    bool          // required says that the program is not killed, but must exit.
-	hangs       bool          // hangs says that it has failed to.
+	hangs       bool          // hangs says that a required exit has not happened in time.
 }
 
 // restartGracefully begins a restart as a deployment does it. The episode ends by itself, so there is nothing to undo.

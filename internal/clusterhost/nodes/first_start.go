@@ -26,8 +26,8 @@ var startKinds = []string{sim.FaultCrash.String(), PowerCut}
 // firstStarts lets faults be aimed at the first starts of Go programs.
 type firstStarts struct {
 	injector *injector
-	unseen   []*firstStart // starts after which the test has only prepared other nodes
-	offered  []*firstStart // starts that a workload has followed
+	unseen   []*firstStart // the starts that are not yet offered, since the test has only prepared other nodes so far
+	offered  []*firstStart // the starts that a workload has followed, so that faults can be aimed at them
 }
 
 type firstStart struct {
@@ -35,10 +35,10 @@ type firstStart struct {
 	node  *node
 	began int64
 	fault *episode // nil unless the start is postponed
-	ended bool     // the program has responded to the test
+	ended bool     // the start is over: the program has responded to the test, exited, or taken too long
 }
 
-// hold is called before the first start of a node's program, and reports whether that is postponed.
+// hold is called before the first start of a node's program, and reports whether the start is postponed.
 func (fs *firstStarts) hold(n *node) bool {
 	in := fs.injector
 	s := &firstStart{node: n, began: in.clock.Now}

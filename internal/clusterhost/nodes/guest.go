@@ -15,9 +15,9 @@ import (
 
 // A runner runs the windows of a process: a link for a Go program, a guestRunner for an installed server.
 type runner interface {
-	run()       // lets it run the window that is in its memory
+	run()       // lets the process run the window that is set in its shared memory
 	wait() bool // returns at the end of the window, or false when the process has ended
-	stop()      // makes it end where it waits
+	stop()      // makes the process end where it waits
 	close()
 }
 
@@ -27,7 +27,7 @@ type guests struct {
 	run    *Run
 	roster *roster
 	all    []*overlay.Guest // in the order in which they were started
-	// bytes and mutedBytes count the recorded traffic. What is muted takes no room from the rest.
+	// bytes and mutedBytes count the recorded traffic. Muted traffic has its own limit, so it displaces nothing.
 	bytes, mutedBytes int
 	// callers has the shm.FrameCallers of the requests that are on their way, by connection, if the run is described.
 	callers map[uint64][]frame
@@ -53,7 +53,7 @@ func (gs *guests) requestSegment(client *node, f frame) overlay.Segment {
 	}
 	for text := range strings.Lines(string(waiting[0].Data)) {
 		number, file, _ := strings.Cut(strings.TrimSuffix(text, "\n"), " ")
-		line, _ := strconv.Atoi(number) // The overlay has written it.
+		line, _ := strconv.Atoi(number) // The overlay writes only valid numbers.
 		s.Stack = append(s.Stack, overlay.Frame{File: file, Line: line})
 	}
 	return s
@@ -74,7 +74,7 @@ func (n *node) database() *dbwire.Database {
 	return db.Of(n.program.Guest.Kind)
 }
 
-// databaseKind returns the kind of a message that a database's protocol names, and else nothing.
+// databaseKind returns the kind of a message as the database's protocol names it, or "" for other programs.
 func databaseKind(from, to *node, data []byte) messageKind {
 	_, name := to.database().Classify(data, nil)
 	if from.database().NamesReplies {

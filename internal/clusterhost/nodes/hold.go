@@ -78,7 +78,7 @@ type PlaceUse struct {
 type holder struct {
 	Trigger                  // for the search; its Places are nil until a test asks for holds
 	began     int64          // when a test first asked for holds
-	over      [MaxHolds]bool // by the positions in Run.Holds
+	over      [MaxHolds]bool // which of Run.Holds have already taken place
 	restEnds  int64
 	grantStep uint64 // the latest step in which a node was allowed to hold
 }
@@ -238,7 +238,7 @@ func (in *injector) drawHold(h Hold, d *disturbance) (*episode, time.Duration) {
 	if !slices.Contains(d.kinds, sim.FaultPause.String()) {
 		times = times[:shortHolds]
 	}
-	weighted(passQuestion, passWeights) // The node got this choice in advance; asking records it.
+	weighted(passQuestion, passWeights) // The node got Hold.Pass in advance. Ask anyway, to record the choice.
 	return e, holdTimes[weighted("time", times)]
 }
 

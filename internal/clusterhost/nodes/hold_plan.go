@@ -76,13 +76,13 @@ func (p Place) WasHeld(faults []overlay.Fault) bool {
 // A Hold stops a goroutine at a place, on whichever node comes there first, and may begin a fault there meanwhile.
 type Hold struct {
 	Place Place
-	From  time.Duration // From is when it begins to wait, in whole milliseconds after the first faults were asked for.
-	Pass  int           // Pass is which pass of a process it stops then, from 1 to MaxPasses.
+	From  time.Duration // From is when the hold is armed, in whole ms after faults were first requested.
+	Pass  int           // Pass is which pass through the place is held after that, from 1 to MaxPasses.
 	// Kind is the position of its fault in Trigger.Kinds, from 1. With 0, the goroutine is only held.
 	Kind int
-	Seed uint64 // Seed draws the rest, unless the hold is from a failure file.
+	Seed uint64 // Seed draws the hold's other choices, unless the hold is from a failure file.
 
-	recorded map[string]int // the answers of that file, by their questions
+	recorded map[string]int // the answers in the failure file, by question
 }
 
 // The limits of the holds of a run.

@@ -19,7 +19,7 @@ type images struct {
 
 	mu      sync.Mutex // mu guards the following fields.
 	notices []string
-	taken   int // Local.Notices has returned this many.
+	taken   int // how many of the notices Local.Notices has returned
 }
 
 func findImages() *images {

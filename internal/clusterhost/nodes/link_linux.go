@@ -11,9 +11,9 @@ import (
 // link connects the host with a node by two pipes. Each byte that the host sends lets the node run, and each that it
 // receives says that the node has reached the end of its window. With a socket, each read would wake the writer, too.
 type link struct {
-	to, from int         // to is -1 when it is closed
+	to, from int         // the host's ends of the pipes; to is -1 once it is closed
 	others   [2]*os.File // the node's ends: it reads the first, and writes the second
-	running  bool        // in a window
+	running  bool        // whether the node is in a window
 }
 
 func newLink() (*link, error) {
@@ -37,9 +37,9 @@ func (l *link) run() {
 
 // wait returns when the node has reached the end of its window, and false if it has ended instead.
 //
-// Most windows take microseconds. For so long this goroutine keeps its processor, by calls of which the scheduler does
-// not learn: handing it over and back would cost more than the window. The wait is bounded, and a signal ends it, so
-// that a garbage collection or another goroutine is not held up.
+// Most windows take microseconds. So this goroutine first waits in raw system calls, which keep its P: handing the P
+// to another thread and back would cost more than the window. That wait is bounded, and a signal ends it, so that a
+// garbage collection or another goroutine is not held up.
 func (l *link) wait() bool {
 	var signal [1]byte
 	if l.running {

@@ -20,10 +20,10 @@ const (
 
 // livelock follows the number of messages between servers in each second. The zero value ignores them.
 type livelock struct {
-	began    int64 // when the faults did; 0 if it ignores the messages
-	second   int64 // of the latest message
-	messages int   // in that second
-	usual    []int // the messages of the earlier seconds with faults that had any
+	began    int64 // when the faults began; 0 if messages are not counted
+	second   int64 // the second of the latest message
+	messages int   // the number of messages in that second
+	usual    []int // the message counts of earlier seconds during the faults, without zeros
 	busyRate int   // the number of messages that makes a second busy; 0 until the faults have ended
 	busy     int   // the number of busy seconds in a row before the current one
 }

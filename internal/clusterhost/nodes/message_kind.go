@@ -18,9 +18,9 @@ type messageKind string
 
 const (
 	maxKindsOfLink = 32  // further kinds from one node to another are "other data": they may be random
-	maxKindBytes   = 256 // of a message that are looked at
-	maxKindWord    = 24  // bytes
-	maxKindPath    = 3   // elements
+	maxKindBytes   = 256 // how many bytes of a message are looked at
+	maxKindWord    = 24  // bytes of a word
+	maxKindPath    = 3   // elements of a URL's path
 )
 
 // messageKinds is what is known of the messages of a run.

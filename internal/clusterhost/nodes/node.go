@@ -30,7 +30,7 @@ type node struct {
 	policy     *restartPolicy // policy is nil if an exit is a failure.
 	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
 	diskFaults diskFaults
-	guest      *guestNode  // guest is nil unless it has the files of an installed server.
+	guest      *guestNode  // guest is nil unless the node has the files of an installed server.
 	sqlite     *sqliteNode // sqlite is nil unless the node stands for the file of a service.
 	container  *container  // container is nil unless the test has started the node through Docker.
 
@@ -59,7 +59,7 @@ type node struct {
 	diskErrors uint64         // diskErrors is the number of errors that the disk had before this process started.
 	powerEnds  bool           // powerEnds says that the power fails when the program ends, if not before.
 
-	faultyUntil int64 // faultyUntil is when it no longer counts towards a faultLimit.
+	faultyUntil int64 // faultyUntil is when the node stops counting towards a faultLimit.
 
 	next    int64 // next is when the node next runs if nobody sends it anything.
 	until   int64 // until is the end of the window that is about to begin.
@@ -133,7 +133,7 @@ func (c *cluster) launch(n *node, p *process) error {
 	return nil
 }
 
-// maxTag is the largest tag. That is the highest byte of the numbers of a process's goroutines, from 1 on.
+// maxTag is the largest tag. A process's tag, from 1, is the highest byte of the numbers of its goroutines.
 const maxTag = 255
 
 // tagged returns the delays of the process with a tag. The delays of all processes together could exceed the limit of
@@ -223,7 +223,7 @@ func (n *node) closeProcess() {
 
 // failedOperations returns how many operations the disk of a node has failed so far.
 func (n *node) failedOperations() uint64 {
-	if n.disk == nil { // the disk of the test
+	if n.disk == nil { // The test's own node has no simulated disk.
 		return 0
 	}
 	status := n.disk.Status()

@@ -13,13 +13,13 @@ import (
 func (n *node) printed() []byte { return n.printedFrom(0) }
 
 func (n *node) printedFrom(offset int64) []byte {
-	text, _ := io.ReadAll(io.NewSectionReader(n.output, offset, math.MaxInt64-offset)) // it is a file of our own
+	text, _ := io.ReadAll(io.NewSectionReader(n.output, offset, math.MaxInt64-offset)) // The host owns this file.
 	return text
 }
 
 // beginOutput notes where the output of the node's next process begins.
 func (c *cluster) beginOutput(n *node) {
-	if n.output == nil { // the test
+	if n.output == nil { // The test's own node has no output file.
 		return
 	}
 	size, err := n.output.Seek(0, io.SeekEnd)
@@ -51,8 +51,8 @@ func (c *cluster) endRecord(n *node, code int) *records.Node {
 	return &records.Node{Name: n.Name, Code: code, At: c.clock.Passed(), Output: output, Log: n.result.Records}
 }
 
-// checkCrash fails the run if the process of a node, which has ended, has crashed or had a data race. An exit may be
-// expected, but these never are.
+// checkCrash fails the run if the ended process of a node has crashed or had a data race. An exit may be expected, but
+// a crash or a race never is.
 func (c *cluster) checkCrash(n *node) {
 	if n.output == nil || n.process.command == nil || n.crash != nil {
 		return
@@ -61,12 +61,12 @@ func (c *cluster) checkCrash(n *node) {
 		return
 	}
 	n.crash = c.endRecord(n, n.process.command.ProcessState.ExitCode())
-	if !n.program.Ends { // otherwise the test waits for its exit code, and may have a better verdict
+	if !n.program.Ends { // If the program is meant to end, the test awaits its exit and may give a better verdict.
 		c.reportCrash(n)
 	}
 }
 
-// reportCrash makes the crash of a node the failure of the run, unless that has another one.
+// reportCrash makes the crash of a node the failure of the run, unless the run has already failed.
 func (c *cluster) reportCrash(n *node) {
 	testFailed := c.roster.test.result != nil && !c.roster.test.result.Passed
 	if n.crash != nil && !c.outcome.failed && !testFailed {

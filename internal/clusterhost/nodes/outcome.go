@@ -18,7 +18,7 @@ type outcome struct {
 	record     *record
 	deadline   time.Time     // in real time
 	cpuLimit   time.Duration // the Timeout of a test with IgnoresLoad, or 0
-	extensions int           // of deadline, for the load of the machine
+	extensions int           // how often deadline was extended because the machine is busy
 	timedOut   bool
 	err        error
 	failed     bool             // whether a node has broken an assertion or ended by itself

@@ -89,6 +89,6 @@ func hasPrefix(file, prefix string) bool {
 	}
 	defer f.Close()
 	head := make([]byte, len(prefix))
-	_, _ = f.Read(head) // What is not read stays zero.
+	_, _ = f.Read(head) // After a short read, the rest of head is zero and does not match.
 	return string(head) == prefix
 }

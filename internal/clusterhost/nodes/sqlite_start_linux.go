@@ -39,7 +39,7 @@ func (s LocalServer) realPath(folder string) string {
 // rootAbove returns the folder to which a path such as ../app.db climbs, and the way back to the working folder. The
 // service cannot start in / then: SQLite resolves ".." itself, and refuses to climb above the root.
 func (s LocalServer) rootAbove(folder string) (root, workingFolder string) {
-	above, _ := filepath.Abs(folder) // Without a working folder, the journey could not have been read.
+	above, _ := filepath.Abs(folder) // Abs cannot fail: the journey was read from the working folder.
 	for name := path.Clean(s.File); strings.HasPrefix(name, "../") && above != "/"; name = name[len("../"):] {
 		above, workingFolder = filepath.Dir(above), path.Join(filepath.Base(above), workingFolder)
 		root = above
@@ -109,7 +109,7 @@ func (s LocalServer) prepareSQLite(setup Setup, runSetup func() error) ([]File, 
 	}
 	files, unreadable := s.readSQLite(setup.Folder)
 	if isNewFile(real, time.Unix(began.Unix())) {
-		_ = moveToCache(real) // The next search names a file that is left.
+		_ = moveToCache(real) // If the file stays, the next search asks the user to move it away.
 	}
 	return files, errors.Join(err, unreadable)
 }

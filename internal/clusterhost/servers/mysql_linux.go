@@ -70,7 +70,7 @@ var formatSettings = []string{"innodb_page_size", "lower_case_table_names", "inn
 func (p mysqlEngine) Migrated(
 	ctx context.Context, args []string, r migrate.Reader, sources []control.Migration,
 ) (*guest.Snapshot, error) {
-	migrations, err := migrate.Reader{Folder: r.Folder, Split: migrate.ForMySQL}.Read(sources) // in any model
+	migrations, err := migrate.Reader{Folder: r.Folder, Split: migrate.ForMySQL}.Read(sources) // without SecondModel
 	if err != nil {
 		return nil, err
 	}
@@ -131,8 +131,8 @@ func (p mysqlEngine) Initialized(
 	return p.runEntryPoint(ctx, s, empty, func(*guest.Folder) error { return nil })
 }
 
-// empty returns the files of a new server, which has accounts but no database. It writes them as a guest, so they have
-// no real time in them.
+// empty returns the files of a new server, which has accounts but no database. The server writes them as a guest, so
+// they contain no real timestamps.
 func (p mysqlEngine) empty(ctx context.Context, args []string) (*guest.Snapshot, error) {
 	const name = ".initialize.sql" // MySQL requires an empty folder, but overlooks a hidden file.
 	args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool {

@@ -120,7 +120,7 @@ func (p postgresEngine) WithLogins(ctx context.Context, logins []dbwire.Login) (
 
 func (p postgresEngine) createDatabase(step, definition string) migrate.Migration {
 	if p.isAtLeast("15") {
-		definition += " STRATEGY file_copy" // for less WAL
+		definition += " STRATEGY file_copy" // This strategy writes less WAL.
 	}
 	return migrate.Single(step, "CREATE DATABASE "+definition)
 }
@@ -173,7 +173,7 @@ var errInitdb = errors.New("initdb fails")
 func (p postgresEngine) empty(ctx context.Context, locale dockerapi.Locale) (*guest.Snapshot, error) {
 	conf, localeArgs := postgresConf, strings.Fields(locales[locale].args)
 	if p.isAtLeast("18") {
-		conf += "io_method = sync\n" // for three processes fewer
+		conf += "io_method = sync\n" // This saves three I/O worker processes.
 	}
 	key := fmt.Sprint(conf, postgresAccess, uint64(systemIdentifier), localeArgs)
 	return p.newFiles(key, func(f *guest.Folder) error {

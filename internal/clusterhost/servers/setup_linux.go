@@ -121,7 +121,7 @@ type bridge struct {
 
 // bridged is a connection of the setup command.
 type bridged struct {
-	id      uint64 // 0 until the server knows it
+	id      uint64 // the connection's ID; 0 until it is dialed at the server
 	conn    net.Conn
 	server  *SetupServer
 	busy    bool          // the server owes a reply
@@ -138,7 +138,7 @@ type arrival struct {
 func (b *bridge) accept(listener net.Listener, s *SetupServer) {
 	for {
 		conn, err := listener.Accept()
-		if err != nil { // it is closed when the command has ended
+		if err != nil { // The listener is closed when the command has ended.
 			return
 		}
 		b.add(conn, s)

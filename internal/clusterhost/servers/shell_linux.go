@@ -46,7 +46,7 @@ func runShell(command string, ports []string) (code int) {
 		return 1
 	}
 	go func() {
-		_, _ = os.NewFile(hostSocket, "host").Read(make([]byte, 1)) // it returns when the host has ended
+		_, _ = os.NewFile(hostSocket, "host").Read(make([]byte, 1)) // The read returns when the host has ended.
 		_ = unix.Kill(0, unix.SIGKILL)
 	}()
 	sh := exec.Command("/bin/sh", "-c", command)
@@ -61,7 +61,7 @@ func runShell(command string, ports []string) (code int) {
 // openPorts returns listeners on loopback: for each port one of IPv4 and, if the system has that, one of IPv6.
 func openPorts(ports []string) (listeners []int, err error) {
 	for _, text := range ports {
-		port, _ := strconv.Atoi(text) // the host has written it
+		port, _ := strconv.Atoi(text) // The host passes only valid numbers.
 		four, err := listen(unix.AF_INET, &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}})
 		six, errSix := listen(unix.AF_INET6, &unix.SockaddrInet6{Port: port, Addr: [16]byte{15: 1}})
 		switch {
@@ -112,7 +112,7 @@ func OccupiedPort(ports []int) int {
 // shell is a setup command that runs.
 type shell struct {
 	listeners []net.Listener
-	ended     chan error // gets its result
+	ended     chan error // receives the command's error, if any, and is then closed
 	socket    *os.File
 	output    tail
 	wall      firewall.Firewall
@@ -157,8 +157,8 @@ func (s *shell) start(command *exec.Cmd) error {
 		return fmt.Errorf("start the setup command in %s: %w", command.Dir, err)
 	}
 	go func() {
-		_ = command.Wait()                                // its exit code says enough
-		_ = unix.Kill(-command.Process.Pid, unix.SIGKILL) // what it has left in the background
+		_ = command.Wait()                                // The exit code is checked below.
+		_ = unix.Kill(-command.Process.Pid, unix.SIGKILL) // Kill the command's background processes.
 		for _, refused := range s.wall.Close() {
 			fmt.Fprintf(&s.output, "windtunnel: %s, which is not a simulated server\n", refused)
 		}
@@ -176,7 +176,7 @@ func (s *shell) receiveListeners(socket int) error {
 	if err != nil {
 		return os.NewSyscallError("recvmsg", err)
 	}
-	messages, _ := unix.ParseSocketControlMessage(rights[:size]) // the kernel has written them
+	messages, _ := unix.ParseSocketControlMessage(rights[:size]) // The kernel's messages are well-formed.
 	if len(messages) == 0 && n == 0 {
 		return errors.New("the process for the setup command has ended before it could start that")
 	} else if len(messages) == 0 && text[0] == 0 { // There are no servers.

@@ -52,7 +52,7 @@ var nextValue = regexp.MustCompile("^nextval\\(`(.+)`\\.`(.+)`\\)$")
 
 func backquote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// parseMySQLCatalog reads the results of selectMySQLCatalog. Names in other databases than the own one have a prefix.
+// parseMySQLCatalog reads the results of selectMySQLCatalog. Names outside the database own get a prefix.
 func parseMySQLCatalog(own string, tables, columns, foreignKeys [][]string) mysqlCatalog {
 	type columnID struct{ table, name string }
 	nameOf := func(row []string) string { return strings.TrimPrefix(row[0]+".", own+".") + row[1] }

@@ -66,13 +66,13 @@ func (r *Reader) latestTransaction() int64 {
 }
 
 func number(text string) int64 {
-	n, _ := strconv.ParseInt(text, 10, 64) // The server has formatted it.
+	n, _ := strconv.ParseInt(text, 10, 64) // The server sends only valid numbers.
 	return n
 }
 
 // A relation is a table with the columns that are compared.
 type relation struct {
-	name        string // The server has quoted it, and the names of the columns.
+	name        string // quoted by the server, as the names of the columns are
 	partitioned bool
 	bytes       int64
 	columns     []equivalence.Column

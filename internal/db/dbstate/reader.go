@@ -48,14 +48,14 @@ func (s *session) works() bool {
 
 // A Reader reads the data of a service before and after requests, in each of its clusters.
 //
-// It does not read large tables at first, but has the server count their rows. If requests turn out to change one, the
-// check begins again and reads it.
+// It does not read large tables at first, but has the server count their rows. If requests turn out to change such a
+// table, the check begins again and reads that table.
 type Reader struct {
 	host *Host
 	// unread has the large tables that no request has changed so far. The first read of a state finds them.
 	unread   []string
 	measured bool
-	saves    int      // saves counts the calls of Save. The session has their copies, and so stays open.
+	saves    int      // saves counts the calls of Save. The saved copies live in the session, which must stay open.
 	called   []string // the stand-ins for which records.Compared was sent
 
 	// The other fields belong to the current cluster.

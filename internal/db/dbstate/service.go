@@ -15,7 +15,7 @@ import (
 type Service struct {
 	SQL      Server
 	Redis    []Server      // without replicas and Sentinels
-	StandIns []Server      // Their Ignored has patterns for the HOST/PATH of calls.
+	StandIns []Server      // Their field Ignored has patterns for the HOST/PATH of calls.
 	Quiet    time.Duration // the quiet period that the user has set, or 0
 	// Disturbed has the nodes that may crash while requests are retried. With nil, all may.
 	Disturbed []string
@@ -28,7 +28,7 @@ type Server struct {
 	Database   string
 	Args       []string // of Redis
 	Ignored    []string // patterns of tables, columns or keys
-	HasMailbox bool     // it is a stand-in with a standin.MailboxFile
+	HasMailbox bool     // whether the node is a stand-in with a standin.MailboxFile
 }
 
 func (s Server) address(port int) string { return net.JoinHostPort(s.Node, strconv.Itoa(port)) }

@@ -17,10 +17,10 @@ type Access struct {
 	Locks      bool // FOR UPDATE or FOR SHARE
 	deletes    bool
 	inserts    bool
-	Changes    []string // the columns that it updates
+	Changes    []string // the columns that the statement updates
 	Overwrites []string // the columns that the statement sets to a constant
-	Mentions   []string // all its names, and "*"
-	Names      []string // all tokens of SQL but its constants
+	Mentions   []string // all names in the statement, and "*"
+	Names      []string // all tokens of the statement except its constants
 }
 
 // Conflicts reports whether two statements may touch the same row, and one of them writes it.

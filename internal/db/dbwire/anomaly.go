@@ -43,7 +43,7 @@ type Anomaly struct {
 // maxCompared is the number of earlier transactions, and of later ones, with which a transaction is compared.
 const maxCompared = 200
 
-// finders return the anomaly of a transaction with some of the others, or the zero value.
+// Each of the finders looks for one kind of anomaly between t and the transactions near it, or returns the zero value.
 var finders = []func(t *Transaction, near []*Transaction) Anomaly{
 	lockedAtOnce, deadlock, duplicateKey, lostUpdate, writeSkew, unknownCommit,
 }
@@ -93,7 +93,7 @@ func (t *Transaction) Covers(from, until time.Duration) bool {
 
 // sees estimates the time of the snapshot that a statement has read.
 func (t *Transaction) sees(s *Statement) time.Duration {
-	if t.Database.SnapshotAtFirstRead { // Only plain reads use it. Other statements see the latest data.
+	if t.Database.SnapshotAtFirstRead { // Only plain reads use the snapshot. Other statements see the latest data.
 		isPlain := func(s *Statement) bool { return len(s.Read) > 0 && len(s.Written) == 0 && !s.Locks }
 		if first := slices.IndexFunc(t.Statements, isPlain); t.Isolation == RepeatableRead && isPlain(s) {
 			return t.Statements[first].At

@@ -29,14 +29,14 @@ type Database struct {
 	Socket     string         // the name of its Unix socket, before the port
 	Replicas   []string       // programs whose traffic with each other is replication
 	LockFile   string         // a file that prevents a start if a power cut has left it empty
-	DialTime   time.Duration  // to accept a connection on localhost
+	DialTime   time.Duration  // how long the server takes to accept a connection on localhost
 	NewTracker func() Tracker // nil if each reply belongs to the latest request
-	// DeferCommit divides a request with one statement outside of a transaction. It is nil if the protocol cannot.
+	// DeferCommit splits an autocommit statement into its execution and its commit. It is nil if the protocol cannot.
 	DeferCommit func(request []byte) (_ Deferred, ok bool)
 	// ConflictCodes has the bytes that begin the SQLSTATE of the classes 23 and 40 in an error.
 	ConflictCodes []string
 
-	SQL                 bool // tables, logins and migrations; otherwise keys and a password
+	SQL                 bool // The server has tables, logins and migrations, not keys and a password.
 	AnyPassword         bool // The simulated server checks no password.
 	StopsBySIGINT       bool // After SIGTERM, the server would wait for its clients.
 	SpeaksFirst         bool
@@ -44,7 +44,7 @@ type Database struct {
 	LoginIsCommand      bool // A client may ignore a timeout of its handshake, and use the connection.
 	SlowCommits         bool // The server's program has a commit log, whose writes can be delayed.
 	InProcess           bool // whether the client runs the statements, and only announces them; see package sqlite
-	SnapshotAtFirstRead bool // at REPEATABLE READ; otherwise at the first statement
+	SnapshotAtFirstRead bool // REPEATABLE READ takes its snapshot at the first read, not statement.
 }
 
 // HasConflict reports whether a reply has a deadlock, a serialization failure or a violated constraint.

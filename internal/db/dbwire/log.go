@@ -15,11 +15,11 @@ type Statement struct {
 	Result string // the first rows, the number of changed ones, or the error
 	Failed bool
 	Cause  Cause
-	// At is when it has reached the server, and Done when the server has replied; 0: never. Computing takes no virtual
-	// time, so a statement that takes some has waited.
+	// At is when the statement has reached the server, and Done when the server has replied; 0: never. Computing takes
+	// no virtual time, so a statement that takes any time has waited.
 	At, Done time.Duration
 	Transit  time.Duration // the part of Done-At that is not waiting; see Database.InProcess
-	Shared   bool          // Its connection is in the transaction of another sender.
+	Shared   bool          // whether the statement runs within another sender's transaction; only for SQLite
 	Access
 	Rows int // the number of rows that the statement has returned or changed
 
@@ -49,7 +49,7 @@ type Cause int
 const (
 	Deadlocked Cause = iota + 1
 	NotUnique
-	NoParent  // of a foreign key
+	NoParent  // A foreign key is violated.
 	NoScript  // Redis lacks the source for a hash.
 	Undecoded // a placeholder for all statements of a connection that cannot be read
 	Busy      // SQLite says "database is locked".
@@ -70,7 +70,7 @@ type Transaction struct {
 	ReplyLost bool
 	// Goroutine identifies the sender of the first statement within its client, or is 0. The caller sets it.
 	Goroutine uint32
-	Request   int // see overlay.Segment. The caller sets it.
+	Request   int // the request that has sent the transaction; see overlay.Segment. The caller sets it.
 
 	previous *Transaction // the latest earlier transaction with the same Client and Goroutine; see linkGoroutines
 }
@@ -142,12 +142,12 @@ type Connection struct {
 	conn         uint64
 	client       string
 	DatabaseName string
-	Isolation    string       // of the transactions that set none
-	Open         *Transaction // nil: the next statement begins one
+	Isolation    string       // the level of the transactions that set none
+	Open         *Transaction // the open transaction; if nil, the next statement begins a new one
 	// InBlock says that Open began with BEGIN. Only SQLite sets it, because there a cursor also keeps a transaction
 	// open.
 	InBlock           bool
-	Requests, Replies []byte // not yet whole messages
+	Requests, Replies []byte // received bytes that do not yet form a whole message
 }
 
 // Add appends a statement to the open transaction.

@@ -85,8 +85,8 @@ type Check struct {
 	// VerifyRequests asks whether each request works in some order. That may take a serial run for every order.
 	VerifyRequests bool
 	MeantToFail    []int // MeantToFail has the requests that are exempt from VerifyRequests.
-	// Blame finds the cause of the server error of a request, which has none in any serial order. Without it, that is
-	// the Service. Its error ends the check.
+	// Blame finds the cause of a request's server error that occurs in no serial order. If Blame is nil, the cause is
+	// the Service. An error of Blame ends the check.
 	Blame func(run Run, request int) (Culprit, error)
 
 	orders map[string]*serialOrder

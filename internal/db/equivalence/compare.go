@@ -19,8 +19,8 @@ const (
 // Comparison is the result of Reference.Compare.
 type Comparison struct {
 	Result Result
-	// Differences are those before the requests for DifferentStart, and otherwise those after them. Of a table with
-	// many, only the first are listed.
+	// Differences compares the states before the requests for DifferentStart, and otherwise the states after them. If
+	// a table has many differences, only the first are listed.
 	Differences []Difference
 	renamedIDs  []Difference // renamedIDs has the IDs of the starting state that the two runs give to different rows.
 }

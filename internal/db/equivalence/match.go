@@ -171,7 +171,7 @@ func (m *matcher) matchTimes(p *pattern, text string) bool {
 }
 
 func (m *matcher) matchID(p *pattern, text string) bool {
-	own, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers have this origin.
+	own, _ := strconv.ParseInt(p.text, 10, 64) // A pattern from a sequence is always a number.
 	other, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || slices.Contains(p.reserved, other) {
 		return false
@@ -189,7 +189,7 @@ func (m *matcher) matchID(p *pattern, text string) bool {
 
 // matchDerived reports whether both numbers can be a new ID of their run plus the same constant, as in ID + 1000.
 func (m *matcher) matchDerived(p *pattern, text string) bool {
-	own, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers have this origin.
+	own, _ := strconv.ParseInt(p.text, 10, 64) // A derived pattern is always a number.
 	other, err := strconv.ParseInt(text, 10, 64)
 	a, b, space := m.reference.run, m.other, "derived from "+p.sequence
 	return err == nil && !m.isBack(p.text, text) && !slices.Contains(p.reserved, other) &&

@@ -88,7 +88,7 @@ func appendNumbers(uses []numberUse, place string, row, n *node) []numberUse {
 	n.leafPattern().walk(func(p *pattern) {
 		switch p.origin {
 		case sequence, derived:
-			value, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers have these origins.
+			value, _ := strconv.ParseInt(p.text, 10, 64) // Patterns of these origins are always numbers.
 			moved = append(moved, numberUse{place, value, row, p})
 		case computed:
 			for text := range strings.FieldsFuncSeq(p.text, func(r rune) bool { return r < '0' || r > '9' }) {

@@ -23,7 +23,7 @@ type Run struct {
 type State struct {
 	At        time.Time
 	Tables    map[string]Table
-	Sequences map[string]int64 // Sequences has the latest value that was drawn from each.
+	Sequences map[string]int64 // Sequences has the latest value that was drawn from each sequence.
 }
 
 // Recycled ends the name of a sequence that may hand out the value of a deleted row again, as the rowids of SQLite do.

@@ -12,13 +12,13 @@ import (
 // reply says what it is: that follows from the command, and from the packets before it.
 type decoder struct {
 	dbwire.Connection
-	capabilities uint64 // of the server, and after the login those that the client shares
+	capabilities uint64 // the server's flags; after the login, only those that the client has too
 	stage        connectionStage
-	pending      []*command // The server works on the first one.
+	pending      []*command // the commands that await replies; the server works on the first
 	prepared     map[uint32]*prepared
 
 	inTransaction bool   // according to the server's latest status
-	nextIsolation string // SET TRANSACTION has chosen it for one transaction.
+	nextIsolation string // the level that SET TRANSACTION has chosen for the next transaction only
 }
 
 // connectionStage says what the next packet of the client is.
@@ -39,8 +39,8 @@ type command struct {
 	// next takes the next packet of the reply. It is nil until the server works on the command.
 	next func(body payload, at time.Duration)
 
-	statements []sqltext.Tokens  // not ended yet
-	statement  *dbwire.Statement // the first of statements, in the log
+	statements []sqltext.Tokens  // the command's statements that have not ended yet
+	statement  *dbwire.Statement // the log's entry for statements[0]
 	prepared   *prepared         // nil in the text protocol
 	columns    []mysqlType
 	rows       []string // the first rows of the result

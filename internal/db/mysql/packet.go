@@ -11,7 +11,7 @@ import (
 
 // The capabilities of MySQL's protocol that matter here. A connection has those that both sides announce.
 const (
-	capLongPassword    = 1 << 0 // A MariaDB and its own clients leave it out, and then announce more capabilities.
+	capLongPassword    = 1 << 0 // MariaDB and its clients omit this flag, and then announce more capabilities.
 	capDatabase        = 1 << 3
 	capCompress        = 1 << 5
 	capProtocol41      = 1 << 9
@@ -165,7 +165,7 @@ func (p *payload) endsRows() bool { return p.begins(headEOF) && len(*p) < maxPay
 
 // outcome is the content of an OK or an EOF packet.
 type outcome struct {
-	changed, matched int // rows; an UPDATE does not change one that has the new values already
+	changed, matched int // numbers of rows; a matched row that already has the new values is not changed
 	status           int
 }
 

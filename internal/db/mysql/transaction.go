@@ -16,7 +16,7 @@ import (
 
 // The numbers of the errors after which the server has rolled the whole transaction back.
 const (
-	errorRecordChanged = 1020 // MariaDB has it with innodb_snapshot_isolation.
+	errorRecordChanged = 1020 // MariaDB reports this error with innodb_snapshot_isolation.
 	errorDeadlock      = 1213
 )
 
@@ -60,12 +60,12 @@ func (d *decoder) noteSuccess(s *dbwire.Statement, text sqltext.Tokens, status i
 		d.endTransaction(false)
 	case text.At(0).Name() == "commit":
 		d.endTransaction(true)
-	case d.nextIsolation != "" && text.At(0).Name() == "set": // shown with the transaction that it prepares
+	case d.nextIsolation != "" && text.At(0).Name() == "set": // Log SET in the transaction that it prepares.
 		d.Open.Isolation = d.nextIsolation
 	case !d.inTransaction:
 		d.endTransaction(true)
 	}
-	d.inTransaction = status&statusInTransaction != 0 // AND CHAIN begins the next one.
+	d.inTransaction = status&statusInTransaction != 0 // With AND CHAIN, a new transaction is already open.
 }
 
 // noteFailure ends the transaction if an error has rolled it back. An ERR packet has no status flags, so the error

@@ -15,8 +15,8 @@ import (
 type Session struct {
 	conn     io.ReadWriter
 	received []byte
-	status   string // of the transaction
-	tag      string // of the latest statement
+	status   string // the transaction status that the server has last reported
+	tag      string // the command tag of the latest statement
 }
 
 // Connect logs in to a database as the user postgres.
@@ -86,7 +86,7 @@ func (s *Session) exchange(message []byte, q dbwire.Query) (results []dbwire.Row
 // copyMessages returns the response to a server that waits for the input of COPY.
 func copyMessages(q dbwire.Query) (messages []byte) {
 	const maxMessage = 1 << 20
-	if !CopiesInput(q) || q.Line == 0 { // Only SplitScript finds the input.
+	if !CopiesInput(q) || q.Line == 0 { // Only queries from SplitScript have their input.
 		return appendSized([]byte{sendCopyFail}, "use INSERT here\x00")
 	}
 	for part := range slices.Chunk([]byte(q.Input), maxMessage) {

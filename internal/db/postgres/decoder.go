@@ -41,8 +41,8 @@ type request struct {
 	kind      byte
 	at        time.Duration
 	portal    *portal
-	statement *dbwire.Statement // nil until the server works on it
-	rows      []string          // the first ones
+	statement *dbwire.Statement // nil until the server works on the request
+	rows      []string          // the first rows of the result
 }
 
 var causes = map[string]dbwire.Cause{"40P01": dbwire.Deadlocked, "23505": dbwire.NotUnique, "23503": dbwire.NoParent}
@@ -222,7 +222,7 @@ func (r *request) complete(tag string, at time.Duration) {
 func (d *decoder) fail(e map[byte]string, at time.Duration) {
 	batch := d.pending[:d.endOfBatch()]
 	failed := batch[max(0, slices.IndexFunc(batch, func(r *request) bool { return r.statement != nil }))]
-	if failed.kind != sendSync { // otherwise the commit of an earlier statement has failed
+	if failed.kind != sendSync { // An error at a Sync is the failed commit of an earlier statement.
 		d.begin(failed)
 	}
 	if d.Open != nil {

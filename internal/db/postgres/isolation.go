@@ -27,8 +27,8 @@ func levelIn(pattern *regexp.Regexp, text string) string {
 	return strings.ToLower(strings.ReplaceAll(match[1], `\`, ""))
 }
 
-// noteIsolation follows the isolation level by a statement of the open transaction that has succeeded. Where the text
-// leaves a doubt, the level is not known from then on.
+// noteIsolation updates the isolation level after a statement of the open transaction has succeeded. If the effect of
+// the statement is in doubt, the level is unknown from then on.
 func (d *decoder) noteIsolation(text string) {
 	for _, pattern := range []*regexp.Regexp{levelClause, levelOfNow} {
 		if level := levelIn(pattern, text); level != "" {
@@ -37,9 +37,9 @@ func (d *decoder) noteIsolation(text string) {
 	}
 	switch word, _, _ := strings.Cut(strings.ToLower(text), " "); {
 	case word == "show" || !aboutDefault.MatchString(text):
-	case word == "alter": // of a database or a role, for later sessions
+	case word == "alter": // ALTER DATABASE or ALTER ROLE changes the default of later sessions.
 		d.Log.Isolation = ""
-	case word == "set" && len(d.Open.Statements) == 1: // it cannot be rolled back
+	case word == "set" && len(d.Open.Statements) == 1: // Outside a transaction block, SET cannot be rolled back.
 		d.Isolation = DefaultIsolation(text)
 	default:
 		d.Isolation = ""

@@ -95,7 +95,7 @@ func binaryLiteral(value fields, oid int) string {
 		return fmt.Sprintf("'%x-%x-%x-%x-%x'",
 			value.take(4), value.take(2), value.take(2), value.take(2), value.take(6))
 	case typeJSONB:
-		value.take(1) // its version
+		value.take(1) // the version of the JSONB format
 	}
 	if element, ok := elementTypes[oid]; ok {
 		return arrayLiteral(value, element)

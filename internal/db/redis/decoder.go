@@ -40,7 +40,7 @@ func cutValue(stream []byte, depth int) (v value, rest []byte, ok bool) {
 		return value{}, rest, ok && depth <= maxDepth
 	}
 	v = value{kind: line[0], text: string(line[1:])}
-	size, _ := strconv.Atoi(v.text) // 0 if it is no number
+	size, _ := strconv.Atoi(v.text) // 0 if the text is not a number
 	isBlob, isAggregate := strings.IndexByte(respBlob, v.kind) >= 0, strings.IndexByte(respAggregate, v.kind) >= 0
 	switch {
 	case !isBlob && !isAggregate:
@@ -125,7 +125,7 @@ func accessOf(command string, args []string) dbwire.Access {
 	case "EVAL", "EVALSHA", "FCALL":
 		keys = nil
 		if len(args) >= 2 {
-			count, _ := strconv.Atoi(args[1]) // the server refuses what is no number
+			count, _ := strconv.Atoi(args[1]) // The server itself rejects an invalid count.
 			keys = args[2:][:max(0, min(count, len(args)-2))]
 		}
 	case "DEL", "UNLINK", "MGET", "EXISTS", "WATCH":
@@ -166,7 +166,7 @@ func transientEffects(command string, args []string) (setsTTL, publishes bool) {
 // decoder pairs the commands of a connection with their replies, which come in the same order.
 type decoder struct {
 	dbwire.Connection
-	queues  bool // after MULTI
+	queues  bool // whether the server queues commands, after MULTI
 	pending []redisCommand
 }
 

@@ -42,7 +42,7 @@ var (
 type Request struct {
 	Name        string
 	Send        func() equivalence.Response
-	MeantToFail bool // as a login with a wrong password is
+	MeantToFail bool // whether the request should fail, like a login with a wrong password
 }
 
 // Check is one run of a test. It starts the service for the requests that are judged, and maybe for serial runs.
@@ -53,7 +53,7 @@ type Check struct {
 	Requests  []Request
 	AreCopies bool           // The requests are interchangeable, so one serial run stands for all their orders.
 	Control   string         // is passed to the start function of serial runs
-	Saved     *dbstate.Saved // the data with which each run begins, if a cluster has several
+	Saved     *dbstate.Saved // the data with which each run begins, if a cluster serves several runs
 	// Aside calls a function that sends requests other than the judged ones to a cluster that has several runs.
 	Aside func(send func())
 	// Inspect may add to the state that a run has left.
@@ -61,7 +61,7 @@ type Check struct {
 
 	// These belong to the run that is judged.
 	Baseline bool // The run has no delays and no injected faults.
-	Replaced bool // A serial run has replaced its cluster.
+	Replaced bool // A serial run has replaced the judged run's cluster.
 	timing   timing
 	faulted  bool          // The test has injected a fault of its own.
 	quiet    time.Duration // replaces the quiet period if the service has turned out to have a slow worker

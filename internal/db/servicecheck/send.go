@@ -11,7 +11,7 @@ import (
 
 // timing records how long concurrent requests took, and how the search has delayed them.
 type timing struct {
-	ended []int           // the likeliest serial order
+	ended []int           // the requests in the order in which they ended, which is the likeliest serial order
 	took  []time.Duration // for each request, until its response
 	// delay bounds by how much the search may have lengthened one round trip.
 	delay    time.Duration

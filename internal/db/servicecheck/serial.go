@@ -14,12 +14,12 @@ type Plan struct {
 	Kind  equivalence.Repetition
 	// Number counts the earlier runs of the same order. Each begins later, and has other random numbers.
 	Number  int
-	Latency time.Duration // of the network while the requests are sent, unless it is 0
+	Latency time.Duration // the network's latency while the requests are sent; 0 for the usual latency
 	Control string        // see Check.Control
 	// Watch makes the run wait for longQuietPeriod at its end. Run.Restless has the tables that change meanwhile.
 	Watch    bool
 	Spaced   bool // puts a pause between the requests
-	Together bool // sends them at once; Run.Responses then follows Order
+	Together bool // sends the requests at once; Run.Responses is then in the order of Order
 }
 
 // A Place says where serial runs begin. Starting a service is slow, and its memory cannot be restored.

@@ -29,7 +29,7 @@ var errNotShared = fmt.Errorf("a serial run has failed, or its data exceeds %d M
 
 // getShared asks the host for one of the runs of a cluster.
 func (c *Check) getShared(plans []Plan, index int) (equivalence.Run, error) {
-	key, _ := json.Marshal(sharedKey{plans, c.Data.Unread(), c.quiet}) // Strings and numbers cannot fail.
+	key, _ := json.Marshal(sharedKey{plans, c.Data.Unread(), c.quiet}) // Encoding plain values cannot fail.
 	reply := c.Host.Do(control.Request{
 		Action: control.GetShared, Shared: &control.Shared{Test: c.Host.T.Name(), Key: string(key)},
 	})

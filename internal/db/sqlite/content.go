@@ -72,7 +72,7 @@ func (s *Server) Read(d Disk, isWanted func(Table) bool) (Content, error) {
 	if err := cmp.Or(err, errOfTables); err != nil {
 		return Content{}, err
 	}
-	schema, _ := image.Schema() // Tables has read it.
+	schema, _ := image.Schema() // Tables has already read the schema without an error.
 	c := Content{Sequences: map[string]int64{}, Definitions: definitionsOf(schema, tables), Usage: s.usage}
 	for _, t := range tables {
 		// Skip the index of a virtual table: its bytes depend on the order in which rows were written.

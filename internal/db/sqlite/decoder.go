@@ -37,7 +37,7 @@ func (protocol) NewDecoder(c dbwire.Connection, _ []byte) dbwire.Decoder {
 type decoder struct {
 	dbwire.Connection
 	latest    message
-	statement *dbwire.Statement // nil once it has its result
+	statement *dbwire.Statement // the running statement; nil once it has its result
 }
 
 func (d *decoder) Request(data []byte, at time.Duration) {
@@ -75,7 +75,7 @@ func statementOf(m message, at time.Duration) *dbwire.Statement {
 func bind(sql string, parameters []string) string {
 	const maxBytes = 16 << 10 // The rest is cut off later.
 	var b strings.Builder
-	var names []string // of the places so far, by number
+	var names []string // the placeholders so far, by number
 	for dialect := sqltext.SQLite(); sql != "" && len(parameters) > 0 && b.Len() < maxBytes; {
 		kind, size := dialect.Scan(sql)
 		text := sql[:size]

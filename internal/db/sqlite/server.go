@@ -14,24 +14,24 @@ type Server struct {
 	path        string // absolute, on the disk of the service
 	links       map[uint64]*link
 	usage       Usage
-	isExclusive bool // A connection may never look at the file again; see PRAGMA locking_mode.
+	isExclusive bool // locking_mode is EXCLUSIVE, so a connection may never read the file again.
 	saved       []sqlitefile.Image
 }
 
 type link struct {
 	stream []byte
 	isBusy bool // whether a statement, a transaction or a cursor is open
-	writes bool // Its latest statement may write.
+	writes bool // whether the link's latest statement may write
 }
 
 // Usage is what the hooks have announced so far.
 type Usage struct {
 	Opened bool     // The service has asked about the file.
-	Others []string // the paths of its other databases; "" for those in memory
+	Others []string // the paths of the service's other databases; "" for those in memory
 	Writes int      // grows when a statement that may write begins, and when it ends
 }
 
-// unknownFile is the path of a database whose driver does not tell it. It counts as the compared one.
+// unknownFile is the path of a database whose driver reports no path. Such a database counts as the compared file.
 const unknownFile = "?"
 
 // NewServer takes the path of the compared file.

@@ -32,7 +32,7 @@ type layout struct {
 // word is a token of SQL, or all that stands in a pair of parentheses.
 type word struct {
 	text string
-	end  int // its offset in the whole statement
+	end  int // the offset of the word's end in the whole statement
 }
 
 type words []word

@@ -15,7 +15,7 @@ type Object struct {
 	root        int64 // the page of its tree; 0 for a view, a trigger or a virtual table
 }
 
-// IsVirtual reports whether it is a table of a module such as FTS5, which keeps its data in shadow tables.
+// IsVirtual reports whether o is a table of a module such as FTS5, which keeps its data in shadow tables.
 func (o Object) IsVirtual() bool { return o.Type == "table" && o.root == 0 }
 
 func (o Object) hasRows() bool { return o.Type == "table" && o.root != 0 }
@@ -169,7 +169,7 @@ func (m Image) WithShiftedRowIDs() (Image, error) {
 		}
 		sequences = append(sequences, []Value{text(t.Name), {Type: Integer, Integer: last}})
 	}
-	schema, _ := m.Schema() // Tables has read it.
+	schema, _ := m.Schema() // Tables has already read the schema without an error.
 	m = bytes.Clone(m)
 	m.setField(autoVacuumField, 0) // Auto-vacuum's pointer maps would lack the new pages.
 	m.setField(vacuumsField, 0)

@@ -275,7 +275,7 @@ func (m *Image) leafCell(rowID int, record []byte) []byte {
 
 // writeTree gives a root page a new tree with some rows. The pages of its old tree stay unused.
 func (m *Image) writeTree(root uint32, rows [][]Value) {
-	const maxChildren = 32 // Their cells fit into the smallest page, also after the header of the file.
+	const maxChildren = 32 // This many cells fit into the smallest page, even after the header of the file.
 	var children [][]byte  // the cells that point to the pages of one level
 	var cells [][]byte
 	used := leafHeader

@@ -21,7 +21,7 @@ type Dialect struct {
 	Backslashes    bool           // Backslashes escape in all strings.
 	Dollars        bool           // $1 is a parameter instead of ?, and $tag$ encloses a string.
 	HexNumbers     bool
-	BytesFormat    string // for fmt
+	BytesFormat    string // the fmt format of a literal for binary data
 	NestedComments bool
 	HashComments   bool // # begins a comment, and -- does so only before white space.
 	Hints          bool // The server reads /*! */, /*M! */ and /*+ */.

@@ -29,7 +29,7 @@ func NewMail(recipients []string, text []byte) Mail {
 
 // Encode returns the mail as a line of the MailboxFile.
 func (m Mail) Encode() []byte {
-	line, _ := json.Marshal(m) // Strings cannot fail.
+	line, _ := json.Marshal(m) // Encoding plain values cannot fail.
 	return append(line, '\n')
 }
 

@@ -12,24 +12,24 @@ import (
 type message struct {
 	nodes.Transfer
 	isHTTP  bool // a part of a request of the driver, or of its response
-	request int  // from 1, or 0; known from the beginning if isHTTP
+	request int  // the request's number from 1, or 0 if unknown; known from the beginning if isHTTP
 }
 
 // link has the indexes of two messages that seem to belong to one request.
 type link [2]int
 
-// evidence has the links of an instance, from the strongest kind.
+// evidence has the links between the messages of an instance. The kinds of links are listed from the strongest down.
 type evidence struct {
 	messages  []message
 	exchanges []exchange
-	askers    map[int]uint64           // the thread that has asked for a reply, or that responds to a request
+	askers    map[int]uint64           // for each arrival: the thread that awaits the reply, or serves the request
 	asks      map[uint64]bool          // the threads that send statements
-	pools     map[*dbwire.Database]int // the numbers of connections that are used
+	pools     map[*dbwire.Database]int // the number of connections in use to each database
 
 	replies []link // a statement and its reply
 	direct  []link // an arrival, and the only message that is sent at that moment
 	helpers []link // messages of a thread that writes no response
-	forks   []link // an arrival, and any message that is sent at that moment: it may also have woken another request
+	forks   []link // an arrival, and any message that is sent at that moment, which may be another request's
 	gaps    []link // the only arrival that nothing has followed, and what its thread sends after a sleep
 	// migrates says that one thread continues the work of another, as in an asynchronous runtime.
 	migrates bool

@@ -73,7 +73,7 @@ func requestOf(s overlay.Segment, sent map[uint64][]message) int {
 func (l *Log) messagesOfInstances(driver records.Log) map[string][]message {
 	byGoroutine, byConn, all := map[uint64]int{}, map[uint64]int{}, map[string][]message{}
 	for _, e := range driver.All(records.Request) {
-		byGoroutine[e.Goroutine], _ = strconv.Atoi(e.Name) // The driver has written it.
+		byGoroutine[e.Goroutine], _ = strconv.Atoi(e.Name) // The driver writes only valid numbers.
 	}
 	// Attribute whole connections: the HTTP client dials, and writes a large body, in other goroutines.
 	for _, t := range l.transfers {
@@ -86,7 +86,7 @@ func (l *Log) messagesOfInstances(driver records.Log) map[string][]message {
 			all[t.Node] = append(all[t.Node], message{t, isHTTP, request})
 		}
 	}
-	for _, messages := range all { // The host notes the arrivals of a window first.
+	for _, messages := range all { // Sort by time, because the host notes a window's arrivals before its sends.
 		slices.SortStableFunc(messages, func(a, b message) int { return cmp.Compare(a.At, b.At) })
 	}
 	return all

@@ -26,7 +26,7 @@ type groupTest struct {
 	groups []journey.Group
 	group  journey.Group // the group that is being run
 	script journey.Script
-	how    string // how the requests of its verdict were sent
+	how    string // how the judged requests were sent, such as "concurrently"
 
 	// The other fields belong to the latest start of the service.
 	service *service
@@ -149,7 +149,7 @@ func (t *groupTest) sendLaterReads(state *equivalence.State) {
 		{Name: "step", Key: true}, {Name: "response", IsResponse: true},
 	}}
 	for _, step := range t.script.Reads {
-		if request, err := t.user.clone().Fill(step); err == nil { // Otherwise it needs the value of a later step.
+		if request, err := t.user.clone().Fill(step); err == nil { // Skip a read that needs a later step's value.
 			t.Aside(func() {
 				response := t.user.sendInGroup(step, request, t.service.routes[0])
 				row := equivalence.Row{Values: []equivalence.Value{{Text: step.ID}, {Text: response.Text}}}

@@ -62,7 +62,7 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 		v, err = serial.Compare(run)
 	}
 	if v.DiffersIn(func(table string) bool { return !strings.HasSuffix(table, standin.TableSuffix) }) {
-		v = equivalence.Verdict{} // The runs with faults find wrong tables, and their reports have the statements.
+		v = equivalence.Verdict{} // Leave wrong tables to the runs with faults, whose reports show the statements.
 	}
 	return v, "when the request is sent again", err
 }

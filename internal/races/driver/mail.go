@@ -11,7 +11,7 @@ import (
 
 // mailServer speaks SMTP (RFC 5321). It accepts every login and every mail.
 type mailServer struct {
-	tls   *tls.Config        // nil if it offers no TLS
+	tls   *tls.Config        // nil if the server offers no TLS
 	store func(standin.Mail) // gets what arrives by TLS, which cannot be read from the network
 }
 
@@ -53,14 +53,14 @@ type mailSession struct {
 	store     func(standin.Mail) // nil without TLS
 }
 
-// reply ignores an error, after which the next read fails, too.
+// reply sends a line. It ignores a write error, because the next read then fails, too.
 func (s mailSession) reply(text string) { _ = s.PrintfLine("%s", text) }
 
 // run serves commands until the client leaves, or until a handshake follows.
 func (s mailSession) run() (startsTLS bool) {
 	var recipients []string
 	for {
-		line, _ := s.ReadLine() // After an error, it is empty.
+		line, _ := s.ReadLine() // After an error, the line is empty.
 		reply := "250 OK"
 		switch verb, rest, _ := strings.Cut(line, " "); strings.ToUpper(verb) {
 		case "EHLO":

@@ -22,7 +22,7 @@ import (
 )
 
 func main() {
-	if _, isNode := control.AssignedFunction(); isNode { // The driver starts no other function.
+	if _, isNode := control.AssignedFunction(); isNode { // respondOK is the only function that runs as a node.
 		respondOK()
 	}
 	var spec journey.Spec

@@ -31,7 +31,7 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 		next := s.writeMark(files)
 		m.Wrote, latest, output = next != latest, next, s.first.Output()
 		m.Unseen = files.isUnseen
-		text, _ := json.Marshal(m) // Booleans cannot fail.
+		text, _ := json.Marshal(m) // Encoding plain values cannot fail.
 		records.Mark.Send(j.Name, string(text))
 		return m.Wrote
 	}
@@ -88,7 +88,7 @@ func (s *service) probeOverlap(u *user, step journey.Step) {
 	s.database.Pause()
 	var ended atomic.Bool
 	for range 2 {
-		request, _ := u.Fill(step) // The step has been sent before.
+		request, _ := u.Fill(step) // Fill has succeeded for this step before.
 		go func() {
 			u.sendInGroup(step, request, s.routes[0])
 			ended.Store(true)

@@ -27,7 +27,7 @@ func (t *groupTest) probe() {
 			_, fits := candidate.Fit(accepted)
 			decided[candidate.Name()] = fits || accepted == candidate.Variant.Tries
 		}
-		text, _ := json.Marshal(journey.Probe{Candidate: candidate, Accepted: accepted}) // Plain data cannot fail.
+		text, _ := json.Marshal(journey.Probe{Candidate: candidate, Accepted: accepted}) // Encoding cannot fail.
 		records.Mark.Send(candidate.Name(), string(text))
 	}
 }

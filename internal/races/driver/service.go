@@ -64,7 +64,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 			c.StartFunc(host, respondOK)
 		}
 	}
-	address, _ := spec.Journeys[0].Steps[0].Address() // The command has checked it.
+	address, _ := spec.Journeys[0].Steps[0].Address() // The command has validated the address.
 	for i := range settings.Instances {
 		name := instanceName(settings, i)
 		if only > 0 && only != i+1 {
@@ -143,10 +143,10 @@ func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []s
 	return nodes
 }
 
-// awaitListener returns the IP address of a node when that accepts connections on the port of an address.
+// awaitListener waits until a node accepts connections on the port of address, and returns the node's IP address.
 func awaitListener(node, address string) (ip string, err error) {
 	const maxStart, interval = 2 * time.Minute, 100 * time.Millisecond
-	_, port, _ := net.SplitHostPort(address) // The command has checked it.
+	_, port, _ := net.SplitHostPort(address) // The command has validated the address.
 	for deadline := time.Now().Add(maxStart); time.Now().Before(deadline); time.Sleep(interval) {
 		var conn net.Conn
 		if conn, err = net.DialTimeout("tcp", net.JoinHostPort(node, port), maxStart); err == nil {

@@ -19,7 +19,7 @@ import (
 type sqliteWatch struct {
 	host    *dbstate.Host
 	server  journey.Server // zero unless the compared database is SQLite
-	service string         // the node
+	service string         // the name of the service's node
 
 	sqliteUse
 	sums string // the checksums of the tables at the latest mark; empty before the first mark
@@ -60,7 +60,7 @@ func (w *sqliteWatch) mark() string {
 // report tells the command why the search could check nothing, or which files it does not compare.
 // atStart describes what the service has printed at its start.
 func (w *sqliteWatch) report(t *testing.T, atStart string) {
-	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // nothing before a start
+	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // empty before a start
 	for _, name := range found.Streams {
 		w.changed = append(w.changed, string(name))
 	}
@@ -69,7 +69,7 @@ func (w *sqliteWatch) report(t *testing.T, atStart string) {
 		w.mark()
 		compared = w.server.File
 		if problem := w.problem(compared); problem != "" {
-			if !t.Failed() { // The message of a failure has that output already.
+			if !t.Failed() { // The message of a failure already has the service's output.
 				problem += atStart
 			}
 			records.Unjudged.Send(journey.NoDatabase, problem)

@@ -29,7 +29,7 @@ type user struct {
 	cookies       jar
 	secondCookies jar // of the second browser
 	secrets       []load.Value
-	// sent and received have the bodies of its steps so far, and the responses.
+	// sent has the request bodies of the user's steps so far, and received has the responses.
 	sent     [][]byte
 	received []loadhttp.Answer
 }

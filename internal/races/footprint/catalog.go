@@ -14,13 +14,13 @@ import (
 type Effect struct {
 	Footprint
 	Verb  string
-	Lease bool // it takes a lock that expires
-	// IsScript says that it has several statements of SQLite, between which others could run.
+	Lease bool // whether the statement takes a lock that expires
+	// IsScript says that the text has several statements of SQLite, between which others could run.
 	IsScript bool
 
-	takesFile    bool // it has the write lock of SQLite if it succeeds
+	takesFile    bool // whether the statement holds the write lock of SQLite if it succeeds
 	seesData     bool
-	touchesLocks bool // it may release or check what its transaction holds
+	touchesLocks bool // whether the statement may release or check the locks of its transaction
 }
 
 // IsSingleWrite reports whether e is the effect of one statement that may change data and cannot commit by itself.
@@ -221,7 +221,7 @@ func (x *expansion) addName(name string, a action) {
 		switch {
 		case d.use == control.IsTable:
 			x.Footprint[name] |= a.mode()
-		case d.use == control.IsView && a&revises != 0: // It has the name of a table, or is a partition.
+		case d.use == control.IsView && a&revises != 0: // The view shares its name with a table, or is a partition.
 			x.addSource(d.source, updates)
 		case d.use == control.IsView:
 			x.addSource(d.source, a)

@@ -109,7 +109,7 @@ type Transaction struct {
 
 	// These are for SQLite.
 	latest   Effect
-	ownsFile bool // it is sure to have the write lock
+	ownsFile bool // whether the transaction certainly holds the write lock
 }
 
 // Run returns what a statement touches at once. An isolation level that is not known counts as the strictest.

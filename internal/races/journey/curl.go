@@ -227,7 +227,7 @@ func (w *curlWriter) arguments(step Step, t load.Target) string {
 		}
 	}
 	if len(t.Body) > 0 && !hasType {
-		command += " -H Content-Type:" // Otherwise curl would call it a form.
+		command += " -H Content-Type:" // Without this, curl would declare the body a form.
 	}
 	switch {
 	case len(t.Body) == 0:

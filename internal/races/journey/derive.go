@@ -26,7 +26,7 @@ const (
 )
 
 const (
-	maxCandidates = 8 // of one name
+	maxCandidates = 8 // the most candidates with one name
 	// To find a limit, a step is repeated up to maxCounted times if it counts rows. It is repeated up to maxUncounted
 	// times if it only reads before it adds to a table or a number.
 	maxCounted, maxUncounted = 128, 16
@@ -56,8 +56,8 @@ type suspicion struct {
 	rereads   bool             // The step writes a table that it has read without a lock.
 	adds      bool             // The write after the read inserts a row, or adds to a value.
 	replaces  bool             // The step inserts into a table in which it has deleted or changed rows.
-	counts    bool             // The read before such a write uses count or sum.
-	overwrite dbwire.Statement // the widest such write that sets constants
+	counts    bool             // The read before a write that adds uses count or sum.
+	overwrite dbwire.Statement // the write after a read that sets the most columns to constants
 	stored    string           // the constants of all writes
 	pinned    []string         // the constants that select the overwritten or counted rows
 }

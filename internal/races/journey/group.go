@@ -58,7 +58,7 @@ func (g Group) Family() string {
 
 // Variable returns groups as an environment variable of the driver, NAME=VALUE.
 func Variable(groups ...Group) string {
-	text, _ := json.Marshal(groups) // Strings cannot fail.
+	text, _ := json.Marshal(groups) // Encoding plain values cannot fail.
 	return GroupVariable + "=" + string(text)
 }
 
@@ -197,7 +197,7 @@ func (v Verdict) Send(g Group, description string) {
 // encode leaves out the last orders until the verdict fits into a record.
 func (v Verdict) encode() string {
 	const maxBytes = 1 << 20
-	text, _ := json.Marshal(v) // Strings and numbers cannot fail.
+	text, _ := json.Marshal(v) // Encoding plain values cannot fail.
 	if len(text) <= maxBytes || len(v.Mismatches) == 0 {
 		return string(text)
 	}

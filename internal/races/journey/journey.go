@@ -21,7 +21,7 @@ type Journey struct {
 	Name string
 	// After names the journeys that run first, also those that they wait for, in the order in which they run.
 	After   []string
-	Row     []load.Value // Row is the first one of the data file.
+	Row     []load.Value // Row is the first row of the data file.
 	Secrets []load.Value
 	Defined []load.Value // Defined has the workflow's values, which may contain placeholders.
 	Steps   []Step
@@ -41,7 +41,7 @@ type Workflow struct {
 	Name   string
 	After  []string
 	Target load.Target
-	Row    []load.Value // Row is the first one of its data file.
+	Row    []load.Value // Row is the first row of the workflow's data file.
 }
 
 // Journeys are the journeys of one job file.

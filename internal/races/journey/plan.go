@@ -16,7 +16,7 @@ type Effect struct {
 	Statements []dbwire.Statement
 	Wrote      bool // Wrote says that the SQL database has been changed, whatever the statements show.
 	Unseen     bool // Unseen says that the file of SQLite has changed although no statement that writes was announced.
-	NewCookie  bool // NewCookie says that the response has set a new cookie, or any at a login.
+	NewCookie  bool // NewCookie says that the response has set a new cookie, or any cookie at a login.
 	// Repeatable says that the step was sent again, and Cached that it has then read less.
 	Repeatable, Cached bool
 }
@@ -210,10 +210,10 @@ type footprint struct {
 	newCookie  bool // see Effect
 	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
 	mayWrite bool
-	opaque   bool         // opaque says that it writes in a way that its statements do not show, as in a function.
-	uses     map[int]bool // uses has the steps whose values or cookies it needs, also indirectly.
-	// showsMemory says that it only reads, and that its response may not come from the databases. fillsCache says that
-	// it reads less when it is sent again.
+	opaque   bool         // opaque says that the step writes although no statement shows it, as in a function.
+	uses     map[int]bool // uses has the steps whose values or cookies the step needs, also indirectly.
+	// showsMemory says that the step only reads, and that its response may not come from the databases. fillsCache
+	// says that the step reads less when it is sent again.
 	showsMemory, fillsCache bool
 }
 

@@ -39,8 +39,8 @@ type Settings struct {
 	MailTLS bool `json:"mail_tls,omitempty"`
 
 	// These decide only which groups and runs there are.
-	Orders     int      `json:"-"` // A group gets at most so many orders of its statements.
-	Copies     int      `json:"-"` // A step is sent so many times at once.
+	Orders     int      `json:"-"` // A group gets at most this many orders of its statements.
+	Copies     int      `json:"-"` // A step is sent this many times at once.
 	Idempotent []string `json:"-"` // The steps with these IDs are repeated under faults.
 }
 

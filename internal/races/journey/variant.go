@@ -57,7 +57,7 @@ func vary(value string, n int) string {
 		return strconv.FormatBool(value == "false")
 	}
 	if parts := lastNumber.FindStringSubmatch(value); parts != nil {
-		number, _ := strconv.ParseInt(parts[2], 10, 64) // It has few digits.
+		number, _ := strconv.ParseInt(parts[2], 10, 64) // At most 15 digits cannot overflow.
 		return fmt.Sprintf("%s%0*d%s", parts[1], len(parts[2]), number+int64(n), parts[3])
 	}
 	at := endOfName.FindStringIndex(value)[0]

@@ -9,9 +9,9 @@ import (
 
 // histories has the statements that each request has sent in the orders so far.
 //
-// All orders start from the same data. So a request gets the same replies in each, until it sends a statement that
-// conflicts with another request. If that first statement differs between two orders, or is missing in one, then the
-// memory of the service has decided, as a cache does that an earlier order has filled.
+// All orders start from the same data. So a request gets the same replies in each order, until it sends a statement
+// that conflicts with another request. If that first statement differs between two orders, or is missing in one, the
+// cause must be the memory of the service, such as a cache that an earlier order has filled.
 type histories []requestHistory
 
 type requestHistory struct {

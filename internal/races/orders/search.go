@@ -27,10 +27,10 @@ const (
 // these conflict.
 type Search struct {
 	Requests int
-	Limit    int // the most orders that it runs
+	Limit    int // the most orders that the search runs
 	// FillsCache says that a request is known to leave data in the memory of the service, which later orders find.
 	FillsCache bool
-	// Continues is asked before each order, with the number of those that this cluster has run.
+	// Continues is asked before each order, with the number of orders that this cluster has run.
 	Continues func(runs int) bool
 	Suspects  []Suspect
 	// Tainted says that something was seen that may come from the reuse of a cluster, or may affect later orders.

@@ -24,7 +24,8 @@ type Step struct {
 	Label     string // the verb and the tables of the statement, or empty
 	Footprint footprint.Footprint
 	After     []int // the indexes of steps that have unblocked the request
-	// Caveat applies if the step conflicts with another request. Timed applies only if both requests have it.
+	// Caveat bounds the search if the step conflicts with another request. Timed does so only if both requests have
+	// it.
 	Caveat Bound
 	Commit Commit
 }

@@ -17,7 +17,7 @@ type tree struct {
 // node is the state after some steps.
 type node struct {
 	parent      *node
-	step        Step   // leads here
+	step        Step   // the step from parent to this node
 	asleep      []Step // the sleep set: next steps whose continuations other branches cover
 	planned     []int  // the requests that have a branch here
 	preemptions int
@@ -42,8 +42,8 @@ type walk struct {
 	path      []*node // the state before each step
 	depth     int     // the depth of the branch
 	followed  int     // the number of steps that were checked or added
-	diverged  bool    // it has not repeated the steps to its branch
-	redundant bool    // all that can follow belongs to other branches
+	diverged  bool    // whether the run has failed to repeat the steps that lead to the branch
+	redundant bool    // whether all enabled requests are asleep, so other branches cover the rest
 }
 
 // next takes one of the open branches.

@@ -31,10 +31,10 @@ type Page struct {
 	explain.Finding
 	Requests  []request
 	Events    []event
-	Omitted   int  // statements
+	Omitted   int  // the number of later statements that are left out
 	HasOthers bool // Some statement belongs to no request, and has a further column.
 	Tables    []*table
-	Responses []string // how they differ
+	Responses []string // a sentence for each response that differs from a serial order
 }
 
 type request struct {
@@ -44,7 +44,7 @@ type request struct {
 
 type event struct {
 	narrative.Statement
-	Time, Until string // its arrival and its reply, since the first statement
+	Time, Until string // when the statement arrived and got its reply, counted from the first statement
 }
 
 // table has the versions of a wrong row, or the rows of a table that only some runs have.

@@ -26,14 +26,14 @@ type conn struct {
 
 	decoder  *dbwire.Connection
 	open     *dbwire.Transaction // nil outside of a transaction of SQL
-	divided  *dbwire.Transaction // what open was at the latest call of divide
+	divided  *dbwire.Transaction // the value of open at the latest call of divide
 	tx       footprint.Transaction
 	awaited  *dbwire.Statement   // the latest statement, until it has its reply
 	poll     *dbwire.Statement   // a statement that the idle service also sends, until it has its reply
 	polled   footprint.Footprint // the footprint of poll
-	exchange *exchange           // nil while replies pass
+	exchange *exchange           // the exchange whose replies are held; nil while replies pass
 
-	translate func([]byte) []byte // see dbwire.Deferred; nil before the first one
+	translate func([]byte) []byte // see dbwire.Deferred; nil before the first deferred commit
 	removed   uint64              // bytes that translate has removed, and that the client has not confirmed
 }
 

@@ -36,7 +36,7 @@ type order struct {
 	pick     orders.Picker
 	requests []*request
 	seen     control.Order
-	delayed  time.Duration // the maximum over its exchanges
+	delayed  time.Duration // the longest that the ordering has delayed an exchange
 
 	running  *request // the request of the latest step, until the step is complete
 	began    int64    // when that step began
@@ -48,8 +48,8 @@ type order struct {
 }
 
 type request struct {
-	send      func() // set while the driver waits to send it
-	began     bool   // it has sent a statement
+	send      func() // set while the driver waits to send the request
+	began     bool   // whether the request has sent a statement
 	responded bool
 	exchanges []*exchange
 	after     []int // see orders.Step
@@ -62,14 +62,14 @@ type exchange struct {
 	conn         *conn
 	request      *request
 	step         int
-	delayed      int64 // for how long it has waited for steps
+	delayed      int64 // how long the exchange has waited for steps
 	footprint    footprint.Footprint
-	writes       bool                              // it writes or locks; unset if its commit can be deferred
-	commitsAlone bool                              // it is a write outside of a transaction
+	writes       bool                              // the exchange writes or locks; false for a deferrable commit
+	commitsAlone bool                              // whether the exchange is a write outside of a transaction
 	rest         func(at int64, step *orders.Step) // sends the next part of a divided statement; see conn.divide
-	replied      bool                              // the server has nothing left to do for it
+	replied      bool                              // whether the server has finished the exchange
 	held         []network.Frame
-	send         []func(network.Frame) // for each of held
+	send         []func(network.Frame) // sends the frame with the same index in held
 }
 
 func (x *exchange) hasReply() bool { return x.replied }
@@ -213,7 +213,7 @@ func (o *order) advance() {
 			o.running.resume(o.clock.Now, false)
 		}
 		o.noteEvent(o.clock.Now)
-	case o.onEnd != nil: // Otherwise a timer has yet to fire, such as the timer of deadlocks.
+	case o.onEnd != nil: // Without all responses, a timer has yet to fire, such as the deadlock timer.
 		if o.isOtherBusy(nil) {
 			o.bound(orders.Background)
 		}

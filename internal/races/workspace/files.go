@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 )
 
-// The files of a service are copied for each of its starts, so there are few.
+// The files of a service are copied for each of its starts, so their number and size are limited.
 const (
 	maxFiles       = 2000
 	maxBytes       = 32 << 20

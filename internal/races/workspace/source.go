@@ -45,7 +45,7 @@ func changedFile(built, now fs.FS) (string, error) {
 		return "", err
 	}
 	for folder := range folders {
-		present, err := fs.Glob(now, folder+"/[^._]*.go") // The go command ignores the others.
+		present, err := fs.Glob(now, folder+"/[^._]*.go") // The go command ignores names that begin with . or _.
 		if err != nil {
 			return "", err
 		}
