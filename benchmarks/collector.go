@@ -9,7 +9,7 @@ import (
 
 const (
 	streams = 900
-	bins    = 50 // of each of an entry's three sketches
+	bins    = 50 // buckets in each of an entry's three sketches
 )
 
 // measureCollector feeds one job's collector with entries of 900 streams, four windows a second, in the order in

@@ -17,14 +17,14 @@ import (
 type engineRun struct {
 	URL   string // empty: each request ends at once, without a network
 	Rate  uint64 // requests a second
-	Users uint64 // instead of the rate
+	Users uint64 // the number of users, as an alternative to Rate
 	For   time.Duration
 }
 
 // engineResult is what an engineRun measured.
 type engineResult struct {
 	Planned, Sent    uint64
-	Delay50, Delay99 time.Duration // of the generator
+	Delay50, Delay99 time.Duration // the median and p99 of the generator's delay
 	CPU              time.Duration // CPU time for each request
 	// These fields are set only in a run with users. Memory is the increase of bytes in use from before the run to just
 	// before its end. Growth is the increase of the live heap, in bytes, over the last three quarters of the run.

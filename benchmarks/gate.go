@@ -56,7 +56,7 @@ type flood struct {
 	stops   []func()
 }
 
-// newFlood starts a gate for each ledger, of which the first one leads. nil is a gate without a ledger.
+// newFlood starts a gate for each ledger; the first gate leads. A nil ledger gives a gate without one.
 func newFlood(sketched, most int, ledgers ...ledger.Ledger) (*flood, error) {
 	f := &flood{most: most}
 	if err := f.start(sketched, ledgers); err != nil {
@@ -100,7 +100,7 @@ func (f *flood) startGate(kept ledger.Ledger) (core.Address, error) {
 	}
 	config := gate.DefaultConfig()
 	config.Listen, config.Ledger = "127.0.0.1:0", kept
-	config.Lease = time.Minute                          // the first one leads to the end, also on a busy machine
+	config.Lease = time.Minute                          // the first gate leads to the end, also on a busy machine
 	config.Retention, config.KeyMemory = time.Second, 0 // forget cancelled jobs soon, or they fill the gate
 	g, err := gate.New(env, config)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 
 const (
 	commandRate = 5000 // requests a second, for the commands that have a rate
-	connections = 64   // for those that send as fast as they can
+	connections = 64   // for the commands that send as fast as they can
 	engineRate  = 100_000
 	memoryUsers = 2000
 	stalledRate = 8000
@@ -26,11 +26,11 @@ const (
 // usage is what a command has used.
 type usage struct {
 	processor time.Duration
-	memory    float64 // its maximum, in MB
+	memory    float64 // the peak resident memory, in MB
 	output    string
 }
 
-// measureCommand runs a command to its end. Several in a pipe are one command for sh.
+// measureCommand runs a command to its end. To measure a pipeline, pass it as one command to sh.
 func measureCommand(c *exec.Cmd) (u usage, err error) {
 	var out, problems bytes.Buffer
 	c.Stdout, c.Stderr = &out, &problems
@@ -116,7 +116,7 @@ workflows:
       - {name: page, http: {url: /, bearer: "${token}"}, checks: {status: 200, body: hello}}
 `
 
-// costs are CPU times of a request, with one for each turn.
+// costs has the CPU time per request of each generator, with one value for each turn.
 type costs struct {
 	rated, vegeta result // at a rate
 	fastest, wrk  result // as fast as possible, like the fields below

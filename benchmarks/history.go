@@ -88,7 +88,7 @@ type caller struct {
 	op     *check.Operation
 	input  any
 	output any
-	done   bool // it took effect
+	done   bool // the operation has taken effect
 }
 
 // playHistory runs operations on a store, one step of one client at a time. If seen is set, the history records

@@ -28,7 +28,7 @@ const (
 type keptBy struct {
 	name string
 	*flood
-	jobs int // submitted
+	jobs int // the number of jobs submitted so far
 }
 
 // measureLedgers compares gates that keep their jobs in memory only, in a file, and in an etcd cluster of three members

@@ -22,7 +22,7 @@ type fakeManager struct {
 
 	windows  stats.Config
 	reports  []protocol.Report
-	relays   uint64 // sent
+	relays   uint64 // the number of relays sent so far
 	reported uint64 // entries marked durable; used by the receiving task only
 	through  map[stats.Stream]uint64
 }

@@ -24,7 +24,7 @@ const loginAnswer = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConten
 const stall = 5 * time.Second
 
 // serveTarget is the target of all load generators, in a process of its own: it answers at once, with as little work
-// as possible. It prints its address and that for HTTP/2, and ends with its standard input.
+// as possible. It prints its addresses for HTTP/1 and HTTP/2, and ends when its standard input is closed.
 func serveTarget() error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -89,16 +89,16 @@ type aimedFault struct {
 type aimer struct {
 	*Stage
 	draw   func(label string) aimedFault
-	number int // of the next fault
+	number int // index of the next fault
 	total  int
 	next   moment
-	skip   int // how many facts of the kind next to skip
+	skip   int // how many facts that match a.next are skipped before the fault
 	isDue  bool
 
-	link       sim.Link        // of the message that was hit last
-	method     string          // of that message
-	delayed    time.Duration   // its delay, or 0 if it is lost
-	longDelays []time.Duration // further delays of messages, which may cost a worker
+	link       sim.Link        // the link of the message that was hit last
+	method     string          // the method of that message
+	delayed    time.Duration   // the delay of that message, or 0 if it is lost
+	longDelays []time.Duration // additional, long message delays, after which a worker may count as lost
 	outlive    bool            // each message that is hit arrives after its sender has been replaced
 
 	open      int  // faults that have not ended
@@ -106,7 +106,7 @@ type aimer struct {
 	mayLose   bool // a worker may be lost since the cluster last settled
 }
 
-// momentWait is how long a fault waits for its moment. Then it follows any fact.
+// momentWait is how long a fault waits for its moment. After that, the next applied entry triggers the fault.
 const momentWait = 5 * time.Second
 
 // aimFaults schedules the aimed faults of a run. Their count is drawn from numbers, and draw draws each fault.
@@ -167,7 +167,7 @@ func (a *aimer) reach(f aimedFault, at string) { a.Run.Reached(string(f.kind) + 
 // place is a worker, by the numbers of its datacenter and itself.
 type place struct{ dc, worker int }
 
-// workerNear returns the worker that a fact is about, or one that changes from step to step.
+// workerNear returns the worker that a fact is about. For other facts, it picks a worker by the step number.
 func (a *aimer) workerNear(o sim.Observation) place {
 	name := o.Node
 	switch f := o.Event.(type) {

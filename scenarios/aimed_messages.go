@@ -16,7 +16,7 @@ import (
 // first message of each kind since the last fault is a candidate. So a rare kind, such as an adoption, is hit as often
 // as a heartbeat. A kind that only a fault has brought about is hit more often, because it belongs to the recovery.
 func (a *aimer) aimAtMessages() {
-	// seenBy has, for each kind of message, the number of the latest fault that has seen it, from 1.
+	// seenBy maps each kind of message to the number, from 1, of the latest fault for which it was a candidate.
 	kinds, seenBy := invariant.MessageKinds{}, map[string]int{}
 	oneIn := check.Draw(a.Run, "kinds of messages for each fault", uint32(24), 16, 8)
 	hinders := check.Draw(a.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)

@@ -24,7 +24,7 @@ const (
 // reservations than at its start.
 func (s *Stage) expectAsNew() {
 	s.generated.idle = time.Second
-	// A gate that no longer leads keeps its last term.
+	// Several gates are not checked, because a gate that no longer leads keeps the state of its last term.
 	if s.Shape.Gates > 0 || !check.Draw(s.Run, "all jobs expire", false, true) {
 		return
 	}
@@ -67,7 +67,7 @@ func (s *Stage) footprint() map[string]int64 {
 	sums := map[string]int64{}
 	for node, role := range s.cluster.Roles() { //simvet:allow sums do not depend on the order
 		if _, is := role.(*client.Client); is {
-			continue // it keeps the sessions that the audit reads
+			continue // a client keeps its sessions, which the audit reads
 		}
 		for _, task := range s.World.Node(node).Tasks() {
 			sums["the number of tasks "+task]++
@@ -90,7 +90,7 @@ func reservations() []string {
 	}
 }
 
-// mayDiffer lists what a cluster is meant to remember.
+// mayDiffer lists the fields and types that the leak check ignores, because a cluster is meant to keep their content.
 func mayDiffer() []string {
 	return []string{
 		// Settings, counters and who leads.

@@ -26,7 +26,7 @@ type byzantineManager struct {
 	node            *rpc.Node
 	gate            core.Address
 	boot            uint64
-	breaks          bool // whether it breaks its own streams, by entries that contradict themselves
+	breaks          bool // whether this node breaks its own streams, by sending entries that contradict themselves
 	gateIncarnation uint64
 	shares          map[string]*byzantineShare // by job
 }
@@ -68,7 +68,7 @@ func (s *Stage) bootByzantineManager(breaks bool) {
 	})
 }
 
-// register keeps its datacenter registered at the gate.
+// register keeps the Byzantine manager's datacenter registered at the gate.
 func (r *byzantineManager) register() {
 	registered := false
 	for r.env.Context().Err() == nil {
@@ -186,14 +186,14 @@ func (r *byzantineManager) foreign(share *byzantineShare, act int) {
 	e := r.entry(share, 1)
 	e.Delta.OK, e.Cumulative.OK, e.Position = 1, 1, 1
 	switch act {
-	case 5: // another worker's
+	case 5: // an entry of another worker's stream
 		e.Stream.Datacenter = topo.Datacenter(0)
-	case 6: // of an unknown shard or job
+	case 6: // an entry of an unknown shard or job
 		e.Stream.Shard = 99
 		if r.env.Rand().IntN(2) == 0 {
 			e.Stream.Job = "nobody's"
 		}
-	default: // its own, but not the next: one already applied, or one far ahead
+	default: // an entry of this node's stream, but out of order: already applied, or far ahead
 		e.N = share.n
 		if r.env.Rand().IntN(2) == 0 || share.n == 0 {
 			e.N = share.n + 9

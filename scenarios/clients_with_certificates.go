@@ -22,7 +22,7 @@ func clientsWithCertificates() []*Scenario {
 func clientFloods() *Scenario {
 	return &Scenario{
 		ID: "client-floods", Family: priorityFamily, InWorld: true,
-		Usual: true, // the others must not have to try twice
+		Usual: true, // without rare branches, the other clients' jobs are accepted at the first try
 		Line: "a client submits far more jobs than the cluster can run: the gate keeps a bounded number, " +
 			"says when to try again, and the jobs of other clients keep their pace",
 		Shape: Shape{
@@ -77,8 +77,8 @@ func (s *Stage) submitFlood(env core.Env, c *client.Client, name string) {
 	}
 }
 
-// mustKeepPace runs a job that needs all cores for a second. It must be accepted at once, and wait for at most the job
-// that runs and one of each other client.
+// mustKeepPace runs a job that needs all cores for a second. The job must be accepted at once, and may wait only for
+// the running job and for one job of each other client.
 func (s *Stage) mustKeepPace(env core.Env, c *client.Client, name string) {
 	const longest = 5 * time.Second
 	spec := s.job(name, 10, time.Second)
@@ -98,7 +98,7 @@ func (s *Stage) mustKeepPace(env core.Env, c *client.Client, name string) {
 	}
 }
 
-// gatesKnowOwners has a client try to use the job of another one while gates take over from each other.
+// gatesKnowOwners has a client try to use another client's job during failovers of the gates.
 func gatesKnowOwners() *Scenario {
 	shape := clientsOfThreeGates(2)
 	shape.Certificates = true

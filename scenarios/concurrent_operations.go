@@ -85,7 +85,7 @@ func atOnce(load time.Duration, operations ...string) func(*Stage) {
 	}
 }
 
-// operate does one operation on a job, and submits it if that has not happened yet. jobs has their ids by key.
+// operate does one operation on a job, or submits the job if it is not known yet. jobs maps keys to job ids.
 func (s *Stage) operate(env core.Env, c *client.Client, jobs map[string]string, spec protocol.JobSpec, what string) {
 	job, known := jobs[spec.Name]
 	var err error

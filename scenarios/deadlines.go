@@ -38,7 +38,7 @@ func deadlineExtended() *Scenario {
 				second.Extensions, second.Extension = 3, 3*time.Second
 				session := s.mustSubmit(env, c, first)
 				s.audit.ExpectCompleted(session.Job())
-				s.awaitLoad(env, c, session.Job()) // only its load may delay the second job, not a late registration
+				s.awaitLoad(env, c, session.Job()) // only this load may delay the second job, not a late registration
 				s.mustComplete(env, c, []protocol.JobSpec{second})
 				s.await(env, session, longEnough)
 				s.waitForRemoval(env)
@@ -122,7 +122,7 @@ func pausedIsNotStuck() *Scenario {
 				session := s.mustSubmit(env, c, spec)
 				s.audit.ExpectCompleted(session.Job())
 				s.sleep(env, time.Second)
-				s.awaitLoad(env, c, session.Job()) // A manager that registers late delays it.
+				s.awaitLoad(env, c, session.Job()) // A manager that registers late delays the load.
 				pause := protocol.Change{Job: session.Job(), Action: load.Pause}
 				if _, err := s.audit.Model.Change(env.Context(), c, pause); err != nil {
 					s.Run.Errorf("the pause is not confirmed: %v", err)

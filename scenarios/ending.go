@@ -113,7 +113,7 @@ func (s *Stage) probe(env core.Env) {
 		s.Run.Unreachable(asNew, "job %s began after all faults, and is %v with %d lost attempts: %s", session.Job(),
 			result.State, len(result.Lost), result.Message)
 	}
-	s.sleep(env, time.Second/2) // for its callbacks
+	s.sleep(env, time.Second/2) // lets the session's callbacks run
 }
 
 // untilSettling has the external pressure on a manager end with the other faults.

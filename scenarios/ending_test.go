@@ -54,7 +54,7 @@ func TestExpectationsAreCheckedWithAnyGates(t *testing.T) {
 func TestAClusterThatDoesNotSettleSaysWhy(t *testing.T) {
 	mustFail(t, settled, "w-a1 has ended", func(s *Stage, env core.Env, _ *client.Client, _ string) {
 		s.sleep(env, 10*time.Second)
-		s.Shape.Worker = func(_ *Stage, c *worker.Config) { c.Heartbeat = -1 } // It cannot start again.
+		s.Shape.Worker = func(_ *Stage, c *worker.Config) { c.Heartbeat = -1 } // The worker cannot restart.
 		s.World.Node(topo.Worker(0, 0)).Crash()
 	})
 }

@@ -42,7 +42,7 @@ func inParallel() *Scenario {
 	}
 }
 
-// parallel returns a job of five workflows at once, and one that follows a short one and needs cores of its own.
+// parallel returns a job of five concurrent workflows, and a sixth that follows the shortest and needs its own cores.
 func (s *Stage) parallel(name string) protocol.JobSpec {
 	spec := s.chain(name, 2)
 	first, second := &spec.Workflows[0], &spec.Workflows[1]

@@ -71,7 +71,7 @@ func joinsInTheMiddle() *Scenario {
 			})
 			s.Client(2, func(env core.Env, c *client.Client) {
 				job := s.waitForJobID(env)
-				s.awaitLoad(env, c, job) // a job that waits for a datacenter may have fewer pushes than are drawn
+				s.awaitLoad(env, c, job) // a job that waits for a datacenter may not have the push number drawn below
 				s.sleep(env, time.Second)
 				s.await(env, s.attach(c, job, check.Draw(s.Run, "from number", uint64(1), 3)), longEnough)
 			})
@@ -132,7 +132,7 @@ func submitsAndLeaves() *Scenario {
 			"the job runs once, ends and is forgotten, although nobody follows it",
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 2, Cores: 2, Client: shortRetries},
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHalfOpen, sim.FaultHold},
-		FaultsFrom: 20 * time.Millisecond, FaultsUntil: 1500 * time.Millisecond, // while it submits
+		FaultsFrom: 20 * time.Millisecond, FaultsUntil: 1500 * time.Millisecond, // while the first client submits
 		Aim: func(f *sim.Faults) { targetNodes(f, topo.Client(0)) },
 		Invariants: []string{
 			invariant.OneKeyOneJob, invariant.JobRegistry, invariant.NoResidue, invariant.Liveness, invariant.Capacity,

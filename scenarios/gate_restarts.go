@@ -34,7 +34,7 @@ func onlyGate(intensity int) func(f *sim.Faults) {
 	}
 }
 
-// allComplete returns a body that runs jobs together. What a gate forgets in a crash must not keep any from completing.
+// allComplete returns a body that runs jobs together. All jobs must complete, whatever the gate forgets in a crash.
 func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 	return func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {

@@ -65,10 +65,10 @@ type callsRun struct {
 // candidates are the calls or messages that one sort of fault may hit. A target gets a chance when it first occurs, and
 // a smaller chance again after each fault. So a rare target is hit about as often as a heartbeat.
 type candidates struct {
-	seenBy map[string]int // the number of faults, from 1, when each was last seen
+	seenBy map[string]int // by target: 1 + the number of faults injected when the target was last seen
 	oneIn  uint32
-	// left and leftLate bound the faults, so that the cluster comes to rest. The second is for the targets that first
-	// occur in a recovery.
+	// left and leftLate are the numbers of faults that may still be injected, so that the cluster comes to rest.
+	// leftLate is for the targets that first occur in a recovery.
 	left, leftLate int
 }
 
@@ -247,7 +247,7 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	spec.Deadline, spec.Extensions, spec.Extension = shortJob, protocol.MaxExtensions, time.Minute
 	submitted, err := r.audit.Register(env, c, spec)
 	if err != nil || ctx.Err() != nil {
-		return // The model judges it.
+		return // The reference model judges the error.
 	}
 	job, session := submitted.Job, c.Follow(submitted)
 	r.audit.Witness(c, session, spec)

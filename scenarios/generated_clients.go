@@ -22,7 +22,7 @@ import (
 // generatedRun is what the clients of a generated scenario share.
 type generatedRun struct {
 	jobs    *generate.Jobs
-	policy  *generate.Policy // nil: the gate has none
+	policy  *generate.Policy // nil if the gate has no policy
 	actions []action
 	known   []knownJob
 	clients []*generatedClient
@@ -94,7 +94,7 @@ func (a *generatedClient) play() {
 	if a.idle > 0 {
 		a.sleep(a.env, a.idle)
 	}
-	for tries := 0; !a.hasDatacenter && tries < 20; tries++ { // A manager that boots before the gate backs off.
+	for tries := 0; !a.hasDatacenter && tries < 20; tries++ { // A manager that boots before the gate registers late.
 		a.sleep(a.env, 100*time.Millisecond)
 	}
 	users := core.NewGroup(a.env, a.env.Context())
@@ -206,7 +206,7 @@ func (a *generatedClient) leaveAlone(job knownJob) error {
 	for {
 		a.sleep(a.env, time.Second)
 		if status, err := a.audit.Status(a.env, a.client, job.id); err != nil || status.State.Terminal() {
-			return nil //nolint:nilerr // the model judges it
+			return nil //nolint:nilerr // the reference model judges the error
 		}
 	}
 }
@@ -253,7 +253,7 @@ func (a *generatedClient) act(what action, job knownJob, label string) {
 	case submitJob:
 		a.runTogether(a.env, a.client, []protocol.JobSpec{a.jobs.Job(strings.ReplaceAll(label, " ", "-"))})
 	case resubmit:
-		// A key belongs to a team, and after its job's end it may name another one.
+		// A key belongs to a team, and may name a different job once its job has ended.
 		if job.owner == a.index && a.followed[job.id] && !a.audit.Ended(job.id) && (a.policy == nil || a.index != 1) {
 			job.spec.Criteria = label
 			job.spec.AcceptLost = job.spec.AcceptLost != check.Draw(a.Run, label+" is another job", false, true)
@@ -293,5 +293,5 @@ func (a *generatedClient) change(what action, job knownJob, label string) error 
 	if err == nil {
 		a.Run.Reached("a change was confirmed")
 	}
-	return err //nolint:wrapcheck // the caller only looks at its kind
+	return err //nolint:wrapcheck // the caller only looks at the kind of the error
 }

@@ -92,7 +92,7 @@ func (r *settlingRun) startScript() {
 
 type settlingJob struct {
 	*client.Session
-	continues bool // it is long, and was not cancelled
+	continues bool // the job is long and was not cancelled, so its load must still run
 }
 
 func (r *settlingRun) observe(o sim.Observation) {

@@ -30,7 +30,7 @@ func generatedInterruptions() *Scenario {
 			gates := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem)
 			g := s.generateRecovering(gates, 500*time.Millisecond, 20*second)
 			g.durations, g.pause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
-			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // longer than its timeouts
+			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // 32 s exceeds the timeouts
 			s.mayChangeTeam(g.idle + 600*time.Millisecond)
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 1)
 			g.aimsAtMessages = check.Draw(s.Run, "faults are aimed at messages", false, false, true)
@@ -73,7 +73,7 @@ func generatedRecovery() *Scenario {
 				case stopWorker, crashWorker:
 					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood, forGood)
 				default:
-					kinds = kinds[:4] // after another interruption, all workers might have stopped
+					kinds = kinds[:4] // no second manager or gate crash, after which all workers might stop
 				}
 				return f
 			}, 1, 2, 2, 3)
@@ -136,8 +136,8 @@ func generatedQueue() *Scenario {
 	}
 }
 
-// generateRecovering is generate for a cluster that retries quickly, and whose jobs have time for that. Its workers
-// send a heartbeat at an interval, and stop after a silence.
+// generateRecovering is like generate, but for a cluster that retries quickly, and whose jobs have time for retries.
+// heartbeat is the workers' heartbeat interval, and silence is how long they run load without a response.
 func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duration) *generatedRun {
 	g := s.generate(gates)
 	g.narrow, g.margins = (*generate.Jobs).MostlyComplete, []time.Duration{40 * time.Second}

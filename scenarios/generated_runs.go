@@ -27,9 +27,9 @@ type userRun struct {
 	isLarge bool // see enlarge
 	isDown  bool // the target stalls for all workers
 
-	blocksOutput time.Duration // how long each line of the command waits for its terminal
+	blocksOutput time.Duration // how long the command blocks on each line of its output
 	clocks       []wrongClock
-	faults       []func(env core.Env) // they begin with the load
+	faults       []func(env core.Env) // these functions start when the load begins
 	stop         func(env core.Env)   // the user's interrupt or cancel; may be nil
 
 	job       string
@@ -235,7 +235,7 @@ func (u *userRun) stopAfter(env core.Env, after time.Duration, cancels bool) {
 	}
 	ctx, stop := env.WithTimeout(env.Context(), 5*time.Second)
 	defer stop()
-	_, _ = auditedGate{u.Stage, u.client}.Cancel(ctx, u.job, "by the script") // only its effect counts
+	_, _ = auditedGate{u.Stage, u.client}.Cancel(ctx, u.job, "by the script") // the response does not matter
 }
 
 // auditedGate is a client whose cancels the invariants know of.

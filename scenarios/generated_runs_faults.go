@@ -15,7 +15,7 @@ import (
 type wrongClock struct {
 	node    string
 	by      time.Duration
-	jumpsAt time.Duration // 0: it is off from the start
+	jumpsAt time.Duration // when the clock jumps; 0 if it is wrong from the start
 }
 
 // drawClocks draws up to three wrong clocks, of any role.

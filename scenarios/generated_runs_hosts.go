@@ -23,7 +23,7 @@ func generatedMeasurements() *Scenario {
 			u := s.newUserRun(20 * time.Second)
 			u.drawClocks()
 			switch check.Draw(s.Run, "what happens", "a cold start", "logins fail", "a stall", "a suspension") {
-			case "a cold start": // its last requests time out after the warm-up
+			case "a cold start": // the last requests of the cold start time out after the warm-up has ended
 				if check.Draw(s.Run, "the gate restarts under an aborting threshold", false, true) {
 					u.file.Thresholds = []generate.Threshold{{Figure: generate.Errors, Limit: 1, Aborts: true}}
 					u.file.WarmUp, u.file.Window = 2*time.Second, time.Second/4
@@ -150,7 +150,7 @@ func (u *userRun) stopWithoutLeader() {
 }
 
 // stopWaitingJob queues a second job behind the user's, and cancels it while the ledger fails. The gate then restarts
-// without having stored that.
+// without having stored the cancellation.
 func (u *userRun) stopWaitingJob() {
 	const second = time.Second
 	u.expected.LedgerFails, u.expected.Holes = true, true
@@ -163,7 +163,7 @@ func (u *userRun) stopWaitingJob() {
 			u.sleep(env, check.Draw(u.Run, "the waiting job is cancelled after", 4*second, second))
 			ctx, stop := env.WithTimeout(env.Context(), 5*second)
 			defer stop()
-			_, _ = auditedGate{u.Stage, u.client}.Cancel(ctx, waiting.Job(), "by the script") // only its effect counts
+			_, _ = auditedGate{u.Stage, u.client}.Cancel(ctx, waiting.Job(), "by the script") // the response is ignored
 			u.expected.NeverRuns = waiting.Job()
 		}, func() {
 			u.sleep(env, 11*second)

@@ -92,7 +92,7 @@ func generatedSitesRecovery() *Scenario {
 	}
 }
 
-// change is an aimed fault, and the fact that shows that the cluster has taken it in.
+// change is an aimed fault, and the fact that shows that the cluster has reacted to the fault.
 type change struct {
 	kind  aimedKind
 	shown moment
@@ -102,7 +102,7 @@ type change struct {
 type burst struct {
 	*aimer
 	changes []change
-	silence time.Duration // after which workers stop
+	silence time.Duration // how long workers run load without a response from a manager
 	until   time.Duration
 }
 

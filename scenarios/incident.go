@@ -57,7 +57,7 @@ type incidentRun struct {
 
 	client   *client.Client
 	job      string
-	blocker  string // the job behind which it waits in the queue
+	blocker  string // the job behind which the incident's job waits in the queue
 	accepted time.Duration
 	pending  int      // faults that have not begun
 	victims  []string // the workers that a fault has hit
@@ -108,7 +108,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	}
 	s.Shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.GateTimeout = script.Heartbeat, script.Dead, script.Grace, script.GateTimeout
-		c.Suspected = 0 // derived, as in the command
+		c.Suspected = 0 // 0 derives the timeout from the others, as the command does
 		if dc == 0 && slices.ContainsFunc(script.Faults, incidents.Fault.IsLevel) {
 			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.fills...)) }
 		}
@@ -177,10 +177,10 @@ func (r *incidentRun) follow(o sim.Observation) {
 
 // play submits the job, has its faults injected, and records its outcome.
 func (r *incidentRun) play(env core.Env, c *client.Client) {
-	r.sleep(env, 3*time.Second) // until every node has found the one that leads
+	r.sleep(env, 3*time.Second) // until every node has found its leading gate or manager
 	spec := r.script.Job
 	spec.Workflows = slices.Clone(spec.Workflows)
-	if check.Draw(r.Run, "coarse windows", false, true) { // they save time
+	if check.Draw(r.Run, "coarse windows", false, true) { // coarse windows save CPU time
 		spec.Windows.Size = max(spec.Windows.Size, time.Second)
 	}
 	r.client = c

@@ -39,7 +39,7 @@ func (r *incidentRun) release(a *armedFault) {
 // schedule has a fault injected near its time, or right after a step of the cluster near that time.
 func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	const ms, near = time.Millisecond, 1500 * time.Millisecond
-	if f.IsQueue() { // it has begun before the job
+	if f.IsQueue() { // the cause of a wait in the queue is in place before the job; only its end is scheduled
 		r.World.After(f.Until, "dequeue", func() {
 			r.pending--
 			r.dequeue()
@@ -103,7 +103,7 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 }
 
 // loseForGood takes down a leader that nobody has replaced, with its standbys. Nothing can tell workers to stop then,
-// so the fault lasts until they do by themselves.
+// so the fault lasts until the workers stop by themselves.
 func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter time.Duration) {
 	for _, node := range nodes {
 		healed := r.begin("")
@@ -171,7 +171,7 @@ func (r *incidentRun) separate(node string, peers []string, lasts time.Duration,
 	r.hold(lasts, healed, links...)
 }
 
-// raiseLevel puts pressure on the first datacenter, whose manager looks at that once a heartbeat.
+// raiseLevel puts pressure on the first datacenter, whose manager reads the pressure once a heartbeat.
 func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	fill := map[incident.Kind]float64{incident.Throttle: 0.75, incident.Batch: 0.9, incident.Reject: 1}[level]
 	healed := r.begin("")

@@ -59,7 +59,7 @@ func (r *incidentRun) victimsOf(f incidents.Fault) []string {
 	if f.Kind == incident.NoWorkers || len(idle) == 0 {
 		return slices.DeleteFunc(idle, func(worker string) bool { return slices.Contains(r.victims, worker) })
 	}
-	return []string{idle[len(idle)-1-f.Shard%len(idle)]} // managers choose the first ones for load
+	return []string{idle[len(idle)-1-f.Shard%len(idle)]} // from the end: managers give load to the first workers
 }
 
 // workersOf returns the names of a datacenter's workers.

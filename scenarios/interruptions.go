@@ -180,7 +180,7 @@ func (s *Stage) submitAcrossRestart(env core.Env, c *client.Client) {
 		}
 	})
 	s.sleep(env, 20*time.Second)
-	s.mustComplete(env, c, []protocol.JobSpec{first}) // its key has expired
+	s.mustComplete(env, c, []protocol.JobSpec{first}) // the first job's key has expired
 }
 
 func managerRestartsBeforeOpen() *Scenario {
@@ -269,7 +269,7 @@ func keysOfTeams() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.World.After(2*time.Second, "restart", s.World.Node(topo.Gate).Restart)
-			teamOf := map[string]bool{} // by job: whether it is the first team's
+			teamOf := map[string]bool{} // by job: whether the job belongs to the first team
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					for range 2 {

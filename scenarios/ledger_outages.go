@@ -108,7 +108,7 @@ func (s *Stage) awaitLoad(env core.Env, c *client.Client, job string) {
 	}
 }
 
-// mustRunNext runs a job on all cores of the cluster: what was cancelled must not hold any.
+// mustRunNext runs a job on all cores of the cluster, to check that a cancelled job no longer holds any.
 func (s *Stage) mustRunNext(env core.Env, c *client.Client) {
 	next := s.job("next", 20, time.Second)
 	next.Workflows[0].Cores = s.Shape.Cores * uint32(s.Shape.Workers)

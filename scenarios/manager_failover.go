@@ -54,7 +54,7 @@ func managerRestarts() *Scenario {
 				s.runTogether(env, c, []protocol.JobSpec{
 					s.job("j-1", 30, 4*time.Second), s.job("j-2", 20, 8*time.Second),
 				})
-				all := s.job("j-3", 20, time.Second) // it needs every core that was allocated before
+				all := s.job("j-3", 20, time.Second) // this job needs every core that was allocated before
 				all.Workflows[0].Cores = 4
 				s.runTogether(env, c, []protocol.JobSpec{all})
 				s.waitForRemoval(env)
@@ -193,7 +193,7 @@ func managerReplacedAfterCancel() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.mustSubmit(env, c, s.job("j", 30, time.Minute))
-				s.audit.ExpectEndWithin(session.Job(), 7*time.Second) // without results it would take 10 s
+				s.audit.ExpectEndWithin(session.Job(), 7*time.Second) // waiting for lost results would take 10 s
 				s.sleep(env, 2*time.Second)
 				manager := s.World.Node(topo.Manager(0))
 				manager.Crash()

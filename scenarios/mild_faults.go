@@ -17,17 +17,17 @@ type mildFault struct {
 	name       string
 	interrupts interruption
 	inject     func(lasts time.Duration)
-	drops      bool // packets, so that TCP backs off
+	drops      bool // the fault drops packets, so that TCP backs off
 }
 
 func (f mildFault) String() string { return f.name }
 
 // outages is the state of the faults of a mildRun.
 type outages struct {
-	fill       [2]float64       // of the managers of each datacenter
-	partitions int              // that have not ended
+	fill       [2]float64       // by datacenter: the backpressure fill that its managers read
+	partitions int              // the number of partitions that have not ended
 	holds      map[sim.Link]int // the number of active holds of each link
-	entries    int              // that the gate has applied
+	entries    int              // the number of entries that the gate has applied
 }
 
 func (o *outages) countEntries(noted sim.Observation) {

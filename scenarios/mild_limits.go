@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// interruption is a set of what a fault interrupts.
+// interruption is a bit set of the links and flows that a fault interrupts.
 type interruption uint8
 
 const (
@@ -36,7 +36,7 @@ type settings struct {
 // limit is a configured duration, such as a timeout, that a long outage can exceed. value and margin are in seconds.
 // The manual's table "Outages that cost nothing" has the same margins.
 type limit struct {
-	fields    string // of settings, separated by spaces
+	fields    string // the names of the limit's fields in settings, separated by spaces
 	reachedBy interruption
 	value     float64
 	// margin is how much of the limit the recovery needs. It is 0 for a limit that costs nothing when it is exceeded.
@@ -102,7 +102,7 @@ func limits() []limit {
 		{"job.QueueWait gate.QueueWait", measurements, 24, redeliver,
 			func(s *settings, d time.Duration) { s.job.QueueWait = d }},
 		{"job.Stuck gate.Stuck", workerLink | gateLink, 24, redeliver, setStuck},
-		{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck}, // which only backpressure may exceed
+		{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck}, // only backpressure may exceed this shorter value
 
 		{"gate.Lease", gateLink, 10, 0, nil},
 		{"gate.Heartbeat gate.Windows.LiveWithin", gateLink, 3, 0, nil},

@@ -39,7 +39,7 @@ func (m *mildRun) setLoss(l sim.Link, perMille int) {
 	}
 }
 
-// networkFaults adds the faults by which packets vanish without a notice. They are the first of the list.
+// networkFaults adds the faults that drop packets silently. These faults come first in the list.
 func (m *mildRun) networkFaults(f *faultList) {
 	for _, l := range f.links {
 		drop := func(partition func(from, to []string)) func() {

@@ -23,8 +23,8 @@ func rateChanges() *Scenario {
 			"no confirmed change is lost, no arrival is sent twice, and the result has the changed plan",
 		Shape: Shape{
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 3, Manager: shortTimeouts, Worker: shortWorkerTimeouts,
-			// A change takes effect one gate heartbeat later. This one is so short that a cut-off worker misses that
-			// time.
+			// A change takes effect one gate heartbeat later. This heartbeat is so short that a cut-off worker learns
+			// of the change too late.
 			Gate: func(c *gate.Config) { c.Heartbeat = shortHeartbeat / 4 },
 			Disk: &memory.Faults{Latency: 20 * time.Millisecond},
 		},

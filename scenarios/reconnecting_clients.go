@@ -128,7 +128,7 @@ func clientResumes() *Scenario {
 				s.sleep(env, check.Draw(s.Run, "attaches after", time.Second, 2*time.Second,
 					3500*time.Millisecond))
 				if first == nil {
-					return // its submission is delayed
+					return // the first client's submission is delayed
 				}
 				has := first.Books().Pushes
 				session := s.attach(c, first.Job(), check.Draw(s.Run, "from", has, has/2, 0))

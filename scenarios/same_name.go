@@ -53,7 +53,7 @@ func sameName() *Scenario {
 			})
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.sleep(env, time.Second)
-				for !registered { // its first calls may have failed
+				for !registered { // the older worker's first calls may have failed
 					s.sleep(env, 50*time.Millisecond)
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", time.Second, 10*time.Millisecond))

@@ -24,7 +24,7 @@ const (
 	idleTail       savings = 1 << iota // the run ends when the cluster is at rest
 	fineWindows                        // windows and pushes last a second instead of 250 ms, and 2 s in long jobs
 	fullRate                           // jobs have half their rate
-	fastHeartbeats                     // they come every 2 s instead of every second
+	fastHeartbeats                     // heartbeats come every 2 s instead of every second
 	fullSize                           // a scenario with many nodes, jobs or small windows has fewer
 	allCauses                          // the causes of callbacks are not traced
 
@@ -47,11 +47,11 @@ func (sc *Scenario) possibleSavings() savings {
 		possible |= allCauses
 	}
 	switch {
-	case sc.Family == generatedFamily: // it draws its rates and times itself
-	case sc.Usual: // it depends on its constants
+	case sc.Family == generatedFamily: // the scenario draws its own rates and times
+	case sc.Usual: // the scenario depends on the usual constants
 		possible &^= fineWindows
-	case sc.Vary != nil, len(sc.Shape.Engines) > 0: // its engines may count requests
-	case sc.Shape.Manager != nil: // it has times of its own
+	case sc.Vary != nil, len(sc.Shape.Engines) > 0: // the scenario's engines may count requests
+	case sc.Shape.Manager != nil: // the scenario sets its own manager timeouts
 		possible |= fullRate
 	default:
 		possible |= fullRate | fastHeartbeats

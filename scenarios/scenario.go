@@ -22,26 +22,26 @@ type Scenario struct {
 	Family  string
 	Line    string // a description in one line
 	Shape   Shape
-	Faults  []sim.FaultKind // that are injected; a scenario without any also runs over TCP
-	InWorld bool            // it needs something that only a World has, such as an engine that never returns
-	Usual   bool            // it takes no rare branches, or seldom if it is generated
+	Faults  []sim.FaultKind // the kinds that are injected; a scenario without faults also runs over TCP
+	InWorld bool            // the scenario needs a World, for example for an engine that never returns
+	Usual   bool            // runs take no rare branches, or seldom in a generated scenario
 	// FaultsFrom and FaultsUntil limit when faults are injected; if both are zero, from 1 s to 20 s.
 	FaultsFrom, FaultsUntil time.Duration
 	Aim                     func(f *sim.Faults) // narrows the targets of faults
 	Vary                    func(s *Stage)      // draws what differs between runs, before any node boots
-	Invariants              []string            // the names of those that it checks in particular; all are always on
-	Sometimes               []string            // coverage states that a suite must reach in it
+	Invariants              []string            // the invariants that the scenario targets; all are always on
+	Sometimes               []string            // coverage states that a suite must reach in this scenario
 	Body                    func(s *Stage)
 	// DataRaces has Play set sim.Config.DataRaces. It is false in the catalog.
 	DataRaces bool
 
-	realistic       bool // it cannot run without a realistic network
+	realistic       bool // the scenario cannot run without a realistic network
 	noSwarm         bool // every run enables all kinds of Faults; otherwise each is enabled in half the runs
 	watchesValues   bool // a quarter of the runs check that published values do not change, which is slow
 	splitsAdoptions bool // in half of the runs, a manager adopts a job in one message for each workflow
 	// ignoresRules turns off core.Rules, which would fail the run before the scenario's symptom shows.
 	ignoresRules bool
-	needs        savings // the parts that its bugs depend on, which no run may leave out
+	needs        savings // the parts that the scenario's bugs depend on, which no run may leave out
 	saves        savings // the parts that most runs leave out; none for a scenario outside the catalog
 }
 
@@ -55,7 +55,7 @@ type Shape struct {
 	Cores       uint32 // of each worker; 0 means 2
 	Script      load.Script
 	Engines     []Engine // additional engines that a job may choose
-	// Disk makes the gate keep its jobs in a ledger, on a disk that behaves like this; nil: they end with the gate.
+	// Disk gives the gate a ledger, on a disk with these faults. If it is nil, jobs end with the gate.
 	Disk *memory.Faults
 	// Certificates gives every node a certificate with its name and its role. Then a job belongs to its client.
 	Certificates bool

@@ -68,7 +68,7 @@ func largeIsNotOvertaken() *Scenario {
 				for n := range 6 {
 					spec := s.job("small-"+number(n), 20, 1500*time.Millisecond)
 					spec.Workflows[0].Cores, spec.Deadline = 1, time.Minute
-					_, _ = s.submit(env, c, spec) // nobody waits for it
+					_, _ = s.submit(env, c, spec) // nobody waits for the result
 					s.sleep(env, 400*time.Millisecond)
 				}
 				s.waitForRest(env, 10*time.Second+removalWait)

@@ -70,7 +70,7 @@ func (s *Stage) failLeader(env core.Env, label string) {
 	s.sleep(env, check.Draw(s.Run, label+": the gate fails after", 2*time.Millisecond, 0, time.Millisecond,
 		3*time.Millisecond, 5*time.Millisecond, 10*time.Millisecond, 30*time.Millisecond))
 	if s.audit.Leader().Node == "" {
-		s.awaitTakeover(env) // none has led yet
+		s.awaitTakeover(env) // no gate has led yet
 	}
 	name := s.audit.Leader().Node
 	gate := s.World.Node(name)

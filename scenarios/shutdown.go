@@ -102,7 +102,7 @@ func idleWorkerLeaves() *Scenario {
 				s.World.Node(topo.Worker(0, 0)).Stop()
 				s.sleep(env, check.Draw(s.Run, "the job follows after", 0, time.Millisecond, time.Second))
 				jobs := []protocol.JobSpec{s.job("j", 20, 2*time.Second)}
-				if s.audit.TookRareBranch("worker/short-stop") { // it may end before its last measurements have arrived
+				if s.audit.TookRareBranch("worker/short-stop") { // the worker may exit before all its entries arrive
 					s.runTogether(env, c, jobs)
 					return
 				}

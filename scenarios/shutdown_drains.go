@@ -104,7 +104,7 @@ func clientDrains() *Scenario {
 type leavingClient struct {
 	*Stage
 	name    string
-	arrived uint64    // the number of its last push
+	arrived uint64    // the number of the last push that the client has received
 	handed  [2]uint64 // the number of the last push that each subscription has taken
 	calling int       // callbacks that have not returned
 }

@@ -20,7 +20,7 @@ type slowReader struct {
 	windows   map[int64]protocol.WindowCounts
 	revisions map[string]uint64 // of the result of each workflow, and of the job under ""
 	state     protocol.JobState
-	forgets   bool // a gap has only its numbers
+	forgets   bool // some gap had only its push numbers, and no window counts
 }
 
 // readerDelay is how long a slowReader takes for a push of windows.
@@ -37,7 +37,7 @@ func (s *Stage) readSlowly(env core.Env, session *client.Session) *slowReader {
 			for i := range windows {
 				r.take(protocol.CountsOf(&windows[i]))
 			}
-			_ = env.Sleep(context.Background(), readerDelay) // also while its node leaves
+			_ = env.Sleep(context.Background(), readerDelay) // the sleep continues while the client shuts down
 		},
 		Gap: func(gap protocol.Gap) {
 			r.forgets = r.forgets || len(gap.Windows) == 0

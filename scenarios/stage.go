@@ -34,12 +34,12 @@ type Stage struct {
 	sharedJob  atomic.Pointer[string] // the id of a job that one client submits and others follow
 	mayHang    bool                   // a disk that fails may hang, and not only be full
 	saved      savings                // what this run leaves out
-	generated  *generatedRun          // of a generated scenario
-	incident   *incidentRun           // of the scenario of an incident
+	generated  *generatedRun          // set only in a generated scenario
+	incident   *incidentRun           // set only in the scenario of an incident
 	aim        func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
 	afterProbe func(core.Env)         // the last check of the run; may be nil
-	user       *userRun               // of the scenarios that begin with a job file
-	mild       *mildRun               // of generated-mild
+	user       *userRun               // set only in the scenarios that begin with a job file
+	mild       *mildRun               // set only in generated-mild
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.
@@ -74,7 +74,7 @@ func newSimulatedStage(r *check.Run, sc *Scenario, world *sim.World) *Stage {
 	return s
 }
 
-// configure passes the Shape on to the audit and the cluster. It does not change afterwards.
+// configure passes the Shape on to the audit and the cluster. The Shape must not change afterwards.
 func (s *Stage) configure() {
 	shape := &s.Shape
 	s.audit.Shape = topo.Shape{

@@ -63,7 +63,7 @@ func (s settings) confirmPanic(ctx context.Context, program string, noSync bool)
 			if command.Dir, err = os.MkdirTemp(s.folder, "disk"); err != nil {
 				return false, err
 			}
-			out, _ := command.CombinedOutput() // it may fail in other ways, too
+			out, _ := command.CombinedOutput() // the program may also fail without a panic
 			if strings.HasPrefix(string(out), "panic: ") || strings.Contains(string(out), "\npanic: ") {
 				fmt.Printf("    an ordinary build panics when %s number %d fails\n", call, number)
 				return true, nil

@@ -175,7 +175,7 @@ type verification struct {
 	} `json:"long_delays"`
 }
 
-// verify asks for a tenth of the usual runs. That saves hours, and makes it easier for a wrong fix to pass.
+// verify runs windtunnel verify with a tenth of the usual runs. That saves hours, but a wrong fix passes more easily.
 func (s settings) verify(ctx context.Context, folder string, args []string) (v verification, _ error) {
 	command := exec.CommandContext(ctx, s.windtunnel(), "verify", "--json", "--seed=1", "--parallel=1",
 		"--rarer=1", "--for=1h", "--out="+s.folder)

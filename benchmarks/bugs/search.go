@@ -44,7 +44,7 @@ type failure struct {
 	File      string                `json:"file"`
 	Replay    string                `json:"replay"`
 
-	confirmed bool // by an ordinary build
+	confirmed bool // an ordinary build has shown the failure, too
 }
 
 // measureSubjects prints the table of the stores or of the servers.
@@ -117,7 +117,7 @@ func (s settings) search(ctx context.Context, folder string, seed, runs int, fla
 	var messages bytes.Buffer
 	command.Stderr = &messages
 	out, err := command.Output()
-	if err != nil && command.ProcessState.ExitCode() != 1 { // 1: it has found a failure
+	if err != nil && command.ProcessState.ExitCode() != 1 { // exit code 1 means that a failure was found
 		return outcome{}, fmt.Errorf("windtunnel test: %w\n%s%s", err, out, &messages)
 	}
 	return parseOutcome(out)

@@ -57,7 +57,7 @@ func (s server) request(ctx context.Context, method, key string, body []byte) ([
 		})
 	}
 	go func() {
-		requests.Wait() // also for those that the majority does not need
+		requests.Wait() // also waits for the requests that the majority does not need
 		cancel()
 	}()
 	var answers [][]byte

@@ -12,12 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/assert"
 )
 
-// entry is a value of a key. Of two, the one with the higher version is newer. Writes at the same time may get the
-// same version, also at one server: of these, the greater value is newer.
+// entry is a value of a key. Of two entries, the one with the higher version is newer. Concurrent writes may get the
+// same version, even at one server: then the greater value counts as newer.
 type entry struct {
 	Key     string `json:"key"`
 	Value   string `json:"value"`
-	Version uint64 `json:"version"` // 0: there is none
+	Version uint64 `json:"version"` // 0 if the key has no value
 }
 
 func (e entry) newer(than entry) bool {

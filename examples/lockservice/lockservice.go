@@ -152,7 +152,7 @@ func (c *Client) Increment(ctx context.Context) error {
 	if _, err = c.call(ctx, c.store, "write", Request{Token: token, Value: read.Number + 1}); err != nil {
 		return err
 	}
-	_, _ = c.call(ctx, c.locks, "release", Request{Token: token}) // if it is lost, the lease expires by itself
+	_, _ = c.call(ctx, c.locks, "release", Request{Token: token}) // if the release is lost, the lease expires
 	return nil
 }
 

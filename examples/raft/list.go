@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// list is the state machine that all servers have: the entries, each with the end of a line.
+// list is the state machine that all servers have: the entries, each followed by a newline.
 type list struct {
 	mu   sync.Mutex // guards text: raft writes it while handlers read it
 	text []byte

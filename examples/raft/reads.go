@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// lease is how long a leader trusts a confirmation. That is wrong: the others elect a new one sooner.
+// lease is how long a leader trusts a confirmation. This is a bug: the other servers can elect a new leader sooner.
 const lease = 5 * time.Second
 
 // confirmation returns what a server calls before it serves a read from its list. Only "barrier" is correct. With the

@@ -39,8 +39,8 @@ type Outcome uint8
 // The outcomes.
 const (
 	Done    Outcome = iota
-	Refused         // it had no effect, and never will
-	Unknown         // it may have taken effect, or may still do so
+	Refused         // the operation had no effect, and never will
+	Unknown         // the operation may have taken effect, or may still do so
 )
 
 // NewReplica returns a replica with the state that was saved last, which is zero at the first start.

@@ -51,7 +51,7 @@ func (s shop) audit(ctx context.Context, form url.Values) (string, error) {
 	return "", pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
 		query := tx.QueryRow
 		if s.bug == "exhausted-pool" {
-			query = s.db.QueryRow // it needs a second connection while it holds one
+			query = s.db.QueryRow // the query needs a second connection while the transaction holds one
 		}
 		account, balance := form.Get("account"), 0
 		if err := query(ctx, "SELECT balance FROM accounts WHERE name = $1 LIMIT 1", account).Scan(&balance); err != nil {

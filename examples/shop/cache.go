@@ -48,7 +48,7 @@ func (s shop) reprice(ctx context.Context, form url.Values) (string, error) {
 var unlock = redis.NewScript(`if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('DEL', KEYS[1]) end return 0`)
 
 // invoice returns the next number of an invoice. It holds a lease in Redis, which may expire: so the update checks
-// that nobody else has come between.
+// that nobody else has taken a number meanwhile.
 func (s shop) invoice(ctx context.Context, _ url.Values) (string, error) {
 	owner := rand.Text()[:8]
 	for {

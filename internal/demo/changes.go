@@ -17,7 +17,7 @@ const contextLines = 1
 // change is a run of changed lines with their context.
 type change struct {
 	file  string // slash-separated, relative to the root
-	line  int    // of the first of lines in the original, from 1
+	line  int    // the number of lines[0] in the original file, from 1
 	lines []diffLine
 }
 

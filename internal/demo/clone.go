@@ -89,7 +89,7 @@ func (c Clone) build(ctx context.Context, overlay, folder, name string, flags ..
 	args := append([]string{"build", "-ldflags=-w", "-buildvcs=false", "-overlay=" + overlay, "-o", p.path}, flags...)
 	command := exec.CommandContext(ctx, "go", append(args, "./"+playerFolder)...)
 	command.Dir = c.root
-	command.Env = append(command.Environ(), "GOTMPDIR="+folder) // an interrupted build leaves its files
+	command.Env = append(command.Environ(), "GOTMPDIR="+folder) // an interrupted build leaves temporary files
 	command.WaitDelay = time.Second                             // Orphaned compilers keep the output open.
 
 	if os.Getenv("GOGC") == "" { // With fewer garbage collections, the compiler needs about a fifth less CPU time.

@@ -62,7 +62,7 @@ func (c Clone) Show(ctx context.Context, screen *Screen, faults []Fault) error {
 type show struct {
 	Clone
 	screen    *Screen
-	scratch   string            // for programs
+	scratch   string            // the temporary folder for built programs
 	shared    map[string]player // by mutant
 	untouched player            // zero until it is built
 }

@@ -55,7 +55,7 @@ type Shrink struct {
 // Run is the result of a single run.
 type Run struct {
 	Failure   string // the key of its failure; empty if it passed
-	Identical bool   // it has the trace that the failure file has recorded
+	Identical bool   // the run has the trace that the failure file has recorded
 	Steps     uint64
 	TraceHash uint64
 }

@@ -39,11 +39,11 @@ const MinShrinkRuns = 1000
 // Cause is one cause of failure of a scenario, with its smallest run.
 type Cause struct {
 	Failure
-	Known    bool                // A kept file has it.
-	Times    int                 // the number of runs that had it; 0 if only its kept file did
+	Known    bool                // A kept failure file has this cause.
+	Times    int                 // the number of runs with this cause; 0 if only a replay had it
 	Reported bool                // Finish has replaced Failure.
-	Took     time.Duration       // to shrink it
-	Diverged *explore.Divergence // set if its run has not repeated; it has no file then
+	Took     time.Duration       // the time spent on shrinking
+	Diverged *explore.Divergence // set if the failing run was not reproducible; there is no file then
 	Err      error               // why its file was not written
 
 	runs []explore.Found // the failing runs that are not shrunk yet
@@ -191,8 +191,8 @@ func (p *Pipeline) asFound(scenario string, base uint64, found explore.Found) Fa
 	return Failure{File: found.File, Story: story.Of(base, found, p.SeedCommand(found))}
 }
 
-// keep stores f as the failure of cause c. If its run repeats, keep writes the file, with the evidence for judging a
-// fix.
+// keep stores f as the failure of cause c. If the run is reproducible, keep writes the file, with the evidence for
+// judging a fix.
 func (p *Pipeline) keep(c *Cause, f Failure, from explore.Found, rate settings.Rate) {
 	f.Path = c.Path
 	c.Failure, c.Diverged, c.Err = f, from.Diverged, nil

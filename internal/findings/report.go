@@ -29,7 +29,7 @@ type Verdict int
 // The verdicts. Failed and Undecided make a search fail.
 const (
 	Passed    Verdict = iota
-	Skipped           // it was not searched
+	Skipped           // the test or scenario was not searched
 	Accepted          // a failure that is known, and does not count
 	Failed            // one cause of failure
 	Undecided         // something has prevented a verdict
@@ -41,14 +41,14 @@ type Case struct {
 	Class, Name string // in JUnit
 	Verdict     Verdict
 	Kind        string // of the failure or problem
-	Message     string // why it has not passed
+	Message     string // why the case has not passed
 	Text        string // the full report
 
 	Title     string // in Markdown and in annotations
 	Note      string // follows the title in Markdown
 	Cause     explore.Failure
 	Replay    string // the command; may be empty
-	Annotated bool   // Annotate has written it
+	Annotated bool   // Annotate has written the case's annotation
 }
 
 // Problem returns the case for something that has prevented a verdict.

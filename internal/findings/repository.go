@@ -8,7 +8,7 @@ import (
 )
 
 // inRepository returns the name of a file from the root of its repository, where GitHub looks for it. name is relative
-// to the module of the working directory. One that does not exist there, such as a file of another module, is kept.
+// to the module of the working directory. If the module has no such file, name is returned unchanged.
 func inRepository(name string) string {
 	module, repository := gotool.ModuleOf("."), gotool.FolderWith(".", ".git")
 	path := filepath.Join(module, filepath.FromSlash(name))

@@ -11,13 +11,13 @@ import (
 
 // Fault is something that a script does to the cluster or the job.
 type Fault struct {
-	Kind        incident.Kind // of the event that it is to cause
+	Kind        incident.Kind // the kind of event that the fault is to cause
 	From, Until time.Duration // since the job was accepted
 	Permanent   bool          // the node does not return
 	Graceful    bool          // the node is shut down, and does not crash
 	Standbys    bool          // the standbys of the leader are down, too: none took over in time
 	Datacenter  int
-	// Workflow and Shard select a worker: the one that runs them at that time. Shard numbers the idle workers, too.
+	// Workflow and Shard select the worker that runs that shard at the time. For idle workers, Shard is an index.
 	Workflow, Shard int
 }
 
@@ -55,13 +55,13 @@ func (f Fault) OfWorker() bool { return slices.Contains(workerKinds(), f.Kind) |
 // OfIdleWorkers reports whether workers fail that run no load of the job.
 func (f Fault) OfIdleWorkers() bool { return slices.Contains(idleKinds(), f.Kind) }
 
-// IsQueue reports whether it keeps the job in the queue from its acceptance on.
+// IsQueue reports whether the fault keeps the job in the queue from its acceptance on.
 func (f Fault) IsQueue() bool { return slices.Contains(queueKinds(), f.Kind) }
 
-// OfClient reports whether it is a request of a client.
+// OfClient reports whether the fault is a request of a client.
 func (f Fault) OfClient() bool { return slices.Contains(clientKinds(), f.Kind) }
 
-// IsLevel reports whether it raises the backpressure level.
+// IsLevel reports whether the fault raises the backpressure level.
 func (f Fault) IsLevel() bool { return slices.Contains(levelKinds(), f.Kind) }
 
 // isLocal reports whether a kind of event is about one datacenter.

@@ -78,7 +78,7 @@ func fromDocument(name string, d *results.Document) (*Incident, error) {
 
 // Encode returns a text for Parse, which has nothing of the job's requests.
 func (in *Incident) Encode() []byte {
-	text, _ := json.Marshal(in) // it has only integers and strings
+	text, _ := json.Marshal(in) // an Incident has only integers and strings
 	return text
 }
 
@@ -180,7 +180,7 @@ func (in *Incident) state() protocol.JobState {
 // plannedEnds returns when each workflow ends if nothing delays it, or nil if some wait for each other.
 func plannedEnds(workflows []incident.Workflow) []time.Duration {
 	ends := make([]time.Duration, len(workflows))
-	for range workflows { // each round finds at least one more
+	for range workflows { // each round finds the end of at least one more workflow
 		for i, w := range workflows {
 			start, ready := time.Duration(0), true
 			for _, other := range w.After {

@@ -39,7 +39,7 @@ func estimateRecord(d *results.Document) incident.Record {
 		e := estimateLoss(d, l)
 		same := func(o incident.Event) bool { return o.Kind == e.Kind && o.Worker == e.Worker }
 		if slices.ContainsFunc(r.Events, same) {
-			continue // it ran several workflows
+			continue // the worker ran several workflows, and its loss is already recorded
 		}
 		r.Events, giveUp = append(r.Events, e), min(giveUp, e.Until-e.From)
 		e.From = e.Until

@@ -83,8 +83,8 @@ const laterWait = incident.Queued + " (a later workflow)"
 // expectation is what a run must have in common with the incident.
 type expectation struct {
 	outcome          Outcome
-	causes           []incident.Kind // that its own record must show
-	minSent, maxSent float64         // shares of its load
+	causes           []incident.Kind // the kinds of events that the run's own record must show
+	minSent, maxSent float64         // the range for the share of its load that the run sends
 }
 
 func expectationOf(in *Incident, s *Script, t *timeline, reduced bool) expectation {
@@ -104,7 +104,7 @@ func expectationOf(in *Incident, s *Script, t *timeline, reduced bool) expectati
 // The tolerances in the share of the load that is sent.
 const (
 	shareTolerance = 0.1                     // of the simulated load, since the runs vary the times of faults
-	minTolerance   = 2500 * time.Millisecond // of a short simulated load
+	minTolerance   = 2500 * time.Millisecond // the least tolerance, as a time, for a short simulated load
 	realTolerance  = 0.01                    // of the real load, which a real worker may skip by itself
 )
 

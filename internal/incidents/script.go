@@ -42,7 +42,7 @@ type Script struct {
 	Faults []Fault          // in order
 	// Observed is when a gate has reported the job of the incident as unfinished; 0 if it had ended, or had no gate.
 	Observed time.Duration
-	Notes    []string // how it differs from the incident
+	Notes    []string // how the script differs from the incident
 
 	expected expectation
 }
@@ -76,7 +76,7 @@ func (in *Incident) Script() *Script {
 	return s
 }
 
-// chooseDatacenters keeps the datacenters with the first faults. It returns the model of all simulated ones.
+// chooseDatacenters keeps the datacenters with the first faults. It returns the template for all simulated ones.
 func (s *Script) chooseDatacenters(all []incident.Datacenter) incident.Datacenter {
 	var kept []int
 	keep := func(i int) {

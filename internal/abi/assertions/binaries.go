@@ -13,7 +13,7 @@ import (
 )
 
 // Binaries knows which libraries the binaries of a search have. The zero value is ready, and safe for concurrent use.
-// A nil one knows no assertions.
+// A nil *Binaries knows no assertions.
 type Binaries struct {
 	mu    sync.Mutex
 	known map[string][]library // by path

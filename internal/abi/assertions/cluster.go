@@ -14,10 +14,10 @@ import (
 // clusterPath is the package whose methods Always, Eventually and Linearizable are counted like assertions.
 const clusterPath = "github.com/windtunnel/windtunnel/sim/cluster"
 
-// clusterKind begins the kind of such a check, and the name of its method follows.
+// clusterKind is the prefix of the kind of a cluster's check. The method's name follows: "cluster.Always".
 const clusterKind = "cluster."
 
-// clusterArguments has the number of arguments of each of these methods.
+// clusterArguments has the number of arguments of each method that declares a check.
 var clusterArguments = map[string]int{"Always": 2, "Eventually": 3, "Linearizable": 3}
 
 // brokenKind is the kind of a failed check, because the record of a failure does not name the check's method.
@@ -58,11 +58,11 @@ func declaredCheck(file *ast.File, call *ast.CallExpr) (d Declared, ok bool) {
 		return d, false
 	}
 	d.Kind = clusterKind + method
-	d.Name, _ = strconv.Unquote(literal.Value) // The compiler has accepted it.
+	d.Name, _ = strconv.Unquote(literal.Value) // The compiler has accepted the literal.
 	return d, true
 }
 
-// isImport reports whether a name is that of an imported package.
+// isImport reports whether a name refers to a package that the file imports.
 func isImport(file *ast.File, name string) bool {
 	return slices.ContainsFunc(file.Imports, func(s *ast.ImportSpec) bool {
 		if s.Name != nil {

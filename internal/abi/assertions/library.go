@@ -35,13 +35,13 @@ func demanded(kind string) bool { return kind == always || kind == sometimes || 
 // library is a package with assertions.
 type library struct {
 	path     string
-	variable string // of the environment, with the file for its reports
-	fromEnd  int    // the name of an assertion is this argument, counted from the last one, which is 1
-	// parse reads a line of the file. It is not ok for one that is about something else.
+	variable string // the environment variable that names the file for the library's reports
+	fromEnd  int    // which argument has an assertion's name, counted from the end: 1 is the last
+	// parse reads a line of the report file. ok is false for a line that is not about an assertion.
 	parse func(line []byte) (a overlay.Assertion, ok bool)
 }
 
-// libraries lists the packages with assertions. Those that share a variable stand together.
+// libraries lists the packages with assertions. Packages that share a variable are adjacent.
 var libraries = []library{
 	{"github.com/windtunnel/windtunnel/assert", "WINDTUNNEL_ASSERTIONS", 1, parseOwn},
 	{"github.com/windtunnel/windtunnel/sim/assert", "WINDTUNNEL_ASSERTIONS", 1, parseOwn},
@@ -73,7 +73,7 @@ func parseAntithesis(line []byte) (a overlay.Assertion, ok bool) {
 		Assert struct {
 			Kind      string `json:"display_type"`
 			Message   string
-			Hit       bool // otherwise it is only declared
+			Hit       bool // false if the line only declares the assertion
 			Condition bool
 			Details   json.RawMessage
 			Location  struct {

@@ -22,7 +22,7 @@ type Log struct{ files []*reportFile }
 type reportFile struct {
 	*os.File
 	library library
-	read    int64 // bytes
+	read    int64 // the number of bytes that were read so far
 }
 
 // maxReports is how much is read at a time, in bytes.

@@ -17,7 +17,7 @@ import (
 type Declared struct {
 	Kind     string
 	Name     string
-	Computed bool // Name is the expression for it, which is no literal
+	Computed bool // the name is not a literal, so Name has the expression that computes it
 	File     string
 	Line     int
 }
@@ -31,7 +31,7 @@ func declaredIn(name string, text []byte) []Declared {
 	positions := token.NewFileSet()
 	file, err := gotool.ParseFile(positions, name, text, parser.SkipObjectResolution)
 	if err != nil {
-		return nil // it was changed after the build
+		return nil // the file was changed after the build
 	}
 	imported := importsOf(file)
 	var all []Declared
@@ -54,7 +54,7 @@ func declaredIn(name string, text []byte) []Declared {
 		d := Declared{Kind: kindOf(function), File: name, Line: positions.Position(call.Lparen).Line}
 		d.Name = types.ExprString(argument)
 		if literal, ok := argument.(*ast.BasicLit); ok {
-			d.Name, _ = strconv.Unquote(literal.Value) // the compiler has accepted it
+			d.Name, _ = strconv.Unquote(literal.Value) // the compiler has accepted the literal
 		} else {
 			d.Computed = true
 		}

@@ -17,9 +17,9 @@ type Count struct {
 	Name string `json:"name"`
 	File string `json:"file"`
 	Line int    `json:"line"`
-	Ran  bool   `json:"ran"`  // in some run
-	Held int    `json:"held"` // runs
-	// Failed is the number of runs that it has failed. A run is reported under its first failure only.
+	Ran  bool   `json:"ran"`  // whether any run has reached the assertion
+	Held int    `json:"held"` // the number of runs in which the assertion has held
+	// Failed is the number of runs that the assertion has failed. A run counts under its first failure only.
 	Failed int `json:"failed,omitempty"`
 
 	undecided string // see Undecided

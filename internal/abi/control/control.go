@@ -25,45 +25,45 @@ const Epoch = shm.Epoch
 // An Action is what a test asks for.
 type Action string
 
-// The actions. Those with a node need Request.Node.
+// The actions. An action on a node needs Request.Node. The comments name further fields of the Request.
 const (
-	Clear     Action = "clear"     // all nodes and faults are removed
-	Add       Action = "add"       // a new node without a program
-	Start     Action = "start"     // Program or Function, with Args and Env; a node that is new is added
-	PowerOff  Action = "power off" // of a node: nobody is notified
-	Kill      Action = "kill"      // its process; the machine closes its connections
-	Restart   Action = "restart"   // its program, after its end
-	Pause     Action = "pause"     // its process, while time passes
+	Clear     Action = "clear"     // removes all nodes and faults
+	Add       Action = "add"       // adds a node without a program
+	Start     Action = "start"     // starts Program or Function, with Args and Env; adds the node if it is new
+	PowerOff  Action = "power off" // turns a node off, without notifying its peers
+	Kill      Action = "kill"      // kills a node's process; the machine closes its connections
+	Restart   Action = "restart"   // starts a node's program again after it has ended
+	Pause     Action = "pause"     // suspends a node's process, while time passes
 	Resume    Action = "resume"
-	Signal    Action = "signal"    // to its process
-	SetClock  Action = "set clock" // of a node: By is how much it is ahead of the right time
-	Output    Action = "output"    // what its process has printed
-	Wait      Action = "wait"      // for the end of its process
-	Partition Action = "partition" // of the network: nothing passes between Nodes and all others
-	Split     Action = "split"     // of the network: between Nodes and Split.Others
+	Signal    Action = "signal"    // sends Signal to a node's process
+	SetClock  Action = "set clock" // sets a node's clock ahead of the right time by By
+	Output    Action = "output"    // asks what a node's process has printed
+	Wait      Action = "wait"      // waits for the end of a node's process
+	Partition Action = "partition" // cuts all links between Nodes and the other nodes
+	Split     Action = "split"     // cuts or degrades the links between Nodes and Split.Others
 	Busiest   Action = "busiest"   // asks which server has lately exchanged the most frames with the others
-	Heal      Action = "heal"      // all partitions
-	Latency   Action = "latency"   // of the network: Min and Max
+	Heal      Action = "heal"      // ends all partitions
+	Latency   Action = "latency"   // sets the network's latency to between Min and Max
 
 	Realistic    Action = "realistic"     // turns on the realistic network, which the next four actions need
-	BlackHole    Action = "black hole"    // for the connections of a node with Nodes, or with all
+	BlackHole    Action = "black hole"    // drops a node's packets on its connections with Nodes, or with all
 	Vanish       Action = "vanish"        // PowerOff, and the node gets another address
 	SetAddresses Action = "set addresses" // the name in Node resolves to the addresses of Nodes
-	SetLookups   Action = "set lookups"   // of a node: they take By
-	FailLookups  Action = "fail lookups"  // of a node, after By
+	SetLookups   Action = "set lookups"   // makes a node's name lookups take the time By
+	FailLookups  Action = "fail lookups"  // makes a node's name lookups fail after the time By
 
-	Setenv        Action = "setenv"          // Env, for the programs that a node starts later
-	RestartOnExit Action = "restart on exit" // the program of a node, if it exits with one of Codes
+	Setenv        Action = "setenv"          // sets Env for the programs that a node starts later
+	RestartOnExit Action = "restart on exit" // restarts a node's program when it exits with one of Codes
 
-	Disturb   Action = "disturb"    // the cluster, or only Nodes, by Faults
+	Disturb   Action = "disturb"    // injects Faults into the cluster, or only into Nodes
 	Calm      Action = "calm"       // ends Disturb; with By, shutdowns must end within that time
-	Disks     Action = "disks"      // of nodes that start later: Disk.Strict and Disk.Sector
-	BreakDisk Action = "break disk" // of a node, as Disk says
-	CutPower  Action = "cut power"  // of a node, at disk operation number Disk.Operation from now
+	Disks     Action = "disks"      // sets Disk.Strict and Disk.Sector for nodes that start later
+	BreakDisk Action = "break disk" // injects the faults in Disk into a node's disk
+	CutPower  Action = "cut power"  // cuts a node's power at disk operation number Disk.Operation from now
 	// CrashAgain resets a node's disk to another state that its latest power cut could have left.
 	CrashAgain Action = "crash again"
-	ReadFile   Action = "read file"  // of a node: Disk.Name
-	WriteFile  Action = "write file" // of a node: Disk.Name and Disk.Data
+	ReadFile   Action = "read file"  // reads the file Disk.Name of a node
+	WriteFile  Action = "write file" // writes Disk.Data to the file Disk.Name of a node
 
 	// DisturbWorkload is Disturb for a ready workload, in which cuts, slow links and pauses also hit single replies.
 	DisturbWorkload Action = "disturb workload"
@@ -105,17 +105,17 @@ type Request struct {
 	Action   Action        `json:"action"`
 	Node     string        `json:"node,omitempty"`
 	Program  string        `json:"program,omitempty"`  // a package with a main function
-	Function uint64        `json:"function,omitempty"` // or one of the test binary, relative to another function
+	Function uint64        `json:"function,omitempty"` // or a function of the test binary, by its relative address
 	Args     []string      `json:"args,omitempty"`
 	Env      []string      `json:"env,omitempty"`
 	Ends     bool          `json:"ends,omitempty"`  // the program is expected to end by itself
-	Codes    []int         `json:"codes,omitempty"` // of exits; none: all
+	Codes    []int         `json:"codes,omitempty"` // exit codes, for RestartOnExit; empty means all
 	Signal   int           `json:"signal,omitempty"`
 	By       time.Duration `json:"by,omitempty"`
 	Nodes    []string      `json:"nodes,omitempty"`
 	Min      time.Duration `json:"min,omitempty"`
 	Max      time.Duration `json:"max,omitempty"`
-	Faults   []string      `json:"faults,omitempty"` // the names of their kinds
+	Faults   []string      `json:"faults,omitempty"` // the names of kinds of faults
 	Disk     Disk          `json:"disk,omitzero"`
 	Split    Links         `json:"split,omitzero"`
 	Guest    *Guest        `json:"guest,omitempty"` // the action is about an installed server
@@ -131,12 +131,12 @@ type Request struct {
 
 // Links says which links of some nodes a partition affects, and how.
 type Links struct {
-	Others []string `json:"others,omitempty"`  // the nodes at their other ends; none: all other servers
-	OneWay bool     `json:"one_way,omitempty"` // only what is sent to Others
-	Loss   int      `json:"loss,omitempty"`    // of a thousand packets; 0: none passes
+	Others []string `json:"others,omitempty"`  // the nodes at the links' other ends; empty means all other servers
+	OneWay bool     `json:"one_way,omitempty"` // only packets that are sent to Others are affected
+	Loss   int      `json:"loss,omitempty"`    // packets lost per thousand; 0 means that all are lost
 }
 
-// Finished is the datagram that a test sends to Address when it has ended. It is no Request, which would take time.
+// Finished is the datagram that a test sends to Address when it has ended. A Request would take virtual time.
 const Finished = "finished"
 
 // Written is the datagram that a workload sends to Address after each successful write while faults are injected. The
@@ -145,16 +145,16 @@ const Written = "written"
 
 // Disk says what is to happen to the disk of a node.
 type Disk struct {
-	Strict      bool          `json:"strict,omitempty"`        // a name needs a sync of its folder
-	MayBeStrict bool          `json:"may_be_strict,omitempty"` // of a node that is added: the run decides Strict
+	Strict      bool          `json:"strict,omitempty"`        // a new name is durable only once its folder is synced
+	MayBeStrict bool          `json:"may_be_strict,omitempty"` // for Add: the run decides whether the disk is Strict
 	Sector      int           `json:"sector,omitempty"`        // bytes that are written as a whole
 	Failing     int           `json:"failing,omitempty"`       // operations per thousand that fail
 	Full        bool          `json:"full,omitempty"`
 	Slow        time.Duration `json:"slow,omitempty"`
 	FailSync    int           `json:"fail_sync,omitempty"` // the number of the sync that fails, from now on; 0: none
-	Name        string        `json:"name,omitempty"`      // of a file
-	Data        []byte        `json:"data,omitempty"`      // of a file that is written
-	Offset      int64         `json:"offset,omitempty"`    // of a sector of it that is wrong
+	Name        string        `json:"name,omitempty"`      // the file to read, write or corrupt
+	Data        []byte        `json:"data,omitempty"`      // the content to write
+	Offset      int64         `json:"offset,omitempty"`    // an offset in the sector to corrupt
 	Operation   int           `json:"operation,omitempty"`
 	After       bool          `json:"after,omitempty"` // the operation takes effect before the power fails
 }
@@ -162,11 +162,11 @@ type Disk struct {
 // Reply follows when the action has taken effect.
 type Reply struct {
 	Error  string `json:"error,omitempty"`
-	Node   string `json:"node,omitempty"` // the name of the busiest one
+	Node   string `json:"node,omitempty"` // for Busiest, the name of the busiest server
 	Output []byte `json:"output,omitempty"`
-	Code   int    `json:"code,omitempty"`   // of the process that has ended; -1: by a signal
-	Off    bool   `json:"off,omitempty"`    // the power of its node has failed
-	Strict bool   `json:"strict,omitempty"` // the disk of the node that was added
+	Code   int    `json:"code,omitempty"`   // the exit code of the process; -1 if a signal has ended it
+	Off    bool   `json:"off,omitempty"`    // the node's power has failed
+	Strict bool   `json:"strict,omitempty"` // the added node has a strict disk
 	Absent bool   `json:"absent,omitempty"` // there is no such file, or no new state
 
 	Delayed time.Duration `json:"delayed,omitempty"` // see DrawLength, EndSlowReplies and EndOrder
@@ -198,7 +198,7 @@ const functionVariable = "WINDTUNNEL_FUNCTION"
 func (r Request) Variable() string {
 	text, err := json.Marshal(r)
 	if err != nil {
-		panic(err) // it has only numbers and strings
+		panic(err) // a Request has only numbers and strings
 	}
 	return functionVariable + "=" + string(text)
 }
@@ -213,6 +213,6 @@ func AssignedFunction() (r Request, ok bool) {
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
 		panic(fmt.Sprintf("the environment variable %s must not be set by hand: %v", functionVariable, err))
 	}
-	_ = os.Unsetenv(functionVariable) // its name is valid
+	_ = os.Unsetenv(functionVariable) // cannot fail for a valid name
 	return r, true
 }

@@ -3,12 +3,12 @@ package control
 // The actions that are only about guests: installed servers that are not written in Go. They need Request.Guest, as
 // does Start for a guest.
 const (
-	Snapshot Action = "snapshot" // of a node whose migration function has run; it ends the run
+	Snapshot Action = "snapshot" // saves a node whose migration function has run, and ends the run
 	Mute     Action = "mute"     // statements to guests are left out of reports
 	Unmute   Action = "unmute"
 )
 
-// GuestKind says which server a guest is. It is empty for one that Request.Program names.
+// GuestKind says which server a guest is. It is empty for a guest that Request.Program names.
 type GuestKind string
 
 // The kinds.

@@ -65,8 +65,8 @@ type Order struct {
 // Judgement is the result of comparing an order with the serial runs.
 type Judgement struct {
 	Equal     bool   // the data and the responses equal the results of a serial run
-	Key       string // the key of its finding, or empty
-	Unchecked bool   // it has neither passed nor failed
+	Key       string // the key of the order's finding, or empty
+	Unchecked bool   // the order has neither passed nor failed
 	// Unjudged says why the comparison cannot tell whether the data is right. It is empty if it can.
 	Unjudged   string
 	StoresTime bool // the requests have stored a time that is more exact than a second

@@ -13,7 +13,7 @@ const (
 	GetShared Action = "get shared"
 	// BeginSlowReplies lets the run delay a few replies of databases, so that other requests overtake their clients.
 	BeginSlowReplies Action = "begin slow replies"
-	// EndSlowReplies ends that. Reply.Delayed is the sum of the long delays that the run has injected meanwhile.
+	// EndSlowReplies ends these delays. Reply.Delayed is the sum of the long delays that the run has injected.
 	// Order.Conflict says that a database has reported a deadlock, a serialization failure or a violated constraint.
 	EndSlowReplies Action = "end slow replies"
 )

@@ -7,7 +7,7 @@ type StoreVerdict string
 
 // The verdicts of cluster.Store.
 const (
-	StoreFails     StoreVerdict = "fails" // before anything has gone wrong
+	StoreFails     StoreVerdict = "fails" // the store fails before any fault was injected
 	StoreIsBroken  StoreVerdict = "is broken"
 	StoreNeverEnds StoreVerdict = "never ends"
 	StoreLosesData StoreVerdict = "loses data"
@@ -17,7 +17,7 @@ const (
 type StoreFailure struct {
 	Verdict       StoreVerdict `json:"verdict"`
 	Empty         bool         `json:"empty,omitempty"`           // the store had not stored a record yet
-	AfterPowerCut bool         `json:"after_power_cut,omitempty"` // and not after a clean exit
+	AfterPowerCut bool         `json:"after_power_cut,omitempty"` // the failure follows a power cut, not a clean exit
 	Lost          []int        `json:"lost,omitempty"`            // numbers of records
 }
 
@@ -33,7 +33,7 @@ func (s StoreFailure) Name() string {
 func (s StoreFailure) JSON() string {
 	text, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // it has only numbers and strings
+		panic(err) // a StoreFailure has only numbers and strings
 	}
 	return string(text)
 }

@@ -12,7 +12,7 @@ var (
 	Strings   = [Choices]string{"a", "b", "", "c"} // also for parameters of type any
 	Bytes     = [Choices]string{"", "a", "ab", "abc"}
 	Durations = [Choices]time.Duration{time.Millisecond, 0, time.Second, 10 * time.Millisecond}
-	// CallTimes are how long a function takes that is an argument.
+	// CallTimes are the durations of a call of a function that is passed as an argument.
 	CallTimes = [Choices]time.Duration{0, 10 * time.Millisecond, 0, time.Second}
 )
 
@@ -22,6 +22,6 @@ const Capacity = 1024
 // The choices for a context argument that ends. Any other choice gives a context that never ends.
 const (
 	EndedContext  = 1
-	EndingContext = 2 // after ContextTime
+	EndingContext = 2 // ends after ContextTime
 	ContextTime   = time.Second
 )

@@ -10,7 +10,7 @@ import (
 type Goroutine struct {
 	ID     int
 	Parent int    // the goroutine that has started it; 0 for a timer
-	Bubble int    // of package synctest; 0 outside of one
+	Bubble int    // the id of the goroutine's synctest bubble; 0 outside of any
 	State  string // such as "chan send"
 	File   string // of its innermost call
 	Line   int

@@ -23,7 +23,7 @@ const (
 // Finding is a run of a program that no sequential order explains.
 type Finding struct {
 	Kind    Kind
-	Test    string // that calls Check, perhaps with a subtest
+	Test    string // the test or subtest that calls Check
 	Program string
 	Text    string        // the calls and their results, for readers
 	Took    time.Duration // from the program's first concurrent run to this one

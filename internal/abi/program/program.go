@@ -21,7 +21,7 @@ import (
 // Call is a call of an operation.
 type Call struct {
 	Operation string // letters, digits and underscores
-	Choices   []int  // selects an argument for each parameter; 0 is the simplest, and may be left out in the end
+	Choices   []int  // selects each argument; 0 is the simplest, and trailing zeros may be left out
 	Repeat    int    // how often the call is made, one after the other; 0 and 1 mean once
 }
 
@@ -53,8 +53,8 @@ const (
 	afterPrefix  = "after:"
 )
 
-// String returns the text that Parse reads. It has no character with a meaning for go test -run but the point, which
-// matches itself.
+// String returns the text that Parse reads. The text can be passed to go test -run: its only character with a meaning
+// in a regular expression is the dot, which also matches itself.
 func (p Program) String() string {
 	var parts []string
 	if len(p.Before) > 0 {

@@ -19,7 +19,7 @@ func (p Program) Reduce(firstFailing func(programs []string) string) Program {
 	}
 }
 
-// Simpler returns the next simpler forms of a program, those first that remove the largest part.
+// Simpler returns the forms of a program that are one step simpler. Forms that remove more come first.
 func (p Program) Simpler() []Program {
 	var all []Program
 	add := func(q Program) {
@@ -74,7 +74,7 @@ func (p Program) changeLists(change func([]Call) [][]Call, add func(Program)) {
 	}
 	for i := range p.Beside {
 		if p.Crowd() && i > 0 {
-			break // all are the same
+			break // all goroutines of a crowd make the same call
 		}
 		for _, calls := range change(p.Beside[i]) {
 			q := p

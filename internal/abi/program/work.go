@@ -46,14 +46,14 @@ type Work struct {
 
 // Specification is what a program does when its calls are made one after the other, and where it comes from.
 type Specification struct {
-	File       string // with the call of Check
-	Line       int    // in that call
+	File       string // the file that calls Check
+	Line       int    // a line of that call
 	Operations []string
 	// Possible has, for each sequential order, the results of each call: nil if it never
 	// returns, and none if it is not made.
 	Possible [][][]string
 	Varies   []bool        // the calls whose results differ between equal sequential runs
-	Left     int           // the largest number of goroutines that are left
+	Left     int           // the most goroutines that a sequential run leaves behind
 	Active   bool          // the type has goroutines of its own
 	Took     time.Duration // virtual time of the longest call
 	Problem  string        `json:",omitempty"` // why there is no specification
@@ -66,8 +66,8 @@ func (w Work) IsRareControl() bool { return w.Seeded && w.Only == WrongResult }
 
 // Limits on the scheduler steps of a process that runs a generated test.
 const (
-	SurveySteps     = 4_000   // after which it generates no further program
-	GeneratedBudget = 300_000 // after which it begins no run; judging the last run may take as many more
+	SurveySteps     = 4_000   // after this many steps, no further program is generated
+	GeneratedBudget = 300_000 // after this many, no run begins; judging the last run may take as many more
 )
 
 const workVariable = "WINDTUNNEL_OPS"
@@ -76,7 +76,7 @@ const workVariable = "WINDTUNNEL_OPS"
 func (w Work) Variable() string {
 	text, err := json.Marshal(w)
 	if err != nil {
-		panic(err) // it has only numbers and strings
+		panic(err) // a Work has only numbers and strings
 	}
 	return workVariable + "=" + string(text)
 }
@@ -97,11 +97,11 @@ func AssignedWork() (w Work, ok bool) {
 const (
 	reportPrefix = "windtunnel ops: "
 
-	BeginsWord     = "program"    // a Begun; it runs sequentially first
+	BeginsWord     = "program"    // a Begun; the program runs sequentially first
 	ConcurrentWord = "concurrent" // the concurrent runs of this program begin
 	FindingWord    = "finding"    // a Finding
 	SpecifiedWord  = "specified"  // a Specification
-	CheckWord      = "check"      // the name of a test that plays programs, if it has no work
+	CheckWord      = "check"      // the name of a test that calls Check, in a process without assigned Work
 	AccountWord    = "account"    // the runs so far; a seeded process does not report them
 	DoneWord       = "done"
 )
@@ -120,7 +120,7 @@ type Reporter struct{ Out io.Writer }
 func (r Reporter) Report(word string, value any) {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // all values are of this module
+		panic(err) // all reported types belong to this module, and can be encoded
 	}
 	// The program may have left a line unfinished.
 	fmt.Fprintf(r.Out, "\n%s%s %s\n", reportPrefix, word, text)

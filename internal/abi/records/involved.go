@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// involved has an Operation as its text.
+// involved is the kind of entry whose text is an Operation, as JSON.
 const involved Kind = Held + 48
 
 // Operation is a request of a workload that has a part in its failure.
@@ -19,7 +19,7 @@ type Operation struct {
 
 // Send records the operation.
 func (op Operation) Send() {
-	text, _ := json.Marshal(op) // It has only numbers and strings.
+	text, _ := json.Marshal(op) // An Operation has only numbers and strings.
 	involved.Send("", string(text))
 }
 
@@ -31,7 +31,7 @@ func (l Log) Involved() (all []Operation) {
 		}
 		if e.Kind == involved {
 			var op Operation
-			_ = json.Unmarshal([]byte(e.Text), &op) // Send has written it.
+			_ = json.Unmarshal([]byte(e.Text), &op) // Operation.Send has written valid JSON.
 			all = append(all, op)
 		}
 	}

@@ -30,12 +30,12 @@ const (
 	// The name of these entries is an absolute path with slashes; see shm.View.
 
 	Changed Kind = shm.EntryChanged // the run was about to change the path in its copy of the module
-	Escaped Kind = shm.EntryEscaped // the same for a path of the user
+	Escaped Kind = shm.EntryEscaped // like Changed, but the path is one of the user's own
 	Created Kind = shm.EntryCreated // the path of an Escaped did not exist before
 	Stopped Kind = shm.EntryStopped // the process has ended itself instead of changing a path of the user
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
-	Broken       Kind = shm.EntryBroken       // it has the name of an invariant, and the text says how it is broken
+	Broken       Kind = shm.EntryBroken       // the entry names an invariant, and the text says how it is broken
 	Store        Kind = shm.EntryStore        // the text is a control.StoreFailure
 	Program      Kind = shm.EntryProgram      // the text is a report of a program.Reporter
 
@@ -107,10 +107,10 @@ type Log struct {
 	Entries []Entry
 	// Dump is what the runtime has printed when the process crashed: the cause, and the stacks of all goroutines.
 	Dump       string
-	Deadlocked bool    // it crashed because no goroutine could run
+	Deadlocked bool    // the process crashed because no goroutine could run
 	Race       []Frame // Race has the frames of the race detector's reports, each stack from the outside in.
 	Completed  int     // the number of tests without subtests that have run to their end, unskipped.
-	OldLibrary bool    // its version of package sim/ops prints its reports
+	OldLibrary bool    // the process has an old package sim/ops, which prints its reports
 	Uses       shm.Uses
 
 	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.
@@ -146,7 +146,7 @@ func (l Log) All(kind Kind) []Entry {
 	return slices.DeleteFunc(slices.Clone(l.Entries), func(e Entry) bool { return e.Kind != kind })
 }
 
-// Quit reports whether SIGQUIT has ended the process. Its host sends that to learn where it waits.
+// Quit reports whether SIGQUIT has ended the process. The host sends SIGQUIT to learn where the process waits.
 func (l Log) Quit() bool { return strings.HasPrefix(l.Dump, "SIGQUIT: ") }
 
 // Crashed reports whether the process has panicked, has had a fatal error, or has had a data race.

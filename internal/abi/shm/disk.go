@@ -39,14 +39,14 @@ type DiskFailures struct {
 type DiskSettings struct {
 	Magic    uint64
 	Request  uint64 // the descriptor through which the process asks the host to read the records
-	Answer   uint64 // the one through which the host says that it has
-	Device   uint64 // the device that has the folder: files on others are not on the disk
+	Answer   uint64 // the descriptor through which the host says that it has read them
+	Device   uint64 // the device that has Root; files on other devices are not on the disk
 	Describe uint64 // 1: records have the lines of the program that made them
 	CutAt    uint64 // the number of the operation at which the power fails; 0: none
-	CutAfter uint64 // 1: it fails when the operation has had its effect; 0: before
+	CutAfter uint64 // 1: the power fails after the operation has had its effect; 0: before
 	CutSync  uint64 // the number of the sync before which the power fails; 0: none
 	FailSync uint64 // the number of the sync that fails; 0: none
-	CutLater uint64 // the power fails this many operations after that sync; 0: it does not
+	CutLater uint64 // the power fails this many operations after the failed sync; 0: never
 	Failing  uint64 // how many of a thousand reads, writes and syncs fail
 	Full     uint64 // 1: no file can grow
 	Slow     uint64 // ns that each read, write and sync takes
@@ -61,8 +61,8 @@ type DiskStatus struct {
 	Syncs      uint64
 	Cut        uint64 // 1: the power has failed
 	Slowed     uint64 // operations that Slow has affected
-	Failed     uint64 // the same for Failing and FailSync
-	Denied     uint64 // the same for Full
+	Failed     uint64 // operations that Failing or FailSync has made fail
+	Denied     uint64 // operations that Full has made fail
 	Pid        uint64 // the number that the kernel has for the latest process
 	Used       uint64 // bytes of records
 	Watched    uint64 // 1: the process uses inotify, so the files that it changes have real times
@@ -83,23 +83,23 @@ type Record struct {
 	Mode   uint64 // type and permissions of the file, or flags
 	Open   uint64 // a descriptor through which the process may have the file open; 0: none
 
-	Name, Second, Place, Data uint64 // bytes that follow
+	Name, Second, Place, Data uint64 // the sizes in bytes of the two names, the stack and the data
 }
 
 // The kinds of records.
 const (
-	Written          = iota + 1 // data, at Offset
-	Changed                     // Length bytes at Offset, which the host reads from the file
-	Resized                     // to Length bytes
-	Opened                      // the file has the name, and is new if nothing had it; data is a link's target
+	Written          = iota + 1 // the data was written at Offset
+	Changed                     // Length bytes at Offset have changed; the host reads them from the file
+	Resized                     // the file now has Length bytes
+	Opened                      // the file has the first name, and is new if that was free; data is a link's target
 	Linked                      // the file has one more name
 	Renamed                     // the first name has become the second; Mode has the flags of renameat2
-	Removed                     // the name
-	Set                         // Mode, and the modification time, which is in Offset
-	Synced                      // what the first Number operations have done to Length bytes at Offset
-	AllSynced                   // the same for all files
+	Removed                     // the first name was removed
+	Set                         // the file's mode is now Mode, and its modification time is Offset
+	Synced                      // what the first Number operations did to Length bytes at Offset is now durable
+	AllSynced                   // like Synced, but for all files
 	AttributeSet                // the extended attribute with the first name has the data as its value
-	AttributeRemoved            // the extended attribute with the first name
+	AttributeRemoved            // the extended attribute with the first name was removed
 	Borrowed                    // the host copies the file of the machine whose path is the first name
 )
 
@@ -107,5 +107,5 @@ const (
 const (
 	SyncAll    = iota
 	SyncData   // as by fdatasync: the file's times are not synced
-	SyncFailed // what was not written counts as written from now on, though it is not on the disk
+	SyncFailed // the sync has failed: dirty data counts as written from now on, but is not on the disk
 )

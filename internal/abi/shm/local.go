@@ -9,12 +9,12 @@ const DockerPort = 2375
 // Local is what a test shares with the host if some ports of its localhost lead to other nodes, as under windtunnel
 // test --with. Times are in ns since 1970, and 0 means not yet.
 type Local struct {
-	Count      uint64 // of Servers; 0: this is an ordinary node
+	Count      uint64 // the number of Servers in use; 0: this is an ordinary node
 	Servers    [MaxLocalServers]LocalServer
 	NoChildren uint64 // 1: the test may start no process, which would find a real server on one of the ports
 	Docker     uint64 // 1: one of the servers is Docker. The host then adds and removes others between two windows
 
-	// The test writes when the top-level test has begun, and when it has ended with its cleanups.
+	// Began and Ended are written by the test: when the top-level test began, and when it ended with its cleanups.
 	Began, Ended uint64
 }
 

@@ -19,14 +19,14 @@ type Resolver struct {
 
 // NameRecord is one address of a name.
 type NameRecord struct {
-	Name    uint64 // by AddressOf
+	Name    uint64 // the name's hash, as AddressOf computes it
 	Address uint64
 }
 
 // Names is the name service as one node sees it. A name without records has the address of AddressOf.
 type Names struct {
 	Resolver
-	Lookups uint64 // from the node: how many it has made
+	Lookups uint64 // from the node: the number of lookups that it has made
 	Count   int
 	Records [MaxNameRecords]NameRecord
 }

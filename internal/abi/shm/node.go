@@ -11,19 +11,19 @@ const (
 
 // Node is the memory of a node's process. Only one side runs at a time. The host writes, unless a field says otherwise.
 type Node struct {
-	Link     uint64 // the descriptor of a pipe from the host; the next one belongs to a pipe to it
+	Link     uint64 // the descriptor of a pipe from the host; Link+1 is a pipe to the host
 	Program  uint64 // 1: an ordinary program; 0: a test binary, whose schedule begins with a test
-	Tag      uint64 // the highest byte of the numbers of its goroutines, so that delays are for one node; 0: none
-	Pid      uint64 // what the program takes for the number of its process
+	Tag      uint64 // the highest byte of the node's goroutine numbers, so that a delay is for one node; 0: none
+	Pid      uint64 // the process id that the program sees
 	Address  uint64 // IPv4
-	Now      uint64 // ns since 1970: the clock of the node is not earlier when it continues
-	Until    uint64 // the end of the window
-	Next     uint64 // from the node: when something happens there if nobody sends anything; the largest number: never
+	Now      uint64 // ns since 1970: the node's clock is at least this when the node continues
+	Until    uint64 // the end of the window of virtual time in which the node may run
+	Next     uint64 // from the node: the time of its next event if no frame arrives; the largest number: never
 	Skew     int64  // ns by which its wall clock is wrong
 	Stuck    uint64 // 1: nothing will ever happen in the cluster
 	Received uint64 // bytes of frames that arrive before Until
 	Sent     uint64 // from the node: bytes of frames for others
-	Debugger uint64 // not 0: the process waits at its start for a debugger, which descends from this process number
+	Debugger uint64 // the process waits at its start for a debugger that descends from this process id; 0: no wait
 	NameLen  uint64
 	Name     [MaxName + 1]byte // the host name
 	Local    Local
@@ -33,7 +33,7 @@ type Node struct {
 	Realistic bool // whether the host retransmits a FrameDial until the node sends a FrameReset
 	Names     Names
 	Places    Places
-	Polling   Point // from the node: the stack of a goroutine that has kept it busy for long; without text if none has
+	Polling   Point // from the node: the stack of a goroutine that has long kept the node busy; empty if there is none
 }
 
 // Frame is the head of a message between nodes. Size bytes of data follow it, padded to a multiple of 8.
@@ -45,7 +45,7 @@ type Frame struct {
 	Port uint64 // the port of the receiver, unless the kind says otherwise
 	From uint64 // the port of the sender
 	Size uint64
-	// Thread is the goroutine or thread that has sent it, and Parent the goroutine that has started that, or 0.
+	// Thread is the goroutine or thread that has sent the frame, and Parent the goroutine that started Thread, or 0.
 	Thread, Parent uint64
 }
 
@@ -53,8 +53,8 @@ type Frame struct {
 const (
 	FrameSignal   = iota + 1 // Port is the number of a signal
 	FrameDial                // asks for a connection; the host adds the name of the sender as data
-	FrameAccepted            // one reply to FrameDial
-	FrameRefused             // the other one
+	FrameAccepted            // the reply to a FrameDial that is accepted
+	FrameRefused             // the reply to a FrameDial that is refused
 	FrameData
 	FrameTaken // the program has read Port bytes: as many more may be sent
 	FrameEnd   // no more data follows

@@ -27,7 +27,7 @@ type OperationCounts struct {
 // Operation is an entry of the log.
 type Operation struct {
 	Goroutine, Point uint32
-	Stack            uint32 // One more than its offset in Operations.Stacks, or 0 if the entry has no stack.
+	Stack            uint32 // One more than the stack's offset in Operations.Stacks, or 0 for no stack.
 	Waker            uint32 // For IsWoken, the goroutine that is the cause, or 0 for a timer.
 	Action           Action
 	Access           Access

@@ -11,20 +11,20 @@ const (
 // Places counts how often the goroutines of a node pass each place, and says where one of them is held. A place is a
 // point with the two innermost lines of its stack outside of the standard library.
 type Places struct {
-	Counts    bool   // whether the node counts and holds
-	NotBefore uint64 // No hold begins earlier. The node sets it to the largest number when one does.
+	Counts    bool   // whether the node counts passes and holds goroutines
+	NotBefore uint64 // No hold begins before this time. The node sets it to the maximum when a hold begins.
 	Until     uint64 // when the held goroutine continues; the node sets it to MinHoldTime ahead
 
 	Planned uint64 // the number of Holds, which must not change once the node counts
 	Holds   [MaxHolds]Hold
-	Seen    uint64 // from the node: the number of All
+	Seen    uint64 // from the node: the number of elements of All in use
 	All     [MaxPlaces]Place
 }
 
 // A Hold waits for a goroutine at the places within some lines.
 type Hold struct {
 	Spans  [2]Span // for the two lines of a place; PlaceFile names their files
-	From   uint64  // ns since 1970; the largest number: the hold is over
+	From   uint64  // when the hold becomes active, in ns since 1970; the largest number: the hold is over
 	Passes uint64  // The node counts this down, and holds the goroutine that makes it 0.
 }
 

@@ -26,10 +26,10 @@ const RealWait = NotSimulated + "a timeout of C code, which has expired in real 
 // RunVariable is the environment variable that has the descriptor of a Run or, for the portable overlay, its path.
 const RunVariable = "WINDTUNNEL_RUN"
 
-// The settings of a process with the portable overlay that is no run.
+// Environment variables for a process that is built with the portable overlay, but is not a simulated run.
 const (
 	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process reaches only its own sockets.
-	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, it ends after so many ns, as by SIGABRT.
+	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, the process ends after so many ns, as by SIGABRT.
 )
 
 // ExitNeedsLinux is the exit code of a process that the guard of the portable overlay has ended.
@@ -62,11 +62,11 @@ type Schedule struct {
 	Magic     uint64
 	Seed      uint64 // for the random numbers that the program draws
 	LateSeed  uint64 // is added to Seed when the first test begins
-	DelaySeed uint64 // for the delays that are not given; 0: there are no others
+	DelaySeed uint64 // for drawing delays beyond Run.GivenDelays; 0: none are drawn
 	Every     uint64 // one in Every points has a delay; 0: none
 	Early     uint64 // the N-th point of a goroutine is also delayed with probability 1/(Early*N); 0: never
 	Ranked    uint64 // one in Ranked goroutines has a rank; 0: none
-	Deadline  uint64 // one in Deadline points with a pending timer has a delay of that kind, once; 0: none
+	Deadline  uint64 // one in Deadline points with a pending timer is delayed until the timer fires, once; 0: none
 	Limit     uint64 // bytes that the program may use
 	MaxSteps  uint64 // 0: no limit
 	MaxSpin   uint64 // ns of CPU time without a point, until the watchdog ends the process
@@ -107,12 +107,12 @@ type Results struct {
 	Steps   uint64 // how often a goroutine was picked to run, since the first test began
 	Points  uint64
 	Hash    uint64 // a hash of the order in which goroutines ran
-	Order   uint64 // the same, without delays that let no other goroutine run
-	Changes uint64 // how often another goroutine ran than before
+	Order   uint64 // like Hash, but ignores delays that let no other goroutine run
+	Changes uint64 // how often the picked goroutine differed from the previous one
 	Latest  uint64 // the goroutine that ran last
 	Virtual uint64 // ns since the first test began
 	Left    uint64 // goroutines that were alive when the test had ended
-	Blocked uint64 // system calls that took so long that others ran meanwhile: such a run need not repeat
+	Blocked uint64 // system calls so slow that other goroutines ran meanwhile; such a run may not be reproducible
 	Taken   uint64 // the number of delays that took place
 	Noted   uint64 // bytes of notes
 	Events  uint64 // the number of recorded events
@@ -171,7 +171,7 @@ type Visit struct {
 	// Site is a hash of the two innermost lines of the module on the stack; 0: there is none. It depends neither on the
 	// folder of the module nor on what the compiler has inlined.
 	Site uint32
-	// Dependency is the same for the lines of other modules that Site has called, or that run without the module.
+	// Dependency is like Site, for the lines of other modules that Site has called, or that run without the module.
 	Dependency uint32
 	// Inner is a hash of the line outside of the module that synchronises, modulo 1<<16; 0: the module itself does.
 	Inner  uint16

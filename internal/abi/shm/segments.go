@@ -1,7 +1,7 @@
 package shm
 
-// SplitGroups is the number of groups into which the long TCP writes that a process receives fall in turn. All writes
-// of a group are split in the same way, so shrinking can leave the others whole.
+// SplitGroups is the number of groups to which the long TCP writes that a process receives are assigned round-robin.
+// All writes of a group are split in the same way, so shrinking can leave the other groups whole.
 const SplitGroups = 8
 
 // The places at which a TCP write of several segments is split. Zero leaves it whole.
@@ -17,5 +17,5 @@ const MaxShortReads = 8
 // ShortRead is a read that has ended where a write was split. Of its Point, only the stack in Text is set.
 type ShortRead struct {
 	Point
-	Got, Whole uint64 // bytes that it has returned, and would have returned without the split
+	Got, Whole uint64 // bytes that the read has returned, and would have returned without the split
 }

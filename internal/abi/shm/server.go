@@ -37,14 +37,14 @@ type Server struct {
 type Start struct {
 	CPU      uint64   // ns
 	Memory   uint64   // bytes of the heap
-	Clock    uint64   // how it has used the wall clock: ClockRead and ClockOfFiles
+	Clock    uint64   // how the start has used the wall clock: ClockRead and ClockOfFiles
 	Obstacle Obstacle // the first obstacle, during the start or later in the run
 	Own      Obstacle // the value of Obstacle at the end of the start
 }
 
 // The bits of Start.Clock.
 const (
-	ClockRead    = 1 << iota // see Results.ReadsClock, which then is about the rest of the run
+	ClockRead    = 1 << iota // the start has read the wall clock; Results.ReadsClock covers the rest of the run
 	ClockOfFiles             // the times of files depend on Schedule.ClockShift
 )
 
@@ -59,7 +59,7 @@ const (
 	ObstacleFile             // the start leaves a descriptor open
 	ObstacleSplit            // the start has a write that Schedule.Splits applies to
 	ObstacleThread           // the program needs a second thread
-	ObstacleProcess          // it starts a process
-	ObstacleC                // it calls C code
+	ObstacleProcess          // the program starts a process
+	ObstacleC                // the program calls C code
 	ObstacleRank             // the schedule gives a rank to a goroutine of the start; other runs can be served
 )

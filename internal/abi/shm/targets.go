@@ -6,12 +6,12 @@ const MaxTargets = 6
 // A Target draws delays at the points of some lines of source. Unlike a Delay, it does not depend on the numbers of
 // goroutines and points, which an edit or another seed changes.
 type Target struct {
-	Spans [2]Span // The stack must have a line of each.
+	Spans [2]Span // A point matches if its stack has a line in each span.
 	Seed  uint64
 	Every uint64 // one in Every such points has a delay; 0: the target is not used
-	Most  uint64 // the number of delays after which it draws no more
+	Most  uint64 // the target draws at most this many delays
 	Kind  uint64
-	Ranks uint64 // 1: Kind is the rank of the goroutines that are started there
+	Ranks uint64 // 1: Kind is the rank of the goroutines that are started at the matching points
 }
 
 // A Span is a range of lines. The zero value matches every stack.

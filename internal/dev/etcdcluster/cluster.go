@@ -34,10 +34,10 @@ type Cluster struct {
 type Member struct {
 	Name string
 
-	clients, peers link // through which clients and the other members reach it
+	clients, peers link // the links through which clients and other members reach this member
 	folder         string
 	args           []string
-	process        *exec.Cmd // nil while it is down
+	process        *exec.Cmd // nil while the member is down
 	ended          chan struct{}
 }
 
@@ -120,7 +120,7 @@ func (c *Cluster) Close() {
 
 // Start starts a member that is down, with the data that it had. It does not wait until the member answers.
 func (m *Member) Start() error {
-	for _, socket := range []string{clientSocket, peerSocket} { // a killed member leaves them
+	for _, socket := range []string{clientSocket, peerSocket} { // a killed member leaves its sockets behind
 		_ = os.Remove(filepath.Join(m.folder, socket))
 	}
 	process := exec.Command("etcd", m.args...)
@@ -157,7 +157,7 @@ func (m *Member) Variables() []string {
 	}
 }
 
-// Endpoint returns its address for clients, "127.0.0.1:PORT".
+// Endpoint returns the member's address for clients, "127.0.0.1:PORT".
 func (m *Member) Endpoint() string { return m.clients.address() }
 
 // DataDir returns the directory with the member's data.

@@ -116,7 +116,7 @@ func (s *suite) runUnmutated(ctx context.Context, arg string) (_ process, reache
 type batch struct {
 	suite *suite
 	names []string
-	cpu   time.Duration // without a mutant
+	cpu   time.Duration // the CPU time of the tests without a mutant
 }
 
 // slowTest is the CPU time from which a test gets a process of its own, so that it runs after the faster ones.
@@ -155,7 +155,7 @@ const (
 
 var failedTest = regexp.MustCompile(`--- FAIL: (\S+)`)
 
-// judge runs the tests that reach a mutant until one fails, and names that one.
+// judge runs the tests that reach a mutant until one fails. by names the failing test.
 func judge(ctx context.Context, suites []*suite, index int) (_ outcome, by string, _ error) {
 	batches := plan(suites, index)
 	if batches == nil {

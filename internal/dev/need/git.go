@@ -23,7 +23,7 @@ func Git(t testing.TB, folder string, args ...string) string {
 	git.Args, git.Dir, git.Stderr = append(git.Args, args...), folder, &problems
 	git.Env = []string{"GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_CONFIG_NOSYSTEM=1"}
 	for _, variable := range os.Environ() {
-		if !strings.HasPrefix(variable, "GIT_") { // In a hook, these name the user's repository.
+		if !strings.HasPrefix(variable, "GIT_") { // In a git hook, GIT_ variables name the user's repository.
 			git.Env = append(git.Env, variable)
 		}
 	}

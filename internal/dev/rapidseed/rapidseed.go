@@ -11,7 +11,7 @@ import (
 	"flag"
 	"os"
 
-	_ "pgregory.net/rapid" // It declares the flag.
+	_ "pgregory.net/rapid" // Package rapid declares the flag rapid.seed.
 )
 
 func init() {

@@ -153,7 +153,7 @@ func (a Account) Objection(accepted bool) string {
 // IsVacuous reports whether no run has passed, and none has failed or may have. The verdict is then CannotTell.
 func (a Account) IsVacuous() bool { return a.Passed+a.Failed == 0 && a.Doubts() == "" }
 
-// Conclusion returns the verdict of a command that reports no failure, in words. See Objection for accepted.
+// Conclusion returns, in words, the verdict of a command that reports no failure. accepted is as for Objection.
 func (a Account) Conclusion(accepted bool) string {
 	switch objection := a.Objection(accepted); {
 	case a.IsVacuous():

@@ -52,10 +52,10 @@ const (
 
 // Generated describes the failing program of a test that --types has generated.
 type Generated struct {
-	Endless      bool // It has used up its steps.
-	HasObservers bool // It has a wrong result, and calls that only read beside calls that write several fields.
-	ClosesLate   bool // A call panics, and the program closes its value in the end.
-	Crashes      bool // It has a crash or a data race, which ops.Check cannot compare with sequential orders.
+	Endless      bool // The program has used up its steps.
+	HasObservers bool // A result is wrong, and read-only calls run beside calls that write several fields.
+	ClosesLate   bool // A call panics, and the program closes the value under test at its end.
+	Crashes      bool // The failure is a crash or a data race, which ops.Check cannot compare with sequential orders.
 }
 
 // A Control is a kind of control run: it repeats a failing run with one thing changed.

@@ -22,7 +22,7 @@ const (
 	saveCoverageEvery = 10 * time.Second
 )
 
-// Coverage measures which code of the control plane this process runs. A nil one measures nothing.
+// Coverage measures which code of the control plane this process runs. A nil Coverage measures nothing.
 type Coverage struct {
 	source, out string
 	saved       time.Time
@@ -61,7 +61,7 @@ func RunCovered(ctx context.Context, out string) (code int, err error) {
 	return replaceProcess(binary, append(os.Environ(), sourceVariable+"="+source, "GOCOVERDIR="+folder))
 }
 
-// builtFolder has the program with counters while it runs, and what it writes at its start and end.
+// builtFolder returns the temporary folder for the binary with coverage counters, and for the files that it writes.
 func builtFolder(out string) string { return filepath.Join(out, "record", "windtunnel-cover") }
 
 // Save writes cover.out, unless that was done in the last seconds.

@@ -8,10 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Quiet follows what is new in the runs of each scenario, and ends those that have had nothing new for a while. It is
-// safe for concurrent use.
+// Quiet tracks the new features in the runs of each scenario, and ends a scenario that has shown none for a while. It
+// is safe for concurrent use.
 type Quiet struct {
-	limit int // runs without anything new after which a scenario ends; 0: it does not
+	limit int // a scenario ends after this many runs without a new feature; 0: never
 
 	mu        sync.Mutex
 	scenarios []learned
@@ -22,7 +22,7 @@ type Quiet struct {
 
 // learned is what the runs of a scenario have shown.
 type learned struct {
-	seen       map[feature]int // the number of runs with each
+	seen       map[feature]int // the number of runs that had each feature
 	singletons int             // features that only one run has had
 	steps      uint64          // of all runs
 	novelty    planner.Novelty

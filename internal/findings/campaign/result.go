@@ -53,10 +53,10 @@ type Scenario struct {
 	Failures []Failure
 }
 
-// Failure is one cause.
+// Failure is one cause of failure, with its file and its report.
 type Failure struct {
 	Cause explore.Failure
-	Times int    // runs of the campaign that failed with it; 0 if only its replayed file did
+	Times int    // the number of runs that failed with this cause; 0 if only a replay did
 	Known bool   // its file existed before the campaign
 	File  string // the smallest failure file; empty if none could be written
 	Story string // the report, as text

@@ -11,7 +11,7 @@ import (
 
 // Intervals between progress lines.
 const (
-	intervalOnTerminal = 200 * time.Millisecond // rewritten
+	intervalOnTerminal = 200 * time.Millisecond // on a terminal, each line overwrites the last
 	intervalOfLines    = 15 * time.Second
 )
 
@@ -22,7 +22,7 @@ type Watch struct {
 	out      io.Writer
 	terminal bool
 	begun    time.Time
-	printed  time.Time // the last line
+	printed  time.Time // when the last line was printed
 
 	named, reached map[state]bool
 	failures       findings.ByCause[struct{}]

@@ -103,7 +103,9 @@ func among(l settings.Line, all []settings.Line) (now settings.Line, ok bool) {
 	// The only match is in another test, so it is a duplicate and not the moved line.
 	case len(equal) == 1 && hasFunction && testFunction.MatchString(equal[0].Function):
 		return l, false
-	case len(equal) == 1 && (!hasFunction || strings.Contains(l.Text, `"`)): // Other lines are too common to tell.
+	// Trust a match in another function only if the old function is gone, or a string literal makes the line
+	// distinctive.
+	case len(equal) == 1 && (!hasFunction || strings.Contains(l.Text, `"`)):
 		now = equal[0]
 	default:
 		return l, false

@@ -35,7 +35,7 @@ func parseTests(module, folder string) testSyntax { return parseFiles(module, fo
 // parseHelpers returns the other files in the tests' folder and in each package of the module that these import,
 // directly or not.
 func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
-	definition, _ := os.ReadFile(filepath.Join(module, "go.mod")) // Without it, no import is of the module.
+	definition, _ := os.ReadFile(filepath.Join(module, "go.mod")) // If go.mod is missing, no import is followed.
 	prefix := ""
 	if name := moduleLine.FindSubmatch(definition); name != nil {
 		prefix = string(name[1]) + "/"

@@ -4,7 +4,7 @@ import "strings"
 
 const dataRacesKey = "data races"
 
-// DataRaces returns the setting of a run with sim.Config.DataRaces. They are detected only with -race.
+// DataRaces returns the setting of a run with sim.Config.DataRaces. Data races are detected only with -race.
 func DataRaces(areDetected bool) (name, value string) {
 	if areDetected {
 		return dataRacesKey, "detected"

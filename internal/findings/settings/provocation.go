@@ -16,7 +16,7 @@ const (
 	Scopes            // the number of scopes
 )
 
-// A Provocation says how new runs can provoke a failure, and how often they have.
+// A Provocation says which delays provoke a failure in new runs, and how often they have done so.
 type Provocation struct {
 	Aims  []Aim // none if the failure needs no delay
 	Rates [Scopes]Rate
@@ -25,7 +25,7 @@ type Provocation struct {
 // An Aim is one of the delays that a failure needs, described by its stack.
 type Aim struct {
 	Kind   uint8       // an overlay.Kind
-	Rank   bool        // Kind is the rank of a goroutine that is started there
+	Rank   bool        // Kind is the rank of a goroutine that is started at Stack
 	Points [Scopes]int // how many points of the failing run had such a stack
 	Stack  []Anchor    // the line of the delay, and perhaps one of its callers
 }
@@ -33,7 +33,7 @@ type Aim struct {
 // An Anchor is a line with its position among the equal lines of its function. Only lines of the module have a text.
 type Anchor struct {
 	Line
-	Nth, Of int // Its function has Of lines with its text, and Nth of them precede it.
+	Nth, Of int // The function has Of lines with this text, and Nth of them precede this line.
 }
 
 // The first version of the keys of a Provocation. A change of their meaning, such as other frequencies for the

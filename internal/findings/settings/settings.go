@@ -31,14 +31,14 @@ type Config struct {
 	With         Document // the servers on localhost: a run.With
 	Races        Document // the journey and the group: a journey.Recorded
 	Incident     Document // what the scenario was made of: an incidents.Incident
-	Loop         Document // how plain go test has had a failure that has no schedule: a loop.Record
+	Loop         Document // for a failure without a schedule, how plain go test hit it: a loop.Record
 	TypeTest     string   // the source of the test, if --types has generated it
 	Tags         string   // the value of --tags
 	Short        bool     // the test has run with --short
 	Args         []string // the arguments that the user has given to the test binary
 
 	Rate        Rate
-	RatedTest   string // the test on which Rate was measured, if it has generated the file's test
+	RatedTest   string // the test on which Rate was measured, if the file's test was generated from it
 	Busy        bool   // Rate was measured with the delays of a busy machine.
 	Lines       []Line
 	TestFiles   TestFiles
@@ -50,7 +50,7 @@ type Config struct {
 	Also        []string // other tests of the package that have had the same failure
 }
 
-// Place is a line with all that finds it again after an edit.
+// Place is a line of source, with the data that is needed to find it again after an edit.
 type Place struct {
 	File     string `json:"file"`
 	Number   int    `json:"line"`
@@ -64,9 +64,9 @@ type Place struct {
 // TestFiles identifies the content of the test files in a folder, which is relative to the module.
 type TestFiles struct{ Hash, Folder string }
 
-// Copies tells the first of Config.Lines from equal lines of its function. It is zero if there are none.
+// Copies distinguishes the first of Config.Lines from identical lines in its function. It is zero if there are none.
 type Copies struct {
-	Count int    // with the line itself
+	Count int    // the number of identical lines, including the line itself
 	After string // the text of the code before the line
 }
 

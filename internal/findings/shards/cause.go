@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Cause identifies a bug: failures are one finding if their causes are equal. In doubt they differ, because a bug
-// that is reported twice costs less than one that hides behind another.
+// Cause identifies a bug: failures are one finding if their causes are equal. In doubt, causes are kept distinct,
+// because reporting a bug twice costs less than hiding one bug behind another.
 type Cause struct {
 	Scope     string `json:"scope,omitempty"` // the scenario, test or package within which Key is unique; empty: all
 	Key       string `json:"key"`

@@ -16,7 +16,7 @@ func mergeCorpora(out string, folders []string) error {
 		return errors.Join(failed, err)
 	}
 	for scenario, plans := range earlier {
-		if merged[scenario] == nil { // no shard has searched it
+		if merged[scenario] == nil { // no shard has searched this scenario
 			merged[scenario] = plans
 		}
 	}

@@ -79,7 +79,7 @@ func (m Merge) sorted() []string {
 	return slices.Compact(folders)
 }
 
-// candidates returns the failures of a shard. One whose file is damaged still counts.
+// candidates returns the failures of a shard. A failure whose file is damaged still counts.
 func (s shard) candidates() (all []candidate, damaged []string) {
 	for _, f := range s.Failures {
 		c := candidate{Failure: f, call: s.Call, size: []int{2}, formerKeys: s.formerKeys(f)}

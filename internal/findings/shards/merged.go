@@ -15,7 +15,7 @@ import (
 type Merged struct {
 	Format         int    `json:"format"`
 	FormatRevision int    `json:"revision,omitempty"`
-	Number         int    `json:"number"` // counts the merges of a folder; a repeated one keeps its number
+	Number         int    `json:"number"` // counts the merges of a folder; a repeated merge keeps its number
 	Calls          []Call `json:"calls"`
 	// Missing describes the shards that have not finished, and the folders that could not be read.
 	Missing  []string        `json:"missing,omitempty"`
@@ -23,7 +23,7 @@ type Merged struct {
 	Tally    Tally           `json:"tally"`
 	Earlier  Tally           `json:"earlier"`          // of the merges before
 	Account  account.Account `json:"account,omitzero"` // the sum of the shards
-	// Nights sums up each merge of the folder. The last one is this.
+	// Nights sums up each merge of the folder. The last element is this merge.
 	Nights []triage.Night `json:"nights,omitempty"`
 	// Code is the code coverage of each package, the lowest first.
 	Code []triage.Package `json:"code_coverage,omitempty"`
@@ -58,15 +58,15 @@ var statuses = []Status{New, Known, Accepted, Stale, Gone}
 type Finding struct {
 	ID     string `json:"id"` // names its files, and stays the same from merge to merge
 	Status Status `json:"status"`
-	Reason string `json:"reason,omitempty"` // for which its package or the merged folder accepts it
+	Reason string `json:"reason,omitempty"` // why the finding's package or the merged folder accepts it
 	// WhyStale says why a Stale finding cannot be replayed.
 	WhyStale string `json:"why_stale,omitempty"`
 	// Since is the ID of the Call that has first found the bug, or has shown that it is gone. The finding is listed as
 	// new, or as gone, in each merge that includes this Call, so repeating a merge gives the same statuses.
 	Since string `json:"since"`
-	// Failure is the simplest of its failures, with the runs of all.
+	// Failure is the simplest of the finding's failures. Its Runs is the sum over all of them.
 	Failure
-	Seen []Sighting `json:"seen,omitempty"` // empty if no shard of this merge has met it
+	Seen []Sighting `json:"seen,omitempty"` // empty if no shard of this merge has met the finding
 	History
 
 	source string // the path of its failure file before the merge
@@ -292,7 +292,7 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 			f.Runs += one.Runs
 		}
 		f.Since = min(f.Since, one.call.ID)
-		if one.Accepted == "" { // one test may accept what another does not
+		if one.Accepted == "" { // the finding is accepted only if all of its failures are
 			f.Accepted = ""
 		}
 		for _, scenario := range append([]string{one.Scenario}, one.Also...) {

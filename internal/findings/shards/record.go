@@ -53,9 +53,9 @@ type Call struct {
 	ID string `json:"id"` // random
 	Search
 	Shard    Shard    `json:"shard"`
-	Done     bool     `json:"done"` // it was neither killed nor interrupted
+	Done     bool     `json:"done"` // the call was neither killed nor interrupted
 	Seconds  float64  `json:"seconds"`
-	Error    string   `json:"error,omitempty"`    // why it could not run
+	Error    string   `json:"error,omitempty"`    // why the call could not run
 	Problems []string `json:"problems,omitempty"` // what has prevented a verdict
 
 	Started         time.Time `json:"started,omitzero"`
@@ -81,15 +81,15 @@ func hashOfTests(names []string) string {
 type Failure struct {
 	Cause    Cause    `json:"cause"`
 	Scenario string   `json:"scenario"`
-	Also     []string `json:"also,omitempty"` // other scenarios that had it
+	Also     []string `json:"also,omitempty"` // other scenarios that had this failure
 	Runs     int      `json:"runs"`           // the number of runs with this failure
 	Message  string   `json:"message"`
 	Summary  string   `json:"summary,omitempty"`  // the cause in a few lines
 	Report   string   `json:"report"`             // for people, without the command that replays File
-	File     string   `json:"file,omitempty"`     // its name in the folder; empty if there is none
+	File     string   `json:"file,omitempty"`     // the failure file's name in the folder; empty if there is none
 	Replayer string   `json:"replayer,omitempty"` // the command that replays File, without that argument
 	Flags    string   `json:"flags,omitempty"`    // what verify and bisect need for File, each flag after a space
-	Accepted string   `json:"accepted,omitempty"` // why it does not count
+	Accepted string   `json:"accepted,omitempty"` // the user's reason for accepting the failure
 	Rank     int      `json:"rank,omitempty"`     // lower for more serious failures
 
 	Race *triage.Race `json:"race,omitempty"` // nil unless the failure is of a Go test without a cluster
@@ -103,7 +103,7 @@ type Record struct {
 	Failures []Failure `json:"failures,omitempty"`
 	Passed   []string  `json:"passed,omitempty"` // names of files whose failure did not return in their replay
 	Tally    Tally     `json:"tally"`
-	Earlier  Tally     `json:"earlier"` // of the calls before, or of the merge in whose folder it has started
+	Earlier  Tally     `json:"earlier"` // the sum of earlier calls, or of the merge whose folder this call started in
 
 	// Stale says, by the name of a file, why its replay shows nothing about its failure. It overrides Passed.
 	Stale map[string]string `json:"stale,omitempty"`

@@ -78,7 +78,7 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 }
 
 // start notes when and on which code the call begins. It removes the HTML report of an earlier search or merge, which
-// would pass for the report of this call if it were killed.
+// would be mistaken for this call's report if the call were killed.
 func (r *Recorder) start() error {
 	r.cpuBefore = cpuTime()
 	r.record.FormatRevision, r.record.Started = revision, r.started.UTC().Truncate(time.Second)
@@ -207,8 +207,8 @@ func (r *Recorder) Saw(ran explore.Ran) {
 	})
 }
 
-// Found records a failure, whose file must exist. It replaces the one with the same file or, without a file, with the
-// same scenario and cause.
+// Found records a failure, whose file must exist. It replaces a recorded failure with the same file or, if there is no
+// file, with the same scenario and cause.
 func (r *Recorder) Found(f Failure) {
 	r.update(func(record *Record) {
 		record.Failures = append(slices.DeleteFunc(record.Failures, func(old Failure) bool {

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 )
 
-// Limits of the lists in reports. The record has all.
+// Limits of the lists in reports. The record has the complete lists.
 const (
 	maxSightings = 10
 	maxShardList = 8
@@ -40,7 +40,7 @@ func (f Finding) where() []string {
 	return first(lines, maxSightings)
 }
 
-// first returns at most n texts, and one with the number of the others.
+// first returns the first n texts and, if there are more, a further text that counts the rest.
 func first(texts []string, n int) []string {
 	if len(texts) <= n {
 		return texts

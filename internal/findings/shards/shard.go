@@ -31,9 +31,9 @@ func (s *Shard) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Base returns the base seed of the shard, given the base seed of the search. The first shard keeps it. The others come
-// from streams that explore.SeedAt never uses, so two shards share a seed only as often as random numbers of 53 bits
-// do.
+// Base returns the base seed of the shard, given the base seed of the search. The first shard uses the search's seed.
+// The other shards' seeds come from streams that explore.SeedAt never uses, so two shards share a seed only as often as
+// two random numbers of 53 bits are equal.
 func (s Shard) Base(search uint64) uint64 {
 	if s.index == 0 {
 		return search

@@ -8,12 +8,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Tally is what runs have covered. Tallies add up over shards and over calls. Something that should have happened and
-// did not is there with the count 0.
+// Tally is what runs have covered. Tallies add up over shards and over calls. A goal that no run has reached is listed
+// with the count 0.
 type Tally struct {
-	Scenarios  map[string]Counts  `json:"scenarios,omitempty"`  // or tests
+	Scenarios  map[string]Counts  `json:"scenarios,omitempty"`  // by scenario or test
 	Rare       map[string]uint64  `json:"rare,omitempty"`       // runs that took each rare branch
-	Assertions []assertions.Count `json:"assertions,omitempty"` // that must hold in some run
+	Assertions []assertions.Count `json:"assertions,omitempty"` // the assertions that must hold in some run
 	// Checks has the other assertions, the checks of clusters, and the conditions that must eventually hold.
 	Checks []assertions.Count `json:"checks,omitempty"`
 	// Invariants has the scenarios that aim at each invariant, sorted.

@@ -9,10 +9,10 @@ import (
 	"regexp"
 )
 
-// Limits of the diagrams within a report. One that exceeds them is linked as the file beside the report.
+// Limits of the diagrams within a report. A diagram that exceeds them is not embedded: the report links to its file.
 const (
 	maxPackedBytes  = 12 << 20 // of all diagrams, compressed
-	maxDiagramBytes = 32 << 20 // of one, uncompressed
+	maxDiagramBytes = 32 << 20 // of one diagram, uncompressed
 )
 
 // diagrams holds the HTML pages of findings, compressed. They have the same styles and scripts, so each page is cut
@@ -22,7 +22,7 @@ type diagrams struct {
 	Pages map[string][]int `json:"pages"` // the indexes of the parts of each finding's page
 
 	index map[[sha256.Size]byte]int
-	room  int // bytes
+	room  int // bytes left for further parts
 }
 
 var partBoundary = regexp.MustCompile(`</?(?:script|style)`)

@@ -10,7 +10,7 @@ import (
 type Page struct {
 	Searches   []string   // what was searched: the command, its selection and its base seed
 	Revisions  []Revision // the revisions that the shards ran on
-	Shards     int        // that have a record
+	Shards     int        // the number of shards that have a record
 	Missing    []string   // the shards that are missing, unreadable or unfinished
 	Problems   []string   // what else has prevented a verdict
 	Findings   []Finding
@@ -31,7 +31,7 @@ type Revision struct {
 type Night struct {
 	Number   int       `json:"number"`
 	Started  time.Time `json:"started,omitzero"`
-	Revision           // zero if its shards ran on several
+	Revision           // zero if the shards ran on different revisions
 	Runs     int       `json:"runs"`
 	// CPUSeconds is the sum over the shards, or 0 if one of them has not measured it.
 	CPUSeconds float64 `json:"cpu_seconds,omitempty"`
@@ -81,7 +81,7 @@ type Finding struct {
 	Title       string
 	Tests       []string
 	First, Last Encounter // zero if that is not recorded
-	Current     bool      // a shard of this night has seen it
+	Current     bool      // a shard of this night has seen the finding
 	Cause       string
 	Race        *Race    // replaces Cause and the diagram; nil unless the failure is of a Go test without a cluster
 	Notes       []string // where it was seen, and why it is accepted
@@ -113,7 +113,7 @@ type Property struct {
 	Position   string // FILE:LINE; empty if it is not known
 	Result     Result
 	Detail     string
-	Findings   []string // the IDs of those that break it
+	Findings   []string // the IDs of the findings that break the property
 }
 
 // Test is what the runs of a test or scenario have covered.

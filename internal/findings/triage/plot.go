@@ -152,7 +152,7 @@ func (s *series) drawLine(nights []Night, top float64) {
 	s.Line, s.Dots = line.String(), dots.String()
 }
 
-// drawBars draws a bar on each of the bases, and raises them by its height.
+// drawBars draws a bar for each night on top of that night's base, and adds the bar's height to the base.
 func (s *series) drawBars(nights []Night, top float64, bases []float64) {
 	var bars strings.Builder
 	space := 100 / float64(len(nights))

@@ -66,7 +66,7 @@ func NewJobs(r *check.Run, shape topo.Shape, durations, margins []time.Duration)
 	}
 }
 
-// MostlyComplete takes the features that keep jobs from completing out of most runs.
+// MostlyComplete removes, in most runs, the features that keep jobs from completing.
 func (g *Jobs) MostlyComplete() {
 	if !check.Draw(g.run, "jobs may fall short", false, false, true) {
 		g.features = slices.DeleteFunc(g.features, func(f feature) bool {

@@ -23,16 +23,16 @@ type JobFile struct {
 	AllowsHoles bool
 	MaxDelay    time.Duration // send_lag_p99
 	HasSteps    bool          // each user logs in, and pays if that has succeeded
-	HasSequel   bool          // a second workflow like the first one runs after it
+	HasSequel   bool          // a second, similar workflow runs after the first
 }
 
 // Threshold is a condition of a job file.
 type Threshold struct {
 	Figure     Figure
-	Datacenter string  // "": all
+	Datacenter string  // empty for all datacenters
 	Limit      float64 // a maximum, but a minimum for Requests
-	Aborts     bool    // after AbortAfter
-	OfLastStep bool    // of a job with steps
+	Aborts     bool    // crossing the threshold aborts the job, from AbortAfter on
+	OfLastStep bool    // the threshold applies only to the last step of a job with steps
 }
 
 // Figure is what a threshold limits. Shares are in percent, and times in milliseconds.

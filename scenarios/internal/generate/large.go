@@ -11,7 +11,7 @@ import (
 
 // WithLargeData returns one or two workflows like w that have data files, up to the largest that a job may have.
 func WithLargeData(r *check.Run, w protocol.WorkflowSpec) []protocol.WorkflowSpec {
-	const rest = 1<<20 - 8<<10 // of the 3 MiB of a job
+	const rest = 1<<20 - 8<<10 // what the largest data file leaves of a job's 3 MiB
 	size := check.Draw(r, "the data has", 20<<10, 200<<10, rest, rows.MaxPacked)
 	all := []protocol.WorkflowSpec{withData(w, 'a', size)}
 	if check.Draw(r, "a second workflow", false, false, true) {

@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Policy is a gate.Policy of two teams. The first two clients begin in the first one.
+// Policy is a gate.Policy of two teams. The first two clients begin in the first team.
 type Policy struct {
 	// Moved puts the second client into the other team.
 	Moved bool
@@ -45,7 +45,7 @@ func Budget(r *check.Run, of string) (jobs, rate uint32) {
 	return check.Draw(r, of+" has jobs", uint32(0), 0, 1, 2), check.Draw(r, of+" has a rate of", uint32(0), 48, 64, 100)
 }
 
-// restrict refuses a job that names the forbidden host, and keeps any other from reaching it.
+// restrict refuses a job that names the forbidden host, and limits every other job to the host "shop".
 func restrict(spec *protocol.JobSpec) error {
 	for i := range spec.Workflows {
 		t := &spec.Workflows[i].Target

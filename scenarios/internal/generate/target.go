@@ -81,11 +81,11 @@ func (g *Jobs) iterate(w *protocol.WorkflowSpec) {
 	w.Target.Iteration = i
 }
 
-// certificates returns a certificate, and the same with its key. They are the same in every run.
+// certificates returns a certificate, alone and together with its private key. Both are the same in every run.
 func certificates() (ca, withKey []byte) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
-	// Neither fails for this key, whose signatures need no random bytes.
+	// Neither call fails for this key, whose signatures need no random bytes.
 	certificate, _ := x509.CreateCertificate(nil, template, template, key.Public(), key)
 	private, _ := x509.MarshalPKCS8PrivateKey(key)
 	ca = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})

@@ -22,7 +22,7 @@ type Event string
 const (
 	Stop         Event = "a stop"         // the node shuts down during the call, or before a task's first step
 	Cancellation Event = "a cancellation" // the context of the call is cancelled
-	Timeout      Event = "a timeout"      // its time is over
+	Timeout      Event = "a timeout"      // the call times out
 )
 
 // State returns the coverage state in which the call at a place has met an event.
@@ -153,7 +153,7 @@ type endpoint struct {
 func (e *env) Listen(network, address string) (core.Endpoint, error) {
 	inner, err := e.simulated.Listen(network, address)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // the role must get it as it is
+		return nil, err //nolint:wrapcheck // the role must get the error unchanged
 	}
 	return &endpoint{inner.(simulatedEndpoint), e}, nil
 }
@@ -162,7 +162,7 @@ func (e *env) Listen(network, address string) (core.Endpoint, error) {
 func (p *endpoint) Recv(ctx context.Context) (from core.Address, m core.Message, err error) {
 	err = p.env.call(callingSite(), func(bool) error {
 		from, m, err = p.simulatedEndpoint.Recv(ctx)
-		return err //nolint:wrapcheck // the role must get it as it is
+		return err //nolint:wrapcheck // the role must get the error unchanged
 	})
 	return from, m, err
 }
@@ -177,6 +177,6 @@ func (p *endpoint) Send(ctx context.Context, to core.Address, m core.Message) er
 		if p.env.director.Duplicates(m) && err == nil {
 			_ = p.simulatedEndpoint.Send(ctx, to, m) // The role sees only the result of the first Send.
 		}
-		return err //nolint:wrapcheck // the role must get it as it is
+		return err //nolint:wrapcheck // the role must get the error unchanged
 	})
 }

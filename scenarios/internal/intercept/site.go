@@ -43,7 +43,7 @@ type Site struct {
 
 type stack [40]uintptr
 
-// sites saves resolving a stack again, which takes longer than most steps.
+// sites caches the Site of each stack, because resolving a stack takes longer than most steps.
 //
 //simvet:allow a cache of facts about the binary, which are the same in every World
 var sites struct {
@@ -101,8 +101,8 @@ func resolve(pcs []uintptr) *Site {
 	return &site
 }
 
-// declaredName returns the name of a function, or of the one that has a function literal. The rest of a full name
-// depends on what the compiler has inlined.
+// declaredName returns the name of a function or, for a function literal, the name of the enclosing function. The rest
+// of a full name depends on what the compiler has inlined.
 func declaredName(function string) string {
 	parts := strings.Split(strings.ReplaceAll(function, "[...]", ""), ".")
 	for _, part := range slices.Backward(parts) {

@@ -17,7 +17,7 @@ import (
 type aggregateOnce struct {
 	workflows orderedMap[workflowKey, aggregates]
 	shares    orderedMap[shareKey, datacenterShare]
-	jobs      map[string]bool // those that are terminal
+	jobs      map[string]bool // the jobs that have reached a terminal state
 }
 
 type workflowKey struct{ job, workflow string }

@@ -38,11 +38,11 @@ type statedJob struct {
 	job        string
 	planned    *fact.Planned
 	queued     *fact.StartQueued
-	shared     *bool     // it shares its targets; nil: it has taken none
-	running    int       // workflows
+	shared     *bool     // whether the job shares its targets; nil until it has taken a target
+	running    int       // the number of running workflows
 	load       stopwatch // since the load of the last workflow began, while any is running
 	extensions uint32
-	took       time.Duration // the longest time that load measured, without the delays of the gate
+	took       time.Duration // the longest reading of the stopwatch load, without the gate's delays
 	state      protocol.JobState
 }
 
@@ -107,7 +107,7 @@ func (c *asSubmitted) job(id string) *statedJob {
 	return j
 }
 
-// End implements check.Invariant. Only then all clients have their answers.
+// End implements check.Invariant. The comparison waits until the end, when all clients have their responses.
 func (c *asSubmitted) End() error {
 	all := c.audit.allSubmissions()
 	for i := range all {

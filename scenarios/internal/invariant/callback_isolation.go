@@ -37,13 +37,13 @@ type delivery struct {
 	key     subscriptionKey
 	calling bool
 	closed  bool      // waiting pushes are still delivered, but no later ones
-	free    stopwatch // since its callback returned
+	free    stopwatch // time since the subscription's last callback returned
 	waiting []arrival // received by the session, not delivered yet
 }
 
 type arrival struct {
 	number uint64
-	id     uint64 // of the trace's event
+	id     uint64 // the id of the arrival's event in the trace
 	since  stopwatch
 }
 
@@ -122,8 +122,8 @@ func (c *callbackIsolation) deliver(h *delivery, f fact.HandedOver, o check.Obse
 	return c.traceCauses(h, oldest.id, o.ID)
 }
 
-// assignTask assigns the task that calls a subscription's callbacks to it. Real nodes do not record which task notes a
-// fact.
+// assignTask records which task calls a subscription's callbacks. It does nothing on real nodes, which do not record
+// the task that notes a fact.
 func (c *callbackIsolation) assignTask(h *delivery, o check.Observation) error {
 	if o.Task == "" {
 		return nil

@@ -37,9 +37,9 @@ type streamTotals struct {
 	broken   bool // an entry was invalid: the gate accepts no more
 	closed   bool
 	ended    *fact.LoadEnded
-	answered *stats.Counts // after the close
+	answered *stats.Counts // the counts that the worker reported in response to the close
 	dropped  string        // why its worker dropped entries
-	released bool          // its worker no longer keeps any of it
+	released bool          // the worker no longer keeps any entry of the stream
 }
 
 // jobTotals is the accounting of a job, from the facts that the roles noted.
@@ -49,8 +49,8 @@ type jobTotals struct {
 	unwindowed stats.Counts
 	windows    orderedMap[int64, windowTotals]
 	results    []fact.Ended
-	stated     []shareKey // those whose result has arrived
-	forgotten  bool       // by the gate
+	stated     []shareKey // the datacenters' shares whose result has arrived
+	forgotten  bool       // the gate has forgotten the job
 }
 
 // windowTotals has the counts that were applied to a window, and those that were last taken from it.

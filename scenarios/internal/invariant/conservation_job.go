@@ -81,7 +81,7 @@ func (c *conservation) checkStream(truth Executed) error {
 		return fmt.Errorf("%v: its worker keeps nothing of it, applied was (%v), executed (%v)",
 			truth.Stream, s.applied, truth.Counts)
 	}
-	return nil // lost with its worker, or its worker still has it
+	return nil // the remaining entries were lost with their worker, or the worker still has them
 }
 
 // checkBounds checks the refused and unknown counts in each revision of a result. The requests that were executed

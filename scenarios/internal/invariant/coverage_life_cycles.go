@@ -10,7 +10,7 @@ import (
 type lifeCycleCoverage struct {
 	run     *check.Run
 	began   orderedMap[string, bool] // jobs of which a start has begun
-	waiting []fact.StartQueued       // for their turn
+	waiting []fact.StartQueued       // the starts that wait in the queue
 	shared  orderedMap[string, uint32]
 	ran     orderedMap[string, bool] // jobs that were RUNNING
 }

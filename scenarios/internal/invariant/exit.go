@@ -16,9 +16,9 @@ type Expected struct {
 	WholeSeries bool // no fault may cost a window
 	LedgerFails bool
 	NeverRuns   string        // another job, which was cancelled while it waited
-	WholeAfter  time.Duration // the series must have the requests that end after this time; 0: it need not
+	WholeAfter  time.Duration // the series must have the requests that end after this time; 0: no such rule
 	Stalls      bool          // a worker stands still, which may cost the verdict
-	PausedAt    time.Duration // when a pause of the job was confirmed that never ends; 0: never
+	PausedAt    time.Duration // when a pause of the job, never resumed, was confirmed; 0: no such pause
 	StoppedAt   time.Duration // when the user has interrupted the command or cancelled the job; 0: never
 
 	Ahead map[string]time.Duration // by node: how far its wall clock is ahead from the start
@@ -49,7 +49,7 @@ type Request struct {
 
 // targetLog is what the target has seen of a job.
 type targetLog struct {
-	first, last time.Duration // releases
+	first, last time.Duration // when the first and the last request were sent
 	requests    []Request     // in the order of their ends
 }
 

@@ -27,12 +27,12 @@ func (f *frame) Fields(c *wire.Coder) {
 	c.Bytes(7, &f.body)
 }
 
-// MessageKinds tells kinds of messages apart. It has the methods of the calls that are under way.
+// MessageKinds tells kinds of messages apart. It maps the id of each call to its method, to name the call's response.
 type MessageKinds map[uint64]string
 
 // read decodes a message, and records the method of a request.
 func (k MessageKinds) read(message []byte) (f frame) {
-	_ = wire.Unmarshal(message, &f) // a role has encoded it
+	_ = wire.Unmarshal(message, &f) // cannot fail, because a role has encoded the message
 	if len(f.method) > 0 {
 		k[f.id] = string(f.method)
 	}
@@ -61,7 +61,7 @@ func (k MessageKinds) Of(message []byte) string {
 	if name == "" {
 		name = fmt.Sprintf("frame %d of %s", f.kind, k[f.id])
 	}
-	if f.kind == preloadedFrame { // Its body has holes.
+	if f.kind == preloadedFrame { // The body lacks the parts that rpc.Node.Preload has sent ahead.
 		f.body = nil
 	}
 	var fields uint64

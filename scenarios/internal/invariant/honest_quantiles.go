@@ -156,7 +156,7 @@ func (w *witness) arrivals(planned uint64) error {
 	for i := range w.spec.Workflows {
 		want += w.spec.Workflows[i].Plan.Arrivals()
 		if w.spec.Workflows[i].Plan.Uncounted() {
-			want = 0 // not known
+			want = 0 // the number of arrivals is not known in advance
 			break
 		}
 	}

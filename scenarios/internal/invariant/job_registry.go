@@ -36,7 +36,7 @@ type keyHistory struct {
 	// even arrive after its client has given up.
 	jobs  int   // number of jobs that the key has named
 	open  []int // submissions in progress: the value of jobs when each began
-	twice bool  // one of them may have created two jobs
+	twice bool  // a submission may have created two jobs
 	unanswered
 }
 
@@ -204,7 +204,7 @@ func (a *Audit) Status(env core.Env, c *client.Client, job string) (protocol.Job
 	return status, err
 }
 
-// List lists all jobs, and records what it says about each of jobs, which has their ids by key, in that key's history.
+// List lists all jobs. jobs maps keys to job ids; the listed state of each is recorded in its key's history.
 func (a *Audit) List(env core.Env, c *client.Client, jobs map[string]string) error {
 	calls := map[string]*check.Operation{} // by job
 	for _, key := range slices.Sorted(maps.Keys(jobs)) {

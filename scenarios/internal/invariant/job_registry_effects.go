@@ -8,8 +8,8 @@ import (
 )
 
 // unanswered has what clients have requested under a key, to find out what happened to requests without an answer:
-// the gate notes what it does, but not for which client. A repeated request that it only recognized has changed
-// nothing.
+// the gate notes what it does, but not for which client. A request that the gate only recognized as a repetition has
+// changed nothing.
 type unanswered struct {
 	submits, cancels []*check.Operation
 	ambiguous        bool // one action of the gate could belong to several requests
@@ -25,8 +25,8 @@ func (a *unanswered) add(op *check.Operation) {
 	}
 }
 
-// takeEffect marks the operation that the gate has just done as having taken effect: the only one without an answer.
-// again means that it had taken effect before: then the gate has just handled a retry of it as a new request.
+// takeEffect attributes an action of the gate to the only operation without a response, and marks it as having taken
+// effect. again reports that the operation had taken effect before: the gate has then handled a retry as a new request.
 func (a *unanswered) takeEffect(operations []*check.Operation) (again bool) {
 	var one *check.Operation
 	for _, op := range operations {

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// leaders checks that gates lead one after another: what a gate writes once another one has begun to lead is not in the
-// ledger.
+// leaders checks that gates lead one after another: once a new gate leads, the writes of an earlier gate must not reach
+// the ledger.
 type leaders struct {
 	node   string // the gate that leads, or has led last
 	token  uint64
@@ -55,12 +55,12 @@ func (c *leaders) End() error { return nil }
 // leadingGate presents several gates that lead one after another to the invariants as a single gate that restarts. It
 // drops the facts of a gate that no longer leads, because the ledger refuses that gate's writes.
 type leadingGate struct {
-	process life // that leads, or has led last
+	process life // the gate process that leads, or has led last
 	token   uint64
 	// shown is the identity under which invariants see the leader in this term. Its incarnation is negative, so that it
 	// differs from every real incarnation.
 	shown life
-	// tasks has the tasks that this term may still run, one after the other. The first one restores the jobs.
+	// tasks names the tasks that this term may still run, in their order. The task "term" restores the jobs.
 	tasks []string
 }
 

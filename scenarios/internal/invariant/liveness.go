@@ -27,11 +27,11 @@ type liveness struct {
 	jobs    orderedMap[string, running]
 	follows orderedMap[sessionKey, following]
 	leaving orderedMap[life, departure]
-	next    time.Duration // no scan is due before
+	next    time.Duration // the earliest time of the next scan
 }
 
-// scanInterval is the virtual time between scans; the bounds are seconds. The cost of a scan grows with the cluster,
-// and so does the number of steps: scans at a fixed number of steps would cost its square.
+// scanInterval is the virtual time between scans, which is short enough for bounds of seconds. Both the cost of a scan
+// and the number of steps grow with the cluster, so a scan every N steps would have a quadratic cost.
 const scanInterval = 100 * time.Millisecond
 
 // departure is a node whose shutdown was requested.
@@ -46,19 +46,19 @@ const maxShutdownTime = 30*time.Second + 5*time.Second
 
 type running struct {
 	job      string
-	since    time.Duration // time of its acceptance, later of its last start, and then of its end
+	since    time.Duration // when the job was accepted; later, when it last started; finally, when it ended
 	bound    time.Duration
 	wait     time.Duration // how long the job may wait in the queue
 	waited   bool          // the job had to wait in the queue
 	terminal bool
 	result   bool  // there is a result to push
 	progress bool  // something was counted since its deadline was last extended
-	expected bool  // its scenario expects how or when it ends
-	complete bool  // its scenario expects that it completes
-	flaw     error // why its end is not complete
+	expected bool  // the scenario expects how or when the job ends
+	complete bool  // the scenario expects that the job completes
+	flaw     error // why the job is incomplete; reported if complete is set
 	gate     life
-	gone     time.Duration // when its gate was first seen to be gone; 0 if it is up
-	delayed  time.Duration // delay of its gate when it was accepted
+	gone     time.Duration // when the job's gate was first seen to be gone; 0 while the gate is up
+	delayed  time.Duration // the gate's total delay when the job was accepted
 }
 
 type following struct {

@@ -20,7 +20,7 @@ import (
 type noPushUnderReject struct {
 	timing
 	audit    *Audit
-	interval time.Duration // at NONE
+	interval time.Duration // the push interval at the backpressure level NONE
 	jobs     orderedMap[string, pushState]
 }
 
@@ -31,7 +31,7 @@ const maxInitialDelay = 200 * time.Millisecond
 // pushState is the state of one job's pushes at the gate.
 type pushState struct {
 	job     string
-	gate    life // that owns the job
+	gate    life // the gate process that owns the job
 	level   backpressure.Level
 	held    int  // windows that are held
 	falling bool // the level fell, and held windows must be pushed

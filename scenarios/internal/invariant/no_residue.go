@@ -27,7 +27,7 @@ type noResidue struct {
 	retention time.Duration
 	jobs      orderedMap[string, fact.Planned]
 	kept      orderedMap[keptKey, keeping]
-	left      []*keeping // those that still have to be checked
+	left      []*keeping // the elements of kept that still have to be checked
 	hasTwins  bool       // some worker was displaced
 }
 
@@ -39,9 +39,9 @@ type keptKey struct {
 
 type keeping struct {
 	key       keptKey
-	due       time.Duration // when it must be gone, unless the node is delayed
+	due       time.Duration // when the node must have removed the job or attempt, apart from the node's delays
 	since     stopwatch
-	workers   bool // it may also wait for workers
+	workers   bool // the node is a manager, and may keep the job longer while it waits for workers
 	forgotten bool
 	done      bool
 }

@@ -39,7 +39,7 @@ type process struct {
 // loadOf records what may be released of a stream, and by which process.
 type loadOf struct {
 	opened   bool
-	at       time.Duration // of the opening
+	at       time.Duration // when the gate opened the stream
 	closed   bool
 	ran      time.Duration // for how long the plan had at least run when the stream was closed
 	accepted bool
@@ -48,7 +48,7 @@ type loadOf struct {
 	by       process
 	gaps     int // len(workerLife.gaps) when the worker accepted the attempt
 	stopped  bool
-	since    time.Duration // of the stop
+	since    time.Duration // when the worker learned that the load must stop
 	first    time.Duration // time of the first release
 	released uint64
 }

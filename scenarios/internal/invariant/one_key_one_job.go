@@ -14,11 +14,11 @@ import (
 type oneKeyOneJob struct {
 	timing
 	gate      int  // the gate's incarnation; a restarted gate without a ledger remembers no keys
-	onDisk    bool // it has a ledger
+	onDisk    bool // the gate has a ledger
 	memory    time.Duration
 	keys      orderedMap[string, namedJob]
 	jobs      orderedMap[string, string] // job to its key
-	forgotten map[string]bool            // jobs
+	forgotten map[string]bool            // the jobs that the gate has forgotten
 }
 
 type namedJob struct {

@@ -35,8 +35,8 @@ type outcome struct {
 	state     protocol.JobState
 	cancelled bool
 	extended  bool                     // the deadline was extended; nodes that missed the extension stop early
-	stopped   bool                     // because of a cancellation that its gate could not store yet
-	fails     bool                     // it has lost a worker, and must fail because of that
+	stopped   bool                     // the load was stopped for a cancellation that the gate could not store yet
+	fails     bool                     // the job has lost a worker, and must fail because of that
 	deadline  time.Duration            // from the start of its load, before any extension
 	since     stopwatch                // the gate's time since it last opened an attempt of the job
 	began     time.Duration            // when the first attempt was opened; 0 before

@@ -22,12 +22,12 @@ type remnant struct {
 	stage stage
 }
 
-// stage is how far a node is with a remnant.
+// stage says whether a remnant is still active on its node, has ended, or is gone.
 type stage uint8
 
 const (
 	active stage = iota
-	ended        // only jobs
+	ended        // only jobs have this stage
 	gone
 )
 

@@ -23,7 +23,7 @@ type restoredAsStored struct {
 	states orderedMap[jobAt, protocol.JobState]
 	jobs   orderedMap[string, storedJob]
 	leads  orderedMap[life, fact.Leads]
-	shards orderedMap[shardOf, []fact.Allocated] // The keys have no manager.
+	shards orderedMap[shardOf, []fact.Allocated] // The keys leave the manager unset.
 }
 
 // jobAt is a job at one process of a gate.
@@ -44,7 +44,7 @@ type storedJob struct {
 	written    []checkpoint
 	saved      checkpoint // the last checkpoint that the ledger has confirmed
 	pending    orderedMap[life, checkpoint]
-	managers   []life // all that have had a part of the job since its first checkpoint
+	managers   []life // all managers that have had a part of the job since its first checkpoint
 	isRestored bool
 }
 

@@ -23,7 +23,7 @@ type statesEnd struct {
 	next    time.Duration // No scan is due before this time.
 }
 
-// stateKind describes a state in a failure. Its subject takes the place of the verb %s.
+// stateKind is a format string that describes a state in a failure. Its %s is replaced by transient.subject.
 type stateKind string
 
 // transient is a state of one process that must end.
@@ -34,7 +34,7 @@ type transient struct {
 	within  time.Duration
 	// justified reports whether the state still has a reason. It is nil if there can be none.
 	justified func() bool
-	// outlives reports that another process has to end the state if this one has gone.
+	// outlives reports that the state survives its process, so that another process has to end it.
 	outlives bool
 
 	since stopwatch // zero until a scan has seen the state without a reason

@@ -85,10 +85,10 @@ func (t *Tap) Executed(s stats.Stream, sample load.Sample) {
 			e.Counts.Failed++
 		case stats.NotSent:
 			e.Counts.NoResources++
-			return // it has no latency
+			return // a request that was not sent has no latency
 		case stats.Interrupted:
 			e.Counts.Interrupted++
-			return // its time says nothing about the target
+			return // an interrupted request's latency says nothing about the target
 		default:
 			e.Counts.Unknown++
 		}

@@ -26,7 +26,7 @@ type groupKey struct {
 	job, after string
 }
 
-// opening is the first opening of such workflows.
+// opening is the first attempt that a gate has opened for the workflows of one groupKey.
 type opening struct {
 	workflow string
 	since    stopwatch

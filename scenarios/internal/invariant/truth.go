@@ -24,14 +24,14 @@ type Truth struct {
 type Executed struct {
 	Stream          stats.Stream
 	Worker          string
-	Process         int             // of the worker: how often it was restarted before
-	Counts          stats.Counts    // of what ended, and of what was not started
+	Process         int             // how often the worker was restarted before
+	Counts          stats.Counts    // of the requests that ended or were not started
 	Released        uint64          // requests that reached the target, ended or not
-	Causes          stats.Causes    // of what ended
+	Causes          stats.Causes    // of the requests that ended
 	Latencies       []time.Duration // from the planned start, in the order in which the requests ended
 	Last            core.Instant    // the last release, on the worker's clock
 	FirstAt, LastAt time.Duration   // the first and the last release, on the World's clock
-	Requests        []Request       // that have ended, in a World
+	Requests        []Request       // the requests that have ended; only in a World
 	Died            bool            // whether its process has died by the end of the run
 }
 

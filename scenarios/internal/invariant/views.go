@@ -6,8 +6,8 @@ import "github.com/windtunnel/windtunnel/sim/check"
 type view uint8
 
 const (
-	storedFacts view = iota // of the gate that leads, once the ledger has them
-	leaderFacts             // of the gate that leads, at once
+	storedFacts view = iota // the facts of the leading gate, once the ledger has stored them
+	leaderFacts             // the facts of the leading gate, as soon as it notes them
 	allFacts
 )
 

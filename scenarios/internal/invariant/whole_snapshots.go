@@ -91,7 +91,7 @@ func (j *snapshots) merge() {
 }
 
 func (c *wholeSnapshots) job(id string) *snapshots {
-	c.audit.mu.Lock() // clients call it, too
+	c.audit.mu.Lock() // clients' tasks call this method, too
 	defer c.audit.mu.Unlock()
 	j := c.jobs.get(id)
 	if j.history == nil {

@@ -82,7 +82,7 @@ func (m *Model) checkSubmissions() (first error) {
 }
 
 func (m *Model) checkSubmission(s *submission) error {
-	var earlier []*submission // with its key
+	var earlier []*submission // other submissions with the same key
 	for _, other := range m.submissions {
 		if other != s && other.key == s.key && other.began <= s.ended {
 			earlier = append(earlier, other)

@@ -27,7 +27,7 @@ func (m *Model) RecordClient(c *client.Client, node string, config *client.Confi
 // call is one call of a client, with its retries. It is recorded when it begins.
 type call struct {
 	by           *user
-	rights       gate.Rights // of the client when it began
+	rights       gate.Rights // the client's rights when the call began
 	moved        bool        // the client has changed its team since
 	began, ended time.Duration
 	endedIn      event

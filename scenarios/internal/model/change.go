@@ -95,7 +95,7 @@ func (j *job) checkChange(c *change) error {
 			return fmt.Errorf("it is confirmed as %+v", made)
 		}
 		if origin, _ := span(j.of(made.Workflow, "")); j.faults.isCalm() && origin != never {
-			at := origin + made.Change.At - j.gate.Heartbeat // it takes effect a heartbeat later
+			at := origin + made.Change.At - j.gate.Heartbeat // a change takes effect a heartbeat after it is made
 			if at < c.began || at > c.ended &&
 				j.faults.took(j.faults.before(origin, reaction), origin) < at-c.ended-reaction {
 				return fmt.Errorf("it takes effect after %v of a plan that began at +%v", made.Change.At, origin)

@@ -23,14 +23,14 @@ type faults struct {
 	calmUntil time.Duration // the first call of Disturb, or never; later time does not count for limits
 	failed    []string      // the workers named in calls of Disturb
 	pressure  bool          // a manager has an external source of backpressure
-	outages   int           // of the ledger
+	outages   int           // the number of ledger outages
 	boots     []boot
-	epoch     stats.Time    // of the gate's wall clock when the run began
-	silence   time.Duration // for which a worker may run load without a response, at most
+	epoch     stats.Time    // the reading of the gate's wall clock when the run began
+	silence   time.Duration // the longest time for which a worker may run load without a response
 	delays    []delay
-	down      map[string]bool // nodes, at the last sample
+	down      map[string]bool // the nodes that were down at the last sample
 
-	joined                     []string // datacenters, as their first managers have registered
+	joined                     []string // the datacenters in which a manager has begun to lead
 	lastJoined                 time.Duration
 	earliestEpoch, latestEpoch stats.Time // by the wall clock of any gate when it used its ledger
 	gateSetBack                bool       // a gate has read its ledger with a clock that was behind
@@ -132,10 +132,10 @@ func (f *faults) sample() {
 // the task, when the stall ends.
 const maxStall = 100 * time.Millisecond
 
-// took returns the time from one moment to another without the delays of all nodes, as long as the run was calm. It
-// errs on the short side.
+// took returns the time between two moments, minus the delays of all nodes. Time after calmUntil does not count. If in
+// doubt, the result is too short rather than too long.
 func (f *faults) took(from, to time.Duration) time.Duration {
-	counted := to // when the delays that began before the end of the calm time have been counted
+	counted := to // delays that were sampled up to this time are subtracted; see maxStall
 	if to > f.calmUntil {
 		counted = min(to, f.calmUntil+maxStall)
 	}

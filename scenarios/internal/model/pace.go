@@ -172,7 +172,7 @@ func (j *job) checkEnds(end *protocol.JobStatus) error {
 		due = min(due, stopped)
 	}
 	for _, c := range j.cancels {
-		if c.err == nil && c.response.Accepted { // it waits for the measurements
+		if c.err == nil && c.response.Accepted { // a cancelled job still waits for its measurements
 			due = min(max(c.ended, stopped), c.ended+j.gate.CancelWait)
 		}
 	}

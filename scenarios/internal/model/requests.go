@@ -170,7 +170,7 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 // engineStep is how late a scripted engine may send.
 const engineStep = 60 * time.Millisecond
 
-// changeNotice is how long after its time a scripted engine may notice the first change: it does at its next arrival.
+// changeNotice is how late a scripted engine may notice the first change, because it only looks at each arrival.
 const changeNotice = 2 * time.Second
 
 // checkTimes requires that all attempts of a workflow keep one schedule, successors too, and that each arrival is sent
@@ -191,7 +191,7 @@ func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 		}
 		complete = complete && a.err == nil && a.ended != never
 		if a.Ahead > 0 || j.mayBeLate() {
-			continue // its numbers are shifted, or its worker was delayed
+			continue // the attempt's arrival numbers are shifted, or its worker was delayed
 		}
 		for _, x := range a.arrivals {
 			if err := j.model.checkTime(a, x, &plan, total); err != nil {

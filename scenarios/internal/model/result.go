@@ -124,7 +124,7 @@ func (j *job) checkBooks(r *protocol.JobResult) error {
 	want, _ := j.planned(changes)
 	switch {
 	case want == 0:
-		return nil // it depends on the target
+		return nil // the number of arrivals depends on the target's speed
 	case len(changes) == 0 || j.faults.isCalm() && total.Open == 0:
 		return equal("what it plans", r.Planned, want)
 	case r.State == protocol.JobCompleted && j.changesArrive:

@@ -33,11 +33,11 @@ func isValid(spec *protocol.JobSpec) bool {
 	return spec.Deadline == 0 || slices.Max(ExtendedDeadlines(spec, spec.Deadline)) > slices.Max(ends)
 }
 
-// plannedEnds returns when each workflow ends if all keep to their plans. canStart is false if one waits for a workflow
-// that does not exist, or for itself.
+// plannedEnds returns when each workflow ends if all keep to their plans. canStart is false if a workflow waits for
+// itself, or for a workflow that does not exist.
 func plannedEnds(spec *protocol.JobSpec) (ends []time.Duration, canStart bool) {
 	byName := map[string]time.Duration{}
-	for range spec.Workflows { // Each round places at least one.
+	for range spec.Workflows { // Each round finds the end of at least one more workflow.
 		for i := range spec.Workflows {
 			w, start := &spec.Workflows[i], time.Duration(0)
 			for _, name := range w.After {
@@ -60,7 +60,7 @@ func loadDuration(spec *protocol.JobSpec) time.Duration {
 	return slices.Max(append(ends, 0))
 }
 
-// coresAtOnce returns how many cores of its own a job needs in each datacenter. Workflows of one core share it.
+// coresAtOnce returns how many cores of its own a job needs in each datacenter. One-core workflows share a core.
 func coresAtOnce(spec *protocol.JobSpec) (highest uint32) {
 	ends, _ := plannedEnds(spec)
 	for _, end := range ends {

@@ -237,7 +237,7 @@ func atMost(what string, got, received stats.Counts) error {
 // isObserved reports whether the model sees the load of all of a job's datacenters.
 func (j *job) isObserved() bool { return !slices.Contains(j.spec.Datacenters, topo.Rogue) }
 
-// datacenters lists those of the cluster.
+// datacenters returns the names of the cluster's datacenters.
 func (m *Model) datacenters() (names []string) {
 	for dc := range m.shape.Datacenters {
 		names = append(names, topo.Datacenter(dc))

@@ -30,8 +30,8 @@ import (
 
 const (
 	baseSeed      = 1
-	maxRuns       = 1000 // of a search, as for any mutant
-	maxShrinkRuns = 2000 // F4 needs the most, about half of them
+	maxRuns       = 1000 // runs of a search; the same limit as for any mutant
+	maxShrinkRuns = 2000 // fault F4 needs the most runs, about half of this limit
 	// maxRaceShrinkRuns applies under the race detector, where a run is slow. A data race names its lines by itself.
 	maxRaceShrinkRuns = 50
 )
@@ -120,7 +120,7 @@ func search(request demo.SearchRequest) error {
 // find returns the first failure of a scenario, which must break the invariant.
 func find(scenario explore.Scenario, invariant string) (explore.Found, error) {
 	var progress demo.Search
-	virtual := make([]time.Duration, maxRuns) // by run: later ones may end before the one that fails
+	virtual := make([]time.Duration, maxRuns) // by run, because later runs may end before the failing run does
 	reports, err := explore.Campaign{
 		Scenarios: []explore.Scenario{scenario}, Base: baseSeed, Seeds: maxRuns,
 		Each: func(ran explore.Ran) {

@@ -19,9 +19,9 @@ type Cluster struct {
 	world *sim.World
 	shape *topo.Shape
 
-	gate       process // that has begun to lead last, of several
+	gate       process // with several gates, the latest leader
 	token      uint64
-	managers   map[string]process       // by datacenter: who has begun to lead last
+	managers   map[string]process       // by datacenter: the latest leader
 	heartbeats map[string]time.Duration // by node: when a manager last responded to its worker
 	work       []work
 }

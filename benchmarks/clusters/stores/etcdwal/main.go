@@ -20,7 +20,7 @@ const folder = records.Folder + "/wal"
 func open(sync bool) (records.Store, error) {
 	wal.SegmentSizeBytes = records.Segment
 	log, entries, err := load()
-	if errors.Is(err, io.ErrUnexpectedEOF) && wal.Repair(zap.NewNop(), folder) { // once, as the server does
+	if errors.Is(err, io.ErrUnexpectedEOF) && wal.Repair(zap.NewNop(), folder) { // repair once, as etcd does
 		log, entries, err = load()
 	}
 	if err != nil {

@@ -12,7 +12,7 @@ func main() { records.Main(open) }
 func open(sync bool) (records.Store, error) {
 	var options pogreb.Options
 	if sync {
-		options.BackgroundSyncInterval = -1 // after each write
+		options.BackgroundSyncInterval = -1 // sync after each write
 	}
 	db, err := pogreb.Open(records.Folder, &options)
 	return records.Store{

@@ -20,7 +20,7 @@ import (
 // Folder is where a store keeps its files. It exists when the store is opened.
 const Folder = "data"
 
-// Segment is a size for segments and tables in memory at which one call of the program fills several. Bytes.
+// Segment is the size in bytes of log segments and memtables: so small that one call of the program fills several.
 const Segment = 32 << 10
 
 const (

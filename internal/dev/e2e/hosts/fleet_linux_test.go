@@ -84,7 +84,7 @@ func (f *fleet) startGates(s shape) {
 	f.gates = numbered("gate", 1+s.standbyGates)
 	for _, name := range f.gates {
 		listen := f.host(name).address.String() + gatePort
-		if len(f.gates) == 1 { // It may move to another host.
+		if len(f.gates) == 1 { // A single gate may move to another host.
 			listen = "0.0.0.0" + gatePort
 		}
 		args := []string{f.program, "gate", "--name", name, "--listen", listen, "--authority=authority"}

@@ -72,7 +72,7 @@ func TestModelsCoverTheKernel(t *testing.T) {
 		t.Skipf("it needs root, for network namespaces with TUN devices: %v", err)
 	}
 	models := []model{worldModel(t)}
-	if need.AtFull(false, true) { // It compiles. At the level system, the recordings check it.
+	if need.AtFull(false, true) { // clusterModel needs a build. At the level system, recordings check that model.
 		models = append(models, clusterModel(t))
 	}
 	var covered []realRun

@@ -12,8 +12,8 @@ import (
 
 // Log is what one side has seen.
 type Log struct {
-	Refused []int                 // its messages for which Send has failed
-	Arrived map[int]time.Duration // the messages of its peer, by number
+	Refused []int                 // the numbers of this side's messages for which Send has failed
+	Arrived map[int]time.Duration // when each of the peer's messages arrived, by number
 	Delay   time.Duration         // the longest time by which a sleep has ended late
 }
 

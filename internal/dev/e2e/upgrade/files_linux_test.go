@@ -81,7 +81,7 @@ func (p project) searchAndKill(env []string, steps int, signal os.Signal, edit f
 	search.Env = slices.Concat(search.Environ(), env, []string{"STEPS=" + path})
 	require.NoError(p.t, search.Start())
 	go func() {
-		_ = search.Wait() // It is killed.
+		_ = search.Wait() // The test kills the search, so an error is expected.
 		_, _ = pipe.WriteString("!")
 	}()
 	defer pipe.Close()
@@ -95,7 +95,7 @@ func (p project) searchAndKill(env []string, steps int, signal os.Signal, edit f
 		case step < steps:
 			edit(step)
 		case step == steps:
-			_ = search.Process.Signal(signal) // It may have ended.
+			_ = search.Process.Signal(signal) // The search may have ended already.
 		}
 	}
 }
