@@ -17,7 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// acceptedFile lists, beside the failure files of a package, those that are no reason to fail.
+// acceptedFile is the name of the list of accepted failures, which do not fail a search. The list is in the same
+// folder as the failure files of a package.
 const acceptedFile = "accepted.yaml"
 
 // Accepted has the reason for each failure that is accepted, by the path of its file.

@@ -50,7 +50,7 @@ func (g importGraph) readSources(root string) {
 		}
 		p.folder = folder
 		for _, name := range slices.Concat(p.GoFiles, p.CgoFiles) {
-			if filepath.IsAbs(name) { // The go command has generated it.
+			if filepath.IsAbs(name) { // An absolute name is a file that the go command has generated.
 				continue
 			}
 			name = filepath.Join(p.Dir, name)
@@ -98,7 +98,7 @@ var programRunners = []string{"os/exec", "plugin", "go/build", "github.com/windt
 // inputs describes the files of the repository on which the tests of a package may depend.
 type inputs struct {
 	all     bool
-	folders map[string]bool // of the packages that the tests are built from
+	folders map[string]bool // the folders of the packages that the tests are built from
 	trees   []string        // Any file below these folders may be embedded or read.
 	files   map[string]bool
 	words   map[string]bool
@@ -111,7 +111,7 @@ func (g importGraph) inputsOf(tested string) inputs {
 		return inputs{all: true}
 	}
 	in := inputs{folders: map[string]bool{}, files: map[string]bool{}, words: map[string]bool{}}
-	in.trees = []string{binary.folder} // The tests run there.
+	in.trees = []string{binary.folder} // The tests run in this folder, so they may read any file below it.
 	for _, name := range binary.Deps {
 		p := g[name]
 		if p != nil && p.Standard {

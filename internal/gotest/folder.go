@@ -29,13 +29,13 @@ func (p Package) Files() Files {
 	root := p.Folder + string(filepath.Separator) // With the separator, WalkDir enters a folder that is a link.
 	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || len(files) == maxFiles {
-			return fs.SkipAll // what cannot be read is not written either
+			return fs.SkipAll // A test cannot write where the walk cannot read.
 		}
 		if entry.IsDir() && path != root && shards.IsFolder(path) {
-			return fs.SkipDir // searches write there, not tests
+			return fs.SkipDir // Searches write to this folder; tests do not.
 		}
 		if entry.IsDir() && path == filepath.Join(root, ".git") {
-			return fs.SkipDir // Commands that only read, such as git status, refresh its index.
+			return fs.SkipDir // Even read-only commands, such as git status, rewrite .git/index.
 		}
 		if info, err := entry.Info(); err == nil && !entry.IsDir() {
 			files[path] = fileState{info.Size(), info.ModTime()}

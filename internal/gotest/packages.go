@@ -28,15 +28,15 @@ type Package struct {
 	Name    string // Name is set only for a package that was named by its files, and so has no import path.
 	Folder  string
 	Module  string // Module is the folder of its module.
-	Binary  string // Build sets it to the binary of the tests.
+	Binary  string // Binary is the path of the test binary. Build sets it.
 	Problem string // Problem says why its tests cannot be searched, if they cannot.
 
 	ModulePath  string // ModulePath is the name of its module.
-	Go          string // Go is the release that builds it.
+	Go          string // Go is the Go release that builds the package.
 	Library     string // Library is the folder of the standard library.
 	ModuleCache string // The go command keeps modules in this folder. Nothing can be written there.
 	Cached      bool   // the package is in the module cache
-	Ginkgo      bool   // Its tests import Ginkgo, and so have Ginkgo's flags.
+	Ginkgo      bool   // The package's tests import Ginkgo, and so have Ginkgo's flags.
 
 	Vocabulary *message.Vocabulary // the words of Binary; nil before Build
 
@@ -46,7 +46,7 @@ type Package struct {
 	Replaced map[string]string
 	patched  map[string]string // the same for the files of the standard library that the overlay replaces
 
-	// Failures is the folder of its failure files, relative to Folder. It is DefaultFailures if it is empty.
+	// Failures is the folder of the package's failure files, relative to Folder. Empty means DefaultFailures.
 	Failures string
 }
 

@@ -95,7 +95,8 @@ type Source map[string][]string
 func (s Source) lines(file string) []string {
 	lines, known := s[file]
 	if !known {
-		text, _ := os.ReadFile(filepath.FromSlash(file)) // without it, the report has the position only
+		// If the file cannot be read, the report has only the position.
+		text, _ := os.ReadFile(filepath.FromSlash(file))
 		lines = strings.Split(string(text), "\n")
 		s[file] = lines
 	}

@@ -13,7 +13,7 @@ import (
 func Modules(ctx context.Context, o overlay.Overlay, folder string) []string {
 	out, err := o.Command(ctx, folder, "list", "-m", "-f", "{{.Dir}}").Output()
 	if err != nil {
-		return nil // the go command reports it when it lists the packages
+		return nil // The go command reports the error again when it lists the packages.
 	}
 	var modules []string
 	for line := range strings.Lines(string(out)) {

@@ -24,7 +24,7 @@ import (
 type challenged struct {
 	provoke.Outlasted
 	account account.Account // A failure is set aside, unless it breaks the fix.
-	keys    []string        // of the failures
+	keys    []string        // the keys of the failures
 	// other is the failure that breaks the fix, if that has another line or message than the recorded one. It may be
 	// the old bug, or a tight timeout that the test has always had.
 	other    *explore.Failure
@@ -115,7 +115,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	}
 	if usual.Failure != nil && s.isAccepted(*usual.Failure) {
 		return o, Answer{Account: acceptedRuns(usual.Failure.Key, 1)}
-	} else if usual.Failure != nil { // The same run has passed as the baseline of the search.
+	} else if usual.Failure != nil { // The same run passed as the search's baseline, so the failure does not repeat.
 		return o, Answer{Account: account.OfAside(account.NotRepeated, 1)}
 	}
 	test.MarksTimeouts = true
@@ -134,7 +134,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 		return ran, r
 	}
 	o = s.outlast(c, makeRun, until)
-	if o.account.Count(account.Skipped) > 0 { // These may be the runs that would have failed.
+	if o.account.Count(account.Skipped) > 0 { // The skipped runs may be the runs that would have failed.
 		a.Caveats.Skipped = []string{test.Name + " after a long delay"}
 	}
 	if !o.Broken {

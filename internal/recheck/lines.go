@@ -29,7 +29,7 @@ type tracker struct {
 
 	module  string
 	found   []move
-	removed []settings.Line // checks that no longer exist; any other line may be what a fix has changed
+	removed []settings.Line // checks that no longer exist; other lines are not listed, as a fix may remove them
 	changed []settings.Line // checks that still exist, but fail under other conditions
 }
 

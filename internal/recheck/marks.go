@@ -18,7 +18,7 @@ type marks struct {
 func (m *marks) watch(replace map[string]string, lines []probe.Line) (err error) {
 	m.placed, err = probe.Replace(replace, lines, m.scratch, probe.Code{
 		Imports: `import windtunnel_os "os"`,
-		Call: func(i int) string { // The variable saves a system call each time.
+		Call: func(i int) string { // The environment variable saves repeating the Mkdir system call.
 			return fmt.Sprintf(`if windtunnel_os.Getenv(%q) == "" { windtunnel_os.Setenv(%[1]q, "1"); `+
 				`windtunnel_os.Mkdir(%q, 0o700) }`, fmt.Sprint("WINDTUNNEL_REACHED_", i), m.folderOf(i))
 		},

@@ -21,14 +21,14 @@ import (
 type Question struct {
 	File explore.File
 	// Seen is the failure as an earlier Answer has reported it, or nil. It replaces the failure of File, whose key may
-	// be of a released version.
+	// come from an older version of windtunnel.
 	Seen *explore.Failure
 	// Accepted has the failures of the test that the user accepts. A run with one of them shows nothing about File.
 	Accepted []explore.File
 	// Package and Pattern select, as for go test, the test of package simtest that has the scenario of File. They are
 	// empty for the failure of an ordinary test.
 	Package, Pattern string
-	Source           string // a file with that test, which is added to Package; empty if it has the test
+	Source           string // a file with that test, to add to Package; empty if Package already has the test
 	Tags             string
 	With             run.With // With replaces the servers of File, if it is set.
 	Seed             uint64

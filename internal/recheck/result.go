@@ -33,13 +33,13 @@ type Result struct {
 	Confidence float64 `json:"confidence,omitempty"` // in percent, and set only if random runs show Fixed
 	Reason     string  `json:"reason"`
 	Advice     string  `json:"advice,omitempty"`
-	// Failures has the recorded failure as it is now, or else the others.
+	// Failures has the recorded failure as it is now, or, if it has not occurred, the other failures.
 	Failures []Failure `json:"failures,omitempty"`
 	// File is the failure file of a new run. It is empty if none has failed.
 	File   string        `json:"file,omitempty"`
 	Before settings.Rate `json:"before,omitzero"`
 	Runs   int           `json:"runs"`                  // Runs counts the new runs.
-	Needed int           `json:"runs_needed,omitempty"` // That many must pass. It is 0 if the rate is not known.
+	Needed int           `json:"runs_needed,omitempty"` // the runs that must pass; 0 if the rate is not known
 	Orders int           `json:"orders,omitempty"`      // see Answer
 	Seed   uint64        `json:"base_seed"`
 	Aimed  Aimed         `json:"aimed,omitzero"`
@@ -61,7 +61,7 @@ type observed struct {
 	before         settings.Rate
 	aimed          Aimed
 	long           challenged
-	race           Answer        // of the search with the race detector
+	race           Answer        // the answer of the search with the race detector
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
 	isVariant      bool          // The failure that was found only resembles the recorded failure.

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// maxAttempts is how often the search of a simulation starts at most. Each failure ends it.
+	// maxAttempts is the most times that the search of a simulation is started. Each failure ends a search.
 	maxAttempts = 10
 	// firstRuns is the length of the first search with a time limit, which measures how long a run takes.
 	firstRuns = 50
@@ -185,14 +185,14 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 	var printed bytes.Buffer
 	process := group.Test{Binary: m.binary, Folder: m.folder, Output: &printed, Args: append(flags,
 		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")}
-	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for it.
+	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for the number of parallel runs.
 		process.Env = []string{fmt.Sprint("GOMAXPROCS=", n)}
 	}
 	_, failed := process.Run(ctx)
 	if failed != nil {
 		failed = fmt.Errorf("the test fails: %w: %s", failed, bytes.TrimSpace(printed.Bytes()))
 	}
-	text, _ := os.ReadFile(report) // If there is none, the output says why.
+	text, _ := os.ReadFile(report) // If there is no report, the output says why.
 	for line := range bytes.Lines(text) {
 		var checked reportLine
 		if json.Unmarshal(line, &checked) == nil && checked.Scenario == m.session.File.Scenario {

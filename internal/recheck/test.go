@@ -176,7 +176,7 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 // shownFailure returns the failure of a finding, with the message that its suite has given to it.
 func shownFailure(f explain.Finding) explore.Failure {
 	shown := *cmp.Or(f.Failure, &explore.Failure{Key: f.Key})
-	if shown.Invariant { // The message of another failure is part of its identity.
+	if shown.Invariant { // For other failures the message is part of the identity, so it must not change.
 		shown.Message = f.Message
 	}
 	return shown

@@ -189,13 +189,13 @@ func (v *Verification) searchUntil(ctx context.Context, s *session, all round, i
 			r.runs = min(unratedRuns, all.runs-a.runs())
 		}
 		r.limit, r.folder = all.limit-time.Since(began), fmt.Sprint(all.folder, i)
-		// A search has to examine its test first, which a short rest of the time would not be enough for.
+		// A search has to examine its test first, so do not start one if little time is left.
 		if ctx.Err() != nil || i > 0 && r.limit < all.limit/20 {
 			break
 		}
 		one := s.search(ctx, r)
 		if i > 0 && one.Problem != nil && time.Since(began) >= all.limit {
-			one.Problem = nil // The time has ended before its first run.
+			one.Problem = nil // The time has ended before this search's first run.
 		}
 		a = a.plus(one)
 		if one.runs() == 0 {

@@ -1,8 +1,8 @@
 // Package accept adds failures to the lists of accepted ones, and knows which failures the last search has had.
 //
 // A search reads the list in the failure folder of each package, so that folder is the Home of a failure, wherever its
-// file was written. The last search is only the last of this user on this machine.
-// A Replayer first finds out which files still fail, so that a bug which was just fixed is not accepted.
+// file was written. The last search is remembered per user and machine. A Replayer first finds out which files still
+// fail, so that a bug which was just fixed is not accepted.
 //
 //simvet:outside it reads and writes real files
 package accept
@@ -32,18 +32,18 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Search has the failures of a search that were not accepted. The user's cache has the last one of each module.
+// Search has the failures of a search that were not accepted. The user's cache has the last Search of each module.
 type Search struct {
 	Format   int      `json:"format"`
 	Failures string   `json:"failures,omitempty"` // see gotest.Package.Failures
 	Files    []string `json:"files,omitempty"`    // absolute paths
-	Unfiled  []string `json:"unfiled,omitempty"`  // the failures that have no file, for people
+	Unfiled  []string `json:"unfiled,omitempty"`  // descriptions, for people, of the failures that have no file
 
 	Unwritten []findings.Kept `json:"unwritten,omitempty"` // see search.Result
 	Flags     Flags           `json:"flags,omitzero"`
 }
 
-// format is the version of a stored Search. One of another version is like none.
+// format is the version of a stored Search. A stored Search of another version is ignored.
 const format = 1
 
 // lastPath returns the file for the last search in the module of the working directory.
@@ -108,7 +108,8 @@ func Home(ctx context.Context, kept findings.Kept, failures string) (string, err
 		if err != nil || !filepath.IsAbs(dir) {
 			return "", errors.Join(fmt.Errorf("package %s is not in the module of this directory", path), err)
 		}
-		cache, _ := gotool.Run(ctx, ".", "env", "GOMODCACHE") // The same command has just worked.
+		// The go command has just succeeded, so no error is expected.
+		cache, _ := gotool.Run(ctx, ".", "env", "GOMODCACHE")
 		if !strings.HasPrefix(dir, cache+string(filepath.Separator)) {
 			p.Folder = dir
 		}

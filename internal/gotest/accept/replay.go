@@ -22,9 +22,9 @@ type Flags struct {
 	Build   []string `json:"build,omitempty"`
 }
 
-// FlagsOf returns the flags of the last search if that has reported all of some files, and otherwise no flags.
+// FlagsOf returns the flags of the last search if that search reported all the given files, and otherwise no flags.
 func FlagsOf(files []string) Flags {
-	last, _ := Last() // Without a search, it has no files.
+	last, _ := Last() // If no search is stored, last has no files.
 	for _, file := range files {
 		if path, _ := filepath.Abs(file); !slices.Contains(last.Files, path) {
 			return Flags{}
@@ -39,7 +39,7 @@ type Replayer struct {
 	Config search.Config // has the flags and the output of the replays
 
 	engine *search.Engine
-	build  string // identifies what engine has built
+	build  string // identifies the build that the engine has made
 }
 
 // Replay is what the replay of a file has shown.

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Counters knows which blocks have run. It is safe for concurrent use. A nil one has no blocks.
+// Counters knows which blocks have run. It is safe for concurrent use. A nil *Counters has no blocks.
 type Counters struct {
 	packages []pkg
 
@@ -17,7 +17,7 @@ type Counters struct {
 
 type pkg struct {
 	path     string
-	imports  []string // with those of its tests, if they are searched
+	imports  []string // includes the imports of the package's tests if they are searched
 	searched bool
 	files    []file
 }
@@ -38,7 +38,7 @@ func (c *Counters) Len() int {
 	return len(c.ran)
 }
 
-// Add takes overlay.Result.Covered of a run.
+// Add marks the blocks that a run has reached. covered is the run's overlay.Result.Covered.
 func (c *Counters) Add(covered []byte) {
 	if c == nil {
 		return
@@ -50,7 +50,7 @@ func (c *Counters) Add(covered []byte) {
 	}
 }
 
-// reachable returns the files of the packages that are searched or have run, and of those that these import.
+// reachable returns the files of the packages that are searched or have run, and of all packages that they import.
 func (c *Counters) reachable() []file {
 	byPath, linked := map[string]pkg{}, map[string]bool{}
 	for _, p := range c.packages {
@@ -155,7 +155,7 @@ func (s Summary) String() string {
 		list("error paths that never ran:", s.ErrorPaths) + list("functions that never ran:", s.Functions)
 }
 
-// list has a line for each function with places.
+// list formats places under a title, with one line for each function.
 func list(title string, places []Place) string {
 	if len(places) == 0 {
 		return ""

@@ -21,7 +21,7 @@ type block struct {
 	statements int
 }
 
-// A branch is the first block of a function, or of what it does after an error.
+// A branch is the first block of a function, or the first block of code that handles an error.
 type branch struct {
 	block int // its index in the file
 	line  int

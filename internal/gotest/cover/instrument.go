@@ -40,8 +40,8 @@ type listed struct {
 type instrumenter struct {
 	ctx      context.Context
 	tool     string            // the cover tool
-	scratch  string            // for the changed files
-	replace  map[string]string // of the overlay
+	scratch  string            // the folder for the instrumented files
+	replace  map[string]string // the overlay's replacements: for each original path, the file to compile
 	counters *Counters
 }
 

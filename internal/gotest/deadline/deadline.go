@@ -76,8 +76,8 @@ func Taken(r overlay.Result) bool { return slices.ContainsFunc(r.Delays, isDeadl
 
 func isDeadline(d overlay.Taken) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
-// split returns the visit at which the delay has begun, and those before and after it. It is not ok if that visit was
-// not recorded.
+// split returns the visit at which the delay has begun, and the visits before and after it. It is not ok if that visit
+// was not recorded.
 func split(visits []shm.Visit) (before []shm.Visit, hold shm.Visit, after []shm.Visit, ok bool) {
 	at := slices.IndexFunc(visits, func(v shm.Visit) bool { return v.Access == shm.Holds })
 	if at < 0 {

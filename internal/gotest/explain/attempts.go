@@ -75,7 +75,7 @@ func attempts(pauses []pause) []attempt {
 }
 
 // confirm looks for a simple attempt in which most runs fail, and returns its result. The last resort is to impose the
-// whole order of the failing run. try runs the test up to some times.
+// whole order of the failing run. try runs the test at most runs times.
 func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirmation {
 	best, mostFailed := attempt{pauses: pauses}, 0
 	for _, a := range attempts(pauses) {
@@ -106,7 +106,7 @@ func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirm
 func fewestTurns(needed map[int]bool, fails func(selected map[int]bool) bool) map[int]bool {
 	all := slices.Sorted(maps.Keys(needed))
 	for size := (len(all) + 1) / 2; size > 0; size /= 2 {
-		for end := len(all); end > 0; end -= size { // The last ones matter least.
+		for end := len(all); end > 0; end -= size { // Begin at the end: late pauses matter least.
 			fewer := maps.Clone(needed)
 			for _, i := range all[max(end-size, 0):end] {
 				delete(fewer, i)

@@ -30,7 +30,7 @@ type block struct {
 	lines []screen.Line
 }
 
-// whole adds a line that scripts read, or that is copied. It is never folded.
+// whole adds a line that must not be wrapped, because scripts read it or users copy it.
 func (b *block) whole(tone screen.Tone, text string) {
 	b.lines = append(b.lines, screen.Line{Text: text, Tone: tone})
 }

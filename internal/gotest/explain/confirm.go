@@ -100,7 +100,7 @@ func (c Confirmation) always() bool { return c.Failed > 0 && c.Failed == c.Runs 
 const (
 	nativeSleep = 20 * time.Millisecond
 	nativeRuns  = 20
-	// nativeTries is the number of runs that judge an attempt. They end early when two have passed.
+	// nativeTries is the number of runs that judge an attempt. An attempt ends early once two runs have passed.
 	nativeTries = 4
 	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
 	nativeTimeout = 5 * time.Second
@@ -185,7 +185,8 @@ type plainRunner struct {
 	tried int
 }
 
-// try runs an attempt up to some times. With nativeRuns, these are the final runs.
+// try runs the test with an attempt at most runs times. If runs is nativeRuns, these are the final runs, which have
+// their own time limit.
 func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation {
 	c, until := Confirmation{Places: sleeping(a.pauses), OneCPU: a.oneCPU}, r.until
 	if runs == nativeRuns {

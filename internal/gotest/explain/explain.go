@@ -42,11 +42,11 @@ type Explanation struct {
 	File      explore.File
 	Narrative narrative.Narrative
 	Native    *Confirmation // nil if plain go test was not tried
-	// NotTried says why it was not.
+	// NotTried says why plain go test was not tried.
 	NotTried error
 	// OutOfTime reports that shrinking has ended before it had tried the run without each of its delays.
 	OutOfTime bool
-	Overtime  time.Duration // by which shrinking has exceeded its time to get its runs
+	Overtime  time.Duration // how far shrinking has exceeded its time to get MinShrinkRuns runs
 }
 
 // maxExplained is how many failing runs of a cause are reduced until one has a clear explanation.

@@ -34,13 +34,16 @@ type Finding struct {
 	Key      string `json:"key"`                // identifies the failure by a position and what happened there
 	Message  string `json:"message"`
 	Known    bool   `json:"known"` // The failure file existed before the search.
-	// Accepted is the user's reason for which it does not make the search fail. It is empty if it does.
+	// Accepted is the reason that the user gave for accepting the failure, so that it does not fail the search. It is
+	// empty if the failure is not accepted.
 	Accepted string `json:"accepted,omitempty"`
-	// Note says why the failure of a generated test may be no bug. The search then cannot tell, unless it is accepted.
+	// Note says why the failure of a generated test may be no bug. The verdict of the search is then "cannot tell",
+	// unless the failure is accepted.
 	Note  account.Reason `json:"note_reason,omitempty"`
 	Times int            `json:"times"` // the number of runs with this failure
 	Runs  int            `json:"runs"`
-	// Delays make the test fail. If it needs none, PassesWith has a delay that makes it pass, if one was found.
+	// Delays make the test fail. If the failure needs no delay, PassesWith has a delay that makes the test pass, if
+	// one was found.
 	Delays     []narrative.Delay `json:"held,omitempty"`
 	PassesWith []narrative.Delay `json:"passes_with,omitempty"`
 	// PassingSubtest is set if PassesWith makes only this subtest pass, while others still fail.
@@ -52,19 +55,19 @@ type Finding struct {
 	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
 	Machines []narrative.MachineFault `json:"machines,omitempty"`
 	Disks    string                   `json:"disks,omitempty"`
-	// Statements is what its databases were asked; nil if it has none.
+	// Statements has the statements that the cluster's databases received; nil if there are no databases.
 	Statements *narrative.Statements `json:"statements,omitempty"`
-	// LastLines is what its nodes have printed last, and Log the file with all their output.
+	// LastLines is what the cluster's nodes have printed last, and Log the file with all their output.
 	LastLines narrative.Log `json:"last_lines,omitempty"`
 	Log       string        `json:"log,omitempty"`
 	narrative.Conditions
 	verdict.Details
-	// Native is what plain go test does; nil if that was not tried. NotTried says why.
+	// Native is the result of plain go test. It is nil if plain go test was not tried, and NotTried then says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
 	// Loop is set if the loop of --flaky has had the failure.
 	Loop *Looped `json:"loop,omitempty"`
-	// Plain is the failure of a program as a test of its own; nil if there is none. NotWritten says why.
+	// Plain is the failing program of ops.Check, written as a plain Go test. If it is nil, NotWritten says why.
 	Plain      *PlainTest `json:"plain,omitempty"`
 	NotWritten string     `json:"not_written,omitempty"`
 	File       string     `json:"file,omitempty"`
@@ -75,7 +78,7 @@ type Finding struct {
 	Steps        []narrative.Step  `json:"steps,omitempty"`
 	PassingSteps []narrative.Step  `json:"passing_steps,omitempty"`
 	Stack        string            `json:"stack,omitempty"`
-	// Undescribed says that an interrupt has prevented the run that shows its faults and delays.
+	// Undescribed says that an interrupt has prevented the run that shows the failure's faults and delays.
 	Undescribed bool `json:"-"`
 	// Inexact reports that runs of the test with the same delays may differ.
 	Inexact bool `json:"inexact,omitempty"`

@@ -39,7 +39,7 @@ func (f Finding) delayedLines() string {
 }
 
 // isNear reports whether the single delays of two findings are in one function of the product, and at most two lines
-// apart. Two delays on both sides of a line, or at a line and in its callee, mostly open the same window.
+// apart. Two delays on both sides of a line, or at a line and in its callee, mostly expose the same race.
 func (f Finding) isNear(other Finding) bool {
 	linesOf := func(f Finding) []narrative.Caller {
 		if len(f.Delays) != 1 || !f.Counts() || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() {
@@ -119,7 +119,8 @@ func Group(findings []Finding) []Finding {
 	return findings
 }
 
-// gather adds each item to the first group whose first item it joins, or else to a new group.
+// gather adds each item to the first group for which joins(the group's first item, item) is true, or else to a new
+// group.
 func gather[T any](items []T, joins func(first, item T) bool) (groups [][]T) {
 	for _, item := range items {
 		if at := slices.IndexFunc(groups, func(g []T) bool { return joins(g[0], item) }); at >= 0 {

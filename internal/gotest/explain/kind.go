@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Kind says what a failure is. Those that are most likely faults of the program come first.
+// Kind says what a failure is. The kinds that most likely are bugs of the program have the lowest values.
 type Kind int
 
 // The kinds of failures. A crash or a race in a test's own code comes late: it is a fault of the test, or follows from

@@ -44,7 +44,8 @@ func %s(t *windtunnelTesting.T) {
 }
 `
 
-// leakFile returns a source file for a package, with a test that reports leaks. Plain go test does not.
+// leakFile returns a source file for a package, with a test that reports leaks. Plain go test does not report
+// goroutine leaks by itself.
 func leakFile(p gotest.Package) (map[string][]byte, error) {
 	names, _ := filepath.Glob(filepath.Join(p.Folder, "*_test.go"))
 	for _, name := range names {

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
 
-// Looped says how a loop of plain go test has had a failure.
+// Looped describes the loop of plain go test in which a failure occurred.
 type Looped struct {
 	Command   string `json:"command"`
 	Processes int    `json:"processes"` // how many processes have run the command side by side

@@ -46,7 +46,7 @@ type native struct {
 	reportsHangs bool
 	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
 	until func(output []byte) bool
-	// refused is set once the guard of the portable search has ended a run, which then shows nothing.
+	// refused is set once the guard of the portable search has ended a run. Such a run says nothing about the failure.
 	refused error
 }
 
@@ -66,7 +66,8 @@ func (w *watchedOutput) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// buildNative builds the tests of the package with pauses and more source files. What it needs for that is in folder.
+// buildNative builds the tests of the package with pauses and more source files. It writes the binary and the changed
+// files to folder.
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
 ) (native, error) {
@@ -123,8 +124,9 @@ func (n *native) moveOutOfCache(
 	return p, moved, nil
 }
 
-// replaceModules returns changed files that the go command accepts. It refuses those in the module cache: instead, the
-// file goMod gets a replacement by a copy of the other module, which has the changes.
+// replaceModules returns the changed files in a form that the go command accepts in an overlay. An overlay cannot
+// change a file in the module cache. So the module of such a file is copied, the change applies to the copy, and the
+// file goMod gets a replace directive for the copy.
 func replaceModules(p gotest.Package, goMod, folder string, changed map[string][]byte, copies map[string]string) (
 	map[string][]byte, error,
 ) {
@@ -276,7 +278,7 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 		n.refused = err
 	}
 	passed, text := err == nil, output.text
-	for copied, original := range n.copies { // A failure is known by its place.
+	for copied, original := range n.copies { // Restore the original paths: failures are compared by file and line.
 		text = bytes.ReplaceAll(text, []byte(filepath.ToSlash(copied)), []byte(filepath.ToSlash(original)))
 	}
 	text = bytes.ReplaceAll(text, []byte(n.position[0]), []byte(n.position[1]))

@@ -22,7 +22,7 @@ type pause struct {
 	length time.Duration // 0 for no sleep
 	pass   int           // how often goroutines had passed the line before the delay, in the failing run
 	once   bool          // Only that pass sleeps.
-	// simple keeps the sleep out of expressions, which needs no type parameters.
+	// simple keeps the sleep out of expressions. A sleep within an expression needs type parameters.
 	simple bool
 	// withinCall puts the sleep into the function of the standard library that the line calls.
 	withinCall bool
@@ -107,8 +107,8 @@ func (p pause) movedTo(pkg gotest.Package, point overlay.Taken) pause {
 	return p
 }
 
-// placed returns a pause that fits, if there is one: p itself, one before the next operation of its goroutine, or one
-// before a call that leads to its line.
+// placed returns the first of these pauses that fits, if any does: p itself, a pause before the next operation of p's
+// goroutine, or a pause before a call that leads to p's line.
 func placed(pkg gotest.Package, p pause, points []overlay.Taken) pause {
 	candidates := []pause{p}
 	next := slices.IndexFunc(points, func(point overlay.Taken) bool {
@@ -128,8 +128,9 @@ func placed(pkg gotest.Package, p pause, points []overlay.Taken) pause {
 	return candidates[max(0, slices.IndexFunc(candidates, func(c pause) bool { return c.fits(pkg) }))]
 }
 
-// simplified returns pauses for a second build, after the first has failed. It keeps only those that are needed,
-// makes them simple, and moves those in a dependency to the line of the module that calls it.
+// simplified returns the pauses for a second build, after the first build has failed. It drops the pauses at switches
+// between goroutines, makes the other pauses simple, and moves each pause in a dependency to the line of the module
+// that calls the dependency.
 func simplified(pkg gotest.Package, pauses []pause) []pause {
 	pauses = slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
 	for i, p := range pauses {

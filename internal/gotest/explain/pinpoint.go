@@ -22,7 +22,8 @@ const (
 // becomes a delay at one line, and a delay in test code moves to the code under test.
 func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File {
 	given := file.Choices
-	for _, key := range slices.Sorted(maps.Keys(given)) { // Each turn changes the file, so their order matters.
+	// Each iteration may change file, so the order of the keys must be deterministic.
+	for _, key := range slices.Sorted(maps.Keys(given)) {
 		if s.late(ctx) {
 			return file // A run may take long, and a failure that is not reduced has thousands of choices.
 		}

@@ -57,8 +57,8 @@ const (
 	plainTimeout = 20 * time.Second // for one run
 )
 
-// WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go test.
-// There is an error, and no file, if it never does.
+// WritePlain writes the program of a failure as a test file, and returns how often that test fails under plain go
+// test. If the test never fails, WritePlain returns an error and writes no file.
 func (x Explainer) WritePlain(
 	ctx context.Context, t run.Test, a narrative.Narrative, path string,
 ) (PlainTest, error) {
@@ -75,7 +75,7 @@ func (x Explainer) WritePlain(
 		if finding.Kind == program.Race {
 			x.Flags = append(slices.Clip(x.Flags), "-race")
 		}
-	} else if text, _ := os.ReadFile(finding.File); opslib.IsDraft(text) { // Write reports a file that cannot be read.
+	} else if text, _ := os.ReadFile(finding.File); opslib.IsDraft(text) { // plaintest.Write reports a read error.
 		source, err = typetest.WritePlain(ctx, text, x.Flags, finding)
 	} else {
 		source, err = plaintest.Write(ctx, t.Package.Folder, x.Flags, finding)

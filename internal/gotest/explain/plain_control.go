@@ -21,7 +21,7 @@ type PlainBuilds struct{ byPackage map[string]native }
 // PlainControl describes the control runs for a test that fails in every simulated run.
 type PlainControl struct {
 	Test    run.Test
-	Failure *explore.Failure // what the simulated runs have had
+	Failure *explore.Failure // the failure of the simulated runs
 	Earlier []string         // the tests that run before Test in each process
 	Builds  *PlainBuilds
 	Folder  string // for a binary that Builds lacks; the caller removes it

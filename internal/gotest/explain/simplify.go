@@ -26,7 +26,7 @@ func (s shrinker) late(ctx context.Context) bool {
 	return time.Now().After(s.until) || ctx.Err() != nil
 }
 
-// maxPaired is the number of delays up to which simplify tries each two of them.
+// maxPaired is the largest number of delays for which simplify tries all pairs of delays.
 const maxPaired = 12
 
 // simplify returns a failure with only one or two of the delays, if they are enough. General shrinking misses this if
@@ -71,8 +71,8 @@ func (s shrinker) dropNeedless(ctx context.Context, file, shrunk explore.File) e
 	return file
 }
 
-// dropLateDelays returns a failure without the delays that follow its failed check, if the test then hangs. Those may
-// be thousands.
+// dropLateDelays returns a failure without the delays that follow its failed check, if the test then hangs. There may
+// be thousands of such delays.
 func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore.File {
 	if s.test.Cluster || s.test.With != nil {
 		return file

@@ -168,7 +168,8 @@ func (s sleep) find(files *token.FileSet, file *ast.File) statements {
 	return found
 }
 
-// place returns what makes the goroutine sleep at the line, in the order of the file, or nothing if that is impossible.
+// place returns the insertions, in file order, that make the goroutine sleep at the line, or nil if that is
+// impossible.
 func (s sleep) place(at statements) []insertion {
 	call := fmt.Sprintf("windtunnelSleep%d()", s.number)
 	_, returns := at.innermost.(*ast.ReturnStmt)

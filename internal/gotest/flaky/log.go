@@ -130,7 +130,7 @@ type stream struct {
 	targets []Target
 	partial string // the beginning of a line whose end has not come yet
 
-	// These are about the package whose last line has not come yet.
+	// The fields below describe the current package, whose result line has not been read yet.
 	current string // the test that prints
 	failed  []string
 	running []string          // top-level tests that have started or continued, and have no result
@@ -201,7 +201,7 @@ func (s *stream) read(line string) {
 	}
 }
 
-// wordsAfter returns the words of a line without the first ones.
+// wordsAfter returns the words of a line without the first prefix words.
 func wordsAfter(prefix int, line string) []string {
 	words := message.Words(line)
 	return words[min(prefix, len(words)):]

@@ -22,7 +22,7 @@ import (
 const (
 	// firstLoopFor is the time of the loop before the simulation is built. That build usually takes longer.
 	firstLoopFor = 8 * time.Second
-	turnFor      = time.Second // of one variant
+	turnFor      = time.Second // how long one variant runs before the next variant gets a turn
 	// The time limit of a process is firstLimit plus what its rounds have taken before. After a timeout, lastLimit
 	// replaces firstLimit; it outlasts the usual timeouts of tests.
 	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
@@ -40,10 +40,10 @@ type looper struct {
 
 	accepted  []acceptedFailure
 	known     []Target   // failures that have been examined
-	sightings []sighting // those that count
+	sightings []sighting // the failures that count
 	uncounted []string
 	timeouts  []sighting      // processes that have not ended, although others have passed
-	timedOut  int             // their number, with the processes that have run beside them
+	timedOut  int             // the number of these processes, plus those that ran beside them
 	lost      string          // the first loop.Ended.Lost
 	rounds    account.Account // counts the timeouts only as started
 }
@@ -167,7 +167,7 @@ func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duratio
 	return took
 }
 
-// count notes the rounds of a process that has had a time limit.
+// count adds the rounds of a process to the variant's totals. limit is the time limit that the process had.
 func (v *variant) count(e loop.Ended, limit time.Duration) {
 	v.passed, v.runs = v.passed+e.Passed, v.runs+e.Passed
 	if v.company == alone && e.Failure == nil {
@@ -205,7 +205,8 @@ func (l *looper) note(s sighting) (isNew bool) {
 	return true
 }
 
-// maxKnown ends a variant whose test fails in ever new ways.
+// maxKnown is the number of sightings at which a variant ends, in case its test keeps failing in new ways. It also
+// bounds the failures that one call of judgeAll judges.
 const maxKnown = 10
 
 // judgeAll judges new failures until one counts. Processes that run side by side may have several, and so may control

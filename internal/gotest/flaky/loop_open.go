@@ -61,7 +61,7 @@ func (l *looper) close() { _ = os.RemoveAll(l.folder) }
 
 // declares reports whether a test file of a package has a function. That saves the builds of the other packages.
 func declares(p gotest.Package, function string) bool {
-	entries, _ := os.ReadDir(p.Folder) // The simulation reports a package that cannot be read.
+	entries, _ := os.ReadDir(p.Folder) // If the folder cannot be read, the simulated search reports that.
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
 		if !gotest.IsTestFile(entry.Name()) {
 			return false
@@ -81,7 +81,7 @@ type acceptedFailure struct {
 // messages are compared.
 func (l *looper) readAccepted(p *gotest.Package) {
 	p.Vocabulary = message.VocabularyOf(p.Binary)
-	// The simulation reports a damaged list.
+	// Ignore the error: the simulated search reports a damaged list of accepted failures.
 	files, _ := accept.OfTest(p.FailureFolder(search.WorkingFolder()), p.Path+"."+topOf(l.target.Test))
 	for _, file := range files {
 		// The file of a loop has no machine model, like the oldest files, but it has the message of a plain run.

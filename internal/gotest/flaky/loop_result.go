@@ -13,8 +13,8 @@ import (
 // maxLoopOutput is the number of lines that a report has of a failing round.
 const maxLoopOutput = 60
 
-// addTo adds the failures of the loop to the result of the simulation. One that the simulation has, too, keeps the
-// report and the file of the simulation.
+// addTo adds the failures of the loop to the result of the simulation. A failure that the simulation has also found
+// keeps the report and the file of the simulation.
 func (l *looper) addTo(r *search.Result) {
 	for _, s := range l.sightings {
 		f := s.finding()

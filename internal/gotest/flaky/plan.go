@@ -83,7 +83,7 @@ type phase int
 const (
 	firstLoop    phase = iota
 	firstPass          // gives each stage firstPassRuns
-	secondPass         // gives the remaining time to the stages that have used up these runs
+	secondPass         // gives the remaining time to the stages that have used up firstPassRuns
 	lastLoop           // gives the loop the time that is still left
 	thirdPass          // looks for the failure that lastLoop has found
 	otherMessage       // explains the failure that the passes have ignored
@@ -124,7 +124,7 @@ type plan struct {
 	done   []doneStep
 
 	found      bool // The simulation has the wanted failure.
-	onlyTiming bool // All of its failures have needed a busy machine.
+	onlyTiming bool // All failures of the simulation have needed a busy machine.
 	ignored    bool // A run has failed at a wanted line with another message.
 	loopOpen   bool // The loop has a variant that can use more time.
 	loopFound  bool // The loop has the wanted failure.
@@ -172,7 +172,7 @@ func (p plan) nextIn(current phase) (step, bool) {
 }
 
 // nextInPass returns the next step of a phase in which some stages share a time. After each search, the loop gets as
-// much time as that has taken.
+// much time as that search has taken.
 func (p plan) nextInPass(current phase, stages []stage, total time.Duration, seeds int, base uint64) (step, bool) {
 	done, from := p.stepsOf(current), 0
 	if p.found {

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 )
 
-// Options are the settings that no other search has.
+// Options are the settings that only --flaky has.
 type Options struct {
 	Packages []string // replace the packages of a log
 	Loop     bool     // The tests also run by plain go test, and beside the other tests of their packages.
@@ -101,11 +101,11 @@ func (t Target) isWanted(f explain.Finding) bool {
 
 // A targetSearch is the search of one target.
 type targetSearch struct {
-	Target   // Without clues from a log, it gets the clues of the loop.
+	Target   // If no log gives the target clues, it gets the clues of the loop's failure.
 	loop     looper
 	result   search.Result
 	tried    []string // the stages that have run
-	untried  []string // the others, with the reason
+	untried  []string // the stages that have not run, each with the reason
 	err      error    // the error of the first untried stage
 	timeouts []string // the keys of the failures that a long delay has caused
 	hadRace  bool     // A simulated run has passed with the race detector.

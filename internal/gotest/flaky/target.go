@@ -24,7 +24,7 @@ import (
 type Target struct {
 	Package  string // its import path; empty if that is not known
 	Test     string // as go test prints it
-	logged   bool   // it comes from a log
+	logged   bool   // whether the target comes from a log
 	clues    []clue
 	isNoTest bool // see otherFailures
 }

@@ -22,9 +22,9 @@ type variant struct {
 	binary  *plainBinary
 	company company
 	spent   time.Duration
-	passed  int    // rounds
+	passed  int    // the number of rounds that have passed
 	runs    int    // rounds with a result
-	ended   string // why it gets no more time; empty while it does
+	ended   string // why the variant gets no more turns; empty while it is still running
 }
 
 // A plainBinary is an ordinary build of a test, with what its processes have shown.
@@ -32,9 +32,10 @@ type plainBinary struct {
 	loop.Test
 	race bool
 
-	first   *loop.Ended // its first process that has passed
-	problem error       // why it does not build
-	// took and cpu are the sums for its processes without load. They show how much of its time the test sleeps.
+	first   *loop.Ended // the binary's first process that has passed
+	problem error       // why the binary does not build
+	// took and cpu are the total real time and CPU time of the binary's processes without load. Their ratio shows how
+	// much the test sleeps.
 	took, cpu time.Duration
 	// oneRound and oneProcess are set once rounds, or processes, have disturbed each other.
 	oneRound, oneProcess bool

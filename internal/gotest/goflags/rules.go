@@ -8,7 +8,8 @@ import (
 // A rule says what becomes of a flag of the go command.
 type rule struct {
 	isBool bool
-	// translate returns the flags that replace it. If it is nil or not ok, the flag is refused.
+	// translate returns the flags that replace the go command's flag. If translate is nil or ok is false, the flag is
+	// refused.
 	translate func(name, value string) (flags []string, ok bool)
 	advice    string // for a refusal; VALUE stands for the value of the flag
 }

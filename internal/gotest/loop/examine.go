@@ -14,8 +14,8 @@ import (
 // A Sighting is a failure of the loop, with what is known about its conditions.
 type Sighting struct {
 	Ended
-	Mode Mode          // in which the failure has Rate
-	Rate settings.Rate // of processes
+	Mode Mode          // the mode in which Rate was measured
+	Rate settings.Rate // counts processes, not rounds
 	// Needs has a sentence for each condition without which the control runs have not had the failure.
 	Needs    []string
 	Artifact Artifact
@@ -39,8 +39,8 @@ type Repeater func(m Mode, more func(Ended) bool)
 // sample is what some processes have shown about a failure.
 type sample struct {
 	settings.Rate
-	passed int   // rounds
-	rounds []int // in which the failure has happened
+	passed int   // the number of rounds that have passed
+	rounds []int // for each failing process, the number of the round that failed
 	took   time.Duration
 }
 
@@ -70,7 +70,8 @@ type examiner struct {
 	isSame func(Ended) bool
 }
 
-// take runs processes until some have had the failure, or the time is over. It allows more time while isOpen is true.
+// take runs processes until the given number of them have had the failure, or the time is over. It allows more time
+// while isOpen is true.
 func (x examiner) take(m Mode, failures int, isOpen func(sample) bool) (s sample) {
 	x.repeat(m, func(e Ended) bool {
 		s.Runs, s.passed, s.took = s.Runs+1, s.passed+e.Passed, s.took+e.Took/time.Duration(m.Processes)

@@ -28,12 +28,14 @@ type Record struct {
 	Binary string `json:"binary,omitempty"`
 }
 
-// File returns the failure file of a sighting, and keeps the binary. If only that fails, the file is still valid.
+// File returns the failure file of a sighting, and copies the test binary to the user's cache. An error means only
+// that the copy failed: the returned file is still valid.
 func (t Test) File(s Sighting) (explore.File, error) {
 	hash, err := keep(t.Package.Binary)
 	id := verdict.IdentityOf(t.Package, s.Failure)
 	places := evidence.Places(t.Package.Module, id.Positions())
-	// The hash names the file, which must not replace the file of another failure at the same line.
+	// The hash is part of the file's name. It covers the whole identity, so that different failures at one line get
+	// different files.
 	outcome := explore.Outcome{Failure: s.Failure, Hash: choice.HashString(0, fmt.Sprint(id, places)), Go: t.Package.Go}
 	file := explore.NewFile(t.simulated().ScenarioName(), "loop", 0, outcome, explore.Choices{})
 	lines := evidence.Lines(file.Failure, t.Package.Module, t.Package.Folder)
@@ -86,7 +88,7 @@ func keep(binary string) (name string, _ error) {
 		return "", err
 	}
 	name = fmt.Sprintf("%x", sha256.Sum256(data))
-	entries, _ := os.ReadDir(folder) // It may not exist yet.
+	entries, _ := os.ReadDir(folder) // The folder may not exist yet.
 	var older []fs.FileInfo
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && info.Name() != name {
@@ -95,7 +97,7 @@ func keep(binary string) (name string, _ error) {
 	}
 	slices.SortFunc(older, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
 	for _, info := range older[min(len(older), maxKept-1):] {
-		_ = os.Remove(filepath.Join(folder, info.Name())) // Another search may have removed it.
+		_ = os.Remove(filepath.Join(folder, info.Name())) // Another search may have removed the file.
 	}
 	path := filepath.Join(folder, name)
 	return name, errors.Join(os.MkdirAll(folder, 0o700), outfile.Write(path, data), os.Chmod(path, 0o700))

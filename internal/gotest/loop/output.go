@@ -66,7 +66,7 @@ func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 	return e
 }
 
-// readAborted is read for a process that the loop has ended at its time limit.
+// readAborted is like Test.read, for a process that the loop has ended at its time limit.
 func (t Test) readAborted(m Mode, output string, limit time.Duration) Ended {
 	before, stacks, dumped := strings.Cut(output, "SIGABRT: abort\n")
 	if !dumped { // The test has caught the signal, which may have made it fail.
@@ -80,8 +80,8 @@ func (t Test) readAborted(m Mode, output string, limit time.Duration) Ended {
 	return t.read(m, fmt.Sprintf("%s\npanic: test timed out after %v\n%s", before, limit, stacks), false)
 }
 
-// readSignaled is read for a process that has died by a signal. That is a failure, as under go test. Only SIGKILL may
-// be the fault of the loop: the kernel sends it when its processes need too much memory.
+// readSignaled is like Test.read, for a process that has died by a signal. That is a failure, as under go test. Only
+// SIGKILL may be the fault of the loop: the kernel sends it when its processes need too much memory.
 func (t Test) readSignaled(m Mode, output string, signal syscall.Signal) Ended {
 	e := t.read(m, fmt.Sprintf("%ssignal: %v\n", output, signal), false)
 	if signal == syscall.SIGKILL && e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.Exits {
@@ -104,7 +104,8 @@ func (t Test) runsLast(output string) (runs bool) {
 
 const raceWarning = "WARNING: DATA RACE"
 
-// ownPart returns the part of the output of all tests that is about one, and whether it shows no failure of that test.
+// ownPart extracts the output of the named test from the output of all tests. succeeded reports that the output shows
+// no failure of that test.
 func (t Test) ownPart(output, name string) (own string, succeeded bool) {
 	var b strings.Builder
 	current := ""

@@ -27,7 +27,7 @@ type Ended struct {
 	Passed  int              // the rounds in which the test has passed, before any failure
 	Skipped []string         // the tests and subtests that have skipped themselves
 	Failure *explore.Failure // nil if there is none
-	Output  string           // of the round that has failed
+	Output  string           // the output of the round that has failed
 	// Lost says why the last round has no result, if that may or may not be the fault of the test.
 	Lost      string
 	Took, CPU time.Duration
@@ -120,8 +120,8 @@ func nextRounds(rounds int, took time.Duration) int {
 	return 4 * rounds
 }
 
-// Repeat runs processes, each with a time limit, until more returns false for one. Those that have begun are finished
-// and passed to more, too, because a failing run often takes longest. Calls of more do not overlap.
+// Repeat runs processes, each with a time limit, until more returns false for one. Processes that have begun are
+// finished and passed to more, too, because a failing run often takes longest. Calls of more do not overlap.
 func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func(Ended) bool) (failed error) {
 	if m.Spins {
 		defer spin(ctx)()

@@ -18,8 +18,8 @@ import (
 // Mode says how a test is repeated. Failure files store it.
 type Mode struct {
 	Race      bool `json:"race,omitempty"`
-	Rounds    int  `json:"rounds"`    // of each process; with 0, they vary
-	Processes int  `json:"processes"` // that run side by side
+	Rounds    int  `json:"rounds"`    // rounds per process; with 0, the number varies
+	Processes int  `json:"processes"` // the number of processes that run side by side
 	// WholePackage runs all tests of the package. The failures of the others do not count.
 	WholePackage bool     `json:"whole_package,omitempty"`
 	Short        bool     `json:"short,omitempty"`
@@ -33,7 +33,7 @@ type Test struct {
 	Package gotest.Package // Build sets its Binary.
 	Name    string         // as go test prints it
 	Tags    string
-	Outside bool // Its processes are not isolated.
+	Outside bool // The test's processes are not isolated from real servers.
 }
 
 // Plain returns an overlay with only the user's own -overlay from GOFLAGS, so that the go command reuses what go test

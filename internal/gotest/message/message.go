@@ -53,7 +53,7 @@ func (g Gist) Wraps(inner Gist) bool {
 	return len(wanted) == 0
 }
 
-// quoted matches a quotation. One with a space is a sentence, such as the text of an error, and not a value.
+// quoted matches a quotation. A quotation with a space is a sentence, such as the text of an error, and not a value.
 var quoted = regexp.MustCompile(`"[^"]*"`)
 
 // Words returns the words of a line, without numbers, paths, identifiers with digits, quoted values, lists and structs.

@@ -13,13 +13,15 @@ import (
 
 // Conditions says how a run differs from the baseline, apart from delays and faults.
 type Conditions struct {
-	// Began is the time at which the run began. It is zero if that is the usual one, or if nothing has read the clock.
+	// Began is the time at which the run began. It is zero if the run began at the default time, or if nothing has
+	// read the clock.
 	Began      time.Time   `json:"began,omitzero"`
-	ShortReads []ShortRead `json:"short_reads,omitempty"` // the first one of each line
+	ShortReads []ShortRead `json:"short_reads,omitempty"` // the first short read at each line
 	Collected  bool        `json:"collected,omitempty"`   // garbage was collected during a delay
 	// PreemptedStart reports that the goroutines of package initialization and TestMain had another schedule.
 	PreemptedStart bool `json:"preempted_start,omitempty"`
-	// Warnings say what of its installed servers is not simulated, which may be the cause of the failure.
+	// Warnings name the features of the run's installed servers that are not simulated, and so may have caused the
+	// failure.
 	Warnings []string `json:"warnings,omitempty"`
 }
 

@@ -36,7 +36,7 @@ type Delay struct {
 	// run.
 	Timers bool          `json:"timers"`
 	Stall  time.Duration `json:"stall_ns,omitempty"`
-	// Deadline reports that it continues when a timer of its own has fired, which is due after Stall.
+	// Deadline reports that the goroutine continues when a timer of its own has fired. That timer is due after Stall.
 	Deadline bool `json:"deadline,omitempty"`
 
 	Excerpt []string `json:"excerpt,omitempty"` // the numbered lines around the line

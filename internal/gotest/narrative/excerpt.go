@@ -19,7 +19,7 @@ const excerptLines = 4
 // excerpt returns the numbered lines around a frame within its declaration, with a mark at the frame's own line. It
 // returns nothing if the file cannot be read.
 func excerpt(at overlay.Frame) (numbered []string) {
-	text, _ := os.ReadFile(at.File) // Without it, the report has only the position.
+	text, _ := os.ReadFile(at.File) // If the file cannot be read, the report has only the position.
 	lines := strings.Split(string(text), "\n")
 	if at.Line < 1 || at.Line > len(lines) || len(text) == 0 {
 		return nil

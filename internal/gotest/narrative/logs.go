@@ -48,7 +48,7 @@ const (
 	maxTailNodes = 5
 )
 
-// tail returns the last lines of each node up to a time, by node. It leaves one node out.
+// tail returns the last lines of each node up to a time, by node. It leaves out the node named except.
 func (l Log) tail(until time.Duration, except string) Log {
 	var tail Log
 	lines := map[string]int{}

@@ -23,7 +23,7 @@ type MachineFault struct {
 	onDatabase bool // The node runs PostgreSQL or MySQL.
 }
 
-// LostChange is a change of a disk that a power cut has taken, and the line of the program that made it.
+// LostChange is a change to a disk that was lost in a power cut, with the line of the program that made the change.
 type LostChange struct {
 	What string `json:"what"`
 	gotest.Place

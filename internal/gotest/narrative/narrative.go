@@ -20,8 +20,8 @@ type Narrative struct {
 	// Rivals are the operations that overtake a delayed goroutine, in this run or in the passing one. Without a passing
 	// run, they are the operations of the failing goroutine that may have come too late.
 	Rivals []Rival
-	// Suspects are, in a run without delays, the operations of other goroutines on which the last ones of the failing
-	// goroutine depend. A delay at one of them is likely to make the test pass.
+	// Suspects are, in a run without delays, the operations of other goroutines on which the last operations of the
+	// failing goroutine depend. A delay at one of them is likely to make the test pass.
 	Suspects []overlay.Taken
 	Passing  *Passing // nil until Compare is called
 	Notes    []string // what the test wanted from outside: "refused tcp 192.0.2.1:80"
@@ -31,7 +31,7 @@ type Narrative struct {
 	OwnTimer gotest.Place
 	// Cluster is the run with its trace if the test has a cluster, and otherwise nil.
 	Cluster *explore.Answer
-	// Log is the output of its nodes, and LastLines the part that precedes the failure.
+	// Log is the output of the cluster's nodes, and LastLines the part that precedes the failure.
 	Log, LastLines Log
 	Statements     *Statements // nil if the test has no databases
 	Conditions
@@ -51,7 +51,7 @@ type Rival struct {
 
 // Passing describes a run that passes, and differs from the failing one only in its delays.
 type Passing struct {
-	// Delays make the test pass. There are none unless the failing run has none.
+	// Delays make the test pass. They are set only if the failing run has no delays.
 	Delays []Delay
 	Steps  []Step // the racing operations in the order of this run
 	// Subtest names the subtest that has failed first and passes now, if others still fail.

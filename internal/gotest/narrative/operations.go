@@ -50,7 +50,8 @@ func failsCheck(stack []overlay.Frame) bool {
 type pointID struct{ goroutine, number uint32 }
 
 // operationsOf returns the log of a run with its stacks. A run with nodes has no log, so its events stand in for it.
-// They have no objects, and a delayed operation is assumed to take place just before the next one of its goroutine.
+// Events name no objects, and a delayed operation is assumed to take place just before the next operation of its
+// goroutine.
 func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) {
 	if len(r.Operations) > 0 {
 		return r.Operations, r.Stacks

@@ -14,11 +14,11 @@ const (
 	maxRivals = 4
 )
 
-// A race is the order of operations that one delay changes. A rival is an operation of another goroutine that overtakes
-// the delayed one, on an object that the latter uses close to the delay.
+// A race is the order of operations that one delay changes. A rival is an operation of another goroutine that
+// overtakes the delayed goroutine, on an object that the delayed goroutine uses close to the delay.
 type race struct {
 	goroutine uint32
-	// with is the run that has the delay, and without one that lacks it. The timeline of the latter may be nil.
+	// with is the run that has the delay, and without is a run that lacks it. without.timeline may be nil.
 	with, without view
 	rivals        []int // indexes of events in with, the closest to the delay first
 }
@@ -29,7 +29,8 @@ type view struct {
 	at int
 }
 
-// racesOf returns the races of the delays of a run, unless they are too many to have been reduced. without may be nil.
+// racesOf returns the race of each delay of a run. It returns nil for more than MaxDelays delays, because such a run
+// has not been shrunk. without may be nil.
 func racesOf(delays []overlay.Taken, with, without *timeline) (races []race) {
 	if len(delays) > MaxDelays {
 		return nil

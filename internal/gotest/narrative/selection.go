@@ -7,7 +7,7 @@ import (
 
 // These limits say how many events a report shows.
 const (
-	maxSteps  = 20 // Only the delays and their rivals can exceed it.
+	maxSteps  = 20 // Only delays and their rivals are shown beyond this limit.
 	fewSteps  = 10 // A report with fewer also gets events that share no object with the delayed goroutine.
 	maxNew    = 4  // lines that the passing run never reaches
 	maxWaits  = 6  // waits that never end
@@ -25,7 +25,7 @@ type selection struct {
 	rivals map[int]bool // the events that overtake a delayed goroutine
 	causes map[int]bool // the events by which code of the test leads to a rival
 
-	ranks map[int]rank // of the events that are more than background
+	ranks map[int]rank // the rank of each event that is more than background
 }
 
 func newSelection(l *timeline, end int) *selection {
@@ -35,7 +35,7 @@ func newSelection(l *timeline, end int) *selection {
 	}
 }
 
-// promote gives events at least a rank, in case that they are chosen.
+// promote raises events to at least the given rank, which matters only if they are chosen.
 func (s *selection) promote(r rank, indexes ...int) {
 	for _, i := range indexes {
 		s.ranks[i] = min(r, s.rankOf(i))

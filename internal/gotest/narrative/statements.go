@@ -38,7 +38,8 @@ type Statement struct {
 	Result string        `json:"result,omitempty"` // empty if the server has not replied
 	Waited time.Duration `json:"waited,omitempty"` // time spent blocked, for example on a lock
 	Lost   bool          `json:"lost,omitempty"`   // The reply has not reached the client.
-	// Isolation is the level of the transaction that it begins, if that has several statements and the level is known.
+	// Isolation is the isolation level of the transaction that this statement begins. It is set only if the
+	// transaction has several statements, and the level is known.
 	Isolation    string `json:"isolation,omitempty"`
 	gotest.Place        // the sender's innermost line in the module of the test or program
 
@@ -46,7 +47,7 @@ type Statement struct {
 	Races   bool `json:"-"` // see dbwire.RacingPair
 	Failed  bool `json:"-"`
 
-	message string // of the failure, if the report shows the statement
+	message string // the failure's message; set only if the report shows the statement
 }
 
 // statements selects the statements of a described run that has failed. It is nil if there are none.
@@ -197,7 +198,7 @@ func sendersOf(p gotest.Package, guests []overlay.Guest) map[moment]gotest.Place
 }
 
 // senderOf returns the innermost line of a request's stack that is in the module of the test or of the sending
-// program. A file of the latter is named with the folder of its module.
+// program. For a file of the sending program, the name begins with the folder of the program's module.
 func senderOf(p gotest.Package, s overlay.Segment) (gotest.Place, bool) {
 	for _, f := range s.Stack {
 		for _, module := range []string{p.Module, s.Module} {

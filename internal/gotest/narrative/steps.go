@@ -299,8 +299,8 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	return step, !operand || step.Mark != ""
 }
 
-// isObvious reports whether a step need not name its function, because that is the test, or the one after which its
-// goroutine is named.
+// isObvious reports whether a step need not name its function, because the function is the test itself, or the step's
+// goroutine is named after it.
 func (t storyteller) isObvious(function, goroutine string) bool {
 	outer, _, _ := strings.Cut(function, ".func")
 	name, _, _ := strings.Cut(withoutReceiverMarks(goroutine), "#")

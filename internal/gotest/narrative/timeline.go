@@ -15,7 +15,7 @@ type event struct {
 	stack        uint32
 	uses         []use
 	phase        phase
-	blocks       bool  // The goroutine waits at its end.
+	blocks       bool  // The event ends with the goroutine waiting.
 	closed       bool  // The channel is closed.
 	panicking    bool  // The event is in a deferred call during a panic.
 	selected     bool  // A select statement has ended, with the case chosen.
@@ -23,7 +23,7 @@ type event struct {
 	// following is the stack of the next operation of the goroutine, even if that has no event.
 	following []overlay.Frame
 	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of
-	// its event, or -1.
+	// the waker's event, or -1.
 	waker uint32
 	cause int
 }
@@ -172,7 +172,8 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 	e.addUses(o, l.sent)
 }
 
-// resumption returns the event with which a goroutine continues that is woken. It is not ok if its wait has no event.
+// resumption returns the event with which a woken goroutine continues. ok is false if the goroutine's wait has no
+// event.
 func (l *timeline) resumption(o shm.Operation) (_ event, ok bool) {
 	waits := l.latest(o.Goroutine)
 	if waits == nil || !waits.blocks {

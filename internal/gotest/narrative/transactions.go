@@ -72,7 +72,8 @@ func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	return slices.DeleteFunc(log.Transactions, func(t *dbwire.Transaction) bool {
 		_, reported := senders[moment{t.Conn, t.Last().At}]
 		t.Statements = slices.DeleteFunc(t.Statements, func(s *dbwire.Statement) bool {
-			return !s.Failed && sqltext.Verb(s.Text) == "deallocate" // PDO sends one after each statement.
+			// PHP's PDO sends DEALLOCATE after each statement.
+			return !s.Failed && sqltext.Verb(s.Text) == "deallocate"
 		})
 		return !reported || len(t.Statements) == 0 || len(t.Statements) == 1 && probe.MatchString(t.Last().Text)
 	})
@@ -102,13 +103,13 @@ type disruption struct {
 	at   time.Duration
 }
 
-// How much a transaction has to do with a failure, by reason. They add up.
+// These scores say how closely a transaction is related to a failure. A transaction gets the sum of all that apply.
 const (
 	scoreTable    = 10 // writes a table that the failure's message names; outweighs all other reasons
 	scoreNamed    = 4  // shares a value with the failure's message
 	scoreHit      = 3  // overlaps or directly precedes a disruption of its client or server
 	scoreTroubled = 2  // has an error, or no reply
-	scoreRelated  = 1  // shares a row or a value with a transaction that has such a reason
+	scoreRelated  = 1  // shares a row or a value with a transaction that has one of the scores above
 )
 
 // maxStatements is the number of statements that a report shows.
@@ -133,7 +134,7 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 		}
 	}
 	ranked := slices.Clone(all)
-	slices.Reverse(ranked) // Among equal ones, the latest come first.
+	slices.Reverse(ranked) // Among transactions with equal scores, the latest come first.
 	slices.SortStableFunc(ranked, func(a, b *dbwire.Transaction) int { return scores[b] - scores[a] })
 	enough := min(scores[ranked[0]], scoreHit)
 	if scores[ranked[0]] >= scoreTable {
@@ -142,7 +143,7 @@ func selectTransactions(all []*dbwire.Transaction, message string, hits []disrup
 	if best.Kind != "" && best.Kind != dbwire.CheckThenAct && highest >= enough {
 		return best
 	}
-	count := 0 // The anomaly may be harmless, so others are shown, too.
+	count := 0 // The anomaly may be harmless, so other transactions are shown, too.
 	for _, t := range ranked {
 		count += len(t.Statements)
 		unrelated := scores[t] == 0 && scores[ranked[0]] > 0 && len(all) > maxStatements

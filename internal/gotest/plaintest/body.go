@@ -235,7 +235,7 @@ func (w *writer) round(compare bool) string {
 // callStatements returns the calls, and what waits for them.
 func (w *writer) callStatements(compare bool) string {
 	var b strings.Builder
-	next := 0 // of the calls with results that are compared
+	next := 0 // the index of the next call whose results are compared
 	write := func(to *strings.Builder, calls []*call, index string) {
 		for _, c := range calls {
 			if compare && len(c.records) > 0 {

@@ -16,8 +16,8 @@ import (
 type operation struct {
 	expression ast.Expr
 	signature  *types.Signature
-	name       string // of the variable that has the function literal
-	mustReturn bool   // it has the rule Returns
+	name       string // the name of the variable that holds the function literal
+	mustReturn bool   // whether the operation has the rule ops.Returns
 }
 
 // argumentFunction makes the arguments of a type. It is the function of ops.Arg.
@@ -33,8 +33,8 @@ type call struct {
 	operation *operation
 	arguments []string
 	guard     string     // a variable that must not be nil
-	results   []string   // variables; "" for those that are not needed
-	records   []textForm // of the results that are compared
+	results   []string   // the variable for each result; "" for a result that is not needed
+	records   []textForm // the text form of each result that is compared
 }
 
 // operationsOf reads the arguments of Check.

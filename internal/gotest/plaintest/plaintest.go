@@ -85,12 +85,12 @@ func (c *check) write(f Finding) (Source, error) {
 // check is the call of ops.Check that has generated a program.
 type check struct {
 	pkg      *packages.Package
-	text     []byte // of its file
+	text     []byte // the source of the file that contains the call
 	file     *ast.File
 	function *ast.FuncDecl // the test
 	call     *ast.CallExpr
-	others   []*ast.CallExpr // of Check in the same test
-	isAlone  bool            // go test does not build its file, whose declarations must be copied
+	others   []*ast.CallExpr // the other calls of Check in the same test
+	isAlone  bool            // go test does not build the call's file, so the file's declarations must be copied
 }
 
 // findCheck finds the call of Check in the source of a package's tests.

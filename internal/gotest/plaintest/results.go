@@ -12,9 +12,9 @@ import (
 
 // textForm says how a result of a call is compared, as text.
 type textForm struct {
-	result int // its number
+	result int // the index among the call's results
 	verb   string
-	exists bool // only whether it is nil is compared
+	exists bool // compare only whether the result is nil
 }
 
 // of returns the expression for an argument of fmt.Sprintf.
@@ -40,7 +40,7 @@ func sprintf(arguments []string, records []textForm) string {
 func formatOf(t types.Type, number int) (textForm, bool) {
 	switch t.String() {
 	case "time.Duration", "time.Time":
-		return textForm{}, false // they depend on the clock
+		return textForm{}, false // Times and durations depend on the clock.
 	case "error":
 		return textForm{result: number, verb: "%v"}, true
 	}

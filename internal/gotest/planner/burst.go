@@ -33,7 +33,7 @@ type bursts struct {
 	parents []burstParent    // bursts, each with the races that it has exposed
 	usual   map[uint64]bool  // the races of quiet runs, by unorderedPair
 	tries   map[Feature]int  // how many bursts have reversed a race
-	outside map[Feature]bool // sites outside the test's package; nil until a run was asked for them
+	outside map[Feature]bool // sites outside the test's package; nil until a run is planned to record stacks
 }
 
 // A burstParent is a run that has passed, with the races that a burst may reverse in it.
@@ -42,8 +42,8 @@ type burstParent struct {
 	races []mutation
 }
 
-// available reports whether the test gets bursts after some runs. With few races, single delays go first: each of them
-// is soon tried, and a chain of them is more exact.
+// available reports whether the test gets bursts after some runs. With few races, single delays go first: every race
+// is soon tried, and adding delays one by one is more precise than a burst.
 func (b *bursts) available(runs int) bool {
 	races := len(b.quiet.races)
 	return races >= 2*minBigRaces || races > 0 && runs >= runsPerRace*races

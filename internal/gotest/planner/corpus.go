@@ -38,8 +38,8 @@ type corpusFile struct {
 	Tests  Corpus `json:"tests"`
 }
 
-// Merge returns the fewest entries of several corpora that have their features, at most 64 of a test. Their order does
-// not matter.
+// Merge returns the fewest entries that together have all features of the corpora, at most 64 per test. The order of
+// the corpora does not matter.
 func Merge(corpora ...Corpus) Corpus {
 	all := Corpus{}
 	for _, corpus := range corpora {

@@ -2,7 +2,7 @@ package planner
 
 import "github.com/windtunnel/windtunnel/sim/choice"
 
-// learn takes the features and the mutations of the run g.learned.
+// learn records the features and the mutations of r, which is the run with the index g.learned.
 func (g *Planner) learn(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	if g.options.Bursts {
@@ -154,8 +154,8 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	}
 }
 
-// armOf returns the arm that pays for a delay. What continues a run of deadlineArm or dependencyArm stays in that arm,
-// so that it takes no runs from the races of the module.
+// armOf returns the arm whose share of the runs is used to try a delay. A mutation of a run of deadlineArm or
+// dependencyArm stays in that arm, so that it takes no runs from the races of the module.
 func armOf(m mutation, parent Plan) arm {
 	switch {
 	case m.arm == deadlineArm || parent.hasDeadline():

@@ -8,9 +8,9 @@ import (
 
 // Novelty says when the runs of a search had features that no earlier run had.
 type Novelty struct {
-	// New has their number in run 1, in runs 2 to 3, in runs 4 to 7, and so on.
+	// New has the number of new features in run 1, in runs 2 to 3, in runs 4 to 7, and so on.
 	New []int `json:"new"`
-	// Last is the number of the last run that had one, from 1.
+	// Last is the number, counted from 1, of the last run that had a new feature.
 	Last int `json:"last_run"`
 }
 

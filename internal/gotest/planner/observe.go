@@ -28,13 +28,13 @@ func featureOf(kind int, hash uint64) Feature { return Feature(choice.Mix(uint64
 type Observation struct {
 	features  []Feature
 	mutations []mutation
-	races     []mutation                  // that a burst can reverse
-	starts    []nodes.Trigger             // the first starts of its nodes
-	places    nodes.Trigger               // the places at which its goroutines can be held
-	order     uint64                      // in which its goroutines ran; 0: not known
+	races     []mutation                  // the races that a burst can reverse
+	starts    []nodes.Trigger             // the first start of each node
+	places    nodes.Trigger               // the places at which the run's goroutines can be held
+	order     uint64                      // a hash of the order in which goroutines ran; 0: not known
 	workload  bool                        // a ready workload has asked for its faults
 	held      bool                        // a goroutine was delayed until a timer fired
-	stacks    map[Feature][]overlay.Frame // of its sites, if its plan needs events
+	stacks    map[Feature][]overlay.Frame // a stack for each site, if Plan.NeedsEvents is true
 }
 
 // A mutation is a way to continue a run differently.
@@ -42,16 +42,16 @@ type mutation struct {
 	feature Feature // the pair, site or trigger
 	arm     arm
 	weight  float64 // up to 1; high for what is rare
-	// follows says that it comes after the latest change of the run's plan, and depends on it.
+	// follows says that the mutation comes after the latest change of the run's plan, and depends on that change.
 	follows    bool
 	proximity  float64    // up to 1, for a delay that comes right after that change
-	code       [2]Feature // its sites, or its trigger twice
-	longWeight float64    // of a site, for a long delay
+	code       [2]Feature // the mutation's two sites, or its trigger twice
+	longWeight float64    // for a site, the weight of a long delay there
 	times      int        // how often the run had the feature
 	places     []place    // for a delay: some of the points at which the run had the feature
 	seen       int        // the number of points from which places were sampled
 	trigger    nodes.Trigger
-	kind       int // of the fault, as a position in trigger.Kinds
+	kind       int // the kind of the fault, as an index in trigger.Kinds
 
 	inDependency bool // its sites are lines of dependencies
 	inLibrary    bool // it delays a goroutine of the standard library; see libraryRaces
@@ -62,7 +62,7 @@ type mutation struct {
 // A place is a point at which a goroutine can be delayed.
 type place struct {
 	goroutine, point uint32
-	least            overlay.Kind // the shortest delay by which the other goroutine overtakes it
+	least            overlay.Kind // the shortest delay that lets the other goroutine overtake this goroutine
 	from, to         int32        // the positions of the two accesses among the visits
 }
 

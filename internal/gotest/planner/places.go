@@ -14,13 +14,14 @@ import (
 )
 
 // Held counts the holds of a test: by their place, and then by the kind of fault that has begun during them. A hold
-// without one has the kind nodes.HoldKind.
+// without a fault has the kind nodes.HoldKind.
 type Held map[string]map[string]int
 
 // maxHeld bounds the places of a Held. Stale places accumulate when edits move their lines.
 const maxHeld = 1 << 13
 
-// merge adds the counts of another search, which may have started from the same ones, while there is room.
+// merge adds the counts of another search, and adds new places up to maxHeld. It takes the maximum of two counts, not
+// their sum, because both searches may have started from the same counts.
 func (h Held) merge(other Held) {
 	for _, place := range slices.Sorted(maps.Keys(other)) {
 		if h[place] == nil && len(h) < maxHeld {
@@ -34,11 +35,11 @@ func (h Held) merge(other Held) {
 	}
 }
 
-// PlaceCounts says how far the holds of a search have come. The zero value is for a search without them.
+// PlaceCounts says how far the holds of a search have come. The zero value is for a search without holds.
 type PlaceCounts struct {
 	Seen int `json:"seen"` // The runs of this search have passed this many places.
-	// Held is how many of them have had a hold, and Met how many a fault or an action during one. These two include
-	// the earlier searches of the corpus.
+	// Held is how many of these places have had a hold. Met is how many have had a fault or an action during a hold.
+	// Held and Met include the earlier searches of the corpus.
 	Held int `json:"held"`
 	Met  int `json:"met_a_fault"`
 }
@@ -53,14 +54,14 @@ type places struct {
 	stored Held // from the corpus
 	runs   int
 	kinds  []string      // the faults and actions that can begin during a hold
-	length time.Duration // of the longest disturbance
+	length time.Duration // the duration of the longest disturbance
 	byName map[nodes.Place]*heldPlace
 	all    []*heldPlace // in the order in which they were seen
 }
 
 type heldPlace struct {
 	nodes.Place
-	runs, passes int // the runs that have reached it, and how often they have
+	runs, passes int // the number of runs that have reached the place, and their total passes through it
 	holds        int
 	byKind       map[string]int // see Held
 	limit        float64        // the most holds that a run plans there, on average

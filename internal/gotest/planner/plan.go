@@ -18,7 +18,7 @@ type Plan struct {
 	// Quiet says that the seed draws no delays, and no faults at random moments.
 	Quiet  bool        `json:"quiet,omitempty"`
 	Delays []Delay     `json:"delays,omitempty"` // in the order in which they were added
-	Aims   []nodes.Aim `json:"aims,omitempty"`   // in that order, too
+	Aims   []nodes.Aim `json:"aims,omitempty"`   // in the order in which they were added
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
 
@@ -28,7 +28,7 @@ type Plan struct {
 	// Conditions has the choices of another run, whose time of day and short reads this one repeats.
 	Conditions map[string]int `json:"-"`
 
-	generation int // of a burst, from 1; 0 for other plans. No corpus has bursts.
+	generation int // a burst's generation, from 1; 0 for other plans. No corpus has bursts.
 	described  bool
 }
 
@@ -70,7 +70,7 @@ func (p Plan) cost() int {
 
 // id is the same for equal plans.
 func (p Plan) id() string {
-	text, _ := json.Marshal(p) // it has only numbers and strings
+	text, _ := json.Marshal(p) // A Plan has only numbers and strings, so this cannot fail.
 	return string(text)
 }
 
@@ -91,7 +91,7 @@ func (p Plan) hasDeadline() bool {
 	return slices.ContainsFunc(p.Delays, func(d Delay) bool { return d.Kind == overlay.Deadline })
 }
 
-// withDelay returns the plan with one more delay, or with another kind for one that it has.
+// withDelay returns the plan with the delay d added. d replaces any delay at the same point.
 func (p Plan) withDelay(d Delay) Plan {
 	p.Delays = append(slices.DeleteFunc(slices.Clone(p.Delays), func(other Delay) bool {
 		return other.Goroutine == d.Goroutine && other.Point == d.Point

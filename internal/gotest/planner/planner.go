@@ -39,7 +39,7 @@ type Options struct {
 	OnlyBlind  bool // no run is mutated; features are counted all the same
 	Corpus     []Entry
 	Held       Held // from the corpus
-	// Busy gives most runs delays of up to MaxBusyStall. Points is how many a run without delays has.
+	// Busy gives most runs delays of up to MaxBusyStall. Points is the number of points in a run without delays.
 	Busy   bool
 	Points uint64
 	// Planner, if it is set, makes all plans.
@@ -53,26 +53,26 @@ type Options struct {
 const (
 	openingRuns = 8  // runs at the start that are blind, except the quiet one
 	quietRun    = 2  // index of the first run without delays and faults, which later ones mutate
-	quietEvery  = 64 // One run in this many is a quiet one with other random numbers.
+	quietEvery  = 64 // One run in this many is a quiet run with other random numbers.
 	corpusEvery = 3  // One run in this many is an entry of the corpus, while there are any.
 	maxLag      = 64 // At most this many runs are planned before the result of the first of them is known.
-	maxRedraws  = 8  // After this many plans that have run before, the run is blind instead.
+	maxRedraws  = 8  // After drawing this many plans that have all run before, plan a blind run instead.
 )
 
 // A Planner plans the runs of one test. It is not safe for concurrent use.
 //
-// Runs end in any order, but a plan must not depend on that. So each is made from the results of all runs before a
-// horizon, which follows from its index, and of no later ones.
+// Runs end in any order, but a plan must not depend on that. So each plan uses the results of exactly the runs before
+// a horizon, which is computed from the index of the planned run.
 type Planner struct {
 	options Options
-	stored  []Entry // of the corpus, that have not been planned
+	stored  []Entry // the entries of the corpus that have not been planned yet
 	planned int
-	learned int          // runs before this one have been learned from
-	open    map[int]*run // the others, by index
+	learned int          // the number of runs, from the first, whose results have been learned
+	open    map[int]*run // the planned runs that have not been learned yet, by index
 	made    map[uint64]bool
 
 	costs    map[Feature]int // the cost of the simplest plan that has had a feature
-	baseline map[Feature]int // how often a run without delays and faults has had it, at most
+	baseline map[Feature]int // the most times that a run without delays and faults has had a feature
 	orders   map[uint64]bool // the orders of goroutines in the runs without random delays
 	kept     []Entry
 	novelty  Novelty
@@ -91,9 +91,9 @@ type Planner struct {
 type run struct {
 	plan     Plan
 	arm      arm
-	weight   float64      // of the mutation that the run tries
+	weight   float64      // the weight of the mutation that the run tries
 	stored   *Entry       // the entry of the corpus that the run repeats
-	observed *Observation // nil: it has not ended
+	observed *Observation // nil until the run has ended
 }
 
 // New returns a planner that has planned no run.
@@ -182,7 +182,7 @@ func (g *Planner) Places() PlaceCounts { return g.places.counts() }
 // Held returns the holds of this search and of the earlier ones, for the corpus.
 func (g *Planner) Held() Held { return g.places.held() }
 
-// Corpus returns the runs that had something new, and the stored ones that have not run again.
+// Corpus returns the runs that had something new, and the stored entries that have not run again.
 func (g *Planner) Corpus() []Entry {
 	entries := slices.Concat(g.kept, g.stored)
 	for index := g.learned; index < g.planned; index++ {
@@ -283,7 +283,7 @@ func (g *Planner) nextArm() arm {
 // roundRobin is the state of a smooth weighted round-robin: how far each arm is behind its share.
 type roundRobin [arms]float64
 
-// next returns the arm that is furthest behind. The first one must have a weight above 0.
+// next returns the arm that is furthest behind. The first arm of among must have a weight above 0.
 func (credit *roundRobin) next(weightOf func(arm) float64, among ...arm) arm {
 	best, total := among[0], 0.0
 	for _, a := range among {

@@ -19,7 +19,7 @@ type candidate struct {
 	mutation
 	parent Plan
 	tries  int
-	form   nodes.Form // of its latest try
+	form   nodes.Form // the form of the fault in the candidate's latest try
 	// action identifies what the candidate does across all runs, and inContext among runs with its parent's context.
 	action, inContext uint64
 }
@@ -95,8 +95,8 @@ func (p *pool) pick(random *rand.Rand) *candidate {
 	return best
 }
 
-// try returns the next plan of a candidate. The first has the shortest delay that can work, later ones any up to
-// longest.
+// try returns the next plan of a candidate. The first plan has the shortest delay that can work. Later plans have any
+// delay up to longest.
 func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Kind) Plan {
 	if p.tries == nil {
 		p.tries, p.forms = map[uint64]int{}, map[triedForm]int{}

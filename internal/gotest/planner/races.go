@@ -17,9 +17,9 @@ import (
 
 const (
 	clockSlots = 64 // goroutines beyond these share a slot, which hides some races
-	timerSlot  = 0  // the latest timer among the causes
+	timerSlot  = 0  // the slot for the latest timer among an event's causes
 
-	maxRecent       = 32 // accesses of an object that are compared with the next one
+	maxRecent       = 32 // how many recent accesses of an object a new access is compared with
 	maxRecentOfSite = 6
 	maxPlaces       = 6
 	hotVisits       = 32 // after so many visits of both sites, only some of their races are looked at
@@ -38,8 +38,8 @@ func (c *clock) join(other *clock) {
 // goroutine is what is known of a goroutine, up to a visit.
 type goroutine struct {
 	clock   clock
-	slot    int          // 0: it has visited no site yet, or has lost its slot
-	awaited uint64       // the object for which it has waited last
+	slot    int          // the index in clocks; 0 if the goroutine has visited no site yet, or has lost its slot
+	awaited uint64       // the object for which the goroutine has waited last
 	stall   overlay.Kind // the longest of its delays in this run
 	call    access       // the first point of its latest call of a library
 }
@@ -47,7 +47,7 @@ type goroutine struct {
 // access is a visit of an object.
 type access struct {
 	shm.Visit       // Point is where the goroutine is delayed: for a library, at the beginning of the call
-	position  int32 // among the visits, from 1
+	position  int32 // the position among the run's visits, from 1
 	slot      int
 }
 
@@ -56,7 +56,7 @@ type races struct {
 	goroutines map[uint32]*goroutine
 	slots      int
 	recycles   bool                   // see assignSlot
-	owners     [clockSlots]*goroutine // of the slots, if they are recycled
+	owners     [clockSlots]*goroutine // the goroutine that has each slot, if slots are recycled
 	signals    map[uint64]*clock      // by object
 	recent     map[uint64][]access    // by object
 	visits     map[uint32]int         // by site
@@ -66,7 +66,7 @@ type races struct {
 	mayHold bool  // the plan can take a delay until a timer fires
 
 	found     []mutation
-	sites     [][2]uint32 // of each of found
+	sites     [][2]uint32 // the two sites of each mutation in found
 	byFeature map[Feature]int
 }
 
@@ -219,7 +219,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 		earlier := &recent[i] // no copy in the hottest loop of the host
 		if earlier.Site == v.Site {
 			if earlier.position == a.position && earlier.Access == a.Access {
-				return // this call has had the object already
+				return // The same access of this call is already recorded.
 			}
 			ofSite, oldest = ofSite+1, i
 		}
@@ -303,7 +303,8 @@ func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm
 	involved := first.Goroutine == s.latest.Goroutine || second.Goroutine == s.latest.Goroutine
 	follows := s.resumed > 0 && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
 	near := proximity(second.position - s.resumed)
-	if follows && !m.follows { // these places are better than any before the delay
+	// A place that follows the latest delay is better than any place before it, so start anew.
+	if follows && !m.follows {
 		m.follows, m.proximity, m.places, m.seen = true, near, nil, 0
 	}
 	m.times++

@@ -17,12 +17,12 @@ import (
 var armWeights = [arms]float64{
 	blindArm: 1,  // Random delays reach what no recorded race suggests.
 	pairArm:  4,  // Most bugs of one process are races in the module's own code.
-	aimArm:   2,  // Only clusters have these.
-	longArm:  2,  // The user has asked for these.
-	burstArm: 4,  // Only big tests have these.
+	aimArm:   2,  // Only clusters have aimed faults.
+	longArm:  2,  // The user has asked for long delays.
+	burstArm: 4,  // Only big tests have bursts.
 	busyArm:  16, // Used after short delays have found nothing. Its runs earn no reward, because they have no features.
-	startArm: 3,  // There are few of these, and each runs once.
-	holdArm:  8,  // The test has asked for these, and each tries dozens of faults.
+	startArm: 3,  // There are few such runs, and each is made once.
+	holdArm:  8,  // The test has asked for holds, and each run tries dozens of faults.
 
 	libraryArm: 1, // Few tests have these, and most of their windows are harmless.
 
@@ -80,15 +80,15 @@ const (
 	firstStepWeight = 0.25
 )
 
-// These decide where the holds of a run are.
+// These constants decide how many holds a run has, and at which places.
 const (
-	minHoldsOfRun = 2 // A run plans for this many even if its faults last only milliseconds.
+	minHoldsOfRun = 2 // A run plans at least this many holds, even if its faults last only milliseconds.
 	rarePasses    = 4 // A place is rare if the runs that reach it pass it fewer than rarePasses times on average.
 	spareHolds    = 2 // For an operation that is expected to execute n times, a run plans up to n+spareHolds holds.
 	// maxRareHolds is the mean number of holds that a run plans at a place that it seldom passes. A hold there may keep
 	// the program from the rare places that follow.
 	maxRareHolds     = 0.5
-	maxFrequentHolds = 8 // the same for a frequent place, of which a small program has few
+	maxFrequentHolds = 8 // like maxRareHolds, for a frequent place; a small program has few such places
 )
 
 // holdGaps are the mean times between the holds of a run. Some systems need seconds to recover from each fault.
@@ -106,13 +106,13 @@ func inverseFrequency(times int) float64 { return 1 / float64(min(times, 32)) }
 // proximity is 1 for a race right after the previous delay, and falls with the number of visits between them: the
 // state that a delay has brought about seldom lasts long.
 func proximity(visits int32) float64 {
-	const halving = 12 // After this many visits, it is one half.
+	const halving = 12 // After this many visits, the proximity is one half.
 	return 1 / (1 + float64(max(visits, 0))/halving)
 }
 
-// inheritedWeight is the factor that a mutation inherits from the one before it: that one's weight to the power of 3/4.
-// With an exponent of 1, the weights of a chain would multiply, and its third step would hardly ever run. With 0, each
-// step after an unpromising change would compete with the first changes.
+// inheritedWeight is the factor that a mutation inherits from its parent mutation: the parent's weight to the power of
+// 3/4. With an exponent of 1, the weights of a chain would multiply, and its third step would hardly ever run. With 0,
+// each step after an unpromising change would compete with the first changes.
 func inheritedWeight(parent float64) float64 {
 	parent = min(parent, 1)
 	return math.Sqrt(parent * math.Sqrt(parent)) // Unlike math.Pow, this gives the same result on every processor.

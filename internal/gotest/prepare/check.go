@@ -28,7 +28,7 @@ var knownRuns = []string{
 	"order abacccbba, count 7, random 806, 1m0s",
 }
 
-// check builds the program, and returns an error if one of its runs is not the known one.
+// check builds the program, and returns an error if one of its runs differs from its known result.
 func check(ctx context.Context, o overlay.Overlay) error {
 	folder, err := group.TempFolder("check")
 	if err != nil {

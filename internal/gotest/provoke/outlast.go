@@ -17,19 +17,19 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// A Challenge tries to break a fix. A sleep or a few retries hide a race from short delays, so it delays one goroutine
-// for longer than the whole test takes, and then looks for the shortest delay that brings the failure back. A race with
-// a narrow window needs several long delays: one to outlast the sleep, and the failure's original delays, lengthened to
-// outlast the first.
+// A Challenge tries to break a fix. A sleep or a few retries hide a race from short delays, so a Challenge delays one
+// goroutine for longer than the whole test takes, and then looks for the shortest delay that brings the failure back.
+// A race with a narrow window needs several long delays: one to outlast the sleep, and the failure's original delays,
+// lengthened to outlast the first.
 type Challenge struct {
 	Planner Planner // has the lines at which the failure has needed delays, if there are any
 	Package gotest.Package
 	Usual   overlay.Result // a described run without delays
-	Longest time.Duration  // No delay needs to be longer, unless that is below 1.28 s.
+	Longest time.Duration  // No delay needs to be longer than this, or than 1.28 s if that is more.
 	Seed    uint64
-	// Before is how long the test took when it failed without a long delay, or 0 if it has needed one.
+	// Before is how long the test took when it failed without a long delay, or 0 if the failure needed a long delay.
 	Before time.Duration
-	// Try makes a run. It is not ok if there was none, which ends the challenge.
+	// Try makes a run. ok is false if no run was made, which ends the challenge.
 	Try func(planner.Plan) (_ Trial, ok bool)
 }
 
@@ -56,16 +56,16 @@ type Outlasted struct {
 	Broken     bool         `json:"broken,omitempty"`
 	BeforeLock bool         `json:"-"`                    // Place takes a lock that covers too little.
 	Incomplete bool         `json:"incomplete,omitempty"` // Try has ended the challenge.
-	Plan       planner.Plan `json:"-"`                    // the run with that delay
+	Plan       planner.Plan `json:"-"`                    // the run with the Needed delay
 	// Other describes a run with another failure that may be the same bug, or is nil. That failure is a crash, or
 	// follows a delay that is at a line of the recorded failure and short enough to occur on a busy machine.
 	Other *Outlasted `json:"-"`
 }
 
 const (
-	attempts      = 100 // with one long delay
-	lockAttempts  = 200 // before each lock
-	jointAttempts = 200 // with several
+	attempts      = 100 // runs with one long delay
+	lockAttempts  = 200 // runs with a delay before each lock
+	jointAttempts = 200 // runs with several long delays
 	// longestKind lasts 82 s. The kinds above overlay.Deadline continue the doubling of stalls, but only in a
 	// shm.Target: a failure file cannot have them.
 	longestKind = overlay.Deadline + 5
@@ -153,9 +153,9 @@ func (a Challenge) delayBeforeLocks(o *Outlasted, lines []line) {
 // An attempt is a run whose first targets each have one long delay.
 type attempt struct {
 	planner.Plan
-	long  int    // the number of those targets
+	long  int    // the number of targets that have a long delay
 	skip  int    // the passes through the lines of the first target that come before its delay
-	place string // of the first target
+	place string // the source position of the first target
 }
 
 // lateAttempts returns an attempt for each of the last passes through a line of the failure. A race with a shutdown
@@ -239,7 +239,7 @@ func (a attempt) with(kind overlay.Kind) planner.Plan {
 type line struct {
 	overlay.Frame
 	points int
-	locks  bool // a mutex
+	locks  bool // whether the line locks a mutex
 }
 
 // lines returns the lines of the module at which the usual run can be delayed, the latest first.

@@ -36,7 +36,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 		if at := slices.IndexFunc(points, func(o overlay.Taken) bool {
 			return o.Goroutine == d.Goroutine && o.Point == d.Point
 		}); at >= 0 {
-			d.Stack = points[at].Stack // The stack of the delay may be cut.
+			d.Stack = points[at].Stack // The delay's own stack may be truncated.
 		}
 		a := settings.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
 		for scope := range settings.Scopes {
@@ -123,7 +123,7 @@ func countWithin(points []overlay.Taken, spans []span) (n int) {
 
 // A Planner plans the aimed runs for one version of the code.
 type Planner struct {
-	Places  []string // where it delays goroutines: "a.go:7", or "a.go:5-12" for a function
+	Places  []string // where aimed runs delay goroutines: "a.go:7", or "a.go:5-12" for a function
 	targets []target
 	holds   []nodes.Hold
 	choices explore.Choices

@@ -60,8 +60,8 @@ func (runs baselineRuns) plus(more baselineRuns) baselineRuns {
 // Failures returns the number of the baseline's runs that have failed, and that no control has decided.
 func (b Baseline) Failures() int { return b.runs.failed }
 
-// Aside returns the account of the baseline's runs that have not passed. It leaves out the failing runs if the baseline
-// has Found their failure, because the search then counts that.
+// Aside returns the account of the baseline's runs that have not passed. It leaves out the failing runs if the
+// baseline has their failure in b.Found, because the search then counts those runs.
 func (b Baseline) Aside() account.Account {
 	failed, stopped := account.WithSockets, account.OutOfTime
 	if b.runs.ended > 0 && b.runs.stoppedUse.outlasts(b.runs.endedUse) || b.Obstacle == TooSlow && b.runs.mayHang {

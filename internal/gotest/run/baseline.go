@@ -31,13 +31,13 @@ type Obstacle int
 // The obstacles.
 const (
 	NoObstacle   Obstacle = iota
-	NoRun                 // its process or its cluster cannot be started, or it has no such subtest
+	NoRun                 // the test's process or cluster cannot be started, or the test has no such subtest
 	TooSlow               // a run has not ended within the limit
-	Skips                 // it skips itself
+	Skips                 // the test skips itself
 	Differs               // two runs with the same choices differ in their verdicts, or in an exact trace
-	AlwaysFails           // it fails under every schedule that was tried
-	NewerLibrary          // its library needs a later version of the command
-	NeedsLinux            // it needs something that the portable search lacks
+	AlwaysFails           // the test fails under every schedule that was tried
+	NewerLibrary          // the test uses a version of the library that needs a later version of the command
+	NeedsLinux            // the test needs something that the portable search lacks
 )
 
 // Baseline is what the runs of a test without delays show.
@@ -50,50 +50,52 @@ type Baseline struct {
 	// if plain go test cannot show the failure: a data race, a broken assertion, or any failure of a cluster.
 	Found *explore.Found `json:"-"`
 
-	Notes    []string      `json:"notes,omitempty"`    // Notes say what it wanted from outside.
+	Notes    []string      `json:"notes,omitempty"`    // what the test tried to reach outside
 	Took     time.Duration `json:"took_ns"`            // A run takes this much real time.
-	Points   uint64        `json:"points"`             // how often its goroutines synchronise
+	Points   uint64        `json:"points"`             // how often the test's goroutines synchronise
 	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
-	Hash     uint64        `json:"hash,omitempty"`     // of the order of its goroutines; 0 if it is Inexact
+	Hash     uint64        `json:"hash,omitempty"`     // a hash of the order of goroutines; 0 if Inexact
 	Alone    bool          `json:"alone,omitempty"`    // see Result.Alone
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
-	Programs bool          `json:"programs,omitempty"` // it generates programs by package sim/ops
-	Cluster  bool          `json:"cluster,omitempty"`  // it has nodes that may be disturbed
-	// Servers reports that some of its nodes run installed servers.
+	Programs bool          `json:"programs,omitempty"` // the test generates programs by package sim/ops
+	Cluster  bool          `json:"cluster,omitempty"`  // the test has nodes that may be disturbed
+	// Servers reports that some of the test's nodes run installed servers.
 	Servers  bool     `json:"servers,omitempty"`
-	Warnings []string `json:"warnings,omitempty"` // about its servers, and its version of the library
+	Warnings []string `json:"warnings,omitempty"` // about the test's servers and version of the library
 	Start    Start    `json:"start,omitzero"`
-	// OwnCluster reports that it uses package sim/cluster, so that plain go test skips it.
+	// OwnCluster reports that the test uses package sim/cluster, so that plain go test skips it.
 	OwnCluster   bool `json:"-"`
 	UsesEthernet bool `json:"-"` // see overlay.Result
 	// Left has the places of the goroutines that outlive the test, such as "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
-	// Assertions has what the assertions of its programs have reported.
+	// Assertions has what the assertions of the test's programs have reported.
 	Assertions []overlay.Assertion `json:"assertions,omitempty"`
-	// Skipped has the subtests that skip themselves, and OnlySkips reports that no other one has run.
+	// Skipped has the subtests that skip themselves, and OnlySkips reports that no other subtest has run.
 	Skipped   []verdict.Skip `json:"skipped,omitempty"`
 	OnlySkips bool           `json:"only_skips,omitempty"`
-	// Divisible reports that it has subtests which can be searched one by one. Completed counts the innermost ones.
+	// Divisible reports that the test has subtests which can be searched one by one. Completed counts the innermost
+	// subtests.
 	Divisible bool `json:"divisible,omitempty"`
 	Completed int  `json:"completed,omitempty"`
-	Specs     bool `json:"specs,omitempty"` // its subtests are specs of Ginkgo
-	// Concurrent reports that it has a goroutine that is no subtest, or that a deadline can pass.
+	Specs     bool `json:"specs,omitempty"` // the subtests are specs of Ginkgo
+	// Concurrent reports that the test has a goroutine that is no subtest, or that a deadline can pass.
 	Concurrent bool `json:"concurrent,omitempty"`
 	Parallel   bool `json:"parallel,omitempty"` // the test itself calls Parallel
-	// Diverges reports that its two runs had different traces. It is then Inexact, as Profile describes, or Differs.
+	// Diverges reports that the two runs of the baseline had different traces. The test is then either Inexact (see
+	// Profile), or has the obstacle Differs.
 	Diverges    bool `json:"diverges,omitempty"`
 	Inexact     bool `json:"inexact,omitempty"`
-	Children    bool `json:"children,omitempty"`     // it starts processes
-	RealSockets bool `json:"real_sockets,omitempty"` // it fails with sockets in memory
+	Children    bool `json:"children,omitempty"`     // the test starts processes
+	RealSockets bool `json:"real_sockets,omitempty"` // the test fails with sockets in memory
 	// ListsTestdata reports that the test lists testdata, where it would see the folder of failure files.
 	ListsTestdata bool `json:"lists_testdata,omitempty"`
-	// Begins is the time at which its runs begin, if it passes only with the present date. Otherwise it is zero.
+	// Begins is the time at which the runs begin, if the test passes only with the present date. Otherwise it is zero.
 	Begins     time.Time `json:"-"`
 	ReadsClock bool      `json:"-"` // see overlay.Result
 
 	Failure *explore.Failure `json:"-"` // the failure of the first run, or nil
 
-	sockets bool // it listens or dials, and could do so with real sockets
+	sockets bool // the test listens or dials, and could do so with real sockets
 	runs    baselineRuns
 	ruling  account.Reason // why Judge has set aside the failures of this baseline, or of the baseline that it replaces
 }

@@ -30,7 +30,7 @@ const (
 	usualTime beginning = iota
 	beforeMidnight
 	afterMidnight
-	beforeHour // midnight in some time zone
+	beforeHour // just before a full hour, which is midnight in some time zone
 	beforeMinute
 	beforeSecond
 	anyTime
@@ -43,7 +43,7 @@ var beginningWeights = []uint32{
 const (
 	day            = 24 * time.Hour
 	usualTimeOfDay = time.Duration(shm.Epoch) % day
-	timeVariants   = 1 << 20 // Each beginning has this many.
+	timeVariants   = 1 << 20 // the number of different times for each beginning
 	// minDistance is the shortest time to a boundary. It is about as long as a test binary takes to reach its test.
 	minDistance = 64 * time.Microsecond
 )

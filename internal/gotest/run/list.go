@@ -49,7 +49,7 @@ var exampleLine = regexp.MustCompile(`(?m)^(Example|Fuzz)[\pL\d_]*$`)
 // in a simulated run, because its init functions and its TestMain must not reach real servers.
 func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error) {
 	t.Args, t.Timeout, t.Cover = append(slices.Clip(t.Args), "-test.list=."), listTimeout, nil
-	if t.With != nil { // its TestMain may migrate a database
+	if t.With != nil { // The test's TestMain may migrate a database, so allow more time.
 		t.Timeout = maxReplay
 	}
 	r, err := t.Run(ctx, Options{})

@@ -13,7 +13,7 @@ import (
 // change that renumbers delays or power cuts needs a new flag in settings.Features, so that older failure files replay
 // on the machine that recorded them.
 type model struct {
-	older int // the number of an earlier version, such as overlay.Run.FirstModel describes; 0 for the last one
+	older int // the number of an earlier version (see overlay.Run.FirstModel); 0 for lastModel
 	lacks settings.Features
 }
 

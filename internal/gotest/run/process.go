@@ -48,7 +48,9 @@ func (t trial) inNewProcess() trial {
 		if control == account.InNewProcess {
 			return t.outcomeOf(fresh)
 		}
-		again := t.runProcess() // It is not served if another run has meanwhile shown that the server differs.
+		// Repeat the run in a server. If another run has meanwhile shown that the server differs, the repetition is
+		// not served, and so proves nothing.
+		again := t.runProcess()
 		return account.GoneIf(again.err != nil || again.Sharing.Served && !again.Failure.Same(t.Failure))
 	})
 	if reason != "" {

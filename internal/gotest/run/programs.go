@@ -16,7 +16,7 @@ const (
 type Play struct {
 	Test     string // the test or subtest that plays the programs; empty if the run generates them
 	Programs []string
-	Specify  bool // report what the first one does sequentially, instead of running it concurrently
+	Specify  bool // report what Programs[0] does sequentially, instead of running it concurrently
 
 	rareControl bool // see program.Work.IsRareControl
 }

@@ -124,7 +124,8 @@ func (t Test) Remedy(r Result) string {
 		}
 	}
 	var all []string
-	if !r.Passed || r.Failure != nil || len(r.Skipped) > 0 { // Otherwise the test has expected these exits.
+	// If the test has passed without skips, it has expected the exits in r.exits.
+	if !r.Passed || r.Failure != nil || len(r.Skipped) > 0 {
 		all = slices.Concat(r.exits, t.With.missingLogin(r))
 	}
 	if r.TimedOut {
@@ -148,7 +149,7 @@ const withoutDocker = "configure the service to start no containers, and name it
 // serviceLimit returns the remedy for a server that windtunnel races would refuse as a further value of --with, or
 // nothing. The arguments are the results of serverAt.
 func (t Test) serviceLimit(value, name string) string {
-	switch server, _ := parseServer(value); { // Only Docker gives an error.
+	switch server, _ := parseServer(value); { // parseServer fails only for dockerServer.
 	case !t.Traits.IsService:
 	case value == dockerServer:
 		return "it looks for Docker: " + withoutDocker

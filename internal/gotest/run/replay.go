@@ -24,7 +24,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 	t = t.asRecorded(file)
 	if probe, err := t.Run(ctx, Options{}); portable.Refused(err) {
 		t.NeedsLinux = err
-	} else if err == nil { // otherwise the replay has the error, too
+	} else if err == nil { // Any other error recurs in the replay, which reports it.
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
 		// The recorded date holds unless it makes the test fail in another way, as after the renewal of a certificate.
 		if !t.begins.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {

@@ -14,8 +14,8 @@ import (
 )
 
 // SharedResults keeps the results that the runs of a test share, such as its serial runs: see control.GetShared. They
-// depend on no choice, so a run is the same whether it finds one here or has to wait for it. The zero value is ready,
-// and safe for concurrent use.
+// depend on no choice, so a run is the same whether it finds a result here or has to wait for it. The zero value is
+// ready, and safe for concurrent use.
 type SharedResults struct {
 	mu      sync.Mutex
 	results map[sharedKey]func() ([]byte, error)
@@ -30,7 +30,7 @@ type sharedKey struct {
 // maxSharedBytes bounds the memory of SharedResults, which then begins anew.
 const maxSharedBytes = 256 << 20
 
-// get calls compute, unless it has the result. An error is not kept.
+// get returns the cached result for a key, or else calls compute and caches its result. Errors are not cached.
 func (s *SharedResults) get(key sharedKey, compute func() ([]byte, error)) ([]byte, error) {
 	if s == nil {
 		return compute()

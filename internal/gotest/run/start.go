@@ -41,9 +41,9 @@ type Start struct {
 	Shareable     bool `json:"shareable,omitempty"`
 	UsesClock     bool `json:"uses_clock,omitempty"`
 	TestUsesClock bool `json:"test_uses_clock,omitempty"`
-	Random        bool `json:"random,omitempty"` // it draws random numbers, or seeds a generator with the time
+	Random        bool `json:"random,omitempty"` // the start draws random numbers, or seeds a generator with the time
 	Costly        bool `json:"costly,omitempty"`
-	// Concurrent reports that it starts goroutines, and TestConcurrent that goroutines run during the test.
+	// Concurrent reports that the start launches goroutines, and TestConcurrent that goroutines run during the test.
 	Concurrent     bool `json:"concurrent,omitempty"`
 	TestConcurrent bool `json:"test_concurrent,omitempty"`
 }
@@ -82,7 +82,7 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
 		return false
 	}
-	weights := []uint32{1, 0} // A replay gets its recorded answer in any case.
+	weights := []uint32{1, 0} // The weights do not affect a replay, which gets its recorded answer.
 	if t.CommonStarts {
 		weights[1] = t.start.OwnEvery() - 1
 	}
@@ -94,7 +94,7 @@ func (t Test) choosePreemption(chooser choice.Chooser) bool {
 	if t.model.older != currentModel.older || t.Cluster || t.With != nil {
 		return false
 	}
-	weights := []uint32{1, 0} // A replay gets its recorded answer in any case.
+	weights := []uint32{1, 0} // The weights do not affect a replay, which gets its recorded answer.
 	if t.start.Concurrent {
 		weights[1] = 7
 	}
@@ -145,8 +145,9 @@ func (t Test) workVariables(p overlay.Run, play Play) (atStart, later string) {
 	if !p.Sharing.CommonStart || play.Test != "" {
 		return work, ""
 	}
-	placeholder := t.work(math.MaxUint64, play).Variable()          // The start must not see the seed.
-	return placeholder, fmt.Sprintf("%-*s", len(placeholder), work) // JSON may end with spaces.
+	placeholder := t.work(math.MaxUint64, play).Variable() // The start must not see the seed.
+	// Pad to the same length; JSON allows trailing spaces.
+	return placeholder, fmt.Sprintf("%-*s", len(placeholder), work)
 }
 
 // MayNeedOwnStart reports whether a failure may be rarer in runs with the common start.

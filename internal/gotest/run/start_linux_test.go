@@ -289,11 +289,11 @@ func checkCancel(t *testing.T, p gotest.Package) {
 		_, err := process.Start(ctx)
 		ended <- err
 	}()
-	fifo, err := os.Open(path) // It returns when the test runs.
+	fifo, err := os.Open(path) // Open blocks until the test runs.
 	require.NoError(t, err)
 	defer fifo.Close()
 	cancel()
 	require.ErrorIs(t, <-ended, context.Canceled)
-	_, err = io.ReadAll(fifo) // It returns when its process has ended.
+	_, err = io.ReadAll(fifo) // ReadAll blocks until the test's process has ended.
 	require.NoError(t, err)
 }

@@ -24,16 +24,17 @@ import (
 // Test is one test of a package, with the settings that all of its runs share.
 type Test struct {
 	Package gotest.Package
-	Name    string     // "TestX", or "TestX/sub" with a pattern for its subtests
-	Args    []string   // The test binary gets these arguments.
-	OwnArgs []string   // The user's arguments come last, because the first that is no flag ends the flags.
+	Name    string   // "TestX", or "TestX/sub" with a pattern for its subtests
+	Args    []string // The test binary gets these arguments.
+	// OwnArgs has the user's arguments. They come last, because flag parsing stops at the first non-flag argument.
+	OwnArgs []string
 	Outside bool       // connections to other machines are allowed
 	With    *Localhost // With is nil if the test has no servers on localhost.
 	Harness Harness    // GoTest by default
 	Traits  Traits
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
-	// Features has the settings.BusyFeatures of its runs.
+	// Features has the settings.BusyFeatures of the test's runs.
 	Features settings.Features
 	// These three fields apply to the runs of Scenario and Planned. MayBeTimeout selects the failures that get a
 	// control run without long delays. With MarksTimeouts, every failure gets that control run, but its result only
@@ -50,7 +51,7 @@ type Test struct {
 	NodePrograms *nodes.Programs      // builds the programs that the test starts on nodes
 	Assertions   *assertions.Binaries // If it is nil, assertions are not judged.
 	Cover        *cover.Counters      // the blocks that runs reach; may be nil
-	Shared       *SharedResults       // If it is nil, each run computes them again.
+	Shared       *SharedResults       // If it is nil, each run computes the shared results again.
 
 	SourceTree   *sourcetree.Tree // If it is nil, all runs take place in the user's module.
 	RunServers   *runserver.Pool  // If it is nil, each run is a new process.
@@ -65,14 +66,14 @@ type Test struct {
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
 type Profile struct {
 	Timeout time.Duration // see overlay.Run.IgnoresLoad
-	Points  uint64        // how often its goroutines synchronise in a run without delays
+	Points  uint64        // how often the test's goroutines synchronise in a run without delays
 	// MaxSteps is how often goroutines may be picked to run before the test counts as one that does not end; 0: no
 	// limit.
 	MaxSteps uint64
 	// EndsAll says that a goroutine that is left when the test has ended is a failure.
 	EndsAll  bool
-	Programs bool // it generates programs by package sim/ops; its name may have one, as in "TestPool/Put;Close"
-	Cluster  bool // it starts nodes by package sim/cluster
+	Programs bool // the test generates programs by package sim/ops; Name may select one: "TestPool/Put;Close"
+	Cluster  bool // the test starts nodes by package sim/cluster
 	// Inexact says that runs with the same choices may differ, so a failure counts only if it comes again.
 	Inexact bool
 	// Races is what Traits.Recorded gave to the replayed failure file. It is empty in a search.
@@ -81,13 +82,14 @@ type Profile struct {
 	NeedsLinux error
 
 	realSockets bool      // see overlay.Run.RealSockets
-	servers     bool      // some of its nodes run installed servers
+	servers     bool      // some of the test's nodes run installed servers
 	begins      time.Time // see Baseline.Begins
 	model       model
 	start       Start
-	// hasWrongResult says that a control has confirmed a failure. All copies of a test with Programs share it.
+	// hasWrongResult says that a control run has confirmed a wrong result. All copies of a test with Programs share
+	// it.
 	hasWrongResult *atomic.Bool
-	hasLivelock    *atomic.Bool // the same for a livelock of a Cluster
+	hasLivelock    *atomic.Bool // like hasWrongResult, for a livelock of a Cluster
 }
 
 // ScenarioName returns the name of the test as a scenario.
@@ -126,12 +128,12 @@ type Traits struct {
 	IsService       bool // The tests are groups of windtunnel races, which has other flags than windtunnel test.
 
 	// Each of these functions may be nil.
-	Recorded func(Test) settings.Document // returns what its failure files need to run a test again
+	Recorded func(Test) settings.Document // returns what a failure file needs to run the test again
 	// OneBaseline reports that the test's runs are too costly for a second baseline run. Only the search then checks
 	// determinism.
 	OneBaseline func(Test) bool
-	Weight      func(Test) int  // returns its share of the time of a search, relative to other tests
-	Confine     func(*exec.Cmd) // keeps a process from starting others, and within its TMPDIR
+	Weight      func(Test) int  // returns the test's share of the search time, relative to other tests
+	Confine     func(*exec.Cmd) // keeps a process from starting processes, and from writing outside its TMPDIR
 }
 
 // GoTest is the Harness of a binary that go test has built.

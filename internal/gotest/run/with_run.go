@@ -31,7 +31,7 @@ func (w With) Prepare(ctx context.Context) (*Localhost, error) {
 	if portable.On {
 		return nil, fmt.Errorf("--with %w", portable.NeedsLinux("it runs installed servers"))
 	}
-	servers, _ := w.servers() // they are valid
+	servers, _ := w.servers() // Validate has accepted the servers.
 	setup := nodes.Setup{Command: w.Setup, Folder: w.Folder, Env: w.environ(os.Environ(), servers)}
 	local, err := nodes.PrepareLocal(ctx, servers, w.hasDocker(), setup)
 	if err != nil {

@@ -102,7 +102,7 @@ func (e *Engine) countFailures(report *Report) {
 	}
 }
 
-// countFailed adds the ends of some runs whose failure stands to an account.
+// countFailed adds failing runs to an account. Their failure f stands: no control run has explained it away.
 func countFailed(a *account.Account, test run.Test, f *explore.Failure, runs int) {
 	a.AddFailed(account.Facts{Accepted: test.Accepts != nil && test.Accepts(f)}, runs)
 }

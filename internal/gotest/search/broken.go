@@ -91,8 +91,8 @@ func (r *roster) tryPlainly(
 	return b, remark, plain
 }
 
-// runPlainly returns how often a test fails with plain go test, or no runs if that is not known. A test that fails at
-// once there is judged after the tests that precede it, as the user runs it.
+// runPlainly returns how often a test fails with plain go test, or a rate without runs if that is not known. If the
+// test fails in every run by itself, it is tried again after the tests that precede it, as go test would run it.
 func (r *roster) runPlainly(test run.Test, b run.Baseline) settings.Rate {
 	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
 	x := r.build.explainer()

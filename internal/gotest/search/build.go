@@ -36,11 +36,13 @@ type Build struct {
 	Folder   string // temporary, for the binaries
 	Overlay  overlay.Overlay
 	Packages []gotest.Package
-	Selected []gotest.Package // those that the patterns match, also without tests; only for their failure files
-	Programs *nodes.Programs  // what tests start on nodes
+	// Selected has all packages that the patterns match, even those without tests. It is used only to find their
+	// failure files.
+	Selected []gotest.Package
+	Programs *nodes.Programs // what tests start on nodes
 
 	env       *env
-	cache     string          // the folder for what calls share
+	cache     string          // the folder for data that calls of the command share
 	counters  *cover.Counters // nil without Cover or Watch
 	localhost *run.Localhost  // nil without Config.With
 	binaries  *assertions.Binaries
@@ -163,7 +165,7 @@ func (b *Build) compile(packages []gotest.Package, folder string, flags []string
 		}
 		failed[i] = packages[i].Build(b.env.ctx, o, folder, own)
 	}
-	build(0) // the others find the standard library compiled
+	build(0) // Build one package first, so that the other builds find the standard library compiled.
 	inParallel(b.env.Parallel, len(packages)-1, func(i int) { build(i + 1) })
 	return errors.Join(failed...)
 }
@@ -210,7 +212,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	if b.env.Postpones != nil {
 		test.Postpones = func(f *explore.Failure) bool { return b.env.postpones(test, f) }
 	}
-	if b.env.Without != "" { // it may name subtests
+	if b.env.Without != "" { // The pattern of -skip may name subtests, which only the test binary can skip.
 		test.Args = append(test.Args, "-test.skip="+b.env.Without)
 	}
 	if b.env.Short {
@@ -231,7 +233,7 @@ func WorkingFolder() string {
 	return cmp.Or(folder, ".")
 }
 
-// inParallel calls do for 0 to n-1, several at a time; 0 means one per core.
+// inParallel calls do(0) to do(n-1), with at most workers calls at a time. If workers is 0, it uses one per core.
 func inParallel(workers, n int, do func(int)) {
 	var running sync.WaitGroup
 	free := make(chan struct{}, cmp.Or(workers, runtime.GOMAXPROCS(0)))

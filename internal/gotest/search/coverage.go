@@ -11,7 +11,7 @@ type Coverage struct {
 	Searched int `json:"searched"`
 	Hardly   int `json:"hardly"` // tests with fewer than enoughRuns runs
 	Not      int `json:"not"`
-	Skipped  int `json:"skipped,omitempty"` // the tests of Not that skip themselves
+	Skipped  int `json:"skipped,omitempty"` // how many of the tests in Not skip themselves
 }
 
 // Coverage returns how much of the tests was searched.

@@ -16,7 +16,7 @@ import (
 type Enumeration struct {
 	Base       uint64
 	Seeds      int
-	Until      time.Time // nothing new begins after it
+	Until      time.Time // no new work begins after this time
 	Parallel   int       // the number of calls that InParallel makes at once
 	InParallel func(count int, do func(i int))
 	Report     func(Enumerated) // safe for concurrent use
@@ -98,7 +98,7 @@ func (s *scheduler) noteEnumerated(part Enumerated) {
 		s.watch.saw(explore.Ran{Scenario: scenario})
 	}
 	r.tests[scenario], r.orders[scenario] = part.Test, part.Orders
-	// A merge of shards takes a test without any run for one that was not searched.
+	// Record one run, or a merge of shards would report the test as not searched.
 	if len(part.Found)+part.Passed == 0 && part.Orders.Count > 0 {
 		s.env.Recorder.Saw(explore.Ran{Scenario: scenario})
 	}

@@ -20,16 +20,17 @@ import (
 type candidate struct {
 	test         run.Test
 	baseline     *run.Baseline // nil until the first run
-	admitted     bool          // its baseline is final, and has been accounted for
-	part         bool          // it is a subtest of a suite
-	before       Progress      // of earlier calls
+	admitted     bool          // the test's baseline is final, and has been accounted for
+	part         bool          // the test is a subtest of a suite
+	before       Progress      // the progress of earlier calls
 	tookBefore   time.Duration // the length of a run without delays in earlier calls
-	limit        time.Duration // of the latest run
-	maxLimit     time.Duration // 0: only the time of the search bounds it
+	limit        time.Duration // the time limit of the latest run
+	maxLimit     time.Duration // the upper bound of limit; 0: only the time of the search bounds limit
 	began, ended time.Time     // of the latest baseline
 }
 
-// slow reports whether the test has not ended within its limit. It may get a longer one.
+// slow reports whether the test has not ended within its limit. It is false once the limit cannot be doubled within
+// maxLimit.
 func (c *candidate) slow() bool {
 	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
 }
@@ -180,8 +181,9 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 	s.watch.sawBaseline(c.test, b)
 }
 
-// shuffle returns a random order, so that another call reaches other tests if there is no time for all. The tests of a
-// package stay together, for its run servers, except that those which earlier calls have searched come last.
+// shuffle returns a random order of the tests, so that the next call reaches other tests if there is no time for all.
+// The tests of a package stay together, so that they can reuse its run servers. Tests that earlier calls have searched
+// come last.
 func shuffle(tests []*candidate, seed uint64) []int {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
 	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }

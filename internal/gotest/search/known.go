@@ -22,7 +22,7 @@ type knownFailure struct {
 	finding  explain.Finding
 	pkg      gotest.Package
 	scenario string   // the test whose search owns the file
-	also     []string // other tests in which the file stands for its failure
+	also     []string // other tests that fail in the same way, and that the file covers, too
 	stored   verdict.Stored
 	// seen is the failure as this search has had it, in the replay or later. It is nil until then.
 	seen *explore.Failure
@@ -42,7 +42,7 @@ func (k *knownFailure) covers(scenario string) bool {
 	return path == k.pkg.Path && (isOwn(name) || isOwn(topOf(name)) || slices.ContainsFunc(members, isOwn))
 }
 
-// find returns the known failure that a failure of a scenario is, or nil.
+// find returns the known failure that matches the failure f of a scenario, or nil.
 func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure {
 	var unseen *knownFailure
 	for _, k := range all {

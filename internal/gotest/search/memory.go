@@ -56,7 +56,7 @@ func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
 		return m, err
 	}
 	m.Binary = fmt.Sprintf("%x", digest.Sum(nil))
-	text, _ := os.ReadFile(m.path) // A file that cannot be read is like a damaged one.
+	text, _ := os.ReadFile(m.path) // An unreadable file is ignored below, like a damaged file.
 	earlier := Memory{path: m.path}
 	if json.Unmarshal(text, &earlier) != nil || earlier.Format != m.Format || earlier.Binary != m.Binary ||
 		earlier.Tests == nil || earlier.Suites == nil {

@@ -237,7 +237,7 @@ func hasMemberOf(group, test run.Test) bool {
 // narrow leaves out the members of a group that its failure does not need.
 func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Found) {
 	cause, choices := found.Outcome.Failure, found.File.Choices
-	if cause.Blocked { // Its delays are not known.
+	if cause.Blocked { // A blocked run is killed, so its delays are not known.
 		return group, found
 	}
 	shrinking := explore.Shrinking{For: narrowingTime, Parallel: 1}
@@ -259,7 +259,7 @@ func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Foun
 	return group, found
 }
 
-// nameNeighbors gives the finding of a group to the member that has failed first in a log, or else to the last one.
+// nameNeighbors gives the finding of a group to the member that has failed first in a log, or else to the last member.
 func nameNeighbors(f *explain.Finding, log records.Log) {
 	members := gotest.Neighbors(f.Test)
 	if members == nil {

@@ -119,7 +119,8 @@ func (r *recorder) recordEarly(test run.Test, found explore.Found, repeat string
 	r.record(f)
 }
 
-// write writes the final file of a failure to a path. It replaces no file but an early one of this search.
+// write writes the final file of a failure to a path. It overwrites a file only if recordEarly has written that file
+// in this search.
 func (r *recorder) write(path string, file explore.File) (string, error) {
 	if slices.Contains(r.early, path) && !slices.Contains(r.final, path) {
 		r.final = append(r.final, path)

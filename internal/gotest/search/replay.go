@@ -27,7 +27,7 @@ type replayer struct {
 	lost       knownFailures              // the files whose replays did not have their failures
 	unaccepted map[string][]explore.Found // by scenario, the other failures that accepted files have met
 	unwritten  []findings.Kept            // see Result.Unwritten
-	aside      account.Account            // the runs that have failed beside the replays that have passed
+	aside      account.Account            // the other runs that have failed during replays that have passed
 	omitted    account.Account            // a gap for each file that was not replayed
 }
 
@@ -80,7 +80,7 @@ func (p *replayer) replayAlone(
 // search. A failure that a package has accepted is also accepted in that folder.
 func (p *replayer) replayKept(packages []gotest.Package, all []run.Test) {
 	for _, pkg := range packages {
-		folder := pkg.FailureFolder(WorkingFolder()) // Packages of the module cache share one.
+		folder := pkg.FailureFolder(WorkingFolder()) // Packages in the module cache share one folder.
 		accepted, err := gotest.ReadAccepted(folder)
 		p.env.problem(err)
 		own := slices.DeleteFunc(slices.Clone(all), func(t run.Test) bool { return t.Package.Path != pkg.Path })
@@ -93,7 +93,8 @@ func (p *replayer) replayKept(packages []gotest.Package, all []run.Test) {
 
 var errNoSchedule = errors.New("only a loop of go test has had this failure; `windtunnel verify` repeats that loop")
 
-// replayOne replays a kept failure for the search of a scenario. accepted is why it does not count, if it does not.
+// replayOne replays a kept failure for the search of a scenario. accepted is the user's reason for accepting the
+// failure, or empty.
 func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept, accepted string) {
 	if settings.Read(kept.File.Config).Loop != "" {
 		p.omit(kept, errNoSchedule.Error())
@@ -212,7 +213,7 @@ func (p *replayer) replayed(test run.Test, r findings.Replayed) explain.Finding 
 	return p.findingOf(test, r, &a)
 }
 
-// findingOf is replayed with the narrative of the run, which may be nil.
+// findingOf is like the method replayed, but takes the narrative of the run, which may be nil.
 func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Narrative) explain.Finding {
 	f := findingOf(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, p.env.replayCommand(r.Path)
@@ -222,7 +223,7 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 	}
 	if a != nil {
 		describe(&f, *a, r.Choices)
-		if r.Verdict != explore.Identical { // which choices matter is not known any more
+		if r.Verdict != explore.Identical { // The run differs, so it is no longer known which choices matter.
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
 		}
 		writeCluster(p.env, &f, r.Kept, *a)
@@ -266,7 +267,8 @@ func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[stri
 	}
 }
 
-// acceptedFirst orders files so that a failure is known as accepted before another file meets it.
+// acceptedFirst puts the accepted files first, so that a failure is known to be accepted before the replay of another
+// file has it.
 func acceptedFirst(kept []findings.Kept, accepted map[string]string) []findings.Kept {
 	rank := func(k findings.Kept) int { return min(len(accepted[k.Path]), 1) }
 	return slices.SortedStableFunc(slices.Values(kept), func(a, b findings.Kept) int { return rank(b) - rank(a) })

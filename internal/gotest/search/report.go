@@ -268,7 +268,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	return f
 }
 
-// keep writes the files of a finding. It measures the rates of a reduced one within a time.
+// keep writes the files of a finding. It measures the rates of a reduced failure within a time.
 func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation, reduced bool, limit time.Duration) {
 	stored := r.env.identifying(test, e.Cause)
 	stored.Rate, stored.Busy, stored.Lines = settings.Rate{Failed: f.Times, Runs: f.Runs}, r.env.Busy, linesOf(e, *f)
@@ -345,7 +345,7 @@ func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
 		r.env.problem(fmt.Errorf("keep the disks of a failure: %w", err))
 		return
 	}
-	// Disks may be large, and follow from the failure's file.
+	// Keep the disks out of git: they may be large, and can be recreated from the failure file.
 	r.env.problem(os.WriteFile(filepath.Join(folder, ".gitignore"), []byte("*\n"), 0o600))
 	f.Disks = ShortPath(folder)
 }
@@ -400,10 +400,11 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 	return "no time was left; use a longer --for"
 }
 
-// confirmProgram writes the failure of a program as a plain Go test. If that does not fail, the program is tried as
-// other tests are.
+// confirmProgram writes the failure of a program as a plain Go test. If that test does not fail, the failure is
+// confirmed with sleeps, like the failure of any other test.
 func (r *reducer) confirmProgram(f *explain.Finding, e explain.Explanation) {
-	isConfined := r.env.traits.Generator != nil // Check would start a process.
+	// Generated tests must run confined, but Confirm would start an unconfined process.
+	isConfined := r.env.traits.Generator != nil
 	if f.File != "" && r.writePlain(f, e.Test, e.Narrative) || isConfined {
 		return
 	}
@@ -421,7 +422,7 @@ func (r *reducer) writePlain(f *explain.Finding, test run.Test, a narrative.Narr
 	path := findings.Beside(f.File, "_test.go")
 	if r.env.Folder != "" { // go test ./... must not take the folder for a package
 		path = filepath.Join(r.env.Folder, "testdata", filepath.Base(path))
-		r.env.warn(os.MkdirAll(filepath.Dir(path), 0o755)) // WritePlain then fails, too.
+		r.env.warn(os.MkdirAll(filepath.Dir(path), 0o755)) // If this fails, WritePlain fails, too.
 	}
 	plain, err := r.explainer().WritePlain(r.env.ctx, test, a, path)
 	if err != nil {

@@ -32,11 +32,11 @@ type Result struct {
 	// Unwritten has a file for each failure that the report shows without one: a failure that another finding explains,
 	// or that the replay of another failure has met. Accepting the findings needs them.
 	Unwritten []findings.Kept
-	Problems  []error // Each fails the search, such as a file that could not be replayed.
+	Problems  []error // Problems has errors that fail the search, such as a file that could not be replayed.
 	// Assertions has the assertions of the programs, and the checks of clusters.
 	Assertions []assertions.Count
 	properties []assertions.Count // Assertions without the counters of the suite, such as "nothing was checked"
-	// Total has the counts of all calls with the same folder; nil without one.
+	// Total has the counts of all calls with the same folder; nil without a folder.
 	Total   *shards.Tally
 	Novelty planner.Novelty
 	Places  planner.PlaceCounts
@@ -100,16 +100,17 @@ type Searchable struct {
 	Earlier int      `json:"earlier_runs,omitempty"` // Earlier calls have made these runs.
 	Alone   bool     `json:"one_schedule,omitempty"` // no other goroutine runs beside the test
 	Seconds float64  `json:"seconds,omitempty"`      // A run without delays takes this long.
-	Notes   []string `json:"notes,omitempty"`        // Notes say what it wanted from outside.
-	Reason  string   `json:"reason,omitempty"`       // Reason says why it was not searched.
-	// Account says how the runs of Runs have ended. It also has the failing runs that others have replaced.
+	Notes   []string `json:"notes,omitempty"`        // what the test tried to reach outside
+	Reason  string   `json:"reason,omitempty"`       // why the test was not searched
+	// Account says how the runs of Runs have ended. It also has the failing runs that control runs have replaced.
 	Account account.Account `json:"account,omitzero"`
-	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves its sockets.
+	// Inexact reports that runs with the same choices may differ, and RealSockets that the kernel serves the test's
+	// sockets.
 	Inexact     bool `json:"inexact,omitempty"`
 	RealSockets bool `json:"real_sockets,omitempty"`
 	// Throttled counts the runs of Runs and Earlier in which a rate limiter has kept concurrent requests apart.
 	Throttled int `json:"throttled_runs,omitempty"`
-	// Orders is the systematic search of a group of windtunnel races. Runs does not include them.
+	// Orders is the systematic search of a group of windtunnel races. Runs does not include its runs.
 	Orders Orders `json:"orders,omitzero"`
 	// Left is where goroutines are that the test leaves behind in every run: "cache.(*Cache).clean at cache.go:12".
 	Left []string `json:"left,omitempty"`
@@ -118,18 +119,18 @@ type Searchable struct {
 	// Skipped reports that the test, or TestMain, skips itself.
 	Skipped         bool           `json:"skipped,omitempty"`
 	SkippedSubtests []verdict.Skip `json:"skipped_subtests,omitempty"`
-	// Subtests has the subtests of a suite, whose runs are not part of Runs. MoreSubtests reports that it may have
-	// others.
+	// Subtests has the subtests of a suite, whose runs are not part of Runs. MoreSubtests reports that the suite may
+	// have more subtests than these.
 	Subtests     []Searchable `json:"subtests,omitempty"`
 	MoreSubtests bool         `json:"more_subtests,omitempty"`
-	// InSuite reports that a subtest needs the others. Its runs are the runs of its suite.
+	// InSuite reports that a subtest needs its sibling subtests. Its runs are the runs of its suite.
 	InSuite bool `json:"in_suite,omitempty"`
-	// NeedsLinux reports that the portable search cannot run it.
+	// NeedsLinux reports that the portable search cannot run the test.
 	NeedsLinux bool `json:"needs_linux,omitempty"`
 	Missing    bool `json:"-"` // the test has not started, or has no such subtest
 
-	skippedRuns    int  // the runs of Runs and Earlier in which it has skipped itself, or was not judged
-	lacksAloneRuns bool // it has one schedule, and the time has ended before enoughAloneRuns
+	skippedRuns    int  // how many of Runs and Earlier the test has skipped, or were not judged
+	lacksAloneRuns bool // the test has one schedule, and the time has ended before enoughAloneRuns
 }
 
 // Name returns the package with the test.

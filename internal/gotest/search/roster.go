@@ -25,12 +25,12 @@ type roster struct {
 	build *Build
 
 	selected     map[string][]string        // the whole tests of all shards, by package, in the order of the source
-	tests        map[string]run.Test        // those that can be searched, by scenario
-	examined     map[string]run.Baseline    // their baselines
-	orders       map[string]Orders          // how far their enumerations have come
-	enumerated   map[string][]explore.Found // the failures of their enumerations
+	tests        map[string]run.Test        // the tests that can be searched, by scenario
+	examined     map[string]run.Baseline    // the baselines of these tests
+	orders       map[string]Orders          // how far the enumeration of each test has come
+	enumerated   map[string][]explore.Found // the failures of each test's enumeration
 	passed       map[string]int             // see Enumerated
-	reports      []Report                   // their searches
+	reports      []Report                   // the reports of the tests' searches
 	tally        assertions.Tally
 	examples     account.Account // a gap for each Example and fuzz target
 	accounted    []Searchable    // the tests whose outcome is known
@@ -64,7 +64,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 			r.skip(Searchable{Package: p.Path}, err.Error())
 		} else if err != nil {
 			excluded := Searchable{Package: p.Path, Reason: err.Error(), NeedsLinux: portable.Refused(err)}
-			if !excluded.NeedsLinux && r.env.ctx.Err() == nil { // go test may fail, too.
+			if !excluded.NeedsLinux && r.env.ctx.Err() == nil { // The package may fail under go test, too.
 				excluded.Account = account.OfAside(account.BrokenPackage, 1)
 			}
 			r.exclude(excluded)
@@ -156,7 +156,7 @@ func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	for _, warning := range b.Warnings {
 		r.sayOnce(warning, "warning: "+warning)
 	}
-	if b.Obstacle == run.NoObstacle && b.Remedy != "" && len(b.Skipped) == 0 { // It passes without its server.
+	if b.Obstacle == run.NoObstacle && b.Remedy != "" && len(b.Skipped) == 0 { // The test passes without its server.
 		r.sayOnce(b.Remedy, fmt.Sprintf("%s may check less than it should: %s (said only for the first such test)",
 			test.ScenarioName(), b.Remedy))
 	}
@@ -167,7 +167,7 @@ func (r *roster) admitWithoutRuns(test run.Test) {
 	r.reports = append(r.reports, Report{Report: explore.Report{Scenario: test.ScenarioName()}})
 }
 
-// sayOnce prints a line, unless an earlier one had its topic.
+// sayOnce prints a line, unless it has already printed a line with the same topic.
 func (r *roster) sayOnce(topic, line string) {
 	if !slices.Contains(r.said, topic) {
 		r.said = append(r.said, topic)

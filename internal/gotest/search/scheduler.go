@@ -22,7 +22,7 @@ type scheduler struct {
 	memory    map[string]Memory // what earlier calls know of each package
 	round     Round             // the zero value, except in Engine.SearchAgain
 	began     time.Time         // when Config.For began
-	built     time.Duration     // the time spent on building programs by then
+	built     time.Duration     // the time that had been spent on building programs at began
 	took      time.Duration     // the time of the campaigns
 
 	all    []*candidate // tests and subtests

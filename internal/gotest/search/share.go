@@ -41,15 +41,16 @@ func (p *Progress) newness() float64 {
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone  bool // its baseline has one schedule
-	part   bool // it is a subtest of a suite
-	rivals int  // the number of other subtests with which it divides one share of the time
-	weight int  // how many times the time of another test it gets; 0 means 1
-	capped bool // All its orders were run, so the field most limits its random runs.
+	alone  bool // the test's baseline has one schedule
+	part   bool // the test is a subtest of a suite
+	rivals int  // the number of other subtests that divide one share of the time with this subtest
+	weight int  // the test's time as a multiple of a usual test's time; 0 means 1
+	capped bool // All orders of the test were run, so the field most limits its random runs.
 	most   int
-	over   bool          // it has had its seeds, its runs have nothing new, or it is settled
+	over   bool          // the test has used its seeds, has stopped showing anything new, or is settled
 	took   time.Duration // A run without delays takes this long.
-	// onlyEarlier reports that all of its runs are from earlier calls, so that it does not count as searched yet.
+	// onlyEarlier reports that all of the test's runs are from earlier calls, so that it does not count as searched
+	// yet.
 	onlyEarlier bool
 	begun       int // runs that this search has begun
 	active      int // runs that have not ended
@@ -124,7 +125,8 @@ func (c *contender) need() time.Duration {
 // clusters, share their time equally: the first runs of a test find more failures than its twentieth.
 const maxCheapNeed = 2 * time.Second
 
-// cheapest returns for each test whether it is among those with the least needs, which fit into some time together.
+// cheapest selects the tests with the smallest need, as many as fit into the total time. The result is true at the
+// index of each selected test.
 func cheapest(tests []contender, total time.Duration) []bool {
 	var open []int
 	for i := range tests {
@@ -146,7 +148,7 @@ type focus struct {
 	enoughWithin time.Duration // only under-explored tests with at most this need
 	maxRun       time.Duration // only tests whose run takes at most this long
 	onlyFirst    bool          // only tests that have had no run in this search
-	among        []bool        // only these, by index
+	among        []bool        // only the tests at whose index it is true
 }
 
 func (f focus) has(test int, c *contender) bool {

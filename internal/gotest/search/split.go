@@ -31,7 +31,7 @@ type divided struct {
 	*candidate
 	list     subtests.List
 	unlisted error   // why the list is empty, or nil
-	parts    []*part // none if it is no suite
+	parts    []*part // empty if the test is no suite
 }
 
 // A part is a subtest that runs without the others.
@@ -41,8 +41,8 @@ type part struct {
 	test        run.Test
 	inSuite     bool // see Searchable
 	failed      bool
-	alone       account.Account                     // the failing runs of its baseline, if it is inSuite
-	unconfirmed map[verdict.Identity]account.Reason // the failures that it has had only alone
+	alone       account.Account                     // the failing runs of the part's baseline, if inSuite is set
+	unconfirmed map[verdict.Identity]account.Reason // the failures that the part has had only when run alone
 }
 
 // whyUnconfirmed returns why a failure that the part has had alone is set aside.
@@ -166,8 +166,8 @@ type ruling int
 
 const (
 	isNew     ruling = iota
-	duplicate        // the suite, or another of its parts, reports it
-	onlyAlone        // the part may depend on the others
+	duplicate        // the suite, or another of its parts, reports the failure
+	onlyAlone        // the part fails only when run alone, so it may depend on the other subtests
 )
 
 // judge returns whether the failure of a test counts. The first call for the failure of a part tries it in the suite.
@@ -181,7 +181,7 @@ func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 		return isNew
 	case s.known.find(s.owner(scenario), cause) != nil:
 		p.failed = true
-		return isNew // The reducer adds it to the count of the known failure.
+		return isNew // The reducer adds these runs to the count of the known failure.
 	case s.causes[id] == "" && p.unconfirmed[id.Identity] == "":
 		inSuite := func(account.Control) account.Outcome { return s.tryInSuite(p, test, found) }
 		if reason := account.Decide(account.Facts{Alone: true}, inSuite); reason != "" {

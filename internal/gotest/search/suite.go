@@ -35,7 +35,7 @@ type Suite interface {
 	IsEnumerated(choices explore.Choices) bool
 	// Describe adds what only the suite knows to a finding.
 	Describe(f *explain.Finding) error
-	// Merge orders findings for the report, and separates those that another one explains.
+	// Merge orders findings for the report, and separates those that another finding explains.
 	Merge(all []explain.Finding) (kept, merged []explain.Finding)
 	// Summarize says in lines what the runs have met, and returns the assertions that these lines do not cover.
 	Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count)
@@ -64,7 +64,7 @@ type Traits struct {
 
 // A Generator has written the tests of a Suite. Some of their runs have the race detector.
 type Generator interface {
-	// Untested returns what it could generate no test for, with the reasons.
+	// Untested returns the things for which no test could be generated, with the reasons.
 	Untested() []Searchable
 	// Source returns the file with a test.
 	Source(t run.Test) string

@@ -29,7 +29,7 @@ func (r *roster) checkTestdata(untouched []gotest.Package) {
 		}
 		folder := filepath.Join(p.Folder, gotest.DefaultFailures)
 		r.build.tree.Refresh(p)
-		others, _ := os.ReadDir(filepath.Dir(folder)) // What cannot be read is no input of a test.
+		others, _ := os.ReadDir(filepath.Dir(folder)) // If the folder cannot be read, no test reads it either.
 		if broken := r.brokenReader(p); broken != "" {
 			r.env.printf("warning: go test now fails: %s reads the new folder %s; %s\n",
 				broken, ShortPath(folder), moveFailures)
@@ -46,7 +46,7 @@ func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 		if test.Package.Path != p.Path || !b.ListsTestdata || b.Found != nil {
 			continue
 		}
-		test.RunServers = nil // The start may list the folder.
+		test.RunServers = nil // Use a new process: package initialization or TestMain may list the folder.
 		if now, err := test.Run(r.env.ctx, run.Options{}); err == nil && now.Failure != nil {
 			return name
 		}

@@ -19,14 +19,14 @@ const maxNeighbors = 10_000
 // A moduleCopy is a copy of a module, below folders with the names of the module's ancestors. The other entries of
 // these folders are links to the user's files, so that a test can read "../" or another module of its workspace.
 //
-// Unless a comment says otherwise, a path is the user's.
+// Unless a comment says otherwise, a path refers to the user's tree, not to the copy.
 type moduleCopy struct {
 	module *module
 	folder ownFolder
 	paths  *strings.Replacer // see View.UserPaths
 
-	version uint64            // of the module, at the latest update
-	files   map[string]copied // all that is no folder; nil before the first update
+	version uint64            // module.version at the latest update
+	files   map[string]copied // all entries except folders; nil before the first update
 	links   map[string]string // the symbolic links, and where each leads
 	exits   shm.Zones         // the links that lead out of the copy
 }

@@ -31,7 +31,7 @@ func newOwnFolder() (f ownFolder, err error) {
 	if f.path, err = group.TempFolder("copy"); err != nil {
 		return f, err
 	}
-	f.path, _ = filepath.Abs(withoutLinks(f.path)) // After an error, OpenRoot fails.
+	f.path, _ = filepath.Abs(withoutLinks(f.path)) // If Abs fails, OpenRoot below reports an error.
 	f.lock = flock.New(filepath.Join(f.path, lockName))
 	if f.Root, err = os.OpenRoot(f.path); err != nil {
 		return f, errors.Join(err, os.Remove(f.path))
@@ -65,7 +65,7 @@ func (f ownFolder) remove() {
 
 // removeAbandoned removes the copies of searches that were killed.
 func removeAbandoned() {
-	entries, _ := os.ReadDir(os.TempDir()) // Without the list, they stay.
+	entries, _ := os.ReadDir(os.TempDir()) // If the folder cannot be listed, the abandoned copies stay.
 	for _, entry := range entries {
 		if !entry.IsDir() || !strings.HasPrefix(entry.Name(), "windtunnel-copy-") {
 			continue

@@ -23,9 +23,9 @@ const unseen = shm.UsesProcess | shm.UsesC
 // An Ending is how a process has ended.
 type Ending struct {
 	Log            records.Log
-	Passed, Failed bool // neither, if it was killed or has not started
+	Passed, Failed bool // both are false if the process was killed or has not started
 	HasDelays      bool
-	IsFinal        bool // it must not be repeated, unless the overlay has stopped it
+	IsFinal        bool // the run must not be repeated, unless the overlay has stopped it
 }
 
 // A placement is the state of one run, which may take several processes.

@@ -19,9 +19,9 @@ const (
 	maxEntries = 500_000
 )
 
-// A module lends its copies to one run at a time.
+// A module lends each of its copies to one run at a time.
 type module struct {
-	name, root string // its folder as the go command names it, and without links
+	name, root string // the module's folder as the go command names it, and with symbolic links resolved
 	temporary  string // os.TempDir without links
 
 	version atomic.Uint64 // counts the runs that may have changed the user's files

@@ -67,7 +67,7 @@ func (s *syncer) sync(path string, all bool) error {
 	return s.create(path, original)
 }
 
-// create leaves out sockets, pipes and devices.
+// create copies a file, folder or symbolic link. It leaves out sockets, pipes and devices.
 func (s *syncer) create(path string, original fs.FileInfo) (err error) {
 	switch original.Mode().Type() {
 	case fs.ModeDir:
@@ -110,7 +110,7 @@ func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMo
 
 func (s *syncer) copyFile(path string, original fs.FileInfo) error {
 	from, err := os.Open(path)
-	if errors.Is(err, fs.ErrPermission) { // The test cannot read it either.
+	if errors.Is(err, fs.ErrPermission) { // The test cannot read the original either, so create an unreadable file.
 		return s.folder.WriteFile(nameOf(path), nil, 0)
 	}
 	if err != nil {

@@ -27,7 +27,7 @@ type suite struct {
 	folder  string       // of the package, without links
 	running sync.RWMutex // A run that must be alone holds it for writing, and all others for reading.
 
-	// Tree.mu guards these.
+	// Tree.mu guards the fields below.
 	modes        map[string]mode // by top-level test
 	isSerialized bool
 }

@@ -7,11 +7,11 @@ import (
 )
 
 // The numbers of a subtest's goroutines depend on how many subtests ran before it, and the numbers of their points on
-// what those have initialized. An anchor describes a delay without either: by the ancestors of its goroutine, and by
-// the site at which it takes place.
+// what those earlier subtests have initialized. An anchor describes a delay without either: by the ancestors of its
+// goroutine, and by the site at which it takes place.
 type anchor struct {
 	like   *goroutine
-	site   uint64 // of the goroutine's latest step up to the delay; 0: it has had none
+	site   uint64 // the site of the goroutine's latest step up to the delay; 0 if there is no such step
 	nth    int    // how many earlier steps had that site
 	offset uint32 // points from that step to the delay
 	kind   overlay.Kind
@@ -20,7 +20,8 @@ type anchor struct {
 type goroutine struct {
 	id    uint32
 	depth int // 0 for the goroutine that starts the tests, 1 for the suite's goroutine
-	// branch is its ancestor that the suite or a timer has started, usually for a subtest, or else itself.
+	// branch is the goroutine's ancestor that the suite or a timer has started, usually for a subtest. Without such an
+	// ancestor, it is the goroutine itself.
 	branch   *goroutine
 	path     uint64 // a hash of the chain of goroutines from branch to this one
 	origin   uint64 // the last line of the module that its parent visited before starting it; 0: none
@@ -124,7 +125,7 @@ func (g *goroutine) point(a anchor) (_ uint32, ok bool) {
 }
 
 // resolve returns the delays that anchors stand for in this run. The rows of a table look alike, so an anchor may fit
-// several. Even attempts delay all of them, and odd ones a random half.
+// several goroutines. Even attempts delay all of these goroutines, and odd attempts a random half.
 func (t tree) resolve(anchors []anchor, attempt int) (delays []overlay.Delay) {
 	for _, a := range anchors {
 		matches := t.mostSimilar(a.like, attempt/2%2 == 0)

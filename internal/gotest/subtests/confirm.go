@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	maxAttempts   = 16 // to repeat a failure in the suite, each with other random numbers
-	maxRounds     = 3  // of an attempt: one delay may lead to the code of the next
+	maxAttempts   = 16 // attempts to repeat a failure in the suite, each with other random numbers
+	maxRounds     = 3  // rounds per attempt: a run may reach the code of a delay only after an earlier delay
 	minSearchRuns = 60
 	shrinkTime    = 20 * time.Second
 	attemptTime   = time.Minute // No attempt begins when the runs have used this much; see run.Result.Used.
@@ -52,7 +52,7 @@ func (l List) Companions(suite run.Test, name string, slow bool) (selections []r
 // delays at the same operations or in a short search. The first selection whose runs have a result decides.
 func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, companions []run.Test) account.Outcome {
 	cause, choices := found.Outcome.Failure, found.File.Choices
-	if cause.Blocked { // Its delays are not known.
+	if cause.Blocked { // A blocked run is killed, so its delays are not known.
 		return account.Unclear
 	}
 	shrunk, err := explore.Shrinking{For: shrinkTime, Parallel: 1}.Shrink(ctx, alone.Scenario(ctx).Body, found.File)
@@ -88,9 +88,9 @@ func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, compan
 type failure struct {
 	cause      *explore.Failure
 	anchors    []anchor
-	conditions explore.Choices // its choices other than delays
-	sites      map[uint32]bool // of its run
-	runs       int             // for searchIn; more if it was hard to find
+	conditions explore.Choices // the failing run's choices other than delays
+	sites      map[uint32]bool // the sites that the failing run has visited
+	runs       int             // the number of runs for searchIn; more if the failure was hard to find
 }
 
 // repeatIn finds out whether a test has the failure. That is Unclear if the test is too long to trace.

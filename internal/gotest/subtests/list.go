@@ -14,9 +14,9 @@ import (
 
 // A Subtest is a direct subtest of a suite, as it has run there without delays.
 type Subtest struct {
-	Name    string `json:"name"`             // without that of the suite
-	Tests   int    `json:"tests"`            // itself, and the subtests below it
-	Broken  bool   `json:"broken,omitempty"` // it has failed, or has not ended
+	Name    string `json:"name"`             // without the name of the suite
+	Tests   int    `json:"tests"`            // counts this subtest and the subtests below it
+	Broken  bool   `json:"broken,omitempty"` // the subtest has failed, or has not ended
 	Skipped bool   `json:"skipped,omitempty"`
 }
 
@@ -100,8 +100,8 @@ func parse(suite, output string) (all []Subtest) {
 	return all
 }
 
-// Starts reports whether a run of a test without delays starts a subtest, which has its full name. That is not known if
-// the run fails before, or hides its output.
+// Starts reports whether a run of a test without delays starts the subtest with the given full name. known is false if
+// the run fails before that subtest, or hides its output.
 func Starts(ctx context.Context, t run.Test, subtest string) (starts, known bool) {
 	t.Args = append(slices.Clip(t.Args), "-test.v=test2json")
 	r, err := t.Run(ctx, run.Options{})
@@ -110,8 +110,8 @@ func Starts(ctx context.Context, t run.Test, subtest string) (starts, known bool
 	return starts, starts || err == nil && r.Failure == nil && len(lines) > 0
 }
 
-// Failing returns the subtest that has failed in a run of a test, or nothing. A run without delays has to start it,
-// too, because a name may differ from run to run.
+// Failing returns the subtest that has failed in a run of a test, or nothing. It also returns nothing unless a run
+// without delays starts that subtest, because a subtest's name may differ from run to run.
 func Failing(ctx context.Context, t run.Test, log records.Log) string {
 	failed, _ := log.First(records.Failed)
 	if t.Programs || !strings.Contains(failed.Name, "/") || failed.Name == gotest.NameOf(t.Name) {

@@ -40,7 +40,7 @@ const (
 	skip action = "skip"
 )
 
-// outcome is how a test has ended. The one without a name is about its whole package.
+// outcome is how a test has ended. An outcome without a test name is about the whole package.
 type outcome struct {
 	pkg, test string
 	action    action
@@ -84,7 +84,7 @@ func outcomesOf(r search.Result, verbose bool) (all []outcome) {
 		switch t.Status {
 		case search.WasSkipped, search.CouldNotRun:
 			o.action, o.text = skip, "not searched: "+t.Reason+"\n"
-		case search.HasFailed: // Its findings decide.
+		case search.HasFailed: // The test's findings decide its outcome.
 			o.text = ""
 		case search.WasSearched:
 		}

@@ -20,7 +20,7 @@ func (s *suite) Doubt(ctx context.Context, t run.Test, f explain.Finding) accoun
 	if doubt := test.doubtOf(f); doubt != "" {
 		return account.Decide(account.Facts{Doubt: doubt}, nil)
 	}
-	p, _ := program.Parse(f.Program.Program) // doubtOf has parsed it.
+	p, _ := program.Parse(f.Program.Program) // doubtOf has already parsed the program without an error.
 	return rerun{ctx, t, *f.Program}.judge(test.Test, p, f.Kind == explain.NoEnd)
 }
 
@@ -47,7 +47,8 @@ func (g generated) doubtOf(f explain.Finding) account.Reason {
 	})
 }
 
-// isInPackageSync reports whether package sync has announced an access. Its stack then lacks the calling function.
+// isInPackageSync reports whether an access is one that package sync has reported to the race detector explicitly. The
+// stack of such an access lacks the calling function.
 func isInPackageSync(stack []records.Frame) bool {
 	return len(stack) > 0 && (stack[0].Function == "runtime.raceread" || stack[0].Function == "runtime.racewrite")
 }

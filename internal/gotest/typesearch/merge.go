@@ -37,13 +37,13 @@ func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 	})
 	for _, f := range merged {
 		if f.Plain != nil {
-			_ = os.Remove(f.Plain.File) // It does no harm if it stays.
+			_ = os.Remove(f.Plain.File) // A leftover file does no harm.
 		}
 	}
 	return kept, merged
 }
 
-// rank puts the findings first that best stand for others.
+// rank returns a sort key that is lower for the findings that best represent other findings.
 func (s *suite) rank(f explain.Finding) int {
 	const unshrunk, note = 3, 6
 	switch suspects := len(s.suspects(f)); {
@@ -62,7 +62,7 @@ func (s *suite) testOf(f explain.Finding) generated { return s.tests[testKey(f.P
 
 func (s *suite) suspects(f explain.Finding) []typetest.Access {
 	test := s.testOf(f)
-	if test.pkg == nil { // Only a failure file has that test.
+	if test.pkg == nil { // The test comes from a failure file, so its package was not analyzed.
 		return nil
 	}
 	return typetest.Suspects(test.pkg.Accesses(f.Accesses))
@@ -76,8 +76,9 @@ func (s *suite) hasSuspectsOf(race, other explain.Finding) bool {
 	})
 }
 
-// explains reports whether a kept finding probably has the cause of another one. A note explains only notes.
-// What an accepted finding explains passes the search, so it explains only the races of its very own access.
+// explains reports whether a kept finding probably has the same cause as f. A note explains only notes. A finding that
+// an accepted finding explains does not fail the search, so an accepted finding explains only races with the same
+// suspect accesses.
 func (s *suite) explains(kept, f explain.Finding) bool {
 	switch {
 	case kept.Package != f.Package, kept.Note != "" && f.Note == "", kept.Program == nil, f.Program == nil,

@@ -34,7 +34,7 @@ type suite struct {
 	raceBinaries map[string]string    // by the binary without the race detector
 	untested     []search.Searchable
 	gaps         account.Account
-	isStored     bool // Its only test comes from a failure file.
+	isStored     bool // The suite's only test comes from a failure file.
 }
 
 // generated is the test of a type.

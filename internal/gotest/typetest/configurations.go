@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxConfigurations = 3  // from the package's tests; they share the time of a search
-	maxAttempts       = 12 // the constructions from tests that are type-checked
+	maxConfigurations = 3  // configurations copied from the package's tests; they share the search time
+	maxAttempts       = 12 // how many constructions from tests are type-checked
 )
 
 // candidate is a way to construct the subject.
@@ -135,7 +135,7 @@ func (p *Package) isFeature(word string) bool {
 	return p.features[word]
 }
 
-// byNovelty returns the candidates that have features which a chosen one lacks, the one with the most first.
+// byNovelty returns the candidates that have features which chosen lacks, in descending order of their novelty.
 func byNovelty(all []candidate, chosen candidate) (novel []candidate) {
 	for _, c := range all {
 		c.features = slices.DeleteFunc(c.features, func(f string) bool { return slices.Contains(chosen.features, f) })
@@ -147,7 +147,7 @@ func byNovelty(all []candidate, chosen candidate) (novel []candidate) {
 	return novel
 }
 
-// novelty counts the features. One that adds background work outweighs several options.
+// novelty counts the features. A feature that adds background work outweighs several options.
 func (c candidate) novelty() (sum int) {
 	for _, feature := range c.features {
 		sum++

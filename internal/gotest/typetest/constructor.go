@@ -46,7 +46,8 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 		})
 	})
 	result := operator + v.object.Name()
-	if !x.failed && len(x.statements) == last && v.of == 1 && operator == "" { // It needs no variable.
+	// Return the value directly, without a variable.
+	if !x.failed && len(x.statements) == last && v.of == 1 && operator == "" {
 		x.statements, result = x.statements[:last-1], x.copy(v.value)
 	}
 	c.body = x.body(result)
@@ -171,7 +172,7 @@ func (w *writer) literalOf(t *types.Named) (constructor, error) {
 		case *types.Map, *types.Chan, *types.Interface, *types.Signature:
 			w.inside = true
 			value = w.argument(field.Type())
-		case *types.Pointer: // The zero value behind it is seldom valid.
+		case *types.Pointer: // A pointer to a zero value is seldom valid.
 			w.inside = true
 			call, _ := w.constructed(field.Type())
 			value = cmp.Or(w.standardValue(field.Type()), call)

@@ -65,7 +65,7 @@ func (t Test) methodsOf(calls []program.Call) (methods []method) {
 	return methods
 }
 
-// racingCalls returns the calls that make the accesses of a data race, or all concurrent ones if that is not known.
+// racingCalls returns the calls that make the accesses of a data race, or all concurrent calls if that is not known.
 func (t Test) racingCalls(p program.Program, accesses []Access) (racing []program.Call) {
 	all := slices.Concat(p.Beside...)
 	for _, a := range accesses {

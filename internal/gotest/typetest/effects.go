@@ -169,7 +169,7 @@ func (p *Package) isDerived(f *ast.FuncDecl, o types.Object) bool {
 	return receiver != nil && isInstanceOf(o.Type(), receiver.Obj())
 }
 
-// isIteration reports whether a node is a loop over elements, and not one that retries or waits.
+// isIteration reports whether a node is a loop over elements, and not a loop that retries or waits.
 func isIteration(n ast.Node) bool {
 	loop, isFor := n.(*ast.ForStmt)
 	return is[*ast.RangeStmt](n) || isFor && loop.Post != nil

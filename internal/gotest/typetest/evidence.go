@@ -85,11 +85,11 @@ type promise int
 
 const (
 	noPromise promise = iota
-	denied            // some methods synchronize, but its comment denies concurrent use
-	disputed          // implied by its code, and denied by its comment
+	denied            // some methods synchronize, but the type's comment denies concurrent use
+	disputed          // implied by the type's code, but denied by its comment
 	possible          // some methods synchronize, perhaps only with the type's own goroutines
 	implied           // at least half of the methods that use mutable state synchronize
-	stated            // its comment says so, or tests use it so
+	stated            // the type's comment says so, or tests use the type concurrently
 )
 
 func (s *subject) promise() promise {
@@ -103,7 +103,7 @@ func (s *subject) promise() promise {
 		maps.Copy(state, m.writes)
 	}
 	for _, m := range methods {
-		if m.does(synchronizes) || m.touches.meets(state) { // The others need no lock.
+		if m.does(synchronizes) || m.touches.meets(state) { // The other methods need no lock.
 			concurrent++
 		}
 		isTested = isTested || m.isTestedConcurrently() && m.does(synchronizes)
@@ -143,7 +143,7 @@ func (s *subject) isExposed() bool {
 }
 
 // ownsSynchronization reports false for a type such as an iterator or a transaction: it has no lock or channel, but
-// uses those of an exported type to which it points.
+// uses the locks or channels of an exported type to which it points.
 func (s *subject) ownsSynchronization() bool {
 	borrows := false
 	for _, field := range fieldsOf(namedOf(s.object.Type())) {

@@ -225,7 +225,8 @@ func receives(code ast.Node) bool {
 // declare adds the declaration of a variable, and the assignments to its fields before a position.
 func (x *excerpt) declare(object types.Object, until token.Pos) {
 	v := x.usage.byObject[object]
-	if object.Type().String() == "net.Conn" && !slices.Contains(x.declared, object) { // Its peer is not copied.
+	// The connection's peer is not copied, so use a stand-in connection.
+	if object.Type().String() == "net.Conn" && !slices.Contains(x.declared, object) {
 		x.declared = append(x.declared, object)
 		x.add(object.Name() + " := " + x.standardValue(object.Type()))
 		return

@@ -16,8 +16,9 @@ const packageName = "package"
 
 func (s *subject) isPackage() bool { return s.object.Name() == packageName }
 
-// packageSubject treats some functions of a package as the methods of a type: functions that use a package-level mutex,
-// functions that use a variable which those assign, and constructors that assign to a package-level variable.
+// packageSubject treats some functions of a package as the methods of a type: functions that use a package-level
+// mutex, functions that use a variable which these locking functions assign, and constructors that assign to a
+// package-level variable.
 func packageSubject(p *Package, u *usage) *subject {
 	s := &subject{Package: p, usage: u, object: types.NewTypeName(token.NoPos, p.types, packageName, nil)}
 	s.named = types.NewNamed(s.object, types.NewStruct(nil, nil), nil)

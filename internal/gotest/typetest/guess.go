@@ -24,7 +24,7 @@ func (w *writer) arguments(signature *types.Signature) (texts []string) {
 // pipe is a connection whose peer reads everything, and sends nothing.
 const pipe = "func() {net}.Conn {\nconn, peer := {net}.Pipe()\ngo {io}.Copy({io}.Discard, peer)\nreturn conn\n}()"
 
-// listener is one to which nobody connects.
+// listener is the source of an expression for a net.Listener to which nobody connects.
 const listener = "func() {net}.Listener {\nlistener, err := {net}.Listen(\"tcp\", \"127.0.0.1:0\")" + checkError +
 	"\nreturn listener\n}()"
 

@@ -35,9 +35,9 @@ type listed struct {
 // Package is the source of a package and of its tests, with their types.
 type Package struct {
 	Path, Folder string
-	GoVersion    string // of its module, as in "1.21"
-	IsOwn        bool   // it is in a main module
-	Problem      error  // why it cannot be analyzed
+	GoVersion    string // the Go version of the package's module, as in "1.21"
+	IsOwn        bool   // the package is in a main module
+	Problem      error  // why the package cannot be analyzed
 
 	positions       *token.FileSet
 	texts           map[string][]byte // by file name
@@ -45,9 +45,9 @@ type Package struct {
 	types           *types.Package
 	info            *types.Info // of inside and outside
 	importer        *importer
-	functions       []*ast.FuncDecl // those with a body, in the order of the source
+	functions       []*ast.FuncDecl // the functions with a body, in the order of the source
 	declarations    map[types.Object]*ast.FuncDecl
-	effects         map[*ast.FuncDecl]effects // a cache of the direct ones
+	effects         map[*ast.FuncDecl]effects // the cache of directEffects
 	locksets        map[*types.Func]*lockset
 	features        map[string]bool // nil until isFeature is called
 }
@@ -83,7 +83,7 @@ func Load(ctx context.Context, folder string, flags, patterns []string) ([]*Pack
 	}
 	err = compile(slices.Compact(imports)...)
 	exportOf := func(path string) string {
-		if _, ok := exports[path]; !ok { // Generated code imports it.
+		if _, ok := exports[path]; !ok { // Only generated code imports this package, so compile it now.
 			_ = compile(path) // The importer reports the missing file.
 		}
 		return exports[path]
@@ -153,7 +153,7 @@ func (p *Package) check(
 			first = err
 		}
 	}}
-	pkg, _ = config.Check(path, p.positions, files, info) // Error has seen all errors.
+	pkg, _ = config.Check(path, p.positions, files, info) // config.Error has received all errors.
 	return pkg, first
 }
 

@@ -67,7 +67,7 @@ func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection
 		}
 		ast.Inspect(f.Body, func(n ast.Node) bool {
 			switch n := n.(type) {
-			case *ast.CompositeLit: // Its keys are no accesses.
+			case *ast.CompositeLit: // The keys of a literal name fields, but do not access them.
 				return false
 			case *ast.CallExpr:
 				if callee, ok := typeutil.Callee(p.info, n).(*types.Func); ok && callee.Pkg() == p.types {

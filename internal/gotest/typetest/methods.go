@@ -23,10 +23,10 @@ const (
 	mayClose         // as the last call of a goroutine, and at any time
 	serving          // in a goroutine of its own, before the other calls
 	closing          // once, as the last call of a goroutine
-	closingSafe      // the same, by two goroutines
+	closingSafe      // like closing, but by two goroutines
 	joining          // after the other calls
 	configuring      // only as the test that has constructed the value does
-	forbidden        // never, because its caller locks
+	forbidden        // never, because the method leaves locking to its caller
 	fatal            // never, because it ends the process
 	formatting       // never, because fmt or a decoder calls it
 )
@@ -38,9 +38,10 @@ type method struct {
 	doc    string
 	tested []testCall
 	role   role
-	// doubt says why concurrent calls may not be allowed, although programs make them. It is empty if they are.
+	// doubt says why concurrent calls may not be allowed, although programs make them. It is empty if concurrent calls
+	// are allowed.
 	doubt      account.Reason
-	isOfHandle bool // its receiver is a value that the subject returns
+	isOfHandle bool // the method's receiver is a value that the subject returns
 	// launches says that this method starts another method with the role serving. A program never calls both.
 	launches bool
 }
@@ -64,7 +65,7 @@ func (m method) isHandler() bool {
 
 func (m method) isFatal() bool { return fatalName.MatchString(m.Name()) && m.does(escapes) }
 
-// isObserver reports whether a method takes no argument and changes nothing, as one does that returns a size.
+// isObserver reports whether a method takes no argument and changes nothing, like a method that returns a size.
 func (m method) isObserver() bool {
 	return m.Func != nil && m.Signature().Params().Len() == 0 && m.Signature().Results().Len() > 0 &&
 		len(m.writes)+len(m.assigns) == 0 && !m.does(signals|spawns)
@@ -96,7 +97,8 @@ var (
 	joinName   = regexp.MustCompile(`^Wait`)
 )
 
-// methodsOf returns the exported methods of a type, with their roles. If it has none, it returns the others.
+// methodsOf returns the exported methods of a type, with their roles. For an unexported type without exported methods,
+// it returns the unexported methods.
 func (s *subject) methodsOf(t *types.Named) (methods []method) {
 	all := append(slices.Collect(t.Methods()), promoted(t)...)
 	if u, ok := t.Underlying().(*types.Interface); ok {
@@ -172,8 +174,8 @@ func (p *Package) startsInBackground(functions []*ast.FuncDecl, m method) (found
 	return found
 }
 
-// promoted returns the methods of embedded fields whose types are in the same package. Those of others, such as Lock of
-// a sync.Mutex, are seldom meant for callers.
+// promoted returns the methods of embedded fields whose types are in the same package. The methods of other packages'
+// types, such as Lock of a sync.Mutex, are seldom meant for callers.
 func promoted(t *types.Named) (methods []*types.Func) {
 	for selection := range types.NewMethodSet(types.NewPointer(t)).Methods() {
 		f, ok := selection.Obj().(*types.Func)
@@ -373,7 +375,7 @@ func (s *subject) converts(m method) bool {
 	return result != nil && result.Obj().Pkg() == s.types && result.Obj() != s.object && !types.IsInterface(result)
 }
 
-// callsSetup reports whether a method calls one whose comment restricts its use.
+// callsSetup reports whether a method calls another method whose comment restricts its use.
 func (s *subject) callsSetup(m method, all []method) bool {
 	return slices.ContainsFunc(all, func(other method) bool {
 		return every(s.bodiesOf(m.Func), func(f *ast.FuncDecl) bool {

@@ -14,8 +14,8 @@ type pair struct {
 
 const (
 	maxPairs    = 32
-	suspectRank = 5 // The source shows a variable that their locks do not protect.
-	maxPartners = 2 // of a method at that rank: one is enough to show its missing lock
+	suspectRank = 5 // the rank of two methods that share a variable which their locks do not protect
+	maxPartners = 2 // pairs at suspectRank per method: one pair is enough to show a missing lock
 )
 
 // pairsOf returns the most promising pairs of methods: those that seem to lack a lock, and those that no test calls

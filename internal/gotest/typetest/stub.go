@@ -36,8 +36,9 @@ func (w *writer) stubOf(t types.Type, u *types.Interface) string {
 	return "new(" + s.name + ")"
 }
 
-// stubMethod returns the signature and the body of a method of a stub. Its results are zero values, except that callers
-// expect an object beside a nil error, and would repeat a read or a write of no bytes.
+// stubMethod returns the signature and the body of a method of a stub. Its results are zero values, with two
+// exceptions. It returns an object, because callers expect one beside a nil error. Read returns io.EOF and Write
+// consumes all bytes, because callers would otherwise retry forever.
 func (w *writer) stubMethod(m *types.Func) string {
 	s, inner := m.Signature(), *w
 	if s.Params().Len() == 1 && s.Params().At(0).Type().String() == "[]byte" && s.Results().Len() == 2 &&

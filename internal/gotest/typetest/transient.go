@@ -11,7 +11,7 @@ import (
 )
 
 // A method may change a field for as long as it runs: it sets a flag such as busy, or counts the calls in progress. No
-// sequential order shows that value to another call, so a result that depends on it varies by design, as that of
+// sequential order shows that value to another call, so a result that depends on it varies by design, as the result of
 // TryLock does.
 
 // change is a store of a constant in a field, or a step of a counter or of a channel.

@@ -40,18 +40,18 @@ type Test struct {
 	Name        string   // of the test function
 	Source      []byte   // a whole file; nil if there is a Problem
 	Problem     error    // why the type has no test
-	LeftOut     []string // the methods that it does not call concurrently, each with the reason
+	LeftOut     []string // the methods that the test does not call concurrently, each with the reason
 	LacksValues bool     // a method is left out because there is no argument for it
-	Weight      int      // its share of the time of a search, relative to other tests
+	Weight      int      // the test's share of the search time, relative to other tests
 
 	ComparesResults bool
 	NeverCloses     bool // a value starts goroutines, and has no method after which they must have ended
 	MayPoll         bool // a value may leave goroutines behind that wake up again and again
 
-	call    string       // of Check
+	call    string       // the source of the call of Check
 	named   *types.Named // the type; nil for the functions of a package
 	promise promise
-	handles []*types.TypeName // of the values that it returns, and whose methods are called
+	handles []*types.TypeName // the types of returned values whose methods the test calls
 	methods map[string]method // by their keys in programs
 }
 
@@ -70,7 +70,8 @@ func (t Test) WithAnyResult() []byte {
 	return t.Source
 }
 
-// Prefix begins the names of the tests of Package.Tests. They must differ from those that a user has kept.
+// Prefix begins the names of the tests of Package.Tests. These names must differ from the names of drafts that a user
+// has kept.
 const Prefix = program.GeneratedPrefix
 
 // Tests returns the tests of each type of the package that may be meant for concurrent use, and of its functions.

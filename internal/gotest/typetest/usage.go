@@ -11,9 +11,9 @@ import (
 
 // usage is what the tests and Examples of a package do.
 type usage struct {
-	variables     []*variable // the local ones, in the order of the source
+	variables     []*variable // the local variables, in the order of the source
 	byObject      map[types.Object]*variable
-	calls         []testCall // of methods
+	calls         []testCall // the calls of methods
 	functionCalls []testCall
 	passed        map[types.Object]ast.Expr // the first value of a helper's parameter, or of a loop's key
 	ranged        map[types.Object]ast.Expr // what the variable of a loop is an element of
@@ -22,10 +22,10 @@ type usage struct {
 // variable is a local variable of a test.
 type variable struct {
 	object types.Object
-	value  ast.Expr // the first one that it gets; nil for the zero value
+	value  ast.Expr // the first value that the variable gets; nil for the zero value
 	// index is the variable's position among the results of value, and of is the number of these results.
 	index, of int
-	following []ast.Stmt // the rest of the block
+	following []ast.Stmt // the statements after the declaration, in the same block
 }
 
 // testCall is a call of a method or a function in a test.
@@ -33,7 +33,7 @@ type testCall struct {
 	*ast.CallExpr
 	method       *types.Func
 	on           types.Type
-	receiver     *variable // nil if it is no local variable
+	receiver     *variable // nil if the receiver is no local variable
 	test         *ast.FuncDecl
 	isConcurrent bool // The call is not in the goroutine that has created the receiver.
 	isDetached   bool // as in go v.Run()
@@ -220,8 +220,8 @@ func (u *usage) callsOn(p *Package, name *types.TypeName) []testCall {
 	})
 }
 
-// isOnlyImplementation reports whether a type is the only one of its package with the methods of an
-// interface. Those of the standard library do not count, because they have many implementations elsewhere.
+// isOnlyImplementation reports whether a type is the only one of its package with the methods of an interface.
+// Interfaces of the standard library do not count, because they have many implementations elsewhere.
 func (p *Package) isOnlyImplementation(name *types.TypeName, t types.Type) bool {
 	named := namedOf(t)
 	if named == nil || !types.IsInterface(t) || named.Obj().Pkg() == nil ||
@@ -231,8 +231,8 @@ func (p *Package) isOnlyImplementation(name *types.TypeName, t types.Type) bool 
 	return types.AssignableTo(types.NewPointer(name.Type()), t) && len(p.implementations(named)) == 1
 }
 
-// valuesOf returns the variables of a type. Those come first on which a test calls the most methods: they are valid,
-// and set up for many uses.
+// valuesOf returns the variables of a type, ordered by how many different methods a test calls on them, the most
+// first. Such variables are valid, and set up for many uses.
 func (u *usage) valuesOf(p *Package, name *types.TypeName) (values []*variable) {
 	methods := map[*variable][]string{}
 	for _, c := range u.callsOn(p, name) {

@@ -19,8 +19,8 @@ import (
 type values struct {
 	*writer
 	learns       bool       // arguments are copied from tests, and callbacks may fail
-	shared       types.Type // of the value under test
-	construction string     // the body of its constructor
+	shared       types.Type // the type by which goroutines share the value under test
+	construction string     // the body of that value's constructor
 	settings     []string   // the calls of ops.Arg
 	made         []types.Type
 }

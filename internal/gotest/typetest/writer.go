@@ -158,7 +158,7 @@ type operation struct {
 	signature *types.Signature // with the type arguments of receiver
 }
 
-// operationsOf returns those of some methods that can be called on a type.
+// operationsOf returns an operation for each of the methods that can be called on the receiver type.
 func (w *writer) operationsOf(receiver types.Type, methods []method) (operations []operation) {
 	for _, m := range methods {
 		found, _, _ := types.LookupFieldOrMethod(receiver, false, w.types, m.Name())
@@ -223,7 +223,8 @@ func (o operation) showsClock() bool {
 		slices.ContainsFunc(parametersOf(o), func(t types.Type) bool { return t.String() == "time.Time" }))
 }
 
-// rules has the functions of package sim/ops for a role. The method is listed once for each.
+// rules has the functions of package sim/ops that wrap a method with a role; "" means no wrapper. The test passes the
+// method to Check once for each entry.
 var rules = map[role][]string{
 	anyTime: {""}, starting: {"First"}, restarting: {"Once", "First"}, serving: {"First"},
 	closing: {"Last"}, closingSafe: {"Last", "Last"}, joining: {"End"},

@@ -44,7 +44,7 @@ func (j judge) end() *explore.Failure {
 		return j.race()
 	case j.log.Deadlocked:
 		return j.stacks(Deadlock, strings.TrimSpace(j.run.Stuck+"\nno goroutine can continue:"), j.log.Dump)
-	case j.log.Quit(): // the host of its cluster has stopped it
+	case j.log.Quit(): // The host of the cluster has stopped the test's process.
 		return j.stacks(WaitsOutside, "the test waits for something outside of the cluster:", j.log.Dump)
 	case j.log.Dump != "":
 		return j.crash(j.log.Dump)

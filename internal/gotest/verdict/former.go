@@ -12,12 +12,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// Stored is the failure of a file, which an earlier version may have written. A change to the key of some failures adds
-// their old key to Verdict.formerKeys, and says here which files can have that. Replays, accepted.yaml and merges then
-// follow the change.
+// Stored is the failure of a file, which an earlier version may have written. If you change the key of some failures,
+// add their old key to Verdict.formerKeys, and define in this file which failure files can have the old key. Replays,
+// accepted.yaml and merges then follow the change.
 type Stored struct {
 	*explore.Failure
-	Guessed bool // the version has derived keys from the output of tests
+	Guessed bool // the version that wrote the file derived keys from the output of tests
 
 	pkg    gotest.Package
 	traced []string // the present positions of the lines that could be followed through the edits of the module

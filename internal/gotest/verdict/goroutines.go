@@ -22,20 +22,20 @@ var (
 // framesOf returns the frames of a stack as the runtime or the race detector prints it.
 func framesOf(stack string, frame *regexp.Regexp) (frames []records.Frame) {
 	for _, parts := range frame.FindAllStringSubmatch(stack, -1) {
-		line, _ := strconv.Atoi(parts[3]) // it has only digits
+		line, _ := strconv.Atoi(parts[3]) // The pattern matches only digits.
 		frames = append(frames, records.Frame{Function: parts[1], File: filepath.FromSlash(parts[2]), Line: line})
 	}
 	return frames
 }
 
-// goroutine is one whose stack the runtime has recorded.
+// A goroutine is an entry of a stack dump that the runtime has recorded.
 type goroutine struct {
 	function, position string // of the innermost frame of the program
 	state              string // such as "chan receive"
 	stack              string
 }
 
-// goroutines returns those in a dump that run code of the program.
+// goroutines returns the goroutines in a dump that run code of the program.
 func (j judge) goroutines(dump string) []goroutine {
 	var all []goroutine
 	for _, text := range strings.Split("\n"+program.WithoutInternals(dump), "\ngoroutine ")[1:] {

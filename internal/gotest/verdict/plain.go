@@ -38,7 +38,8 @@ func dumpIn(text string) (dump string, ok bool) {
 	return text[all[len(all)-1][0]:], true
 }
 
-// LeftMarker precedes the stacks that a test which is added to a plain run prints after the others have ended.
+// LeftMarker precedes the stacks of leftover goroutines in the output of a plain run. An added test prints them after
+// all other tests have ended.
 const LeftMarker = "windtunnel: goroutines after the test:\n"
 
 // Shows reports whether the run has a failure, as far as its output shows the Identity. simulated is the output of the

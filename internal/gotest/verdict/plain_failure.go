@@ -25,8 +25,8 @@ var (
 )
 
 // Failure names the failure of a run that has not passed, with the key that the simulation gives to it if the output
-// shows that much. The run must have had -test.v and -test.fullpath. One that -test.timeout has ended without another
-// failure has the symptom OutOfSteps.
+// shows that much. The run must have had -test.v and -test.fullpath. A run that -test.timeout has ended without
+// another failure has the symptom OutOfSteps.
 func (r PlainRun) Failure(p gotest.Package) *explore.Failure {
 	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
 	if found, ok := program.FirstFinding([]byte(output)); ok {
@@ -66,7 +66,7 @@ func (j judge) printedEnd(output string) *explore.Failure {
 		return nil
 	case strings.HasPrefix(cause, "panic: test timed out"):
 		return j.stacks(OutOfSteps, strings.TrimPrefix(cause, "panic: ")+"; its goroutines:", dump)
-	case strings.HasPrefix(cause, "panic: deadlock: "): // of a synctest.Test
+	case strings.HasPrefix(cause, "panic: deadlock: "): // synctest.Test reports a deadlock in this way.
 		return j.stacks(Deadlock, "no goroutine can continue:", dump)
 	}
 	f := j.crash(dump)
@@ -94,7 +94,7 @@ func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) 
 	source, before := gotest.Source{}, ""
 	for _, at := range printedMessage.FindAllStringIndex(output, -1) {
 		parts := printedMessage.FindStringSubmatch(output[at[0]:at[1]])
-		line, _ := strconv.Atoi(parts[2]) // It has only digits.
+		line, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
 		place := j.pkg.Place(source, "", overlay.Frame{File: filepath.FromSlash(parts[1]), Line: line})
 		if logCall.MatchString(place.Text) || j.pkg.Standard(parts[1]) {
 			continue

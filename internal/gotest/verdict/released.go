@@ -10,14 +10,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// HadKey reports whether a released version may have given this failure a key. Such versions named a failure after the
-// end of the process, and knew less about its line.
+// HadKey reports whether a released version may have used the given key for this failure. Such versions named a
+// failure after the way in which the process ended, and knew less about its line.
 func (v Verdict) HadKey(key string) bool {
 	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.formerKeys, key))
 }
 
 // A module may require a released version of the packages sim/cluster and sim/ops, while the command is newer. These
-// versions send no records. They say the same by the calls that they make, and by marks in their messages.
+// versions send no records. The same facts are inferred from the calls that they make, and from marks in their
+// messages.
 const (
 	releasedNew        = module + "sim/cluster.New"
 	releasedBrokenMark = "windtunnel: broken invariant "

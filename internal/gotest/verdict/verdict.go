@@ -37,7 +37,7 @@ type Verdict struct {
 type Details struct {
 	Program   *program.Finding      `json:"-"`                    // a program of package sim/ops has failed
 	Store     *control.StoreFailure `json:"store,omitempty"`      // cluster.Store has failed
-	EndedNode string                `json:"ended_node,omitempty"` // its program has exited unexpectedly, or crashed
+	EndedNode string                `json:"ended_node,omitempty"` // the node that has exited unexpectedly, or crashed
 	// Accesses has the two stacks of a data race in a Program, each beginning with its innermost call.
 	Accesses    [][]records.Frame   `json:"-"`
 	Stuck       []program.Goroutine `json:"-"` // what the hang or the leak of a Program has left
@@ -63,8 +63,8 @@ type judge struct {
 	pkg gotest.Package
 	run overlay.Result
 	log records.Log
-	// released names a waiting test after the innermost line of a dependency, and a data race after the outermost line
-	// of its goroutine, as some released versions do.
+	// released makes the judge name failures as some released versions do: a waiting test after the innermost line of
+	// a dependency, and a data race after the outermost line of its goroutine.
 	released bool
 }
 
@@ -136,8 +136,9 @@ func (j judge) describe(v *Verdict) {
 	}
 	if entry, ok := j.log.First(records.Store); ok && SymptomOf(v.Failure) == "" {
 		v.Store = &control.StoreFailure{}
-		_ = json.Unmarshal([]byte(entry.Text), v.Store) // package sim/cluster has written it
-		v.Failure.Key += ": " + v.Store.Name()          // one line of the test has all failures of its store
+		_ = json.Unmarshal([]byte(entry.Text), v.Store) // Package sim/cluster has written valid JSON.
+		// All failures of a store are at one line, so the key needs the name, too.
+		v.Failure.Key += ": " + v.Store.Name()
 	}
 }
 
@@ -206,7 +207,7 @@ func (j judge) nodeFailure(node *records.Node) *explore.Failure {
 	ends := fmt.Sprintf("%s has ended by itself, exit code %d\n", name, node.Code)
 	var f *explore.Failure
 	switch {
-	case node.Log.Quit(): // the host has stopped it
+	case node.Log.Quit(): // The host has stopped the node.
 		f = own.stacks(WaitsOutside, name+" waits for something outside of the cluster:", node.Log.Dump)
 	case node.Log.Dump != "":
 		f = own.crash(node.Log.Dump)

@@ -2,8 +2,9 @@
 // none. It guards against accidents, such as a generated call of a method that removes files, and not against an
 // attacker. The network is the job of package firewall.
 //
-// Only a thread can restrict itself, and its new threads inherit that. So a small launcher does that, and then
-// executes the program. The windtunnel command could be that launcher, but its start takes longer than most runs.
+// A thread can restrict only itself, and the threads that it then creates inherit the restrictions. So a small
+// launcher restricts itself, and then executes the program. The windtunnel command could be that launcher, but its
+// start takes longer than most runs.
 //
 //simvet:outside it builds and runs programs
 package confine

@@ -18,7 +18,8 @@ type address struct {
 	name   string         // for an abstract Unix socket, with "@" for each zero byte, as in /proc
 }
 
-// parseAddress decodes a struct sockaddr. One that is too short, which the kernel rejects, has the family AF_UNSPEC.
+// parseAddress decodes a struct sockaddr. If raw is too short, which the kernel rejects, the result has the family
+// AF_UNSPEC.
 func parseAddress(raw []byte) address {
 	if len(raw) < 3 {
 		return address{}
@@ -44,7 +45,7 @@ func parseAddress(raw []byte) address {
 }
 
 // receivers returns the inodes of the sockets that may receive what is sent to an address. The table is /proc/net/tcp,
-// or one of its kind.
+// or a similar table such as /proc/net/udp.
 func receivers(table, protocol string, to netip.AddrPort) (inodes []string) {
 	const local, state, inode, listening = 1, 3, 9, "0A" // See proc_net(5).
 	port := fmt.Sprintf(":%04X", to.Port())
@@ -68,7 +69,7 @@ func mayReceive(bound, to netip.Addr) bool {
 
 // parseTableIP decodes an address of /proc/net, which prints each four bytes as a number in the machine's byte order.
 func parseTableIP(text string) netip.Addr {
-	raw, _ := hex.DecodeString(text) // The kernel has written it.
+	raw, _ := hex.DecodeString(text) // The kernel writes only valid hex digits.
 	for word := range slices.Chunk(raw, 4) {
 		binary.NativeEndian.PutUint32(word, binary.BigEndian.Uint32(word))
 	}

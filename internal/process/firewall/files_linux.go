@@ -13,10 +13,11 @@ import (
 	"syscall"
 )
 
-// A fileCall is a system call that changes a file. Its fields are the positions of arguments, from 1, or 0.
+// A fileCall is a system call that changes a file. Its int fields are positions of arguments, counted from 1, or 0 if
+// the call has no such argument.
 type fileCall struct {
 	what             string
-	descriptor, path int  // With both, the descriptor refers to a folder.
+	descriptor, path int  // If both are set, the descriptor refers to a folder.
 	flags            int  // If it is set, only a call with one of writeFlags changes the file.
 	isMetadata       bool // Landlock does not cover the call.
 }
@@ -54,7 +55,7 @@ var fileCalls = func() map[uint32]fileCall {
 	return calls
 }()
 
-// A scope says which calls a filter suspends. Each includes those before it.
+// A scope says which calls a filter suspends. Each scope includes the scopes before it.
 type scope int
 
 const (
@@ -102,7 +103,8 @@ func (f *Firewall) supervise(env []string) scope {
 	at := slices.Index(env, Confined)
 	for _, variable := range env {
 		if folder, ok := strings.CutPrefix(variable, "TMPDIR="); ok && at >= 0 {
-			f.folder, _ = filepath.EvalSymlinks(folder) // Without a folder, the launcher refuses all by itself.
+			// If this fails, folder stays empty, and the launcher's own filter refuses the calls.
+			f.folder, _ = filepath.EvalSymlinks(folder)
 		}
 	}
 	if f.folder == "" {
@@ -172,7 +174,7 @@ func (c call) readString(address uint64) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = syscall.Close(memory) }() // It was only read.
+	defer func() { _ = syscall.Close(memory) }() // The file was only read, so Close cannot lose data.
 	var raw [syscall.PathMax]byte
 	n, err := syscall.Pread(memory, raw[:], int64(address)) // The mapping may end after the path.
 	text, _, isWhole := bytes.Cut(raw[:max(n, 0)], []byte{0})

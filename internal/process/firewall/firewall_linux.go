@@ -21,8 +21,8 @@ type Firewall struct {
 
 	mu       sync.Mutex // guards the fields below
 	inodes   set        // The command has used the sockets with these inodes.
-	standIns set        // Those with these inodes are bound to standInAddress.
-	paths    set        // of the Unix sockets that the command has created
+	standIns set        // The sockets with these inodes are bound to standInAddress.
+	paths    set        // the paths of the Unix sockets that the command has created
 	hasLinks bool       // A confined command has made a symbolic link.
 	refused  []string
 }

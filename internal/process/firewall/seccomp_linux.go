@@ -10,7 +10,8 @@ import (
 	"unsafe"
 )
 
-// abi has the numbers of this architecture. It is zero for one that is not supported.
+// abi has the audit architecture and the system call numbers of this architecture. It is zero if the architecture is
+// not supported.
 var abi = map[string]struct{ arch, seccomp, bind, listen, connect, sendto, sendmsg, sendmmsg uint32 }{
 	"amd64": {0xc000003e, 317, 49, 50, 42, 44, 46, 307},
 	"arm64": {0xc00000b7, 277, 200, 201, 203, 206, 211, 269},
@@ -97,8 +98,9 @@ func installFilter(s scope) (listener, error) {
 		flags &^= seccompFilterFlagWaitKillableRecv
 		fd, errno = install()
 	}
-	if errno == syscall.EACCES { // An ordinary user must first give up set-user-ID programs.
-		_, _, _ = syscall.RawSyscall6(syscall.SYS_PRCTL, prSetNoNewPrivs, 1, 0, 0, 0, 0) // seccomp reports a failure.
+	if errno == syscall.EACCES { // An unprivileged process must first set no_new_privs.
+		// If prctl fails, so does install.
+		_, _, _ = syscall.RawSyscall6(syscall.SYS_PRCTL, prSetNoNewPrivs, 1, 0, 0, 0, 0)
 		fd, errno = install()
 	}
 	if errno != 0 {
@@ -137,7 +139,7 @@ type notification struct {
 	args      [6]uint64
 }
 
-// A call is a suspended system call. The first argument of one on a socket is the descriptor.
+// A call is a suspended system call. For a call on a socket, the first argument is the descriptor.
 type call struct {
 	notification
 	listener listener

@@ -1,7 +1,7 @@
 // Package garbage tunes the garbage collector for a search, whose runs need little memory but leave much garbage. With
 // Go's defaults, collecting it takes up to a third of the time.
 //
-// The setting is one of the whole process, so only commands and TestMain call [CollectLessOften]. It does not limit
+// The setting affects the whole process, so only commands and TestMain call [CollectLessOften]. It does not limit
 // memory.
 //
 //simvet:outside it reads the environment, and changes the runtime
@@ -22,7 +22,7 @@ func CollectLessOften(percent int) (restore func()) {
 	if os.Getenv("GOGC") != "" {
 		return func() {}
 	}
-	ballast := make([]byte, minHeap/percent*100) // it counts as live, but its pages are never touched
+	ballast := make([]byte, minHeap/percent*100) // The ballast counts as live heap, but its pages are never touched.
 	previous := debug.SetGCPercent(percent)
 	return func() {
 		debug.SetGCPercent(previous)

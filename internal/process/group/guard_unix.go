@@ -9,8 +9,9 @@ import (
 	"syscall"
 )
 
-// Guard has a command, which has not been started yet, killed when this process has ended, however that happens. It
-// sets SysProcAttr: the command runs in the process group of the guard, which a terminal's Ctrl-C does not reach.
+// Guard arranges for a command to be killed when this process ends, however that happens. Call it before the command
+// starts. It sets SysProcAttr: the command runs in the process group of the guard, which a terminal's Ctrl-C does not
+// reach.
 func Guard(command *exec.Cmd) error {
 	leader, err := guard()
 	if err != nil {
@@ -20,8 +21,8 @@ func Guard(command *exec.Cmd) error {
 	return nil
 }
 
-// guard starts the process that leads the group of all guarded ones. Its input ends with this process; then it kills
-// its group, and so itself. It is never waited for.
+// guard starts a shell that leads the process group of all guarded commands. When this process ends, the shell's stdin
+// closes, and the shell kills its group, including itself. Nothing waits for the shell.
 var guard = sync.OnceValues(func() (*exec.Cmd, error) {
 	leader := exec.Command("/bin/sh", "-c", "read -r line; kill -9 0")
 	leader.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -9,7 +9,7 @@ import (
 // Usage is the state of the processes of a group.
 type Usage struct {
 	CPU, User time.Duration // User is the part of CPU outside of the kernel.
-	IsBusy    bool          // One of their threads runs, or waits for a core or for a disk.
+	IsBusy    bool          // A thread of the processes runs, or waits for a core or for a disk.
 	IsAsleep  bool          // The processes exist, and none is busy.
 }
 
@@ -34,7 +34,8 @@ func sleep(before, now Usage, interval time.Duration) time.Duration {
 // A Meter samples the state of processes. The zero value is ready, and safe for concurrent use.
 type Meter struct{ slept, user atomic.Int64 }
 
-// Slept returns for how long Await has seen the processes asleep. Except on Linux, that is all the time.
+// Slept returns for how long Await has seen the processes asleep. On systems other than Linux, all time counts as
+// sleep.
 func (m *Meter) Slept() time.Duration { return time.Duration(m.slept.Load()) }
 
 // User returns the latest Usage.User that Await has seen. Unlike the state of a process that was killed, it includes

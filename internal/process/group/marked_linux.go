@@ -23,7 +23,7 @@ func KillMarked(command *exec.Cmd, variable string) {
 			if leader, _ := syscall.Getpgid(pid); leader == command.Process.Pid {
 				continue
 			}
-			environment, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // It may have ended.
+			environment, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid)) // The process may have ended.
 			if slices.Contains(strings.Split(string(environment), "\x00"), variable) {
 				found = syscall.Kill(pid, syscall.SIGKILL) == nil || found
 			}
@@ -33,7 +33,7 @@ func KillMarked(command *exec.Cmd, variable string) {
 
 // startedAfter returns the processes that may be newer than a given process. IDs increase until they wrap around.
 func startedAfter(first int) (pids []int) {
-	entries, _ := os.ReadDir("/proc") // Without it, only the process group ends.
+	entries, _ := os.ReadDir("/proc") // Without /proc, only the command's process group is killed.
 	load, _ := os.ReadFile("/proc/loadavg")
 	last, _ := strconv.Atoi(strings.TrimSpace(string(load[bytes.LastIndexByte(load, ' ')+1:])))
 	for _, entry := range entries {

@@ -14,7 +14,7 @@ import (
 
 var (
 	tempOwner = fmt.Sprintf("%010x", rand.Uint64()>>24)        // tells the folders of this process from other folders
-	runOwner  = fmt.Sprintf("%06s", base36(rand.Uint64()>>33)) // the same for RunName
+	runOwner  = fmt.Sprintf("%06s", base36(rand.Uint64()>>33)) // like tempOwner, for RunName
 	tempCount atomic.Uint32
 )
 
@@ -36,7 +36,7 @@ func TempVariables(folder string) []string {
 	if runtime.GOOS == "windows" {
 		variables = append(variables, "TMP="+folder, "TEMP="+folder)
 	}
-	if os.Getenv("GOTMPDIR") != "" { // T.TempDir prefers it.
+	if os.Getenv("GOTMPDIR") != "" { // T.TempDir prefers GOTMPDIR to TMPDIR.
 		variables = append(variables, "GOTMPDIR="+folder)
 	}
 	return variables

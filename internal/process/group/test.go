@@ -15,10 +15,10 @@ type Test struct {
 	Args           []string
 	Env            []string      // added to the environment of this process
 	Output         io.Writer     // gets the standard output and error
-	Timeout        time.Duration // of computing or sleeping, after which the process is killed; 0: never
-	KeepsFiles     bool          // its TMPDIR is removed only if it is empty
+	Timeout        time.Duration // the process is killed after computing or sleeping this long; 0: never
+	KeepsFiles     bool          // the process's TMPDIR is removed only if it is empty
 
-	Sandbox Runner            // nil: it may reach real servers
+	Sandbox Runner            // if nil, the process may reach real servers
 	Prepare func(*exec.Cmd)   // may change the command; may be nil
 	Started func(*os.Process) // may be nil
 }
@@ -32,11 +32,11 @@ type Ended struct {
 	TimedOut bool
 }
 
-// Run runs the process with a TMPDIR of its own. It then removes that, and kills the processes that are left. The error
-// is nil only if the test has passed.
+// Run runs the process with a TMPDIR of its own. It then removes that folder, and kills the processes that are left.
+// The error is nil only if the test has passed.
 func (t Test) Run(ctx context.Context) (Ended, error) {
 	create, remove := RunFolder, os.RemoveAll
-	if t.KeepsFiles { // GuardTempFolders does not know this name.
+	if t.KeepsFiles { // Use a name that GuardTempFolders does not remove.
 		create, remove = func() (string, error) { return os.MkdirTemp("", "go-") }, os.Remove
 	}
 	folder, err := create()
@@ -48,7 +48,7 @@ func (t Test) Run(ctx context.Context) (Ended, error) {
 	defer stop()
 	command := exec.CommandContext(limited, t.Binary, t.Args...)
 	command.Dir, command.Stdout, command.Stderr = t.Folder, t.Output, t.Output
-	command.Env = slices.Concat(command.Environ(), t.Env, TempVariables(folder)) // with PWD
+	command.Env = slices.Concat(command.Environ(), t.Env, TempVariables(folder)) // Environ sets PWD to Dir.
 	// A child process may keep the output open.
 	command.WaitDelay = time.Second
 	if t.Prepare != nil {

@@ -45,6 +45,6 @@ func readStat(path string) []string {
 
 func ticks(field string) time.Duration {
 	const tick = 10 * time.Millisecond
-	n, _ := strconv.Atoi(field) // The kernel has written it.
+	n, _ := strconv.Atoi(field) // The kernel writes only digits.
 	return time.Duration(n) * tick
 }

@@ -2,5 +2,5 @@
 
 package group
 
-// UsageOf knows nothing on this system, so all real time counts, as sleep.
+// UsageOf cannot measure processes on this system. It reports them as asleep, so all real time counts toward a limit.
 func UsageOf(int) Usage { return Usage{IsAsleep: true} }

@@ -28,4 +28,4 @@ func mapFile(file *os.File, size int) ([]byte, error) {
 	return mapped, os.NewSyscallError("mmap", err)
 }
 
-func unmap(mapped []byte) { _ = syscall.Munmap(mapped) } // it fails only for what is not mapped
+func unmap(mapped []byte) { _ = syscall.Munmap(mapped) } // Munmap fails only for memory that is not mapped.

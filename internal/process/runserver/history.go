@@ -29,9 +29,9 @@ const (
 
 // tally is what the runs of a binary, or of one of its tests, have shown.
 type tally struct {
-	processes, served int    // runs
+	processes, served int    // the numbers of runs in new processes and in run servers
 	audited           int    // the value of served at the latest audit
-	obstacle          string // why it is not served; empty if nothing is known
+	obstacle          string // why the binary or test cannot be served; empty if no reason is known
 }
 
 // audit reports whether the latest served run is to be audited, and notes that.
@@ -46,7 +46,7 @@ func (t *tally) audit(first int) bool {
 // binaryHistory is about the starts of a binary.
 type binaryHistory struct {
 	tally
-	startCPU  time.Duration // of all its processes
+	startCPU  time.Duration // the total CPU time of the starts of all processes
 	memory    uint64        // the most that a start has used
 	usesClock bool          // whether a start has read the clock
 	tests     map[string]*history
@@ -56,7 +56,7 @@ type binaryHistory struct {
 type history struct {
 	tally
 	binary    *binaryHistory
-	long      bool // its latest process has exceeded maxTestCPU, or its first run maxFirstRunTime
+	long      bool // the test's latest process has exceeded maxTestCPU, or its first run has exceeded maxFirstRunTime
 	confirmed map[string]bool
 }
 
@@ -137,9 +137,9 @@ func (p *Pool) Confirm(test Test, key string) {
 
 // Cost is what the starts of a binary have cost.
 type Cost struct {
-	Processes, Served int           // runs
-	CPU               time.Duration // of the starts of those processes
-	Obstacle          string        // of the start, or else of the excluded test with the most processes
+	Processes, Served int           // the numbers of runs in new processes and in run servers
+	CPU               time.Duration // the CPU time of the starts of the new processes
+	Obstacle          string        // the obstacle of the start, or else of the excluded test with the most processes
 }
 
 // Cost sums up the tests of a binary.

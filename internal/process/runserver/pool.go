@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	maxIdleBytes = 640 << 20 // of all idle servers, unless there is only one
-	serverBytes  = 20 << 20  // that a server needs beside the heap of its start
+	maxIdleBytes = 640 << 20 // the memory of all idle servers together; a single server may exceed it
+	serverBytes  = 20 << 20  // the memory that a server needs beside the heap of its start
 	maxDemands   = 4096      // starts whose requests are remembered
-	maxUnused    = 2000      // requests, after which a server ends if another one serves its binary
+	maxUnused    = 2000      // a server unused for this many requests ends if another serves its binary
 )
 
 // Pool has the run servers of one build. The zero value is ready, and safe for concurrent use. Close it.
@@ -25,7 +25,7 @@ type Pool struct {
 	binaries map[string]*binaryHistory
 	demands  map[startKey]demand
 	idle     []*pooled // the least recently used first
-	now      int       // the number of requests
+	now      int       // a logical clock: the number of requests so far
 	closed   bool
 }
 
@@ -44,7 +44,7 @@ type pooled struct {
 	server
 	key   startKey
 	bytes uint64
-	used  int // the time of its latest run; 0: it is not started
+	used  int // Pool.now at the server's latest run; 0 if the server is not started
 }
 
 // Serve makes a run in a server. After an error, which is ErrNoServer or a StoppedError, the run needs a new process.
@@ -130,7 +130,7 @@ func (p *Pool) take(r Request) (*pooled, time.Duration) {
 	return s, h.limit()
 }
 
-// put makes a server idle, and returns those that the caller must close.
+// put makes a server idle, and returns the evicted servers, which the caller must close.
 func (p *Pool) put(s *pooled, test Test, served bool) (evicted []*pooled) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

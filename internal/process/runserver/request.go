@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// Options say how a run shares its start. With the zero value, it is a new process whose start follows its seed.
+// Options say how a run shares its start. With the zero value, the run is a new process whose start follows its seed.
 type Options struct {
 	// CommonStart gives the start the seed 0. The seed of the run then applies from the first test on.
 	CommonStart bool
@@ -27,15 +27,16 @@ type Options struct {
 	Pool        *Pool  // may be nil
 	NewProcess  bool   // Pool only learns from the run
 	ReportsStop bool   // The caller gets a StoppedError, instead of the run of a new process.
-	Obstacle    string // a reason that the caller knows why the test cannot be served
+	Obstacle    string // why the test cannot be served, if the caller knows a reason
 }
 
 // Report is what a run has shown about its start.
 type Report struct {
 	Preempted bool // see Options.Preempts
 	Served    bool
-	Shareable bool // it has had no obstacle
-	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock the same of the rest.
+	Shareable bool // the start has had no obstacle
+	// StartUsesClock reports that the start depends on the time of day, and TestUsesClock that the rest of the run
+	// does.
 	StartUsesClock, TestUsesClock bool
 	StartCPU                      time.Duration
 	// CPU is the whole process's time outside of the kernel. A served run has its real time instead.
@@ -52,7 +53,7 @@ type Request struct {
 	Test       Test
 	Start      string // equal for runs whose starts are equal, apart from ClockShift
 	ClockShift time.Duration
-	Timeout    time.Duration // for the start, and for the rest
+	Timeout    time.Duration // applies separately to the start and to the rest of the run
 	Blocks     int           // the bytes of shm.Run.Covered that are in use
 
 	// Command returns a process for the run, with a shm.Run as its only extra file, and a temporary folder.
@@ -64,8 +65,8 @@ type Request struct {
 // Response is what a run leaves outside of its shm.Run.
 type Response struct {
 	Passed  bool
-	Output  []byte   // with the output of the start
-	Refused []string // by the firewall
+	Output  []byte   // includes the output of the start
+	Refused []string // what the firewall has refused
 }
 
 // ErrNoServer means that no server has begun a run.

@@ -28,10 +28,10 @@ type server struct {
 	memory           *memfile.Shared[shm.Run]
 	requests, output *os.File
 	folder           string
-	waiting          bool         // for a request
-	stopped          StoppedError // of a run that has taken too long
+	waiting          bool         // the process waits for a request
+	stopped          StoppedError // describes a run that has taken too long
 
-	// The start has left these, and each run begins with them.
+	// The fields below hold the state after the start. Each run begins with that state.
 	clockShift time.Duration
 	results    shm.Results
 	counts     recordCounts
@@ -146,7 +146,8 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	output, err := s.awaitMetered(ctx, limit)
 	err = errors.Join(err, s.clearFolder())
 	if err != nil {
-		_ = r.Read(s.memory.File) // A check may have failed before; the rest may be incomplete.
+		// Read the incomplete results anyway: a check may have failed before the run stopped.
+		_ = r.Read(s.memory.File)
 		return Response{}, err
 	}
 	return Response{
@@ -161,7 +162,8 @@ func (s *server) usage(server int) group.Usage {
 
 // cleanUp removes what a run with an obstacle has left, and reports whether the server can make another run.
 func (s *server) cleanUp() (ok bool) {
-	if s.memory.Value.Start.Obstacle != shm.ObstacleRank { // Such a run ends before its test begins.
+	// With ObstacleRank, the run ends before its test begins, and so leaves nothing behind.
+	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {
 		group.KillMarked(s.command, "TMPDIR="+s.folder)
 	}
 	s.wall.Reset()
@@ -213,7 +215,7 @@ func (s *server) stop() {
 	} else if !s.waiting {
 		kill(s.command.Process.Pid)
 	}
-	s.output.Close() // The marker must not wait for room in the pipe.
+	s.output.Close() // Close the pipe, so that the server cannot block writing its marker to a full pipe.
 	timer := time.AfterFunc(time.Second, func() { kill(s.command.Process.Pid) })
 	defer timer.Stop()
 	_ = s.command.Wait()

@@ -16,11 +16,12 @@ import (
 // there under the name helper, and then replaces itself by the command.
 const helper, self = "windtunnel-sandbox", "/proc/self/exe"
 
-// hasHelper says that this program has called RunHelperIfAsked. Another one, such as a test binary, would run its main
-// function again in place of the helper.
+// hasHelper says that this program has called RunHelperIfAsked. A program that has not, such as a test binary, would
+// run its main function again in place of the helper.
 var hasHelper bool
 
-// RunHelperIfAsked does not return in the helper. A program must call it first, or its commands get no namespace.
+// RunHelperIfAsked runs the helper if this process was started as the helper, and then does not return. A program must
+// call it at the beginning of main, or its commands get no namespace.
 func RunHelperIfAsked() {
 	hasHelper = true
 	if len(os.Args) == 0 || os.Args[0] != helper {

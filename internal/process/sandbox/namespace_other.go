@@ -7,5 +7,5 @@ import "os/exec"
 // Unshare does nothing on a system without network namespaces.
 func Unshare(*exec.Cmd) {}
 
-// RunHelperIfAsked does nothing either.
+// RunHelperIfAsked does nothing on a system without network namespaces.
 func RunHelperIfAsked() {}

@@ -39,7 +39,7 @@ type Bisection struct {
 type Result struct {
 	Commits []string // hash and subject; several if those between them could not be tested
 	Found   int      // searches of the commit that had the failure
-	Clean   int      // searches of a parent, none of which had it; the fewest of any parent
+	Clean   int      // searches of a parent, none of which had the failure; the fewest of any parent
 	// Caveats apply to the parents but not to the commit, which may only have changed how the bug shows.
 	Caveats recheck.Caveats
 	// EditsTests reports that the commit changes test files that may belong to the failure.

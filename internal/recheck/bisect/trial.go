@@ -49,7 +49,7 @@ func Step(ctx context.Context, folder string, number int, progress io.Writer) (e
 		return int(aborted), err
 	}
 	defer os.RemoveAll(scratch)
-	temporary := filepath.Join(folder, "tmp") // the bisection removes it, also if this process is killed
+	temporary := filepath.Join(folder, "tmp") // The bisection removes this folder, even if this process is killed.
 	if err := errors.Join(os.MkdirAll(temporary, 0o700), os.Setenv("TMPDIR", temporary)); err != nil {
 		return int(aborted), err
 	}

@@ -78,7 +78,7 @@ func loaderOf(path string) string {
 const (
 	execute   = 1 << 0
 	writeFile = 1 << 1
-	changes   = writeFile | 0x1ff0 // also to remove and to make files of all kinds
+	changes   = writeFile | 0x1ff0 // write files, and remove and create files of all kinds
 	refer     = 1 << 13            // since version 2
 	truncate  = 1 << 14            // since version 3
 )
