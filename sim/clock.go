@@ -6,18 +6,18 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// steadyClock is the steady clock of one incarnation. It starts at a virtual time, and may run fast or slow.
+// steadyClock is the monotonic clock of one incarnation. It starts at a virtual time, and may run fast or slow.
 type steadyClock struct {
-	base  core.Instant  // its reading
-	at    time.Duration // at this virtual time
-	drift int64         // how much too fast it runs, in parts per million; negative if slow
+	base  core.Instant  // the clock's reading at the virtual time in the field at
+	at    time.Duration // the virtual time at which the clock showed base
+	drift int64         // rate error in parts per million: positive if fast, negative if slow
 }
 
 // wallClock is a node's wall clock. It survives a crash.
 type wallClock struct {
-	offset time.Duration // from the true time
-	at     time.Duration // at this virtual time
-	drift  int64         // how much too fast it runs, in parts per million; negative if slow
+	offset time.Duration // the clock's offset from the true time, at the virtual time in the field at
+	at     time.Duration // the virtual time at which offset was exact
+	drift  int64         // rate error in parts per million: positive if fast, negative if slow
 }
 
 const million = 1_000_000
@@ -31,7 +31,7 @@ func (c *steadyClock) read(now time.Duration) core.Instant {
 	if now == core.Forever {
 		return core.Instant(core.Forever)
 	}
-	passed := max(now-c.at, 0) // the clock of a suspended node continues later
+	passed := max(now-c.at, 0) // at is in the future while the node is suspended, and the clock stands still
 	if c.drift != 0 {
 		passed += scale(passed, c.drift)
 	}
@@ -52,7 +52,7 @@ func (c *steadyClock) timeOf(t core.Instant, now time.Duration) time.Duration {
 		return core.Forever
 	}
 	due := addTime(c.at, wanted/whole*million+wanted%whole*million/whole)
-	for c.read(due) < t { // both divisions round, by a nanosecond or two
+	for c.read(due) < t { // correct the rounding of the two divisions, which is a nanosecond or two
 		due++
 	}
 	for due > c.at && c.read(due-1) >= t {
@@ -83,7 +83,7 @@ func (e *env) Wall() time.Time {
 	return e.world.config.Start.Add(e.node.wall.read(e.world.now))
 }
 
-// dueAfter returns the virtual time at which d of the node's steady time has passed.
+// dueAfter returns the virtual time at which d of the node's monotonic time has passed.
 func (e *env) dueAfter(d time.Duration) time.Duration {
 	now := e.world.now
 	switch {

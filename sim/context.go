@@ -21,17 +21,17 @@ type simContext struct {
 	env          *env
 	parent       context.Context
 	simParent    *simContext // the parent, or the simContext that it adds values to; nil if there is none
-	needsPolling bool        // it may end without the World noticing
+	needsPolling bool        // the context may end without the World noticing
 	children     []*simContext
-	index        int // in simParent.children
+	index        int // this context's index in simParent.children
 
 	err, cause error
 	std        context.Context
 	cancelStd  context.CancelCauseFunc
-	waiters    []*task // tasks that wait under it, or did in their last wait
+	waiters    []*task // tasks that wait under this context, or did in their last wait
 
 	timer ticket
-	due   time.Duration // when it times out
+	due   time.Duration // the virtual time at which the context times out
 }
 
 // simKey is the key for which a simContext returns itself.
@@ -217,7 +217,7 @@ func (c *simContext) removeChild(child *simContext) {
 	child.simParent = nil
 }
 
-// Deadline reports no deadline: a deadline in steady time is not a time of day.
+// Deadline reports no deadline: a deadline on the monotonic clock is not a time of day.
 func (c *simContext) Deadline() (time.Time, bool) { return time.Time{}, false }
 
 // Done returns the channel of the standard context.
@@ -237,7 +237,7 @@ func (c *simContext) Value(key any) any {
 	if key == (simKey{}) {
 		return c
 	}
-	if _, is := key.(*int); !is { // package context's key for its own type
+	if _, is := key.(*int); !is { // package context looks up its own contexts with a key of type *int
 		return c.parent.Value(key)
 	}
 	c.env.world.warnOfNativeContext()

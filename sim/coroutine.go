@@ -105,7 +105,7 @@ func (w *World) unwindAbandoned() {
 // the goroutine that stops it exits too, after its own deferred calls. Each task is therefore stopped by a
 // deferred call, so that one goroutine can end many tasks.
 func (w *World) unwind(tasks []*task) {
-	const batch = 64 // each one deepens the goroutine's stack
+	const batch = 64 // each task of a batch adds a frame to the goroutine's stack
 	isWatched := w.races != nil && w.races.session != nil
 	for len(tasks) > 0 {
 		n := min(len(tasks), batch)

@@ -14,7 +14,8 @@ import (
 //
 // There is one boundary: the World's goroutines are hidden from the detector, except within task.call. When a task
 // calls back into the simulator, its accesses to the World may be reported, and isInSimulator discards those reports.
-// So a new method needs nothing. A report is slow, though, so the methods that most steps call hide themselves.
+// So a new method of the simulator needs no code for the detector. A report is slow, though, so the methods that most
+// steps call hide themselves.
 
 // Unwatched calls f, whose accesses and native locks the race detector ignores; see Config.DataRaces. Use it in a task
 // for the test's own bookkeeping, such as a count of the nodes that hold a lock. In any other run it only calls f.
@@ -43,7 +44,7 @@ type origin struct {
 	task       *task
 	parent     *origin // nil for a boot or workload task
 	step       uint64
-	byTestCode bool // a script has started it, in a file of Config.IsTestCode
+	byTestCode bool // a script (see isScript) has started the task, in a file of Config.IsTestCode
 }
 
 func newRaceWatch(w *World) *raceWatch {

@@ -230,7 +230,7 @@ func TestDataRacesLeaveOtherFailuresAsTheyAre(t *testing.T) {
 		config := Config{DataRaces: true}
 		if key == KeyBlocked {
 			if !detector.Built {
-				continue // It takes a second.
+				continue // Without the detector, this case takes a second.
 			}
 			config.StepLimit = time.Millisecond
 		}

@@ -38,12 +38,12 @@ type Disk struct {
 // DiskConfig is what a disk can hold, how long it takes and how often it fails. The zero value is a disk of 1 GiB that
 // never fails and takes no time. FailedReads, FailedWrites and FailedSyncs are failures per thousand calls.
 type DiskConfig struct {
-	Read, Write  Latency // of a call; Write applies to changes of names, too
+	Read, Write  Latency // latency of one call; Write applies to changes of names, too
 	Sync         Latency
 	Capacity     int64 // bytes in all files; 0 means 1 GiB, the maximum
 	FailedReads  int
-	FailedWrites int // without an effect
-	FailedSyncs  int // the run decides which of the writes reach the disk all the same
+	FailedWrites int // a failed write has no effect
+	FailedSyncs  int // after a failed sync, the run decides which writes reach the disk anyway
 }
 
 const (
@@ -96,8 +96,8 @@ func (d *Disk) Configure(config DiskConfig) error {
 	return nil
 }
 
-// Corrupt inverts every bit of the sector of a file that holds this offset, as a disk does that returns wrong data. It
-// does nothing if there is no such sector.
+// Corrupt inverts every bit of the file's sector that contains the offset, to simulate a disk that returns wrong data.
+// It does nothing if there is no such sector.
 func (d *Disk) Corrupt(name string, offset int64) {
 	file := d.names.now[name]
 	if file == nil || offset < 0 {
@@ -130,9 +130,9 @@ func (d *Disk) lane() *trace.Lane {
 type operation struct {
 	what   string // for the trace
 	takes  Latency
-	fails  int          // in a thousand
-	apply  func() error // in the middle of the time that it takes
-	failed func()       // is called instead if it fails; may be nil
+	fails  int          // failures per thousand calls
+	apply  func() error // performs the call, halfway through its latency
+	failed func()       // called instead of apply if the call fails; may be nil
 }
 
 func (d *Disk) reading(what string, apply func() error) operation {
@@ -178,7 +178,7 @@ func (d *Disk) perform(o operation) error {
 	} else {
 		err = o.apply()
 	}
-	takes = min(takes, d.latency(o.takes).longest()) // it may have recovered in the meantime
+	takes = min(takes, d.latency(o.takes).longest()) // a slow disk may have recovered during the first wait
 	d.park(t, o.what, takes-takes/2)
 	return err
 }

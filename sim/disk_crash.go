@@ -19,7 +19,7 @@ const (
 	writeKept = iota
 	writeLost
 	writeBegun // only its first sectors reach the disk
-	writeEnded // only its last sectors do
+	writeEnded // only its last sectors reach the disk
 	writeEmpty // the file has its new size, with zeros
 )
 

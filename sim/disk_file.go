@@ -12,18 +12,18 @@ import (
 
 // inode is the content of a file, whatever its name.
 type inode struct {
-	data   []byte      // as processes read it
-	stored []byte      // as it is after a crash that loses all writes
-	writes []diskWrite // those that are not stored, the oldest first
+	data   []byte      // the content that processes read
+	stored []byte      // the durable content, which is left if a crash loses all unsynced writes
+	writes []diskWrite // the writes that are not durable yet, the oldest first
 	made   uint64      // writes so far
 }
 
 // diskWrite is one write, or one change of the size.
 type diskWrite struct {
 	number  uint64 // from 1
-	size    int    // of the file, if this is a change of the size; else -1
+	size    int    // the new size of the file; -1 if this is no change of the size
 	at      int    // the offset of its first sector
-	sectors []byte // the sectors that it touched, as they were after it
+	sectors []byte // the content of the touched sectors after the write
 }
 
 func (i *inode) write(p []byte, offset int) {
@@ -42,7 +42,7 @@ func (i *inode) truncate(size int) {
 	i.writes = append(i.writes, diskWrite{number: i.made, size: size})
 }
 
-// resize returns content with this size. What is added are zeros.
+// resize returns content with this size. It pads with zeros.
 func resize(content []byte, size int) []byte {
 	if size <= len(content) {
 		return content[:size:size]
@@ -75,10 +75,10 @@ func (i *inode) store(number uint64) {
 	i.writes = slices.Clone(i.writes[n:])
 }
 
-// openFile is a file in the hands of one process.
+// openFile is a file that one process has opened.
 type openFile struct {
 	disk        *Disk
-	name        string // when it was opened, for messages
+	name        string // the file's name when it was opened, for messages
 	inode       *inode
 	incarnation int
 	closed      bool

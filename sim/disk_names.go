@@ -13,17 +13,17 @@ import (
 
 // directory holds the names of a disk's files.
 type directory struct {
-	now     map[string]*inode // as processes see them
-	stored  map[string]*inode // as they are after a crash that loses all changes
-	changes []nameChange      // those that are not stored, the oldest first
+	now     map[string]*inode // the names that processes see
+	stored  map[string]*inode // the durable names, which are left if a crash loses all unsynced changes
+	changes []nameChange      // the changes that are not durable yet, the oldest first
 	made    uint64            // changes so far
 }
 
-// nameChange removes the name from and sets the name to; either may be empty.
+// nameChange removes one name (from) and creates another (to); either may be empty.
 type nameChange struct {
 	number   uint64 // from 1
 	from, to string
-	file     *inode // the file that gets the name to
+	file     *inode // the file that the new name refers to
 }
 
 func newDirectory() directory {

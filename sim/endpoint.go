@@ -150,7 +150,7 @@ func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error)
 			}
 			return from, m, nil
 		}
-		e.notifier.notified = false // it was set for messages that have been taken since
+		e.notifier.notified = false // the notification was for messages that have been received since
 		if err := t.await(&e.notifier, ctx, core.Forever, waitRecv, string(e.addr)); err != nil {
 			return "", core.Message{}, err
 		}

@@ -13,9 +13,9 @@ import (
 type Failure struct {
 	Key     string        // the same for the same failure in every run: an invariant's name, a panic's site
 	Message string        // a readable description
-	Step    uint64        // in which step
-	At      time.Duration // at which virtual time
-	Event   uint64        // the trace's last event before it, from which its causes can be followed
+	Step    uint64        // the step in which the run failed
+	At      time.Duration // the virtual time at which the run failed
+	Event   uint64        // the last trace event before the failure, from which causes can be followed
 	Node    string        // the node whose task ran, or empty
 	Task    string        // the task's name, or empty
 	Stack   string        // of a panic, or of a task that blocks

@@ -33,7 +33,7 @@ const (
 	FaultWallDrift                         // a wall clock runs 50 ppm to 5 % too fast or slow, and keeps the error
 	FaultWallJump                          // a wall clock jumps by 100 ms to 5 min, either way, and stays there
 	FaultSteadyDrift                       // a node's monotonic clock runs 0.05 to 4.5 % too fast or slow
-	FaultCore                              // at the end all of its nodes but a core are lost for good
+	FaultCore                              // at Until, nodes are lost for good, but at least Faults.Core remain
 	FaultSlowDisk                          // calls of a node's disk take longer, half of them by 1 ms to 1 s
 	FaultFullDisk                          // no file of a node's disk can grow
 	FaultFailingDisk                       // 0.1 to 20 % of the calls of a node's disk fail
@@ -164,5 +164,5 @@ type FaultCount struct {
 	Injected int    // episodes that began
 	Biting   int    // episodes that affected something
 	Touched  uint64 // what they affected: packets, connections, a node's steps
-	NoTarget bool   // Faults.Kinds has selected it, but it can affect no node
+	NoTarget bool   // Faults.Kinds has selected the kind, but the kind can affect no node
 }

@@ -13,8 +13,8 @@ type faultRow struct {
 	onConnection func(side *conn)
 	onNode       func(n *nemesis, e *episode, node *Node)
 
-	namedOnly bool // it affects only nodes that the scenario names
-	datagrams bool // it affects only what is sent over "udp"
+	namedOnly bool // the kind affects only nodes that the scenario names
+	datagrams bool // the kind affects only what is sent over "udp"
 }
 
 func (k FaultKind) row() faultRow { return faultTable()[k] }
@@ -22,7 +22,8 @@ func (k FaultKind) row() faultRow { return faultTable()[k] }
 // Datagrams reports whether the kind affects only what is sent over "udp", unless the network is realistic.
 func (k FaultKind) Datagrams() bool { return k < FaultKindCount && k.row().datagrams }
 
-// faultTable returns a row for each kind. It is a function, because its rows use methods that use it.
+// faultTable returns a row for each kind. A variable would be an initialization cycle: its rows refer to methods that
+// read the table.
 func faultTable() [FaultKindCount]faultRow {
 	return [FaultKindCount]faultRow{
 		FaultPartition:        {name: "partition", chooseTarget: targetSet, onLinks: partition},

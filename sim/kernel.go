@@ -74,9 +74,9 @@ func (w *World) emitCause(lane *trace.Lane, kind trace.Kind, cause, x, y uint64)
 // yield is an interleaving point: the running task becomes ready again, and others may run first.
 func (t *task) yield() { t.park(waitPoint, "", t.env.world.now, t.env.world.event) }
 
-// await parks the running task until n is notified (nil), d of its node's steady time has passed
-// (core.ErrElapsed), or ctx has ended (its cause). It is an interleaving point in every case, and a
-// notification takes precedence. verb and what are for the message of a deadlock.
+// await parks the running task until n is notified (nil), d of its node's monotonic time has passed (core.ErrElapsed),
+// or ctx has ended (its cause). It is an interleaving point in every case, and a notification takes precedence. verb
+// and what are for the message of a deadlock.
 func (t *task) await(n *notifier, ctx context.Context, d time.Duration, verb waitVerb, what string) error {
 	if n.waiter != nil {
 		panic("sim: " + t.lane.Name() + " waits where " + n.waiter.lane.Name() + " waits already")

@@ -17,9 +17,9 @@ type link struct {
 	current LinkConfig // with the active effects
 
 	effects []*effect // active on this link, in the order in which they began
-	blocks  int       // how many of them block
-	holds   int       // how many of them hold
-	changes uint64    // counts changes of passes, to distinguish one blockade from the next
+	blocks  int       // number of effects that block the link
+	holds   int       // number of effects that hold the link
+	changes uint64    // counts how often the result of passes has changed, to tell one outage from the next
 	waiting queue     // packets that arrived at a held or blocked link
 
 	delivered   bool

@@ -237,7 +237,7 @@ func (w *World) workloadRemains() bool {
 func (w *World) advance(due time.Duration) bool {
 	if due > w.config.Limit {
 		if !w.workload {
-			return false // servers never end: this is the normal end of such a run
+			return false // without a workload, reaching the limit is the normal end of a run
 		}
 		w.Fail(KeyLimit, fmt.Sprintf("sim: the run has not ended after %v%s", w.config.Limit, w.waitingTasks()))
 		return false

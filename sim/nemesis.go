@@ -20,7 +20,7 @@ type nemesis struct {
 	enabled  []enabledKind
 	episodes []*episode
 	begun    []*episode
-	cutOff   []string // for good, by FaultCore
+	cutOff   []string // the nodes that FaultCore has cut off for good
 }
 
 // enabledKind is a kind of fault that is enabled in this run.
@@ -67,7 +67,7 @@ func (n *nemesis) drawKind(d draws) {
 	n.enabled = append(n.enabled, enabledKind{d.kind, strength})
 	from, slots := n.faults.StartAfter, n.faults.Intensity
 	if d.kind == FaultCore {
-		from, slots = n.faults.Until, 1 // once, after all other faults
+		from, slots = n.faults.Until, 1 // FaultCore has one episode, after all other faults
 	}
 	slot := (n.faults.Until - n.faults.StartAfter) / time.Duration(n.faults.Intensity)
 	var drawn []*episode

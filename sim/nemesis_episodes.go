@@ -20,20 +20,20 @@ type episode struct {
 	target     string          // readable description of what it affects
 
 	order  []string // of FaultCore: its members, in the order in which they are lost
-	losses int      // how many of them are lost
+	losses int      // how many nodes of order are lost
 
 	undo     func() // set while the episode is active
 	affected func() uint64
 	stopping *env // of FaultStop: the process that is still shutting down after the episode has ended
-	ended    bool // also if EndFaults has dropped it
+	ended    bool // the episode is over, or EndFaults has dropped it before it began
 }
 
 const (
-	strengths = 4 // how strongly a kind affects its targets
+	strengths = 4 // number of levels of a fault's strength
 	sides     = 4
 	places    = 1 << 16 // answers to "where", taken modulo the number of targets
 	offsets   = 16      // number of possible beginnings within a slot
-	lengths   = 8       // each twice as long as the previous one, the last 7/8 of a slot
+	lengths   = 8       // number of possible durations; each is twice the previous one, and the last is 7/8 of a slot
 )
 
 // draws makes the choices of one kind of fault. Every slot asks every stream once, whatever the answers are.

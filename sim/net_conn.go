@@ -19,15 +19,15 @@ type conn struct {
 	sequence uint64 // from TakeTurn: it orders the connections that have carried this side's messages
 
 	accepting *peers.Greeting[*conn] // set until this side has attached the connection
-	early     queue                  // packets that arrived before that
+	early     queue                  // packets that arrived before the connection was attached
 
 	broken  bool // the connection is broken: both ends have the same value
 	noticed bool // this side has learned that it is broken
 
 	oldest, newest *packet // packets in transit from here, in the order of sending
-	inTransit      int     // their number
-	lost           int     // the number of those that are lost
-	noticeFollows  bool    // the notice of the break follows right behind the last of them
+	inTransit      int     // number of packets in transit
+	lost           int     // number of packets in transit that are marked as lost
+	noticeFollows  bool    // the notice of the break arrives right after the last packet in transit
 
 	lastDue [core.ClassCount]time.Duration // no packet of the class arrives before the one sent earlier
 	pending [core.ClassCount]int           // sent here and not yet received by the other side's Recv

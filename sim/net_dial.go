@@ -18,7 +18,7 @@ type dial struct {
 	backward *link
 	timeout  *ticket
 	done     bool
-	err      error // why it failed; nil when it is over and there is a connection
+	err      error // why the dial failed; nil if it has made a connection
 	waiters  []*notifier
 }
 

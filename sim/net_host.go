@@ -19,9 +19,9 @@ type host struct {
 type hostState uint8
 
 const (
-	hostUp       hostState = iota // its kernel responds, with or without a process
-	hostOff                       // until its node restarts
-	hostVanished                  // for good
+	hostUp       hostState = iota // the host's kernel responds, with or without a process
+	hostOff                       // the host is silent until its node restarts
+	hostVanished                  // the host is gone for good
 )
 
 func (h *host) String() string { return h.node + "/" + strconv.Itoa(h.moves) }

@@ -22,8 +22,8 @@ type frame uint8
 const (
 	framePing frame = iota
 	framePong
-	frameHello // of the side that has accepted
-	frameLost  // in place of a message that is sent after a break
+	frameHello // the hello of the side that has accepted the connection
+	frameLost  // replaces a message that is sent after the connection broke
 	frameTurn  // the first frame of the dialer after the handshake
 	frameEnd   // FIN
 )
@@ -65,7 +65,7 @@ func (s *tcpPath) Carries() bool {
 
 func (s *tcpPath) Responded() {
 	if e := s.side; e.other.noticed && !e.noticed {
-		e.endpoint.net.after(e.other.link.typicalLatency(), e.receiveEnd) // a reset
+		e.endpoint.net.after(e.other.link.typicalLatency(), e.receiveEnd) // the closed peer responds with a TCP reset
 	}
 }
 

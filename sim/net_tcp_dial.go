@@ -13,7 +13,7 @@ import (
 // This file dials on a realistic network, in the stages of package transport: a lookup, connection requests to the
 // addresses of the name, and a handshake.
 
-// failedDials is the latest dials of an address, if they have failed.
+// failedDials records the consecutive failed dials of an address.
 type failedDials struct {
 	count   int
 	err     error
@@ -65,7 +65,7 @@ func (d *dial) shakeHands(listener *endpoint) {
 		})
 	}
 	if e.node.identity != nil {
-		s.converse(listener, true, sendHello) // TLS
+		s.converse(listener, true, sendHello) // the extra round trip of a TLS handshake
 	} else {
 		sendHello()
 	}
@@ -93,7 +93,7 @@ func (d *dial) fail(reason string) {
 type stage struct {
 	from    *endpoint
 	timeout *ticket
-	then    func(responder *endpoint, reason string) // nil when it has ended
+	then    func(responder *endpoint, reason string) // called when the stage ends; nil afterwards
 }
 
 func (e *endpoint) beginStage(deadline time.Duration, then func(*endpoint, string)) *stage {

@@ -15,7 +15,7 @@ type keeper struct {
 	liveness peers.Liveness
 	dialled  core.Address // empty if the peer has dialled
 	received peers.Traffic
-	sent     bool // since the last check
+	sent     bool // this side has sent something since the last check
 	probing  bool // a probe has connected to the peer
 }
 
@@ -33,7 +33,7 @@ func (t *ticker) start(e *endpoint) {
 func (t *ticker) fire() {
 	e := t.endpoint
 	if e.net.onlyPings() {
-		return // so that the run ends, or is reported as a deadlock
+		return // stop ticking, so that the run can end, or is reported as a deadlock
 	}
 	t.start(e)
 	if e.node.paused {

@@ -17,23 +17,23 @@ type Node struct {
 	name        string
 	boot        func(core.Env)
 	lane        trace.Lane
-	env         *env // nil while it is down
-	incarnation int  // of env, or of the last one
+	env         *env // nil while the node is down
+	incarnation int  // the number of the current incarnation, or of the last one if the node is down
 
 	paused      bool
-	pausedSince time.Duration   // when it was paused
+	pausedSince time.Duration   // when the node was paused
 	delayed     time.Duration   // see Delayed
-	delays      []time.Duration // when the site faults began that delay its tasks now
-	ready       []*task         // that became ready while it was paused
+	delays      []time.Duration // the start times of the site faults that are delaying the node's tasks now
+	ready       []*task         // tasks that became ready while the node was paused
 	stalls      *StallWeights   // nil: tasks are never late
 	wall        wallClock
 	stalled     uint64 // steps of its tasks that were late
-	steady      int64  // drift of the steady clock, in parts per million
-	disk        *Disk  // nil until it is used
+	steady      int64  // drift of the monotonic clock, in parts per million
+	disk        *Disk  // nil until the disk is first used
 	identity    *core.Peer
 	host        *host
 	resolver    resolver
-	postponed   []func() // what its endpoints do when it is resumed
+	postponed   []func() // actions of the node's endpoints that wait until the node is resumed
 }
 
 // AddNode creates a node and boots it. boot is the node's first task; nil if it has none. Names must be
@@ -180,7 +180,7 @@ func (n *Node) Resume() {
 // holdTask sets a ready task aside until the node resumes.
 func (n *Node) holdTask(t *task) {
 	if !t.woken && n.pausedSince > t.due {
-		n.delayed += n.pausedSince - t.due // it was late before the pause
+		n.delayed += n.pausedSince - t.due // the task was already late before the pause
 	}
 	t.held, t.woken = true, false
 	n.ready = append(n.ready, t)

@@ -29,7 +29,7 @@ type nodeRules struct {
 
 	afterStep, beforeSleep []func()
 	owed                   []obligation
-	mayWake                bool // spuriously
+	mayWake                bool // the loop may be woken spuriously
 	ended                  bool
 }
 

@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// progress is the moment at which a workload task last got somewhere: it began, it ended, or it got what it waited for,
-// a notification or a message.
+// progress is the moment at which a workload task last made progress: it began, it ended, or it got what it waited
+// for, a notification or a message.
 type progress struct {
 	step     uint64
 	at       time.Duration
 	event    uint64
-	arrivals uint64 // the highest arrival number scheduled by then, or within half the patience
+	arrivals uint64 // the World's arrival counter at that moment, or up to half the patience later
 
-	idleStep uint64        // the last step at which an item up to arrivals was still pending
+	idleStep uint64        // the last step at which an item with an arrival number up to arrivals was pending
 	idleAt   time.Duration //
 }
 
-// noteProgress records that a workload task gets somewhere now.
+// noteProgress records that a workload task has made progress now.
 func (w *World) noteProgress() {
 	w.progress = progress{
 		step: w.step, at: w.now, event: w.event, arrivals: w.arrivals, idleStep: w.step, idleAt: w.now,

@@ -156,10 +156,10 @@ func (s *schedule) live() []item {
 	return s.items
 }
 
-// rebuild makes a heap of items again that are in its array.
+// rebuild turns items, which share the schedule's array, into a heap again.
 func (s *schedule) rebuild(items []item) {
 	s.items = items[:0]
-	for _, it := range items { // pushing in place: the pushed part never passes the read part
+	for _, it := range items { // safe in place: push never writes beyond the item that was just read
 		s.push(it)
 	}
 }

@@ -12,12 +12,13 @@ import (
 // network uses it to wake tasks in Recv and Send.
 type notifier struct {
 	notified bool
-	cause    uint64 // of the first notification that is remembered
+	cause    uint64 // the event that caused the first pending notification
 	waiter   *task
 	resource choice.Touched
 }
 
-// notify notifies the waiter, and is remembered until the waiter sees it. cause causes the waiter's next step.
+// notify wakes the waiter, if any. The notification stays pending until a task consumes it. cause is the event that
+// the trace shows as the cause of the waiter's next step.
 func (n *notifier) notify(w *World, cause uint64) {
 	w.touch(w.resourceBit(&n.resource))
 	if n.notified {

@@ -17,8 +17,8 @@ type injector struct {
 	SiteFaults
 	world   *World
 	began   time.Duration
-	end     time.Duration // no fault so far lasts beyond it
-	changes int           // that have happened
+	end     time.Duration // the latest end of any fault so far
+	changes int           // number of Changes that have happened
 	sites   map[siteKey]*callSite
 	inOrder []*callSite
 	weights []uint32
@@ -33,7 +33,7 @@ type siteKey struct {
 type siteOperation uint8
 
 const (
-	continues siteOperation = iota // and may be delayed
+	continues siteOperation = iota // the task continues after a wait, and may be delayed
 	puts
 	sends
 )
@@ -42,7 +42,7 @@ const (
 type callSite struct {
 	siteKey
 	stream     *choice.Stream
-	visits     int  // since the last change
+	visits     int  // number of visits since the last Change
 	changes    int  // injector.changes at the last visit
 	isRecovery bool // first visited after a change
 	repeats    bool // the last visit has had a fault

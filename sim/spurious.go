@@ -17,7 +17,7 @@ const spuriousOneIn = 8
 
 // loopState is what is known of the loop of core.Rules.
 type loopState struct {
-	task   *task // nil until it first waits
+	task   *task // nil until the loop first waits
 	wokeAt core.Instant
 	until  core.Instant // wokeAt, plus the duration of its latest wait
 }
@@ -25,7 +25,7 @@ type loopState struct {
 // spuriousWakeUp is a loop that runs for no reason, while no other task of its node has made a step.
 type spuriousWakeUp struct {
 	task  *task
-	until core.Instant // when its timer would have woken it, at the earliest
+	until core.Instant // the earliest time at which the loop's timer would have woken it
 	after string       // the lane of the node's previous step
 }
 

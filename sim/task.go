@@ -16,7 +16,7 @@ import (
 // of tasks the cost of a step is the memory that it has to load.
 type task struct {
 	ticket ticket
-	resume func() (struct{}, bool) // its coroutine's; nil until its first step
+	resume func() (struct{}, bool) // resumes the task's coroutine; nil until the first step
 	swap   func(struct{}) bool     // returns to the World; false if the task is stopped instead of resumed
 	env    *env
 
@@ -24,21 +24,21 @@ type task struct {
 	held     bool          // ready, while its node is paused
 	ended    bool          //
 	workload bool          //
-	parked   bool          // under ctx, whose end wakes the task
+	parked   bool          // the task waits under ctx, whose end wakes it
 	verb     waitVerb      // what it waits for, when it is parked
 	due      time.Duration // when its own timer is due, without a stall; core.Forever if it has none
 	parkedAt time.Duration
 	what     string
-	ctx      *simContext // under which it waits, or last waited
+	ctx      *simContext // the context under which the task waits, or last waited
 	picks    choice.Stream
 	lane     trace.Lane
 	stalls   choice.Stream
 
 	ctxIndex  int             // in ctx.waiters
-	done      <-chan struct{} // of the context that it waits under, if the World does not notice its end
+	done      <-chan struct{} // the Done channel of the wait's context, if the World has to poll it
 	polled    bool            // in World.polledTasks
 	unwinding bool            // see exit
-	lock      *locker         // that it waits for
+	lock      *locker         // the lock that the task waits for
 	coroutine *coroutine      // nil until its first step
 	name      string
 	f         func()
@@ -48,7 +48,7 @@ type task struct {
 type waitVerb uint8
 
 const (
-	waitNone   waitVerb = iota // it is running, or was never parked
+	waitNone   waitVerb = iota // the task is running, or was never parked
 	waitPoint                  // ready, at an interleaving point
 	waitSleep                  // for time
 	waitSignal                 // for a Signal

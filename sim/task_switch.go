@@ -58,7 +58,7 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 	}
 	w := t.env.world
 	if t.env.dead {
-		t.abandon() // it crashed its own node in this step
+		t.abandon() // the task has crashed its own node in this step
 	}
 	t.ticket.cause, t.due = cause, due
 	if t.env.rules != nil {

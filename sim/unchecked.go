@@ -44,7 +44,7 @@ func (w *World) Unchecked() Unchecked {
 	return u
 }
 
-// plan identifies the workloads of a node that have one name, or without a node the callbacks of After.
+// plan identifies a node's workloads that share a name. If node is nil, it identifies callbacks of After.
 type plan struct {
 	node *Node
 	name string

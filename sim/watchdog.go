@@ -15,11 +15,11 @@ type heartbeat struct{ state atomic.Uint32 }
 const (
 	beating uint32 = iota // a step has ended since the watchdog asked
 	waiting               // the watchdog waits for a step to end
-	givenUp               // it has waited too long: the World does not continue
+	givenUp               // the watchdog has waited too long, and has aborted the World
 )
 
-// beat answers the watchdog at the end of a step, if it has asked. Like check it ends the calling goroutine
-// if the World was given up: the test has continued without it.
+// beat answers the watchdog at the end of a step, if the watchdog is waiting. Like check, it ends the calling
+// goroutine if the watchdog has aborted the World, because the test has continued without that World.
 func (h *heartbeat) beat() {
 	if h.state.Load() != beating && !h.state.CompareAndSwap(waiting, beating) {
 		runtime.Goexit()
@@ -48,8 +48,8 @@ type watchdog struct {
 // watched is a running World.
 type watched struct {
 	world   *World
-	limit   time.Duration // of a step
-	since   time.Time     // when the watchdog last asked it
+	limit   time.Duration // the longest real time that a step may take
+	since   time.Time     // when the watchdog last asked the World for a heartbeat
 	blocked chan *Failure // receives the reason why the World was given up
 }
 

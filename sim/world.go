@@ -43,7 +43,7 @@ type World struct {
 	ran        bool
 	closed     bool
 	returned   atomic.Bool // Run has returned, and the World was not given up
-	blocked    *Failure    // the World was given up, and nothing else of it may be read
+	blocked    *Failure    // set if the watchdog has aborted the World; no other field may be read then
 	fetched    uint64      // a sink that keeps the reads of prefetch from being optimized away
 
 	nodes         []*Node
@@ -51,10 +51,10 @@ type World struct {
 	workloads     []*task
 	afterWorkload []func()
 	workload      bool    // there has been a workload task
-	abandoned     []*task // of crashed nodes, and of all at the end; they are unwound later
-	coroutines    int     // made for this World so far
+	abandoned     []*task // tasks of crashed nodes, and at the end of all nodes; they are unwound later
+	coroutines    int     // number of coroutines made for this World so far
 	polledTasks   []*task // parked under a context whose end only polling detects
-	spare         *Spare  // Config.Spare, or one of its own
+	spare         *Spare  // Config.Spare, or the World's own Spare
 	streams       map[streamKey]*choice.Stream
 	observers     []func(Observation)
 	scans         []*scan
@@ -71,7 +71,7 @@ type World struct {
 	hasFinerSteps bool       // see finerPoint
 	observing     int        // number of the test's callbacks that run within the current task
 
-	unchecked Unchecked // without Undone
+	unchecked Unchecked // the result of Unchecked, except for Undone, which is computed from plans
 	plans     []plan    // the keys of planDone, in order
 	planDone  map[plan]bool
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/internal/goroutines"
 )
 
-// bodyInterval is how often a body that has not returned is looked at.
+// bodyInterval is how often a body that has not returned is checked for a deadlock.
 const bodyInterval = 100 * time.Millisecond
 
 // awaitBody waits for the end of the body.
@@ -22,7 +22,7 @@ const bodyInterval = 100 * time.Millisecond
 func (r *Run) awaitBody(done <-chan struct{}) {
 	timer := time.NewTimer(bodyInterval)
 	defer timer.Stop()
-	var since time.Time // the Worlds had returned at this time
+	var since time.Time // when all Worlds were first seen to have returned, or the last check of the body
 	for {
 		select {
 		case <-done:
@@ -61,7 +61,7 @@ func (r *Run) worldsReturned() (limit time.Duration, returned bool) {
 	return limit, len(r.worlds) > 0
 }
 
-// bodyState returns what the body's goroutine does and where, and what the goroutines do that it has started.
+// bodyState returns the state and stack of the body's goroutine, and the states of the goroutines it has started.
 func (r *Run) bodyState() (state, stack string, descendants []string) {
 	return goroutines.Family(fmt.Sprintf("check.(*Run).call(%p", r))
 }
@@ -92,7 +92,7 @@ func (r *Run) unblockBody(done <-chan struct{}, limit time.Duration, stack strin
 		case <-done:
 		case <-time.After(max(limit, bodyInterval)):
 			r.mu.Lock()
-			r.ended = false // it waits for something else, and may still fail
+			r.ended = false // the body is blocked on something other than a deferred call, and may still fail
 			r.mu.Unlock()
 			<-done
 			return

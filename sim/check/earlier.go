@@ -6,11 +6,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Earlier is the error of an invariant that notices a violation only later, as one that compares the whole run with a
-// model in End. The run's failure has the step, time and node of the violation, and reports show what led to that
-// instead of the end of the run. It may be wrapped.
+// Earlier is the error of an invariant that notices a violation only later, such as an invariant that compares the
+// whole run with a model in End. The run's failure has the step, time and node of the violation, and reports show what
+// led to that instead of the end of the run. It may be wrapped.
 type Earlier struct {
-	Stamp trace.Stamp // The step is one of the run's newest World.
+	Stamp trace.Stamp // when the violation happened; the step is counted in the run's newest World
 	Node  string      // optional
 	Err   error
 	// Causes are what led to the violation, in the invariant's words. Each needs Step, At, Lane and Text. They become

@@ -63,7 +63,7 @@ func (e *eventually) step() error {
 		e.faultsEnd, e.lastError = end, nil
 	}
 	late := now > e.faultsEnd+e.Within
-	if !late || e.lastError == nil { // not late, or the first step after the end of the faults, however late
+	if !late || e.lastError == nil { // after the faults, Holds is called at least once, even if it is late
 		if now <= e.faultsEnd {
 			return nil
 		}

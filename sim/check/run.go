@@ -38,13 +38,13 @@ type Run struct {
 	steps      bool // some invariant is checked after every step
 	unknown    []string
 	responded  []string // the names of the judged histories with a response
-	silent     []string // the names of the others
+	silent     []string // the names of the judged histories without any response
 	heldLate   bool     // a per-step invariant was added after the last World had run
 	judged     []explore.Judged
 	settings   []explore.Setting
 	watermarks map[string]int64
 	drawn      []trace.Choice
-	logged     map[int][]trace.Event // by the number of Worlds at that time
+	logged     map[int][]trace.Event // the run's own log lines, by the number of Worlds when each was logged
 	ended      bool                  // the outcome is final
 }
 
@@ -130,7 +130,7 @@ func (r *Run) Observe(o Observation) { r.broken(r.judge.Observe(o)) }
 // say what was observed.
 func (r *Run) Unreachable(name, format string, args ...any) {
 	f := &explore.Failure{Key: name, Invariant: true, Message: fmt.Sprintf(format, args...)}
-	if _, returned := r.worldsReturned(); returned { // the body judges the results
+	if _, returned := r.worldsReturned(); returned { // the caller is the body, which checks the final results
 		f.Kind = eventtext.WrongResult
 	}
 	r.fail(f)

@@ -34,7 +34,7 @@ func panicsOf(stack string) [][]stackFrame {
 	panicked := false
 	for i := 0; i+1 < len(lines); i++ {
 		place, isPlace := strings.CutPrefix(lines[i+1], "\t")
-		at := strings.LastIndexByte(lines[i], '(') // the last one: a receiver has one, too
+		at := strings.LastIndexByte(lines[i], '(') // the arguments begin here; an earlier "(" encloses a receiver
 		started := strings.HasPrefix(lines[i], "created by ")
 		if !isPlace || at <= 0 || started || strings.HasPrefix(lines[i], "\t") {
 			continue

@@ -31,7 +31,7 @@ func (t Touched) Meets(other Touched) bool {
 // Picking is a Chooser that may have a Picker.
 type Picking interface {
 	Chooser
-	// Picker returns the Picker, or nil if ranks decide.
+	// Picker returns the Picker, or nil if the tasks' ranks decide their order.
 	Picker() Picker
 }
 

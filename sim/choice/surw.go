@@ -64,7 +64,8 @@ func (s *surwPicks) Next(ready []Ready, _ Touched) int {
 	return at
 }
 
-// chooseIntended draws the task that does the next step that matters, unless the previous one has yet to do it.
+// chooseIntended draws the task that does the next step that matters, unless the task drawn earlier has yet to do its
+// step.
 func (s *surwPicks) chooseIntended(ready []Ready, random uint64) {
 	if slices.ContainsFunc(ready, s.isIntended) {
 		return
@@ -77,7 +78,7 @@ func (s *surwPicks) chooseIntended(ready []Ready, random uint64) {
 			continue
 		}
 		total += uint64(len(left))
-		if Mix(random^0x1de4, uint64(i))%total < uint64(len(left)) { // each drawn in proportion
+		if Mix(random^0x1de4, uint64(i))%total < uint64(len(left)) { // reservoir sampling, weighted by the steps left
 			s.intended, s.intendedStep = task.Stream, left[0]
 		}
 	}

@@ -12,10 +12,11 @@ import (
 // read from there, too. An installed server also reads the folder of the test and other installed files; see
 // Node.StartServer. Postgres, MySQL and Redis keep their data in /data.
 //
-// A power cut takes what was not synced, as on ext4: names are lost in the order in which they were changed, and a
-// sync of a file keeps those that were changed before the file. Data is lost by pages of 4 KiB, in any order, and a
-// file may have grown without its data. Unlike on ext4, that includes a file that has replaced another one without a
-// sync: other file systems do not protect such programs. DiskOptions.Strict promises only what POSIX does.
+// A power cut loses what was not synced, as on ext4: names are lost in the order in which they were changed, and a
+// sync of a file makes the names durable that were changed before the file. Data is lost by pages of 4 KiB, in any
+// order, and a file may have grown without its data. Unlike on ext4, that includes a file that has replaced another
+// one without a sync: other file systems do not protect such programs. DiskOptions.Strict promises only what POSIX
+// does.
 //
 // A program that meets a fault of its disk may end by itself. It is then started again.
 type Disk struct{ n *Node }
@@ -43,9 +44,9 @@ func (d *Disk) FailSync() { d.n.c.t.Helper(); d.do(control.BreakDisk, control.Di
 
 // DiskFaults are what is wrong with a disk.
 type DiskFaults struct {
-	Failing int           // so many of a thousand reads, writes and syncs fail
+	Failing int           // how many of a thousand reads, writes and syncs fail
 	Full    bool          // no file can grow
-	Slow    time.Duration // each read, write and sync takes so much longer
+	Slow    time.Duration // added to the duration of each read, write and sync
 }
 
 // SetFaults sets what is wrong with the disk from now on. The zero value ends all faults.
@@ -54,8 +55,8 @@ func (d *Disk) SetFaults(f DiskFaults) {
 	d.do(control.BreakDisk, control.Disk{Failing: f.Failing, Full: f.Full, Slow: f.Slow})
 }
 
-// Corrupt inverts every bit of the sector of a file that has an offset, as a disk does that returns wrong data. It does
-// nothing if there is no such sector.
+// Corrupt inverts every bit of the file's sector that contains the offset, to simulate a disk that returns wrong data.
+// It does nothing if there is no such sector.
 func (d *Disk) Corrupt(name string, offset int64) {
 	d.n.c.t.Helper()
 	d.do(control.BreakDisk, control.Disk{Name: name, Offset: offset})
@@ -68,8 +69,8 @@ func (d *Disk) ReadFile(name string) (data []byte, found bool) {
 	return reply.Output, !reply.Absent
 }
 
-// WriteFile puts a file on the disk, such as the configuration of a program, with the folders that it needs. No power
-// cut takes it.
+// WriteFile puts a file on the disk, such as the configuration of a program, with the folders that it needs. The file
+// survives any power cut.
 func (d *Disk) WriteFile(name string, data []byte) {
 	d.n.c.t.Helper()
 	d.do(control.WriteFile, control.Disk{Name: name, Data: data})
@@ -83,7 +84,8 @@ func (n *Node) CutPowerAt(operation int, after bool) {
 	n.do(control.Request{Action: control.CutPower, Disk: control.Disk{Operation: operation, After: after}})
 }
 
-// CrashStates gives the disk several states that the latest power cut may have left, one for each turn of the loop:
+// CrashStates gives the disk several states that the latest power cut may have left, one for each iteration of the
+// loop:
 //
 //	n.PowerOff()
 //	for range n.Disk().CrashStates(10) {
@@ -92,9 +94,9 @@ func (n *Node) CutPowerAt(operation int, after bool) {
 //		}
 //	}
 //
-// The first is the disk as it is. The run draws the others, up to draws states in all; one that the disk has had
-// already is left out. Each takes back what programs have done to the files since the power cut, so none may run at
-// the end of a turn. Other nodes do not go back. The disk stays as the last turn leaves it.
+// The first state is the disk as it is. The run draws the others, up to draws states in all, and skips duplicates.
+// Each new state undoes what programs have done to the files since the power cut, so no program may be running at the
+// end of an iteration. Other nodes are not rolled back. The disk stays as the last iteration leaves it.
 func (d *Disk) CrashStates(draws int) iter.Seq[int] {
 	return func(yield func(draw int) bool) {
 		d.n.c.t.Helper()

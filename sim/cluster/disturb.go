@@ -21,9 +21,10 @@ const (
 )
 
 // Holds stops a goroutine of a Go program between two of its steps, and mostly begins one of the other faults or an
-// action at its node meanwhile. Without it, those find each goroutine waiting, because computing takes no virtual time.
-// A hold lasts 20 or 100 ms, and up to 2.5 s if the faults include Pauses. A program has one at a time, and at least
-// 100 ms between two. The search plans them from its ninth run on, at the lines that it has held least.
+// action at its node meanwhile. Without Holds, a fault always finds every goroutine waiting, because computing takes
+// no virtual time. A hold lasts 20 or 100 ms, and up to 2.5 s if the faults include Pauses. A program has one hold at
+// a time, with at least 100 ms between holds. The search plans holds from its ninth run on, at the lines that it has
+// held least.
 const Holds Fault = "hold"
 
 // These kinds hit a single reply on a TCP connection, while all other connections continue. In a ready workload, and in
@@ -39,9 +40,10 @@ const (
 	PausedReaders Fault = "paused reader"
 )
 
-// Disturb injects faults from now on, until Calm or the end of the test. The run decides which of them happen, when, on
-// which node, for how long (100 ms to 12.8 s), and at which operation of its program the power fails. All of them start
-// what has ended again. The search looks for the faults that matter, and reports those that a failure needs.
+// Disturb injects faults from now on, until Calm or the end of the test. The run decides which of them happen, when,
+// on which node, for how long (100 ms to 12.8 s), and at which operation of its program the power fails. A program
+// that a fault has ended is started again. The search looks for the faults that matter, and reports those that a
+// failure needs.
 //
 // A partition cuts some servers off from all others and from the test, or makes them lose 2 to 60 % of their packets.
 // Or the test reaches all servers, and they are split: in two, with the busiest one alone, in one direction only, with

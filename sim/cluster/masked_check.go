@@ -19,8 +19,8 @@ type maskedCheck struct {
 	c        *Cluster
 	start    func(*Cluster) *Postgres
 	requests []Request
-	db       *Postgres // of the latest cluster
-	initial  snapshot  // before any request
+	db       *Postgres // the database of the latest cluster
+	initial  snapshot  // the data before any request was sent
 }
 
 // sendConcurrently and sendWithRetries must not fail the test. That would need a call of t.Helper, which adds

@@ -12,7 +12,7 @@ import (
 type snapshot struct {
 	// tables has the rows of each table. A response is a table with one value.
 	tables map[string][][]string
-	failed map[int]error // by request
+	failed map[int]error // the errors of the failed requests, by request number
 }
 
 func newSnapshot() snapshot { return snapshot{map[string][][]string{}, map[int]error{}} }
@@ -47,7 +47,7 @@ func (s snapshot) addTables(db *Postgres) {
 	var sql strings.Builder
 	sql.WriteString("BEGIN ISOLATION LEVEL REPEATABLE READ;")
 	for _, name := range names {
-		fmt.Fprintf(&sql, "SELECT * FROM ONLY %s;", name[0]) // the server has quoted it
+		fmt.Fprintf(&sql, "SELECT * FROM ONLY %s;", name[0]) // the server has already quoted the table's name
 	}
 	for i, rows := range db.query(session, sql.String()+"COMMIT") {
 		s.tables["table "+names[i][0]] = rows.Values

@@ -105,20 +105,20 @@ func (n *Node) PowerOff() { n.c.t.Helper(); n.do(control.Request{Action: control
 // Kill ends the program as SIGKILL does. The machine keeps its files and closes its connections.
 func (n *Node) Kill() { n.c.t.Helper(); n.do(control.Request{Action: control.Kill}) }
 
-// Restart starts the program again, after PowerOff, Kill, or its end. Without arguments, it has those that it had
-// before.
+// Restart starts the program again, after PowerOff, Kill, or its end. Without arguments, the program gets its previous
+// arguments.
 func (n *Node) Restart(args ...string) {
 	n.c.t.Helper()
 	n.do(control.Request{Action: control.Restart, Args: args})
 }
 
-// Pause stops the program, as a virtual machine that is moved. Time passes.
+// Pause freezes the program, as the migration of a virtual machine does. Time keeps passing.
 func (n *Node) Pause() { n.c.t.Helper(); n.do(control.Request{Action: control.Pause}) }
 
 // Resume lets a paused program continue.
 func (n *Node) Resume() { n.c.t.Helper(); n.do(control.Request{Action: control.Resume}) }
 
-// Signal sends the program a signal, unless it has ended. It may end after that.
+// Signal sends the program a signal, unless it has ended. The program is then allowed to exit.
 func (n *Node) Signal(s syscall.Signal) {
 	n.c.t.Helper()
 	n.do(control.Request{Action: control.Signal, Signal: int(s)})

@@ -21,9 +21,9 @@ func (c *Cluster) Redis(name string, args ...string) *Redis {
 	return c.startRedis(name, "", args)
 }
 
-// RedisReplica is Redis for a replica of another server. It has the arguments of that one, and then its own. It has the
-// data of the primary when this returns. A role that Sentinel gives to either lasts over a restart. Replicas and
-// Sentinels use the primary's --requirepass.
+// RedisReplica is Redis for a replica of another server. The replica gets the primary's arguments, followed by its
+// own. It has the data of the primary when this returns. A role that Sentinel gives to either lasts over a restart.
+// Replicas and Sentinels use the primary's --requirepass.
 func (c *Cluster) RedisReplica(name string, primary *Redis, args ...string) *Redis {
 	c.t.Helper()
 	args = slices.Concat(c.requestOf(primary, "start "+name).Args, args)

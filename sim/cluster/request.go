@@ -20,7 +20,7 @@ import (
 // Request is a request to a service, for SerialEquivalence and RetrySafety.
 type Request struct {
 	Name string // for reports
-	// Send sends it and returns the response. An error means that it may or may not have taken effect.
+	// Send sends the request and returns the response. After an error, the request may or may not have taken effect.
 	Send func() (response string, err error)
 }
 

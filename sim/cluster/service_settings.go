@@ -11,7 +11,7 @@ import (
 // service is what the function that starts a service has set up in the current cluster.
 type service struct {
 	redis   []control.Request   // redis has the requests that have started Redis servers.
-	nodes   []string            // nodes has those on which a program was started.
+	nodes   []string            // nodes has the names of the nodes on which a program was started.
 	ignored map[string][]string // ignored has the arguments of Ignore, by node.
 	quiet   time.Duration       // quiet is the argument of QuietPeriod, or 0.
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/db/postgres"
 )
 
-// StandbyOf makes the server a hot standby that streams from another one, which may be a standby itself. It has caught
-// up when Cluster.Postgres returns, and takes no migrations of its own. It has the settings of the primary, except for
-// synchronous_standby_names, and then its own.
+// StandbyOf makes the server a hot standby that streams from another server, which may be a standby itself. It has
+// caught up when Cluster.Postgres returns, and takes no migrations of its own. It has the settings of the primary,
+// except for synchronous_standby_names, and then its own.
 //
 // Replication is asynchronous, unless the primary names the standby's node:
 //

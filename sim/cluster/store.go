@@ -62,7 +62,7 @@ func (c *Cluster) checkStore(disk control.Disk, program string, args []string) {
 		}
 		var has map[int]bool
 		for range s.n.Disk().CrashStates(draws) {
-			t.Helper() // the body of this loop is a function of its own
+			t.Helper() // a range-over-func body is a function of its own, so mark it as a helper, too
 			has = s.compare()
 		}
 		s.stored = has // records that were read once must be there from now on

@@ -19,7 +19,7 @@ import (
 const (
 	CAFile   = "/etc/tls/ca.crt"  // the certificate of the cluster's authority
 	CertFile = "/etc/tls/tls.crt" // the certificate of the machine
-	KeyFile  = "/etc/tls/tls.key" // its private key
+	KeyFile  = "/etc/tls/tls.key" // the private key of the machine
 )
 
 // UseTLS creates a certificate authority. Each machine that is added later has CAFile, CertFile and KeyFile on its
@@ -55,7 +55,7 @@ func (n *Node) installCertificate(a *authority) {
 	n.Disk().WriteFile(CertFile, certificate)
 	n.Disk().WriteFile(KeyFile, key)
 	n.Setenv("SSL_CERT_FILE", CAFile)
-	n.Setenv("SSL_CERT_DIR", "/etc/tls/ca.d") // in place of the real machine's folder, on which no run may depend
+	n.Setenv("SSL_CERT_DIR", "/etc/tls/ca.d") // replaces the real machine's folder, on which no run may depend
 }
 
 // authority issues the certificates of a cluster.

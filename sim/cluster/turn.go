@@ -10,12 +10,12 @@ import (
 var turns struct {
 	network sync.Mutex // held until the test has ended
 
-	mu    sync.Mutex // for what follows
+	mu    sync.Mutex // guards owner and count
 	owner string     // the name of the test; empty: none
 	count int
 }
 
-// takeTurn waits until no other test has a cluster, and returns the number of this one, from 1.
+// takeTurn waits until no other test has a cluster, and returns the number of this test's cluster, from 1.
 func takeTurn(t testing.TB) int {
 	t.Helper()
 	turns.mu.Lock()

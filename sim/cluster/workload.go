@@ -42,11 +42,11 @@ type workload struct {
 	faultPlan
 	c         *Cluster
 	servers   []*Node
-	clients   []client // Each server has each of them.
+	clients   []client // One instance of each client runs against each server.
 	checkRead readCheck
 
 	length            time.Duration // length is how long the clients and the faults of this run last.
-	shortest, longest time.Duration // These are its bounds.
+	shortest, longest time.Duration // the bounds of length
 
 	diskFailed bool // diskFailed says that a disk has returned an error while the faults lasted.
 	// reportsWrites says that the host wants to know of each successful write. It changes only while no client runs.
@@ -56,7 +56,7 @@ type workload struct {
 	history   history
 	events    int        // events counts the beginnings and the ends of operations.
 	watching  bool       // watching says that the clients run, and that each read is checked.
-	wrongRead *operation // wrongRead halts the clients.
+	wrongRead *operation // wrongRead is the read that was found to be wrong. It halts the clients.
 }
 
 // call makes one request to the server with this name, and records it.
@@ -89,14 +89,16 @@ func (c *Cluster) newWorkload(servers []*Node, plan faultPlan, d time.Duration, 
 	}
 }
 
-// A prerequisite is a request that must succeed once before the clients begin. The test fails under the name otherwise.
+// A prerequisite is a request that must succeed once before the clients begin. If it never does, the test fails under
+// the prerequisite's name.
 type prerequisite struct {
 	name string
 	call call
 }
 
 // run makes the first requests, of which the last is a write, and then runs each of the clients at each server, under
-// faults. In some runs the faults begin before the first requests. Those need not succeed until the faults have ended.
+// faults. In some runs the faults begin before the first requests. The first requests then need not succeed until the
+// faults have ended.
 func (w *workload) run(first []prerequisite, check readCheck, clients ...client) {
 	w.c.t.Helper()
 	w.clients, w.checkRead = clients, check
@@ -209,7 +211,7 @@ func (w *workload) runClients(end time.Time) {
 		for _, client := range w.clients {
 			running.Go(func() {
 				for time.Now().Before(end) {
-					if err := client.call(server.name); err == errHalted { //nolint:errorlint // It is never wrapped.
+					if err := client.call(server.name); err == errHalted { //nolint:errorlint // never wrapped
 						return // Other errors need no handling: the history records them.
 					}
 					time.Sleep(client.drawPause())

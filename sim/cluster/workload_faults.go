@@ -130,7 +130,7 @@ func (w *workload) restartAll(stop func(*Node)) {
 			stop(n)
 		}
 		for _, n := range group {
-			n.Kill() // A node may be listed twice.
+			n.Kill() // A node that is listed twice has been restarted already, so end its program first.
 			n.Restart()
 		}
 	}

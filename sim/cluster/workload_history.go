@@ -17,11 +17,11 @@ type history struct {
 // operation is one request of a client.
 type operation struct {
 	server       string
-	number       int // of a write, from 1; 0 for a read
+	number       int // the number that a write writes, from 1; 0 for a read
 	began, ended moment
 	outcome      outcome
-	values       []int // that a read has returned
-	err          error // nil if it has succeeded
+	values       []int // the values that a read has returned
+	err          error // nil if the request has succeeded
 }
 
 // moment is when an operation began or ended. Moments may share a virtual time, so order numbers them uniquely, from 1.
@@ -35,9 +35,9 @@ func (m moment) before(other moment) bool { return m.order < other.order }
 type outcome int
 
 const (
-	indeterminate outcome = iota // it may take effect at any time after it began, or never
+	indeterminate outcome = iota // the operation may take effect at any time after it began, or never
 	succeeded
-	refused // it has no effect
+	refused // the operation certainly has no effect
 )
 
 // String returns "at b (1.2s to 1.25s)".

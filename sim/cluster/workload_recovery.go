@@ -73,7 +73,7 @@ func (w *workload) resumeLoad(r recovery) {
 func (w *workload) checkService(r recovery) {
 	w.c.t.Helper()
 	since := moment{order: w.events}
-	r.judge() // It comes first, because a new write to a register would hide a lost one.
+	r.judge() // Judge first, because a new write to a register would hide a lost write.
 	w.requireWrite(r.write)
 	silent := w.awaitServers(r, since)
 	if len(silent) > 0 && w.everyServer && w.diskFailed {
@@ -135,7 +135,7 @@ func (w *workload) awaitServers(r recovery, since moment) []silence {
 	for end := time.Now().Add(w.patience()); ; time.Sleep(retryInterval) {
 		for _, s := range w.history.silentSince(since, namesOf(w.servers)) {
 			if s.noRead {
-				_ = r.read(s.server) // The history has the result.
+				_ = r.read(s.server) // The error is recorded in the history.
 			}
 			if s.noWrite {
 				_ = r.write(s.server)

@@ -32,7 +32,7 @@ func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 			known[imported] = true
 			findings, err := vet.Everything(caller.folder, imported, false)
 			if err != nil || len(findings) == 0 {
-				continue // its source is not available, or it has no findings
+				continue // the package's source is not available, or has no findings
 			}
 			file := findings[0].Position.Filename
 			if !filepath.IsAbs(file) {

@@ -63,7 +63,7 @@ func (d *Diagnosis) setCause(near []suspect, foreign []foreignGoroutine) {
 	}
 	switch {
 	case len(foreign) > 0 && (len(near) == 0 || near[0].cause == vet.Goroutine):
-		d.Cause = vet.Goroutine // it was observed, not only found in the source
+		d.Cause = vet.Goroutine // the goroutine was observed in the run, not only found in the source
 		d.Place = foreign[0].place
 	case len(near) > 0:
 		d.Cause, d.Place, d.What = near[0].cause, near[0].place, near[0].what

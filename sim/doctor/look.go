@@ -21,10 +21,10 @@ type suspect struct {
 	place   string // file:line
 	what    string // what the code uses; empty if that is not known
 	message string
-	flows   bool // its value may have reached the event
-	reads   bool // it concerns a variable that is only read there
+	flows   bool // the suspect's value may have reached the event
+	reads   bool // the suspect is a variable that this line only reads
 	depth   int  // see source.depths
-	lines   int  // distance from the line on the stack; negative after it
+	lines   int  // distance from the line on the stack; negative if the suspect follows that line
 }
 
 // findSuspects returns the suspects, nearest first. It includes only those that the pattern of the runs allows.
@@ -34,7 +34,7 @@ func (c Case) findSuspects(r *repeated, stack []check.Place) []suspect {
 	for _, folder := range folders(stack) {
 		findings, err := vet.Everything(folder, ".", true)
 		if err != nil && len(findings) == 0 {
-			continue // its source is not available, or has changed
+			continue // the package's source is not available, or has changed
 		}
 		source := readSource(folder)
 		sources = append(sources, source)
@@ -95,7 +95,7 @@ type source struct {
 	folder    string
 	functions []*function
 	imports   map[string]string // paths, by the names that files of the package use for them
-	called    map[string]bool   // names used by other packages on the way to the event; nil: it is on the stack
+	called    map[string]bool   // names that callers use on the way to the event; nil if this package is on the stack
 }
 
 type function struct {
@@ -151,7 +151,7 @@ func (s *source) function(f *ast.FuncDecl, path string) *function {
 	})
 	for _, parameter := range f.Type.Params.List {
 		for _, name := range parameter.Names {
-			delete(read.uses, name.Name) // it shadows the package's name
+			delete(read.uses, name.Name) // the parameter shadows a package-level name
 		}
 	}
 	return read

@@ -16,7 +16,7 @@ const stepsBefore = 50
 
 // foreignGoroutine is a goroutine that is no task.
 type foreignGoroutine struct {
-	function string // that started it
+	function string // the function that started the goroutine
 	place    string // of the go statement, as file:line
 }
 

@@ -31,7 +31,7 @@ type dispatcher struct {
 // tally holds what is known about one scenario during the campaign.
 type tally struct {
 	started, runs int
-	closed        bool // no more runs: it failed
+	closed        bool // the scenario has failed, and gets no more runs
 	steps         uint64
 	virtual       time.Duration
 	reached       map[string]uint64

@@ -125,7 +125,7 @@ func (f File) Write(folder string) (string, error) {
 		return "", fmt.Errorf("failure file: write: %w", err)
 	}
 	path := filepath.Join(folder, settings.FileName(f.Scenario, f.TraceHash))
-	if err := outfile.Write(path, data); err != nil { // A killed search must leave no half of a file.
+	if err := outfile.Write(path, data); err != nil { // Write atomically, so that a kill leaves no partial file.
 		return "", fmt.Errorf("failure file: write: %w", err)
 	}
 	return path, nil

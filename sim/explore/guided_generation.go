@@ -7,12 +7,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// The fresh seeds of a generation run first: meanwhile, the runs of the previous generation can end. At least
-// half of a generation has fresh seeds, and all but two runs if those have recently found more.
+// The fresh seeds of a generation run first: meanwhile, the runs of the previous generation can end. At least half of
+// a generation has fresh seeds, and all but two runs do if fresh seeds have recently found more than mutations.
 const (
 	generation = 16
 	minFresh   = generation / 2
-	minMutated = 2 // mutated runs
+	minMutated = 2 // minimum number of mutated runs in a generation
 	recentRuns = 4 * generation
 )
 
@@ -25,7 +25,7 @@ type guide struct {
 	planned  int
 	ended    map[int]runCoverage // runs that have ended and are not in the corpus yet
 	examined int                 // number of runs, from the first, that the corpus has examined
-	recent   []worthOfRun        // of the latest examined runs
+	recent   []worthOfRun        // the scores of the latest examined runs
 	fresh    int                 // number of fresh seeds in this generation
 	sums     Guidance
 }
@@ -37,7 +37,7 @@ type runCoverage struct {
 	orders  *orderSet
 }
 
-// worthOfRun is the worth of a run's news.
+// worthOfRun is the score of what a run was the first to show.
 type worthOfRun struct {
 	mutated bool
 	worth   int
@@ -127,7 +127,7 @@ func (g *guide) examine(before int) {
 		if s.outcome.Failure == nil {
 			n = g.corpus.add(s, g.examined)
 		}
-		if g.examined < len(g.earlier) { // it is new only to this campaign
+		if g.examined < len(g.earlier) { // a run kept by an earlier campaign: its coverage does not count as new
 			g.sums.Again++
 			continue
 		}

@@ -30,7 +30,7 @@ type layer struct {
 	defaults  bool   // answer with the defaults; the seed only selects the questions
 	afterStep uint64 // apply only after this number of steps
 	kinds     kinds  // apply to these kinds
-	oneIn     uint64 // apply to one in oneIn of those; 1: to all
+	oneIn     uint64 // apply to one in oneIn of the matching questions; 1: to all
 }
 
 // kinds is a set of kinds of choices.
@@ -61,8 +61,8 @@ func (l layer) covers(below layer) bool {
 // mutated reports whether the seed alone gives a different run.
 func (p Plan) mutated() bool { return len(p) > 1 }
 
-// seed returns the seed to report for a run with this plan: the only seed of an unmutated plan, otherwise that
-// of the run's place in the campaign.
+// seed returns the seed to report for a run with this plan: the only seed of an unmutated plan, otherwise the seed of
+// the run's place in the campaign.
 func (p Plan) seed(place uint64) uint64 {
 	if p.mutated() {
 		return place
@@ -118,14 +118,14 @@ func (p Plan) chooser() choice.Chooser {
 		follows = follows || l.afterStep > 0
 	}
 	if follows {
-		return steppedPlan{c} // only if steps matter: a World that reports them is slower
+		return steppedPlan{c} // only if a layer needs it, because reporting steps slows a World down
 	}
 	return c
 }
 
 type planChooser struct {
 	layers []layerChooser
-	done   uint64 // steps
+	done   uint64 // number of steps done
 	orders *trace.Orders
 }
 

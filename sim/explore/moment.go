@@ -129,7 +129,7 @@ func (s *momentSearch) failing(step uint64) (count int, ok bool) {
 		})
 	}
 	running.Wait()
-	if s.ctx.Err() != nil { // it may have ended some of the runs
+	if s.ctx.Err() != nil { // the cancellation may have skipped some runs, so the count is incomplete
 		return 0, false
 	}
 	s.known[step] = int(failed.Load())

@@ -51,7 +51,7 @@ func (n Nearness) Replay(ctx context.Context, f File, body Body) (Answer, error)
 	return answer, nil
 }
 
-// try runs a similar schedule, and adds its end to the answer. A failure is run again, to record its choices.
+// try runs a similar schedule, and adds its result to the answer. A failure is run again, to record its choices.
 func (a *Answer) try(next similarSchedule, f File, body Body) {
 	a.Tried++
 	first := body(next.chooser(), false)
@@ -62,7 +62,7 @@ func (a *Answer) try(next similarSchedule, f File, body Body) {
 	if a.Failed == 0 || first.Failure.Same(f.failure()) {
 		recorder := choice.NewRecorder(next.chooser())
 		switch outcome := body(recorder, true); {
-		case !outcome.Failure.Same(first.Failure): // Something other than the chooser decides.
+		case !outcome.Failure.Same(first.Failure): // The failure has not repeated: the body is not deterministic.
 		case outcome.Failure.Same(f.failure()):
 			a.Outcome, a.Verdict, a.Nearby = outcome, Nearby, next.what
 			a.Asked, a.Choices = recorder.Asked(), recorder.Answers()

@@ -103,7 +103,7 @@ type Fault struct {
 // was not judged.
 type Eventual struct {
 	Name    string
-	Held    uint64 // it became true in time
-	Excused uint64 // it did not, but had an excuse
-	Early   uint64 // the run ended before the deadline
+	Held    uint64 // runs in which the condition became true in time
+	Excused uint64 // runs in which the condition was not met in time, but was excused
+	Early   uint64 // runs that ended before the deadline
 }

@@ -46,7 +46,7 @@ const (
 	Identical    Verdict = iota // the same failure with the same trace
 	SameFailure                 // the same failure with another trace: the code has changed, the bug is still there
 	Nearby                      // the recorded choices pass, but similar ones fail in the same way
-	OtherFailure                // it fails with another key, or was not judged in time
+	OtherFailure                // the replay fails with another key, or was not judged in time
 	Gone                        // see Answer.Followed and Answer.Failed
 )
 

@@ -33,7 +33,7 @@ type Shrinking struct {
 type Progress struct {
 	Scenario string
 	Before   int // number of non-default choices in the original
-	Choices  int // number of those left
+	Choices  int // number of non-default choices that are left
 	Runs     int
 }
 
@@ -64,7 +64,7 @@ type Shrunk struct {
 // Flip is the result of a failing run in which one choice is replaced by the default.
 type Flip struct {
 	Passes bool
-	Key    string // key of the other failure, if it does not pass
+	Key    string // key of the other failure, if the run does not pass
 }
 
 // Complete reports whether every remaining choice is known to be necessary: without it, the run passes or fails

@@ -9,9 +9,9 @@ import (
 // tree visits all schedules of a program, depth first. As a chooser it follows one path; advance moves to the
 // next. Choices that do not concern the order of tasks get the default answer.
 type tree struct {
-	path     []decision // of the run; deeper decisions are not known yet
-	depth    int        // number of its decisions that this run has made
-	diverged bool       // this run did not reach the decisions of its path: it is not deterministic
+	path     []decision // the decisions of the current run; deeper decisions are not known yet
+	depth    int        // number of decisions of path that this run has made
+	diverged bool       // this run did not follow path, so the body is not deterministic
 
 	reduce    bool
 	asleep    []step // steps that need not be tried now
@@ -29,8 +29,8 @@ type decision struct {
 // step is the next step of a task.
 type step struct {
 	stream  uint64
-	touched choice.Touched // Everything until it is known
-	skip    bool           // it was asleep when the decision was reached
+	touched choice.Touched // choice.Everything until the step has run
+	skip    bool           // the step was in the sleep set when the decision was reached
 }
 
 // Choose returns the default answer.

@@ -94,8 +94,8 @@ type operation struct {
 	input, output any
 	call, end     int64
 	effect        int64 // 0: not observed
-	lost          bool  // it has no response
-	optional      bool  // it may be left out of the order
+	lost          bool  // the operation has no response
+	optional      bool  // the operation may be left out of the order
 }
 
 // operationsOf returns the operations of a part, in the order called.
@@ -125,7 +125,7 @@ func indices(operations []operation) []int {
 // points returns a moment for each operation of an order: the one at which it was observed to take effect if
 // that is possible, otherwise the earliest possible one.
 func points(order []operation) []int64 {
-	latest := make([]int64, len(order)) // so that the operations after it are in time
+	latest := make([]int64, len(order)) // the latest moment of each operation that precedes the ends of all later ones
 	bound := int64(never)
 	for i := len(order) - 1; i >= 0; i-- {
 		bound = min(bound, order[i].end)

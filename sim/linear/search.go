@@ -85,7 +85,7 @@ type entry struct {
 	position   int64
 	isEnd      bool
 	key        [2]uint64
-	end        *entry // of a call; nil if the operation may be left out
+	end        *entry // for a call, the entry of its end; nil if the operation may be left out
 	prev, next *entry
 }
 
@@ -110,7 +110,7 @@ func (s *search) buildLists(operations []operation) {
 }
 
 func (e *entry) linkAll(all []*entry) {
-	slices.SortStableFunc(all, func(a, b *entry) int { // operations that meet at one position overlap
+	slices.SortStableFunc(all, func(a, b *entry) int { // on a tie, calls sort before ends: the operations overlap
 		return cmp.Or(cmp.Compare(a.position, b.position), compareTrueFirst(b.isEnd, a.isEnd))
 	})
 	for _, next := range all {
@@ -123,11 +123,11 @@ func (e *entry) linkAll(all []*entry) {
 type trial struct {
 	*entry
 	after    any
-	readOnly bool // it changes nothing, and its effect was not observed
+	readOnly bool // the operation changes nothing, and its effect was not observed
 }
 
 // pending is an operation that need not be placed, and was placed last.
-type pending struct{ before any } // the state without it
+type pending struct{ before any } // the state before the operation
 
 // placeAll places the remaining operations, starting in the given state. Operations that do not end are tried last,
 // in the order called: most of them have no visible effect.
@@ -162,7 +162,7 @@ func (s *search) placeAll(state any, last *pending) bool {
 			return true
 		}
 	}
-	s.recordProgress(blocked, state) // only now: a successful search need not remember anything
+	s.recordProgress(blocked, state) // record only at a dead end: a successful search needs no record
 	return false
 }
 

@@ -31,7 +31,7 @@ func (r *runner) goTool(ctx context.Context, args ...string) (string, error) {
 // target says which test binary judges a mutant.
 type target struct {
 	packagePath string
-	hasDetector bool // it is built with -race
+	hasDetector bool // the binary is built with -race
 }
 
 func (r *runner) targetOf(m Mutant) target { return target{r.packageOf(m), m.Invariant == dataRace} }
@@ -81,7 +81,7 @@ func (r *runner) vetAll(ctx context.Context, overlay string, mutants ...Mutant) 
 // A process is the result of running a test binary.
 type process struct {
 	output string
-	hung   bool // it ran into the timeout
+	hung   bool // the process has timed out
 	failed bool
 }
 

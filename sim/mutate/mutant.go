@@ -45,7 +45,7 @@ type Edit struct {
 	Func    string // "loop", "pusher.loop", "(*pusher).loop", "const x", "var x", "type T"
 	Old     string // Go tokens that must occur exactly once
 	New     string
-	Imports []string // that New needs
+	Imports []string // import paths that New needs
 }
 
 // Load reads every *.txtar file of a folder, sorted by name. IDs must be unique.

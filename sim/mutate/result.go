@@ -23,7 +23,7 @@ const (
 	NotVetting     Verdict = "does not vet"
 	Unsound        Verdict = "unsound" // the untouched program fails the same check
 	Slower         Verdict = "slower"  // caught, but later than a Record allows
-	Hung           Verdict = "hung"    // it timed out, and hang: caught is not set
+	Hung           Verdict = "hung"    // the test timed out, and the mutant does not say "hang: caught"
 )
 
 // A Result is the result for one mutant.

@@ -120,7 +120,7 @@ func (r *runner) buildGroup(ctx context.Context, g *group) error {
 // combination is the files that several mutants change.
 type combination struct {
 	root    string
-	mutants []Mutant // without those that change anything but bodies
+	mutants []Mutant // only the mutants that change nothing but function bodies
 	files   map[string]*combinedFile
 }
 
@@ -157,8 +157,8 @@ func combine(root string, mutants []Mutant) (*combination, error) {
 	return c, nil
 }
 
-// locate returns, for each edit of a mutant, the body that it changes, and how. It returns no bodies if an edit does
-// not apply, or is elsewhere.
+// locate returns, for each edit of a mutant, the function body that it changes, and its patch. It returns no bodies if
+// an edit does not apply, or is outside a function body.
 func (c *combination) locate(m Mutant) (bodies []*changedBody, patches []patch, err error) {
 	for _, e := range m.Edits {
 		f, err := c.file(e.File)

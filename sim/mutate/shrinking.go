@@ -9,7 +9,7 @@ import (
 // Shrinking describes how a failure was shrunk, as reported by sim/simtest.
 type Shrinking struct {
 	Before       int   `json:"before"`     // number of non-default choices
-	After        int   `json:"after"`      // number of those left
+	After        int   `json:"after"`      // number of non-default choices that are left
 	Unverified   int   `json:"unverified"` // remaining choices that time did not allow to verify as necessary
 	Runs         int   `json:"runs"`
 	Milliseconds int64 `json:"ms"`

@@ -132,7 +132,7 @@ func functionArgument(t reflect.Type, choice int) (reflect.Value, string, bool) 
 	for result := range t.Outs() {
 		if result != errorType && (result.Kind() == reflect.Interface && result.NumMethod() > 0 ||
 			result.Kind() == reflect.Pointer) {
-			return reflect.Value{}, "", false // the type may not expect nil
+			return reflect.Value{}, "", false // the result would be nil, which the type under test may not expect
 		}
 		results = append(results, reflect.Zero(result))
 	}

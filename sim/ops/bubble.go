@@ -19,14 +19,14 @@ type bubbleEnd int
 const (
 	ended    bubbleEnd = iota
 	deadlock           // all goroutines wait for each other
-	// undecided: all wait, and some of them for a lock, which keeps virtual time from passing. The owner of the lock
-	// may be one that waits for time to pass.
+	// undecided means that all goroutines wait, some of them for a lock, which keeps virtual time from passing. That
+	// need not be a deadlock: the lock's owner may be waiting for time to pass.
 	undecided
-	endless // it still runs after a long real time
+	endless // the bubble still runs after a long real time
 )
 
 const (
-	firstLook  = 20 * time.Millisecond // of real time, until it is examined why a bubble has not ended
+	firstLook  = 20 * time.Millisecond // real time until the first check of why a bubble has not ended
 	nextLook   = 5 * time.Millisecond
 	maxRunning = 2 * time.Second // of real time, for one run
 )
@@ -129,7 +129,7 @@ func examineStacks(stacks string) bubbleEnd {
 		case !hasPrefix(state, "sync.", "synctest", "chan ", "select", "sleep", "coroutine"):
 			return endless // The goroutine continues without the help of another.
 		case !own && hasPrefix(state, "sleep", "select", "chan receive", "sync.Cond.Wait"):
-			end = undecided // it may wait for time to pass, or for a function that a timer calls
+			end = undecided // the goroutine may be waiting for virtual time, or for a timer's callback
 		}
 	}
 	return end

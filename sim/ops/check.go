@@ -21,9 +21,9 @@ type Operation struct {
 	key      string // for the text of programs
 
 	once    bool // at most one call in a program
-	first   bool // before the goroutines start
+	first   bool // called before the goroutines start
 	last    bool // no call of the same goroutine follows
-	end     bool // when the goroutines have returned
+	end     bool // called after the goroutines have returned
 	always  bool // if no Last operation is called, this one ends the program
 	returns bool // a call that never returns is always a finding
 }
@@ -75,13 +75,13 @@ func Named(name string, operation any) Operation {
 	return with(operation, func(o *Operation) { o.name = name })
 }
 
-// Arg makes the arguments of type T. The choice is a small number: 0 is the simplest argument. It is called for each
-// call, possibly by several goroutines at a time.
+// Arg makes the arguments of type T. The choice is a small number: 0 is the simplest argument. The function value is
+// called for each argument, possibly by several goroutines at a time.
 func Arg[T any](value func(choice int) T) Setting {
 	return func(c *checker) {
 		c.values[reflect.TypeFor[T]()] = func(choice int) reflect.Value {
 			v := value(choice)
-			return reflect.ValueOf(&v).Elem() // also if it is a nil interface
+			return reflect.ValueOf(&v).Elem() // unlike ValueOf(v), this also works for a nil interface
 		}
 	}
 }
@@ -102,8 +102,8 @@ type checker struct {
 	construct  reflect.Value
 	subject    reflect.Type
 	operations []Operation
-	values     map[reflect.Type]func(choice int) reflect.Value // of Arg
-	pairs      [][2]string                                     // of Beside
+	values     map[reflect.Type]func(choice int) reflect.Value // the functions passed to Arg, by type
+	pairs      [][2]string                                     // the pairs of operations passed to Beside
 	patience   time.Duration
 	anyResult  bool
 	mayLeak    bool
@@ -118,7 +118,7 @@ type checker struct {
 	seeded  bool // the process runs under the seeded scheduler of `windtunnel test`
 	budget  stepBudget
 	survey  *survey         // nil unless the process generates programs for a generated test
-	runs    account.Account // of the latest call of play
+	runs    account.Account // the runs of the latest call of play
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
@@ -127,7 +127,7 @@ type checker struct {
 	rare        []string // the keys of the operations with rare random results
 	called      calledOperations
 
-	file      string // with the call of Check
+	file      string // the source file that calls Check
 	line      int
 	separator string // between the results of a call
 }

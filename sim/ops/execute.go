@@ -23,7 +23,7 @@ type outcome struct {
 	times   [][2]int64
 	longest time.Duration // virtual time that a call took
 	waited  bool          // a call did not return before a later one was made
-	early   bool          // the same, of a call that is made before the goroutines start
+	early   bool          // like waited, for a call that is made before the goroutines start
 	clipped []string      // the keys of the operations whose results are too long to compare as a whole
 }
 
@@ -50,26 +50,26 @@ type run struct {
 	clock int64
 
 	blocked      []int // the calls that have not returned within Patience in a sequential order
-	knownBlocked []int // the same in an earlier run of that order
+	knownBlocked []int // like blocked, from an earlier run of the same order
 
 	waited     bool   // a call did not return for as long as the patience lasts
-	early      bool   // the same, of a call that is made before the goroutines start
+	early      bool   // like waited, for a call that is made before the goroutines start
 	concurrent bool   // goroutines may be delayed
 	own        uint64 // goroutines that the run has started to make calls
 	new        uint64 // goroutines that have started during the run
 	earlier    uint64 // goroutines that have started before the run
-	bubble     int    // of package synctest; 0 in a seeded process
+	bubble     int    // the ID of the run's synctest bubble; 0 in a seeded process
 }
 
-// callRecord is written by the goroutine that makes the call. Others read the rest only if state says that it has
-// ended.
+// callRecord is written by the goroutine that makes the call. Other goroutines may read the remaining fields only
+// after state says that the call has ended.
 type callRecord struct {
 	program.Call
 	state        uint32 // a callState, accessed atomically
 	text         string
 	clipped      bool // see isClipped
 	began, ended int64
-	took         time.Duration // virtual
+	took         time.Duration // the call's duration in virtual time
 }
 
 func (c *checker) newRun(p program.Program) *run {
@@ -91,7 +91,7 @@ func (r *run) play(f func()) outcome {
 		}
 		r.earlier = goroutinesStarted()
 		f()
-		time.Sleep(r.c.endTime()) // what the calls have set in motion ends
+		time.Sleep(r.c.endTime()) // let the background work that the calls have started finish
 		r.new = goroutinesStarted() - r.earlier
 	})
 	o := outcome{run: r, end: end, left: left, waited: r.waited, early: r.early}
@@ -117,7 +117,7 @@ func (r *run) play(f func()) outcome {
 	if end == ended {
 		o.active = r.new > r.own
 	}
-	if r.p.Crowd() { // which caller gets which result makes no difference
+	if r.p.Crowd() { // a crowd's callers are interchangeable, so sort their results
 		slices.SortFunc(o.results[len(r.p.Before):len(o.results)-len(r.p.After)], compareResults)
 	}
 	return o
@@ -286,7 +286,7 @@ func (c *checker) concurrent(p program.Program) outcome {
 					startTogether(&ready, len(p.Beside))
 				}
 				for i := range calls {
-					if abandoned.Load() > 0 { // the last calls must not have others beside them
+					if abandoned.Load() > 0 { // the calls of p.After have begun, and must run alone
 						return
 					}
 					if !c.seeded {
@@ -310,7 +310,7 @@ func (c *checker) concurrent(p program.Program) outcome {
 		abandoned.Store(1)
 		all.owned = nil
 		for i := range p.After {
-			time.Sleep(c.restTime()) // the last calls see the type at rest
+			time.Sleep(c.restTime()) // let background work finish before each of the last calls
 			r.await(all, next+i)
 		}
 	})
@@ -338,7 +338,7 @@ func (c *checker) restTime() time.Duration {
 	return c.patience / restPart
 }
 
-// endTime is the time after the last call in which all that it has set in motion ends.
+// endTime is the time after the last call in which the background work of the calls must finish.
 func (c *checker) endTime() time.Duration {
 	if c.realTime {
 		return realRest

@@ -86,7 +86,7 @@ func isClipped(v reflect.Value, depth int) (clipped bool) {
 // calledOperations has the names of the operations in concurrent runs, and of those that have returned in any.
 type calledOperations struct {
 	Planned, Returned []string
-	worked, panicked  []string // those that have returned or panicked in a sequential run
+	worked, panicked  []string // the operations that have returned, or panicked, in a sequential run
 }
 
 // noteOrder adds the calls of a sequential run.

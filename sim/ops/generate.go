@@ -10,15 +10,15 @@ import (
 
 const (
 	maxBefore      = 3   // calls before the goroutines start, besides those of First operations
-	maxConcurrent  = 6   // calls: the number of sequential orders grows fast with it
-	maxOfGoroutine = 3   // calls
-	maxAfter       = 2   // calls
-	manyTimes      = 100 // fills a buffer
+	maxConcurrent  = 6   // concurrent calls; the number of sequential orders grows fast with this limit
+	maxOfGoroutine = 3   // calls of one goroutine
+	maxAfter       = 2   // calls after the goroutines have returned
+	manyTimes      = 100 // repetitions of a call, enough to fill a buffer
 	minCrowd       = 4   // goroutines that make the same call
 	maxCrowd       = 20
 )
 
-// generator makes up one program.
+// generator generates one program.
 type generator struct {
 	c         *checker
 	rand      *rand.Rand
@@ -30,7 +30,7 @@ type generator struct {
 	hasOneKey bool // calls agree in their first argument, so that they meet at one entry of the value
 }
 
-// generate makes up a program. It follows from the two numbers and the operations.
+// generate returns a random program, which depends only on its two arguments and on the operations.
 func (c *checker) generate(seed, number uint64) program.Program {
 	g := &generator{c: c, rand: rand.New(rand.NewPCG(seed, number)), used: map[string]bool{}}
 	limit := maxConcurrent
@@ -106,7 +106,7 @@ func (g *generator) after(p program.Program) (calls []program.Call) {
 	return calls
 }
 
-// before makes up the calls that are made first.
+// before generates the calls that are made before the goroutines start.
 func (g *generator) before() (calls []program.Call) {
 	for _, o := range g.all {
 		if o.first && g.rand.IntN(4) > 0 {
@@ -127,7 +127,7 @@ func (g *generator) before() (calls []program.Call) {
 	return calls
 }
 
-// call makes up a call of an operation that may be called now.
+// call generates a call of an operation that may be called now.
 func (g *generator) call(may func(Operation) bool) (program.Call, Operation, bool) {
 	for range 8 {
 		if o := g.use[g.rand.IntN(len(g.use))]; may(o) && !(o.once && g.used[o.key]) {

@@ -14,10 +14,10 @@ import (
 type progress struct {
 	Programs, Runs int
 	Misuse         string `json:",omitempty"` // why there was no concurrent run
-	Refused        bool   `json:",omitempty"` // there was no value of the type: the test has ended itself
+	Refused        bool   `json:",omitempty"` // the constructor has ended the test instead of returning a value
 	FailedTest     bool   `json:",omitempty"` // an operation has failed the test, as t.Error does
 	RealTime       bool   `json:",omitempty"` // Work.RealTime was set
-	// Undecided is the number of programs of which a run has not ended, so that the process was given up.
+	// Undecided is the number of programs with a run that never ended, so that the process was abandoned.
 	Undecided int `json:",omitempty"`
 
 	Called calledOperations `json:",omitzero"`
@@ -139,7 +139,7 @@ func (c *checker) next(w program.Work, number int) (program.Program, bool) {
 	}
 	p, err := program.Parse(w.Programs[number])
 	if err != nil {
-		panic(err) // the process that has started this one has parsed it
+		panic(err) // the parent process has already parsed this program
 	}
 	return p, true
 }

@@ -23,7 +23,7 @@ import (
 type played struct {
 	progress
 	found  *program.Finding
-	misuse string // calls panicked, or the process crashed, in a sequential run: what they printed
+	misuse string // the output of a sequential run in which a call panicked or the process crashed
 }
 
 const (

@@ -11,7 +11,7 @@ type callState uint32
 
 const (
 	notMade callState = iota // a call before it never returned, or there was no value to pass to it
-	running                  // in an outcome: it never returned
+	running                  // in an outcome, this means that the call never returned
 	returned
 	panicked
 )
@@ -19,7 +19,7 @@ const (
 // result is what a call did.
 type result struct {
 	State callState
-	Text  string // what it returned, or the panic's message
+	Text  string // what the call returned, or the message of its panic
 }
 
 func (r result) String() string {
@@ -87,7 +87,7 @@ func resultText(v reflect.Value, depth int) string {
 		}
 		var fields []string
 		for i := range v.NumField() {
-			if t.Field(i).IsExported() { // others may be identifiers or addresses
+			if t.Field(i).IsExported() { // unexported fields may hold identifiers or addresses, which vary
 				fields = append(fields, resultText(v.Field(i), depth-1))
 			}
 		}

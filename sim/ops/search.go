@@ -29,7 +29,7 @@ const (
 type reduction struct {
 	total          time.Duration
 	minTry, maxTry time.Duration // for one simpler program
-	minRounds      int           // are made even after total, so that a busy machine gets as simple a program
+	minRounds      int           // rounds that run even after total has passed, so that a busy machine reduces as far
 }
 
 var defaultReduction = reduction{

@@ -15,7 +15,7 @@ func TestASearchWhoseTimeIsOverStillRunsAProgram(t *testing.T) {
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
 	if _, assigned := program.AssignedWork(); assigned {
-		_, _, _ = c.search(t.Context()) // It ends the test.
+		_, _, _ = c.search(t.Context()) // In a child process, search ends the test.
 	}
 	_, total, _, err := c.searchFor(t.Context(), program.Work{Runs: nativeRuns, For: 1})
 	require.NoError(t, err)

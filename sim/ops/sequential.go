@@ -11,9 +11,9 @@ import (
 type sequentialMode int
 
 const (
-	atRest       sequentialMode = iota // all that a call has set in motion ends before the next call
-	noDelay                            // the same, but no time passes
-	prompt                             // the next call follows when one has returned
+	atRest       sequentialMode = iota // a call's background work finishes before the next call
+	noDelay                            // like atRest, but no virtual time passes
+	prompt                             // the next call begins as soon as the previous call has returned
 	oneGoroutine                       // all calls are made by one goroutine
 	modes
 
@@ -88,7 +88,7 @@ type lane struct {
 	caller *caller
 	next   int // the program's call that is next
 	done   chan struct{}
-	busy   bool // its last call has not returned
+	busy   bool // the goroutine's last call has not returned
 }
 
 func newSequence(r *run) *sequence {

@@ -18,10 +18,10 @@ import (
 // failure files depend on their programs.
 
 const (
-	surveyPrograms   = 64 // of a process
-	surveyRuns       = 6  // of a program
-	surveyRaceRuns   = 2  // the same with the race detector, which needs no exact schedule
-	surveyConcurrent = 4  // calls, which have at most 12 sequential orders
+	surveyPrograms   = 64 // programs that one process runs
+	surveyRuns       = 6  // concurrent runs of one program
+	surveyRaceRuns   = 2  // like surveyRuns, with the race detector, which needs no exact schedule
+	surveyConcurrent = 4  // concurrent calls of a program; they have at most 12 sequential orders
 	surveyRarity     = 3  // see generator.rarity
 	maxWarmUp        = 6  // calls
 )
@@ -36,7 +36,7 @@ func (c *checker) isGenerated() bool {
 
 // survey is the work of one process on a generated test.
 type survey struct {
-	operations []Operation // without sleep
+	operations []Operation // the test's operations, except sleep
 	pairs      [][2]string
 	sleep      Operation // time.Sleep, if the test has it
 }

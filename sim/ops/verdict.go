@@ -24,7 +24,7 @@ type specification struct {
 	// are random, or in the order of a map. They are not compared.
 	varies []bool
 
-	stuck []program.Goroutine // those that the latest leak or hang has left
+	stuck []program.Goroutine // the goroutines that the latest leak or hang has left
 
 	hasNotedResults bool // see noteUncompared
 }
@@ -36,7 +36,8 @@ type sequentialRun struct {
 
 // specify runs a program in each sequential order. ok is false if the program is useless for testing concurrency: its
 // calls are invalid in some order, they wait for locks in a way that cannot be examined, or a setup call is still
-// blocked when the goroutines start. Their calls could overtake that call, which no sequential order models.
+// blocked when the goroutines start. The goroutines' calls could overtake that setup call, which no sequential order
+// models.
 func (c *checker) specify(p program.Program) (s *specification, ok bool) {
 	s = &specification{c: c, p: p, orders: p.Orders(), anyOrder: c.anyResult || c.takeTime(p)}
 	for _, order := range s.orders {
@@ -102,7 +103,7 @@ func (s *specification) judge(o outcome) program.Kind {
 	s.anyOrder = s.anyOrder || o.active
 	switch {
 	case !s.explainsState(o, panicked):
-		return program.Panics // first, because others may wait for a lock that this call still has
+		return program.Panics // checked first: other calls may hang on a lock that the panicking call still holds
 	case o.end > deadlock, s.repeatedWaits(o), s.c.realTime:
 		return ""
 	case !s.explainsState(o, running) || s.brokenPromise(o):
@@ -196,7 +197,8 @@ func (s *specification) explains(o outcome) bool {
 	})
 }
 
-// allowedByTime reports whether no call of a sequential order is made before one that had returned when it began.
+// allowedByTime reports whether a sequential order respects real time: if call A returned before call B began in the
+// concurrent run, A must precede B.
 func (s *specification) allowedByTime(r sequentialRun, o outcome) bool {
 	if s.p.Crowd() {
 		return true // all goroutines make the same call, so all orders are equivalent
@@ -207,7 +209,7 @@ func (s *specification) allowedByTime(r sequentialRun, o outcome) bool {
 		next[g] = first
 		first += len(calls)
 	}
-	latest := int64(0) // when a call of those in the order so far began
+	latest := int64(0) // the latest start time of the calls so far in the order
 	for _, g := range r.order {
 		began, ended := o.times[next[g]][0], o.times[next[g]][1]
 		next[g]++
@@ -228,7 +230,7 @@ func (s *specification) explainsBeginning(o outcome) bool {
 	})
 }
 
-// equal compares the results of the first calls, but for those that vary.
+// equal compares the results of the first len(a) calls. Of a result that varies, only the state counts.
 func (s *specification) equal(a, b []result) bool {
 	for i := range a {
 		if a[i] != b[i] && (a[i].State != b[i].State || s.varies == nil || !s.varies[i]) {
@@ -243,7 +245,8 @@ const (
 	maxMoreRuns = 600
 	// promptRuns is the number of runs of each order in which goroutines may be late.
 	promptRuns = 8
-	// equalRuns is the number of runs, over all orders, that show which results vary; minEqualRuns that of each order.
+	// equalRuns is the number of runs, over all orders, that show which results vary; minEqualRuns is the minimum for
+	// each order.
 	equalRuns, minEqualRuns = 100, 3
 )
 

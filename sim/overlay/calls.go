@@ -108,7 +108,7 @@ func (o Overlay) ForModule(folder, scratch string) (Overlay, error) {
 	err := fs.WalkDir(os.DirFS(module), ".", func(name string, entry fs.DirEntry, err error) error {
 		path := filepath.Join(module, name)
 		switch {
-		case err != nil: // The go command reports it if it needs the folder.
+		case err != nil: // The go command reports this error if it needs the folder.
 		case entry.IsDir() && path != module && notOfModule(path):
 			return fs.SkipDir
 		case !entry.IsDir() && strings.HasSuffix(path, ".go"):

@@ -24,14 +24,16 @@ type Segment struct {
 	Client string // the node
 	Reply  bool
 	Data   []byte
-	At     time.Duration // when the server has received or written it
+	At     time.Duration // when the server has received or written the data
 	Sent   time.Duration // when a reply has left the server's node; 0: never
 	Stack  []Frame       // of the goroutine that has written a request, without the names of functions
 	// Goroutine is the number of that goroutine, and Module the folder of its program's module. Both may be unknown.
 	Goroutine uint32
 	Module    string
-	// Request is the number, from 1, of the request of windtunnel races that has caused it; 0 if that is not known.
+	// Request is the number, from 1, of the request of windtunnel races that has caused the segment; 0 if that is not
+	// known.
 	Request int
-	// Muted says that reports leave it out. It has what later segments build on, such as prepared statements.
+	// Muted hides the segment from reports. It is kept because later segments depend on its content, such as prepared
+	// statements.
 	Muted bool
 }

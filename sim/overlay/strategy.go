@@ -2,18 +2,19 @@ package overlay
 
 // Strategy says how many random delays there are, on average.
 type Strategy struct {
-	Every  uint64 // one in so many points has a delay; 0: none
+	Every  uint64 // one in Every points has a delay; 0: none
 	Early  uint64 // a goroutine's N-th point has a delay with probability 1/(N·Early); 0: none
-	Ranked uint64 // one in so many goroutines has a rank; 0: none
-	// Deadline draws a delay of that kind at one in so many points, until one has taken place; 0: none. StrategyOf
-	// leaves it 0, because correct code with timeouts can fail under such a delay.
+	Ranked uint64 // one in Ranked goroutines has a rank; 0: none
+	// Deadline draws a delay of that kind at one in Deadline points, until such a delay has taken place; 0: none.
+	// StrategyOf leaves it 0, because correct code with timeouts can fail under such a delay.
 	Deadline uint64
 }
 
-// frequencies are numbers of points that pass for one delay, on average.
+// frequencies are the candidates for Strategy.Every: average numbers of points per delay.
 var frequencies = [...]uint64{3, 8, 30, 100, 300, 1000}
 
-// maxLowered is the number of delays in a run in which each goroutine has a rank, as in PCT of package choice.
+// maxLowered is the largest expected number of delays in a run in which each goroutine has a rank, as in PCT of
+// package choice.
 const maxLowered = 4
 
 // StrategyOf returns the strategy for the run of a seed in a search. points is how many a run without delays has. No

@@ -26,7 +26,7 @@ type Toolchain struct {
 	Modules string `json:"GOMODCACHE"` // where downloaded toolchains are
 	Flags   string `json:"GOFLAGS"`    // from the environment or from go env -w, with absolute paths
 
-	folder string // where it was found
+	folder string // the folder in which FindToolchain asked the go command
 }
 
 // FindToolchain returns the toolchain that the go command uses in a folder. It is not the installed one if the module
@@ -117,7 +117,8 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 	return o, writeOverlay(folder, library, files, replace)
 }
 
-// writeOverlay writes the files, and the list replace with them added. The folder appears whole or not at all.
+// writeOverlay writes the files, adds them to replace, and writes that as the overlay file. The folder appears
+// atomically.
 func writeOverlay(folder, library string, files map[string][]byte, replace map[string]string) error {
 	if err := os.MkdirAll(filepath.Dir(folder), 0o755); err != nil {
 		return err

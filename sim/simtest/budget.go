@@ -30,9 +30,9 @@ type Scenario struct {
 // met, and all scenarios together must meet Options.Rare, for which the calling test fails. If -run or a flag
 // selects only a part, the results are only logged.
 //
-// Budget returns one report per selected scenario, in order. Failures are reported in the subtests, which end
-// after the calling test function has returned. The first failure of a scenario also gets a line on the standard error
-// when it is found, and with go test -failfast it ends the search. Of failures with one key, three are shrunk.
+// Budget returns one report per selected scenario, in order. Failures are reported in the subtests, which end after
+// the calling test function has returned. The first failure of a scenario also gets a line on the standard error when
+// it is found, and with go test -failfast it ends the search. At most three failures with the same key are shrunk.
 func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	t.Helper()
 	narrowed := o.narrowed()

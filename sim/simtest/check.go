@@ -47,7 +47,7 @@ type suite struct {
 	members  []*member
 	pipeline *findings.Pipeline
 
-	isStopped bool           // by a failure, with -failfast
+	isStopped bool           // a failure has stopped the search, because of -failfast
 	shrunk    map[string]int // numbers of failures, by key
 }
 
@@ -108,7 +108,7 @@ type finding struct {
 	report   explore.Report
 	failures []string
 	keptKey  string          // key of a kept failure that has returned
-	other    account.Account // what report lacks, such as findings.Replayed.Account
+	other    account.Account // runs that report does not count, such as findings.Replayed.Account
 
 	shrinking reportShrinking
 }

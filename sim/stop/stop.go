@@ -27,7 +27,7 @@ type Point struct {
 func (p Point) IsSet() bool { return p.Step > 0 || p.Text != "" }
 
 // Replay replays a failure and returns the state of the World at the point, with the events before it. If the run ends
-// earlier, the text says how, and failed whether it has failed.
+// earlier, text says how it ended, and failed reports whether it has failed.
 func (p Point) Replay(file explore.File, play func(*check.Run)) (text string, failed bool) {
 	s := &stopper{until: p.Step, text: p.Text}
 	ended := check.Execute(check.Settings{
@@ -52,11 +52,11 @@ func (p Point) missing() string {
 
 // stopper ends a run after a step or an event and keeps the state of the World there.
 type stopper struct {
-	until  uint64 // step; 0: none
-	text   string // of an event; empty: none
+	until  uint64 // the step after which to stop; 0: none
+	text   string // the text of the event after which to stop; empty: none
 	looked int    // number of events checked so far
 
-	state, events string // where it stopped; empty before
+	state, events string // the World's state and last events at the stop; empty until then
 }
 
 // look is called after every step.

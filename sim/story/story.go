@@ -18,7 +18,7 @@ const (
 	tailEvents = 20
 	tailFaults = 20
 	tailLogs   = 10
-	nextEvents = 8 // of tailEvents, those after the moment since which a run makes no progress
+	nextEvents = 8 // how many of tailEvents may follow the moment at which a run stopped making progress
 
 	maxSettings = 12
 )

@@ -8,7 +8,7 @@ const blockEvents = 1 << 10
 // causeBlock is what is kept of events to follow causes during the run. It has no pointer for each event, which the
 // garbage collector would scan, and which would keep ended tasks in memory.
 type causeBlock struct {
-	names  []string // of the lanes that occur in it
+	names  []string // the names of the lanes that occur in the block
 	causes [blockEvents]uint64
 	lanes  [blockEvents]uint16 // indexes of names
 }

@@ -7,7 +7,7 @@ import "time"
 type Choice struct {
 	Key    string        `json:"key"`    // as in failure files: "stall g1#0/push 12"
 	Answer int           `json:"answer"` // not 0
-	Step   uint64        `json:"step"`   // that made the choice, from 1; 0 before the first
+	Step   uint64        `json:"step"`   // the step that made the choice, from 1; 0 before the first step
 	Event  uint64        `json:"event"`  // the ID of the event that made it; 0 before the first
 	World  int           `json:"world"`  // which of the run's Worlds made it, from 0
 	At     time.Duration `json:"at"`     // when its effect begins

@@ -6,7 +6,7 @@ import "time"
 type Operation struct {
 	Client int // numbered from 0; a client has one operation at a time
 	Input  any
-	Output any // nil until it returned
+	Output any // nil until the operation has returned
 	Ending Ending
 
 	Called Stamp
@@ -18,7 +18,7 @@ type Operation struct {
 type Stamp struct {
 	Position int64         // numbers the calls, effects and endings of one history, from 1; each has its own
 	World    int           // which World of the run, from 0
-	Step     uint64        // the World's; 0 without one
+	Step     uint64        // the step of that World; 0 without a World
 	At       time.Duration // virtual time; 0 without a World
 }
 
@@ -27,10 +27,10 @@ type Ending uint8
 
 // The endings.
 const (
-	Open     Ending = iota // it has not ended: it may have happened at any moment since the call, or never
+	Open     Ending = iota // not ended: the operation may have happened at any moment since the call, or never
 	Returned               // with a response
-	Refused                // it certainly did not happen, and its client was notified
-	Void                   // it got no response, and is known not to have happened
+	Refused                // the operation certainly did not happen, and its client was notified
+	Void                   // the operation got no response, and is known not to have happened
 )
 
 func (e Ending) String() string { return [...]string{"open", "returned", "refused", "void"}[e] }

@@ -48,7 +48,7 @@ type place struct {
 // nodeEvents holds the events at one node, in the order in which each first happened.
 type nodeEvents struct {
 	first []eventClass
-	known map[uint64]int // by what: the number of elements of first that are recorded as earlier
+	known map[uint64]int // for each eventClass.what, how many elements of first it has been paired with
 }
 
 // eventClass is a set of events that are not distinguished.

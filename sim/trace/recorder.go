@@ -7,11 +7,11 @@ import (
 )
 
 // Lane is the node or task that an event happens to. Its name is hashed once. Recorders that run at the same time must
-// not share one.
+// not share a Lane.
 type Lane struct {
 	name  string
 	id    uint64
-	index uint16 // of its name in the block of causes that it was last added to
+	index uint16 // the index of name in the causeBlock that the lane was last added to
 }
 
 // NewLane returns the lane with this name.
@@ -33,9 +33,9 @@ type Recorder struct {
 	orders *Orders // nil unless requested
 
 	causes      []*causeBlock // a ring of the newest events; nil unless requested
-	block       *causeBlock   // of the last event
+	block       *causeBlock   // the block that holds the last event
 	maxCauses   uint64        // the number of events that are remembered
-	causesAfter uint64        // the last event before they were requested
+	causesAfter uint64        // the ID of the last event before RememberCauses was called
 
 	choices []Choice
 	chosen  map[string]int // key to place in choices

@@ -42,7 +42,7 @@ func Lock() porcupine.Model {
 type lockState struct {
 	held        bool
 	owner       string
-	token       uint64 // of the latest grant; if unseen, the lowest possible one
+	token       uint64 // the token of the latest grant; if unseen is set, the lowest value it can have
 	unseen      bool   // no client has received the token
 	highestUsed uint64 // the highest token that the resource has accepted
 }

@@ -1,8 +1,8 @@
 // Package frames tells the code under test from the simulator in a stack.
 //
 // A Line is one frame of the code under test. A Site identifies a call for the faults that a World injects there. The
-// primitives of package core count as the simulator, so a wait within rpc.Call belongs to the line that calls that.
-// Frames in test files always count as code under test.
+// primitives of package core count as the simulator, so a wait within rpc.Call belongs to the line that calls
+// rpc.Call. Frames in test files always count as code under test.
 package frames
 
 import (

@@ -74,12 +74,12 @@ func resolve(pcs []uintptr) *Site {
 	return &Site{functions, strings.Join(names, "<"), strings.Join(places, ", from "), pcs}
 }
 
-// declaredName returns the name of a function, or of the one that has a function literal. The rest of a full name
-// depends on what the compiler has inlined.
+// declaredName returns the name of a function, or for a function literal the name of the enclosing function. The rest
+// of a full name depends on what the compiler has inlined.
 func declaredName(function string) string {
 	parts := strings.Split(strings.ReplaceAll(function, "[...]", ""), ".")
 	for _, part := range slices.Backward(parts) {
-		part, _, _ = strings.Cut(part, "-") // the body of a loop over a function
+		part, _, _ = strings.Cut(part, "-") // drop the suffix of a range-over-func body, such as "-range1"
 		if rest := strings.TrimRight(part, "0123456789"); rest != "" && rest != "func" {
 			return part
 		}

@@ -49,7 +49,7 @@ func parse(record string) (g goroutine) {
 	g.id, _, _ = strings.Cut(strings.TrimPrefix(header, "goroutine "), " ")
 	_, g.state, _ = strings.Cut(header, "[")
 	g.state, _, _ = strings.Cut(g.state, "]")
-	g.state, _, _ = strings.Cut(g.state, ",") // how long it has waited
+	g.state, _, _ = strings.Cut(g.state, ",") // drop the duration of the wait, as in "select, 2 minutes"
 	_, g.parent, _ = strings.Cut(stack, " in goroutine ")
 	g.parent, _, _ = strings.Cut(g.parent, "\n")
 	g.stack = stack

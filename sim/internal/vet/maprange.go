@@ -46,7 +46,7 @@ type iteration struct {
 	fresh map[types.Object]bool // variables of a single iteration
 
 	gathered  map[string]string // what all iterations write to, and how; only one way is allowed
-	collected []string          // the slices among them, which must be sorted afterwards
+	collected []string          // the gathered slices, which must be sorted afterwards
 	targets   map[ast.Expr]bool // where a gathered expression is the target of its own update
 	exit      string            // the constants that an iteration returns
 	fault     string            // the first dependency on the order

@@ -29,7 +29,7 @@ func Quick(folder string) []Finding {
 	for _, f := range files {
 		q.tasks(f)
 	}
-	for name, found := range q.drawn { // they are sorted below
+	for name, found := range q.drawn { // the map's order does not matter: the reports are sorted below
 		if q.used[name] {
 			q.reports = append(q.reports, found)
 		}
@@ -59,7 +59,7 @@ type quickFile struct {
 func importNames(file *ast.File) map[string]string {
 	names := map[string]string{}
 	for _, spec := range file.Imports {
-		path, _ := strconv.Unquote(spec.Path.Value) // it is valid, since the file was parsed
+		path, _ := strconv.Unquote(spec.Path.Value) // the path is valid, since the file was parsed
 		name := path[strings.LastIndexByte(path, '/')+1:]
 		if name == "v2" {
 			name = filepath.Base(filepath.Dir(path))

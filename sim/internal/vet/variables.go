@@ -105,7 +105,7 @@ func (v *checker) onlyReads(use ast.Expr, stack []ast.Node) bool {
 			}
 		case *ast.IndexExpr:
 			if parent.X != use {
-				return true // it is the index, not the indexed value
+				return true // the variable is the index, not the indexed value
 			}
 		case *ast.UnaryExpr:
 			return parent.Op != token.AND

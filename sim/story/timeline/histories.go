@@ -47,7 +47,7 @@ type part struct {
 	linear.Part
 	name       string
 	callers    map[int]string // the names of clients that have one
-	operations []int          // those that are drawn, as indices of Judged.Operations
+	operations []int          // the operations that are drawn, as indices of Judged.Operations
 	denied     []int          // operations that took effect although their responses deny it
 	omitted    int
 }

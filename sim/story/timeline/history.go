@@ -17,8 +17,8 @@ type historyData struct {
 	Lanes   []string       `json:"lanes"`
 	Callers map[int]string `json:"callers,omitempty"` // the names of clients that have one
 	Texts   []string       `json:"texts"`
-	// Marks are the moments in the lives of the operations, in order: the event of each, as the difference to
-	// that of the previous one.
+	// Marks are the moments in the lives of the operations, in order. Each is an event number, stored as the
+	// difference from the previous mark's event number.
 	Marks []int `json:"marks"`
 
 	Client []int `json:"client"`

@@ -13,10 +13,10 @@ type mark uint8
 
 const (
 	notable         mark = 1 << iota // not folded
-	inCausalPast                     // it is in the failure's causal past
+	inCausalPast                     // the event is in the failure's causal past
 	relevantChoice                   // a choice that the failure file contains, or that matters
 	partOfRace                       // shown when the page opens
-	firstDifference                  // from the closest run that passes
+	firstDifference                  // the first difference from the closest run that passes
 )
 
 // Limits for events that are notable for other reasons than their kind.

@@ -43,7 +43,7 @@ func (s *search) addLongWait(environment schedule, maxRuns int) bool {
 	run := newObserver(environment)
 	result := s.Run(run)
 	s.runs++
-	if result.Same || result.Failure != "" { // it ended early, so it does not show the questions that would follow
+	if result.Same || result.Failure != "" { // a failed run ends early, and so does not show the later questions
 		return s.firstFailing([]schedule{environment}) >= 0
 	}
 	var candidates []schedule

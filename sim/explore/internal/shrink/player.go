@@ -12,9 +12,9 @@ import (
 type player struct {
 	schedule schedule
 	count    uint64             // number of questions
-	used     []uint64           // by position in the schedule: count when that answer was given; 0: never
+	used     []uint64           // for each choice of the schedule, the value of count when it was used; 0: never
 	byName   map[string]section // by stream, with its kind
-	byID     map[uint64]section // the same by the stream's ID, from its first question on
+	byID     map[uint64]section // like byName, but by stream ID; filled at a stream's first question
 }
 
 // section is the part of a schedule that belongs to one stream.

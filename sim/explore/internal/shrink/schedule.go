@@ -21,7 +21,7 @@ type entry struct {
 	order  uint64 // number of the question in the whole run, from 1; 0: not known
 }
 
-// stream is a sequence of questions. Each has one value in a search, so pointers can be compared.
+// stream is a sequence of questions. A search has only one stream value for each name, so pointers can be compared.
 type stream struct {
 	name string // with its kind, as in a key: "pick g1#0/push"
 	id   uint64

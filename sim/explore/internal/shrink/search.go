@@ -25,7 +25,7 @@ type Problem struct {
 
 // Result is the result of one run.
 type Result struct {
-	Same      bool   // it fails like the original
+	Same      bool   // the run fails like the original
 	Undecided bool   // a check ran out of time, so it is not known whether it fails like the original
 	Failure   string // key of another failure; empty: none
 }

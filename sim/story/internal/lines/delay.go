@@ -49,7 +49,7 @@ func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) 
 	return all
 }
 
-// lastOwnStall returns the last stall that shrinking has kept of the task that has failed.
+// lastOwnStall returns the failing task's last stall among the choices that shrinking has kept.
 func lastOwnStall(o explore.Outcome, kept explore.Choices) (trace.Choice, bool) {
 	for _, c := range slices.Backward(o.Choices) {
 		isOwn := o.Failure != nil && c.Lane == o.Failure.Who && c.At <= o.Failure.At

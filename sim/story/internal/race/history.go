@@ -14,13 +14,13 @@ const maxOperations = 4
 
 // wrongResponse is the first response of a history that no order explains.
 type wrongResponse struct {
-	event int    // at which it was given
-	steps []int  // in which it and the operations that contradict it were called and ended
-	text  string // what it was, and what would have been correct
+	event int    // the event at which the response was given
+	steps []int  // the steps in which its operation and the contradicting operations were called and ended
+	text  string // describes the response, and what would have been correct
 }
 
-// wrongResponse returns where a run went wrong whose failure is a history that is not linearizable. Such a failure is
-// only noticed at the end of the run.
+// wrongResponse finds the first wrong response of a run whose history is not linearizable. Such a failure is only
+// noticed at the end of the run.
 func (r run) wrongResponse(o explore.Outcome) (wrong wrongResponse, found bool) {
 	for _, judged := range o.Judged {
 		if judged.Judgement != explore.NotLinearizable || judged.Name != o.Failure.Key {
@@ -56,7 +56,7 @@ func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong 
 }
 
 // Callers names the clients of a history, which are only numbers, after the task that called their operations, or else
-// after the node. A client has no name if several nodes called its operations, or if another one had the same name.
+// after the node. A client has no name if several nodes called its operations, or if another client had the same name.
 func Callers(events []trace.Event, operations []trace.Operation) map[int]string {
 	return newRun(events).callers(operations)
 }

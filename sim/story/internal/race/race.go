@@ -24,7 +24,7 @@ import (
 
 // Limits of a selection.
 const (
-	maxChoices = 8 // of more choices, single ones say little
+	maxChoices = 8 // with more choices than this, a single choice explains little
 	maxCauses  = 6
 	maxInStep  = 2 // facts of one step
 	maxFaults  = 4
@@ -33,9 +33,9 @@ const (
 // Race is the selection. Events are indexes in the trace.
 type Race struct {
 	Events  []int          // ascending
-	Anchor  int            // the one of Events at which the failure shows: the failure, or a wrong response
-	Choices []trace.Choice // those that matter and were made while the run was under way, not before its first step
-	Differs int            // the one of Events that is the first difference from a passing run, or -1
+	Anchor  int            // the element of Events at which the failure shows: the failure, or a wrong response
+	Choices []trace.Choice // the choices that matter, except those made before the run's first step
+	Differs int            // the element of Events that is the first difference from a passing run, or -1
 	Wrong   string         // describes the wrong response, if the failure is a history that is not linearizable
 }
 

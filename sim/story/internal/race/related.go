@@ -17,9 +17,9 @@ const (
 	minShare   = 0.6 // of the best score, for a fact to count as related
 )
 
-// addRelated chooses the facts before the anchor that share most with the failure's message. A shared word counts the
-// more the fewer facts have it, and half on another node than the node of the failure. Of facts that differ only in
-// numbers, the best one counts, and of equals the latest.
+// addRelated chooses the facts before the anchor that share most with the failure's message. A shared word scores
+// higher if few facts contain it, and only half on nodes other than the failure's node. Among facts that differ only
+// in numbers, the highest score wins, and the latest fact breaks a tie.
 func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	type candidate struct {
 		event  int
@@ -66,7 +66,8 @@ func (s selection) addRelated(failure *explore.Failure, anchor int) {
 	}
 }
 
-// addLastFact chooses the last fact of an event's task if that has not run since, until the anchor: it may be stuck.
+// addLastFact chooses the last fact of an event's task if, up to the anchor, the task has not run at any later
+// virtual time: the task may be stuck.
 func (s selection) addLastFact(event, anchor int, message []string) {
 	runsAgain := slices.ContainsFunc(s.events[event:anchor], func(e trace.Event) bool {
 		return e.Lane == s.events[event].Lane && e.At > s.events[event].At
