@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +34,7 @@ type env struct {
 	logger *slog.Logger
 
 	rules    []*nodeRules
+	unmet    *strings.Builder // nil except while a broken obligation is described
 	spurious spuriousWakeUp
 
 	returned    bool // its boot task has returned

@@ -78,8 +78,7 @@ func (r *nodeRules) requireLoop() {
 
 func (r *nodeRules) Assert(holds bool, name string) {
 	if !holds && r.ctx.Err() == nil {
-		r.env.world.Fail(keyInvariant+name, fmt.Sprintf("sim: this does not hold in step %d, of %s: at %s",
-			r.env.world.step, r.env.lane().Name(), describeCalls(callers())))
+		r.env.world.Fail(keyInvariant+name, r.describeBroken(name, callers()))
 	}
 }
 
@@ -87,9 +86,13 @@ func (r *nodeRules) Assert(holds bool, name string) {
 // failure files name an invariant.
 func (r *nodeRules) AssertAs(key string, holds bool, name string) {
 	if !holds && r.ctx.Err() == nil {
-		r.env.world.Fail(key, fmt.Sprintf("sim: the rule %q does not hold in step %d, of %s: at %s",
-			name, r.env.world.step, r.env.lane().Name(), describeCalls(callers())))
+		r.env.world.Fail(key, r.describeBroken(name, callers()))
 	}
+}
+
+func (r *nodeRules) describeBroken(name string, stack []uintptr) string {
+	return fmt.Sprintf("sim: the rule %q does not hold in step %d, of %s: at %s",
+		name, r.env.world.step, r.env.lane().Name(), describeCalls(stack))
 }
 
 func (r *nodeRules) Owe(o core.Obligation) {
@@ -104,7 +107,11 @@ func (r *nodeRules) Owe(o core.Obligation) {
 }
 
 func (r *nodeRules) Runs(name string) bool {
-	return slices.ContainsFunc(r.env.tasks, func(t *task) bool { return t.name == name })
+	runs := slices.ContainsFunc(r.env.tasks, func(t *task) bool { return t.name == name })
+	if unmet := r.env.unmet; !runs && unmet != nil {
+		fmt.Fprintf(unmet, "\nexpected a task %s, but the node has none", name)
+	}
+	return runs
 }
 
 func (r *nodeRules) Awake() bool {
@@ -119,7 +126,24 @@ func (r *nodeRules) lacksLoop() bool {
 }
 
 func (r *nodeRules) WakesBy(at core.Instant) bool {
-	return r.Awake() || r.sleeps() && r.wake.loop.until <= max(at, r.env.Now()).Add(timerTolerance)
+	wakes := r.Awake() || r.sleeps() && r.wake.loop.until <= max(at, r.env.Now()).Add(timerTolerance)
+	if unmet := r.env.unmet; !wakes && unmet != nil {
+		fmt.Fprintf(unmet, "\nexpected the loop to wake within %v, but %s", max(at.Sub(r.env.Now()), 0), r.describeLoop())
+	}
+	return wakes
+}
+
+// describeLoop says what the loop does if it is not awake.
+func (r *nodeRules) describeLoop() string {
+	const century = 100 * 365 * 24 * time.Hour
+	if !r.sleeps() {
+		return "it does not run"
+	}
+	left := r.wake.loop.until.Sub(r.env.Now())
+	if left > century {
+		return "it sleeps without a timer"
+	}
+	return fmt.Sprintf("its timer ends in %v", left)
 }
 
 func (r *nodeRules) sleeps() bool {
@@ -181,8 +205,19 @@ func (o *obligation) fail(t *task, lacksLoop bool) {
 		how += "; no task has ever waited on the Signal of its loop"
 	}
 	w.Fail(keyObligation+o.Name, fmt.Sprintf("sim: no task or timer serves it%s after step %d, in which %s %s; "+
-		"it was incurred at +%v, at %s",
-		inBrackets(o.Subject), w.step, t.lane.Name(), how, o.at, describeCalls(o.stack)))
+		"it was incurred at +%v, at %s%s",
+		inBrackets(o.Subject), w.step, t.lane.Name(), how, o.at, describeCalls(o.stack), o.unmetIn(t.env)))
+}
+
+// unmetIn asks Served again, and returns a line for each task and timer that it has looked for in vain.
+func (o *obligation) unmetIn(e *env) string {
+	if o.Served == nil {
+		return "\nexpected the loop to be awake, because only the loop can serve it"
+	}
+	e.unmet = &strings.Builder{}
+	defer func() { e.unmet = nil }()
+	o.Served()
+	return e.unmet.String()
 }
 
 func callers() []uintptr {

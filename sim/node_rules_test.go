@@ -74,6 +74,8 @@ func TestAnObligationNeedsATaskOrTimer(t *testing.T) {
 		require.Equal(t, "obligation: a change is written", failure.Key)
 		require.Regexp(t, `serves it \(k\) after step \d+, in which n/`+task+` waits \(node_rules_test.go:\d+\); `+
 			`it was incurred at \S+ at node_rules_test.go:\d+ in change, from`, failure.Message)
+		found := map[bool]string{false: `its timer ends in \w+s`, true: "it does not run"}[mistake == "returns"]
+		require.Regexp(t, "\nexpected the loop to wake within 1s, but "+found, failure.Message)
 	}
 }
 

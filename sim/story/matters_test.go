@@ -112,3 +112,9 @@ func TestReplayedStoryIsReducedWhereItsFileIs(t *testing.T) {
 	answer.Verdict = explore.SameFailure
 	assert.Contains(t, story.OfReplay(file, answer, "").Text(), "4 of 1204 choices were not the default\n")
 }
+
+func TestStoryListsTheRareBranchesThatWereTaken(t *testing.T) {
+	s := backpressure()
+	s.Outcome.Rare = []explore.Branch{{Point: "gate/short-queue", Asked: 1, Taken: 1}, {Point: "rpc/one-try", Asked: 1}}
+	assert.Contains(t, s.Text(), "\nrare branches taken: gate/short-queue\n")
+}

@@ -90,6 +90,7 @@ func (s Story) Text() string {
 	}
 	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
 	s.origin(&b)
+	s.rareBranches(&b)
 	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
 		s.Outcome.Trace = s.Outcome.Trace[:moved+1]
 		s.faults(&b)
@@ -185,6 +186,19 @@ func (s Story) origin(b *strings.Builder) {
 		fmt.Fprintf(b, " %s=%s", setting.Name, setting.Value)
 	}
 	b.WriteByte('\n')
+}
+
+// rareBranches lists the rare branches that the run has taken. A shrunk run has them among the choices that matter.
+func (s Story) rareBranches(b *strings.Builder) {
+	var taken []string
+	for _, branch := range s.Outcome.Rare {
+		if branch.Taken > 0 {
+			taken = append(taken, branch.Point)
+		}
+	}
+	if len(taken) > 0 && s.Shrunk == 0 {
+		fmt.Fprintf(b, "rare branches taken: %s\n", strings.Join(taken, ", "))
+	}
 }
 
 func isFault(e trace.Event) bool {
