@@ -20,7 +20,7 @@ const (
 	historyClients = 20
 	historyKeys    = 10
 	historyLong    = 100_000
-	historyTurns   = 50 // the time limit for checking a history, in turns
+	historyTurns   = 50 // the time limit for checking a history, as a multiple of settings.slice
 )
 
 // measureHistory times the linearizability check of a long history that records when each operation took effect, as a

@@ -41,8 +41,8 @@ type Scenario struct {
 	splitsAdoptions bool // in half of the runs, a manager adopts a job in one message for each workflow
 	// ignoresRules turns off core.Rules, which would fail the run before the scenario's symptom shows.
 	ignoresRules bool
-	needs        savings // the parts that the scenario's bugs depend on, which no run may leave out
-	saves        savings // the parts that most runs leave out; none for a scenario outside the catalog
+	needs        savings // the costly details, such as fine windows, that its bugs need and no run may leave out
+	saves        savings // the details that most runs leave out to save time; none for a scenario outside the catalog
 }
 
 // Shape describes a cluster: the number of nodes of each role, the behavior of their target, and constants that

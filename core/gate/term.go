@@ -182,7 +182,7 @@ func (t *term) all() (jobs []*driver) {
 	return jobs
 }
 
-// write is the task that writes the ledger. It ends the term when another process has claimed that.
+// write is the task that writes the ledger. It ends the term when another process has claimed the ledger.
 func (t *term) write() {
 	err := t.writer.Run(t.ctx, t.counters.commits.add, func() {
 		for _, d := range t.all() {

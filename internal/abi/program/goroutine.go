@@ -8,7 +8,7 @@ import (
 // Role is what a goroutine does in a program, as reports name it.
 type Role string
 
-// The roles of goroutines. Those of the concurrent calls have RoleOf.
+// The roles of goroutines. RoleOf returns the role of a goroutine that makes concurrent calls.
 const (
 	First  Role = "first"  // makes a call before the others start
 	Then   Role = "then"   // makes a call when they have returned

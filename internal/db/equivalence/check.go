@@ -44,7 +44,7 @@ type Verdict struct {
 	Throttled bool
 	// MayBeTimeout says that an Equivalent run has a server error that the delays of the search may have caused.
 	MayBeTimeout bool
-	// Disclosed is the result of Check.DisclosedTwice for a run in which only responses differ. The caller sets it.
+	// Disclosed names the column of a secret that two responses contain. The caller sets it by Check.DisclosedTwice.
 	Disclosed string
 }
 
@@ -145,8 +145,8 @@ func (c *Check) Retried(run Run) (Verdict, error) {
 		order[i] = i
 	}
 	run.Responses = make([]Response, len(order))
-	// Allow no tolerance for durations. A slow network also makes a service retry, so a double charge would grow in a
-	// Slow repetition and be mistaken for a count of seconds.
+	// Usually a number that grows in a slowed serial run is taken for a duration, and may differ. Not here: a slow
+	// network also makes a service retry, so a double charge would grow, too, and be excused as a count of seconds.
 	run.Busy = Period{}
 	serial := c.serial(order).run.Responses
 	for i, response := range serial {

@@ -126,7 +126,7 @@ func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat str
 		}
 		message, _, _ := strings.Cut(strings.TrimSpace(cause.Message), "\n")
 		fmt.Fprintf(w.env.Err, "new failure after %v: %s: %s\n  %s\n", w.elapsed(), scenario, cause.Key, message)
-		if w.env.Wanted == nil { // No command repeats one step of --flaky.
+		if w.env.Wanted == nil { // --flaky sets Wanted, and no command repeats just one of its searches.
 			fmt.Fprintf(w.env.Err, "  repeat it: %s\n", repeat)
 		}
 	}

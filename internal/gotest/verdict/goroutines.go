@@ -51,7 +51,8 @@ func (j judge) goroutines(dump string) []goroutine {
 			state: stateOf(state[1], frames), stack: "goroutine " + strings.TrimSpace(stack),
 		}
 		if own := slices.IndexFunc(frames, j.inModule); own >= 0 && frames[own] != innermost && g.isTest() {
-			g.state += " in " + g.function // A dependency waits at one line for all of its callers.
+			// Name the caller in the module, because different deadlocks may wait at the same line of a dependency.
+			g.state += " in " + g.function
 			g.function, g.position = gotest.ShortFunction(frames[own].Function), j.position(frames[own])
 		}
 		all = append(all, g)

@@ -93,8 +93,8 @@ type Plan struct {
 	StepTags map[string]Tags `json:"step_tags,omitempty" jsonschema:"that steps add to them"`
 }
 
-// Iterations are the ways of users through the steps of a workflow, or through a function. Each sends requests, which
-// are counted by themselves.
+// Iterations counts how often a user has gone through the steps of a workflow, or through its function. The requests
+// that an iteration sends are counted separately.
 type Iterations struct {
 	Planned     uint64            `json:"planned"`
 	OK          uint64            `json:"ok"`

@@ -47,7 +47,7 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 	}
 	r.changes = len(all)
 	if r.table != nil {
-		r.changed = r.table.first // a status may come later than windows
+		r.changed = r.table.first // Recompute all points: a change may be reported after the windows that it affects.
 	}
 }
 

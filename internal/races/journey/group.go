@@ -19,9 +19,10 @@ type Group struct {
 	Needs []string `json:"needs,omitempty"`
 	// Login has the steps that a second browser sends after Needs, to get a session for the last of Steps.
 	Login []string `json:"login,omitempty"`
-	// Omits has the first and the last step of each episode that is not sent before the group.
+	// Omits has the first and the last step of each episode that is not sent before the group. An episode is the steps
+	// from the creation of a resource to its deletion.
 	Omits [][2]string `json:"omits,omitempty"`
-	// Aimed says that the second step is sent for the thing that the first one names, and with its credentials.
+	// Aimed says that the second step is sent for the resource of the first step, and with its credentials.
 	Aimed bool `json:"aimed,omitempty"`
 	// Variant changes the steps whose IDs have a suffix. It is nil unless the group is derived.
 	Variant *Variant `json:"variant,omitempty"`

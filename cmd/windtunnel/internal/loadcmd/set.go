@@ -80,7 +80,8 @@ func (s *SetCommand) Run(c *commandIO) error {
 	s.findGate()
 	err = s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		lines, err := changeJob(ctx, core.Address(s.Gate), gateClient, change)
-		if errors.Is(err, rpc.Invalid) && s.Workflow == "" { // the rate is valid, so the job has several workflows
+		// The rate was validated above, so the gate refuses it only because the job has several workflows.
+		if errors.Is(err, rpc.Invalid) && s.Workflow == "" {
 			return remote.Sentence(err.Error()+" with --workflow", err)
 		}
 		for _, line := range lines {
