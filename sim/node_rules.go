@@ -128,7 +128,8 @@ func (r *nodeRules) lacksLoop() bool {
 func (r *nodeRules) WakesBy(at core.Instant) bool {
 	wakes := r.Awake() || r.sleeps() && r.wake.loop.until <= max(at, r.env.Now()).Add(timerTolerance)
 	if unmet := r.env.unmet; !wakes && unmet != nil {
-		fmt.Fprintf(unmet, "\nexpected the loop to wake within %v, but %s", max(at.Sub(r.env.Now()), 0), r.describeLoop())
+		within := max(at.Sub(r.env.Now()), 0)
+		fmt.Fprintf(unmet, "\nexpected the loop to wake within %v, but %s", within, r.describeLoop())
 	}
 	return wakes
 }

@@ -56,7 +56,7 @@ func report(kind string, condition bool, name string) {
 	out, err := syscall.Open(reports, os.O_WRONLY|os.O_APPEND, 0)
 	if err == nil {
 		_, err = syscall.Write(out, text)
-		_ = syscall.Close(out) // the line is written
+		_ = syscall.Close(out) // the line is already written, so an error does not matter
 	}
 	if err != nil {
 		panic("assert: report to windtunnel test: " + err.Error()) // the run must not pass for lack of a report
