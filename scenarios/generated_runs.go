@@ -98,6 +98,10 @@ func generatedStops() *Scenario {
 			after := check.Draw(s.Run, "the reason to stop comes after", 7*second, 3200*time.Millisecond, 25*second)
 			switch how := check.Draw(s.Run, "the job is", "interrupted", "cancelled", "aborted", "aborted"); how {
 			case "aborted":
+				// A job with an aborting threshold is also cancelled after 30 s without a ledger.
+				if check.Draw(s.Run, "the target fails only after a long outage", false, false, true) {
+					after = 45 * second
+				}
 				u.stallTarget(load.Stall{From: after, For: time.Hour}, true)
 				u.file.Thresholds = []generate.Threshold{check.Draw(s.Run, "the aborting threshold",
 					generate.Threshold{Figure: generate.Errors, Limit: 5, Aborts: true},
