@@ -23,7 +23,7 @@ type Gate struct {
 	node     *rpc.Node
 	counters counters
 	stops    stopBook
-	interim  interim.Board
+	interim  *interim.Board
 	term     atomic.Pointer[term] // the last one that began; see leading
 	election *election            // nil: the gate has no peers, and always leads
 }
@@ -45,7 +45,7 @@ func New(env core.Env, config Config) (*Gate, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gate: %w", err)
 	}
-	g := &Gate{env: env, config: config, node: node}
+	g := &Gate{env: env, config: config, node: node, interim: &interim.Board{}}
 	g.stops.signer = endpoint
 	g.handle()
 	if shared, is := config.Ledger.(ledger.Shared); is {

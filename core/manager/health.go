@@ -143,7 +143,8 @@ func (m *Manager) reply(x *member) *protocol.ManagerReply {
 	return &protocol.ManagerReply{
 		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.standing.gateLost,
 		Heartbeat: m.config.Heartbeat, Silence: m.config.silence(), GateBoot: m.gateBoot, Term: m.term,
-		Assigned: x != nil && x.held+x.sharing > 0, Stops: m.stops.orders.Load(), Times: m.adoptedTimes(x),
+		Assigned: x != nil && x.held+x.sharing > 0, Stops: m.stops.orders.Load(),
+		Times: jobclock.ListOf(m.adoptedTimes(x)),
 		Pulse: jobclock.Pulse{Source: m.boot, At: m.env.Now(), Lost: time.Duration(m.lost.Load())},
 	}
 }

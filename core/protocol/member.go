@@ -208,7 +208,7 @@ type ManagerReply struct {
 	Assigned bool
 	Stops    *stops.List // all cancellations that the manager keeps
 	Pulse    jobclock.Pulse
-	Times    []jobclock.JobTime // of the worker's jobs that the manager has adopted
+	Times    *jobclock.JobTimes // of the worker's jobs that the manager has adopted
 }
 
 // Fields implements wire.Message.
@@ -224,5 +224,5 @@ func (m *ManagerReply) Fields(c *wire.Coder) {
 	c.Bool(11, &m.Assigned)
 	wire.Optional(c, 12, &m.Stops)
 	wire.Nested(c, 13, &m.Pulse)
-	wire.List(c, 14, &m.Times)
+	wire.Optional(c, 14, &m.Times)
 }

@@ -108,7 +108,7 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 		w.env.Log().Warn(jobclock.DescribeLoss(lost))
 		w.commands.MustDo(func() { w.catchUp(lost, sent) })
 	}
-	if times, source, received := reply.Times, reply.Pulse.Source, w.env.Now(); len(times) > 0 {
+	if times, source, received := reply.Times.All(), reply.Pulse.Source, w.env.Now(); len(times) > 0 {
 		w.commands.Do(func() { w.compareClocks(times, source, received) }) // the next reply has the times again
 	}
 	w.roundTrips.Add(sent, w.env.Now())

@@ -72,6 +72,28 @@ func (t *JobTime) Fields(c *wire.Coder) {
 	c.Bool(3, &t.Measured)
 }
 
+// JobTimes is a list for a message that must stay comparable, and so cannot have a slice. An empty list is nil.
+type JobTimes struct{ Times []JobTime }
+
+// ListOf returns the list of some times.
+func ListOf(times []JobTime) *JobTimes {
+	if len(times) == 0 {
+		return nil
+	}
+	return &JobTimes{times}
+}
+
+// All returns the times.
+func (l *JobTimes) All() []JobTime {
+	if l == nil {
+		return nil
+	}
+	return l.Times
+}
+
+// Fields implements wire.Message.
+func (l *JobTimes) Fields(c *wire.Coder) { wire.List(c, 1, &l.Times) }
+
 // TimeOf returns the time that the clock of a job has certainly reached at now.
 func (b Bounds) TimeOf(job string, now core.Instant) JobTime {
 	return JobTime{job, b.Read(Arrival{At: now}).Earliest, b.measured}
