@@ -94,8 +94,9 @@ func (c *aggregateOnce) aggregate(f fact.Aggregated) error {
 		return fmt.Errorf("aggregate %d of %s/%s comes after %d", f.Revision, f.Job, f.Workflow, a.revision)
 	}
 	if first := f.Revision == 1; first == c.jobs[f.Job] {
-		return fmt.Errorf("aggregate %d of %s/%s: the first comes before the job's end, revisions after it",
-			f.Revision, f.Job, f.Workflow)
+		return fmt.Errorf(
+			"aggregate %d of %s/%s: the first comes before the job's end, revisions after it; the job has ended: %v",
+			f.Revision, f.Job, f.Workflow, c.jobs[f.Job])
 	}
 	for _, dc := range a.datacenters {
 		if !slices.Contains(f.Datacenters, dc) {
@@ -104,7 +105,8 @@ func (c *aggregateOnce) aggregate(f fact.Aggregated) error {
 		}
 	}
 	if f.Revision > 1 && len(f.Datacenters) <= len(a.datacenters) {
-		return fmt.Errorf("aggregate %d of %s/%s brings no datacenter more", f.Revision, f.Job, f.Workflow)
+		return fmt.Errorf("aggregate %d of %s/%s brings no datacenter more: it has %v, after %v",
+			f.Revision, f.Job, f.Workflow, f.Datacenters, a.datacenters)
 	}
 	for _, dc := range f.Datacenters {
 		if s := c.shareOf(f.Job, f.Workflow, dc); !s.whole() {

@@ -258,16 +258,18 @@ const (
 func (c *noStrayLoad) checkTiming(f *released, s *loadOf, who process, at time.Duration) error {
 	w := c.workers.get(who)
 	if silence := f.now.Sub(w.answered); silence >= f.silence {
-		return fmt.Errorf("%s released %v though nobody answered it for %v", who.node, f.stream, silence)
+		return fmt.Errorf("%s released %v though nobody answered it for %v, must stop after %v",
+			who.node, f.stream, silence, f.silence)
 	}
 	for _, gap := range w.gaps[s.gaps:] {
 		if gap >= f.silence {
-			return fmt.Errorf("%s released %v, which it had to stop when nobody answered it for %v",
-				who.node, f.stream, gap)
+			return fmt.Errorf("%s released %v, which it had to stop when nobody answered it for %v, with a limit of %v",
+				who.node, f.stream, gap, f.silence)
 		}
 	}
 	if s.stopped && at > s.since+twoHeartbeats {
-		return fmt.Errorf("%s released %v %v after its stop had reached it", who.node, f.stream, at-s.since)
+		return fmt.Errorf("%s released %v %v after its stop had reached it, must stop within %v",
+			who.node, f.stream, at-s.since, twoHeartbeats)
 	}
 	if job := w.ended.find(f.stream.Job); job != nil && (at > job.at+twoHeartbeats || s.taken.at > job.at) {
 		return fmt.Errorf("%s released %v %v after the end of its job had reached it", who.node, f.stream,

@@ -229,8 +229,9 @@ func (c *oneOutcome) Scan() error {
 			continue
 		}
 		elapsed := now - max(j.at, c.faultsEnd()) - (c.delayed(j.gate.node) - j.delays[j.gate.node])
-		if elapsed > drifted(c.audit.Gate.CancelWait)+c.slack() {
-			return fmt.Errorf("job %s is %v, %v after its cancel was accepted", j.job, j.state, elapsed)
+		if limit := drifted(c.audit.Gate.CancelWait) + c.slack(); elapsed > limit {
+			return fmt.Errorf("job %s is %v, %v after its cancel was accepted, must end within %v",
+				j.job, j.state, elapsed, limit)
 		}
 	}
 	return nil

@@ -97,7 +97,7 @@ func (m *Model) checkSubmission(s *submission) error {
 		return fmt.Errorf("its error is %s, must be %w", fmt.Sprint(s.err), want)
 	case s.err == nil && s.response.Known:
 		if len(earlier) == 0 && m.faults.isCalm() {
-			return errors.New("its key is new, and is said to be known")
+			return fmt.Errorf("its key is new, and is said to be known as job %s", s.response.Job)
 		}
 		if s.differs(m.byID[s.response.Job].submitted) {
 			return fmt.Errorf("it names job %s, which has another specification", s.response.Job)

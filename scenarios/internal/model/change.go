@@ -98,7 +98,8 @@ func (j *job) checkChange(c *change) error {
 			at := origin + made.Change.At - j.gate.Heartbeat // a change takes effect a heartbeat after it is made
 			if at < c.began || at > c.ended &&
 				j.faults.took(j.faults.before(origin, reaction), origin) < at-c.ended-reaction {
-				return fmt.Errorf("it takes effect after %v of a plan that began at +%v", made.Change.At, origin)
+				return fmt.Errorf("it takes effect after %v of a plan that began at +%v: "+
+					"so it was made at +%v, must be +%v to +%v", made.Change.At, origin, at, c.began, c.ended)
 			}
 		}
 	}

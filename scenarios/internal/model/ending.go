@@ -91,7 +91,8 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 	if left < j.faults.settle()+j.openingDelay(origin) || end.State == protocol.JobCompleted {
 		return nil
 	}
-	return errors.New("the target has received all of it, and only its gate was away")
+	return fmt.Errorf("it must be COMPLETED: the target received all of it from +%v to +%v, with %v to spare, "+
+		"and only its gate was away", origin, ended, left)
 }
 
 // openingDelay returns how much of a job's deadline may have passed before its load began.
@@ -210,5 +211,11 @@ func (j *job) checkCancelled(end *protocol.JobStatus) error {
 		!slices.ContainsFunc(j.followers, func(f *follower) bool { return f.by == j.submitted.by }) {
 		return nil
 	}
-	return errors.New("no client has cancelled it for that reason")
+	var reasons []string
+	for _, c := range j.cancels {
+		if c.response.Accepted {
+			reasons = append(reasons, c.reason)
+		}
+	}
+	return fmt.Errorf("no client has cancelled it for that reason: the accepted cancels have %q", reasons)
 }

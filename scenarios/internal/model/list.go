@@ -52,7 +52,8 @@ func (m *Model) checkList(l *listing) error {
 			continue
 		}
 		if newer != nil && newer.submitted.ended < j.submitted.began {
-			return fmt.Errorf("job %s comes before job %s, which is newer", newer.id, j.id)
+			return fmt.Errorf("job %s, accepted by +%v, comes before job %s, which is newer: submitted at +%v",
+				newer.id, newer.submitted.ended, j.id, j.submitted.began)
 		}
 		newer = j
 		if err := j.checkListed(l, &listed); err != nil {
@@ -150,7 +151,8 @@ func (m *Model) checkListedAll(l *listing) error {
 		listed := slices.ContainsFunc(l.list.Jobs, func(x protocol.ListedJob) bool { return x.Job == j.id })
 		n := len(l.list.Jobs)
 		if !listed && (l.list.Older == 0 || m.job(l.list.Jobs[n-1].Job).submitted.ended < j.submitted.began) {
-			return fmt.Errorf("it lacks job %s", j.id)
+			return fmt.Errorf("it lacks job %s, accepted by +%v: it has %d jobs and leaves out %d",
+				j.id, j.submitted.ended, n, l.list.Older)
 		}
 	}
 	return between("the number of jobs, with older ones,", len(l.list.Jobs)+int(l.list.Older), certain, possible)

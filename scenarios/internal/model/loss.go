@@ -34,7 +34,7 @@ func (j *job) checkLosses() error {
 
 func (j *job) checkLoss(l *protocol.LostStream) error {
 	if l.At == 0 || l.Why == "" && j.model.running[l.Stream] != nil {
-		return errors.New("it does not say when and why")
+		return fmt.Errorf("it must say when and why, and has the time %v and the reason %q", l.At, l.Why)
 	}
 	next, end := l.Stream, j.end().value
 	next.Attempt++
@@ -51,7 +51,7 @@ func (j *job) checkLoss(l *protocol.LostStream) error {
 		return equal("what it has sent", l.Applied.Sent()+l.Refused.Sent(), 0)
 	}
 	if j.faults.losesNothing() || j.faults.onlyWorkersFail() && !j.faults.hasFailed(a.node, a.began) {
-		return errors.New("nothing happened to its worker")
+		return fmt.Errorf("it is lost for %q, but nothing happened to %s since +%v", l.Why, l.Worker, a.began)
 	}
 	counted, _ := l.Applied.Add(l.Refused)
 	err := cmp.Or(equal("its worker", l.Worker, a.worker), atMost("it", counted, a.tally.Counts))

@@ -25,7 +25,8 @@ func (j *job) checkOrder() error {
 			first.submitted.rights.Group == j.submitted.rights.Group
 		if waits && precedes && competes(first, j) && !first.lacksRoom() && !first.mayWaitForTarget(j) {
 			return j.attempts[0].beganIn.blame(
-				fmt.Errorf("it began at +%v, before job %s", j.attempts[0].began, first.id))
+				fmt.Errorf("it began at +%v with priority %d, before job %s, accepted by +%v with priority %d",
+					j.attempts[0].began, j.spec.Priority, first.id, first.submitted.ended, first.spec.Priority))
 		}
 	}
 	return nil

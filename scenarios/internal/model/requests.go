@@ -186,7 +186,7 @@ func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), j.faults.isCalm() && !plan.Closed
 	for _, a := range attempts {
 		if j.faults.took(origin, a.origin()) > reaction {
-			err := fmt.Errorf("%v is %v behind the others", a.Stream, a.origin()-origin)
+			err := fmt.Errorf("%v is %v behind the others, must be at most %v", a.Stream, a.origin()-origin, reaction)
 			first = earliest(first, a.beganIn.blame(err))
 		}
 		complete = complete && a.err == nil && a.ended != never
