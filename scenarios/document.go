@@ -121,7 +121,7 @@ scenario's expectations.
 
 | key | what must hold |
 |---|---|
-| invariant: NAME, obligation: NAME | A role keeps its rule of that name; the report has the line. |
+| invariant: NAME, obligation: NAME | A role keeps its rule of that name; the report has the line and the values. |
 | lost wake-up | No loop of a role sleeps while it has work. |
 | settled | After the faults, the cluster settles and accepts a new job. |
 | result | A client returns a result that it has. |

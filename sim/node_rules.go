@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -82,11 +83,11 @@ func (r *nodeRules) Assert(holds bool, name string) {
 	}
 }
 
-// AssertAs is like Assert, but fails with the given key. It is for rules that must keep the key by which released
-// failure files name an invariant.
-func (r *nodeRules) AssertAs(key string, holds bool, name string) {
-	if !holds && r.ctx.Err() == nil {
-		r.env.world.Fail(key, r.describeBroken(name, callers()))
+// FailRule is for the roles of the load tester, whose helper calls it. It is like a failed Assert, with a line of
+// values. If key is not empty, it replaces the key that follows from the name.
+func (r *nodeRules) FailRule(key, name, values string) {
+	if r.ctx.Err() == nil {
+		r.env.world.Fail(cmp.Or(key, keyInvariant+name), r.describeBroken(name, callers()[1:])+"\n"+values)
 	}
 }
 
@@ -128,10 +129,14 @@ func (r *nodeRules) lacksLoop() bool {
 func (r *nodeRules) WakesBy(at core.Instant) bool {
 	wakes := r.Awake() || r.sleeps() && r.wake.loop.until <= max(at, r.env.Now()).Add(timerTolerance)
 	if unmet := r.env.unmet; !wakes && unmet != nil {
-		within := max(at.Sub(r.env.Now()), 0)
-		fmt.Fprintf(unmet, "\nexpected the loop to wake within %v, but %s", within, r.describeLoop())
+		unmet.WriteString("\n" + r.DescribeLateLoop(at))
 	}
 	return wakes
+}
+
+// DescribeLateLoop says why WakesBy is false. The roles of the load tester call it, too.
+func (r *nodeRules) DescribeLateLoop(at core.Instant) string {
+	return fmt.Sprintf("expected the loop to wake within %v, but %s", max(at.Sub(r.env.Now()), 0), r.describeLoop())
 }
 
 // describeLoop says what the loop does if it is not awake.

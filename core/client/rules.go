@@ -9,14 +9,14 @@ import (
 
 // rules are the invariants and obligations of a client. They are nil in production.
 type rules struct {
-	core.Rules
+	*duty.Rules
 	c *Client
 
 	behind map[*Session]bool // the sessions that have to subscribe again
 }
 
 func newRules(c *Client) *rules {
-	r := &rules{core.NewRules(c.ctx, c.env, nil), c, map[*Session]bool{}}
+	r := &rules{duty.NewRules(c.ctx, c.env, nil), c, map[*Session]bool{}}
 	if r.Rules == nil {
 		return nil
 	}
@@ -25,7 +25,9 @@ func newRules(c *Client) *rules {
 }
 
 func (r *rules) calling(c duty.Call) {
-	r.Assert(c.To == r.c.gates.Current() || followsTransfer(c.Request), "each retry goes to the present gate")
+	if gate := r.c.gates.Current(); c.To != gate && !followsTransfer(c.Request) {
+		r.Fail("each retry goes to the present gate", "%T goes to %v, expected %v", c.Request, c.To, gate)
+	}
 	if in, is := c.Request.(*protocol.Subscribe); is {
 		delete(r.behind, r.c.session(in.Job))
 	}
@@ -58,8 +60,13 @@ func (r *rules) returned(c duty.Call) {
 
 func (r *rules) responding(request, reply wire.Message, _ error) {
 	if taken, is := reply.(*protocol.PushTaken); is {
-		s := r.c.session(request.(*protocol.PushBatch).Job)
-		r.Assert(s != nil && taken.Through <= s.last, "a client acknowledges only the pushes that it has taken")
+		const name = "a client acknowledges only the pushes that it has taken"
+		job := request.(*protocol.PushBatch).Job
+		if s := r.c.session(job); s == nil {
+			r.Fail(name, "job %s: push %d is acknowledged without a session", job, taken.Through)
+		} else if taken.Through > s.last {
+			r.Fail(name, "job %s: push %d is acknowledged, expected at most %d", job, taken.Through, s.last)
+		}
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 
 // driverRules are the invariants and obligations of one job. They are nil in production.
 type driverRules struct {
-	core.Rules
+	*duty.Rules
 	d *driver
 
 	adopters  map[string]uint64   // by datacenter: the incarnation of the manager that knows the job
@@ -46,13 +46,13 @@ func (r *rules) ofDriver(d *driver) *driverRules {
 		return nil
 	}
 	own := &driverRules{
-		Rules: core.NewRules(d.life, d.env, d.signal), d: d, adopters: map[string]uint64{}, notices: map[notice]bool{},
+		Rules: duty.NewRules(d.life, d.env, d.signal), d: d, adopters: map[string]uint64{}, notices: map[notice]bool{},
 		tasks: map[string][]string{}, followers: map[core.Address]*follower{}, first: map[string]uint64{},
 	}
 	for _, x := range d.members.managers {
 		own.adopters[x.datacenter] = x.incarnation
 	}
-	d.job.CheckRestored(own)
+	d.job.CheckRestored(own.Rules)
 	own.AllowSpuriousWakeUps()
 	own.AfterStep(own.checkShared)
 	own.BeforeSleep(own.checkOwned)
@@ -65,18 +65,32 @@ func (r *driverRules) checkShared() {
 	if r.Awake() {
 		return
 	}
-	r.Assert(len(d.replaced) == 0, "a job is woken for a new manager")
-	r.Assert(d.levelNow() == d.job.Moment().Level, "a job is woken for a new level")
-	r.Assert(d.writing == nil || !d.writing.written.Load(), "a job is woken when its checkpoint is written")
+	if len(d.replaced) > 0 {
+		r.Fail("a job is woken for a new manager", "job %s sleeps, but has new managers: %v", d.ID, d.replaced)
+	}
+	if level := d.job.Moment().Level; level != d.levelNow() {
+		r.Fail("a job is woken for a new level", "job %s sleeps at level %v, expected %v", d.ID, level, d.levelNow())
+	}
+	if d.writing != nil && d.writing.written.Load() {
+		r.Fail("a job is woken when its checkpoint is written", "job %s sleeps with %d promises that are stored", d.ID,
+			len(d.writing.promises))
+	}
 	for _, datacenter := range d.unadopted {
-		r.Assert(r.calls(datacenter), "an adoption that a manager expects is under way")
+		if !r.calls(datacenter) {
+			r.Fail("an adoption that a manager expects is under way",
+				"job %s has no call to %s: none waits for the ledger, and none of the tasks %v runs", d.ID, datacenter,
+				r.tasks[datacenter])
+		}
 	}
 	if d.view.Load().Stage >= job.Ended {
 		return
 	}
 	for _, x := range d.members.managers {
-		if r.adopters[x.datacenter] != x.incarnation && slices.Contains(d.Datacenters, x.datacenter) {
-			r.Assert(slices.Contains(d.unadopted, x.datacenter), "a new manager expects a job until it has adopted it")
+		if r.adopters[x.datacenter] != x.incarnation && slices.Contains(d.Datacenters, x.datacenter) &&
+			!slices.Contains(d.unadopted, x.datacenter) {
+			r.Fail("a new manager expects a job until it has adopted it",
+				"job %s: incarnation %d leads %s and %d knows the job, but the job is unadopted only in %v",
+				d.ID, x.incarnation, x.datacenter, r.adopters[x.datacenter], d.unadopted)
 		}
 	}
 }
@@ -88,26 +102,44 @@ const maxUnstored = 500 * time.Millisecond
 // checkOwned is called before the driver sleeps.
 func (r *driverRules) checkOwned() {
 	d, now := r.d, r.d.env.Now()
-	if due := d.job.CheckTick(r); due != accounting.Never {
-		r.Assert(r.WakesBy(now.Add(due.Sub(d.now()))), "a timer wakes a job for its next decision")
+	if due := d.job.CheckTick(r.Rules); due != accounting.Never {
+		r.AssertWakesBy(now.Add(due.Sub(d.now())), "a timer wakes a job for its next decision", d.ID)
 	}
 	if d.writer != nil && d.writing == nil {
-		isStored := len(d.held) == 0 && d.lastPush <= d.feed.through
-		r.Assert(isStored || r.WakesBy(now.Add(maxUnstored)), "a timer stores what a job has promised")
-		r.Assert(!d.urgent, "a decision is stored at once")
+		if len(d.held) > 0 || d.lastPush > d.feed.through {
+			r.AssertWakesBy(now.Add(maxUnstored), "a timer stores what a job has promised", d.ID)
+		}
+		if d.urgent {
+			r.Fail("a decision is stored at once", "job %s has an urgent checkpoint with %d promises, and writes none",
+				d.ID, len(d.held))
+		}
 	}
 	stage := d.view.Load().Stage
 	starts, hasTarget := d.queue.Of(&d.Job)
-	r.Assert(len(starts) > 0 || !d.job.NeedsStart(), "a workflow that may start is in the queue")
-	for _, s := range starts {
-		r.Assert(stage == job.Active, "only active jobs are in the queue")
-		r.Assert(r.Runs("job/"+d.ID+"/start/"+s.Workflow), "each start in the queue has its task")
+	if len(starts) == 0 && d.job.NeedsStart() {
+		r.Fail("a workflow that may start is in the queue",
+			"job %s has a workflow that waits for its splits, and no start in the queue", d.ID)
 	}
-	r.Assert(hasTarget || stage != job.Active || !d.job.Involved() || len(d.Targets) == 0,
-		"a job that may send load has its targets")
+	for _, s := range starts {
+		if stage != job.Active {
+			r.Fail("only active jobs are in the queue", "job %s is %v, and %s is in the queue", d.ID, stage, s.Workflow)
+		}
+		if task := "job/" + d.ID + "/start/" + s.Workflow; !r.Runs(task) {
+			r.Fail("each start in the queue has its task", "expected a task %s, but the node has none", task)
+		}
+	}
+	if !hasTarget && stage == job.Active && d.job.Involved() && len(d.Targets) > 0 {
+		r.Fail("a job that may send load has its targets", "job %s holds no target, expected %v", d.ID, d.Targets)
+	}
 	isOver := stage >= job.Ended && !r.holds(func(p promise) bool { return p.Ended })
-	r.Assert(isOver == (d.specBytes == 0), "a job has its memory until its end is stored")
-	r.Assert(!isOver || !hasTarget, "a job frees its targets when its end is stored")
+	if isOver != (d.specBytes == 0) {
+		r.Fail("a job has its memory until its end is stored", "job %s is %v and has %d bytes; its end is stored: %v",
+			d.ID, stage, d.specBytes, isOver)
+	}
+	if isOver && hasTarget {
+		r.Fail("a job frees its targets when its end is stored", "job %s is %v, and still holds some of %v", d.ID,
+			stage, d.Targets)
+	}
 }
 
 // holds reports whether a promise waits for the ledger.
@@ -136,7 +168,7 @@ func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 	for _, x := range d.members.managers {
 		r.first[x.datacenter] = cmp.Or(r.first[x.datacenter], x.incarnation)
 	}
-	for _, decision := range d.job.Decisions() {
+	for decision := range d.job.Decisions() {
 		n := notice{decision, d.members.leaders[decision.Datacenter].Incarnation}
 		if _, known := r.notices[n]; !known && n.manager != 0 {
 			r.oweNotice(n, l.event)
@@ -172,7 +204,7 @@ func (r *driverRules) oweNotice(n notice, after job.Event) {
 		Name: name, Subject: fmt.Sprintf("%s in %s, after %T", d.ID, n.Datacenter, after),
 		Done: func() bool {
 			return r.notices[n] || d.members.leaders[n.Datacenter].Incarnation != n.manager ||
-				!slices.Contains(d.job.Decisions(), n.Decision)
+				!d.job.HasDecision(n.Decision)
 		},
 		Served: func() bool { return r.calls(n.Datacenter) },
 	})

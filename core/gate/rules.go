@@ -2,7 +2,7 @@ package gate
 
 import (
 	"errors"
-	"slices"
+	"fmt"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/pushlog"
@@ -16,8 +16,7 @@ import (
 
 // rules are the invariants of a term. They are nil in production.
 type rules struct {
-	core.Rules
-	duty.Keyed
+	*duty.Rules
 	t     *term
 	calls *duty.Calls
 
@@ -27,12 +26,11 @@ type rules struct {
 }
 
 func newRules(t *term) *rules {
-	r := &rules{Rules: core.NewRules(t.ctx, t.env, t.upkeep), t: t, config: t.config}
+	r := &rules{Rules: duty.NewRules(t.ctx, t.env, t.upkeep), t: t, config: t.config}
 	if r.Rules == nil {
 		return nil
 	}
-	r.Keyed = r.Rules.(duty.Keyed)
-	t.queue.Rules = &queue.Rules{Keyed: r.Keyed}
+	t.queue.Rules = &queue.Rules{Rules: r.Rules}
 	r.calls = duty.NewCalls(t.env, r.calling, r.returned, r.responding)
 	r.calls.Check(t.ctx, t.env, nil, r.beliefs)
 	t.node.Observe(r.calls)
@@ -87,10 +85,12 @@ func (r *rules) check() {
 	for _, d := range t.order {
 		active, bytes = active+min(d.specBytes, 1), bytes+d.specBytes
 	}
-	r.Assert(active == t.budgets.active && int64(bytes) == t.budgets.specs.used.Load(),
-		"the budgets count the jobs that have not ended")
+	if used := t.budgets.specs.used.Load(); active != t.budgets.active || int64(bytes) != used {
+		r.Fail("the budgets count the jobs that have not ended",
+			"they count %d jobs with %d bytes, expected %d with %d", t.budgets.active, used, active, bytes)
+	}
 	if at, expires := t.members.nextExpiry(t.env.Now()); expires {
-		r.Assert(r.WakesBy(at), "a timer expires the level of a silent manager")
+		r.AssertWakesBy(at, "a timer expires the level of a silent manager", "the gate")
 	}
 }
 
@@ -100,18 +100,31 @@ func (r *rules) accepted(d *driver) {
 		return
 	}
 	t := r.t
-	r.AssertAs("bounded", t.budgets.active <= r.config.ActiveJobs && len(t.order) <= r.config.Jobs,
-		"a gate accepts no more jobs than its configuration allows")
-	isLater := func(other *driver) bool { return other != d && other.Order >= d.Order }
-	r.AssertAs("as submitted", d.Order > r.lastOrder && !slices.ContainsFunc(t.order, isLater),
-		"jobs are numbered in the order of their acceptance")
+	if t.budgets.active > r.config.ActiveJobs || len(t.order) > r.config.Jobs {
+		r.FailAs("bounded", "a gate accepts no more jobs than its configuration allows",
+			"with job %s it has %d active jobs of %d, expected at most %d of %d", d.ID, t.budgets.active, len(t.order),
+			r.config.ActiveJobs, r.config.Jobs)
+	}
+	last := r.lastOrder
+	for _, other := range t.order {
+		if other != d {
+			last = max(last, other.Order)
+		}
+	}
+	if d.Order <= last {
+		r.FailAs("as submitted", "jobs are numbered in the order of their acceptance",
+			"job %s has number %d, expected more than %d", d.ID, d.Order, last)
+	}
 	r.lastOrder = d.Order
 }
 
 func (r *rules) calling(c duty.Call) {
 	switch c.Request.(type) {
 	case *protocol.Adopt, *protocol.Open, *protocol.JobEnd, *protocol.Extend:
-		r.Assert(r.t.holdsLease(), "a gate commands managers only while it has the lease")
+		if !r.t.holdsLease() {
+			r.Fail("a gate commands managers only while it has the lease", "%T goes to %v, but the lease ended at %v",
+				c.Request, c.To, core.Instant(r.t.until.Load()))
+		}
 	}
 }
 
@@ -141,15 +154,31 @@ func (r *rules) returned(c duty.Call) {
 
 func (r *rules) responding(request, _ wire.Message, err error) {
 	if in, is := request.(*protocol.NextAttempt); is {
-		r.Assert(*in != r.granted || !errors.Is(err, rpc.Conflict), "a successor that was opened is not refused later")
+		if *in == r.granted && errors.Is(err, rpc.Conflict) {
+			r.Fail("a successor that was opened is not refused later", "%+v was granted, and now gets: %v", *in, err)
+		}
 		if err == nil {
 			r.granted = *in
 		}
 	}
 	if in, is := request.(*protocol.ManagerHeartbeat); is && err == nil {
 		x := r.t.members.find(in.Datacenter)
-		r.Assert(x != nil && x.Boot == in.Boot, "only the heartbeats of a leading manager are acknowledged")
-		r.Assert(x == nil || x.leaving == in.Leaving && x.cores == in.Cores && x.free == in.Free,
-			"a confirmed heartbeat is kept")
+		if x == nil || x.Boot != in.Boot {
+			r.Fail("only the heartbeats of a leading manager are acknowledged",
+				"the heartbeat of %s is from boot %d, but the leader is %v", in.Datacenter, in.Boot, x)
+		}
+		if x != nil && (x.leaving != in.Leaving || x.cores != in.Cores || x.free != in.Free) {
+			r.Fail("a confirmed heartbeat is kept", "found %v, expected %d of %d cores free, leaving: %v", x, in.Free,
+				in.Cores, in.Leaving)
+		}
 	}
+}
+
+// String describes the manager for the report of a broken rule.
+func (x *manager) String() string {
+	if x == nil {
+		return "no manager"
+	}
+	return fmt.Sprintf("the manager of %s (boot %d, %d of %d cores free, leaving: %v)",
+		x.datacenter, x.Boot, x.free, x.cores, x.leaving)
 }

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -20,9 +21,16 @@ func (r *rules) ofAttempt(a *attempt) *attemptRules {
 		return nil
 	}
 	if x := r.m.workerOf(a); a.origin == allocatedHere {
-		r.Assert(r.m.synced(), "cores are allocated only when all jobs are known")
-		r.Assert(!a.share.job.ended(), "an ended job gets no cores")
-		r.Assert(x != nil && x.acceptsWork(), "only a healthy worker gets new load")
+		if !r.m.synced() {
+			r.Fail("cores are allocated only when all jobs are known", "%v is allocated while %s", a,
+				r.describeStanding())
+		}
+		if a.share.job.ended() {
+			r.Fail("an ended job gets no cores", "%v is allocated for %v", a, a.share.job)
+		}
+		if x == nil || !x.acceptsWork() {
+			r.Fail("only a healthy worker gets new load", "%v goes to %v", a, x)
+		}
 	}
 	return &attemptRules{rules: r, a: a}
 }
@@ -34,13 +42,18 @@ func (r *attemptRules) changed(from attemptState) {
 	}
 	a, state, j := r.a, r.a.state, r.a.share.job
 	name, stays := a.stream.String(), func() bool { return a.state == state && !j.forgotten() }
-	r.Assert(from.mayRun() || !state.mayRun(), "an attempt that is over stays so")
-	if x := r.m.workerOf(a); x != nil && from.mayRun() && a.end == protocol.EndLeft {
-		r.Assert(!x.acceptsWork(), "a worker that has left an attempt gets no other")
+	if !from.mayRun() && state.mayRun() {
+		r.Fail("an attempt that is over stays so", "%v was %v before", a, from)
+	}
+	if x := r.m.workerOf(a); x != nil && from.mayRun() && a.end == protocol.EndLeft && x.acceptsWork() {
+		r.Fail("a worker that has left an attempt gets no other", "%v was left, but %v accepts work", a, x)
 	}
 	if a.origin == adopted && from.mayRun() && a.end == protocol.EndLost && !r.m.config.WorkersEnded {
-		r.Assert(r.calls.Peer(a.shard.Incarnation).Has(duty.Heard) ||
-			r.m.env.Now() >= r.m.leadsSince.Add(r.m.config.giveUp()), "a worker gets its time to find a new manager")
+		if until := r.m.leadsSince.Add(r.m.config.giveUp()); r.m.env.Now() < until &&
+			!r.calls.Peer(a.shard.Incarnation).Has(duty.Heard) {
+			r.Fail("a worker gets its time to find a new manager",
+				"%v is given up, but its worker has not called, and may until %v", a, until)
+		}
 	}
 	switch state {
 	case stateStarting, stateQueried:
@@ -66,8 +79,9 @@ func (r *attemptRules) changed(from attemptState) {
 			Done: func() bool { return !stays() }, Served: r.seeksSuccessor,
 		})
 	case stateEnded:
-		r.Assert(!from.runs() || j.forgotten() || a.origin == adoptedEnded,
-			"only the gate ends an attempt that may run")
+		if from.runs() && !j.forgotten() && a.origin != adoptedEnded {
+			r.Fail("only the gate ends an attempt that may run", "%v was %v before", a, from)
+		}
 	default:
 	}
 }
@@ -81,7 +95,10 @@ func (r *attemptRules) watchesWorker() bool {
 func (r *attemptRules) seeksSuccessor() bool {
 	m, a := r.m, r.a
 	if a.successor.next != nil {
-		r.Assert(m.env.Now() >= a.stoppedAt, "a successor waits until its predecessor has stopped")
+		if m.env.Now() < a.stoppedAt {
+			r.Fail("a successor waits until its predecessor has stopped", "%v has a successor, but may run until %v", a,
+				a.stoppedAt)
+		}
 		return r.Runs("next/" + a.stream.String())
 	}
 	hasWorker := m.synced() && m.members.spare(a.share.edition()) != nil
@@ -91,23 +108,56 @@ func (r *attemptRules) seeksSuccessor() bool {
 // check is called before the manager sleeps.
 func (r *attemptRules) check() {
 	a, j := r.a, r.a.share.job
-	r.Assert(a.holdsCores == a.state.mayRun() || a.state == stateClosing || a.origin == adoptedEnded,
-		"an attempt holds cores while it may run")
-	r.Assert(!j.ended() || a.state > stateOpened && (a.successor == nil || a.successor.next != nil),
-		"nothing of an ended job waits to start")
+	if a.holdsCores != a.state.mayRun() && a.state != stateClosing && a.origin != adoptedEnded {
+		r.Fail("an attempt holds cores while it may run", "%v holds cores: %v, expected %v", a, a.holdsCores,
+			a.state.mayRun())
+	}
+	if j.ended() && (a.state <= stateOpened || a.successor != nil && a.successor.next == nil) {
+		r.Fail("nothing of an ended job waits to start", "%v belongs to %v", a, j)
+	}
 	if !a.state.mayRun() {
 		return
 	}
-	r.Assert(r.watchesWorker(), "the worker of an attempt is a member, or is awaited")
 	x := r.m.workerOf(a)
+	if x == nil {
+		const name = "the worker of an attempt is a member, or is awaited"
+		if !slices.Contains(r.m.awaited, a) {
+			r.Fail(name, "%v is not awaited, and expects incarnation %d; found %v",
+				a, a.shard.Incarnation, r.m.members.find(a.shard.Worker))
+		}
+		r.AssertWakesBy(r.m.leadsSince.Add(r.m.config.giveUp()), name, a.shard.Worker)
+	}
 	if a.state != stateRunning || x == nil {
 		return
 	}
-	r.Assert(!j.ended() || r.WakesBy(j.queryAt), "a timer asks how the load of an ended job has ended")
+	if j.ended() {
+		r.AssertWakesBy(j.queryAt, "a timer asks how the load of an ended job has ended", j.id)
+	}
 	if has := r.calls.Attempt(a.stream); has.Has(duty.Accepted) && !j.ended() && a.origin != adoptedEnded {
 		deadline := core.Instant(has.Value(duty.HasDeadline))
-		r.Assert(deadline.Add(rounding) >= j.endsAt() || r.Runs("extend/"+j.id+"/"+x.name),
-			"a worker is sent the newest deadline")
-		r.Assert(has.Value(duty.HasChanges) >= int64(len(a.share.planChanges())), "a worker is sent the newest plan")
+		if deadline.Add(rounding) < j.endsAt() && !r.Runs("extend/"+j.id+"/"+x.name) {
+			r.Fail("a worker is sent the newest deadline",
+				"%v has the deadline %v, expected %v or a task that extends it", a, deadline, j.endsAt())
+		}
+		if sent, all := has.Value(duty.HasChanges), len(a.share.planChanges()); sent < int64(all) {
+			r.Fail("a worker is sent the newest plan", "%v has %d changes, expected %d", a, sent, all)
+		}
 	}
+}
+
+// String describes the attempt for the report of a broken rule.
+func (a *attempt) String() string {
+	if a == nil {
+		return "no attempt"
+	}
+	origin := [...]string{allocatedHere: "allocated here", adopted: "adopted", adoptedEnded: "adopted after its end"}
+	return fmt.Sprintf("attempt %v (%v, %s, on %s)", a.stream, a.state, origin[a.origin], a.shard.Worker)
+}
+
+func (s attemptState) String() string {
+	return [...]string{
+		stateAllocated: "allocated", stateOpened: "opened", stateStarting: "starting", stateRunning: "running",
+		stateQueried: "queried", stateFinished: "finished", stateClosing: "closing", stateConfirming: "confirming",
+		stateAwaitingSuccessor: "awaiting successor", stateEnded: "ended",
+	}[s]
 }

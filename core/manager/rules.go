@@ -2,10 +2,12 @@ package manager
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/internal/duty"
 	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -16,7 +18,7 @@ import (
 
 // rules are the invariants and obligations of a manager. They are nil in production.
 type rules struct {
-	core.Rules
+	*duty.Rules
 	m     *Manager
 	calls *duty.Calls
 
@@ -26,7 +28,7 @@ type rules struct {
 }
 
 func newRules(m *Manager) *rules {
-	r := &rules{Rules: core.NewRules(m.ctx, m.env, m.wake), m: m, admitted: map[string]uint64{}}
+	r := &rules{Rules: duty.NewRules(m.ctx, m.env, m.wake), m: m, admitted: map[string]uint64{}}
 	if r.Rules == nil {
 		return nil
 	}
@@ -74,12 +76,25 @@ func (r *rules) beliefs() {
 
 func (r *rules) checkStanding() {
 	m := r.m
-	r.Assert(m.standing.phase != standby || len(m.jobs)+len(m.members)+len(m.expected)+len(m.relay.reports) == 0,
-		"a standby has no jobs, workers or reports")
-	r.Assert(m.awaitsJobs.Load() == (len(m.expected) > 0), "the gate task knows whether adoptions are expected")
-	r.Assert(m.withoutGate.Load() == m.standing.gateLost, "calls to workers know whether the gate is lost")
-	r.Assert(m.draining.Load() == m.leaving.Begun(), "heartbeats announce a shutdown")
-	r.Assert(m.level.Load() == uint32(m.levelNow()), "heartbeats have the present level")
+	if m.standing.phase == standby && len(m.jobs)+len(m.members)+len(m.expected)+len(m.relay.reports) > 0 {
+		r.Fail("a standby has no jobs, workers or reports",
+			"it has the jobs %v, the workers %v and %d reports, and expects %v", m.jobs, m.members,
+			len(m.relay.reports), m.expected)
+	}
+	if awaits := m.awaitsJobs.Load(); awaits != (len(m.expected) > 0) {
+		r.Fail("the gate task knows whether adoptions are expected", "awaitsJobs is %v, but the expected jobs are %v",
+			awaits, m.expected)
+	}
+	if lost := m.withoutGate.Load(); lost != m.standing.gateLost {
+		r.Fail("calls to workers know whether the gate is lost", "withoutGate is %v, expected %v", lost, !lost)
+	}
+	if draining := m.draining.Load(); draining != m.leaving.Begun() {
+		r.Fail("heartbeats announce a shutdown", "draining is %v, expected %v", draining, !draining)
+	}
+	if level := m.level.Load(); level != uint32(m.levelNow()) {
+		r.Fail("heartbeats have the present level", "they have %v, expected %v", backpressure.Level(level),
+			m.levelNow())
+	}
 }
 
 func (r *rules) checkMembers() {
@@ -87,11 +102,15 @@ func (r *rules) checkMembers() {
 	var held, allocated uint32
 	for _, x := range m.members {
 		held += x.held + x.sharing
-		r.Assert(!x.removed.Load(), "calls to a member go on")
-		r.Assert(r.WakesBy(x.receivedAt.Add(m.config.giveUp())), "a timer gives up a silent worker")
+		if x.removed.Load() {
+			r.Fail("calls to a member go on", "%v is a member, but is marked as removed", x)
+		}
+		r.AssertWakesBy(x.receivedAt.Add(m.config.giveUp()), "a timer gives up a silent worker", x.name)
 		for _, s := range x.unverified {
-			j := m.job(s.Job)
-			r.Assert(!m.synced() && (j == nil || !j.ended()), "reported load is checked as soon as possible")
+			if j := m.job(s.Job); m.synced() || j != nil && j.ended() {
+				r.Fail("reported load is checked as soon as possible", "%v of %v is unchecked; found %v, and %s", s, x,
+					j, r.describeStanding())
+			}
 		}
 	}
 	for _, j := range m.jobs {
@@ -101,9 +120,14 @@ func (r *rules) checkMembers() {
 			}
 		}
 	}
-	r.Assert(held == allocated, "the cores in use belong to attempts")
-	cores, free := m.members.capacity()
-	r.Assert(m.cores.Load() == cores && m.free.Load() == free, "heartbeats have the present cores")
+	if held != allocated {
+		r.Fail("the cores in use belong to attempts", "the workers %v have %d cores in use, but attempts hold %d",
+			m.members, held, allocated)
+	}
+	if cores, free := m.members.capacity(); m.cores.Load() != cores || m.free.Load() != free {
+		r.Fail("heartbeats have the present cores", "they have %d of %d free, expected %d of %d", m.free.Load(),
+			m.cores.Load(), free, cores)
+	}
 }
 
 func (r *rules) checkRelay() {
@@ -111,22 +135,35 @@ func (r *rules) checkRelay() {
 	for i := range b.reports {
 		entries += len(b.reports[i].Entries)
 	}
-	r.Assert(entries == b.entries, "the relay buffer counts its entries")
-	r.Assert(len(b.reports) == 0 || b.sending || r.WakesBy(b.dueAt), "a timer relays waiting reports")
+	if entries != b.entries {
+		r.Fail("the relay buffer counts its entries", "it counts %d, expected %d", b.entries, entries)
+	}
+	if len(b.reports) > 0 && !b.sending {
+		r.AssertWakesBy(b.dueAt, "a timer relays waiting reports", "the relay buffer")
+	}
 }
 
 func (r *rules) checkJobs() {
 	m := r.m
 	for _, j := range m.jobs {
-		r.Assert(j.partial || !slices.Contains(m.expected, j.id), "a job that has arrived is not expected")
-		r.Assert(j.ended() || j.term == m.term && j.gateBoot == m.gateBoot, "an active job is of this term and gate")
-		r.Assert(j.ended() || r.WakesBy(j.abandonedAt(m)), "a timer ends a job that its gate has abandoned")
+		if !j.partial && slices.Contains(m.expected, j.id) {
+			r.Fail("a job that has arrived is not expected", "%v is among the expected jobs %v", j, m.expected)
+		}
+		if !j.ended() && (j.term != m.term || j.gateBoot != m.gateBoot) {
+			r.Fail("an active job is of this term and gate", "%v has term %d and gate boot %d, expected %d and %d", j,
+				j.term, j.gateBoot, m.term, m.gateBoot)
+		}
+		if !j.ended() {
+			r.AssertWakesBy(j.abandonedAt(m), "a timer ends a job that its gate has abandoned", j.id)
+		}
 		for _, s := range j.shares {
 			isStated := func(e protocol.AttemptEnd, a *attempt) bool {
 				return e.Attempt == a.stream.Attempt && e.State == a.end
 			}
-			r.Assert(!s.opened || !s.allEnded() || slices.EqualFunc(s.result.current.Attempts, s.attempts, isStated),
-				"the result of a share says how its attempts have ended")
+			if s.opened && s.allEnded() && !slices.EqualFunc(s.result.current.Attempts, s.attempts, isStated) {
+				r.Fail("the result of a share says how its attempts have ended", "it states %+v, but the share has %v",
+					s.result.current.Attempts, s.attempts)
+			}
 			for _, a := range s.attempts {
 				a.rules.check()
 			}
@@ -157,7 +194,10 @@ func (r *rules) oweStop(task, job string, x *member) {
 // stopping is called when the manager decides to stop load for any reason.
 func (r *rules) stopping(task, job string, x *member) {
 	if r != nil {
-		r.Assert(task != "stray/" || r.m.synced(), "load is stray only when all jobs are known")
+		if task == "stray/" && !r.m.synced() {
+			r.Fail("load is stray only when all jobs are known", "job %s is stopped on %v while %s", job, x,
+				r.describeStanding())
+		}
 		r.oweStop(task, job, x)
 	}
 }
@@ -183,12 +223,21 @@ const rounding = 2 * time.Millisecond
 func (r *rules) calling(c duty.Call) {
 	switch in := c.Request.(type) {
 	case *protocol.CloseStream, *protocol.NextAttempt, *protocol.Result, *protocol.Refused:
-		r.Assert(c.To == r.m.gates.Current(), "each retry goes to the present gate")
+		if gate := r.m.gates.Current(); c.To != gate {
+			r.Fail("each retry goes to the present gate", "%T goes to %v, expected %v", in, c.To, gate)
+		}
 	case *protocol.Run:
 		a := r.m.find(in.Stream)
-		r.Assert(a != nil && a.state.runs(), "a worker is asked to run only what may run")
-		r.Assert(a == nil || in.Deadline <= 0 || !a.share.job.ended(), "an ended job gets no time to run")
-		r.Assert(in.Deadline <= 0 || !r.m.withoutGate.Load(), "no load starts that the next heartbeat would stop")
+		if a == nil || !a.state.runs() {
+			r.Fail("a worker is asked to run only what may run", "%v is to run; found %v", in.Stream, a)
+		}
+		if a != nil && in.Deadline > 0 && a.share.job.ended() {
+			r.Fail("an ended job gets no time to run", "%v of %v gets %v", a, a.share.job, in.Deadline)
+		}
+		if in.Deadline > 0 && r.m.withoutGate.Load() {
+			r.Fail("no load starts that the next heartbeat would stop", "%v gets %v to run, but the gate is lost",
+				in.Stream, in.Deadline)
+		}
 	}
 }
 
@@ -198,8 +247,11 @@ func (r *rules) returned(c duty.Call) {
 	}
 	if _, is := c.Request.(*protocol.ManagerHello); is && c.Err == nil && !c.Reply.(*protocol.GateHello).Standby {
 		hello := c.Reply.(*protocol.GateHello)
-		r.Assert(hello.GateBoot != r.hello.GateBoot || hello.Incarnation >= r.hello.Incarnation,
-			"the incarnations of a manager do not decrease while the gates keep its results")
+		if hello.GateBoot == r.hello.GateBoot && hello.Incarnation < r.hello.Incarnation {
+			r.Fail("the incarnations of a manager do not decrease while the gates keep its results",
+				"gate boot %d gives incarnation %d, expected at least %d", hello.GateBoot, hello.Incarnation,
+				r.hello.Incarnation)
+		}
 		r.hello = *hello
 	}
 }
@@ -211,53 +263,100 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 	if err != nil {
 		switch request.(type) {
 		case *protocol.Open, *protocol.Extend, *protocol.Ended:
-			r.Assert(!errors.Is(err, rpc.NotFound) || m.synced(), "a manager denies a job only when it knows all")
+			if errors.Is(err, rpc.NotFound) && !m.synced() {
+				r.Fail("a manager denies a job only when it knows all", "%T gets %q while %s", request, err,
+					r.describeStanding())
+			}
 		}
 		return
 	}
 	switch in := request.(type) {
 	case *protocol.JobEnd:
-		j := m.job(in.Job)
-		r.Assert(m.standing.registered() && j != nil && j.ended(), "a confirmed end of a job is kept")
+		if j := m.job(in.Job); !m.standing.registered() || j == nil || !j.ended() {
+			r.Fail("a confirmed end of a job is kept",
+				"expected that job %s has ended at a leading manager; found %v, and %s", in.Job, j,
+				r.describeStanding())
+		}
 	case *protocol.Adopt:
-		j := m.job(in.Job)
-		lacks := func(s protocol.AdoptedShare) bool { return j == nil || j.share(s.Workflow.Name) == nil }
-		r.Assert(m.standing.registered() && !slices.ContainsFunc(in.Shares, lacks), "a confirmed adoption is kept")
-		r.Assert(in.Manager == 0 || in.Manager == m.incarnation, "a manager confirms only its own adoptions")
-		r.Assert(j == nil || !j.partial || j.ended() || slices.Contains(m.expected, j.id) ||
-			!slices.Contains(r.hello.Adopt, j.id), "a job is expected until the last part of its adoption")
+		r.adopted(m.job(in.Job), in)
 	case *protocol.Open:
 		r.oweOpen(m.job(in.Job), in)
 	case *protocol.Extend:
-		j := m.job(in.Job)
-		r.Assert(j != nil && j.endsAt() >= m.env.Now().Add(in.Left), "a confirmed deadline is kept")
+		const name = "a confirmed deadline is kept"
+		if j, until := m.job(in.Job), m.env.Now().Add(in.Left); j == nil {
+			r.Fail(name, "expected job %s with the deadline %v; found no job", in.Job, until)
+		} else if j.endsAt() < until {
+			r.Fail(name, "%v has the deadline %v, expected at least %v", j, j.endsAt(), until)
+		}
 	case *protocol.Ended:
-		a := m.find(in.Stream)
-		r.Assert(a != nil && !a.state.mayRun(), "a confirmed end of an attempt is kept")
+		if a := m.find(in.Stream); a == nil || a.state.mayRun() {
+			r.Fail("a confirmed end of an attempt is kept", "expected that %v is over; found %v", in.Stream, a)
+		}
 	case *protocol.WorkerHeartbeat:
-		x := m.members.find(in.Worker)
-		r.Assert(reply.(*protocol.ManagerReply).Unknown || x != nil && (x.leaving || !in.Leaving),
-			"a confirmed shutdown is kept")
+		if !reply.(*protocol.ManagerReply).Unknown {
+			r.checkShutdown(in.Worker, in.Leaving)
+		}
 	case *protocol.WorkerHello:
-		x := m.members.find(in.Worker)
-		r.Assert(x != nil && (x.leaving || !in.Leaving), "a confirmed shutdown is kept")
-		r.Assert(x != nil && !slices.ContainsFunc(in.Streams, func(s stats.Stream) bool { return r.ignores(x, s) }),
-			"the load of a worker that registers is known, awaits its job or is stopped")
-		r.registered(x, in)
+		if x := r.checkShutdown(in.Worker, in.Leaving); x != nil {
+			r.registered(x, in)
+		}
+	}
+}
+
+// checkShutdown checks and returns the member whose call is acknowledged.
+func (r *rules) checkShutdown(worker string, leaving bool) *member {
+	x := r.m.members.find(worker)
+	if x == nil || leaving && !x.leaving {
+		r.Fail("a confirmed shutdown is kept", "expected worker %s, leaving: %v; found %v", worker, leaving, x)
+	}
+	return x
+}
+
+// adopted checks an adoption that is acknowledged.
+func (r *rules) adopted(j *job, in *protocol.Adopt) {
+	const isKept = "a confirmed adoption is kept"
+	m := r.m
+	if !m.standing.registered() {
+		r.Fail(isKept, "job %s is adopted while %s", in.Job, r.describeStanding())
+	}
+	for i := range in.Shares {
+		if name := in.Shares[i].Workflow.Name; j == nil || j.share(name) == nil {
+			r.Fail(isKept, "expected a share of %s/%s; found %v without it", in.Job, name, j)
+		}
+	}
+	if in.Manager != 0 && in.Manager != m.incarnation {
+		r.Fail("a manager confirms only its own adoptions", "job %s is sent to incarnation %d, but this is %d",
+			in.Job, in.Manager, m.incarnation)
+	}
+	if j != nil && j.partial && !j.ended() && !slices.Contains(m.expected, j.id) &&
+		slices.Contains(r.hello.Adopt, j.id) {
+		r.Fail("a job is expected until the last part of its adoption", "%v lacks parts, but %s",
+			j, r.describeStanding())
 	}
 }
 
 // registered checks a registration that is acknowledged.
 func (r *rules) registered(x *member, in *protocol.WorkerHello) {
+	for _, s := range in.Streams {
+		if r.ignores(x, s) {
+			r.Fail("the load of a worker that registers is known, awaits its job or is stopped",
+				"%v runs %v, and no task stops it; found %v", x, s, r.m.job(s.Job))
+		}
+	}
 	before := r.m.findFormer(in.Worker, r.admitted[in.Worker])
-	r.Assert(before == nil || !before.displaced || slices.Contains(r.alive, x.address),
-		"a worker displaces another only after it has shown that it is alive")
+	if before != nil && before.displaced && !slices.Contains(r.alive, x.address) {
+		r.Fail("a worker displaces another only after it has shown that it is alive",
+			"%v at %v displaces incarnation %d, but only %v have responded to a ping", x, x.address, before.incarnation,
+			r.alive)
+	}
 	r.admitted[in.Worker] = in.Incarnation
 	r.alive = slices.DeleteFunc(r.alive, func(a core.Address) bool { return a == x.address })
 	for _, j := range r.m.jobs {
 		for a := range j.attempts() {
-			r.Assert(a.state != stateRunning || !a.assignedTo(x) || slices.Contains(in.Streams, a.stream),
-				"a worker that registers without an attempt is asked how that has ended")
+			if a.state == stateRunning && a.assignedTo(x) && !slices.Contains(in.Streams, a.stream) {
+				r.Fail("a worker that registers without an attempt is asked how that has ended",
+					"%v is not queried, but its worker registers with %v", a, in.Streams)
+			}
 		}
 	}
 }
@@ -284,4 +383,30 @@ func (r *rules) ignores(x *member, s stats.Stream) bool {
 	j, of := r.m.job(s.Job), s.Job+"/"+x.name
 	return (j == nil || j.ended()) && !slices.Contains(x.unverified, s) &&
 		!r.Runs("stop/"+of) && !r.Runs("stray/"+of)
+}
+
+// describeStanding says whether the manager leads and knows all jobs.
+func (r *rules) describeStanding() string {
+	phases := [...]string{
+		joining: "joining", standby: "a standby", leading: "leading", rejoining: "rejoining", replaced: "replaced",
+	}
+	return fmt.Sprintf("the manager is %s and expects the jobs %v", phases[r.m.standing.phase], r.m.expected)
+}
+
+// String describes the job for the report of a broken rule.
+func (j *job) String() string {
+	if j == nil {
+		return "no job"
+	}
+	states := [...]string{jobActive: "active", jobEnded: "ended", jobForgotten: "forgotten"}
+	return fmt.Sprintf("job %s (%s)", j.id, states[j.state.Load()])
+}
+
+// String describes the worker for the report of a broken rule.
+func (x *member) String() string {
+	if x == nil {
+		return "no worker"
+	}
+	return fmt.Sprintf("worker %s (incarnation %d, %d of %d cores in use, live: %v, leaving: %v)",
+		x.name, x.incarnation, x.held+x.sharing, x.cores, x.health == live, x.leaving)
 }

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 
 // rules are the invariants and obligations of a worker. They are nil in production.
 type rules struct {
-	core.Rules
+	*duty.Rules
 	w     *Worker
 	calls *duty.Calls
 
@@ -32,7 +33,7 @@ type watched struct {
 }
 
 func newRules(w *Worker) *rules {
-	r := &rules{Rules: core.NewRules(w.ctx, w.env, w.wake), w: w}
+	r := &rules{Rules: duty.NewRules(w.ctx, w.env, w.wake), w: w}
 	if r.Rules == nil {
 		return nil
 	}
@@ -77,18 +78,34 @@ func (r *rules) check() {
 			engines++
 		}
 		if a.state == stateRunning {
-			r.Assert(a.stream == streamOpen, "no load runs whose entries the gate refuses")
-			r.Assert(!w.tombstones.jobHasEnded(a.run.Stream.Job), "no load of an ended job runs")
-			r.Assert(!w.leaving.Begun() || r.WakesBy(w.leftAt.Add(w.config.StopWithin/2)),
-				"a timer hands over the load of a worker that leaves")
+			if a.stream != streamOpen {
+				r.Fail("no load runs whose entries the gate refuses", "%v needs an open stream", a)
+			}
+			if w.tombstones.jobHasEnded(a.run.Stream.Job) {
+				r.Fail("no load of an ended job runs", "%v belongs to a job with a tombstone", a)
+			}
+			if w.leaving.Begun() {
+				r.AssertWakesBy(w.leftAt.Add(w.config.StopWithin/2),
+					"a timer hands over the load of a worker that leaves", a.run.Stream.Job)
+			}
 		}
-		r.Assert(!errors.Is(a.cause, errNoGate) || a.lease.ended.Load() || a.began <= withoutGate,
-			"the lack of a gate stops only load that had begun before")
+		if a.began > withoutGate && !a.lease.ended.Load() && errors.Is(a.cause, errNoGate) {
+			r.Fail("the lack of a gate stops only load that had begun before",
+				"%v began at %v, but the last call that found no gate was sent at %v", a, a.began, withoutGate)
+		}
 		entries, bound := a.outbox.Fill()
-		r.Assert(entries <= bound, "an outbox keeps its bound")
-		r.Assert(entries == 0 || w.sending || a.outbox.Sendable(core.Forever), "every batch of an outbox is settled")
+		if entries > bound {
+			r.Fail("an outbox keeps its bound", "%v has %d entries, expected at most %d", a, entries, bound)
+		}
+		if entries > 0 && !w.sending && !a.outbox.Sendable(core.Forever) {
+			r.Fail("every batch of an outbox is settled",
+				"%v has %d entries that can never be sent, and no report is under way", a, entries)
+		}
 	}
-	r.Assert(len(w.leases.held) == engines, "each engine has one lease")
+	if len(w.leases.held) != engines {
+		r.Fail("each engine has one lease", "found %d leases for the %d engines of %v", len(w.leases.held), engines,
+			w.attempts)
+	}
 }
 
 // started is called when an attempt is accepted.
@@ -98,9 +115,14 @@ func (r *rules) started(a *attempt) {
 	}
 	w, name := r.w, a.run.Stream.String()
 	_, wasForgotten := w.tombstones.find(a.run.Stream)
-	r.Assert(w.find(a.run.Stream) == a && !wasForgotten, "an attempt starts once")
-	r.Assert(a.began.Sub(core.Instant(a.run.Stamp)) < a.lease.silence,
-		"a worker starts nothing that its manager may have given up")
+	if first := w.find(a.run.Stream); first != a || wasForgotten {
+		r.Fail("an attempt starts once", "%s starts; an earlier attempt has its name: %v, or has left a tombstone: %v",
+			name, first != a, wasForgotten)
+	}
+	if age := a.began.Sub(core.Instant(a.run.Stamp)); age >= a.lease.silence {
+		r.Fail("a worker starts nothing that its manager may have given up",
+			"the request for %v is %v old, expected less than %v", a, age, a.lease.silence)
+	}
 	task, own := "attempt/"+name, &watched{attempt: a, claims: r.calls.Attempt(a.run.Stream), activity: -1}
 	r.attempts = append(r.attempts, own)
 	r.Owe(core.Obligation{
@@ -180,21 +202,32 @@ func (r *rules) closed(a *attempt) {
 func (r *rules) calling(c duty.Call) {
 	switch in := c.Request.(type) {
 	case *protocol.Ended:
-		r.Assert(c.To == r.w.managers.current(), "each retry goes to the present manager")
+		if manager := r.w.managers.current(); c.To != manager {
+			r.Fail("each retry goes to the present manager", "the end of %v goes to %v, expected %v", in.Stream, c.To,
+				manager)
+		}
 		r.tellsEnd(in.Stream, in.Rest)
 	case *protocol.Refused:
 		r.tellsEnd(in.Stream, false)
 	case *protocol.WorkerHello, *protocol.WorkerHeartbeat:
 		for _, x := range r.refused {
-			r.Assert(errors.Is(x.cause(), errNoGate), "a lease that ends for lack of a gate says so")
+			if !errors.Is(x.cause(), errNoGate) {
+				r.Fail("a lease that ends for lack of a gate says so", "its cause is %q, expected %q", x.cause(),
+					errNoGate)
+			}
 		}
 	}
 }
 
 func (r *rules) tellsEnd(stream stats.Stream, remainder bool) {
 	if a := r.w.find(stream); a != nil {
-		r.Assert(a.hasEnded(), "an end is reported after the engine has ended")
-		r.Assert(!remainder || a.outbox.Done(), "a remainder is reported after the gate has all entries")
+		if !a.hasEnded() {
+			r.Fail("an end is reported after the engine has ended", "%v is reported as ended", a)
+		}
+		if remainder && !a.outbox.Done() {
+			r.Fail("a remainder is reported after the gate has all entries",
+				"%v: the gate has stored entries only up to %d", a, a.outbox.LastDurable())
+		}
 	}
 }
 
@@ -214,11 +247,15 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 	}
 	w := r.w
 	hasTime := func(a *attempt, left time.Duration) {
-		r.Assert(core.Instant(a.deadline.Load()) >= w.env.Now().Add(left), "a worker keeps a confirmed deadline")
+		if has, until := core.Instant(a.deadline.Load()), w.env.Now().Add(left); has < until {
+			r.Fail("a worker keeps a confirmed deadline", "%v has the deadline %v, expected at least %v", a, has, until)
+		}
 	}
 	switch in := request.(type) {
 	case *protocol.Stop:
-		r.Assert(w.tombstones.jobHasEnded(in.Job), "a worker remembers a confirmed stop")
+		if !w.tombstones.jobHasEnded(in.Job) {
+			r.Fail("a worker remembers a confirmed stop", "expected a tombstone of job %s, found none", in.Job)
+		}
 	case *protocol.Extend:
 		for _, a := range w.attempts {
 			if a.run.Stream.Job == in.Job {
@@ -226,14 +263,31 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 			}
 		}
 	case *protocol.Run:
-		r.Assert(in.Incarnation == w.incarnation, "a worker runs only the attempts of its own process")
+		if in.Incarnation != w.incarnation {
+			r.Fail("a worker runs only the attempts of its own process", "%v is sent to incarnation %d, but this is %d",
+				in.Stream, in.Incarnation, w.incarnation)
+		}
 		if a := w.find(in.Stream); a != nil {
 			hasTime(a, in.Deadline)
 			confirmed := r.calls.Attempt(in.Stream).Value(duty.Changes)
-			r.Assert(int64(len(*a.changes.offered.Load())) >= confirmed, "a worker keeps a confirmed plan")
+			if has := len(*a.changes.offered.Load()); int64(has) < confirmed {
+				r.Fail("a worker keeps a confirmed plan", "%v has %d changes, expected at least %d", a, has, confirmed)
+			}
 		}
 		if how := reply.(*protocol.Running); how.Ended {
 			r.tellsEnd(in.Stream, how.Rest)
 		}
 	}
+}
+
+// String describes the attempt for the report of a broken rule.
+func (a *attempt) String() string {
+	states := [...]string{
+		stateRunning: "running", stateStopping: "stopping", stateDraining: "draining", stateReporting: "reporting",
+		stateReported: "reported",
+	}
+	streams := [...]string{
+		streamOpen: "open", streamComplete: "complete", streamClosed: "closed", streamCounted: "counted",
+	}
+	return fmt.Sprintf("attempt %v (%s, its stream is %s)", a.run.Stream, states[a.state], streams[a.stream])
 }

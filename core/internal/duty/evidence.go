@@ -2,6 +2,7 @@ package duty
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -114,7 +115,7 @@ type Evidence struct {
 
 	Leader Claims
 
-	rules    core.Rules // of the beliefs
+	rules    *Rules // of the beliefs
 	clock    core.Clock
 	peers    map[uint64]*Claims
 	streams  map[stats.Stream]*Claims
@@ -182,7 +183,7 @@ func (e *Evidence) Check(ctx context.Context, env core.Env, wake core.Signal, be
 		e.sweep(env.Now())
 	}
 	lasting, end := context.WithCancel(context.Background()) //simvet:allow only the simulator reads its Err
-	e.rules = core.NewRules(lasting, env, wake)
+	e.rules = NewRules(lasting, env, wake)
 	if wake != nil {
 		e.rules.BeforeSleep(list)
 	}
@@ -196,10 +197,12 @@ func (e *Evidence) Check(ctx context.Context, env core.Env, wake core.Signal, be
 	})
 }
 
+const unshown = "no message shows that "
+
 // Believes fails the run if the role believes a claim that no message has shown.
 func (e *Evidence) Believes(of *Claims, claim Claim, believes bool) {
-	if believes {
-		e.BelievesUpTo(of, claim, 1)
+	if believes && !of.Has(claim) {
+		e.rules.Fail(unshown+claimTexts[claim], "the node believes that of %s", e.subjectOf(of))
 	}
 }
 
@@ -208,7 +211,39 @@ func (e *Evidence) BelievesUpTo(of *Claims, claim Claim, value int64) {
 	if claim == Heard && len(of.calls) > 0 { // The role may take note of a call at any time until it responds.
 		of.Raise(Heard, int64(e.clock.Now()))
 	}
-	if value > of.values[claim] {
-		e.rules.Assert(false, "no message shows that "+claimTexts[claim])
+	shown := of.values[claim]
+	if value <= shown {
+		return
 	}
+	const format = "%s: the node believes %v, but messages show at most %v"
+	switch claim {
+	case Acknowledged, WithoutGate, Leased, Heard, Deadline, HasDeadline:
+		e.rules.Fail(unshown+claimTexts[claim], format, e.subjectOf(of), core.Instant(value), core.Instant(shown))
+	default:
+		e.rules.Fail(unshown+claimTexts[claim], format, e.subjectOf(of), value, shown)
+	}
+}
+
+// subjectOf returns what some claims are about.
+func (e *Evidence) subjectOf(claims *Claims) string {
+	if claims == &e.Leader {
+		return "its leader"
+	}
+	for id, c := range e.peers { //simvet:allow only one matches
+		if c == claims {
+			return fmt.Sprintf("the process with incarnation or boot %d", id)
+		}
+	}
+	for s, c := range e.streams { //simvet:allow only one matches
+		switch {
+		case c != claims:
+		case s.Workflow == "":
+			return "job " + s.Job
+		case s.Attempt == 0:
+			return "share " + s.Job + "/" + s.Workflow
+		default:
+			return fmt.Sprintf("attempt %d of shard %d of %s/%s", s.Attempt, s.Shard, s.Job, s.Workflow)
+		}
+	}
+	return "an attempt that it has forgotten"
 }

@@ -1,10 +1,11 @@
 package job
 
 import (
+	"iter"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
+	"github.com/windtunnel/windtunnel/core/internal/duty"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -19,25 +20,36 @@ type Decision struct {
 	Extensions uint32 // of the deadline
 }
 
-// Decisions returns what the job's managers have to know now.
-func (j *Job) Decisions() (all []Decision) {
-	for w, x := range j.shares {
-		d := Decision{Datacenter: x.datacenter}
-		switch {
-		case x.whole || !x.involved || j.stage == Expired:
-			continue
-		case j.stage == Stopping, j.stage > Stopping && x.isOpened() && x.refused == "":
-		case j.stage == Active && x.isOpened() && w.phase != phaseDecided:
-			d.Workflow, d.Changes = w.spec.Name, len(x.spec.Plan.Changes)
-		default:
-			continue
-		}
-		all = append(all, d)
-		if deadline, isExtended := j.DeadlineFor(x.datacenter); isExtended && d.Workflow != "" {
-			all = append(all, deadline)
+// Decisions yields what the job's managers have to know now.
+func (j *Job) Decisions() iter.Seq[Decision] {
+	return func(yield func(Decision) bool) {
+		for w, x := range j.shares {
+			d := Decision{Datacenter: x.datacenter}
+			switch {
+			case x.whole || !x.involved || j.stage == Expired:
+				continue
+			case j.stage == Stopping, j.stage > Stopping && x.isOpened() && x.refused == "":
+			case j.stage == Active && x.isOpened() && w.phase != phaseDecided:
+				d.Workflow, d.Changes = w.spec.Name, len(x.spec.Plan.Changes)
+			default:
+				continue
+			}
+			deadline, isExtended := j.DeadlineFor(x.datacenter)
+			if !yield(d) || isExtended && d.Workflow != "" && !yield(deadline) {
+				return
+			}
 		}
 	}
-	return all
+}
+
+// HasDecision reports whether a manager still has to know a decision.
+func (j *Job) HasDecision(decision Decision) bool {
+	for d := range j.Decisions() {
+		if d == decision {
+			return true
+		}
+	}
+	return false
 }
 
 // DeadlineFor returns the latest extension of the deadline as a decision for a datacenter. ok is false without one.
@@ -53,47 +65,64 @@ func (j *Job) NeedsStart() bool {
 }
 
 // CheckRestored asserts what holds before the first step of a job.
-func (j *Job) CheckRestored(r core.Rules) {
-	r.Assert(j.stage != Stopping || j.ending.until >= j.restoredAt.Add(j.config.CancelWait),
-		"a restored job waits again for its load to stop")
+func (j *Job) CheckRestored(r *duty.Rules) {
+	if j.stage == Stopping && j.ending.until < j.restoredAt.Add(j.config.CancelWait) {
+		r.Fail("a restored job waits again for its load to stop", "job %s waits for %v, expected at least %v", j.id,
+			j.ending.until.Sub(j.restoredAt), j.config.CancelWait)
+	}
 	for _, w := range j.all() {
 		until := min(j.resultsUntil(), j.restoredAt.Add(j.spec.ResultWait))
-		r.Assert(w.phase != phaseCompleting || j.giveUpAt(w) >= until, "a restored job waits again for its results")
+		if w.phase == phaseCompleting && j.giveUpAt(w) < until {
+			r.Fail("a restored job waits again for its results", "%s/%s waits for %v, expected at least %v", j.id,
+				w.spec.Name, j.giveUpAt(w).Sub(j.restoredAt), until.Sub(j.restoredAt))
+		}
 	}
 }
 
 // CheckTick asserts that a Tick has left nothing undone. It returns when the next one is due at the latest.
-func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
+func (j *Job) CheckTick(r *duty.Rules) (due stats.Time) {
 	due = accounting.Never
-	r.Assert(j.state.Terminal() == (j.stage >= Ended), "the stage of a job follows from its state")
-	r.Assert(j.countdown.runs == j.isRunning(), "the deadline of a job counts while its load runs")
-	r.Assert(j.stage != Kept || j.isStored(), "the retention of a job begins when it is stored")
+	if j.state.Terminal() != (j.stage >= Ended) {
+		r.Fail("the stage of a job follows from its state", "job %s is %v, but its stage is %v", j.id, j.state, j.stage)
+	}
+	if j.countdown.runs != j.isRunning() {
+		r.Fail("the deadline of a job counts while its load runs", "job %s: the deadline counts: %v, load runs: %v",
+			j.id, j.countdown.runs, j.isRunning())
+	}
+	if j.stage == Kept && !j.isStored() {
+		r.Fail("the retention of a job begins when it is stored", "job %s is kept with push %d stored, expected %d",
+			j.id, j.now.Stored, j.accounting.Pushes.Last())
+	}
 	if j.stage == Expired {
 		return due
 	}
-	r.Assert(j.stage < Ended || !j.recounted, "late counts revise the result")
+	if j.stage >= Ended && j.recounted {
+		r.Fail("late counts revise the result", "job %s is %v, and has counts that its result %d lacks", j.id, j.stage,
+			j.revision)
+	}
 	for _, w := range j.all() {
-		r.Assert(w.phase != phaseDecided || w.place == 0, "a workflow that has ended has no place in the queue")
+		if w.phase == phaseDecided && w.place != 0 {
+			r.Fail("a workflow that has ended has no place in the queue", "%s/%s is %v, and has place %d", j.id,
+				w.spec.Name, w.state, w.place)
+		}
 		if j.stage == Active && w.phase != phaseDecided {
 			due = min(due, j.giveUpAt(w), j.expires())
 			complete, broken := j.dependencies(w)
-			r.Assert(w.phase != phaseBlocked || !complete && broken == nil || j.mayBeOverdue(),
-				"a workflow waits only for open dependencies")
+			if w.phase == phaseBlocked && (complete || broken != nil) && !j.mayBeOverdue() {
+				r.Fail("a workflow waits only for open dependencies",
+					"%s/%s waits for %v; all have completed: %v, one has failed: %v", j.id, w.spec.Name, w.spec.After,
+					complete, broken != nil)
+			}
 		}
 		for _, x := range w.all() {
-			r.Assert(x.whole || x.refused != "" || !j.isComplete(x), "a share with all its entries is whole")
-			if leader := j.now.Managers[x.datacenter].Incarnation; j.stage == Active && leader != 0 && x.split != nil {
-				r.Assert(x.manager == leader || x.whole || x.refused != "", "a split belongs to the leading manager")
-			}
-			if j.now.Failure != nil && j.stage >= Stopping && j.keptSince == 0 && x.involved && !x.whole {
-				manager, sent := j.stoppedBy[x.datacenter]
-				r.Assert(sent && manager == j.now.Managers[x.datacenter].Incarnation,
-					"load is stopped even while the ledger fails")
-			}
+			j.checkRulesOf(r, x)
 		}
 	}
 	if j.stage == Active {
-		r.Assert(j.accounting.ClosesOnTime(), "a timer closes each window of the statistics")
+		if !j.accounting.ClosesOnTime() {
+			r.Fail("a timer closes each window of the statistics",
+				"job %s has a window that closes before the time of its next closing", j.id)
+		}
 		if a := j.attendance; a.limit > 0 {
 			due = min(due, a.checkedAt.Add(a.limit-a.absent))
 		}
@@ -107,5 +136,33 @@ func (j *Job) CheckTick(r core.Rules) (due stats.Time) {
 	return due
 }
 
+func (j *Job) checkRulesOf(r *duty.Rules, x *share) {
+	if x.whole {
+		return
+	}
+	if x.refused == "" && j.isComplete(x) {
+		r.Fail("a share with all its entries is whole", "%s/%s in %s has its result and all entries of the attempts %v",
+			j.id, x.spec.Name, x.datacenter, x.attempts)
+	}
+	leader := j.now.Managers[x.datacenter].Incarnation
+	if j.stage == Active && leader != 0 && x.split != nil && x.refused == "" && x.manager != leader {
+		r.Fail("a split belongs to the leading manager", "%s/%s in %s was split by incarnation %d, expected %d",
+			j.id, x.spec.Name, x.datacenter, x.manager, leader)
+	}
+	if j.now.Failure != nil && j.stage >= Stopping && j.keptSince == 0 && x.involved {
+		if manager, sent := j.stoppedBy[x.datacenter]; !sent || manager != leader {
+			r.Fail("load is stopped even while the ledger fails",
+				"job %s in %s: expected a stop for incarnation %d; one was sent: %v, to %d",
+				j.id, x.datacenter, leader, sent, manager)
+		}
+	}
+}
+
 // Moment returns the Now of the latest step.
 func (j *Job) Moment() *Now { return &j.now }
+
+func (s Stage) String() string {
+	return [...]string{
+		Active: "active", Overdue: "overdue", Stopping: "stopping", Ended: "ended", Kept: "kept", Expired: "expired",
+	}[s]
+}

@@ -18,7 +18,7 @@ func (q *Queue) Of(j *Job) (starts []*Start, hasTarget bool) {
 
 // Rules check the order that the package's comment promises.
 type Rules struct {
-	duty.Keyed
+	*duty.Rules
 	withoutCores []*Start // at the last check
 	served       []string // groups, in the order in which they last got cores
 }
@@ -35,7 +35,8 @@ func (r *Rules) check(q *Queue) {
 			r.served = append(slices.DeleteFunc(r.served, func(g string) bool { return g == s.Job.Group }), s.Job.Group)
 		}
 	}
-	r.withoutCores = slices.DeleteFunc(slices.Clone(q.starts), func(s *Start) bool { return s.HoldsCores })
+	r.withoutCores = append(r.withoutCores[:0], q.starts...)
+	r.withoutCores = slices.DeleteFunc(r.withoutCores, func(s *Start) bool { return s.HoldsCores })
 	for _, s := range q.starts {
 		if !s.hasTurn || s.mayHoldCores() {
 			continue
@@ -48,22 +49,35 @@ func (r *Rules) check(q *Queue) {
 		}
 	}
 	for i, h := range q.holds {
-		r.AssertAs(inTurn, !slices.ContainsFunc(q.holds[:i], func(other hold) bool {
-			return other.target == h.target && other.job != h.job && !(other.job.ShareTarget && h.job.ShareTarget)
-		}), "two jobs have one target only if both share it")
+		for _, other := range q.holds[:i] {
+			if other.target == h.target && other.job != h.job && (!other.job.ShareTarget || !h.job.ShareTarget) {
+				r.FailAs(inTurn, "two jobs have one target only if both share it",
+					"%s is held by job %s (shares: %v) and job %s (shares: %v)",
+					h.target, other.job.ID, other.job.ShareTarget, h.job.ID, h.job.ShareTarget)
+			}
+		}
 	}
 }
 
 // checkOrder checks a job that has its turn while another one waits for the same cores.
 func (r *Rules) checkOrder(q *Queue, begins, waits *Job) {
-	r.AssertAs(inTurn, begins.Priority >= waits.Priority, "a higher priority starts first")
+	if begins.Priority < waits.Priority {
+		r.FailAs(inTurn, "a higher priority starts first", "job %s with priority %d starts before job %s with %d",
+			begins.ID, begins.Priority, waits.ID, waits.Priority)
+	}
 	isEarlier := func(s *Start) bool { return s.Job.Group == waits.Group && s.Job.Order < waits.Order }
 	switch {
 	case begins.Priority != waits.Priority:
 	case begins.Group == waits.Group:
-		r.AssertAs(inTurn, begins.Order <= waits.Order, "the jobs of a client start in the order of their acceptance")
+		if begins.Order > waits.Order {
+			r.FailAs(inTurn, "the jobs of a client start in the order of their acceptance",
+				"job %s, number %d, starts before job %s, number %d", begins.ID, begins.Order, waits.ID, waits.Order)
+		}
 	case !slices.ContainsFunc(q.starts, isEarlier):
-		r.AssertAs(inTurn, slices.Index(r.served, begins.Group) <= slices.Index(r.served, waits.Group),
-			"the client that has waited longest for cores starts first")
+		if slices.Index(r.served, begins.Group) > slices.Index(r.served, waits.Group) {
+			r.FailAs(inTurn, "the client that has waited longest for cores starts first",
+				"job %s of %q starts before job %s of %q; clients last got cores in the order %q", begins.ID,
+				begins.Group, waits.ID, waits.Group, r.served)
+		}
 	}
 }

@@ -4,17 +4,18 @@ import (
 	"context"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/duty"
 )
 
 // rules are the invariants and obligations of a Writer. They are nil in production.
 type rules struct {
-	core.Rules
+	*duty.Rules
 	w              *Writer
 	put, confirmed int // numbers of checkpoints
 }
 
 func newRules(ctx context.Context, w *Writer) *rules {
-	r := &rules{Rules: core.NewRules(ctx, w.env, w.signal), w: w}
+	r := &rules{Rules: duty.NewRules(ctx, w.env, w.signal), w: w}
 	if r.Rules == nil {
 		return nil
 	}
@@ -31,8 +32,14 @@ func (r *rules) owe(done func()) func() {
 	r.Owe(core.Obligation{Name: "the ledger gets every checkpoint", Done: func() bool { return r.confirmed >= number }})
 	return func() {
 		r.confirmed++
-		r.Assert(r.confirmed == number, "checkpoints are confirmed once, and in order")
-		r.Assert(r.w.err == nil && !r.w.current.Ongoing, "a checkpoint is confirmed after its commit has succeeded")
+		if r.confirmed != number {
+			r.Fail("checkpoints are confirmed once, and in order", "checkpoint %d is confirmed, expected %d", number,
+				r.confirmed)
+		}
+		if r.w.err != nil || r.w.current.Ongoing {
+			r.Fail("a checkpoint is confirmed after its commit has succeeded",
+				"checkpoint %d: the commit has the error %v, and is ongoing: %v", number, r.w.err, r.w.current.Ongoing)
+		}
 		if done != nil {
 			done()
 		}
