@@ -144,7 +144,9 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 		return Response{}, fmt.Errorf("the run server has ended: %w", err)
 	}
 	output, err := s.awaitMetered(ctx, limit)
-	err = errors.Join(err, s.clearFolder())
+	if err == nil { // A run that has taken too long is still running, and would fail without its files.
+		err = s.clearFolder()
+	}
 	if err != nil {
 		// Read the incomplete results anyway: a check may have failed before the run stopped.
 		_ = r.Read(s.memory.File)
