@@ -24,6 +24,8 @@ type Account struct {
 	Failed     int     `json:"failed"`
 	Aside      []Aside `json:"set_aside,omitempty"` // sorted by reason
 	NotReached []Gap   `json:"not_reached,omitempty"`
+	// DoubtfulKey is the key of the first known failure among the runs that Doubts describes. It may be empty.
+	DoubtfulKey string `json:"-"`
 }
 
 // Aside is the number of runs that were set aside for a reason.
@@ -55,6 +57,14 @@ func (a *Account) SetAside(reason Reason, runs int) {
 	slices.SortFunc(a.Aside, func(x, y Aside) int { return cmp.Compare(x.Reason, y.Reason) })
 }
 
+// WithKey returns the account with a DoubtfulKey, unless it already has one or has no doubts.
+func (a Account) WithKey(key string) Account {
+	if a.DoubtfulKey == "" && a.Doubts() != "" {
+		a.DoubtfulKey = key
+	}
+	return a
+}
+
 // Count returns the number of runs that were set aside for a reason.
 func (a Account) Count(reason Reason) int {
 	if at := slices.IndexFunc(a.Aside, func(s Aside) bool { return s.Reason == reason }); at >= 0 {
@@ -73,6 +83,7 @@ func (a *Account) AddGap(what, remedy string) {
 // Plus returns the runs and the gaps of both accounts.
 func (a Account) Plus(more Account) Account {
 	a.Started, a.Passed, a.Failed = a.Started+more.Started, a.Passed+more.Passed, a.Failed+more.Failed
+	a.DoubtfulKey = cmp.Or(a.DoubtfulKey, more.DoubtfulKey)
 	for _, s := range more.Aside {
 		a.SetAside(s.Reason, s.Runs)
 	}

@@ -12,12 +12,34 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// key returns the key of the run's failure, or "".
+func (r Result) key() string {
+	if r.Failure == nil {
+		return ""
+	}
+	return r.Failure.Key
+}
+
+// asAside returns the account of the run if it is set aside for a reason.
+func (r Result) asAside(reason account.Reason) account.Account {
+	return account.OfAside(reason, 1).WithKey(r.key())
+}
+
+// whyUnrepeated returns why a failing run is set aside if another run with its choices does not have its failure.
+func (r Result) whyUnrepeated() account.Reason {
+	if r.TimedOut {
+		return account.TimedOut
+	}
+	return account.NotRepeated
+}
+
 // baselineRuns counts how the runs of a baseline have ended.
 type baselineRuns struct {
 	aside                  account.Account // the runs that are already set aside, with their reasons
 	ended, failed, stopped int             // A run that was stopped at its limit has not ended, but may have failed.
 	endedUse, stoppedUse   usedTime        // the longest time of a run that has ended, and of a run that was stopped
 	mayHang                bool            // A stopped run has shown that it is not just slow.
+	key                    string          // of the first failure of a run that has ended
 }
 
 func runsOf(r Result) baselineRuns {
@@ -32,7 +54,7 @@ func runsOf(r Result) baselineRuns {
 		}
 		return runs
 	case r.Failure != nil:
-		runs.failed = 1
+		runs.failed, runs.key = 1, r.Failure.Key
 	}
 	runs.ended, runs.endedUse = 1, r.usedTime()
 	return runs
@@ -54,6 +76,7 @@ func (runs baselineRuns) plus(more baselineRuns) baselineRuns {
 	return baselineRuns{
 		runs.aside.Plus(more.aside), runs.ended + more.ended, runs.failed + more.failed, runs.stopped + more.stopped,
 		runs.endedUse.max(more.endedUse), runs.stoppedUse.max(more.stoppedUse), runs.mayHang || more.mayHang,
+		cmp.Or(runs.key, more.key),
 	}
 }
 
@@ -86,7 +109,7 @@ func (b Baseline) Aside() account.Account {
 		failed = account.AlwaysFails
 	case NoObstacle:
 	}
-	return a.Plus(account.OfFailed(account.Facts{Doubt: failed}, b.runs.failed))
+	return a.Plus(account.OfFailed(account.Facts{Doubt: failed}, b.runs.failed).WithKey(b.runs.key))
 }
 
 // Plus returns the baseline with more runs whose reasons are final.

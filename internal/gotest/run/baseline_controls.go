@@ -13,7 +13,7 @@ import (
 func (b Baseline) Judge(f account.Facts, run func(account.Control) account.Outcome) (_ Baseline, stands bool) {
 	reason := account.Decide(f, run)
 	if reason != "" {
-		b = b.Plus(account.OfAside(reason, b.runs.failed))
+		b = b.Plus(account.OfAside(reason, b.runs.failed).WithKey(b.runs.key))
 		b.runs.failed, b.ruling = 0, reason
 	}
 	return b, reason == ""

@@ -30,7 +30,7 @@ type trial struct {
 
 func (t trial) hasFailed() bool { return t.err == nil && t.Failure != nil }
 
-func (t trial) setAside(reason account.Reason) { *t.aside = t.aside.Plus(account.OfAside(reason, 1)) }
+func (t trial) setAside(reason account.Reason) { *t.aside = t.aside.Plus(t.asAside(reason)) }
 
 // runWithControls runs the process, and then its control runs. A control run replaces a run that is set aside, and
 // may have a failure of its own. Each kind of control run is made at most once.

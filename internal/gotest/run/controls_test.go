@@ -104,6 +104,7 @@ func TestAFailureInAServerThatHasStoppedIsNotForgotten(t *testing.T) {
 		r, err := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}.Run(t.Context(), Options{})
 		require.NoError(t, err)
 		require.Equal(t, "1 run failed but did not fail again", r.Replaced.Doubts())
+		require.Equal(t, inStart, r.Replaced.DoubtfulKey == "")
 	}
 }
 
@@ -120,7 +121,7 @@ func TestRealSocketsExcuseOnlyAFailureInMemory(t *testing.T) {
 		}}
 		b := Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
 		require.Equal(t, NoObstacle, b.Obstacle)
-		require.Equal(t, account.OfAside(want, max(b.Aside().Started, 1)), b.Aside())
+		require.Equal(t, account.OfAside(want, max(b.Aside().Started, 1)).WithKey(b.runs.key), b.Aside())
 	}
 }
 

@@ -3,7 +3,6 @@ package run
 import (
 	"context"
 
-	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/planner"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -27,7 +26,7 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 		if r.Took == 0 {
 			r = made
 		} else if made.Failure != nil && r.Failure == nil {
-			r.Replaced = r.Replaced.Plus(account.OfAside(account.NotRepeated, 1))
+			r.Replaced = r.Replaced.Plus(made.asAside(made.whyUnrepeated()))
 		} else if made.Replaced.Doubts() != "" && r.Replaced.Doubts() == "" {
 			r.Replaced = r.Replaced.Plus(made.Replaced)
 		}

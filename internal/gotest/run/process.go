@@ -25,10 +25,7 @@ func (t trial) runChecked() trial {
 
 // served returns the test's name in the pool of run servers, and the key of the run's failure, which may be empty.
 func (t trial) served() (_ runserver.Test, key string) {
-	if t.Failure != nil {
-		key = t.Failure.Key
-	}
-	return runserver.Test{Binary: t.process.Binary, Pattern: t.process.Test}, key
+	return runserver.Test{Binary: t.process.Binary, Pattern: t.process.Test}, t.key()
 }
 
 // needsRepeat reports whether a server has stopped the run, the failure of a served run is new, or an audit is due.
@@ -59,7 +56,10 @@ func (t trial) inNewProcess() trial {
 	test, key := t.served()
 	switch stopped, isStopped := errors.AsType[runserver.StoppedError](t.err); {
 	case fresh.err != nil, isStopped && fresh.Failure != nil:
-	case stopped.Crashed, isStopped && t.Records.Has(records.Failed):
+	case stopped.Crashed:
+		t.setAside(account.NotRepeated)
+	case isStopped && t.Records.Has(records.Failed):
+		t.Verdict = verdict.Of(t.test.Package, t.Result.Result, verdict.Rules{}) // for the key of the failed check
 		t.setAside(account.NotRepeated)
 	case isStopped:
 		// The run server has caused the sleep: it lets no other goroutine run during a system call.

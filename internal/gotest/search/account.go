@@ -93,6 +93,7 @@ func (e *Engine) countFailures(report *Report) {
 		switch {
 		case found.Diverged != nil:
 			report.account.SetAside(account.NotRepeated, found.Times)
+			report.account = report.account.WithKey(found.Outcome.Failure.Key)
 		case e.splitter.judge(test, found) == onlyAlone:
 			part := e.splitter.parts[report.Scenario]
 			report.account.SetAside(part.whyUnconfirmed(found), found.Times)
@@ -117,6 +118,32 @@ func (r Result) Account() (sum account.Account) {
 
 // inDoubt reports whether the test has no failure that counts, but runs that may be failures.
 func (s Searchable) inDoubt() bool { return s.Account.Failed == 0 && s.Account.Doubts() != "" }
+
+// noVerdict prints why a test has no verdict, with the key of a failure that does not count.
+func (r *roster) noVerdict(test Searchable) {
+	r.undecided++
+	switch {
+	case r.undecided <= maxExcluded:
+		r.env.printf("no verdict: %s: %s%s\n", r.env.traits.Name(test), test.Reason, describeKey(test.Account))
+	case r.undecided == maxExcluded+1:
+		r.env.printf("and more that have no verdict\n")
+	}
+}
+
+// nameDoubts calls noVerdict if some runs of a test, or of a group of neighbors, are in doubt.
+func (r *roster) nameDoubts(test run.Test, a account.Account) {
+	if s := (Searchable{Package: test.Package.Path, Test: test.Name, Reason: a.Doubts(), Account: a}); s.inDoubt() {
+		r.noVerdict(s)
+	}
+}
+
+// describeKey returns the end of a line that names a doubtful failure, or nothing.
+func describeKey(a account.Account) string {
+	if a.DoubtfulKey == "" {
+		return ""
+	}
+	return "; first failure: " + a.DoubtfulKey
+}
 
 // conclusion returns the last line of a search without findings.
 func (r Result) conclusion(noun string) string {

@@ -182,6 +182,7 @@ func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needs
 		b, _, _ = s.roster.tryPlainly(c.test, b, true)
 	}
 	n.account = n.account.Plus(b.Aside())
+	s.roster.nameDoubts(test, b.Aside())
 	switch {
 	case b.Found != nil:
 		report := explore.Report{Scenario: test.ScenarioName(), Runs: 1, Found: []explore.Found{*b.Found}}
@@ -204,6 +205,7 @@ func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, acco
 		report.account.NotReached = nil // The members' own searches report these gaps.
 		n.account = n.account.Plus(report.account)
 		test := e.roster.tests[report.Scenario]
+		e.roster.nameDoubts(test, report.account)
 		for _, found := range report.Found {
 			if found.Diverged == nil && !e.isReported(test, found, report.Runs, reports) {
 				few, found := narrow(e.env, test, found)

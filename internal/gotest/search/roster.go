@@ -35,6 +35,7 @@ type roster struct {
 	examples     account.Account // a gap for each Example and fuzz target
 	accounted    []Searchable    // the tests whose outcome is known
 	excluded     int             // see maxExcluded
+	undecided    int             // the calls of noVerdict
 	unchecked    []string        // tests that could not run, and that go test skips
 	triedPlainly int             // see maxPlain
 	plainBuilds  explain.PlainBuilds
@@ -209,7 +210,8 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	case run.TooSlow:
 		excluded.Reason += cmp.Or(likelyCause(test, b), tooSlowAdvice)
 	case run.Differs:
-		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file"
+		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file" +
+			describeKey(excluded.Account)
 	case run.NeedsLinux:
 		excluded.NeedsLinux = true
 	case run.NewerLibrary:
@@ -222,7 +224,7 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	r.exclude(excluded)
 }
 
-// maxExcluded is how many tests that are not searched are printed.
+// maxExcluded is how many tests that are not searched are printed, and how many that have no verdict.
 const maxExcluded = 30
 
 // exclude notes why a test, or a whole package, is not searched, and prints it.
@@ -338,6 +340,7 @@ func (r *roster) unexamined(c *candidate) {
 		r.obstructed(c.test, *c.baseline)
 		return
 	}
+	r.nameDoubts(c.test, test.Account)
 	r.accounted = append(r.accounted, test)
 }
 
@@ -380,10 +383,10 @@ func (r *roster) account(report *Report, known knownFailures) {
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case searched.inDoubt() && len(report.Unknown) == 0:
 		searched.Reason = searched.Account.Doubts()
-		r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+		r.noVerdict(searched)
 	case report.Runs > 0 && searched.Orders.Count == 0 && searched.Account.Count(account.Inconclusive) == report.Runs:
 		searched.Reason = "each of its runs has a check that is undecided"
-		r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+		r.noVerdict(searched)
 	case searched.Account.Passed+searched.Orders.Count+len(report.Unknown) == 0 && known.areAccepted(report.Report):
 		searched.Reason = "each of its runs has an accepted failure"
 		r.env.printf("not searched: %s: %s\n", r.env.traits.Name(searched), searched.Reason)

@@ -21,7 +21,7 @@ func (r *roster) addSuiteAccounts() {
 		t.Account, t.Orders.Passed = t.Account.Plus(more), more.Passed
 		if t.inDoubt() && t.Reason == "" {
 			t.Reason = t.Account.Doubts()
-			r.env.printf("no verdict: %s: %s\n", r.env.traits.Name(*t), t.Reason)
+			r.noVerdict(*t)
 		}
 	}
 	if !r.env.traits.AreGoTests { // Otherwise Engine.Search prints it.

@@ -168,7 +168,8 @@ type advising struct{ Generator }
 func (advising) Untested() []Searchable { return nil }
 func (advising) Advice(run.Test) string { return "edit it" }
 
-var verdictLine = regexp.MustCompile(`(?m)^(set aside:|not checked:|--- |no failures|cannot tell|nothing was).*\n`)
+var verdictLine = regexp.MustCompile(
+	`(?m)^(set aside:|not checked:|--- |no failures|no verdict|cannot tell|nothing was).*\n`)
 
 // The scripts give the processes of each test in their order. The first two are its baseline, and the first run of its
 // search is made twice.
