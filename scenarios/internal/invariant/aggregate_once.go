@@ -71,6 +71,8 @@ func (c *aggregateOnce) Observe(o check.Observation) error {
 		if o.Node == topo.Gate {
 			return c.forget(f.Job)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -77,6 +77,8 @@ func (c *asSubmitted) Observe(o check.Observation) error {
 			j.state = f.To
 			c.stopLoad(j, o.At)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -87,6 +87,8 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 	case fact.CallbackEnded:
 		h := c.subscriptions.get(subscriptionKey{session(f.Job), f.Subscription})
 		h.calling, h.free = false, c.start(o.Node, o.At)
+	default:
+		return errIgnored
 	}
 	return nil
 }

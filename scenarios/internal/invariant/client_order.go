@@ -103,6 +103,8 @@ func (c *clientOrder) Observe(o check.Observation) error {
 		return c.drop(subscriptionKey{session(f.Job), f.Subscription}, f)
 	case fact.HandedOver:
 		return c.deliver(subscriptionKey{session(f.Job), f.Subscription}, f)
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -85,6 +85,8 @@ func (c *conservation) Observe(o check.Observation) error {
 		j.stated = append(j.stated, shareKey{f.Job, f.Workflow, f.Datacenter})
 	case fact.Ended:
 		return c.result(f)
+	default:
+		return errIgnored
 	}
 	return nil
 }

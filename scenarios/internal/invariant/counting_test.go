@@ -24,7 +24,7 @@ func checkHistory(t *testing.T, make func(*Audit) check.Invariant, parts ...hist
 	outcome := check.Execute(check.Settings{Name: "tale"}, func(r *check.Run) {
 		s := NewAudit(r)
 		s.World = r.World(sim.Config{})
-		r.Hold(make(s))
+		r.Hold(standalone{make(s)})
 		for _, part := range parts {
 			for _, step := range part {
 				step(s, r.Observe)

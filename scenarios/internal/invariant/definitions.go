@@ -95,8 +95,8 @@ func OfTheGate() []Definition {
 }
 
 // viewOf returns which facts an invariant observes. Truth has no Definition, and gets storedFacts.
-func viewOf(name string) view {
-	for _, d := range Definitions() {
+func viewOf(name string, definitions []Definition) view {
+	for _, d := range definitions {
 		if d.Name == name {
 			return d.sees
 		}

@@ -168,7 +168,7 @@ func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure 
 		shape.Datacenters, shape.Workers = 1, 1
 		p.Shape, p.Mild = shape, true
 		p.Watch(r.World(sim.Config{Stalls: sim.Quiet()}))
-		p.hold(slices.DeleteFunc(p.All(), func(i check.Invariant) bool { return i.Name() != name }))
+		p.hold(slices.DeleteFunc(p.all(), func(i check.Invariant) bool { return i.Name() != name }))
 		for _, node := range append(shape.Servers(), "c1") {
 			p.World.AddNode(node, func(env core.Env) {
 				p.envs[node] = env

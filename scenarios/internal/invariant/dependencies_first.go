@@ -48,6 +48,8 @@ func (c *dependenciesFirst) Observe(o check.Observation) error {
 		return c.ready(f.Stream.Job, f.Stream.Workflow, "was opened")
 	case fact.ContextMade:
 		return c.provide(f)
+	default:
+		return errIgnored
 	}
 	return nil
 }

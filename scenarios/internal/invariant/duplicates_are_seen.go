@@ -42,6 +42,8 @@ func (c *duplicatesAreSeen) Observe(o check.Observation) error {
 			return fmt.Errorf("result of job %s counts %d duplicates and %d conflicts, there were %d and %d",
 				f.Job, f.Duplicates, f.Conflicts, counted.duplicates, counted.conflicts)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

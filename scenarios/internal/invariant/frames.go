@@ -82,13 +82,13 @@ type frameChecker interface {
 
 // watchFrames passes the messages of a World to the invariants that check them.
 func (a *Audit) watchFrames(checkers []frameChecker) {
-	f := new(frame)
+	f, scratch := new(frame), new(wire.Scratch)
 	a.World.ObserveMessages(func(e sim.Exchange) {
 		if !topo.IsManager(e.Node) && (!topo.IsGate(e.Node) || e.Received) {
 			return // only what gates send, and what managers exchange
 		}
 		*f = frame{}
-		if wire.Unmarshal(e.Message.Body, f) != nil {
+		if scratch.Unmarshal(e.Message.Body, f) != nil {
 			return
 		}
 		if e.Received && string(f.method) == protocol.MethodAdopt && bodyOf[protocol.Adopt](f).More {

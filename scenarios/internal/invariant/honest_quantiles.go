@@ -84,6 +84,8 @@ func (c *honestQuantiles) Observe(o check.Observation) error {
 				*in = append(*in, samples{s.stream, 0, s.applied})
 			}
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

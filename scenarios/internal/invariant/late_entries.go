@@ -61,6 +61,8 @@ func (c *lateEntries) Observe(o check.Observation) error {
 		}
 	case fact.Ended:
 		return c.result(f)
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -45,6 +45,8 @@ func (c *leaders) Observe(o check.Observation) error {
 			return fmt.Errorf("%s wrote checkpoint %d of job %s after %s had begun to lead", o.Node, f.Number, f.Job,
 				c.node)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

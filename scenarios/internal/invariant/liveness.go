@@ -158,6 +158,8 @@ func (c *liveness) Observe(o check.Observation) error {
 		return c.gaveUp(c.session(o, f.Job), o.At)
 	case fact.NotFinished:
 		return c.lost(c.session(o, f.Job), o.At)
+	default:
+		return errIgnored
 	}
 	return nil
 }

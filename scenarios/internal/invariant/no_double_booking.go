@@ -67,6 +67,8 @@ func (c *noDoubleBooking) Observe(o check.Observation) error {
 		*c.known.get(keptKey{life(by), f.Job}) = true
 	case fact.EndReached: // a new manager that learns of the end first stops the load, and reserves nothing for it
 		*c.ended.get(f.Job) = *c.ended.get(f.Job) || c.known.find(keptKey{life(by), f.Job}) == nil
+	default:
+		return errIgnored
 	}
 	return nil
 }

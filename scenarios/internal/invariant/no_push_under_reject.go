@@ -75,6 +75,8 @@ func (c *noPushUnderReject) Observe(o check.Observation) error {
 		if p := c.of(f.Job); f.To.Terminal() {
 			p.listed, p.falling = false, false // the final flush included all windows
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

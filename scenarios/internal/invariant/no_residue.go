@@ -101,6 +101,8 @@ func (c *noResidue) Observe(o check.Observation) error {
 		}
 	case fact.Unfollowed, fact.NotFinished:
 		c.expectRemoval(o, sessionOf(f), removalTime).forgotten = true
+	default:
+		return errIgnored
 	}
 	return nil
 }

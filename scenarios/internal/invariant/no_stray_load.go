@@ -95,6 +95,8 @@ func (c *noStrayLoad) Observe(o check.Observation) error {
 		c.stop(f.Stream, who, o.At)
 	case fact.Heartbeat:
 		return c.heartbeat(f, who)
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -48,6 +48,8 @@ func (c *once) Observe(o check.Observation) error {
 				f.Revision, f.Window, f.Job, f.Taker, c.windows[key])
 		}
 		c.windows[key] = f.Revision
+	default:
+		return errIgnored
 	}
 	return nil
 }

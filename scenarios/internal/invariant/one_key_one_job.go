@@ -47,6 +47,8 @@ func (c *oneKeyOneJob) Observe(o check.Observation) error {
 		if o.Node == topo.Gate {
 			c.forgotten[f.Job] = true
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -102,6 +102,8 @@ func (c *oneOutcome) Observe(o check.Observation) error {
 		return c.stop(f, o)
 	case *released:
 		return c.release(f, o)
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -66,6 +66,8 @@ func (c *pushLog) Observe(o check.Observation) error {
 		}
 	case fact.PushIn:
 		c.job(f.Job).arrive(session(f.Job), f)
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -74,6 +74,8 @@ func (c *restoredAsStored) Observe(o check.Observation) error {
 		return c.lead(by, f)
 	case fact.Allocated:
 		return c.allocate(by, f)
+	default:
+		return errIgnored
 	}
 	return nil
 }

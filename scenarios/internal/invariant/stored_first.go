@@ -46,7 +46,7 @@ func (c *storedFirst) Name() string { return StoredFirst }
 // Observe implements check.Invariant.
 func (c *storedFirst) Observe(o check.Observation) error {
 	if c.audit.World == nil || !c.audit.Shape.Durable() {
-		return nil
+		return errIgnored
 	}
 	by := life{o.Node, o.Incarnation}
 	if f, is := o.Event.(fact.Saved); is && c.lacksCommit(c.unsaved.get(keptKey{by, f.Job})) {

@@ -47,6 +47,8 @@ func (c *terminalIsTerminal) Observe(o check.Observation) error {
 			return fmt.Errorf("%s learnt that job %s is %v by revision %d, the gate said %v and has made %d",
 				o.Node, f.Job, f.State, f.Revision, j.state, j.revision)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

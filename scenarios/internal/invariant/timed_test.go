@@ -54,7 +54,7 @@ func checkTimed(t *testing.T, make func(*Audit) check.Invariant, moments ...acti
 	outcome := check.Execute(check.Settings{Name: "play"}, func(r *check.Run) {
 		s := NewAudit(r)
 		s.World = r.World(sim.Config{Stalls: sim.Quiet()})
-		r.Hold(make(s))
+		r.Hold(standalone{make(s)})
 		envs := map[string]core.Env{}
 		for _, name := range []string{topo.Gate, "m-a", "w-a1", "c1"} {
 			s.World.AddNode(name, func(env core.Env) {

@@ -61,6 +61,8 @@ func (c *together) Observe(o check.Observation) error {
 			return fmt.Errorf("workflow %s of job %s starts %v after %s, must start with it", f.Stream.Workflow,
 				f.Stream.Job, apart, first.workflow)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

@@ -108,9 +108,13 @@ func (a *Audit) Ran(worker string) bool {
 	return false
 }
 
-// Observe records which jobs have ended. It never returns an error.
+// Observe records which jobs have ended. It never reports a violation.
 func (t *Truth) Observe(o check.Observation) error {
-	if f, ok := o.Event.(fact.State); ok && f.To.Terminal() {
+	f, is := o.Event.(fact.State)
+	if !is {
+		return errIgnored
+	}
+	if f.To.Terminal() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.terminal[f.Job] = true

@@ -75,6 +75,8 @@ func (c *wholeSnapshots) Observe(o check.Observation) error {
 		if c.audit.World != nil {
 			c.job(f.Job).history.Call(opRead, read{}).Return(f.Totals)
 		}
+	default:
+		return errIgnored
 	}
 	return nil
 }

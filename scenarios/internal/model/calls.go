@@ -164,10 +164,10 @@ type told[T any] struct {
 type follower struct {
 	call
 	session   *client.Session
-	statuses  []told[protocol.JobStatus]
-	workflows []told[protocol.WorkflowResult]
-	results   []told[protocol.JobResult]
-	windows   []told[[]stats.Window]
+	statuses  []*told[protocol.JobStatus]
+	workflows []*told[protocol.WorkflowResult]
+	results   []*told[protocol.JobResult]
+	windows   []*told[[]stats.Window]
 }
 
 // Follow records a session. The caller must subscribe the callbacks to it.
@@ -184,9 +184,9 @@ func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbac
 	}
 }
 
-func into[T any](m *Model, f *follower, list *[]told[T]) func(T) {
+func into[T any](m *Model, f *follower, list *[]*told[T]) func(T) {
 	return func(value T) {
-		m.locked(func() { *list = append(*list, told[T]{value, m.faults.now(), m.here(f.by.name)}) })
+		m.locked(func() { *list = append(*list, &told[T]{value, m.faults.now(), m.here(f.by.name)}) })
 	}
 }
 

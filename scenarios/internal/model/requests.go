@@ -149,8 +149,12 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 		by *attempt
 		arrival
 	}
-	sent := map[uint64]sending{}
-	for _, a := range j.of(w.Name, "") {
+	attempts, count := j.of(w.Name, ""), 0
+	for _, a := range attempts {
+		count += len(a.arrivals)
+	}
+	sent := make(map[uint64]sending, count)
+	for _, a := range attempts {
 		for _, x := range a.arrivals {
 			earlier, later := sent[x.number], sending{a, x}
 			if earlier.by == nil || earlier.step > later.step {

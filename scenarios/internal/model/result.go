@@ -22,7 +22,7 @@ func (j *job) checkResults() (first error) {
 	for _, f := range j.followers {
 		for i := range f.workflows {
 			r := &f.workflows[i].value
-			if err := cmp.Or(j.checkWorkflow(r), j.checkElapsed(f.workflows[i])); err != nil {
+			if err := cmp.Or(j.checkWorkflow(r), j.checkElapsed(*f.workflows[i])); err != nil {
 				where := fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow)
 				first = earliest(first, in(where, f.workflows[i].in.blame(err)))
 			}

@@ -24,7 +24,7 @@ func (j *job) checkStatuses() (first error) {
 	}
 	for _, f := range j.followers {
 		for i := 1; i < len(f.statuses); i++ {
-			earlier, s := &f.statuses[i-1].value, &f.statuses[i]
+			earlier, s := &f.statuses[i-1].value, f.statuses[i]
 			if err := cmp.Or(checkProgress(earlier, &s.value), j.checkFresh(f, earlier, s.at)); err != nil {
 				first = earliest(first, in(fmt.Sprintf("its status at +%v", s.at), s.in.blame(err)))
 			}
