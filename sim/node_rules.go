@@ -37,7 +37,7 @@ type nodeRules struct {
 type obligation struct {
 	core.Obligation
 	at    time.Duration
-	stack []uintptr
+	stack []uintptr // nil in a run that keeps no trace: to record it costs more than to check the obligation
 }
 
 // NewRules implements core.NewRules.
@@ -104,7 +104,11 @@ func (r *nodeRules) Owe(o core.Obligation) {
 	if r.ended { // The loop has returned. Resume the checks, since its early return may be the bug.
 		r.ended, r.env.rules = false, append(r.env.rules, r)
 	}
-	r.owed = append(r.owed, obligation{o, r.env.world.now, callers()})
+	owed := obligation{Obligation: o, at: r.env.world.now}
+	if r.env.world.Keeping() {
+		owed.stack = callers()
+	}
+	r.owed = append(r.owed, owed)
 }
 
 func (r *nodeRules) Runs(name string) bool {
@@ -210,9 +214,12 @@ func (o *obligation) fail(t *task, lacksLoop bool) {
 	if lacksLoop {
 		how += "; no task has ever waited on the Signal of its loop"
 	}
+	incurred := fmt.Sprintf("+%v", o.at)
+	if o.stack != nil {
+		incurred += ", at " + describeCalls(o.stack)
+	}
 	w.Fail(keyObligation+o.Name, fmt.Sprintf("sim: no task or timer serves it%s after step %d, in which %s %s; "+
-		"it was incurred at +%v, at %s%s",
-		inBrackets(o.Subject), w.step, t.lane.Name(), how, o.at, describeCalls(o.stack), o.unmetIn(t.env)))
+		"it was incurred at %s%s", inBrackets(o.Subject), w.step, t.lane.Name(), how, incurred, o.unmetIn(t.env)))
 }
 
 // unmetIn asks Served again, and returns a line for each task and timer that it has looked for in vain.

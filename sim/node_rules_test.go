@@ -69,7 +69,7 @@ func (f *flusher) run(config sim.Config) *sim.World {
 func TestAnObligationNeedsATaskOrTimer(t *testing.T) {
 	blamed := map[string]string{"no notification": "writer", "no timer": "flusher", "returns": "writer"}
 	for mistake, task := range blamed {
-		failure := (&flusher{mistake: mistake, owes: true}).run(sim.Config{}).Failure()
+		failure := (&flusher{mistake: mistake, owes: true}).run(sim.Config{Keep: 1}).Failure()
 		require.NotNil(t, failure, mistake)
 		require.Equal(t, "obligation: a change is written", failure.Key)
 		require.Regexp(t, `serves it \(k\) after step \d+, in which n/`+task+` waits \(node_rules_test.go:\d+\); `+

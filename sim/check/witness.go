@@ -84,6 +84,7 @@ func (w *witness) explains(operations []porcupine.Operation) bool {
 // eventsOf returns the events to replay, in order. ok is false if an effect lies outside the time of its
 // operation.
 func eventsOf(operations []porcupine.Operation) (events []event, ok bool) {
+	events = make([]event, 0, 2*len(operations))
 	for i := range operations {
 		op := &operations[i]
 		switch at, seen := op.Metadata.(trace.Stamp); {
