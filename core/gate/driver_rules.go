@@ -19,7 +19,7 @@ type driverRules struct {
 	*duty.Rules
 	d *driver
 
-	adopters  map[string]uint64   // by datacenter: the incarnation of the manager that knows the job
+	adopters  []uint64            // for each of d.Datacenters: the incarnation of the manager that knows the job
 	first     map[string]uint64   // by datacenter: its first manager, which may know the job from an earlier gate
 	notices   map[notice]bool     // false while the notice is owed, true once its manager has confirmed it
 	tasks     map[string][]string // by datacenter: the names of the tasks that may call its manager
@@ -38,6 +38,7 @@ type follower struct {
 	since  core.Instant
 	has    uint64 // number of the last push that the client has
 	failed bool   // the latest call to the client has failed
+	stale  bool   // the client has subscribed again
 }
 
 // ofDriver returns the rules of a job that was just accepted or restored.
@@ -46,17 +47,25 @@ func (r *rules) ofDriver(d *driver) *driverRules {
 		return nil
 	}
 	own := &driverRules{
-		Rules: duty.NewRules(d.life, d.env, d.signal), d: d, adopters: map[string]uint64{}, notices: map[notice]bool{},
-		tasks: map[string][]string{}, followers: map[core.Address]*follower{}, first: map[string]uint64{},
+		Rules: duty.NewRules(d.life, d.env, d.signal), d: d, adopters: make([]uint64, len(d.Datacenters)),
+		notices: map[notice]bool{}, tasks: map[string][]string{}, followers: map[core.Address]*follower{},
+		first: map[string]uint64{},
 	}
 	for _, x := range d.members.managers {
-		own.adopters[x.datacenter] = x.incarnation
+		own.adoptedBy(x)
 	}
 	d.job.CheckRestored(own.Rules)
 	own.AllowSpuriousWakeUps()
 	own.AfterStep(own.checkShared)
 	own.BeforeSleep(own.checkOwned)
 	return own
+}
+
+// adoptedBy records that a manager knows the job.
+func (r *driverRules) adoptedBy(x *manager) {
+	if i := slices.Index(r.d.Datacenters, x.datacenter); i >= 0 {
+		r.adopters[i] = x.incarnation
+	}
 }
 
 // checkShared checks the invariants of the state that other tasks change while the driver sleeps.
@@ -86,11 +95,11 @@ func (r *driverRules) checkShared() {
 		return
 	}
 	for _, x := range d.members.managers {
-		if r.adopters[x.datacenter] != x.incarnation && slices.Contains(d.Datacenters, x.datacenter) &&
+		if i := slices.Index(d.Datacenters, x.datacenter); i >= 0 && r.adopters[i] != x.incarnation &&
 			!slices.Contains(d.unadopted, x.datacenter) {
 			r.Fail("a new manager expects a job until it has adopted it",
 				"job %s: incarnation %d leads %s and %d knows the job, but the job is unadopted only in %v",
-				d.ID, x.incarnation, x.datacenter, r.adopters[x.datacenter], d.unadopted)
+				d.ID, x.incarnation, x.datacenter, r.adopters[i], d.unadopted)
 		}
 	}
 }
@@ -243,7 +252,7 @@ func (r *driverRules) confirmed(c duty.Call) {
 				}
 			}
 			if !in.More {
-				r.adopters[x.datacenter] = x.incarnation
+				r.adoptedBy(x)
 			}
 		}
 	}
@@ -255,6 +264,9 @@ func (r *driverRules) subscribed(s *subscription, has uint64) {
 		return
 	}
 	d, f := r.d, &follower{since: r.d.env.Now(), has: has}
+	if earlier := r.followers[s.client]; earlier != nil {
+		earlier.stale = true
+	}
 	r.followers[s.client] = f
 	isSubscribed := func() bool { return slices.Contains(d.feed.subscriptions, s) }
 	if s.rules == nil {
@@ -262,7 +274,7 @@ func (r *driverRules) subscribed(s *subscription, has uint64) {
 	}
 	s.rules.Owe(core.Obligation{
 		Name: "a subscribed client gets every stored push, until a call to it fails", Subject: d.ID,
-		Done: func() bool { return r.followers[s.client] != f || f.failed && !isSubscribed() },
+		Done: func() bool { return f.stale || f.failed && !isSubscribed() },
 		// A gap that also covers pushes which are not stored yet waits for the next checkpoint.
 		Served: func() bool { return d.job.Accounting().Pushes.Count(f.has, d.feed.through) == 0 && isSubscribed() },
 	})

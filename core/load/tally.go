@@ -19,7 +19,7 @@ type Tally struct {
 	WarmUpEnd core.Instant
 
 	position atomic.Uint64
-	shards   [8]shard
+	shards   [8]atomic.Pointer[shard] // nil until used: a shard is large, and few engines need more than one
 	examples examples
 	pooled   map[string]bool // names of the steps that are counted as stats.OtherSteps
 }
@@ -117,12 +117,21 @@ func (t *Tally) Active(d time.Duration) {
 func (t *Tally) lock() *shard {
 	last := len(t.shards) - 1
 	for i := range last {
-		if t.shards[i].mu.TryLock() {
-			return &t.shards[i]
+		if s := t.shardAt(i); s.mu.TryLock() {
+			return s
 		}
 	}
-	t.shards[last].mu.Lock()
-	return &t.shards[last]
+	s := t.shardAt(last)
+	s.mu.Lock()
+	return s
+}
+
+// shardAt returns a shard, and allocates it if it is new.
+func (t *Tally) shardAt(i int) *shard {
+	if t.shards[i].Load() == nil {
+		t.shards[i].CompareAndSwap(nil, new(shard))
+	}
+	return t.shards[i].Load()
 }
 
 // Drain moves everything recorded since the last Drain to into, and returns the schedule position: the total number
@@ -132,7 +141,10 @@ func (t *Tally) lock() *shard {
 func (t *Tally) Drain(into *stats.Tally) (position uint64, ok bool) {
 	ok = true
 	for i := range t.shards {
-		s := &t.shards[i]
+		s := t.shards[i].Load()
+		if s == nil {
+			continue
+		}
 		s.mu.Lock()
 		for of := range classes {
 			ok = of.move(&s.tallies[of], into) && ok

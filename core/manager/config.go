@@ -135,16 +135,16 @@ func (c Config) Validate() error {
 func (c Config) relayBytes() int { return cmp.Or(c.RelayBytes, defaultRelayBytes) }
 
 // silence is how long a worker may run load without an acknowledged heartbeat.
-func (c Config) silence() time.Duration { return c.Dead + c.Grace }
+func (c *Config) silence() time.Duration { return c.Dead + c.Grace }
 
 // certainStop returns the time, from the last acknowledged heartbeat, after which a worker has certainly stopped, if it
 // may run for silence without a response and its clock drifts less than the margin.
-func (c Config) certainStop(silence time.Duration) time.Duration {
+func (c *Config) certainStop(silence time.Duration) time.Duration {
 	return silence + silence*time.Duration(c.Margin)/100
 }
 
 // giveUp returns the time after the last acknowledged heartbeat at which a worker's attempts are given up.
-func (c Config) giveUp() time.Duration { return c.certainStop(c.silence()) }
+func (c *Config) giveUp() time.Duration { return c.certainStop(c.silence()) }
 
 // suspected returns Suspected or, if that is 0, defaultSuspected. If the heartbeat interval is longer than the
 // default, it uses three intervals instead. The derived value is at most Dead.

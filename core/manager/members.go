@@ -80,7 +80,7 @@ func (m members) search(name string) (int, bool) {
 
 // healthAt returns a worker's health by the time since its last heartbeat. giveUp reports whether its
 // attempts must be given up.
-func (c Config) healthAt(silence time.Duration) (h health, giveUp bool) {
+func (c *Config) healthAt(silence time.Duration) (h health, giveUp bool) {
 	switch {
 	case silence >= c.giveUp():
 		return dead, true

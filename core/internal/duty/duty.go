@@ -69,10 +69,10 @@ func Where[T wire.Message](matches func(T) bool) func(Call) bool {
 
 // Calling implements rpc.Observer.
 func (c *Calls) Calling(to core.Address, request wire.Message) func(wire.Message, error) {
-	call := Call{To: to, Sent: c.clock.Now(), Request: request}
-	c.onCall(call)
+	sent := c.clock.Now()
+	c.onCall(Call{To: to, Sent: sent, Request: request})
 	return func(reply wire.Message, err error) {
-		call.Reply, call.Err = reply, err
+		call := Call{To: to, Sent: sent, Request: request, Reply: reply, Err: err}
 		c.returned(call)
 		c.unanswered = slices.DeleteFunc(c.unanswered, func(o *Owed) bool {
 			o.answered = o.Is(call) && call.Answered()

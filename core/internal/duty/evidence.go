@@ -82,6 +82,9 @@ type Claims struct {
 	calls   []wire.Message // the subject's requests that wait for the node's response
 	changes int
 	isUsed  bool // a message or a belief has named the peer since the last sweep
+
+	stream stats.Stream // the subject, unless that is a process
+	next   *Claims      // the job, share or attempt that was last looked up right after this one
 }
 
 // Value returns the highest value that a message has shown, or 0.
@@ -119,6 +122,7 @@ type Evidence struct {
 	clock    core.Clock
 	peers    map[uint64]*Claims
 	streams  map[stats.Stream]*Claims
+	latest   *Claims // the result of the last lookup in streams
 	accepted []acceptedRun
 	sweepAt  core.Instant
 
@@ -143,7 +147,18 @@ func (e *Evidence) Share(job, workflow string) *Claims {
 // Attempt returns the claims about an attempt.
 func (e *Evidence) Attempt(stream stats.Stream) *Claims {
 	stream.Datacenter = "" // An adoption does not name it.
-	return claimsOf(&e.streams, stream)
+	// A role lists its beliefs in the same order after each step, so most lookups need not hash the stream.
+	before := e.latest
+	if before != nil && before.next != nil && before.next.stream == stream {
+		e.latest = before.next
+		return e.latest
+	}
+	e.latest = claimsOf(&e.streams, stream)
+	e.latest.stream = stream
+	if before != nil {
+		before.next = e.latest
+	}
+	return e.latest
 }
 
 func claimsOf[K comparable](all *map[K]*Claims, key K) *Claims {
@@ -159,7 +174,7 @@ func claimsOf[K comparable](all *map[K]*Claims, key K) *Claims {
 }
 
 // ForgetJobs drops the claims about jobs, shares and attempts. Call it when the role has none.
-func (e *Evidence) ForgetJobs() { e.streams, e.accepted = nil, nil }
+func (e *Evidence) ForgetJobs() { e.streams, e.latest, e.accepted = nil, nil, nil }
 
 // sweep drops the claims about processes that no message and no belief has named for a minute or two.
 func (e *Evidence) sweep(now core.Instant) {
