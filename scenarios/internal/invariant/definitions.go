@@ -76,7 +76,7 @@ func Definitions() []Definition {
 		{StoredFirst, allFacts, withLedger,
 			"No other node learns of a decision of the gate before the ledger has it."},
 		{SameDeadline, allFacts, "",
-			"A manager passes on a job's deadline as the same moment that it was given."},
+			"The time left until a deadline, and the elapsed time of a plan, are true when a message is sent."},
 		{SameResult, storedFacts, "in mild runs",
 			"Each job completes and loses no worker, and each request is sent once and counted in its own window."},
 		{TrueVerdict, allFacts, fromJobFile,

@@ -27,6 +27,15 @@ func (f *frame) Fields(c *wire.Coder) {
 	c.Bytes(7, &f.body)
 }
 
+// bodyOf decodes as much of a frame's body as is valid.
+func bodyOf[T any, P interface {
+	*T
+	wire.Message
+}](f *frame) (body T) {
+	_ = wire.Unmarshal(f.body, P(&body))
+	return body
+}
+
 // MessageKinds tells kinds of messages apart. It maps the id of each call to its method, to name the call's response.
 type MessageKinds map[uint64]string
 
@@ -80,12 +89,12 @@ type frameChecker interface {
 	checkFrame(e sim.Exchange, f *frame) error
 }
 
-// watchFrames passes the messages of a World to the invariants that check them.
+// watchFrames passes the messages of gates and managers to the invariants that check them.
 func (a *Audit) watchFrames(checkers []frameChecker) {
 	f, scratch := new(frame), new(wire.Scratch)
 	a.World.ObserveMessages(func(e sim.Exchange) {
-		if !topo.IsManager(e.Node) && (!topo.IsGate(e.Node) || e.Received) {
-			return // only what gates send, and what managers exchange
+		if !topo.IsManager(e.Node) && !topo.IsGate(e.Node) {
+			return
 		}
 		*f = frame{}
 		if scratch.Unmarshal(e.Message.Body, f) != nil {

@@ -1,0 +1,220 @@
+package invariant
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// gateTimes checks the relative times that one process of a gate sends against the facts that it has noted.
+//
+// A deadline has only an upper bound, which a stale one exceeds: a gate that was suspended moves it to an earlier time.
+// Jobs that the gate has restored are not checked, because it corrects their times by what managers report.
+type gateTimes struct {
+	node       *sim.Node
+	finerSteps bool          // time may pass between building a message and sending it
+	clock      core.Instant  // the gate's clock at its latest message
+	readAt     time.Duration // the virtual time of that message
+	jobs       orderedMap[string, jobAtGate]
+	calls      orderedMap[uint64, attemptCall]
+
+	datacenters map[string]string // by worker, because an adoption does not name its datacenter
+}
+
+// jobAtGate is what follows from the facts of a job. Its deadline counts only while the load of a workflow runs.
+type jobAtGate struct {
+	accepted  bool          // by this gate, in this term
+	left      time.Duration // the most that was left of the deadline when it last began or ceased to count
+	since     core.Instant  // the latest time at which the deadline began to count
+	running   int           // workflows that are opened and not decided
+	workflows orderedMap[string, workflowAtGate]
+	plans     orderedMap[stats.Stream, interval] // when the plan of each opened attempt began
+}
+
+type workflowAtGate struct {
+	state    protocol.WorkflowState // dispatched, running, or completed for any end
+	duration time.Duration          // of its plan; 0 until it is dispatched
+	delayed  time.Duration          // the gate's Delayed when the workflow got its turn
+	queued   bool                   // its next dispatch may be from a time when the deadline stood still
+}
+
+// attemptCall is a manager's request to close an attempt, or to open its successor.
+type attemptCall struct {
+	stream   stats.Stream
+	opens    bool
+	received core.Instant
+	answered bool // a scenario may send a copy of the response later
+}
+
+// stepOf returns when, by the gate's clock, the step began that has noted a fact.
+func (g *gateTimes) stepOf(o check.Observation) interval {
+	passed := o.At - g.readAt
+	latest := g.clock.Add(drifted(passed))
+	return interval{latest.Add(-2*(drifted(passed)-passed) - drifted(g.node.Delayed())), latest}
+}
+
+func (g *gateTimes) observe(o check.Observation) {
+	switch f := o.Event.(type) {
+	case fact.TermBegan:
+		g.jobs = orderedMap[string, jobAtGate]{}
+	case fact.Restored:
+		*g.jobs.get(f.Job) = jobAtGate{}
+	case fact.Forgotten:
+		*g.jobs.get(f.Job) = jobAtGate{}
+	case fact.Planned:
+		j := g.jobs.get(f.Job)
+		j.accepted, j.left = true, j.left+f.Deadline
+	case fact.Extended:
+		g.jobs.get(f.Job).left += f.By
+	case fact.WorkflowMoved:
+		if f.To == protocol.WorkflowDispatched {
+			w := g.jobs.get(f.Job).workflows.get(f.Workflow)
+			w.state, w.delayed = f.To, g.node.Delayed()
+		}
+	case fact.Opened:
+		g.datacenters[f.Worker] = f.Stream.Datacenter
+		g.jobs.get(f.Stream.Job).open(f, g.stepOf(o))
+	case fact.Aggregated:
+		g.jobs.get(f.Job).decide(f.Workflow, g.stepOf(o))
+	}
+}
+
+func (j *jobAtGate) open(f fact.Opened, step interval) {
+	*j.plans.get(f.Stream) = interval{step.earliest.Add(-f.From), step.latest.Add(-f.From)}
+	w := j.workflows.get(f.Stream.Workflow)
+	if w.state != protocol.WorkflowDispatched {
+		return
+	}
+	w.state = protocol.WorkflowRunning
+	if j.running++; j.running == 1 {
+		j.since = step.latest
+		for _, other := range j.workflows.order {
+			other.queued = other.state == protocol.WorkflowDispatched
+		}
+	}
+}
+
+func (j *jobAtGate) decide(workflow string, step interval) {
+	w := j.workflows.get(workflow)
+	if w.state == protocol.WorkflowRunning {
+		if j.running--; j.running == 0 {
+			j.left -= max(step.earliest.Sub(j.since), 0)
+		}
+	}
+	w.state = protocol.WorkflowCompleted
+}
+
+// leftAt returns the most that is left of the deadline.
+func (j *jobAtGate) leftAt(now core.Instant) time.Duration {
+	if j.running == 0 {
+		return j.left
+	}
+	return j.left - now.Sub(j.since)
+}
+
+// receive records the first arrival of a request whose response has a time.
+func (g *gateTimes) receive(f *frame, now core.Instant) {
+	call := attemptCall{received: now}
+	switch string(f.method) {
+	case protocol.MethodStreamClose:
+		call.stream = bodyOf[protocol.CloseStream](f).Stream
+	case protocol.MethodNextAttempt:
+		call.stream, call.opens = bodyOf[protocol.NextAttempt](f).Stream, true
+	default:
+		return
+	}
+	if g.calls.find(f.id) == nil {
+		*g.calls.get(f.id) = call
+	}
+}
+
+func (g *gateTimes) checkRequest(f *frame, now core.Instant) error {
+	switch string(f.method) {
+	case protocol.MethodDispatch:
+		return g.checkDispatch(bodyOf[protocol.Dispatch](f), now)
+	case protocol.MethodExtend:
+		out := bodyOf[protocol.Extend](f)
+		return g.checkDeadline(out.Job, out.Left, now)
+	case protocol.MethodAdopt:
+		out := bodyOf[protocol.Adopt](f)
+		err := g.checkDeadline(out.Job, out.Deadline, now)
+		for stream, a := range adoptedAttempts(&out) {
+			stream.Datacenter = g.datacenters[a.Attempt.Worker]
+			if stream.Attempt > 1 {
+				err = cmp.Or(err, g.checkElapsed(stream, a.Elapsed, now))
+			}
+			err = cmp.Or(err, g.checkRemainder(stream, a.Left, now))
+		}
+		return err
+	}
+	return nil
+}
+
+// checkDispatch allows for the delays of the task that passes the request on, after the ledger has stored the turn.
+func (g *gateTimes) checkDispatch(out protocol.Dispatch, now core.Instant) error {
+	w := g.jobs.get(out.Job).workflows.get(out.Workflow.Name)
+	queued := w.queued
+	w.duration, w.queued = out.Workflow.Plan.Duration, false
+	if queued {
+		return nil
+	}
+	return g.checkDeadline(out.Job, out.Deadline, now.Add(-drifted(g.node.Delayed()-w.delayed)))
+}
+
+func (g *gateTimes) checkReply(f *frame, now core.Instant) error {
+	call := g.calls.find(f.id)
+	if call == nil || call.answered {
+		return nil
+	}
+	call.answered = true
+	if !call.opens { // The gate does not subtract the wait for its ledger, so the time counts from the request.
+		return g.checkRemainder(call.stream, bodyOf[protocol.StreamClosed](f).Left, call.received)
+	}
+	out, next := bodyOf[protocol.NextOpened](f), call.stream
+	next.Attempt = out.Attempt
+	return g.checkElapsed(next, out.Elapsed, now)
+}
+
+// maxKept returns how long before it is sent a message may have got its times.
+func (g *gateTimes) maxKept() time.Duration {
+	if g.finerSteps {
+		return drifted(g.node.Delayed())
+	}
+	return 0
+}
+
+func (g *gateTimes) checkDeadline(job string, left time.Duration, now core.Instant) error {
+	j := g.jobs.get(job)
+	if most := j.leftAt(now.Add(-g.maxKept())); j.accepted && left > most {
+		return fmt.Errorf("job %s has %v until its deadline, expected at most %v", job, left, most)
+	}
+	return nil
+}
+
+func (g *gateTimes) checkElapsed(stream stats.Stream, elapsed time.Duration, now core.Instant) error {
+	j := g.jobs.get(stream.Job)
+	if began := j.plans.find(stream); j.accepted && began != nil {
+		return interval{began.earliest, began.latest.Add(g.maxKept())}.checkElapsed(stream, elapsed, now)
+	}
+	return nil
+}
+
+// checkRemainder checks the time until the end of a closed attempt's plan, which is less if its worker was ahead.
+func (g *gateTimes) checkRemainder(stream stats.Stream, left time.Duration, now core.Instant) error {
+	j := g.jobs.get(stream.Job)
+	began, duration := j.plans.find(stream), j.workflows.get(stream.Workflow).duration
+	if !j.accepted || began == nil || duration == 0 {
+		return nil
+	}
+	if most := max(duration-now.Sub(began.latest)+g.maxKept(), 0); left > most {
+		return fmt.Errorf("%v is left of the plan of %v, expected at most %v", left, stream, most)
+	}
+	return nil
+}
