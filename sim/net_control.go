@@ -9,6 +9,10 @@ import (
 
 // The network functions for a scenario's script. The nemesis does the same at random: see Faults.
 
+// TraceFault adds a fault that a script injects by its own means, such as a full disk of its model, to the faults that
+// a report lists. The methods of World and Node trace their faults themselves.
+func (w *World) TraceFault(description string) { w.net.traceFault(description) }
+
 // SetLink configures one direction between two nodes, from now on. Packets in transit keep their latency.
 func (w *World) SetLink(from, to string, config LinkConfig) error {
 	if err := config.validate(fmt.Sprintf("SetLink(%s, %s)", from, to)); err != nil {

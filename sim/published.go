@@ -40,7 +40,7 @@ func (e *env) Published(value any) {
 	}
 	p := publication{value: value, digest: inspect.Digest(value), lane: e.lane().Name(), at: w.now}
 	if w.Keeping() {
-		p.site = frames.Caller(0)
+		p.site = frames.Caller(0, false)
 	}
 	w.published = append(w.published, p)
 }

@@ -24,6 +24,9 @@ type SiteFaults struct {
 	Changes []Change
 	// Except leaves out the calls of functions whose full names contain one of these texts, such as a test's helpers.
 	Except []string
+	// Only, if set, leaves out all calls but those in or below functions whose full names contain one of these texts.
+	// The calls within package rpc then have sites of their own. Otherwise they count as one call of its caller.
+	Only []string
 	// NeverFull lists functions, by the ends of their names, whose Mailbox.Put never finds a full mailbox in
 	// production: "(*Server).start". No refusal is injected into a Put that they call, directly or through up to two
 	// other functions.

@@ -67,7 +67,7 @@ func (n *injector) visit(op siteOperation) *callSite {
 	if n.world.now-n.began >= n.Until {
 		return nil
 	}
-	key := siteKey{frames.Caller(2), op}
+	key := siteKey{frames.Caller(2, len(n.Only) > 0), op}
 	s, known := n.sites[key]
 	if known || key.Site == nil {
 		return s
@@ -85,13 +85,17 @@ func (n *injector) visit(op siteOperation) *callSite {
 }
 
 func (n *injector) leavesOut(key siteKey) bool {
+	isWanted := len(n.Only) == 0
 	for _, function := range key.Functions {
+		isIn := func(text string) bool { return strings.Contains(function, text) }
+		isWanted = isWanted || slices.ContainsFunc(n.Only, isIn)
 		isNamed := func(end string) bool { return strings.HasSuffix(function, end) }
 		if key.operation == puts && slices.ContainsFunc(n.NeverFull, isNamed) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(n.Except, func(text string) bool { return strings.Contains(key.Functions[0], text) })
+	return !isWanted ||
+		slices.ContainsFunc(n.Except, func(text string) bool { return strings.Contains(key.Functions[0], text) })
 }
 
 // oddsAgainst returns the odds against a fault at the next visit of a site. Faults tend to repeat, as full queues and

@@ -80,6 +80,8 @@ func TestAMailboxIsFullOnlyWhereItMayBe(t *testing.T) {
 		reportOf(t, searchSites(t, 100, put(sim.SiteFaults{}))))
 	require.Empty(t, searchSites(t, 100, put(sim.SiteFaults{NeverFull: []string{".putFirst"}})).Found)
 	require.Empty(t, searchSites(t, 100, put(sim.SiteFaults{Except: []string{"simtest_test."}})).Found)
+	require.Empty(t, searchSites(t, 100, put(sim.SiteFaults{Only: []string{"/core/rpc."}})).Found)
+	require.NotEmpty(t, searchSites(t, 100, put(sim.SiteFaults{Only: []string{".putFirst"}})).Found)
 
 	early := searchSites(t, 100, put(sim.SiteFaults{StartAfter: time.Second}))
 	require.Empty(t, early.Found)

@@ -18,8 +18,10 @@ type Site struct {
 
 const siteDepth = 3
 
-// stack has room for the frames of a site, and for the frames of a call through package rpc.
-type stack [12]uintptr
+type stack struct {
+	pcs     [12]uintptr // room for the frames of a site, and for the frames of a call through package rpc
+	withRPC bool
+}
 
 // known caches the Site of each stack, because resolving a stack takes longer than most steps.
 //
@@ -31,17 +33,17 @@ var known struct {
 }
 
 // Caller returns the site of the calling goroutine, or nil if it is not in the code under test. The innermost skip
-// frames belong to the caller's own helpers.
-func Caller(skip int) *Site {
-	var pcs stack
-	n := runtime.Callers(2+skip, pcs[:])
+// frames belong to the caller's own helpers. withRPC says that package rpc is under test, too.
+func Caller(skip int, withRPC bool) *Site {
+	key := stack{withRPC: withRPC}
+	n := runtime.Callers(2+skip, key.pcs[:])
 	known.RLock()
-	s, found := known.byStack[pcs]
+	s, found := known.byStack[key]
 	known.RUnlock()
 	if found {
 		return s
 	}
-	s = resolve(slices.Clone(pcs[:n]))
+	s = resolve(slices.Clone(key.pcs[:n]), withRPC)
 	known.Lock()
 	defer known.Unlock()
 	if known.byStack == nil {
@@ -54,13 +56,15 @@ func Caller(skip int) *Site {
 		}
 		s = known.byText[text]
 	}
-	known.byStack[pcs] = s
+	known.byStack[key] = s
 	return s
 }
 
-func resolve(pcs []uintptr) *Site {
+func resolve(pcs []uintptr, withRPC bool) *Site {
 	// UnderTest skips more frames, which would change the site names that failure files refer to.
-	lines := linesOutside(pcs, siteDepth, IsFramework)
+	lines := linesOutside(pcs, siteDepth, func(function, file string) bool {
+		return IsFramework(function, file) && !(withRPC && isRPC(file))
+	})
 	if len(lines) == 0 {
 		return nil
 	}
