@@ -27,12 +27,13 @@ func (j *Job) checkTerm(datacenter string, term uint64) error {
 	return rpc.Errorf(rpc.Busy, "another manager leads datacenter %s", datacenter)
 }
 
-// catchUp takes the elapsed time of an attempt's plan from its manager. The clock of a restored job lacks the time
-// without a gate if the wall clock was set back meanwhile, or is behind the clock of the previous leader.
-// A manager that was also replaced, or has given up the job, does not know that time. The bound for a lost worker's
-// requests may then be too low, and its successor may repeat some of them.
+// catchUp takes the elapsed time of an attempt's plan from its manager. The job's clock lacks the time for which the
+// gate was suspended. After a restore, it lacks the time without a gate if the wall clock was set back meanwhile, or is
+// behind the clock of the previous leader.
+// A manager that was also suspended or replaced, or has given up the job, does not know that time. The bound for a lost
+// worker's requests may then be too low, and its successor may repeat some of them.
 func (j *Job) catchUp(stream stats.Stream, elapsed time.Duration) {
-	if j.restoredAt != 0 && elapsed > 0 {
+	if elapsed > 0 {
 		j.accounting.CatchUp(stream, j.now.Time, min(elapsed, jobspec.MaxDuration))
 	}
 }
