@@ -62,6 +62,7 @@ func (s *services) managerOf(datacenter string) (x manager, known bool) {
 
 var (
 	errNoManager  = errors.New("no manager is there")
+	errNewManager = errors.New("the manager has registered after the request was made")
 	errLeaseEnded = errors.New("the gate's lease may have ended")
 )
 

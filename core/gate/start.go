@@ -91,6 +91,8 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 			s.wait(1, cmp.Or(missing, "waiting for datacenter "+datacenter+": "+detailOf(err)), missing != "")
 			tries = 0
 			continue
+		case errors.Is(err, errNewManager):
+			continue
 		case errors.Is(err, errNoManager) && s.mayReturn(datacenter):
 			_ = s.wake.Wait(s.life, queuePollInterval)
 			continue
@@ -141,6 +143,9 @@ func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*prot
 	s.locked(func() { accepts = s.members.room(datacenter, s.env.Now()).There })
 	if !accepts {
 		return nil, errNoManager
+	}
+	if request.Manager == 0 { // The request has no heartbeat by which the manager could read the job's clock.
+		return nil, errNewManager
 	}
 	x, _ := s.managerOf(datacenter)
 	if needed, key := request.Workflow.Needs(); x.edition < needed {
