@@ -127,7 +127,7 @@ var verdictKeys = []key[Job]{
 		def: "1%", bounds: shares, text: "never sent: too many were still waiting for a response",
 	}, {
 		name: "thresholds.worker_lost", to: func(j *Job) any { return &j.Thresholds.WorkerLost }, example: "0%",
-		def: "1%", bounds: shares, text: "never sent: their worker was lost, or never started them",
+		def: "1%", bounds: shares, text: "not measured: their worker was lost, or never started them",
 	}, {
 		name: "thresholds.no_resources", to: func(j *Job) any { return &j.Thresholds.NoResources }, example: "0%",
 		def: "1%", bounds: shares, text: "never sent: workers ran out of sockets, ports or memory",

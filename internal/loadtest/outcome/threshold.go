@@ -108,6 +108,10 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		notSent[reason] = n
 	}
 	lost := notSent[stats.WorkerLost] + notSent[stats.CutOff] + notSent[stats.NotRun]
+	whyLost := "too many requests were not sent: workers were lost, or never started them"
+	if refused := sum.Refused.Sent(); refused > 0 { // Their responses are in no figure, and may hide any failure.
+		lost, whyLost = lost+refused, "too many requests were not sent or not measured: workers were lost"
+	}
 	late := "too many results came too late for the live view"
 	if r.State == protocol.JobTimeout {
 		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
@@ -123,8 +127,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 			Seen:    delay.Round(10 * time.Microsecond).String(),
 			Meaning: "the load generator was too slow: response times are unreliable",
 		},
-		share(r, workerLost, t.WorkerLost, lost,
-			"too many requests were not sent: workers were lost, or never started them"),
+		share(r, workerLost, t.WorkerLost, lost, whyLost),
 		share(r, noResources, t.NoResources, notSent[stats.NoResources],
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
