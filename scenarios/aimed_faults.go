@@ -229,6 +229,7 @@ func (a *aimer) inject(f aimedFault, near place) {
 		a.hold(f.lasts, a.begin(worker), sim.Link{From: gate, To: manager}, sim.Link{From: manager, To: gate})
 	case rejectAll:
 		healed := a.begin("")
+		a.World.TraceFault(fmt.Sprint("the managers reject entries for ", f.lasts))
 		a.generated.overloads++
 		a.World.After(f.lasts, "relief", func() {
 			a.generated.overloads--
@@ -321,6 +322,7 @@ func (a *aimer) restart(name string, leaves bool, down time.Duration, healed fun
 func (a *aimer) delay(lasts time.Duration, healed func()) {
 	const by = 400 * time.Millisecond
 	class := check.Draw(a.Run, a.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
+	a.World.TraceFault(fmt.Sprintf("messages of the class %v are late for %v", class, lasts))
 	rule := a.World.AddRule("late class", func(p sim.Packet) sim.Verdict {
 		if p.Class == class && !isOfLedger(p) {
 			return sim.DeliverAfter(by / 2)

@@ -90,8 +90,8 @@ A run is of one of three kinds, by the faults that it draws.
 | mild | [outages that cost nothing](docs/operating/outages.md) | the same result as without them |
 | harsh | any | all invariants but "same result" |
 
-Most runs of generated-mild and silent-drops are mild. So are servers-drain, client-drains, and the scripts in
-testdata/scripts that do not say "harsh".
+A [run of a job file](docs/internals/simulator.md#the-scenarios) is mild until an outage exceeds a limit. So are
+servers-drain, client-drains, and the scripts in testdata/scripts that do not say "harsh".
 
 The network is [realistic](docs/simulation/network.md), with the timeouts of production. One run in 32, the scripts and
 the failure files of released versions have the plain network, so a shrunk failure says whether it needs the other.

@@ -185,6 +185,7 @@ func (b *burst) begin(at, after time.Duration, first aimedKind) {
 
 // slowDisk has each write of the gate take up to siteDelay, during the burst.
 func (b *burst) slowDisk() {
+	b.World.TraceFault("the gate's disk is slow for " + siteWindow.String())
 	b.audit.Disk.Faults.Latency = siteDelay
 	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
 	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(""))

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -35,8 +36,10 @@ func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 	}
 	disk := &s.audit.Disk
 	if s.mayHang && check.Draw(s.Run, "its disk hangs", false, true) {
+		s.World.TraceFault(fmt.Sprint("the gate's disk hangs for ", lasts))
 		disk.Faults.Hangs = true
 	} else {
+		s.World.TraceFault(fmt.Sprint("the gate's disk is full for ", lasts))
 		disk.Faults.Full = 1000
 	}
 	s.sleep(env, lasts)

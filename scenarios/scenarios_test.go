@@ -121,7 +121,7 @@ var runCosts = map[string]int{
 	"narrow-links": 10, "generated-interruptions": 4, "worker-cut-off": 3, "generated-stops": 3, "two-takers": 3,
 	"gate-and-manager-die": 2, "broken-connections": 2, "stale-level": 2, "gates-crash-in-takeover": 2,
 	"manager-restarts": 2, "generated-calls": 2, "generated-gate-away": 2, "generated-verdicts": 2,
-	"workflows-in-parallel": 2, "generated-measurements": 2, "generated-kept-stops": 3,
+	"workflows-in-parallel": 2, "generated-measurements": 2, "generated-kept-stops": 3, "generated-runs": 2,
 }
 
 func TestRunsAreDeterministic(t *testing.T) {
@@ -145,7 +145,7 @@ var moreSeeds = map[string]int{
 	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100, "generated-sites": 160,
 	"generated-long-outages": 80, "generated-successors": 60, "generated-sites-recovery": 160, "generated-mild": 200,
 	"generated-verdicts": 48, "generated-wrong-clocks": 16, "generated-stops": 24, "gate-and-manager-die": 16,
-	"generated-measurements": 32, "generated-kept-stops": 32,
+	"generated-measurements": 32, "generated-kept-stops": 32, "generated-runs": 200,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 100, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64, "idle-worker-leaves": 100,

@@ -39,7 +39,6 @@ type Stage struct {
 	aim        func(f *sim.Faults)    // as Scenario.Aim, for a shape that was drawn
 	afterProbe func(core.Env)         // the last check of the run; may be nil
 	user       *userRun               // set only in the scenarios that begin with a job file
-	mild       *mildRun               // set only in generated-mild
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.

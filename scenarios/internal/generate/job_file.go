@@ -23,7 +23,8 @@ type JobFile struct {
 	AllowsHoles bool
 	MaxDelay    time.Duration // send_lag_p99
 	HasSteps    bool          // each user logs in, and pays if that has succeeded
-	HasSequel   bool          // a second, similar workflow runs after the first
+	HasSequel   bool          // a short, similar workflow runs after the first
+	HasTwin     bool          // another one runs beside the first, on as many cores
 }
 
 // Threshold is a condition of a job file.
@@ -63,6 +64,10 @@ func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.D
 		Window:      check.Draw(run, "a window", time.Second, time.Second, 250*ms, 100*ms),
 		AllowsHoles: check.Draw(run, "the series may have holes", true, true, false),
 		MaxDelay:    10 * time.Second,
+	}
+	f.WarmUp = min(f.WarmUp, duration/2)
+	if duration > 24*time.Second { // Many small windows would only cost CPU time.
+		f.Window = max(f.Window, 250*ms)
 	}
 	most := float64(0.8 * float64(f.Rate) * (duration - f.WarmUp).Seconds())
 	for n := range check.Draw(run, "thresholds", 1, 2, 3) {
@@ -120,6 +125,17 @@ func (t Threshold) String() string {
 	return c.Name + " " + c.Bound
 }
 
+// shortDuration is how long a sequel or a twin lasts.
+const shortDuration = 4 * time.Second
+
+// LoadDuration returns how long the job's workflows last together.
+func (f *JobFile) LoadDuration() time.Duration {
+	if f.HasSequel {
+		return f.Duration + shortDuration
+	}
+	return f.Duration
+}
+
 // Job returns what the command reads from the file, without the library that parses it.
 func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {
 	spec := protocol.JobSpec{
@@ -136,9 +152,15 @@ func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {
 			Steps: []load.Step{{Name: "login", Target: first.Target}, {Name: "pay", Target: first.Target}},
 		}
 	}
-	if sequel := spec.Workflows[0]; f.HasSequel {
-		sequel.Name, sequel.After = "sequel", []string{sequel.Name}
-		spec.Workflows = append(spec.Workflows, sequel)
+	short := spec.Workflows[0]
+	short.Plan.Duration = shortDuration
+	if f.HasTwin {
+		short.Name = "twin"
+		spec.Workflows = append(spec.Workflows, short)
+	}
+	if f.HasSequel {
+		short.Name, short.After = "sequel", []string{spec.Workflows[0].Name}
+		spec.Workflows = append(spec.Workflows, short)
 	}
 	set := threshold.Set{
 		Unwindowed: 0.01, WorkerLost: 0.01, NoResources: 0.01, NotStarted: 0.01, Failed: 1,

@@ -78,7 +78,7 @@ func Definitions() []Definition {
 		{SameDeadline, allFacts, "",
 			"The time left until a deadline, and the elapsed time of a plan, are true when a message is sent."},
 		{SameResult, storedFacts, "in mild runs",
-			"Each job completes and loses no worker, and each request is sent once and counted in its own window."},
+			"A job that nobody cancels completes. No worker is lost, and each request counts once, in its own window."},
 		{TrueVerdict, allFacts, fromJobFile,
 			"Exit code 0 means that each threshold holds for what the target has received, and 1 that one is crossed."},
 		{LoadStops, allFacts, fromJobFile,

@@ -121,7 +121,7 @@ var violations = map[string]func(*plot){
 	},
 	SameResult:  decides(became(protocol.JobRunning, protocol.JobPartial)),
 	TrueVerdict: exits(&Expected{}),
-	LoadStops:   exits(&Expected{StoppedAt: time.Second}),
+	LoadStops:   exits(&Expected{Stops: []Stop{{Job: "j1", At: time.Second}}}),
 }
 
 // exits has the target fail a request after a minute, and the command pass a job that allows no error.
@@ -133,7 +133,7 @@ func exits(expected *Expected) func(*plot) {
 			e.Released, e.FirstAt, e.LastAt, e.Requests = 1, now, now, []Request{{Ended: now, Outcome: stats.Failed}}
 		})
 		file := &generate.JobFile{Thresholds: []generate.Threshold{{Figure: generate.Errors, Limit: 1}}}
-		p.Exited(file, "j1", &results.Document{}, expected)
+		p.Exited(file, "j1", &results.Document{}, false, expected)
 	}
 }
 

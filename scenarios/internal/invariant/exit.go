@@ -1,28 +1,42 @@
 package invariant
 
 import (
+	"math"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// Expected is what a script has done to a run of the command. The zero value promises a verdict.
+// Expected is what the faults and the user's actions leave of the promises of a run of the command. The zero value
+// promises a verdict and a whole time series.
 type Expected struct {
-	MayLose     bool // load or measurements may be lost, and the verdict with them
-	Holes       bool // requests may be missing in the time series
-	WholeSeries bool // no fault may cost a window
-	LedgerFails bool
-	NeverRuns   string        // another job, which was cancelled while it waited
-	WholeAfter  time.Duration // the series must have the requests that end after this time; 0: no such rule
-	Stalls      bool          // a worker stands still, which may cost the verdict
-	PausedAt    time.Duration // when a pause of the job, never resumed, was confirmed; 0: no such pause
-	StoppedAt   time.Duration // when the user has interrupted the command or cancelled the job; 0: never
+	MayLose       bool          // load or measurements may be lost, and the verdict with them
+	Holes         bool          // requests may be missing in the time series
+	WholeAfter    time.Duration // the series must have the requests that end after this time; 0: no such rule
+	LateChange    bool          // a worker may follow a change late, and so send more or less than the plan has
+	Stalls        bool          // a worker has stood still for so long that it may cost the verdict
+	MisjudgesTime bool          // a node may miss a suspension, or count it twice
+	LateStart     time.Duration // the longest time from the opening of a plan to its start; its changes are as late
+	MayMissResult bool          // an outage may keep the result of a cancelled job from the command
 
-	Ahead map[string]time.Duration // by node: how far its wall clock is ahead from the start
-	Jumps map[string]bool          // nodes whose wall clocks jump later
+	Stops   []Stop
+	Blocked []Period // when orders to stop may not arrive, in the order of their starts
+
+	Ahead map[string]time.Duration // by worker: how far its wall clock is ahead of the gate's, if that is constant
+}
+
+// Period is a span of the World's time.
+type Period struct{ From, Until time.Duration }
+
+// Stop is a user's interrupt or cancellation of a job, or a confirmed pause that is never resumed.
+type Stop struct {
+	Job     string
+	At      time.Duration
+	IsPause bool
 }
 
 // exit is how a run of the command has ended.
@@ -31,26 +45,44 @@ type exit struct {
 	file     *generate.JobFile
 	job      string
 	document *results.Document
+	aborted  bool
+	at       time.Duration
 }
 
-// Exited records the end of a run of the command. expected is read at the end of the simulation.
-func (a *Audit) Exited(file *generate.JobFile, job string, document *results.Document, expected *Expected) {
-	a.exits = append(a.exits, exit{expected, file, job, document})
+// Exited records the end of a run of the command, and whether a threshold has aborted it. expected is read at the end
+// of the simulation.
+func (a *Audit) Exited(file *generate.JobFile, job string, d *results.Document, aborted bool, expected *Expected) {
+	a.exits = append(a.exits, exit{expected, file, job, d, aborted, a.World.Now()})
 }
 
 // Request is a request that the target has received, and that has ended.
 type Request struct {
-	Datacenter string
-	Ended      time.Duration // by the World's clock
-	Latency    time.Duration
-	Delay      time.Duration // the part of Latency before the request was sent
-	Outcome    stats.Outcome
+	Datacenter     string
+	Planned, Ended time.Duration // by the World's clock
+	Latency        time.Duration
+	Delay          time.Duration // the part of Latency before the request was sent
+	Outcome        stats.Outcome
 }
 
 // targetLog is what the target has seen of a job.
 type targetLog struct {
 	first, last time.Duration // when the first and the last request were sent
 	requests    []Request     // in the order of their ends
+	lag         time.Duration // how much later than the first worker another one may have left the warm-up
+	lead        time.Duration // how much earlier
+	workers     []string      // that have sent them
+}
+
+// logOf returns what the target has seen of the job of a run.
+func (a *Audit) logOf(x *exit) targetLog {
+	r := a.Truth.logOf(x.job)
+	r.lag = max(x.LateStart-boundarySlack/2, 0)
+	end := r.first + x.file.WarmUp + boundarySlack + r.lag
+	r.lag += a.suspended(topo.IsWorker, end)
+	if x.MisjudgesTime {
+		r.lead = a.suspended(func(string) bool { return true }, end)
+	}
+	return r
 }
 
 func (t *Truth) logOf(job string) (r targetLog) {
@@ -62,6 +94,7 @@ func (t *Truth) logOf(job string) (r targetLog) {
 			r.first = e.FirstAt
 		}
 		r.last, r.requests = max(r.last, e.LastAt), append(r.requests, e.Requests...)
+		r.workers = append(r.workers, e.Worker)
 	}
 	slices.SortStableFunc(r.requests, func(a, b Request) int { return int(a.Ended - b.Ended) })
 	return r
@@ -76,17 +109,20 @@ const boundarySlack = 500 * time.Millisecond
 func (r *targetLog) compare(f *generate.JobFile, t generate.Threshold, until time.Duration) (mayHold, mayCross bool) {
 	from, to := time.Duration(0), time.Duration(0)
 	if f.WarmUp > 0 {
-		from, to = r.first+f.WarmUp-boundarySlack, r.first+f.WarmUp+boundarySlack
+		from, to = r.first+f.WarmUp-boundarySlack-r.lead, r.first+f.WarmUp+boundarySlack+r.lag
 	}
-	for cut := from; cut <= to; cut += 50 * time.Millisecond {
+	for cut := from; cut <= to; cut += max((to-from)/20, time.Millisecond) {
 		requests := slices.DeleteFunc(slices.Clone(r.requests), func(x Request) bool {
-			return x.Ended-x.Latency < cut || x.Ended > until || t.Datacenter != "" && x.Datacenter != t.Datacenter ||
+			return x.Planned < cut || x.Ended > until || t.Datacenter != "" && x.Datacenter != t.Datacenter ||
 				t.OfLastStep && x.Outcome != stats.OK
 		})
 		low, high, known := figureOf(t.Figure, requests)
+		if t.OfLastStep && t.Figure == generate.P95 { // The log has the time of the whole iteration.
+			low = 0
+		}
 		switch {
 		case !known:
-			mayCross = true
+			mayHold, mayCross = mayHold || until < math.MaxInt64, true // An abort needs a figure.
 		case t.Figure == generate.Requests:
 			mayHold, mayCross = mayHold || high > t.Limit, mayCross || low <= t.Limit
 		default:

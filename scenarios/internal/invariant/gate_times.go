@@ -93,7 +93,8 @@ func (j *jobAtGate) open(f fact.Opened, step interval) {
 		return
 	}
 	w.state = protocol.WorkflowRunning
-	if j.running++; j.running == 1 {
+	j.running++
+	if j.running == 1 {
 		j.since = step.latest
 		for _, other := range j.workflows.order {
 			other.queued = other.state == protocol.WorkflowDispatched
@@ -104,7 +105,8 @@ func (j *jobAtGate) open(f fact.Opened, step interval) {
 func (j *jobAtGate) decide(workflow string, step interval) {
 	w := j.workflows.get(workflow)
 	if w.state == protocol.WorkflowRunning {
-		if j.running--; j.running == 0 {
+		j.running--
+		if j.running == 0 {
 			j.left -= max(step.earliest.Sub(j.since), 0)
 		}
 	}
@@ -159,6 +161,9 @@ func (g *gateTimes) checkRequest(f *frame, now core.Instant) error {
 
 // checkDispatch allows for the delays of the task that passes the request on, after the ledger has stored the turn.
 func (g *gateTimes) checkDispatch(out protocol.Dispatch, now core.Instant) error {
+	if out.Manager == 0 {
+		return fmt.Errorf("the clock of job %s is read for no known manager, as %+v", out.Job, out.Clock)
+	}
 	w := g.jobs.get(out.Job).workflows.get(out.Workflow.Name)
 	queued := w.queued
 	w.duration, w.queued = out.Workflow.Plan.Duration, false

@@ -239,6 +239,9 @@ func (a *Audit) Cancel(env core.Env, c *client.Client, job, why string) (protoco
 
 // Cancelled cancels a job with call, and records that in the history of its key.
 func (a *Audit) Cancelled(job string, call func() (protocol.Cancelling, error)) (protocol.Cancelling, error) {
+	a.mu.Lock()
+	a.cancelled = append(a.cancelled, job)
+	a.mu.Unlock()
 	op := a.registry.call(a.registry.keyOf(job), cancel{job})
 	cancelling, err := call()
 	answer(op, cancelling, err)

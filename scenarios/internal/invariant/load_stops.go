@@ -17,7 +17,7 @@ const (
 
 // loadStops checks that the target stops receiving a job's requests soon after the user has interrupted or cancelled
 // the job, or after an aborting threshold is crossed at the target. Neither a failing ledger nor a wrong wall clock
-// extends the bounds.
+// extends the bounds, but an outage of the network does.
 type loadStops struct{ audit *Audit }
 
 // Name implements check.Invariant.
@@ -29,27 +29,41 @@ func (c *loadStops) Observe(check.Observation) error { return nil }
 // End implements check.Invariant.
 func (c *loadStops) End() error {
 	for _, x := range c.audit.exits {
-		seen := c.audit.Truth.logOf(x.job)
-		if x.StoppedAt > 0 && seen.last > x.StoppedAt+stopsWithin {
-			return fmt.Errorf("job %s has sent load %v after its user stopped it, must stop within %v", x.job,
-				seen.last-x.StoppedAt, stopsWithin)
-		}
-		if n := len(c.audit.Truth.logOf(x.NeverRuns).requests); n > 0 {
-			return fmt.Errorf("job %s has sent %d requests, although it was cancelled while it waited", x.NeverRuns, n)
-		}
-		if x.PausedAt > 0 && seen.last > x.PausedAt+pausesWithin {
-			return fmt.Errorf("job %s has sent load %v after its pause was confirmed, must stop within %v", x.job,
-				seen.last-x.PausedAt, pausesWithin)
+		seen := c.audit.logOf(&x)
+		for _, s := range x.Stops {
+			what, bound := "its user has stopped it", stopsWithin
+			if s.IsPause {
+				what, bound = "its pause was confirmed", pausesWithin+x.LateStart
+			}
+			if err := x.checkStop(c.audit.Truth.logOf(s.Job).last, s.At, bound); err != nil {
+				return fmt.Errorf("job %s, after %s, %w", s.Job, what, err)
+			}
 		}
 		for _, t := range x.file.Thresholds {
 			if !t.Aborts {
 				continue
 			}
-			if crossed := seen.crossedAt(x.file, t, true); crossed > 0 && seen.last > crossed+stopsWithin {
-				return fmt.Errorf("job %s has sent load %v after %q was crossed at the target, must stop within %v",
-					x.job, seen.last-crossed, t, stopsWithin)
+			if crossed := seen.crossedAt(x.file, t, true); crossed > 0 {
+				if err := x.checkStop(seen.last, crossed, stopsWithin); err != nil {
+					return fmt.Errorf("job %s, after %q was crossed at the target, %w", x.job, t, err)
+				}
 			}
 		}
+	}
+	return nil
+}
+
+// checkStop requires that the last request was sent within a bound after a time. The bound starts anew after an outage
+// that blocks the order.
+func (x *exit) checkStop(last, from, bound time.Duration) error {
+	due := from + bound
+	for _, p := range x.Blocked {
+		if p.From < due {
+			due = max(due, p.Until+bound)
+		}
+	}
+	if last > due {
+		return fmt.Errorf("has sent load from +%v until +%v, must stop within %v", from, last, due-from)
 	}
 	return nil
 }

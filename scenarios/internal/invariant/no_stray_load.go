@@ -36,6 +36,8 @@ type process struct {
 	incarnation int
 }
 
+func (p process) is(node string) bool { return node == p.node }
+
 // loadOf records what may be released of a stream, and by which process.
 type loadOf struct {
 	opened   bool
@@ -207,10 +209,11 @@ func (c *noStrayLoad) release(f *released, who process, at time.Duration) error 
 	shard := f.stream
 	shard.Attempt = 0
 	newest := c.shards.get(shard)
-	if f.stream.Attempt < *newest {
+	// The clock of a suspended worker has missed the time in which it was given up. checkTiming still bounds its load.
+	if f.stream.Attempt < *newest && c.audit.suspended(who.is, at) == 0 {
 		return fmt.Errorf("%v released beside its attempt %d", f.stream, *newest)
 	}
-	*newest = f.stream.Attempt
+	*newest = max(*newest, f.stream.Attempt)
 	if c.audit.World == nil {
 		return nil
 	}
@@ -259,7 +262,8 @@ const (
 // checkTiming does the checks that depend on durations.
 func (c *noStrayLoad) checkTiming(f *released, s *loadOf, who process, at time.Duration) error {
 	w := c.workers.get(who)
-	if silence := f.now.Sub(w.answered); silence >= f.silence {
+	// An engine's clock is ahead of the monotonic one by the suspensions that its worker has caught up on.
+	if silence := f.now.Sub(w.answered); silence >= f.silence+c.audit.suspended(who.is, at) {
 		return fmt.Errorf("%s released %v though nobody answered it for %v, must stop after %v",
 			who.node, f.stream, silence, f.silence)
 	}

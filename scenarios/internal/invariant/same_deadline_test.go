@@ -36,7 +36,8 @@ func TestSameDeadlineBoundsEachTime(t *testing.T) {
 	}{
 		{topo.Gate, protocol.MethodExtend, &protocol.Extend{Job: "j1", Left: 25 * second}, ""},
 		{topo.Gate, protocol.MethodExtend, &protocol.Extend{Job: "j1", Left: 26 * second}, "26s until its deadline"},
-		{topo.Gate, protocol.MethodDispatch, &protocol.Dispatch{Job: "j1", Deadline: 26 * second}, "at most 25s"},
+		{topo.Gate, protocol.MethodDispatch, &protocol.Dispatch{Job: "j1", Manager: 1, Deadline: 26 * second},
+			"at most 25s"},
 		{topo.Gate, protocol.MethodAdopt, adopt(25*second, 5*second, 15*second), ""},
 		{topo.Gate, protocol.MethodAdopt, adopt(26*second, 5*second, 15*second), "expected at most 25s"},
 		{topo.Gate, protocol.MethodAdopt, adopt(25*second, 4*second, 15*second), "expected 5s to 5s"},
@@ -57,7 +58,7 @@ func TestSameDeadlineBoundsEachTime(t *testing.T) {
 				return times.checkFrame(e, &frame{id: id, method: []byte(method), body: wire.Marshal(body)})
 			}
 			_ = exchange(sim.Exchange{Node: topo.Gate}, protocol.MethodDispatch,
-				&protocol.Dispatch{Job: "j1", Workflow: workflow})
+				&protocol.Dispatch{Job: "j1", Manager: 1, Workflow: workflow})
 			for _, event := range []core.Event{
 				fact.Planned{Job: "j1", Deadline: 30 * second},
 				fact.WorkflowMoved{Job: "j1", Workflow: "wf", To: protocol.WorkflowDispatched},

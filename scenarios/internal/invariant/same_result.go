@@ -1,45 +1,54 @@
 package invariant
 
 import (
-	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// sameResult checks that each job of a mild run has the result that it would have without faults. It knows nothing of
-// the faults, and reads no clock.
+// sameResult checks that each job of a mild run has the result that it would have without faults, given the changes and
+// cancellations of its user. It knows nothing of the faults, and reads no clock.
 type sameResult struct{ audit *Audit }
+
+// applies reports whether the run is mild. Rare branches shrink buffers, and so make any run harsh.
+func (c *sameResult) applies() bool { return c.audit.Mild && !c.audit.tookRareBranches() }
 
 // Name implements check.Invariant.
 func (c *sameResult) Name() string { return SameResult }
 
 // Observe implements check.Invariant.
 func (c *sameResult) Observe(o check.Observation) error {
-	if !c.audit.Mild {
-		return nil
-	}
 	switch f := o.Event.(type) {
 	case fact.Applied:
-		if f.Unwindowed && !f.Delta.IsZero() {
+		if f.Unwindowed && !f.Delta.IsZero() && c.applies() {
 			return fmt.Errorf("entry %d of %v is %v late, and its counts (%v) are in no window", f.N, f.Stream,
 				f.Lateness, f.Delta)
 		}
 	case fact.StreamClosed:
-		return fmt.Errorf("%v was given up, although its worker is healthy", f.Stream)
+		if c.applies() && !c.wasPreempted(f.Stream) {
+			return fmt.Errorf("%v was given up, although its worker is healthy", f.Stream)
+		}
 	case fact.State:
-		if f.To.Terminal() && f.To != protocol.JobCompleted {
+		isWanted := f.To == protocol.JobCompleted || f.To == protocol.JobCancelled && c.audit.wasCancelled(f.Job)
+		if f.To.Terminal() && !isWanted && c.applies() {
 			return fmt.Errorf("job %s is %v, must be COMPLETED", f.Job, f.To)
 		}
 	}
 	return nil
 }
 
+// wasPreempted reports whether a cancellation has come before an attempt's load. The gate then closes it as lost.
+func (c *sameResult) wasPreempted(s stats.Stream) bool {
+	return c.audit.wasCancelled(s.Job) && c.audit.Truth.Stream(s).Released == 0
+}
+
 // End implements check.Invariant.
 func (c *sameResult) End() error {
-	if !c.audit.Mild {
+	if !c.applies() {
 		return nil
 	}
 	for _, w := range c.audit.allWitnesses() {
@@ -53,7 +62,13 @@ func (c *sameResult) End() error {
 // checkResult compares what a client has received with the plan, and with what the target has received.
 func (c *sameResult) checkResult(w *witness) error {
 	var planned, sent, windowed uint64
+	books := w.session.Books()
 	for _, workflow := range w.spec.Workflows {
+		for _, made := range books.Status.Changes { // The reference model compares these with the requests.
+			if made.Workflow == workflow.Name {
+				workflow.Plan.Changes = append(slices.Clip(workflow.Plan.Changes), made.Change)
+			}
+		}
 		planned += workflow.Plan.Arrivals()
 	}
 	for _, attempt := range c.audit.Truth.ofJob(w.session.Job()) {
@@ -62,10 +77,21 @@ func (c *sameResult) checkResult(w *witness) error {
 	for _, window := range w.windows { //simvet:allow a sum does not depend on the order
 		windowed += window.Counts().Sent()
 	}
-	switch r := w.session.Books().Final; {
-	case r == nil:
-		return errors.New("its client has no result")
-	case len(r.Lost) > 0 || !r.Books.Balanced():
+	r := books.Final
+	if r == nil {
+		return fmt.Errorf("its client has no result after %d pushes, the last with the state %v", books.Pushes,
+			books.Status.State)
+	}
+	balance := r.Books
+	switch {
+	case c.audit.LateChange:
+		planned, balance.Sum.Excess = sent, 0
+	case r.State == protocol.JobCancelled:
+		planned = min(planned, sent)
+	}
+	switch {
+	case slices.ContainsFunc(r.Lost, func(l protocol.LostStream) bool { return !c.wasPreempted(l.Stream) }),
+		!balance.Balanced():
 		return fmt.Errorf("its result has %d lost attempts and the sum %+v", len(r.Lost), r.Books.Sum)
 	case sent != planned || r.Books.Sum.Applied.Sent() != planned:
 		return fmt.Errorf("%d requests were planned, %d sent, and (%v) counted", planned, sent, r.Books.Sum.Applied)

@@ -75,7 +75,8 @@ func (t *Tap) Executed(s stats.Stream, sample load.Sample) {
 		e.count(measured)
 		if w := t.audit.World; w != nil && measured.Outcome != stats.NotSent {
 			e.Requests = append(e.Requests, Request{
-				s.Datacenter, w.Now(), measured.Latency, measured.SendLag, measured.Outcome,
+				s.Datacenter, e.LastAt + sample.Planned.Sub(e.Last), w.Now(), measured.Latency, measured.SendLag,
+				measured.Outcome,
 			})
 		}
 		switch measured.Outcome {

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -33,7 +34,8 @@ type faults struct {
 	joined                     []string // the datacenters in which a manager has begun to lead
 	lastJoined                 time.Duration
 	earliestEpoch, latestEpoch stats.Time // by the wall clock of any gate when it used its ledger
-	gateSetBack                bool       // a gate has read its ledger with a clock that was behind
+	gateSetBack                bool       // a gate has read its ledger with a clock that was behind, or was suspended
+	managerSuspended           bool
 
 	// settleFaults derives these fields at the end of the run.
 	gateRestarted, wallMoved bool
@@ -152,9 +154,12 @@ func (f *faults) took(from, to time.Duration) time.Duration {
 // settleFaults decides which kind of run it was.
 func (m *Model) settleFaults() {
 	f := &m.faults
-	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, f.world == nil || m.ClockSpread() > 0
+	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, f.world == nil || m.ClockSpread() > 0 || f.gateSetBack
 	if m.faults.world == nil {
 		return
+	}
+	if m.shape.Gates > 0 && !f.wallMoved { // The first gate, whose clock Booted has read, may never have led.
+		f.epoch = cmp.Or(f.latestEpoch, f.epoch)
 	}
 	other := !f.declared || f.pressure ||
 		slices.ContainsFunc(m.jobs, func(j *job) bool { return j.submitted == nil || !j.isObserved() }) ||
@@ -226,9 +231,17 @@ func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
-// MayLoseTime reports whether no node may know for how long a job's load has run: a gate's clock was set back, and a
-// manager had to learn of the load from a gate. See "A gate that keeps its jobs" in the manual.
-func (m *Model) MayLoseTime(job string) bool { return m.faults.gateSetBack && m.adopted[job] }
+// MayLoseTime reports whether no node may know for how long a job's load has run: a gate's clock was set back or
+// has stood still, and a manager had to learn of the load from a gate, or was suspended too. The manual has this limit.
+func (m *Model) MayLoseTime(job string) bool {
+	return m.faults.gateSetBack && (m.adopted[job] || m.faults.managerSuspended)
+}
+
+// Suspended records that the monotonic clock of a node stands still for a while.
+func (m *Model) Suspended(node string) {
+	f := &m.faults
+	f.gateSetBack, f.managerSuspended = f.gateSetBack || topo.IsGate(node), f.managerSuspended || topo.IsManager(node)
+}
 
 // ClockSpread returns by how much the wall clocks of gates have differed so far. A restored job may be that far ahead.
 func (m *Model) ClockSpread() time.Duration { return m.faults.latestEpoch.Sub(m.faults.earliestEpoch) }

@@ -8,10 +8,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
 // interruption is a bit set of the links and flows that a fault interrupts.
-type interruption uint8
+type interruption uint16
 
 const (
 	workerLink interruption = 1 << iota // between workers and their manager
@@ -20,11 +22,16 @@ const (
 	oneWorker                           // the entries of a worker, while other entries of its datacenter arrive
 	rejection                           // all entries, by backpressure
 	straggling                          // all entries of a datacenter, and one worker's for a little longer
+	clientPath                          // the client's side of its link, while the gate runs and misses the client
+	leadership                          // the leading gate, which another one may then replace
+	standstill                          // the load of a worker, which is sent late
+	workerLoss                          // the load of a worker, which is not sent
 
 	measurements = workerLink | gateLink | rejection
+	ledgerOutage = gateLink | clientLink | leadership
 )
 
-// settings are all that configures a run of generated-mild.
+// settings are all that configures a run of a job file.
 type settings struct {
 	gate    gate.Config
 	manager manager.Config
@@ -41,12 +48,23 @@ type limit struct {
 	value     float64
 	// margin is how much of the limit the recovery needs. It is 0 for a limit that costs nothing when it is exceeded.
 	margin float64
-	// set configures the limit: to value in the runs whose outages approach it, and to wide in the others. If set is
-	// nil, the setting keeps its default, which equals value.
+	// set configures the limit: to value where it is in force, and to wide in the runs that approach another one. If
+	// set is nil, the setting keeps its default, which equals value.
 	set func(s *settings, d time.Duration)
 }
 
 func (l limit) String() string { return l.fields }
+
+// costsOnlySeries reports whether the totals stay exact when the limit is exceeded.
+func (l limit) costsOnlySeries() bool {
+	return l.fields == "worker.Buffer" || l.fields == maximumAge().fields
+}
+
+// isOfDispatch reports whether the limit applies only while a workflow is being started.
+func (l limit) isOfDispatch() bool { return l.fields == "gate.DispatchTries" }
+
+// gateFailover is how long it takes until another gate leads, with the default lease.
+const gateFailover = 12 * time.Second
 
 // The margins, in seconds after an outage: until a node has reconnected to its peer, and until the buffered
 // measurements have also reached the gate.
@@ -58,7 +76,7 @@ const detour = 3
 
 // in returns the limit adjusted to a cluster: its margin grows by detour if a reconnecting node has several peers to
 // try.
-func (l limit) in(shape *Shape) limit {
+func (l limit) in(shape topo.Shape) limit {
 	several := l.reachedBy == workerLink && shape.Standbys > 0 || l.reachedBy == gateLink && shape.Gates > 0
 	if several && l.margin == reconnect {
 		l.margin += detour
@@ -117,13 +135,30 @@ func limits() []limit {
 
 func setStuck(s *settings, d time.Duration) { s.job.Stuck = d }
 
-// tolerance returns the longest outage that costs nothing under some limits, in seconds. It may be negative.
-func tolerance(in []limit, of interruption) float64 {
-	longest := float64(wide)
-	for _, l := range in {
-		if l.margin > 0 && l.reachedBy&of != 0 {
-			longest = min(longest, l.value-l.margin)
+// defaultLimits returns the limits of a cluster and a command that nobody has configured, for a job with some windows.
+func defaultLimits(window time.Duration) []limit {
+	g, buffer := gate.DefaultConfig(), time.Duration(worker.DefaultConfig().Buffer)*window
+	return append(limits()[:4:4], maximumAge(),
+		limit{"worker.Buffer", measurements, buffer.Seconds(), redeliver, nil},
+		limit{"client.CancelUnattended", clientPath, follow.Unattended.Seconds(), redeliver, nil},
+		limit{"gate.ResultWait", measurements, g.ResultWait.Seconds(), reconnect, nil},
+		limit{"gate.DeadlineSlack", measurements, g.DeadlineSlack.Seconds(), redeliver,
+			func(s *settings, d time.Duration) { s.gate.DeadlineSlack = d }})
+}
+
+// settings returns the configuration that puts the plan's limits in force.
+func (p *runPlan) settings() *settings {
+	s := &settings{gate: gate.DefaultConfig(), manager: manager.DefaultConfig(), worker: worker.DefaultConfig()}
+	s.gate.Windows.Size, s.client.CancelUnattended = p.file.Window, follow.Unattended
+	for _, l := range limits() {
+		if l.set != nil && p.near.fields != "" {
+			l.set(s, seconds(wide))
 		}
 	}
-	return longest
+	for _, l := range p.limits {
+		if l.set != nil {
+			l.set(s, seconds(l.value))
+		}
+	}
+	return s
 }

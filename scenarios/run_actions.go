@@ -1,0 +1,100 @@
+package scenarios
+
+import (
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+)
+
+// act does what the user does in another terminal, or by Ctrl-C.
+func (u *userRun) act(env core.Env, a plannedAction) {
+	a.at = u.World.Now()
+	u.acted = append(u.acted, a)
+	switch a.what {
+	case setsRate:
+		rate := load.PerSecond(uint64(a.factor * float64(u.plan.file.Rate)))
+		u.change(env, protocol.Change{Workflow: "wf", Rate: rate})
+	case pausesBriefly:
+		u.change(env, protocol.Change{Action: load.Pause})
+		u.sleep(env, a.lasts)
+		u.change(env, protocol.Change{Action: load.Resume})
+	case pausesForGood:
+		if u.change(env, protocol.Change{Action: load.Pause}) {
+			u.recordStop(invariant.Stop{Job: u.job, At: u.World.Now(), IsPause: true})
+			u.Run.Reached("a job stayed paused")
+		}
+	case interrupts:
+		u.recordStop(invariant.Stop{Job: u.job, At: a.at})
+		u.interrupt()
+	case cancels:
+		u.cancel(env, u.client, u.job)
+	case cancelsOtherJob:
+		if u.otherJob != "" {
+			u.Host.Workload(topo.Client(1), "cancel", func(env core.Env) { u.cancel(env, u.otherClient, u.otherJob) })
+		}
+	case aborts, noAction:
+	}
+}
+
+func (u *userRun) recordStop(s invariant.Stop) {
+	u.history.stops = append(u.history.stops, s)
+	u.derive()
+}
+
+// during records the time of a call, which has effects until some time after its response.
+func (u *userRun) during(periods *[]invariant.Period, after time.Duration, call func()) {
+	i := len(*periods)
+	*periods = append(*periods, invariant.Period{From: u.World.Now(), Until: u.World.Now() + time.Hour})
+	u.derive()
+	call()
+	(*periods)[i].Until = u.World.Now() + after
+	u.derive()
+}
+
+// change is `windtunnel set`. The reference model judges the response.
+func (u *userRun) change(env core.Env, c protocol.Change) (isConfirmed bool) {
+	c.Job = u.job
+	u.during(&u.history.changes, 2*time.Second, func() {
+		_, err := u.audit.Model.Change(env.Context(), u.client, c)
+		isConfirmed = err == nil
+	})
+	return isConfirmed
+}
+
+// cancel is `windtunnel cancel`. The user repeats it only if it fails during an outage of the network.
+func (u *userRun) cancel(env core.Env, c *client.Client, job string) {
+	u.recordStop(invariant.Stop{Job: job, At: u.World.Now()})
+	for !u.audit.Ended(job) {
+		began := u.World.Now()
+		ctx, stop := env.WithTimeout(env.Context(), 5*time.Second)
+		_, err := auditedGate{u, c}.Cancel(ctx, job, "by the script")
+		stop()
+		u.sleep(env, time.Second)
+		if err == nil || !overlaps(u.expected.Blocked, began, u.World.Now()) {
+			return
+		}
+	}
+}
+
+// auditedGate is a client whose cancellations the invariants know of.
+type auditedGate struct {
+	run *userRun
+	*client.Client
+}
+
+// Cancel implements follow.Gate.
+func (g auditedGate) Cancel(ctx context.Context, job, reason string) (answer protocol.Cancelling, err error) {
+	u := g.run
+	u.during(&u.history.cancels, u.audit.Gate.CancelWait, func() {
+		answer, err = u.audit.Cancelled(job, func() (protocol.Cancelling, error) {
+			return u.audit.Model.Cancel(ctx, g.Client, job, reason)
+		})
+	})
+	return answer, err //nolint:wrapcheck // as the client returns it
+}

@@ -1,0 +1,81 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
+)
+
+// pair is the coverage state of a run in which a feature, an action or a class of faults has met a class of faults.
+func pair[T feature | userAction | faultName](with T, class faultName) string {
+	return string(with) + " met " + string(class)
+}
+
+// pairedFeatures returns the features that can meet every class of faults.
+func pairedFeatures() []feature {
+	all := append(features(), feature(coldStart), feature(deadStep), feature(strictDelay))
+	return slices.DeleteFunc(all, func(f feature) bool { return f == noLedger })
+}
+
+// allPairs returns the pairs that a complete suite must reach.
+func allPairs() (pairs []string) {
+	for i, class := range faultClasses() {
+		for _, f := range pairedFeatures() {
+			pairs = append(pairs, pair(f, class))
+		}
+		for _, a := range []userAction{setsRate, pausesBriefly, pausesForGood, interrupts, cancels, aborts} {
+			pairs = append(pairs, pair(a, class))
+		}
+		for _, other := range faultClasses()[:i] {
+			pairs = append(pairs, pair(other, class))
+		}
+	}
+	return pairs
+}
+
+// reachPairs records what has met in the run. An action has met only the faults that were near it in time.
+func (u *userRun) reachPairs() {
+	classes := faultClasses()
+	for _, o := range u.history.outages {
+		for _, f := range pairedFeatures() {
+			if u.plan.has[f] {
+				u.Run.Reached(pair(f, o.class))
+			}
+		}
+		for _, a := range u.acted {
+			if a.at > o.From-2*time.Second && a.at < o.Until+recovery {
+				u.Run.Reached(pair(a.what, o.class))
+			}
+		}
+		for _, other := range u.history.outages {
+			if slices.Index(classes, other.class) < slices.Index(classes, o.class) {
+				u.Run.Reached(pair(other.class, o.class))
+			}
+		}
+	}
+	if u.audit.Mild {
+		u.Run.Reached(wasMild)
+	} else {
+		u.Run.Reached(exceededLimit)
+	}
+}
+
+// reachEnding records the coverage states of an ending.
+func (u *userRun) reachEnding(end *outcome.Ending) {
+	verdict := outcome.Verdict(u.exitCode)
+	isDecided := verdict == "passed" || verdict == "failed"
+	for _, state := range []struct {
+		name    string
+		reached bool
+	}{
+		{"a run " + verdict, isDecided}, {"a run had no verdict", verdict == "no verdict" || verdict == "incomplete"},
+		{"a verdict needed no window", isDecided && end.WarmUp > 0 && end.Result.Unwindowed.Sent() > 0},
+		{"a result named a clock", len(end.Result.Clocks) > 0},
+		{"a threshold aborted a run", end.Aborted != nil}, {"a run could not be guarded", end.Unguarded},
+	} {
+		if state.reached {
+			u.Run.Reached(state.name)
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+)
+
+// interval is an outage: the time in which a fault has interrupted something.
+type interval struct {
+	invariant.Period
+	class      faultName
+	interrupts interruption
+}
+
+// history is what has happened in a run of a job file.
+type history struct {
+	*runPlan
+	transfer time.Duration // how long the job's data may need to reach a worker
+
+	outages    []interval         // in the order of their starts
+	jumps      []string           // the nodes whose wall clocks have jumped
+	waits      []invariant.Period // from the acceptance of each job until its start
+	dispatches []invariant.Period
+	starts     []invariant.Period // from the opening of each first attempt until its worker has accepted it
+	changes    []invariant.Period // from the request of a change until it takes effect
+	cancels    []invariant.Period // from the request of a cancellation until the gate has all measurements
+	stops      []invariant.Stop
+	gaveUp     bool // the command has exited before its job has ended
+}
+
+func (p *runPlan) newHistory() history {
+	h := history{runPlan: p}
+	if p.has[largeData] {
+		h.transfer = 30 * time.Second
+	}
+	return h
+}
+
+// dispatched records that the gate has begun to start a workflow.
+func (h *history) dispatched(at time.Duration) {
+	h.dispatches = append(h.dispatches, invariant.Period{From: at, Until: at + 2*time.Second + h.transfer})
+}
+
+// recovery is how long the nodes may need to reconnect after any outage.
+const recovery = (reconnect + detour) * time.Second
+
+// expected derives what must hold, by the manual's pages "Outages that cost nothing" and "Stopping the load". It is the
+// only place that says what a fault may cost. The more has happened, the less it requires.
+func (h *history) expected() invariant.Expected {
+	meetsChange := func(c invariant.Period) bool { return overlaps(h.changes, c.From, c.Until) }
+	x := invariant.Expected{
+		MayLose: slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&workerLoss != 0 }),
+		LateChange: h.interrupts(workerLink|gateLink, h.changes, recovery+h.transfer) ||
+			slices.ContainsFunc(h.cancels, meetsChange),
+		Stalls:        h.exceeds(limit{reachedBy: standstill, value: h.file.MaxDelay.Seconds(), margin: 0.2}),
+		MayMissResult: h.interrupts(clientLink, h.cancels, recovery),
+		Stops:         h.stops, Blocked: h.blocked(), Ahead: h.clocksAhead(),
+	}
+	x.MisjudgesTime = h.mayMisjudgeSuspension()
+	x.Stalls = x.Stalls || x.MisjudgesTime
+	for _, p := range h.starts {
+		x.LateStart = max(x.LateStart, p.Until-p.From)
+	}
+	// The wait of a job that has not started goes by the wall clocks of the gates that have had it.
+	x.MayLose = x.MayLose || h.gateClocksDiffer() && h.interrupts(leadership, h.waits, 0)
+	for _, l := range h.limits {
+		if l.margin > 0 && h.exceeds(l) {
+			x.Holes, x.MayLose = true, x.MayLose || !l.costsOnlySeries()
+		}
+	}
+	if all := h.episodes(0); !x.MayLose && len(all) > 0 && !x.MisjudgesTime {
+		x.WholeAfter = all[len(all)-1].until + recovery
+	}
+	// The gate waits only briefly for the last measurements of a cancelled job.
+	if h.interrupts(measurements, h.cancels, seconds(redeliver)) {
+		x.Holes, x.WholeAfter = true, 0
+	}
+	x.Holes = x.Holes || x.MayLose
+	return x
+}
+
+// episode is a sequence of outages that leave the cluster no time to recover.
+type episode struct {
+	outages []interval
+	until   time.Duration
+}
+
+// episodes groups the outages that are less than gap apart.
+func (h *history) episodes(gap time.Duration) (all []episode) {
+	for _, o := range h.outages {
+		switch last := len(all) - 1; {
+		case o.interrupts == 0:
+		case last < 0 || o.From >= all[last].until+gap:
+			all = append(all, episode{[]interval{o}, o.Until})
+		default:
+			if o.class == drops && o.From > all[last].until { // The drops return while a node reconnects.
+				o.Until += seconds(detour)
+			}
+			all[last] = episode{append(all[last].outages, o), max(all[last].until, o.Until)}
+		}
+	}
+	return all
+}
+
+// exceeds reports whether the outages have left a limit less than its margin. What one outage has interrupted may stay
+// so until its episode ends: for example, a restarted manager does not respond to its workers until it has a gate.
+func (h *history) exceeds(l limit) bool {
+	var length time.Duration
+	for _, e := range h.episodes(seconds(l.margin)) {
+		reachedBy := l.reachedBy
+		// The gate waits for a straggler after one long silence of its datacenter, but not through further short ones.
+		if reachedBy == oneWorker && len(e.outages) > 1 {
+			reachedBy |= straggling
+		}
+		first := slices.IndexFunc(e.outages, func(o interval) bool { return o.interrupts&reachedBy != 0 })
+		if first < 0 {
+			continue
+		}
+		from := e.outages[first].From
+		if l.isOfDispatch() && !overlaps(h.dispatches, from, e.until+seconds(l.margin)) {
+			continue
+		}
+		if l.set == nil { // Several episodes may count together toward the other limits.
+			length = 0
+		}
+		length += e.until - from
+		if length > seconds(l.value-l.margin) {
+			return true
+		}
+	}
+	return false
+}
+
+// interrupts reports whether an outage has interrupted something during one of some periods, or less than margin before
+// it.
+func (h *history) interrupts(what interruption, during []invariant.Period, margin time.Duration) bool {
+	return slices.ContainsFunc(h.episodes(recovery), func(e episode) bool {
+		return slices.ContainsFunc(e.outages, func(o interval) bool {
+			return o.interrupts&what != 0 && overlaps(during, o.From, e.until+margin)
+		})
+	})
+}
+
+func overlaps(periods []invariant.Period, from, until time.Duration) bool {
+	return slices.ContainsFunc(periods, func(p invariant.Period) bool { return p.From <= until && from <= p.Until })
+}
+
+// blocked returns when an order to stop, or the measurements that an abort needs, may not arrive. Both need the network
+// and a gate that runs, but no ledger. A job whose command has given up ends because nobody follows it.
+func (h *history) blocked() (periods []invariant.Period) {
+	for _, e := range h.episodes(recovery) {
+		for _, o := range e.outages {
+			until := e.until + recovery + h.transfer
+			switch {
+			case o.class == ledgerFaults:
+				continue
+			case o.interrupts&clientLink != 0 && h.gaveUp:
+				until += follow.Unattended
+			case o.interrupts&workerLoss != 0:
+				until += seconds(limits()[1].value)
+			}
+			periods = append(periods, invariant.Period{From: o.From, Until: until})
+		}
+	}
+	return periods
+}
+
+// mayMisjudgeSuspension reports whether nodes may miss a suspension, or count it twice. They measure it by the clocks
+// of their peers, and a workflow takes its time from a heartbeat. So another suspension, a new gate and the start of a
+// workflow all confuse them.
+func (h *history) mayMisjudgeSuspension() bool {
+	for i, o := range h.outages {
+		if o.class != suspensions {
+			continue
+		}
+		confusing := slices.Concat(h.dispatches, h.starts)
+		for k, other := range h.outages {
+			replacesGate := other.interrupts&leadership != 0 && (other.class != pauses || h.shape.Gates > 0)
+			if k != i && (other.class == suspensions || replacesGate && o.interrupts&gateLink != 0) {
+				confusing = append(confusing, invariant.Period{From: other.From, Until: other.Until + recovery})
+			}
+		}
+		if overlaps(confusing, o.From, o.Until+recovery) {
+			return true
+		}
+	}
+	return false
+}
+
+func (h *history) gateClocksDiffer() bool {
+	isOfGate := func(c wrongClock) bool { return topo.IsGate(c.node) }
+	return h.shape.Gates > 0 && slices.ContainsFunc(h.clocks, isOfGate) || slices.ContainsFunc(h.jumps, topo.IsGate)
+}
+
+// clocksAhead returns by how much the clock of each worker is ahead of the gate's, if that has stayed the same.
+func (h *history) clocksAhead() map[string]time.Duration {
+	ahead := map[string]time.Duration{}
+	for _, c := range h.clocks {
+		ahead[c.node] += c.by
+	}
+	if h.gateClocksDiffer() {
+		return nil
+	}
+	ofWorkers := map[string]time.Duration{}
+	for _, name := range h.shape.WorkerNames() {
+		if !slices.Contains(h.jumps, name) {
+			ofWorkers[name] = ahead[name] - ahead[topo.Gate]
+		}
+	}
+	return ofWorkers
+}

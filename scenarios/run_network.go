@@ -1,0 +1,169 @@
+package scenarios
+
+import (
+	"errors"
+	"time"
+
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// These are the lengths of the outages after faults that are never healed, from which the nodes must recover by
+// themselves. The manual has the same figures.
+const (
+	deadConnection = 7 * time.Second // until the connection is replaced
+	newAddress     = 3 * time.Second // until the peers of a host that has returned look up its name
+)
+
+// setUpNetwork sets how far managers are from the other servers, and whether the gates share a name.
+func (u *userRun) setUpNetwork() {
+	for _, manager := range allManagers(u.Shape.Datacenters) {
+		for _, other := range u.audit.Shape.Servers() {
+			u.setLoss(sim.Link{From: manager, To: other}, 0)
+		}
+	}
+	if u.Shape.Gates > 0 && check.Draw(u.Run, "the gates share a name", false, true) {
+		u.cluster.GateName = "gates"
+		u.World.SetAddresses("gates", append([]string{"dead"}, u.audit.Shape.GateNames()...)...)
+	}
+}
+
+// setLoss configures both directions of a link. Large data has to cross a narrow link to the first worker.
+func (u *userRun) setLoss(l sim.Link, perMille int) {
+	const jitter = time.Millisecond / 2
+	config := sim.LinkConfig{Latency: sim.UniformLatency(u.plan.oneWay-jitter, u.plan.oneWay+jitter), Loss: perMille}
+	if first := topo.Worker(0, 0); u.plan.has[largeData] && (l.From == first || l.To == first) {
+		config.Bandwidth = megabit
+	}
+	if err := errors.Join(u.World.SetLink(l.From, l.To, config), u.World.SetLink(l.To, l.From, config)); err != nil {
+		u.Run.Fatalf("%v", err)
+	}
+}
+
+// linkFaults returns the faults of each link between a worker and the client.
+func linkFaults() (all []faultKind) {
+	for _, l := range []struct {
+		ends       string
+		interrupts interruption
+		link       func(*injection) sim.Link
+	}{
+		{"gate and manager", gateLink, func(i *injection) sim.Link { return i.directed(i.gate, i.manager) }},
+		{"client and gate", clientLink | clientPath,
+			func(i *injection) sim.Link { return i.directed(topo.Client(0), i.gate) }},
+		{"manager and worker", workerLink | oneWorker,
+			func(i *injection) sim.Link { return i.directed(i.manager, i.worker) }},
+	} {
+		add := func(class faultName, what string, inject func(*injection, sim.Link)) {
+			all = append(all, faultKind{
+				name: faultName(what + " between " + l.ends), class: class, interrupts: l.interrupts,
+				inject: func(i *injection) { inject(i, l.link(i)) },
+			})
+		}
+		add(stalls, "a stall", (*injection).holdLink)
+		add(stalls, "a stall that ends in a reset", func(i *injection, l sim.Link) {
+			i.lasting(func() { i.hold(l) }, func() {
+				i.World.Cut(l.To, l.From)
+				i.release(l)
+			})
+		})
+		add(drops, "a partition", func(i *injection, l sim.Link) { i.partition(i.World.Partition, l) })
+		add(drops, "a one-way partition", func(i *injection, l sim.Link) { i.partition(i.World.PartitionOneWay, l) })
+		add(drops, "10 % loss", func(i *injection, l sim.Link) {
+			i.lasting(func() { i.setLoss(l, 100) }, func() { i.setLoss(l, 0) })
+		})
+		add(drops, "a black hole", func(i *injection, l sim.Link) {
+			i.leaveDeadConnections(func() { i.World.BlackHole(l.From, l.To) })
+		})
+	}
+	return append(all, faultKind{
+		name: "a datacenter is silent, and one worker returns last", class: stalls,
+		interrupts: gateLink | workerLink | straggling, inject: (*injection).returnLast,
+	})
+}
+
+// hostFaults returns the faults of addresses and names.
+func hostFaults() (all []faultKind) {
+	gate, manager, _ := pathNodes()
+	for _, n := range []pathNode{manager, gate} {
+		all = append(all, faultKind{
+			name: faultName("the " + n.role + " moves"), class: drops, interrupts: n.interrupts,
+			needsLedger: n.role == gate.role,
+			inject: func(i *injection) {
+				node := i.World.Node(n.name(i))
+				i.leaveDeadConnections(func() {
+					node.Vanish()
+					i.World.After(i.lasts-newAddress, "return", node.Restart)
+				})
+			},
+		})
+	}
+	return append(all, faultKind{
+		name: "the worker finds no name", class: drops, interrupts: workerLink | oneWorker,
+		inject: func(i *injection) {
+			worker := i.World.Node(i.worker)
+			i.lasting(func() {
+				worker.SetLookups(0, true)
+				i.World.Cut(i.worker, i.manager)
+			}, func() { worker.SetLookups(0, false) })
+		},
+	})
+}
+
+func (i *injection) directed(from, to string) sim.Link {
+	if i.isReversed {
+		return sim.Link{From: to, To: from}
+	}
+	return sim.Link{From: from, To: to}
+}
+
+// leaveDeadConnections injects a fault that is never healed, unless it is to last less than deadConnection.
+func (i *injection) leaveDeadConnections(begin func()) {
+	if i.lasts >= deadConnection {
+		begin()
+	}
+	i.sleep(i.env, i.lasts)
+}
+
+// partition ends all partitions together, because a World cannot end one alone.
+func (i *injection) partition(begin func(from, to []string), l sim.Link) {
+	i.partitions++
+	i.lasting(func() { begin([]string{l.From}, []string{l.To}) }, func() {
+		i.partitions--
+		if i.partitions == 0 {
+			i.World.Heal()
+		}
+	})
+}
+
+// returnLast keeps all entries of a datacenter from the gates, and one worker's for a second longer.
+func (i *injection) returnLast() {
+	holdFor := func(l sim.Link, d time.Duration) {
+		i.hold(l)
+		i.World.After(d, "release", func() { i.release(l) })
+	}
+	if i.lasts > i.audit.Gate.Windows.LiveWithin {
+		holdFor(sim.Link{From: i.worker, To: i.manager}, i.lasts+time.Second)
+	}
+	for _, gate := range i.audit.Shape.GateNames() {
+		for _, manager := range i.audit.Shape.ManagersOf(topo.Datacenter(i.near.dc)) {
+			holdFor(sim.Link{From: manager, To: gate}, i.lasts)
+		}
+	}
+	i.sleep(i.env, i.lasts)
+}
+
+func (i *injection) holdLink(l sim.Link) { i.lasting(func() { i.hold(l) }, func() { i.release(l) }) }
+
+func (u *userRun) hold(l sim.Link) {
+	u.World.Hold(l)
+	u.holds[l]++
+}
+
+// release ends one hold of a link. World.Release would end those of other faults, too.
+func (u *userRun) release(l sim.Link) {
+	u.holds[l]--
+	if u.holds[l] == 0 {
+		u.World.Release(l)
+	}
+}

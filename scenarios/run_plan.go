@@ -1,0 +1,239 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// runPlan is all that happens in one `windtunnel run`.
+type runPlan struct {
+	has    map[feature]bool
+	shape  topo.Shape
+	oneWay time.Duration // the latency between a manager and any other server
+	idle   time.Duration // how long the cluster runs before the job is submitted
+	clocks []wrongClock  // the clocks that are wrong from the start
+
+	file    *generate.JobFile
+	target  load.Script
+	isDown  bool          // the target stalls for all workers, and not only for the first one
+	otherAt time.Duration // when the other job is submitted, after the user's; may be negative
+
+	near   limit   // the limit that the first fault approaches, if any
+	limits []limit // the limits that are in force
+
+	anchor  anchor // the moment from which the times of faults and actions count
+	faults  []fault
+	actions []plannedAction
+}
+
+// feature is a property of a cluster, a job or a user that a plan may have.
+type feature string
+
+const (
+	twoDatacenters feature = "two datacenters"
+	oneWorkerEach  feature = "one worker in each datacenter"
+	spareCores     feature = "spare cores"
+	standby        feature = "a standby manager"
+	standbyGates   feature = "several gates"
+	noLedger       feature = "a gate without a ledger"
+	certificates   feature = "certificates"
+	distance       feature = "long round trips"
+	idleTime       feature = "idle time"
+	wrongClocks    feature = "wrong clocks"
+	sequel         feature = "a dependent workflow"
+	twin           feature = "parallel workflows"
+	largeData      feature = "large data"
+	otherJob       feature = "another job"
+	blockedOutput  feature = "blocked output"
+)
+
+func features() []feature {
+	return []feature{
+		twoDatacenters, oneWorkerEach, spareCores, standby, standbyGates, noLedger, certificates, distance, idleTime,
+		wrongClocks, sequel, twin, largeData, otherJob, blockedOutput,
+	}
+}
+
+// target is how the target behaves, together with the thresholds that are about this behavior.
+type target string
+
+const (
+	usualTarget target = "a usual target"
+	coldStart   target = "a cold start"                    // its last requests time out after the warm-up has ended
+	deadStep    target = "a step that stops being reached" // from some time on, all logins fail
+	strictDelay target = "a strict limit on generator delay"
+)
+
+// anchor is a moment of the user's job.
+type anchor string
+
+const (
+	atLoad       anchor = "the start of the load"
+	atOpening    anchor = "the opening of the first attempt"
+	atSubmission anchor = "the response to the submission"
+)
+
+// wrongClock is a node whose wall clock is ahead of the true time.
+type wrongClock struct {
+	node string
+	by   time.Duration
+}
+
+// planner draws a plan.
+type planner struct {
+	*runPlan
+	run    *check.Run
+	preset preset
+}
+
+func drawPlan(run *check.Run, from preset) *runPlan {
+	p := planner{&runPlan{has: map[feature]bool{}, anchor: atLoad}, run, from}
+	for _, f := range features() {
+		odds, isSet := from.odds[f]
+		switch {
+		case isSet:
+		case f == twoDatacenters:
+			odds = 3
+		default:
+			odds = usualOdds
+		}
+		p.has[f] = p.oneIn(string(f), odds)
+	}
+	if len(from.near) > 0 {
+		p.near = check.Draw(run, "faults approach", from.near...)
+	}
+	p.drawCluster()
+	p.drawJob()
+	p.drawLimits()
+	p.drawFaults()
+	p.drawActions()
+	return p.runPlan
+}
+
+// oneIn is true in one run of n, and in no run if n is 0.
+func (p planner) oneIn(name string, n int) bool {
+	if n <= 1 {
+		return n == 1
+	}
+	return check.Draw(p.run, name, append(make([]bool, n-1), true)...)
+}
+
+// drawOr draws from the values of a preset, or else from the defaults.
+func drawOr[T any](p planner, name string, values []T, defaults ...T) T {
+	if len(values) == 0 {
+		values = defaults
+	}
+	return check.Draw(p.run, name, values...)
+}
+
+func (p planner) drawCluster() {
+	const ms = time.Millisecond
+	has, count := p.has, func(f feature, with, without int) int {
+		if p.has[f] {
+			return with
+		}
+		return without
+	}
+	has[noLedger] = has[noLedger] && !has[standbyGates]
+	has[spareCores] = has[spareCores] || has[twin]
+	has[oneWorkerEach] = has[oneWorkerEach] && p.near.reachedBy != oneWorker
+	p.shape = topo.Shape{
+		Datacenters: count(twoDatacenters, 2, 1), Workers: count(oneWorkerEach, 1, 2), Standbys: count(standby, 1, 0),
+		Cores: uint32(count(spareCores, 2, 1)), Disk: !has[noLedger] && !has[standbyGates],
+		Certificates: has[certificates],
+	}
+	if has[standbyGates] {
+		p.shape.Gates = check.Draw(p.run, "gates", 2, 3)
+	}
+	p.oneWay = ms
+	if has[distance] {
+		p.oneWay = check.Draw(p.run, "the round trip", 60*ms, 300*ms) / 2
+	}
+	if has[idleTime] {
+		p.idle = seconds(check.Draw(p.run, "the cluster is idle for", 6., 12, 40))
+	}
+	if has[wrongClocks] {
+		for n := range check.Draw(p.run, "the number of wrong clocks", 1, 1, 2, 3) {
+			p.clocks = append(p.clocks, p.drawClock("wrong clock "+number(n)))
+		}
+	}
+}
+
+// drawClock draws a node of any role, and an error of its clock.
+func (p planner) drawClock(label string) wrongClock {
+	const day = 24 * time.Hour
+	gates := p.shape.GateNames()
+	return wrongClock{
+		node: check.Draw(p.run, label+" is that of", topo.Worker(0, 0), gates[0], topo.Manager(0),
+			topo.Worker(0, p.shape.Workers-1), topo.Client(0), gates[len(gates)-1]),
+		by: check.Draw(p.run, label+" is ahead by", 8*time.Second, -8*time.Second, 400*time.Millisecond,
+			10*time.Minute, -10*time.Minute, 100*day, -100*day),
+	}
+}
+
+// drawJob draws the job file and its target.
+func (p planner) drawJob() {
+	const second, ms = time.Second, time.Millisecond
+	var datacenters []string
+	for dc := range p.shape.Datacenters {
+		datacenters = append(datacenters, topo.Datacenter(dc))
+	}
+	duration := seconds(check.Draw(p.run, "the load lasts", p.preset.durations...))
+	f := generate.NewJobFile(p.run, datacenters, p.shape.Workers, duration)
+	f.HasSequel, f.HasTwin = p.has[sequel], p.has[twin]
+	p.file, p.target = f, load.Script{Latency: 10 * ms}
+	stall := check.Draw(p.run, "the target stalls", load.Stall{}, load.Stall{For: 1500 * ms},
+		load.Stall{From: 5 * second, For: 2 * second}, load.Stall{From: duration - 4*second, For: 2 * second})
+	switch kind := drawOr(p, "the target", p.preset.targets, usualTarget); kind {
+	case coldStart:
+		if check.Draw(p.run, "an error aborts the job", false, true) {
+			f.Thresholds = []generate.Threshold{{Figure: generate.Errors, Limit: 1, Aborts: true}}
+			f.WarmUp, f.Window = 2*second, second/4
+		}
+		stall, p.isDown = load.Stall{For: max(f.WarmUp-600*ms, 0), Drops: true}, true
+		p.has[feature(kind)] = true
+	case deadStep:
+		t := check.Draw(p.run, "the threshold of the last step", generate.Threshold{Figure: generate.P95, Limit: 500},
+			generate.Threshold{Figure: generate.Errors, Limit: 1},
+			generate.Threshold{Figure: generate.Requests, Limit: 5})
+		t.OfLastStep = true
+		f.HasSteps, f.Thresholds, p.has[largeData] = true, []generate.Threshold{t}, false
+		stall = load.Stall{From: check.Draw(p.run, "logins fail after", 1500*ms, 7*second), For: time.Hour, Drops: true}
+		p.isDown, p.has[feature(kind)] = true, true
+	case strictDelay:
+		f.MaxDelay, f.Thresholds = 480*ms, []generate.Threshold{{Figure: generate.Slowest, Limit: 500}}
+		stall, p.has[feature(kind)] = load.Stall{}, true
+	case usualTarget:
+	}
+	p.target.Stalls = []load.Stall{stall}
+	if p.has[otherJob] {
+		p.otherAt = seconds(check.Draw(p.run, "the other job comes after", 1., 1, -1, 5))
+	}
+}
+
+// drawLimits lists the limits in force. A plan that approaches a limit also has a light job, which is cheap to run.
+func (p planner) drawLimits() {
+	f := p.file
+	if p.near.fields == "" {
+		p.limits = defaultLimits(f.Window)
+	} else {
+		f.Rate, f.Window = check.Draw(p.run, "the rate", 2, 5), seconds(check.Draw(p.run, "windows", 1, 1, 1, 0.25))
+		if p.near.fields == "job.Stuck" {
+			f.Window = time.Second / 4 // At BATCH, only every fourth window shows progress.
+		}
+		p.target.Latency = check.Draw(p.run, "latency", p.target.Latency, time.Second/3)
+		p.limits = append(slices.DeleteFunc(limits(), func(l limit) bool { return l.set != nil }), p.near)
+		if p.near.fields != maximumAge().fields && check.Draw(p.run, "the maximum age is the default", true, false) {
+			p.limits = append(p.limits, maximumAge())
+		}
+	}
+	p.near = p.near.in(p.shape)
+	for i := range p.limits {
+		p.limits[i] = p.limits[i].in(p.shape)
+	}
+}

@@ -1,0 +1,261 @@
+package scenarios
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/core/ledger/memory"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/manager"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/core/worker"
+	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
+	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// userRun plays a runPlan.
+type userRun struct {
+	*Stage
+	plan     *runPlan
+	settings *settings
+	history  history
+	expected invariant.Expected // derived from history whenever that grows
+
+	job, otherJob       string
+	client, otherClient *client.Client
+	exitCode            int
+	interrupt           context.CancelFunc
+	anchored            *core.Latch     // opens at the plan's anchor
+	anchorJobs          map[string]bool // the jobs that have reached that moment
+	waitOf              map[string]int  // by job: its index in history.waits
+	openedAt            map[stats.Stream]time.Duration
+	acted               []plannedAction // with the World's times
+	entries             int             // the number of entries that the gate has applied
+
+	fill       [2]float64               // by datacenter: the backpressure fill that its managers read
+	partitions int                      // the number of partitions that have not ended
+	holds      map[sim.Link]int         // the number of active holds of each link
+	wakesAt    map[string]time.Duration // by node: when its last suspension ends
+}
+
+// prepareRun gives the cluster the shape and the settings of a plan.
+func (s *Stage) prepareRun(p *runPlan) {
+	set := p.settings()
+	set.gate.PushInterval = s.audit.Gate.PushInterval // see savings
+	u := &userRun{
+		Stage: s, plan: p, settings: set, history: p.newHistory(),
+		holds: map[sim.Link]int{}, wakesAt: map[string]time.Duration{},
+		anchorJobs: map[string]bool{}, waitOf: map[string]int{}, openedAt: map[stats.Stream]time.Duration{},
+	}
+	s.user, s.Shape = u, Shape{
+		Datacenters: p.shape.Datacenters, Workers: p.shape.Workers, Standbys: p.shape.Standbys, Gates: p.shape.Gates,
+		Clients: 1, Cores: p.shape.Cores, Certificates: p.shape.Certificates,
+		Script: load.Script{Latency: p.target.Latency}, Engines: []Engine{{"stalling", p.target}},
+		Gate:   func(c *gate.Config) { *c = set.gate },
+		Client: func(c *client.Config) { c.CancelUnattended = set.client.CancelUnattended },
+		Manager: func(_ *Stage, dc int, c *manager.Config) {
+			c.Retention, c.ExtraFill = set.gate.Retention, func() float64 { return u.fill[dc] }
+		},
+		Worker: func(_ *Stage, c *worker.Config) {
+			c.Resend, c.Retention, c.Buffer = set.worker.Resend, set.worker.Retention, set.worker.Buffer
+			c.Heartbeat -= c.Heartbeat / 7 // so that it drifts against the manager's heartbeat
+			if p.isDown || c.Name == topo.Worker(0, 0) {
+				c.Engines[0].Engine = c.Engines[1].Engine
+			}
+		},
+	}
+	if p.shape.Disk {
+		s.Shape.Disk = &memory.Faults{Latency: 20 * time.Millisecond}
+	}
+	s.audit.Unattended = true
+	u.derive()
+	s.watch(u.observe)
+}
+
+// playUser is the body of a scenario that has called prepareRun.
+func playUser(s *Stage) {
+	u := s.user
+	u.setUpNetwork()
+	s.Client(0, u.play)
+	if u.plan.has[otherJob] {
+		s.Client(1, u.playOtherJob)
+	}
+	for _, c := range u.plan.clocks {
+		s.World.Node(c.node).JumpWall(c.by)
+	}
+}
+
+func (u *userRun) observe(o sim.Observation) {
+	switch f := o.Event.(type) {
+	case fact.Applied:
+		u.entries++
+	case fact.Planned:
+		u.waitOf[f.Job] = len(u.history.waits)
+		u.history.waits = append(u.history.waits, invariant.Period{From: o.At, Until: o.At + time.Hour})
+	case fact.Opened:
+		wait := &u.history.waits[u.waitOf[f.Stream.Job]]
+		wait.Until = min(wait.Until, o.At+time.Second) // The ledger has the start a little later.
+		u.openedAt[f.Stream] = o.At
+		u.reachAnchor(atOpening, f.Stream.Job)
+	case fact.LoadAccepted:
+		if f.Stream.Attempt == 1 {
+			start := invariant.Period{From: u.openedAt[f.Stream], Until: o.At}
+			u.history.starts = append(u.history.starts, start)
+			u.derive()
+		}
+		u.reachAnchor(atLoad, f.Stream.Job)
+	case fact.StartBegan:
+		u.history.dispatched(o.At)
+		u.derive()
+	}
+}
+
+// reachAnchor starts the faults and actions if they count from this moment of the user's job.
+func (u *userRun) reachAnchor(moment anchor, job string) {
+	if moment != u.plan.anchor || u.anchorJobs[job] {
+		return
+	}
+	u.anchorJobs[job] = true
+	if job == u.job {
+		u.World.After(0, string(moment), func() {
+			u.Host.Workload(topo.Client(0), "anchor", func(core.Env) { u.anchored.Open() })
+		})
+	}
+}
+
+// derive updates what the invariants require. An outage is recorded with its end when it begins, so the requirements
+// are never stricter than the final ones.
+func (u *userRun) derive() {
+	u.expected = u.history.expected()
+	u.audit.Mild, u.audit.LateChange = !u.expected.Holes, u.expected.LateChange
+}
+
+func (u *userRun) recordOutage(o interval) {
+	u.history.outages = append(u.history.outages, o)
+	u.audit.Disturbed = max(u.audit.Disturbed, o.Until)
+	u.derive()
+}
+
+// awaitSubmission waits until the user submits the job. Nodes that are far apart register later.
+func (u *userRun) awaitSubmission(env core.Env, after time.Duration) {
+	u.sleep(env, u.plan.idle+20*u.plan.oneWay+max(-u.plan.otherAt, 0)+after)
+}
+
+// spec returns the job of the plan's file, and how it is judged.
+func (u *userRun) spec() (protocol.JobSpec, criteria.Criteria) {
+	spec, thresholds := u.plan.file.Job()
+	limited := &u.settings.job
+	spec.Windows = u.settings.gate.Windows
+	spec.ResultWait, spec.Stuck, spec.QueueWait = limited.ResultWait, limited.Stuck, limited.QueueWait
+	if u.plan.has[largeData] {
+		spec.Workflows[0] = generate.WithLargeData(u.Run, spec.Workflows[0])[0]
+	}
+	judged := criteria.Of(spec, thresholds)
+	judged.AddTo(&spec)
+	return spec, judged
+}
+
+// play is `windtunnel run`.
+func (u *userRun) play(env core.Env, c *client.Client) {
+	u.awaitSubmission(env, 0)
+	spec, judged := u.spec()
+	submitted, err := u.audit.Register(env, c, spec)
+	if err != nil {
+		u.Run.Fatalf("not submitted: %v", err)
+	}
+	u.job, u.client, u.anchored = submitted.Job, c, core.NewLatch(env)
+	interrupted, interrupt := env.WithCancel(env.Context())
+	defer interrupt()
+	u.interrupt = interrupt
+	followed, err := follow.Start(env, auditedGate{u, c}, follow.Config{
+		Criteria: judged, Owned: true, Settle: 3 * time.Second, Interrupt: interrupted, StopNow: env.Context(),
+		Open: func(begin func(*client.Session)) *client.Session { return c.FollowWith(submitted, begin) },
+		Say: func(format string, args ...any) {
+			if u.plan.has[blockedOutput] {
+				u.sleep(env, 20*time.Second)
+			}
+			env.Log().Info(fmt.Sprintf(format, args...))
+		},
+		Describe: func(err error) error { return err },
+	}, func(j *follow.Job) error {
+		u.audit.Witness(c, j.Session, spec)
+		return nil
+	})
+	if err != nil {
+		u.Run.Fatalf("not followed: %v", err)
+	}
+	running, exit := env.WithCancel(env.Context())
+	steps := u.startSteps(running, env)
+	end, err := followed.Wait(func() {})
+	u.history.gaveUp = err != nil || !end.Result.State.Terminal()
+	u.derive()
+	exit()
+	if !u.history.gaveUp {
+		u.sleep(env, time.Second/2) // lets the witness's callbacks run
+	}
+	followed.Session.Close()
+	switch {
+	case err == nil:
+		u.audit.Exited(u.plan.file, u.job, end.Document(), end.Aborted != nil, &u.expected)
+		u.exitCode = end.ExitCode()
+		u.reachEnding(&end)
+	case !u.expected.MayLose:
+		u.Run.Fatalf("nothing is known of job %s, and no outage has exceeded a limit: %v", u.job, err)
+	}
+	_ = steps.Wait()
+	for !u.audit.Ended(u.job) && u.World.Now() < u.audit.Disturbed+longEnough {
+		u.sleep(env, time.Second)
+	}
+	u.reachPairs()
+}
+
+// startSteps starts a task for each fault and each action. A task does nothing if running ends before its time.
+func (u *userRun) startSteps(running context.Context, env core.Env) *core.Group {
+	steps := core.NewGroup(env, env.Context())
+	// The job may have passed its anchor before the response to its submission has arrived.
+	if u.plan.anchor == atSubmission || u.anchorJobs[u.job] {
+		u.anchored.Open()
+	}
+	start := func(name string, at time.Duration, step func()) {
+		steps.Go(name, func(context.Context) error {
+			if u.anchored.Wait(running, core.Forever) == nil && env.Sleep(running, at) == nil {
+				step()
+			}
+			return nil
+		})
+	}
+	for n, f := range u.plan.faults {
+		start("fault/"+number(n), f.at, func() { u.inject(env, f) })
+	}
+	for n, a := range u.plan.actions {
+		start("action/"+number(n), a.at, func() { u.act(env, a) })
+	}
+	return steps
+}
+
+// playOtherJob is another user, whose job for the same target is short.
+func (u *userRun) playOtherJob(env core.Env, c *client.Client) {
+	u.awaitSubmission(env, u.plan.otherAt)
+	spec, _ := u.plan.file.Job()
+	spec.Name, spec.ShareTarget, spec.Workflows = "other", u.plan.has[spareCores], spec.Workflows[:1]
+	spec.Workflows[0].Plan.Duration = 4 * time.Second
+	session, err := u.submit(env, c, spec)
+	for ; err != nil; session, err = u.submit(env, c, spec) {
+		if u.World.Now() > u.audit.Disturbed+longEnough {
+			u.Run.Fatalf("the other job is not submitted %v after the last fault: %v", longEnough, err)
+		}
+		u.sleep(env, 3*time.Second)
+	}
+	u.otherJob, u.otherClient = session.Job(), c
+	u.await(env, session, seconds(wide))
+}

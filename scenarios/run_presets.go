@@ -1,0 +1,236 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// The scenarios of this file are runs of `windtunnel run`, from a job file to an exit code. One generator makes them
+// all: drawPlan draws a runPlan, userRun plays it, and history.expected derives what must hold from what has happened.
+// A scenario is only a list of presets, which make some situations likely.
+
+// preset says what a plan is drawn from. A value that a list repeats is likelier, and an empty list means the default.
+// All times are in seconds.
+type preset struct {
+	name      string
+	durations []float64 // of the load
+	// odds has a feature in one run of so many, or in none if it is 0. Other features have the odds usualOdds.
+	odds    map[feature]int
+	targets []target
+	first   []faultName // of the first fault
+	begins  []float64   // when the first fault begins, after the load; by default also near the start or the end
+	lengths []float64   // of the first fault
+	// near has the limits that the first fault may approach. All other limits are then widened. If near is empty, the
+	// cluster has its default limits.
+	near       []limit
+	harshOdds  int         // in one run of so many, outages are not shortened to what costs nothing; 0: in no run
+	further    []int       // the number of faults after the first
+	others     []faultName // of the further faults
+	aims       []aim       // of the further faults
+	changes    []userAction
+	stops      []userAction
+	actionAims []aim
+}
+
+func (p preset) String() string { return p.name }
+
+const usualOdds = 8
+
+// drawnFrom completes a scenario whose runs are drawn from some presets.
+func (sc *Scenario) drawnFrom(presets func() []preset) *Scenario {
+	if sc.Family == "" {
+		sc.Family = generatedFamily
+	}
+	sc.InWorld, sc.Usual, sc.realistic, sc.splitsAdoptions = true, true, true, true
+	sc.Shape, sc.Body = Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 1}, playUser
+	sc.Vary = func(s *Stage) { s.prepareRun(drawPlan(s.Run, check.Draw(s.Run, "the preset", presets()...))) }
+	return sc
+}
+
+func generatedRuns() *Scenario {
+	return (&Scenario{
+		ID:         "generated-runs",
+		Line:       "a job file with any features meets up to three classes of faults, and its user acts meanwhile",
+		Invariants: []string{invariant.TrueVerdict, invariant.LoadStops, invariant.SameResult},
+		Sometimes:  append(allPairs(), "a run passed", "a run failed", "a run had no verdict", wasMild, exceededLimit),
+	}).drawnFrom(func() []preset {
+		odds := map[feature]int{}
+		for _, f := range features() {
+			odds[f] = 3
+		}
+		odds[largeData], odds[noLedger] = 6, usualOdds
+		return []preset{{
+			name: "everything", durations: []float64{16, 10, 30}, odds: odds, harshOdds: 4,
+			further: []int{1, 2, 3, 3, 4, 5},
+			targets: []target{usualTarget, usualTarget, usualTarget, coldStart, deadStep, strictDelay},
+			changes: []userAction{noAction, noAction, setsRate, pausesBriefly, pausesForGood},
+			stops:   []userAction{noAction, noAction, noAction, interrupts, cancels, aborts, aborts},
+		}}
+	})
+}
+
+func generatedVerdicts() *Scenario {
+	return (&Scenario{
+		ID:         "generated-verdicts",
+		Line:       "a job file with thresholds meets outages and wrong clocks: the exit code is true of the target",
+		Invariants: []string{invariant.TrueVerdict},
+		Sometimes:  []string{"a run passed", "a run failed", "a run had no verdict", "a verdict needed no window"},
+	}).drawnFrom(func() []preset {
+		odds, durations := map[feature]int{wrongClocks: 2, noLedger: 0}, []float64{16}
+		cutOff := preset{
+			name: "a worker is cut off", durations: durations, odds: odds,
+			first: []faultName{workerPartition}, begins: []float64{4, 0, 2}, lengths: []float64{8},
+		}
+		return []preset{cutOff, cutOff, {
+			name: "the gate restarts", durations: durations, odds: odds,
+			first: []faultName{gateRestartWithOtherClock}, begins: []float64{6, 1}, lengths: []float64{1, 8},
+		}, {
+			name: "any outage", durations: durations, odds: odds, harshOdds: 2,
+			changes: []userAction{noAction, noAction, setsRate, pausesBriefly},
+		}}
+	})
+}
+
+func generatedWrongClocks() *Scenario {
+	return (&Scenario{
+		ID:         "generated-wrong-clocks",
+		Line:       "the wall clocks of all roles are wrong or jump, by up to 100 days: that costs no measurement",
+		Invariants: []string{invariant.TrueVerdict, invariant.SameResult},
+		Sometimes:  []string{"a run passed", "a run failed", "a result named a clock"},
+	}).drawnFrom(func() []preset {
+		return []preset{{
+			name: "wrong clocks", durations: []float64{10}, odds: map[feature]int{wrongClocks: 1},
+			first: []faultName{clockJumps}, others: []faultName{clockJumps, clockJumps, restarts},
+		}}
+	})
+}
+
+func generatedMeasurements() *Scenario {
+	return (&Scenario{
+		ID:         "generated-measurements",
+		Line:       "a cold start, a dead step, a stalled worker or a suspended host: only the target is judged",
+		Invariants: []string{invariant.TrueVerdict},
+		Sometimes:  []string{"a run passed", "a run failed", "a run had no verdict"},
+	}).drawnFrom(func() []preset {
+		odds, durations := map[feature]int{wrongClocks: 2, noLedger: 0}, []float64{20}
+		return []preset{{
+			name: "a cold start", durations: durations, odds: odds, targets: []target{coldStart},
+			first: []faultName{gateRestartWithOtherClock}, harshOdds: 2,
+			begins: []float64{1, 1, 6}, lengths: []float64{1, 8},
+		}, {
+			name: "a dead step", durations: durations, odds: odds, targets: []target{deadStep},
+		}, {
+			name: "a stalled worker", durations: durations, odds: map[feature]int{twoDatacenters: 1, oneWorkerEach: 0},
+			targets: []target{strictDelay},
+			first:   []faultName{workerPause}, begins: []float64{12}, lengths: []float64{0.73, 0.73, 3},
+		}, {
+			name: "a suspension", durations: []float64{24}, odds: odds, begins: []float64{3}, lengths: []float64{8},
+			first:   []faultName{suspensions, workerSuspended, workerAndManagerSuspended},
+			further: []int{0, 1}, others: []faultName{managerRestart}, aims: []aim{atItsEnd},
+		}, {
+			name: "a loss after a suspension", durations: durations, odds: odds,
+			begins: []float64{3}, lengths: []float64{8},
+			first: []faultName{gateSuspended, suspensions}, harshOdds: 1,
+			further: []int{1}, others: []faultName{workerLosses},
+		}}
+	})
+}
+
+func generatedStops() *Scenario {
+	return (&Scenario{
+		ID:         "generated-stops",
+		Line:       "a job is interrupted, cancelled or aborted while its ledger hangs or is full: its load stops",
+		Invariants: []string{invariant.LoadStops, invariant.TrueVerdict},
+		Sometimes: []string{
+			"load was stopped before the ledger had it", "a threshold aborted a run", "a run could not be guarded",
+		},
+	}).drawnFrom(func() []preset {
+		return []preset{{
+			name: "a stop without a ledger", durations: []float64{80},
+			odds:  map[feature]int{wrongClocks: 2, noLedger: 0},
+			first: []faultName{ledgerFaults}, begins: []float64{3, 0, 1}, lengths: []float64{20, 50, 90}, harshOdds: 1,
+			stops:      []userAction{interrupts, cancels, aborts, aborts},
+			actionAims: []aim{within, within, within, atItsEnd},
+		}}
+	})
+}
+
+func generatedKeptStops() *Scenario {
+	return (&Scenario{
+		ID:         "generated-kept-stops",
+		Line:       "a job is stopped without a leader or with blocked output, or is paused: its load does not return",
+		Invariants: []string{invariant.LoadStops, invariant.TrueVerdict},
+		Sometimes:  []string{"load was stopped before the ledger had it", "a job stayed paused"},
+	}).drawnFrom(func() []preset {
+		stopped := preset{
+			name: "a stop without a leader", durations: []float64{60}, harshOdds: 1,
+			odds:  map[feature]int{standbyGates: 1, certificates: 2, blockedOutput: 2},
+			first: []faultName{ledgerFails}, begins: []float64{3, 0, 1}, lengths: []float64{50, 30},
+			further: []int{0, 1, 2}, others: []faultName{restarts}, aims: []aim{atItsEnd, atItsEnd, within},
+			stops: []userAction{interrupts, cancels, aborts}, actionAims: []aim{within},
+		}
+		paused := preset{
+			name: "a pause", durations: []float64{24}, odds: map[feature]int{sequel: 2, noLedger: 0},
+			first:  []faultName{gateRestartWithOtherClock, gateRestartWithOtherClock, suspensions, clockJumps},
+			begins: []float64{3, 1}, lengths: []float64{1, 8}, changes: []userAction{pausesForGood},
+			actionAims: []aim{inRecovery},
+		}
+		return []preset{stopped, paused, stopped, paused, {
+			name: "a stop of a waiting job", durations: []float64{30}, harshOdds: 1,
+			odds:  map[feature]int{otherJob: 1, spareCores: 0, noLedger: 0},
+			first: []faultName{ledgerFails}, begins: []float64{3}, lengths: []float64{24},
+			further: []int{1}, others: []faultName{gateRestart}, aims: []aim{atItsEnd},
+			stops: []userAction{cancelsOtherJob}, actionAims: []aim{within},
+		}}
+	})
+}
+
+// The coverage states that say whether a run had to have the same result as without faults.
+const (
+	wasMild       = "all faults were within their limits"
+	exceededLimit = "a fault exceeded a limit"
+)
+
+// mildPreset returns a preset whose first outage ends just before one of some limits, or just after it.
+func mildPreset(near []limit, faults ...faultName) []preset {
+	return []preset{{
+		name: "mild", durations: []float64{32, 4, 16}, near: near, harshOdds: 5, first: faults, others: faults,
+		odds: map[feature]int{
+			standby: 3, standbyGates: 4, noLedger: 3, distance: 2, sequel: 4, twin: 4, spareCores: 1, oneWorkerEach: 2,
+			otherJob: 0, largeData: 0, // Their time in the queue would count toward the limit.
+		},
+		further: []int{0, 0, 1, 2}, aims: []aim{within, within, atItsStart, afterRecovery},
+	}}
+}
+
+func generatedMild() *Scenario {
+	return (&Scenario{
+		ID: "generated-mild", Family: "mild faults", // This family takes no rare branches, which shrink buffers.
+		Line: "outages, failovers and backpressure end just before a limit, and then change no result, " +
+			"or just after it",
+		Invariants: []string{invariant.SameResult, invariant.Conservation},
+		Sometimes:  []string{wasMild, exceededLimit, "a restarted gate continued a job", "the level rose to REJECT"},
+	}).drawnFrom(func() []preset {
+		// These limits affect every user, so they are drawn more often.
+		usual := slices.Repeat(append(limits()[:2], maximumAge()), 4)
+		return mildPreset(slices.Concat(usual, limits()),
+			stalls, stalls, drops, pauses, restarts, ledgerFaults, overload)
+	})
+}
+
+func silentDrops() *Scenario {
+	return (&Scenario{
+		ID: "silent-drops", Family: "mild faults",
+		Line: "links, connections and hosts drop packets for as long as the default timeouts allow, at round trips " +
+			"up to 300 ms: that changes no result",
+		Invariants: []string{invariant.SameResult, invariant.Conservation},
+		Sometimes:  []string{wasMild, exceededLimit},
+	}).drawnFrom(func() []preset {
+		return mildPreset(append(slices.Repeat(limits()[1:2], 3), limits()[:3]...), drops)
+	})
+}
+
+func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }

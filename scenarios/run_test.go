@@ -1,0 +1,166 @@
+package scenarios
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/story"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// faultAt returns a fault of a kind, with its times in seconds.
+func faultAt(name faultName, at, lasts float64) fault {
+	kinds := faultKinds()
+	kind := kinds[slices.IndexFunc(kinds, func(k faultKind) bool { return k.name == name })]
+	return fault{faultKind: kind, at: seconds(at), lasts: seconds(lasts)}
+}
+
+const (
+	gateStall   faultName = "a stall between gate and manager"
+	workerStall faultName = "a stall between manager and worker"
+)
+
+// historyOf returns the history of a job with default limits, which was dispatched at once.
+func historyOf(faults ...fault) history {
+	p := &runPlan{
+		shape: topo.Shape{Datacenters: 1, Workers: 2, Disk: true}, limits: defaultLimits(time.Second),
+		file: &generate.JobFile{MaxDelay: 5 * time.Second},
+	}
+	h := p.newHistory()
+	h.dispatched(0)
+	for _, f := range faults {
+		h.outages = append(h.outages, f.outage(f.at, p.shape))
+	}
+	return h
+}
+
+func TestOutagesCostWhatTheManualSays(t *testing.T) {
+	const nothing, series, verdict = "nothing", "series", "verdict"
+	for name, c := range map[string]struct {
+		faults []fault
+		costs  string
+	}{
+		"no fault":                     {nil, nothing},
+		"a worker's link for 10 s":     {[]fault{faultAt(workerStall, 5, 10)}, series},
+		"a worker's link for longer":   {[]fault{faultAt(workerStall, 5, 10.1)}, verdict},
+		"again during the recovery":    {[]fault{faultAt(workerStall, 5, 6), faultAt(workerStall, 12, 4)}, verdict},
+		"again after the recovery":     {[]fault{faultAt(workerStall, 5, 10), faultAt(workerStall, 20, 5)}, series},
+		"the gate for 25 s":            {[]fault{faultAt(gateRestart, 5, 25)}, nothing},
+		"the ledger for longer":        {[]fault{faultAt(ledgerFails, 5, 25.1)}, verdict},
+		"a dispatch for 5 s":           {[]fault{faultAt(gateStall, 0, 5)}, nothing},
+		"a dispatch for longer":        {[]fault{faultAt(gateStall, 0, 5.1)}, verdict},
+		"a manager without a gate":     {[]fault{faultAt(gateRestart, 5, 20), faultAt(managerRestart, 6, 0)}, verdict},
+		"a manager as a gate returns":  {[]fault{faultAt(gateRestart, 5, 20), faultAt(managerRestart, 24, 0)}, nothing},
+		"a worker restarts at once":    {[]fault{faultAt("the worker restarts", 5, 0)}, verdict},
+		"a clock jumps during a stall": {[]fault{faultAt(gateStall, 5, 20), faultAt("a clock jumps", 6, 60)}, nothing},
+	} {
+		h := historyOf(c.faults...)
+		x := h.expected()
+		require.Equal(t, c.costs == verdict, x.MayLose, name)
+		require.Equal(t, c.costs != nothing, x.Holes, name)
+	}
+}
+
+func TestOnlyTheNetworkDelaysAStop(t *testing.T) {
+	h := historyOf(faultAt(ledgerFails, 5, 60))
+	require.Empty(t, h.expected().Blocked)
+
+	h = historyOf(faultAt(gateStall, 5, 4))
+	require.Equal(t, []invariant.Period{{From: 5 * time.Second, Until: 17 * time.Second}}, h.expected().Blocked)
+}
+
+// playPlan plays the plainest plan of a duration after a change, and returns the outcome and the run.
+func playPlan(settings check.Settings, duration float64, change func(*runPlan)) (o explore.Outcome, u *userRun) {
+	sc := new(Scenario).drawnFrom(nil)
+	sc.Family, sc.Vary = "", func(s *Stage) {
+		var p *runPlan
+		check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, func(r *check.Run) {
+			p = drawPlan(r, preset{durations: []float64{duration}})
+		})
+		p.file.WarmUp = 0
+		change(p)
+		s.prepareRun(p)
+		u = s.user
+	}
+	return check.Execute(settings, sc.Play), u
+}
+
+func mustPlayPlan(t *testing.T, duration float64, change func(*runPlan)) (exitCode int) {
+	t.Helper()
+	o, u := playPlan(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, duration, change)
+	require.Nil(t, o.Failure)
+	return u.exitCode
+}
+
+func TestALateStartFailsNoHealthyTarget(t *testing.T) {
+	require.Equal(t, 4, mustPlayPlan(t, 60, func(p *runPlan) {
+		p.anchor, p.faults = atOpening, []fault{faultAt(gateStall, 0, 70)}
+	}))
+}
+
+func TestAChangeCostsTheVerdictOnlyDuringAnOutage(t *testing.T) {
+	for outageAt, exitCode := range map[float64]int{2.9: 4, 6: 0} {
+		require.Equal(t, exitCode, mustPlayPlan(t, 8, func(p *runPlan) {
+			p.faults = []fault{faultAt(workerStall, outageAt, 6)}
+			p.actions = []plannedAction{{what: setsRate, at: 3 * time.Second, factor: 2}}
+		}))
+	}
+}
+
+func TestFaultsReachTheCallsOfEachPackage(t *testing.T) {
+	for name, file := range map[string]string{"follow": "guard.go", "rpc": "call.go", "ledger": "memory.go"} {
+		isReached := false
+		for seed := uint64(1); seed < 20 && !isReached; seed++ {
+			o, u := playPlan(check.Settings{Chooser: choice.NewSeeded(seed)}, 8, func(p *runPlan) {
+				p.file.Thresholds[0].Aborts = true
+				p.faults = []fault{faultAt(faultName("calls in "+name+" are late or refused"), 1, 6)}
+			})
+			require.Nil(t, o.Failure)
+			isReached = slices.ContainsFunc(u.World.SiteFaults(), func(f sim.SiteFault) bool {
+				return f.Injected && strings.Contains(f.Name, " at "+file)
+			})
+		}
+		require.True(t, isReached, name)
+	}
+}
+
+func TestAReportListsTheFaultsOfAScript(t *testing.T) {
+	o, _ := playPlan(check.Settings{Chooser: choice.NewReplayer(nil, nil), Keep: trace.All}, 8, func(p *runPlan) {
+		p.faults = []fault{faultAt(ledgerFails, 1, 2), faultAt("the manager rejects entries", 2, 3)}
+	})
+	o.Failure = &explore.Failure{Key: "planted"}
+	text := story.Story{Outcome: o}.Text()
+	require.Contains(t, text, "the gate's disk is full for 2s")
+	require.Contains(t, text, "the manager rejects entries, for 3s, near w-a1")
+}
+
+// The gate's clock lacks the suspension, and only the manager knows how much of the plan has passed.
+func TestASuccessorRepeatsNoLoadAfterASuspensionOfTheGate(t *testing.T) {
+	for seed := range uint64(4) {
+		o, _ := playPlan(check.Settings{Chooser: choice.NewSeeded(seed)}, 30, func(p *runPlan) {
+			p.faults = []fault{faultAt(gateSuspended, 3, 20), faultAt("the worker restarts", 18, 1)}
+		})
+		require.Nil(t, o.Failure)
+	}
+}
+
+// The only worker that sees the target fail is given up, and then reports what it has sent.
+func TestResponsesThatAreInNoFigureCostTheVerdict(t *testing.T) {
+	require.Equal(t, 4, mustPlayPlan(t, 4, func(p *runPlan) {
+		p.target.Stalls = []load.Stall{{For: time.Hour}}
+		p.faults = []fault{faultAt(workerStall, 0.1, 17.5)}
+		p.faults[0].isReversed = true
+	}))
+}
