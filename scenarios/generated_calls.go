@@ -236,6 +236,14 @@ func (d director) Duplicates(m core.Message) bool {
 	return true
 }
 
+// SendsCopy implements intercept.Director.
+func (d director) SendsCopy() {
+	if detector.Built {
+		defer detector.Hide().Restore()
+	}
+	d.audit.NextIsCopy = true
+}
+
 // visit is a second client that makes each kind of call, about a job of its own, until it is stopped.
 func (r *callsRun) visit(env core.Env, c *client.Client) {
 	for len(r.running) == 0 && r.World.Now() < 5*time.Second {

@@ -39,6 +39,8 @@ type Director interface {
 	Refuses(*Site) bool
 	// Duplicates reports whether a message is sent twice.
 	Duplicates(core.Message) bool
+	// SendsCopy is called just before the second Send of a message.
+	SendsCopy()
 }
 
 // simulated is what the environment of a simulated node has beyond core.Env.
@@ -175,6 +177,7 @@ func (p *endpoint) Send(ctx context.Context, to core.Address, m core.Message) er
 		}
 		err := p.simulatedEndpoint.Send(ctx, to, m)
 		if p.env.director.Duplicates(m) && err == nil {
+			p.env.director.SendsCopy()
 			_ = p.simulatedEndpoint.Send(ctx, to, m) // The role sees only the result of the first Send.
 		}
 		return err //nolint:wrapcheck // the role must get the error unchanged

@@ -93,7 +93,9 @@ type frameChecker interface {
 func (a *Audit) watchFrames(checkers []frameChecker) {
 	f, scratch := new(frame), new(wire.Scratch)
 	a.World.ObserveMessages(func(e sim.Exchange) {
-		if !topo.IsManager(e.Node) && !topo.IsGate(e.Node) {
+		isCopy := a.NextIsCopy
+		a.NextIsCopy = false
+		if isCopy || !topo.IsManager(e.Node) && !topo.IsGate(e.Node) {
 			return
 		}
 		*f = frame{}

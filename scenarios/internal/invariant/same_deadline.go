@@ -23,7 +23,6 @@ type sameDeadline struct {
 	audit    *Audit
 	gates    orderedMap[life, gateTimes]
 	managers orderedMap[life, managerTimes]
-	sent     orderedMap[uint64, bool] // the IDs of calls already checked, since a scenario may send a copy later
 }
 
 // interval bounds a moment on the clock of one node.
@@ -92,7 +91,7 @@ func (c *sameDeadline) checkGate(e sim.Exchange, f *frame) error {
 		g.receive(f, e.Now)
 	case f.kind == replyFrame:
 		return g.checkReply(f, e.Now)
-	case c.isNewRequest(f):
+	case isTimedRequest(f):
 		return g.checkRequest(f, e.Now)
 	}
 	return nil
@@ -107,22 +106,19 @@ func (c *sameDeadline) checkManager(e sim.Exchange, f *frame) error {
 		return m.checkResponse(f, e.Now)
 	case string(f.method) == protocol.MethodRelay:
 		return m.checkClocks(bodyOf[relayTimes](f), e.Now)
-	case c.isNewRequest(f):
+	case isTimedRequest(f):
 		return m.checkRequest(f, e.Now)
 	}
 	return nil
 }
 
-// isNewRequest reports whether a frame is the first copy of a request with a relative time. A preloaded request lacks
-// parts of its body, and cannot be decoded.
-func (c *sameDeadline) isNewRequest(f *frame) bool {
+// isTimedRequest reports whether a frame is a request with a relative time. A preloaded request lacks parts of its
+// body, and cannot be decoded.
+func isTimedRequest(f *frame) bool {
 	switch string(f.method) {
 	case protocol.MethodDispatch, protocol.MethodAdopt, protocol.MethodExtend, protocol.MethodRun,
 		protocol.MethodAttemptExtend, protocol.MethodStreamClose, protocol.MethodNextAttempt:
-		sent := c.sent.get(f.id)
-		isNew := !*sent
-		*sent = true
-		return isNew && f.kind != preloadedFrame
+		return f.kind != preloadedFrame
 	}
 	return false
 }
