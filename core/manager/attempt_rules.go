@@ -108,9 +108,9 @@ func (r *attemptRules) seeksSuccessor() bool {
 // check is called before the manager sleeps.
 func (r *attemptRules) check() {
 	a, j := r.a, r.a.share.job
-	if a.holdsCores != a.state.mayRun() && a.state != stateClosing && a.origin != adoptedEnded {
-		r.Fail("an attempt holds cores while it may run", "%v holds cores: %v, expected %v", a, a.holdsCores,
-			a.state.mayRun())
+	mayRun := a.state.mayRun() || !a.share.opened && !j.ended() // under a new manager, if not under this one
+	if a.holdsCores != mayRun && a.state != stateClosing && a.origin != adoptedEnded {
+		r.Fail("an attempt holds cores while it may run", "%v holds cores: %v, expected %v", a, a.holdsCores, mayRun)
 	}
 	if j.ended() && (a.state <= stateOpened || a.successor != nil && a.successor.next == nil) {
 		r.Fail("nothing of an ended job waits to start", "%v belongs to %v", a, j)

@@ -370,6 +370,25 @@ func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
 	})
 }
 
+// The gate may have opened the attempt, so a new manager would start it beside the other job.
+func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, func(s *stage) {
+			_, err := s.dispatch("j", 2, 5)
+			require.NoError(r, err)
+			s.alive = false
+			s.sleep(20 * time.Second)
+			s.register(1)
+			_, err = s.dispatch("k", 1, 5)
+			require.ErrorIs(r, err, rpc.Busy)
+			_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
+			require.NoError(r, err)
+			_, err = s.dispatch("k", 2, 5)
+			require.NoError(r, err, "the end of the job frees them")
+		})
+	})
+}
+
 func TestADispatchIsAnsweredTheSameAndUnderAStaleTokenNotAtAll(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
