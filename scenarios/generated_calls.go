@@ -246,7 +246,7 @@ func (d director) SendsCopy() {
 
 // visit is a second client that makes each kind of call, about a job of its own, until it is stopped.
 func (r *callsRun) visit(env core.Env, c *client.Client) {
-	for len(r.running) == 0 && r.World.Now() < 5*time.Second {
+	for len(r.running) == 0 && r.World.Now() < 5*time.Second && env.Context().Err() == nil {
 		r.sleep(env, 100*time.Millisecond)
 	}
 	defer r.begin("")()

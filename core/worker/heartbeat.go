@@ -96,6 +96,7 @@ func (w *Worker) managerFailed(c *connection, err error) {
 func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.ManagerReply) {
 	c.failed, c.gateBoot, c.term = 0, reply.GateBoot, reply.Term
 	w.contact.Answered(w.env)
+	w.env.Note(fact.Heartbeat{Answered: true, At: sent}) // in the step that renews the leases: MustDo may wait
 	lost := c.watch.Take(reply.Pulse, sent, w.env.Now())
 	// The machine was suspended for the time lost. That time counts against the leases, as it does at the manager.
 	w.leases.answered.Add(-int64(lost))
@@ -112,7 +113,6 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 		w.commands.Do(func() { w.compareClocks(times, source, received) }) // the next reply has the times again
 	}
 	w.roundTrips.Add(sent, w.env.Now())
-	w.env.Note(fact.Heartbeat{Answered: true, At: sent})
 	w.adoptTimes(c, reply)
 	level, noGate, again := reply.Level, reply.NoGate, c.broken || !c.registered
 	c.registered, c.broken = !w.env.Rare("worker/registers-again"), false
