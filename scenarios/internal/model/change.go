@@ -105,7 +105,7 @@ func (j *job) checkChange(c *change) error {
 	}
 	for _, w := range targets {
 		made := changesOf(c.response.Workflows, w.Name)
-		if j.isSteady(w, c) && (len(made) > 0) != applies(c, w, before) {
+		if j.isSteady(w, c) && (len(made) > 0) != j.applies(c, w, before) {
 			return fmt.Errorf("workflow %s has the changes %v, and gets %v", w.Name,
 				changesOf(before, w.Name), made)
 		}
@@ -141,17 +141,39 @@ func (j *job) requested(c *change) (all []protocol.WorkflowChange) {
 
 // applies reports whether a request changes a workflow, given the earlier changes. A new rate always does, a pause only
 // if the workflow runs, and a resume only if it is paused.
-func applies(c *change, w *protocol.WorkflowSpec, before []protocol.WorkflowChange) bool {
-	changes := changesOf(before, w.Name)
-	paused := len(changes) > 0 && changes[len(changes)-1].Action == load.Pause
+func (j *job) applies(c *change, w *protocol.WorkflowSpec, before []protocol.WorkflowChange) bool {
+	paused, _ := j.isPaused(c.began) // A workflow that starts in a paused job begins paused, and no response says so.
+	if changes := changesOf(before, w.Name); len(changes) > 0 {
+		paused = changes[len(changes)-1].Action == load.Pause
+	}
 	return c.request.Action == load.SetRate || paused == (c.request.Action == load.Resume)
+}
+
+// isPaused reports whether the job as a whole is paused, by the requests that were confirmed before a time. sure is
+// false if that depends on the order of concurrent requests.
+func (j *job) isPaused(before time.Duration) (paused, sure bool) {
+	var pause, other call // the latest start and the latest end of the pauses, and of the other requests
+	for _, c := range j.changes {
+		if c.err != nil || c.ended >= before || c.request.Workflow != "" {
+			continue
+		}
+		last := &other
+		if c.request.Action == load.Pause {
+			last = &pause
+		}
+		last.began, last.ended = max(last.began, c.began), max(last.ended, c.ended)
+	}
+	paused = pause.began > other.ended
+	return paused, paused || pause.ended == 0 || other.began > pause.ended
 }
 
 // isSteady reports whether a workflow certainly ran on all of its workers during a request and until that took effect,
 // and no other request was under way.
 func (j *job) isSteady(w *protocol.WorkflowSpec, c *change) bool {
 	attempts := j.of(w.Name, "")
+	_, sure := j.isPaused(c.began)
 	return j.faults.isUndisturbed(&c.call) && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
+		(sure || len(changesOf(j.confirmed(c.began), w.Name)) > 0) &&
 		!slices.ContainsFunc(j.changes, func(other *change) bool {
 			unknown := other.err != nil && !j.faults.isUndisturbed(&other.call)
 			return other != c && other.began <= c.ended && (other.ended >= c.began || unknown)
@@ -182,7 +204,7 @@ func (j *job) checkRefusedChange(c *change) error {
 	}
 	for _, w := range targets {
 		limited := w.Plan.Closed || w.Target.Iteration != nil && w.Target.Iteration.Rows.Once
-		if !j.isSteady(w, c) || !applies(c, w, before) || limited && c.request.Action != load.Pause ||
+		if !j.isSteady(w, c) || !j.applies(c, w, before) || limited && c.request.Action != load.Pause ||
 			c.request.Action == load.SetRate && c.request.Workflow == "" && len(targets) > 1 {
 			return nil
 		}
