@@ -119,6 +119,20 @@ func TestAChangeCostsTheVerdictOnlyDuringAnOutage(t *testing.T) {
 	}
 }
 
+// The worker returns long before the end, so it follows the change, and its counts add up to the plan.
+func TestAChangeThatIsFollowedLateCostsTheVerdict(t *testing.T) {
+	for _, change := range []plannedAction{
+		{what: setsRate, factor: 2}, {what: setsRate, factor: 0.5}, {what: pausesBriefly, lasts: 12 * time.Second},
+	} {
+		for outageAt, exitCode := range map[float64]int{2.9: 4, 20: 0} {
+			require.Equal(t, exitCode, mustPlayPlan(t, 40, func(p *runPlan) {
+				change.at, p.file.AllowsHoles = 3*time.Second, true
+				p.faults, p.actions = []fault{faultAt(workerStall, outageAt, 8)}, []plannedAction{change}
+			}), "%+v", change)
+		}
+	}
+}
+
 func TestFaultsReachTheCallsOfEachPackage(t *testing.T) {
 	for name, file := range map[string]string{"follow": "guard.go", "rpc": "call.go", "ledger": "memory.go"} {
 		isReached := false

@@ -14,8 +14,8 @@ type Reason uint8
 
 const (
 	NotStarted  Reason = iota // the maximum number of requests was in flight: the generator was saturated
-	CutOff                    // the worker stopped its load because no manager responded
-	Cancelled                 // the job was cancelled, its deadline passed, or a change added it too late
+	CutOff                    // no manager responded to the worker, or a change reached it too late
+	Cancelled                 // the job was cancelled, or its deadline passed
 	WorkerLost                // no worker ran the shard: one was dead, and its successor had not started
 	Reasons                   // the number of reasons in Counts.NotSent: those above
 	NoResources               // the load generator ran out of files, ports or memory; in Counts.NoResources

@@ -107,7 +107,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	a.callContext, a.forget = w.env.WithCancel(w.ctx)
 	a.deadline.Store(int64(now.Add(run.Deadline)))
 	a.changes.offer(run.Plan.Changes)
-	assignment.Gate, assignment.Provided, assignment.Changes = a.mayRelease, a.provide, a.changes.follow
+	assignment.Gate, assignment.Provided, assignment.Changes = a.mayRelease, a.provide, a.followChanges
 	w.attempts = append(w.attempts, a)
 	w.rules.started(a)
 	w.env.Note(fact.LoadAccepted{
@@ -187,15 +187,19 @@ func (a *attempt) finish(err error) {
 	}
 	plan, planned := a.followedPlan()
 	left := planned - min(planned, a.counted.Cumulative.Planned())
-	hasRest := left > 0
-	if plan.Uncounted() || plan.Changed() && !plan.Closed {
+	hasRest, isRepaced := left > 0, plan.Changed() && !plan.Closed
+	if plan.Uncounted() || isRepaced {
 		hasRest = plan.HasRest(a.run.Elapsed + core.Instant(now).Sub(a.began))
 	}
 	a.remainder = a.remainder && hasRest
 	if a.remainder {
 		a.outbox.Leave(now)
 	} else {
-		_ = a.outbox.Skip(now, stats.Cancelled, left) // cannot fail: left is part of the plan
+		why := stats.Cancelled
+		if err == nil && isRepaced { // The plan has run to its end, so only a change that came late has left arrivals.
+			why, left = stats.CutOff, left+a.changes.displaced(plan)
+		}
+		_ = a.outbox.Skip(now, why, left) // cannot fail: left is part of the plan
 		a.outbox.Advance(planned)
 		a.outbox.Finish(now)
 	}

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -12,6 +13,13 @@ import (
 type changes struct {
 	offered  atomic.Pointer[[]load.Change]
 	followed atomic.Pointer[stats.Followed]
+	learned  []learned // The engine's task owns it until the engine has returned.
+}
+
+// learned is a moment at which an engine learned of changes.
+type learned struct {
+	elapsed time.Duration // of the plan
+	next    uint64        // the engine's position in the plan
 }
 
 // offer stores the list of all changes so far if it is longer than the known list: requests may arrive out of order.
@@ -21,13 +29,31 @@ func (c *changes) offer(all []load.Change) {
 	}
 }
 
-// follow implements load.Assignment.Changes.
-func (c *changes) follow(next uint64) []load.Change {
+// followChanges implements load.Assignment.Changes.
+func (a *attempt) followChanges(next uint64) []load.Change {
+	c := &a.changes
 	all := *c.offered.Load()
 	if n := uint32(len(all)); n > c.following().Changes {
 		c.followed.Store(&stats.Followed{Changes: n, From: next})
+		c.learned = append(c.learned, learned{a.run.Elapsed + a.planClock.Now().Sub(a.began), next})
 	}
 	return all
+}
+
+// maxCatchUp is for how long an engine may wait for a changed plan to catch up, without counting that as missed load.
+const maxCatchUp = time.Second
+
+// displaced returns how many arrivals of a plan were not sent at their time, because the engine had used their numbers
+// for load that a change had removed. For example, an engine that misses 10 s of a pause also resumes 10 s late.
+func (c *changes) displaced(plan load.Plan) (n uint64) {
+	counted := uint64(0)
+	for _, at := range c.learned {
+		from, to := max(plan.Due(at.elapsed+maxCatchUp), counted), min(at.next, plan.Arrivals())
+		if from < to {
+			n, counted = n+to-from, to
+		}
+	}
+	return n
 }
 
 func (c *changes) following() stats.Followed {

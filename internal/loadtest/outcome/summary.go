@@ -185,6 +185,9 @@ func (e *Ending) reasonText(r stats.Reason) string {
 	case stats.NotStarted:
 		return "too many requests were in flight already"
 	case stats.CutOff:
+		if len(e.Status.Changes) > 0 {
+			return "a change of the load reached their worker too late, or its manager did not respond"
+		}
 		return "the worker stopped, because its manager did not respond"
 	case stats.Cancelled:
 		if len(e.Status.Changes) > 0 {

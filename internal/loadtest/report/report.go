@@ -289,7 +289,7 @@ func endingsOf(d *results.Document) (out []ending) {
 func reason(name string) string {
 	if text, known := map[string]string{
 		"not_started": "too many requests were in flight already", "no_resources": "no files, ports or memory left",
-		"cancelled": "the job ended first", "cut_off": "the worker had lost its manager",
+		"cancelled": "the job ended first", "cut_off": "the worker had lost its manager, or missed a change",
 		"worker_lost": "a worker was lost", "not_run": "the workflow never started",
 	}[name]; known {
 		return text

@@ -106,10 +106,9 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	}
 	allowed := [stats.Reasons]bool{stats.NotStarted: true}
 	switch f.State {
-	// Cancelled arrivals are allowed if a rate change added them before the worker learned of it, or if they are
-	// iterations of a closed plan for which no time was left.
 	case protocol.EndCompleted:
-		allowed[stats.Cancelled] = plan.Closed || c.audit.Model.MayChange(f.Stream.Job)
+		allowed[stats.Cancelled] = plan.Closed                        // iterations for which no time was left
+		allowed[stats.CutOff] = c.audit.Model.MayChange(f.Stream.Job) // the worker has learned of a change too late
 	case protocol.EndCutOff, protocol.EndLeft:
 		// Closed and changed plans last until their time is over, so they may be cut off with no arrivals left.
 		if !f.Rest && !plan.Closed && !c.audit.Model.MayChange(f.Stream.Job) {

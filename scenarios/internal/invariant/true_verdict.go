@@ -30,7 +30,7 @@ func (c *trueVerdict) Observe(check.Observation) error { return nil }
 func (c *trueVerdict) End() error {
 	for _, x := range c.audit.exits {
 		seen := c.audit.logOf(&x)
-		err := errors.Join(x.checkCode(&seen), x.checkCompared(&seen))
+		err := errors.Join(x.checkCode(&seen), x.checkLoad(&seen), x.checkCompared(&seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
 			err = errors.Join(x.checkDecided(), x.checkSeries(&seen), x.checkClocks(seen.workers))
 		}
@@ -65,6 +65,16 @@ func (x *exit) checkCode(seen *targetLog) error {
 	}
 	if !isFailure && x.document.ExitCode == exitcode.Failed {
 		return fmt.Errorf("all thresholds hold at the target; it is %s %s", x.document.State, x.document.Message)
+	}
+	return nil
+}
+
+// checkLoad requires that the target of a passed run has had the planned load. Each of three thresholds allows 1 % less.
+func (x *exit) checkLoad(seen *targetLog) error {
+	if lines := x.document.Reconciliation; x.document.ExitCode == exitcode.OK && len(lines) > 0 {
+		if planned := lines[len(lines)-1].Planned; float64(len(seen.requests)) < 0.97*float64(planned) {
+			return fmt.Errorf("the target has had %d of %d planned requests", len(seen.requests), planned)
+		}
 	}
 	return nil
 }
