@@ -114,7 +114,7 @@ func (h *history) exceeds(l limit) bool {
 		reachedBy := l.reachedBy
 		// The gate waits for a straggler after one long silence of its datacenter, but not through further short ones.
 		if reachedBy == oneWorker && len(e.outages) > 1 {
-			reachedBy |= straggling
+			reachedBy |= straggling | workerLink
 		}
 		first := slices.IndexFunc(e.outages, func(o interval) bool { return o.interrupts&reachedBy != 0 })
 		if first < 0 {

@@ -87,7 +87,11 @@ func (f fault) outage(from time.Duration, shape topo.Shape) interval {
 	if shape.Gates > 0 && f.interrupts&leadership != 0 {
 		lasts = max(lasts, gateFailover)
 	}
-	return interval{invariant.Period{From: from, Until: from + lasts}, f.class, f.interrupts}
+	interrupts := f.interrupts
+	if len(f.pieces) > 0 && !f.isWhole && interrupts&workerLink != 0 {
+		interrupts |= oneWorker // While the fault pauses, some workers may get through and others not.
+	}
+	return interval{invariant.Period{From: from, Until: from + lasts}, f.class, interrupts}
 }
 
 // injection is a fault, or a piece of it, that is being injected.
