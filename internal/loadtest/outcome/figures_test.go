@@ -116,6 +116,39 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 	}
 }
 
+func TestAnAbortIsNotRefutedByAResultThatMayBeOlder(t *testing.T) {
+	const lacks = "results were late at the abort, and the result lacks some requests, so it cannot confirm the figure"
+	for name, c := range map[string]struct {
+		state   protocol.JobState
+		lacking stats.Line
+		code    int
+		meaning string
+	}{
+		"no result": {
+			protocol.JobRunning, stats.Line{}, exitcode.Incomplete,
+			"no result has come: this figure is from the abort, and the others may be older",
+		},
+		"a lost worker": {protocol.JobCancelled, stats.Line{Unknown: 9}, exitcode.Unreliable, lacks},
+		"lost users":    {protocol.JobCancelled, stats.Line{Uncounted: true}, exitcode.Unreliable, lacks},
+		"a silent one":  {protocol.JobCancelled, stats.Line{Missing: 9}, exitcode.Unreliable, lacks},
+		"refused":       {protocol.JobCancelled, stats.Line{Refused: stats.Counts{OK: 9}}, exitcode.Unreliable, lacks},
+		"all requests": {
+			protocol.JobCancelled, stats.Line{}, exitcode.Unreliable,
+			"results were late at the abort, and with them the figure is 12.5%",
+		},
+	} {
+		e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 20% or abort")
+		aborted := (&figures{counts: stats.Counts{Failed: 10}}).judge(&thresholds.Conditions[0])
+		c.lacking.Applied = e.Result.Books.Sum.Applied
+		e.Result.State, e.Result.Books.Sum, e.Aborted, e.ByInterim = c.state, c.lacking, &aborted, true
+		e.Judge(thresholds)
+		want := aborted
+		want.Undecided, want.Meaning = c.state.Terminal(), c.meaning
+		require.Equal(t, want, e.Thresholds[len(e.Thresholds)-1], name)
+		require.Equal(t, c.code, e.ExitCode(), name)
+	}
+}
+
 func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	e := withHole(true)
 	e.Result.State, e.Result.Incident = protocol.JobTimeout, &incident.Record{}

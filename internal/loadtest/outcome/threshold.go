@@ -43,19 +43,12 @@ func Judge(r *protocol.JobResult, t threshold.Set, course *series.Recorder) []re
 	return all
 }
 
-// Judge compares the result with the job's thresholds. The threshold that aborted the job stays crossed, even if its
-// figure has recovered since. If it has recovered and some results arrived late, it is undecided: their absence may
-// have caused the abort.
+// Judge compares the result with the job's thresholds.
 func (e *Ending) Judge(t threshold.Set) {
 	e.Thresholds = Judge(e.Result, t, e.Course)
 	for i, final := range e.Thresholds {
-		if e.Aborted == nil || final.Condition() != e.Aborted.Condition() {
-			continue
-		}
-		e.Thresholds[i] = *e.Aborted
-		if (!final.Crossed || final.Undecided) && (e.Result.LateEntries > 0 || e.ByInterim) && !e.stillHung(t) {
-			e.Thresholds[i].Undecided = true
-			e.Thresholds[i].Meaning = "results were late at the abort, and with them the figure is " + final.Seen
+		if e.Aborted != nil && final.Condition() == e.Aborted.Condition() {
+			e.Thresholds[i] = e.judgeAbort(t, final)
 		}
 	}
 	e.doubtGenerator(t)
@@ -65,6 +58,27 @@ func (e *Ending) Judge(t threshold.Set) {
 		})
 		return isOfResponses && v.Crossed && !v.Undecided && !v.Unmeasured
 	})
+}
+
+// judgeAbort returns the threshold that aborted the job. It keeps its figure and stays crossed, even if final, the
+// same threshold judged by the result, holds. It is then undecided if some results arrived late: their absence may have
+// caused the abort. Only a result with all requests is known to be newer than the totals of the abort.
+func (e *Ending) judgeAbort(t threshold.Set, final results.Threshold) results.Threshold {
+	aborted, sum := *e.Aborted, &e.Result.Books.Sum
+	wereLate := e.Result.LateEntries > 0 || e.ByInterim
+	switch {
+	case !e.Result.State.Terminal():
+		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be older"
+	case !wereLate, final.Crossed && !final.Undecided, e.stillHung(t):
+	case sum.Unknown > 0, sum.Uncounted, sum.Missing > 0, sum.Refused.Sent() > 0:
+		aborted.Undecided = true
+		aborted.Meaning = "results were late at the abort, and the result lacks some requests, " +
+			"so it cannot confirm the figure"
+	default:
+		aborted.Undecided = true
+		aborted.Meaning = "results were late at the abort, and with them the figure is " + final.Seen
+	}
+	return aborted
 }
 
 // stillHung reports whether hanging requests have aborted the job, and still break the threshold now that all late
@@ -88,9 +102,11 @@ func (e *Ending) doubtGenerator(t threshold.Set) {
 	}
 	known, judged := evidenceOf(e.Result, t.WarmUp, e.Course), e.Thresholds[len(e.Thresholds)-len(t.Conditions):]
 	for i := range judged {
-		if judged[i].Crossed && !judged[i].Undecided {
-			judged[i].Meaning = known.generatorDoubt(&t.Conditions[i], t.SendLagP99)
-			judged[i].Undecided = judged[i].Meaning != ""
+		if !judged[i].Crossed || judged[i].Undecided {
+			continue
+		}
+		if doubt := known.generatorDoubt(&t.Conditions[i], t.SendLagP99); doubt != "" {
+			judged[i].Meaning, judged[i].Undecided = doubt, true
 		}
 	}
 }
