@@ -141,6 +141,9 @@ func (e *evidence) generatorDoubt(c *threshold.Condition, maxDelay time.Duration
 // the same whether or not they belong to the warm-up; otherwise it is undecided.
 func (e *evidence) judge(c *threshold.Condition) results.Threshold {
 	f := figuresOf(c, e.course, e.measured, e.figures)
+	if c.Selector != "" {
+		f.unplaced, _ = f.unplaced.Add(unassigned(e.result)) // cannot overflow: the result has both
+	}
 	out := f.judge(c)
 	if e.warmUp > 0 && out.Unmeasured && !f.pooled {
 		out.Seen += " after the warm-up"

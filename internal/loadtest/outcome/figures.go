@@ -246,12 +246,32 @@ func repeated(d time.Duration, n uint64) *stats.Sketch {
 	return sum
 }
 
+// hasShards reports whether a result has the gate's accounting by shard. A result that a client has made of the pushes
+// so far has none. Its sum is from the last status, and its running workflows are from the windows.
+func hasShards(r *protocol.JobResult) bool { return len(r.Books.Lines) > 0 }
+
+// unassigned returns the requests that the sum of a result has, but none of its workflows.
+func unassigned(r *protocol.JobResult) stats.Counts {
+	if hasShards(r) {
+		return stats.Counts{}
+	}
+	var assigned stats.Counts
+	for i := range r.Workflows {
+		assigned, _ = assigned.Add(r.Workflows[i].InRequests().Counts) // cannot overflow: the gate has made the sum
+	}
+	return beyond(sumOf(r).Applied, assigned)
+}
+
 // accounted returns the counts of a part's requests, and how many were planned.
 func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, planned uint64) {
+	if !hasShards(r) && of.Workflow == "" && of.Datacenter == "" {
+		sum := sumOf(r)
+		return sum.Applied, sum.Planned
+	}
 	iterate := map[string]bool{}
 	for i := range r.Workflows {
 		w := &r.Workflows[i]
-		if of.Workflow != "" && w.Workflow != of.Workflow || !w.HasIterations() {
+		if of.Workflow != "" && w.Workflow != of.Workflow || hasShards(r) && !w.HasIterations() {
 			continue
 		}
 		requests := w.InRequests().Counts

@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -87,6 +88,39 @@ func TestAnUndecidedThresholdShowsItsRangeAndCause(t *testing.T) {
 	require.Contains(t, e.Summary(false), "? errors < 1  0 to 10\n")
 	require.Contains(t, e.Summary(false), "no verdict: requests are counted, but it is not known when they were sent")
 	require.InDelta(t, 10, e.Document().Throughput, 0.01, "with the responses in no window")
+}
+
+// unfinished is like withHole, for a result that a client has made of the pushes: the sum is from the last status, the
+// workflow is from the windows, and there is no accounting by shard.
+func unfinished() *Ending {
+	e := withHole(false)
+	r := e.Result
+	r.State, r.Books.Lines, r.Measures = protocol.JobRunning, nil, e.Course.Windowed().Measures
+	r.Planned, r.Books.Sum.Planned, r.Books.Sum.Unknown = 400, 400, 300
+	counts := stats.Counts{OK: 90}
+	r.Workflows = []protocol.WorkflowResult{{
+		Workflow: "wf", Totals: counts, Latency: r.Measures.Latency,
+		Datacenters: []protocol.DatacenterEnd{{Datacenter: "dc-a", Totals: counts}},
+	}}
+	return e
+}
+
+func TestWithoutAFinalResultThresholdsCountWhatWasReported(t *testing.T) {
+	for text, want := range map[string]string{
+		"error_rate < 20%":       "✓ error_rate < 20% 10% ",
+		"errors < 5":             "✗ errors < 5 10 ",
+		"success_rate > 80%":     "✓ success_rate > 80% 90% ",
+		"requests > 50":          "✓ requests > 50 100 ",
+		"error_rate{wf} < 20%":   "✓ error_rate{wf} < 20% 0% ",
+		"requests{dc-a} > 50":    "✓ requests{dc-a} > 50 90 ",
+		"error_rate{dc-a} < 5%":  "? error_rate{dc-a} < 5% 0% to 10% ", // the failures are in no window
+		"errors{wf, dc-a} <= 10": "✓ errors{wf, dc-a} <= 10 0 ",
+	} {
+		e := unfinished()
+		e.Judge(conditions(t, 0, text))
+		require.Contains(t, strings.Join(strings.Fields(e.Summary(false)), " "), want)
+		require.Equal(t, exitcode.Incomplete, e.ExitCode())
+	}
 }
 
 func TestHolesInTheSeriesAreNoFailureOfTheTarget(t *testing.T) {
