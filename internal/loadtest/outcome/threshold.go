@@ -123,7 +123,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	for reason, n := range sum.NotSentByReason() {
 		notSent[reason] = n
 	}
-	lost := notSent[stats.WorkerLost] + notSent[stats.CutOff] + notSent[stats.NotRun]
+	lost := notSent[stats.WorkerLost] + notSent[stats.CutOff] + less(notSent[stats.NotRun], cancelledBeforeStart(r))
 	whyLost := "too many requests were not sent: workers were lost, or never started them"
 	if refused := sum.Refused.Sent(); refused > 0 { // Their responses are in no figure, and may hide any failure.
 		lost, whyLost = lost+refused, "too many requests were not sent or not measured: workers were lost"
@@ -147,6 +147,25 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		share(r, noResources, t.NoResources, notSent[stats.NoResources],
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
+}
+
+// cancelledBeforeStart returns the arrivals of the workflows that had started nowhere when the job was cancelled. In a
+// workflow that has started, load that was not run has another cause, such as a datacenter that has refused it.
+func cancelledBeforeStart(r *protocol.JobResult) (n uint64) {
+	for i := range r.Workflows {
+		w := &r.Workflows[i]
+		started := slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.Whole })
+		var notRun uint64
+		for k := range r.Books.Lines {
+			if l := &r.Books.Lines[k]; l.Workflow == w.Workflow {
+				notRun, started = notRun+l.NotRun, started || l.NotRun < l.Planned
+			}
+		}
+		if w.State == protocol.EndCancelled && !started {
+			n += notRun
+		}
+	}
+	return n
 }
 
 // share compares n arrivals, as a share of the planned ones, with a limit.
