@@ -105,7 +105,7 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 	ctx, giveUp := c.env.WithCancel(ctx)
 	defer giveUp()
 	var refused refusals
-	var mayBeAccepted bool
+	var tried tries
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
 		ctx, cancel, err := c.node.Preload(ctx, gate, core.High, &submit.Spec)
@@ -114,20 +114,34 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 			submitted, err = rpc.Call[protocol.Submitted](ctx, c.node, gate, core.High, protocol.MethodSubmit, &submit)
 			err = seekLeader(ctx, c, core.High, protocol.MethodSubmit, &submit, &submitted, err)
 		}
-		mayBeAccepted = mayBeAccepted || errors.Is(err, core.ErrIndefinite)
+		tried.add(err)
 		c.gates.Called(gate, err)
 		if refused.add(err) == c.gates.Len() {
 			giveUp() // the certificate check has failed with every gate, so a retry cannot help
 		}
 		return err
 	}, c.mayRetry)
-	if mayBeAccepted && errors.Is(err, core.ErrDefinite) && !rpc.IsPermanent(err) {
-		err = &rpc.CallError{To: c.gates.Current(), Method: protocol.MethodSubmit, Cause: errors.Unwrap(err)}
-	}
 	if err != nil {
-		return submitted, fmt.Errorf("client: submit %q to %s: %w", spec.Name, c.config.Gate, err)
+		return submitted, fmt.Errorf("client: submit %q to %s: %w", spec.Name, c.config.Gate, tried.failure(err))
 	}
 	return submitted, nil
+}
+
+// tries records whether any try of a request may have had an effect.
+type tries struct{ mayHaveEffect bool }
+
+func (t *tries) add(err error) {
+	t.mayHaveEffect = t.mayHaveEffect || errors.Is(err, core.ErrIndefinite)
+}
+
+// failure returns the error of the request, given the error of its last try. Only a permanent refusal settles the
+// earlier tries: a gate that is busy, stands by or cannot be reached says nothing about them.
+func (t *tries) failure(last error) error {
+	var call *rpc.CallError
+	if !t.mayHaveEffect || rpc.IsPermanent(last) || !errors.As(last, &call) {
+		return last
+	}
+	return &rpc.CallError{To: call.To, Method: call.Method, Cause: call.Cause}
 }
 
 // refusals counts the gates in a row that have refused this client's certificate, or whose certificate the client has
@@ -199,19 +213,22 @@ func (c *Client) KeptFile(ctx context.Context, job string) (file []byte, err err
 
 // Cancel asks the gate to cancel a job, and retries until it is known whether the gate will. It is idempotent. The
 // error is the gate's refusal (rpc.NotFound, rpc.Invalid), or the error of the last try when Config.SubmitTries is
-// reached or ctx ends: then it is not known whether the job will be cancelled.
+// reached or ctx ends: then it is not known whether the job will be cancelled. It matches core.ErrIndefinite if the
+// gate may have accepted any of the tries.
 func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cancelling, error) {
 	var answer protocol.Cancelling
 	cancel := protocol.Cancel{Job: job, Reason: reason}
+	var tried tries
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
 		answer, err = rpc.Call[protocol.Cancelling](ctx, c.node, gate, core.Critical, protocol.MethodCancel, &cancel)
 		err = seekLeader(ctx, c, core.Critical, protocol.MethodCancel, &cancel, &answer, err)
+		tried.add(err)
 		c.gates.Called(gate, err)
 		return err
 	}, c.mayRetry)
 	if err != nil {
-		return answer, fmt.Errorf("client: cancel %s: %w", job, err)
+		return answer, fmt.Errorf("client: cancel %s: %w", job, tried.failure(err))
 	}
 	c.env.Note(fact.CancelAnswered{Job: job, Accepted: answer.Accepted, State: answer.State})
 	return answer, nil
@@ -219,21 +236,24 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 
 // Change asks the gate to change the load of a running job, and retries like Cancel; it is made at most once. Without a
 // Key, it chooses one. The error is the gate's refusal (rpc.NotFound, rpc.Invalid, rpc.Conflict, rpc.NotPermitted;
-// rpc.UnknownMethod from a gate of an earlier version), or the error of the last try.
+// rpc.UnknownMethod from a gate of an earlier version), or the error of the last try. It matches core.ErrIndefinite if
+// the change may still take effect.
 func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.Changed, error) {
 	var answer protocol.Changed
 	if change.Key == 0 {
 		change.Key = c.env.Rand().Uint64() | 1
 	}
+	var tried tries
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
 		answer, err = rpc.Call[protocol.Changed](ctx, c.node, gate, core.High, protocol.MethodChange, &change)
 		err = seekLeader(ctx, c, core.High, protocol.MethodChange, &change, &answer, err)
+		tried.add(err)
 		c.gates.Called(gate, err)
 		return err
 	}, c.mayRetry)
 	if err != nil {
-		return answer, fmt.Errorf("client: change %s: %w", change.Job, err)
+		return answer, fmt.Errorf("client: change %s: %w", change.Job, tried.failure(err))
 	}
 	return answer, nil
 }

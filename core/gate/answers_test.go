@@ -236,7 +236,7 @@ ledger is late
   job.subscribe      -
   job.status         -
   job.list           ok
-  job.cancel         busy | - | -
+  job.cancel         internal error | - | -
   job.change         -
   manager.register   ok
   manager.heartbeat  ok
@@ -265,11 +265,11 @@ has learnt of the claim
   to all requests    stands by
 
 ledger is full
-  job.submit         busy
+  job.submit         internal error | internal error | busy
   job.subscribe      busy
   job.status         busy
   job.list           ok
-  job.cancel         busy
+  job.cancel         internal error | busy | busy
   job.change         busy
   manager.register   ok
   manager.heartbeat  ok

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate/internal/store"
 	"github.com/windtunnel/windtunnel/core/ledger"
@@ -256,7 +257,7 @@ func TestACancellationThatCannotBeStoredStopsTheLoad(t *testing.T) {
 			s.sleep(time.Second)
 			for range 2 {
 				_, err := call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
-				require.ErrorIs(r, err, rpc.Busy)
+				require.ErrorIs(r, err, core.ErrIndefinite)
 				require.ErrorContains(r, err, "is being stopped, but")
 				require.ErrorContains(r, err, ledger.ErrFull.Error())
 				s.sleep(time.Second)

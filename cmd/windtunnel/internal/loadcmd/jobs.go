@@ -85,6 +85,28 @@ func (f *gateFlags) awaitLeader(
 	}
 }
 
+// doubt records whether a request may have an effect although it has failed. A command repeats its request while no
+// gate leads, and the last error says nothing about the earlier tries.
+type doubt struct{ exists bool }
+
+// note records the error of a try, and returns it.
+func (d *doubt) note(err error) error {
+	d.exists = d.exists || errors.Is(err, core.ErrIndefinite)
+	return err
+}
+
+// explain adds advice to the last error of a request, unless the request certainly has no effect.
+func (d *doubt) explain(err error, advice string) error {
+	if err == nil || !d.exists || rpc.IsPermanent(err) {
+		return err
+	}
+	explained := fmt.Errorf("%w. %s", err, advice)
+	if coded := new(exitcode.Error); errors.As(err, &coded) { // only the text inside an exit code is printed
+		return exitcode.With(coded.Code, explained)
+	}
+	return explained
+}
+
 // StatusCommand shows the state of a job.
 type StatusCommand struct {
 	jobFlags
@@ -135,7 +157,8 @@ type CancelCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (CancelCommand) Help() string {
-	return "Exit codes: 0 the job ends CANCELLED, 1 it had ended before, 2 the gate has no such job, 3 no response."
+	return "Exit codes: 0 the job ends CANCELLED, 1 it had ended before, 2 the gate has no such job, 3 not " +
+		"confirmed: the job may still be cancelled, which `windtunnel status JOB` shows."
 }
 
 // Run executes the command.
@@ -145,21 +168,23 @@ func (k *CancelCommand) Run(c *commandIO) error {
 			fmt.Errorf("--reason has %d bytes, must have at most %d", len(k.Reason), maxReason))
 	}
 	k.findGate()
-	err := k.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
-		answer, err := gateClient.Cancel(ctx, k.Job, k.Reason)
-		switch {
-		case err != nil:
-			return err
-		case !answer.Accepted:
-			return exitcode.With(exitcode.Failed, fmt.Errorf("job %s had ended before: %s", k.Job, answer.State))
-		}
-		c.Printf("job %s is cancelled (it was %s)\n", k.Job, answer.State)
-		return nil
+	var answer protocol.Cancelling
+	var unknown doubt
+	err := k.withClient(c, func(ctx context.Context, gateClient *client.Client) (err error) {
+		answer, err = gateClient.Cancel(ctx, k.Job, k.Reason)
+		return unknown.note(err)
 	})
-	if errors.Is(err, rpc.StandBy) {
+	switch {
+	case errors.Is(err, rpc.StandBy):
 		return follow.Unconfirmed(k.Job, err)
+	case err != nil:
+		return unknown.explain(err, fmt.Sprintf("The job may still be cancelled: repeat the command, or see "+
+			"`windtunnel status %s`", k.Job))
+	case !answer.Accepted:
+		return exitcode.With(exitcode.Failed, fmt.Errorf("job %s had ended before: %s", k.Job, answer.State))
 	}
-	return err
+	c.Printf("job %s is cancelled (it was %s)\n", k.Job, answer.State)
+	return nil
 }
 
 // FollowCommand shows a job that was submitted earlier.

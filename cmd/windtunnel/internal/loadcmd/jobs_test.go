@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 func TestACommandWaitsUntilOneOfSeveralGatesLeads(t *testing.T) {
@@ -34,6 +35,28 @@ func TestACommandWaitsUntilOneOfSeveralGatesLeads(t *testing.T) {
 	require.ErrorContains(t, remote.GateFailure("127.0.0.1:1", standsBy), "give --gate the addresses of all gates")
 	interrupt()
 	require.ErrorIs(t, flags.awaitLeader(c, nil, request, standsBy), rpc.StandBy, "it is not asked any more")
+}
+
+func TestAGateHasRefusedOnlyARequestWithoutEffect(t *testing.T) {
+	err := &rpc.CallError{Definite: true, Cause: rpc.Errorf(rpc.Busy, "no room")}
+	require.EqualError(t, remote.GateFailure("g:1", err), "the gate at g:1 refused: no room")
+	err.Definite = false
+	require.EqualError(t, remote.GateFailure("g:1", err), "the gate at g:1 reports: no room")
+}
+
+func TestAdviceIsGivenIfAnyTryMayHaveAnEffect(t *testing.T) {
+	var unknown doubt
+	busy := &rpc.CallError{To: "g:1", Method: "m", Definite: true, Cause: rpc.Busy}
+	require.Same(t, busy, unknown.explain(unknown.note(busy), "Look"))
+	_ = unknown.note(&rpc.CallError{Cause: rpc.StandBy})
+	require.EqualError(t, unknown.explain(unknown.note(busy), "Look"), "call m of g:1: busy. Look")
+	var said strings.Builder
+	interrupted := unknown.explain(exitcode.With(exitcode.Cancelled, context.Canceled), "Look")
+	require.Equal(t, exitcode.Cancelled, (&console.Console{Err: &said}).ExitCode(interrupted))
+	require.Contains(t, said.String(), "context canceled. Look")
+	conflict := rpc.Errorf(rpc.Conflict, "not paused")
+	require.Same(t, conflict, unknown.explain(unknown.note(conflict), "Look"))
+	require.NoError(t, unknown.explain(nil, "Look"))
 }
 
 func TestAFollowedJobIsDatedByItsAcceptance(t *testing.T) {

@@ -31,8 +31,9 @@ type SetCommand struct {
 func (SetCommand) Help() string {
 	return "The change takes effect after a second, and is recorded in the result. A job of `windtunnel run` on this " +
 		"machine needs no --gate.\n\n" +
-		"Exit codes: 0 changed, 1 the job cannot be changed so now, 2 the gate has no such job, 3 no response or not " +
-		"permitted."
+		"Exit codes: 0 changed, 1 the job cannot be changed so now, 2 the gate has no such job, 3 not permitted " +
+		"or not confirmed. A change that is not confirmed may still take effect, for example when the gate can write " +
+		"its ledger again. `windtunnel status JOB` then lists it."
 }
 
 // change returns the request for the gate.
@@ -78,6 +79,7 @@ func (s *SetCommand) Run(c *commandIO) error {
 	}
 	change.Key = rand.Uint64() | 1 // an idempotency key, reused if the request is repeated for another gate
 	s.findGate()
+	var unknown doubt
 	err = s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		lines, err := changeJob(ctx, core.Address(s.Gate), gateClient, change)
 		// The rate was validated above, so the gate refuses it only because the job has several workflows.
@@ -87,12 +89,18 @@ func (s *SetCommand) Run(c *commandIO) error {
 		for _, line := range lines {
 			c.sayf("%s\n", line)
 		}
-		return err
+		return unknown.note(err)
 	})
 	if errors.Is(err, rpc.Conflict) {
 		return exitcode.With(exitcode.Failed, err)
 	}
-	return err
+	return unknown.explain(err, adviceForUnknownChange(s.Job))
+}
+
+// adviceForUnknownChange says what to do about a change that is neither confirmed nor refused.
+func adviceForUnknownChange(job string) string {
+	return fmt.Sprintf("The change may still take effect: once the gate works again, `windtunnel status %s` lists it "+
+		"if it has", job)
 }
 
 // changeJob changes a job, and returns what has changed, in lines.
@@ -109,9 +117,8 @@ func changeJob(
 			"which cannot change a job: upgrade the gate", gate), err)
 	case errors.As(err, &refused) && (refused.Code == rpc.Conflict || refused.Code == rpc.Invalid):
 		err = remote.Sentence(refused.Detail, err)
-	case errors.Is(err, core.ErrIndefinite), errors.Is(err, context.DeadlineExceeded):
-		err = remote.Sentence(fmt.Sprintf("no response from the gate at %s: `windtunnel status` shows "+
-			"whether it has made the change", gate), err)
+	case refused == nil && errors.Is(err, core.ErrIndefinite):
+		err = remote.Sentence(fmt.Sprintf("no response from the gate at %s", gate), err)
 	}
 	return outcome.ChangeLines(answer.Workflows), remote.GateFailure(gate, err)
 }
@@ -130,6 +137,8 @@ func controlOf(gate core.Address, gateClient *client.Client, job string) web.Con
 		}
 		ctx, cancel := context.WithTimeout(ctx, remote.ResponseTimeout(gate))
 		defer cancel()
-		return changeJob(ctx, gate, gateClient, change)
+		var unknown doubt
+		lines, err := changeJob(ctx, gate, gateClient, change)
+		return lines, unknown.explain(unknown.note(err), adviceForUnknownChange(job))
 	}
 }

@@ -50,6 +50,8 @@ func GateFailure(gate core.Address, err error) error {
 	case errors.As(err, &remote) && remote.Code == rpc.StandBy:
 		text = fmt.Sprintf("the gate at %s stands by, and %s: give --gate the addresses of all gates", gate,
 			remote.Detail)
+	case errors.As(err, &remote) && errors.Is(err, core.ErrIndefinite):
+		text = fmt.Sprintf("the gate at %s reports: %s", gate, remote.Detail)
 	case errors.As(err, &remote):
 		text = fmt.Sprintf("the gate at %s refused: %s", gate, remote.Detail)
 	case errors.As(err, &unreachable):

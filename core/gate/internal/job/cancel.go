@@ -7,7 +7,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
@@ -33,8 +32,7 @@ func (j *Job) cancel(reason string) {
 	accepted := j.takeCancel(cmp.Or(reason, "by its client"))
 	var unstored error
 	if accepted {
-		unstored = rpc.Errorf(rpc.Busy, "the load of job %s is being stopped, but its cancellation is not "+
-			"stored: the gate cannot write its ledger%s", j.id, causeOf(j.now.Failure))
+		unstored = j.unconfirmed("the load of job %s is being stopped, but its cancellation is not stored")
 	}
 	if j.effects.Refusal != nil {
 		j.effects.Refusal = cmp.Or(unstored, j.effects.Refusal)
@@ -48,14 +46,6 @@ func (e Stop) apply(j *Job) {
 	if j.stage < Stopping {
 		j.takeCancel(cmp.Or(e.Reason, "by its client"))
 	}
-}
-
-// causeOf returns an error as the end of a sentence, or "".
-func causeOf(err error) string {
-	if err == nil {
-		return ""
-	}
-	return ": " + err.Error()
 }
 
 func (j *Job) takeCancel(reason string) (accepted bool) {

@@ -17,18 +17,28 @@ import (
 const maxChanges = 1024
 
 func (e Change) apply(j *Job) {
-	j.effects.Refusal = j.cannotPromise()
-	if j.effects.Refusal == nil {
+	made, isRetry := j.madeBy(e.Key)
+	switch refusal := j.cannotPromise(); {
+	case refusal != nil && isRetry:
+		j.effects.Refusal = j.unconfirmed("the change of job %s is accepted, but may not be stored")
+	case refusal != nil:
+		j.effects.Refusal = refusal
+	case isRetry:
+		j.answer(&protocol.Changed{Workflows: made}, nil)
+	default:
 		j.answer(j.change(e))
 	}
 }
 
+// madeBy returns the changes that the request with a key has made, and whether it was accepted. A pause of workflows
+// that have not started is accepted without a change.
+func (j *Job) madeBy(key uint64) (made []protocol.WorkflowChange, accepted bool) {
+	made = slices.DeleteFunc(slices.Clone(j.changes), func(c protocol.WorkflowChange) bool { return c.Key != key })
+	return made, len(made) > 0 || slices.Contains(j.pause.keys, key)
+}
+
 // change changes the plans of all workflows that a request is about, or of none.
 func (j *Job) change(e Change) (*protocol.Changed, error) {
-	made := slices.DeleteFunc(slices.Clone(j.changes), func(c protocol.WorkflowChange) bool { return c.Key != e.Key })
-	if len(made) > 0 || slices.Contains(j.pause.keys, e.Key) {
-		return &protocol.Changed{Workflows: made}, nil // the answer was lost
-	}
 	if _, known := j.accounting.Behind(); !known && j.stage == Active && j.isRunning() {
 		return nil, rpc.Errorf(rpc.Busy, "no worker of job %s has reported to this gate yet", j.id)
 	}
@@ -36,6 +46,7 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 	if err != nil {
 		return nil, err
 	}
+	var made []protocol.WorkflowChange
 	for _, w := range workflows {
 		c := load.Change{At: j.changeAt(w), Action: e.Action, Rate: e.Rate}
 		if err := j.checkChange(w, c); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/rows"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -52,6 +53,27 @@ func TestAChangeIsMadeOnceAndSurvivesTheGate(t *testing.T) {
 	adopt := b.step(ManagerReplaced{"dc"}).Calls[0].Requests[0].Body.(*protocol.Adopt)
 	require.Equal(t, want, adopt.Shares[0].Workflow.Plan.Changes)
 	require.EqualValues(t, 700, b.accountingOf().Planned)
+}
+
+func TestARequestThatHasHadItsEffectGetsNoDefiniteRefusal(t *testing.T) {
+	isDefinite := func(b *rig, e Event) bool {
+		var code rpc.Code
+		require.ErrorAs(t, b.step(e).Refusal, &code)
+		return code.Definite()
+	}
+	for _, in := range []protocol.Change{faster, pause} {
+		b := running(t, longer)
+		first := b.step(changeEvent(in, 7))
+		b.world.Failure = errFull
+		require.False(t, isDefinite(b, changeEvent(in, 7)), "the change waits for the ledger")
+		require.True(t, isDefinite(b, changeEvent(faster, 8)), "a new change is not made")
+		require.False(t, isDefinite(b, Submitted{}), "the job exists")
+		require.True(t, isDefinite(b, Submitted{Refusal: rpc.Conflict}), "the key is another job's")
+		require.False(t, isDefinite(b, Request{&protocol.Cancel{}}), "the load is stopped")
+		b.world.Failure = nil
+		require.Equal(t, first.Answer.Body, b.step(changeEvent(in, 7)).Answer.Body)
+		require.Len(t, b.changes, 1)
+	}
 }
 
 func TestWhatCannotBeChangedIsRefused(t *testing.T) {

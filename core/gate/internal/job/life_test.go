@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
@@ -103,7 +104,7 @@ func (b *rig) cell(stage Stage, revision uint64) string {
 			parts = append(parts, name(answer))
 		}
 		if e.Refusal != nil {
-			parts = append(parts, "busy")
+			parts = append(parts, map[bool]string{true: "busy", false: "unconfirmed"}[errors.Is(e.Refusal, rpc.Busy)])
 		}
 		for _, call := range e.Calls {
 			for _, m := range call.Requests {

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
@@ -135,11 +136,15 @@ func (j *Job) transition() (changed bool) {
 }
 
 func (e Submitted) apply(j *Job) {
-	j.effects.Refusal = j.cannotPromise()
-	if j.effects.Refusal == nil {
+	switch refusal := j.cannotPromise(); {
+	case refusal == nil:
 		j.answer(&protocol.Submitted{
 			Job: j.id, Token: Token, Known: e.Known, GateBoot: j.config.Boot, Edition: protocol.Edition,
 		}, e.Refusal)
+	case e.Refusal == nil:
+		j.effects.Refusal = j.unconfirmed("job %s is accepted, but may not be stored")
+	default:
+		j.effects.Refusal = refusal
 	}
 }
 
@@ -203,4 +208,14 @@ func (j *Job) cannotPromise() error {
 		return nil
 	}
 	return rpc.Errorf(rpc.Busy, "the gate cannot write its ledger: %v", j.now.Failure)
+}
+
+// unconfirmed returns the response to a request that the job has applied, while the ledger cannot be written. Its code
+// is indefinite, because rpc.Busy would tell the client that the request has had no effect. format takes the job's id.
+func (j *Job) unconfirmed(format string) error {
+	text := fmt.Sprintf(format, j.id) + ": the gate cannot write its ledger"
+	if j.now.Failure != nil {
+		text += ": " + j.now.Failure.Error()
+	}
+	return rpc.Errorf(rpc.Internal, "%s", text)
 }
