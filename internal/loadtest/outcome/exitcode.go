@@ -50,7 +50,7 @@ func (e *Ending) ExitCode() int {
 		return exitcode.Cancelled
 	case !r.State.Terminal():
 		return exitcode.Incomplete
-	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || slices.ContainsFunc(e.Thresholds, lost)):
+	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || e.lostVerdict || slices.ContainsFunc(e.Thresholds, lost)):
 		return exitcode.Incomplete
 	case r.State != protocol.JobCompleted && !(partial && r.AcceptLost):
 		if (r.State == protocol.JobTimeout || wasCutShort(r)) && !e.blamesTarget() {
@@ -65,6 +65,8 @@ func (e *Ending) ExitCode() int {
 		return t.Crossed && !t.Accepted && !t.Undecided
 	}):
 		return exitcode.Failed
+	case e.lostVerdict:
+		return exitcode.Incomplete
 	case slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return t.Undecided }):
 		return exitcode.Unreliable
 	}

@@ -36,6 +36,7 @@ type Ending struct {
 	Highest *results.HighestRate
 
 	responsesCrossed bool // the times or errors of responses have crossed a threshold; set by Judge
+	lostVerdict      bool // lost load has left a condition undecided; set by Judge
 	cut              *cut // nil unless Result has only the measured requests: see measuredPart
 }
 

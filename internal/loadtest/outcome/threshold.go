@@ -52,6 +52,7 @@ func (e *Ending) Judge(t threshold.Set) {
 		}
 	}
 	e.doubtGenerator(t)
+	e.doubtLostLoad(t)
 	e.responsesCrossed = slices.ContainsFunc(e.Thresholds, func(v results.Threshold) bool {
 		isOfResponses := v.Name == "failed" || slices.ContainsFunc(t.Conditions, func(c threshold.Condition) bool {
 			return c.Name == v.Name && !c.CountsLoad()
@@ -123,7 +124,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	for reason, n := range sum.NotSentByReason() {
 		notSent[reason] = n
 	}
-	lost := notSent[stats.WorkerLost] + notSent[stats.CutOff] + less(notSent[stats.NotRun], cancelledBeforeStart(r))
+	lost := less(unsent(sum), cancelledBeforeStart(r, r.Books.Lines))
 	whyLost := "too many requests were not sent: workers were lost, or never started them"
 	if refused := sum.Refused.Sent(); refused > 0 { // Their responses are in no figure, and may hide any failure.
 		lost, whyLost = lost+refused, "too many requests were not sent or not measured: workers were lost"
@@ -147,25 +148,6 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		share(r, noResources, t.NoResources, notSent[stats.NoResources],
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
-}
-
-// cancelledBeforeStart returns the arrivals of the workflows that had started nowhere when the job was cancelled. In a
-// workflow that has started, load that was not run has another cause, such as a datacenter that has refused it.
-func cancelledBeforeStart(r *protocol.JobResult) (n uint64) {
-	for i := range r.Workflows {
-		w := &r.Workflows[i]
-		started := slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.Whole })
-		var notRun uint64
-		for k := range r.Books.Lines {
-			if l := &r.Books.Lines[k]; l.Workflow == w.Workflow {
-				notRun, started = notRun+l.NotRun, started || l.NotRun < l.Planned
-			}
-		}
-		if w.State == protocol.EndCancelled && !started {
-			n += notRun
-		}
-	}
-	return n
 }
 
 // share compares n arrivals, as a share of the planned ones, with a limit.

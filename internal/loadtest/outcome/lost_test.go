@@ -1,0 +1,140 @@
+package outcome
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+// withLoss returns a completed job in which all counted requests have succeeded: 2000 of wf in dc-a, and 10 of pay in
+// dc-b. loss is the rest of pay. With steps, each workflow has one step of its own name.
+func withLoss(loss stats.Line, steps bool) *Ending {
+	r := &protocol.JobResult{State: protocol.JobCompleted, Measured: &measured.Totals{Window: time.Second}}
+	loss.Datacenter, loss.Workflow = "dc-b", "pay"
+	r.Books.Sum, r.Books.Lines = loss, []stats.Line{{Datacenter: "dc-a", Workflow: "wf"}, loss}
+	for i, n := range []uint64{2000, 10} {
+		l, ok := &r.Books.Lines[i], stats.Sample{Outcome: stats.OK, Status: 200, Latency: time.Millisecond}
+		var tally stats.Tally
+		for range n {
+			tally.Sent(ok)
+			if steps {
+				tally.Step(l.Workflow, ok)
+				tally.Request(ok)
+			}
+		}
+		l.Applied.OK, r.Books.Sum.Applied.OK = n, r.Books.Sum.Applied.OK+n
+		l.Planned = l.Applied.Planned() + l.Refused.Planned() + l.WorkerLost + l.NotRun
+		r.Planned += l.Planned
+		r.Measured.Parts = append(r.Measured.Parts, measured.Part{
+			Datacenter: l.Datacenter, Workflow: l.Workflow, Tally: tally,
+		})
+		w := protocol.WorkflowResult{Workflow: l.Workflow, State: protocol.EndCompleted}
+		w.Count(l.Datacenter, &tally)
+		r.Workflows = append(r.Workflows, w)
+	}
+	r.Books.Sum.Planned = r.Planned
+	return &Ending{Result: r, Course: series.New(series.Config{})}
+}
+
+// judgeLoss judges a job of withLoss by one condition, and returns its exit code. A limit of 1 % is not stated.
+func judgeLoss(t *testing.T, e *Ending, c threshold.Condition, limit float64) int {
+	set := conditions(t, e.WarmUp)
+	set.Conditions, set.WorkerLost = []threshold.Condition{c}, limit
+	set.Stated = map[string]bool{workerLost: limit != 0.01}
+	e.Judge(set)
+	return e.ExitCode()
+}
+
+// conditionOn returns the condition that a text describes, for a part of the job.
+func conditionOn(t *testing.T, text string, of threshold.Part, tagged ...threshold.Tagged) threshold.Condition {
+	c := conditions(t, 0, text).Conditions[0]
+	c.Of, c.Tagged, c.Selector = of, tagged, "part"
+	return c
+}
+
+func TestLostLoadIsWeighedAgainstThePartOfAThreshold(t *testing.T) {
+	var cutOff stats.Line
+	cutOff.Applied.NotSent[stats.CutOff] = 5
+	for _, loss := range []stats.Line{{WorkerLost: 5}, {NotRun: 5}, {Refused: stats.Counts{OK: 5}}, cutOff} {
+		for name, want := range map[string]int{"wf": exitcode.OK, "pay": exitcode.Incomplete} {
+			datacenter := map[string]string{"wf": "dc-a", "pay": "dc-b"}[name]
+			for _, c := range []threshold.Condition{
+				conditionOn(t, "p95 < 1s", threshold.Part{Workflow: name}),
+				conditionOn(t, "p95 < 1s", threshold.Part{Datacenter: datacenter}),
+				conditionOn(t, "p95 < 1s", threshold.Part{Step: name}),
+				conditionOn(t, "p95 < 1s", threshold.Part{}, threshold.Tagged{Workflow: name, AllBut: true}),
+				conditionOn(t, "p95 < 1s", threshold.Part{}, threshold.Tagged{Workflow: name, Steps: []string{name}}),
+			} {
+				e := withLoss(loss, true)
+				require.Equal(t, want, judgeLoss(t, e, c, 0.01), "%+v\n%s", c, e.Summary(false))
+			}
+		}
+	}
+	e := withLoss(cutOff, false)
+	judgeLoss(t, e, conditionOn(t, "p95 < 1s", threshold.Part{Workflow: "pay"}), 0.01)
+	require.Contains(t, e.Summary(false), "? p95 < 1s")
+	require.Contains(t, e.Summary(false),
+		"no verdict: this part of the job has lost 33.33% (5 of 15) of its load, and worker_lost allows 1%")
+}
+
+func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
+	for _, c := range []struct {
+		text   string
+		limit  float64
+		accept bool
+		want   int
+	}{
+		{"p95 < 1s", 0.34, false, exitcode.OK},
+		{"p95 < 1s", 0.33, false, exitcode.Incomplete},
+		{"p95 < 1s", 0.01, true, exitcode.OK},
+		{"p95 < 1s", 0.33, true, exitcode.Incomplete},
+		{"p95 < 1s", 0, true, exitcode.Failed}, // the whole job has crossed its stated limit
+		{"requests >= 15", 0.01, false, exitcode.Incomplete},
+		{"requests >= 15", 0.01, true, exitcode.Failed},
+		{"requests >= 15", 0.34, false, exitcode.Failed},
+	} {
+		e := withLoss(stats.Line{WorkerLost: 5}, false)
+		e.Result.AcceptLost = c.accept
+		got := judgeLoss(t, e, conditionOn(t, c.text, threshold.Part{Workflow: "pay"}), c.limit)
+		require.Equal(t, c.want, got, "%+v", c)
+	}
+}
+
+func TestRefusedRequestsThatWouldChangeAVerdictLeaveNone(t *testing.T) {
+	for _, c := range []struct {
+		text, workflow string
+		warmUp         time.Duration
+		want           int
+	}{
+		{"errors < 1", "", 0, exitcode.Incomplete},
+		{"errors < 3", "", 0, exitcode.OK},
+		{"errors < 1", "wf", 0, exitcode.OK},
+		{"error_rate < 1%", "", 0, exitcode.OK},
+		{"error_rate < 1%", "pay", 0, exitcode.Incomplete},
+		{"success_rate > 95%", "pay", 0, exitcode.Incomplete},
+		{"error_rate < 15%", "pay", 0, exitcode.OK},
+		{"error_rate < 15%", "pay", time.Second, exitcode.Incomplete}, // the successes may be of the warm-up
+		{"requests <= 10", "pay", 0, exitcode.Incomplete},
+		{"requests >= 20", "pay", 0, exitcode.Incomplete},
+		{"requests > 20", "pay", 0, exitcode.Failed},
+		{"p95 < 1s", "pay", 0, exitcode.OK},
+	} {
+		e := withLoss(stats.Line{Refused: stats.Counts{OK: 8, Failed: 1, Unknown: 1}}, false)
+		e.WarmUp, e.Result.Measured.WarmUp = c.warmUp, c.warmUp
+		got := judgeLoss(t, e, conditionOn(t, c.text, threshold.Part{Workflow: c.workflow}), 1)
+		require.Equal(t, c.want, got, "%+v\n%s", c, e.Summary(false))
+	}
+	e := withLoss(stats.Line{Refused: stats.Counts{Failed: 7}}, false)
+	e.Result.AcceptLost = true // It accepts unknown outcomes, and these are known.
+	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
+	require.Contains(t, e.Summary(false),
+		"no verdict: with the requests that a lost worker has reported too late, the figure is 7 (errors is 0")
+}
