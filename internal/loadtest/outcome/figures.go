@@ -219,9 +219,13 @@ func (e *evidence) extremes(f figures) (all []figures) {
 		}
 	}
 	if e.hasHoles { // The first or the last windows of a workflow may be missing.
+		most := e.result.Elapsed - e.warmUp
+		if e.ofGate && e.exact { // Only the gate's totals tell idle time from missing windows.
+			most -= e.course.Idle(e.from)
+		}
 		for _, of := range append(slices.Clone(all), f) {
 			longest, punctual := of, of
-			longest.span, punctual.onTime = max(f.span, e.result.Elapsed-e.warmUp), 1
+			longest.span, punctual.onTime = max(f.span, most), 1
 			all = append(all, longest, punctual)
 			if f.span <= 0 {
 				of.span = 1

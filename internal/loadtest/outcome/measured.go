@@ -93,9 +93,9 @@ func (e *Ending) span() time.Duration {
 // iterationSpan returns for how long the iterations of the result were due.
 func (e *Ending) iterationSpan() time.Duration {
 	if e.cut != nil {
-		return e.Course.IterationSpan() - e.WarmUp
+		return e.Course.IterationSpan(e.WarmUp)
 	}
-	return e.Course.IterationSpan()
+	return e.Course.IterationSpan(0)
 }
 
 // settled returns from when on the series has no response to a request of the warm-up.

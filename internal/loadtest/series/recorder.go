@@ -34,14 +34,16 @@ type Recorder struct {
 	changes int                 // number of load changes that plans include
 	table   *table              // nil before the first window
 	started map[string]int64    // by workflow: its first window
+	last    map[string]int64    // by workflow: its last window
 	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
 	iterate map[string]bool     // workflows whose arrivals are iterations
 	steps   map[place]activity  // by workflow and step
 	delays  delays              // by workflow: how far into its first window its load started
 	causes  map[string]uint64   // failures by cause that the table has counted so far
 
-	completed bool   // the job has sent all of its load
-	stopped   delays // see stoppedAfter; nil until the job has ended
+	completed bool     // the job has sent all of its load
+	stopped   delays   // see stoppedAfter; nil until the job has ended
+	startLost []string // workflows that have lost a worker before its first report: they may have started earlier
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent
@@ -66,8 +68,9 @@ func New(config Config) *Recorder {
 	ended := make(chan struct{})
 	return &Recorder{
 		config: config, plans: plansOf(config), ended: ended, end: sync.OnceFunc(func() { close(ended) }),
-		started: map[string]int64{}, sending: map[string]int64{}, iterate: map[string]bool{},
-		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{}, steps: map[place]activity{},
+		started: map[string]int64{}, last: map[string]int64{}, sending: map[string]int64{},
+		iterate: map[string]bool{}, steps: map[place]activity{},
+		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{},
 	}
 }
 
@@ -105,6 +108,7 @@ func (r *Recorder) complete(result *protocol.JobResult) {
 	defer r.mu.Unlock()
 	r.completed, r.stopped = result.State == protocol.JobCompleted, stoppedAfter(result, r.plans)
 	if r.table != nil {
+		r.noteMissing(result)
 		r.changed = r.table.first // now it is known where the plan has ended
 	}
 }
@@ -146,6 +150,7 @@ func (r *Recorder) take(w stats.Window) {
 		if first, known := r.started[name]; !known || w.K < first {
 			r.started[name] = w.K
 		}
+		r.last[name] = max(r.last[name], w.K)
 		r.noteSteps(w.K, &w.Parts[i])
 		if w.Parts[i].Tally.Counts.Started > 0 {
 			r.sending[name] = max(r.sending[name], w.K)

@@ -16,15 +16,15 @@ func (r *Recorder) Span(workflow string, without time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	begin, end := r.due(workflow, true)
-	return max(0, end-max(begin, without))
+	return r.dueBetween(max(begin, without), end)
 }
 
-// IterationSpan returns for how long iterations were due so far.
-func (r *Recorder) IterationSpan() time.Duration {
+// IterationSpan returns for how long iterations were due so far, without the first part of the job's load.
+func (r *Recorder) IterationSpan(without time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	begin, end := r.due("", false)
-	return end - begin
+	return r.dueBetween(begin+without, end)
 }
 
 // due returns the period in which arrivals were due in a workflow, or in all, relative to the start of the first
@@ -60,7 +60,7 @@ func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.D
 	from, window := r.since(r.started[workflow]), r.config.Window
 	plan, known := r.config.Plans[workflow]
 	if !known {
-		return from, r.newest(), 0
+		return from, r.endOf(workflow), 0
 	}
 	delay, known = r.delays[workflow]
 	if !known {
@@ -68,14 +68,14 @@ func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.D
 	}
 	to = from + plan.Duration // the last windows may be missing, because nothing ended in them
 	if plan.Iterations > 0 {
-		to = min(to, r.newest())
+		to = min(to, r.endOf(workflow))
 	}
 	if stopped, known := r.stoppedAt(workflow); known {
 		to = from + stopped
 	}
 	// Subtract one window, because the first and the last window are only partly loaded.
 	if requests && r.iterate[workflow] {
-		to = max(to, r.newest()-window)
+		to = max(to, r.endOf(workflow)-window)
 	}
 	return from, to, delay
 }
@@ -146,7 +146,8 @@ func (r *Recorder) perSecond(count func(stats.Counts) uint64) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	begin, end := r.due("", true)
-	if end <= begin {
+	span := r.dueBetween(begin, end)
+	if span == 0 {
 		return 0
 	}
 	var sum stats.Counts // cannot overflow: the gate has made the same sum
@@ -160,7 +161,7 @@ func (r *Recorder) perSecond(count func(stats.Counts) uint64) float64 {
 			sum, _ = sum.Add(r.recent[i].Requests())
 		}
 	}
-	return float64(count(sum)) / (end - begin).Seconds()
+	return float64(count(sum)) / span.Seconds()
 }
 
 // startTolerance is how much later than others a workflow may start and still be on time: managers and workers take a

@@ -48,7 +48,7 @@ func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.D
 	if !r.completed && r.table != nil {
 		end = min(end, r.newest())
 	}
-	return max(0, end-max(begin, without))
+	return r.dueBetween(max(begin, without), end)
 }
 
 // IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has that, but not the step.

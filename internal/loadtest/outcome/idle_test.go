@@ -1,0 +1,121 @@
+package outcome
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+// sequence is a job whose workflows wf and next each plan 10/s for 10 s.
+type sequence struct {
+	// Each character is a second. w and n: that workflow sends 10 requests. W and N: they are in no window.
+	// p: next is paused. A dot: nothing is reported.
+	seconds string
+
+	independent bool // next does not wait for wf
+	steps       bool // each arrival is an iteration with the step login
+	untilDone   bool // wf has a user with a number of iterations, and an hour for them
+	warmUp      time.Duration
+	lost        []protocol.LostStream
+}
+
+// run returns the completed job.
+func (s sequence) run() *Ending {
+	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
+	config := series.Config{
+		Window: time.Second, WarmUp: s.warmUp, Plans: map[string]load.Plan{"wf": plan, "next": plan},
+	}
+	if !s.independent {
+		config.Later = []string{"next"}
+	}
+	if s.untilDone {
+		config.Plans["wf"] = load.Plan{Closed: true, Iterations: 100, Duration: time.Hour}
+	}
+	course, all := series.New(config), stats.Tally{}
+	r := &protocol.JobResult{
+		State: protocol.JobCompleted, Elapsed: time.Duration(len(s.seconds)) * time.Second, Lost: s.lost,
+		Measured: &measured.Totals{WarmUp: s.warmUp, Window: time.Second},
+	}
+	for k, second := range s.seconds {
+		if second == '.' {
+			continue
+		}
+		p := stats.Part{Datacenter: "dc-a", Workflow: "next"}
+		if second == 'w' || second == 'W' {
+			p.Workflow = "wf"
+		}
+		for n := 0; n < 10 && second != 'p'; n++ {
+			ok := stats.Sample{Outcome: stats.OK, Status: 200, Latency: time.Millisecond}
+			p.Tally.Sent(ok)
+			if s.steps {
+				p.Tally.Step("login", ok)
+				p.Tally.Request(ok)
+			}
+		}
+		all.Merge(&p.Tally)
+		r.Measured = r.Measured.With([]*stats.Entry{{
+			Stream: stats.Stream{Datacenter: p.Datacenter, Workflow: p.Workflow}, K: int64(k),
+			Delta: p.Tally.Counts, Measures: p.Tally.Measures, Steps: p.Tally.Steps, Requests: p.Tally.Requests,
+		}})
+		if second != 'W' && second != 'N' {
+			course.Callbacks().Windows([]stats.Window{{K: int64(k), Revision: 1, Parts: []stats.Part{p}}})
+		}
+	}
+	r.Planned, r.Measures, r.Requests = all.Counts.OK, all.Measures, all.Requests
+	r.Books.Sum = stats.Line{Planned: r.Planned, Applied: all.Counts}
+	r.Books.Lines = []stats.Line{r.Books.Sum}
+	course.Callbacks().Final(*r)
+	return &Ending{Result: r, Course: course, WarmUp: s.warmUp}
+}
+
+const withOutage = "wwwwwwwwww..........nnnnnnnnnn"
+
+func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
+	lostAtOnce := []protocol.LostStream{{Stream: stats.Stream{Workflow: "next"}, Next: "w2"}}
+	for name, c := range map[string]struct {
+		job  sequence
+		want float64
+	}{
+		"no outage":              {sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}, 10},
+		"an outage":              {sequence{seconds: withOutage}, 10},
+		"steps":                  {sequence{seconds: withOutage, steps: true}, 10},
+		"a number of iterations": {sequence{seconds: withOutage, untilDone: true}, 10},
+		"after the warm-up":      {sequence{seconds: withOutage, warmUp: 2 * time.Second}, 10},
+		"in the warm-up":         {sequence{seconds: withOutage, warmUp: 15 * time.Second}, 10},
+		"missing windows":        {sequence{seconds: "wwwwwwwwWW..........NNNnnnnnnn"}, 10},
+		"missing iterations":     {sequence{seconds: "wwwwwWWWWW..........nnnnnnnnnn", untilDone: true}, 10},
+
+		"both were due at once": {sequence{seconds: withOutage, independent: true}, 200. / 30},
+		"a pause":               {sequence{seconds: "wwwwwwwwww..........pppppnnnnn"}, 150. / 20},
+		"load was not sent":     {sequence{seconds: "wwwww...............nnnnnnnnnn"}, 150. / 20},
+		"a start was lost":      {sequence{seconds: withOutage, lost: lostAtOnce}, 200. / 30},
+	} {
+		e, want := c.job.run(), exitcode.Failed
+		if c.want > 9 {
+			want = exitcode.OK
+		}
+		e.Judge(conditions(t, c.job.warmUp, "rate > 9/s"))
+		require.Equal(t, want, e.ExitCode(), "%s\n%s", name, e.Summary(false))
+		require.InDelta(t, c.want, e.Document().Measured.Rate, 0.01, name)
+		require.InDelta(t, c.want, e.Document().Measured.Throughput, 0.01, name)
+	}
+}
+
+func TestTheRateOfAPartLeavesOutTheWaitToo(t *testing.T) {
+	for _, of := range []threshold.Part{{Workflow: "wf"}, {Workflow: "next"}, {Datacenter: "dc-a"}, {Step: "login"}} {
+		e := sequence{seconds: withOutage, steps: true, warmUp: time.Second}.run()
+		set := conditions(t, time.Second)
+		set.Conditions = append(set.Conditions, conditionOn(t, "rate > 9/s", of))
+		e.Judge(set)
+		require.Equal(t, "10/s", e.Thresholds[len(e.Thresholds)-1].Seen, "%+v", of)
+	}
+}

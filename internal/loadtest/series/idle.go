@@ -1,0 +1,83 @@
+package series
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+)
+
+// Idle returns for how long no workflow ran because a dependent one was still to be started, without the first part of
+// the job. No load was due in this time, so Span leaves it out.
+func (r *Recorder) Idle(without time.Duration) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	begin, end := r.due("", true)
+	return r.idle(max(begin, without), end)
+}
+
+// dueBetween returns for how long load was due from begin to end.
+func (r *Recorder) dueBetween(begin, end time.Duration) time.Duration {
+	return max(0, end-begin-r.idle(begin, end))
+}
+
+// idle returns for how long the job has waited for the start of a dependent workflow, from begin to end. A workflow is
+// busy until its plan and its last window have ended, so its pauses and its lost load are never idle time.
+func (r *Recorder) idle(begin, end time.Duration) (sum time.Duration) {
+	if len(r.config.Later) == 0 || r.table == nil {
+		return 0
+	}
+	// A workflow without predecessors is due from the beginning, so nothing is idle until all of these have started.
+	var busyUntil time.Duration
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(r.config.Plans)), r.startLost) {
+		if slices.Contains(r.config.Later, name) && !slices.Contains(r.startLost, name) {
+			continue
+		}
+		first, started := r.started[name]
+		if !started {
+			return 0
+		}
+		busyUntil = max(busyUntil, r.since(first))
+	}
+	byStart := func(a, b string) int { return cmp.Compare(r.started[a], r.started[b]) }
+	for _, name := range slices.SortedFunc(maps.Keys(r.started), byStart) {
+		from, to, _ := r.dueIn(name, true)
+		// The times are exact to one window, so a shorter gap may be none.
+		if slices.Contains(r.config.Later, name) && from-busyUntil > r.config.Window && from <= end {
+			sum += max(0, from-max(busyUntil, begin))
+		}
+		busyUntil = max(busyUntil, to, r.endOf(name)-r.config.Window)
+	}
+	return sum
+}
+
+// endOf returns when the last window of a workflow ends, since the begin of the first. Windows of which only the counts
+// are left may be of any workflow.
+func (r *Recorder) endOf(workflow string) time.Duration {
+	return min(r.since(max(r.last[workflow], r.last[""])+1), r.newest())
+}
+
+// noteMissing records when workflows ran although no window shows it, so that this is not taken for idle time.
+func (r *Recorder) noteMissing(result *protocol.JobResult) {
+	for _, l := range result.Lost {
+		if l.Last == 0 {
+			r.startLost = append(r.startLost, l.Stream.Workflow)
+		}
+		if l.Next == "" {
+			r.last[l.Stream.Workflow] = r.table.first + r.length()
+		}
+	}
+	if result.Measured == nil {
+		return
+	}
+	for i := range result.Measured.Parts { // They include the entries that came too late for their windows.
+		p := &result.Measured.Parts[i]
+		r.last[p.Workflow] = max(r.last[p.Workflow], p.Last)
+		first, known := r.started[p.Workflow]
+		if slices.Contains(r.config.Later, p.Workflow) && (!known || p.First < first) {
+			r.started[p.Workflow] = max(p.First, r.table.first)
+		}
+	}
+}
