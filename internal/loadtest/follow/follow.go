@@ -28,9 +28,12 @@ const (
 	// reconnect, and short enough that a forgotten job does no harm.
 	Unattended = 30 * time.Second
 
-	// maxResultWait bounds the wait for the result of a job that is being cancelled: the gate first waits for
+	// MaxStopWait bounds the tries to cancel a job, together with the wait for its result: the gate first waits for
 	// outstanding measurements.
-	maxResultWait = 30 * time.Second
+	MaxStopWait = 30 * time.Second
+
+	// cancelPause is the wait after the client has used up its tries of a cancellation.
+	cancelPause = 200 * time.Millisecond
 	// maxSeriesWait bounds the wait for the last points of the series, which may still be in its queue.
 	maxSeriesWait = 2 * time.Second
 )
@@ -47,6 +50,7 @@ type Config struct {
 	StopNow   context.Context // ends at the second interrupt
 	Say       func(format string, args ...any)
 	Describe  func(error) error // puts the error of a call to the gate into the user's words
+	Address   core.Address      // of the gate, for the commands that messages suggest
 }
 
 // Gate is what a follower asks of a *client.Client besides its session.
@@ -146,7 +150,7 @@ func (j *Job) awaitResult(end *outcome.Ending) (protocol.JobResult, error) {
 // cancel cancels the job and waits for its result.
 func (j *Job) cancel(why, advice string) (protocol.JobResult, error) {
 	s, config := j.Session, &j.config
-	ctx, cancel := j.env.WithTimeout(config.StopNow, maxResultWait)
+	ctx, cancel := j.env.WithTimeout(config.StopNow, MaxStopWait)
 	defer cancel()
 	// The output may block, and the load must not wait for it.
 	said := core.NewLatch(j.env)
@@ -154,18 +158,14 @@ func (j *Job) cancel(why, advice string) (protocol.JobResult, error) {
 		defer said.Open()
 		config.Say("%s: cancelling job %s and waiting for its result%s\n", why, s.Job(), advice)
 	})
-	_, err := j.gate.Cancel(ctx, s.Job(), why)
+	_, err := Cancel(ctx, j.env, j.gate, s.Job(), why)
 	_ = said.Wait(ctx, time.Second) // so that this message precedes later output
-	if errors.Is(err, rpc.StandBy) {
-		return protocol.JobResult{}, Unconfirmed(s.Job(), config.Describe(err))
-	}
 	if errors.Is(err, rpc.NotPermitted) {
 		config.Say("the job belongs to another client: waiting for its end\n")
 		return s.Wait(config.Interrupt)
 	}
 	if err != nil {
-		return protocol.JobResult{}, fmt.Errorf("job %s may still be running, for %v at most: %w", s.Job(), Unattended,
-			config.Describe(err))
+		return protocol.JobResult{}, Unconfirmed(config.Address, s.Job(), config.Describe(err))
 	}
 	result, err := s.Wait(ctx)
 	switch {
@@ -178,10 +178,36 @@ func (j *Job) cancel(why, advice string) (protocol.JobResult, error) {
 	return result, err
 }
 
-// Unconfirmed explains the error of a cancellation that has reached only gates that stand by.
-func Unconfirmed(job string, err error) error {
-	return fmt.Errorf("the cancellation of job %s is not confirmed, but gates pass it on while none leads: %w",
-		job, err)
+// Cancel repeats a cancellation until a gate confirms or refuses it, or ctx ends. The client's own tries end within
+// seconds if connections are refused, which is less than a gate takes to restart.
+func Cancel(ctx context.Context, env core.Env, gate Gate, job, why string) (protocol.Cancelling, error) {
+	var failure error
+	for {
+		response, err := gate.Cancel(ctx, job, why)
+		if err == nil || rpc.IsPermanent(err) {
+			return response, err
+		}
+		if failure == nil || ctx.Err() == nil { // a try that ctx has cut short says less about the gate
+			failure = err
+		}
+		if env.Sleep(ctx, cancelPause) != nil {
+			return response, failure
+		}
+	}
+}
+
+// Unconfirmed explains the error of a cancellation. It states no time by which the load ends, because a gate that
+// restarts resumes the job, and waits for its client for another period of Unattended.
+func Unconfirmed(gate core.Address, job string, err error) error {
+	state := fmt.Sprintf("job %s may still be running", job)
+	switch {
+	case rpc.IsPermanent(err): // another cancellation would be refused, too
+		return fmt.Errorf("%s: %w", state, err)
+	case errors.Is(err, rpc.StandBy):
+		state = fmt.Sprintf("the cancellation of job %s is not confirmed, but gates pass it on while none leads", job)
+	}
+	return fmt.Errorf("%s: %w. The load may continue, or return when a gate does: stop it then with "+
+		"`windtunnel cancel %s --gate %s`", state, err, job, gate)
 }
 
 // awaitComplete waits for what is missing in an incomplete result, and returns the newest revision.

@@ -176,7 +176,7 @@ func (k *CancelCommand) Run(c *commandIO) error {
 	})
 	switch {
 	case errors.Is(err, rpc.StandBy):
-		return follow.Unconfirmed(k.Job, err)
+		return follow.Unconfirmed(core.Address(k.Gate), k.Job, err)
 	case err != nil:
 		return unknown.explain(err, fmt.Sprintf("The job may still be cancelled: repeat the command, or see "+
 			"`windtunnel status %s`", k.Job))

@@ -146,7 +146,7 @@ type ending struct {
 // watch shows a job until its result has arrived, and returns it; see follow.Job.Wait.
 func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Client, w watchConfig) (ending, error) {
 	w.Interrupt, w.StopNow, w.Settle, w.Say = c.Ctx, c.StopNow, v.Settle, c.sayf
-	w.Describe = func(err error) error { return remote.GateFailure(gate, err) }
+	w.Address, w.Describe = gate, func(err error) error { return remote.GateFailure(gate, err) }
 	var view *progress
 	job, err := follow.Start(gateClient.Env, gateClient.Client, w.Config, func(job *follow.Job) error {
 		view = newProgress(c, job.Session.Job(), job.Course)
