@@ -293,7 +293,7 @@ func (r *RunCommand) runAt(
 	gate, submitter := p.gate, p.submitter.Client
 	judged := criteria.Of(spec, thresholds)
 	judged.AddTo(&spec)
-	submitted, err := r.submit(c, gate, submitter, spec)
+	submitted, err := r.submit(c, p, spec)
 	if err != nil {
 		return end, err
 	}

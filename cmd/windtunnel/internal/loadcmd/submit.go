@@ -18,10 +18,8 @@ import (
 )
 
 // submit submits the job to the gate. The --connect timeout restarts whenever the upload of a large job makes progress.
-func (r *RunCommand) submit(c *commandIO, gate core.Address, submitter *client.Client, spec protocol.JobSpec) (
-	protocol.Submitted, error,
-) {
-	key := r.Key
+func (r *RunCommand) submit(c *commandIO, p *place, spec protocol.JobSpec) (protocol.Submitted, error) {
+	gate, submitter, key := p.gate, p.submitter.Client, r.Key
 	if key == "" {
 		key = fmt.Sprintf("%s-%d-%d", spec.Name, os.Getpid(), time.Now().UnixNano())
 	}
@@ -42,36 +40,64 @@ func (r *RunCommand) submit(c *commandIO, gate core.Address, submitter *client.C
 			c.sayf("no gate at %s has accepted the job yet, trying for %v\n", gate, r.Connect)
 		}
 	})
-	defer trying.Stop()
 	submitted, mayBeAccepted, err := untilDecided(ctx, func() (protocol.Submitted, error) {
 		return submitter.Submit(ctx, key, spec)
 	})
-	if err == nil {
-		return submitted, refuseOldGate(ctx, gate, submitter, submitted, spec)
-	}
+	trying.Stop()
 	code, failure := exitcode.NotStarted, remote.GateFailure(gate, err)
-	switch {
+	switch interrupted := c.Ctx.Err() != nil; {
+	case interrupted && (err == nil || mayBeAccepted):
+		code, failure = exitcode.Cancelled, r.withdraw(c, p, key, spec, submitted.Job)
+	case err == nil:
+		return submitted, refuseOldGate(ctx, gate, submitter, submitted, spec)
 	case errors.Is(err, rpc.Invalid), errors.Is(err, rpc.Conflict):
 		code = exitcode.Usage
-	case c.Ctx.Err() != nil:
-		code, failure = exitcode.Cancelled, fmt.Errorf("interrupted before the gate at %s responded", gate)
+	case interrupted:
+		code, failure = exitcode.Cancelled, fmt.Errorf("interrupted before the gate at %s accepted the job", gate)
 	case mayBeAccepted:
-		code = exitcode.Incomplete
-	}
-	if mayBeAccepted {
-		failure = fmt.Errorf("%w. %s", failure, r.adviceForUnknownJob(gate, spec.Name))
+		code, failure = exitcode.Incomplete, fmt.Errorf("%w. %s", failure, r.adviceForUnknownJob(gate, spec.Name))
 	}
 	return submitted, exitcode.With(code, failure)
 }
 
+// withdraw cancels the job of an interrupted submission, and returns the command's last message. job is "" if no gate
+// has responded with the id. Only another submission with the same key gets it: see client.Config.Interrupt.
+func (r *RunCommand) withdraw(c *commandIO, p *place, key string, spec protocol.JobSpec, job string) error {
+	ctx, cancel := context.WithTimeout(c.StopNow, follow.MaxStopWait)
+	defer cancel()
+	fmt.Fprintf(c.Err, "interrupted: the gate may have accepted the job, trying for %v to cancel it; "+
+		"interrupt again to stop waiting\n", follow.MaxStopWait)
+	if job == "" {
+		submitted, _, err := untilDecided(ctx, func() (protocol.Submitted, error) {
+			return p.submitter.Submit(ctx, key, spec)
+		})
+		switch failure := remote.GateFailure(p.gate, err); {
+		case rpc.IsPermanent(err):
+			return failure
+		case err != nil:
+			return fmt.Errorf("nothing is cancelled: %w. %s", failure, r.adviceForUnknownJob(p.gate, spec.Name))
+		}
+		job = submitted.Job
+	}
+	response, err := follow.Cancel(ctx, p.submitter.Env, p.submitter.Client, job, "interrupted")
+	switch {
+	case err != nil:
+		return follow.Unconfirmed(p.gate, job, remote.GateFailure(p.gate, err))
+	case !response.Accepted:
+		return fmt.Errorf("job %s had ended before: %s", job, response.State)
+	}
+	return fmt.Errorf("job %s is cancelled", job)
+}
+
 // adviceForUnknownJob says what to do about a job whose submission has got no response.
 func (r *RunCommand) adviceForUnknownJob(gate core.Address, name string) string {
-	runs := fmt.Sprintf("until the gate cancels it after %v", follow.Unattended)
+	runs := fmt.Sprintf("until no client has followed it for %v", follow.Unattended)
 	if r.Detach {
 		runs = "to its end"
 	}
-	return fmt.Sprintf("The job may have been accepted, and then runs %s. Look for the name %s with "+
-		"`windtunnel list --gate %s`, and stop the job with `windtunnel cancel JOB --gate %[3]s`", runs, name, gate)
+	return fmt.Sprintf("The job may have been accepted: it then starts once the gate works, and runs %s. Look for the "+
+		"name %s with `windtunnel list --gate %s`, and stop the job with `windtunnel cancel JOB --gate %[3]s`",
+		runs, name, gate)
 }
 
 // untilDecided repeats a submission until a gate accepts or refuses it, or ctx ends. One submission ends after several

@@ -60,7 +60,7 @@ func GateFailure(gate core.Address, err error) error {
 			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join TOKEN "+
 				"(docs/operating/security.md)", gate)
 		}
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed):
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed), errors.Is(err, context.Canceled):
 		text = fmt.Sprintf("no response from the gate at %s", gate)
 	case errors.Is(err, client.ErrNotFinished):
 		text = fmt.Sprintf("the gate at %s was restarted and has lost the job", gate)

@@ -47,7 +47,7 @@ func (c *Process) StartClient(gate core.Address, log *slog.Logger, unattended ti
 	gateClient *Client, stop func(), err error,
 ) {
 	config := client.DefaultConfig()
-	config.Gate = gate
+	config.Gate, config.Interrupt = gate, c.Ctx
 	config.StopWithin, config.CancelUnattended = CloseTimeout/2, unattended
 	// Clients on several machines may follow one job, and its gate distinguishes them by their names.
 	name := fmt.Sprintf("client-%d-%08x", os.Getpid(), rand.Uint32())
