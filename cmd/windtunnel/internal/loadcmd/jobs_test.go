@@ -18,7 +18,7 @@ import (
 
 func TestACommandWaitsUntilOneOfSeveralGatesLeads(t *testing.T) {
 	t.Parallel()
-	standsBy := rpc.Errorf(rpc.StandBy, "no gate leads at the moment")
+	standsBy := &rpc.CallError{To: "127.0.0.1:1", Cause: rpc.Errorf(rpc.StandBy, "no gate leads at the moment")}
 	answers := []error{standsBy, rpc.Errorf(rpc.NotFound, "job j")}
 	request := func(context.Context, *client.Client) error {
 		err := answers[0]

@@ -44,30 +44,42 @@ func GateFailure(gate core.Address, err error) error {
 	case errors.As(err, &remote) && remote.Code == rpc.NotFound:
 		text = fmt.Sprintf("the gate at %s has no such job: it forgets a job some time after its end "+
 			"(gate --retention), and when it restarts", gate)
-	case errors.As(err, &remote) && remote.Code == rpc.StandBy && strings.Contains(string(gate), ","):
-		text = fmt.Sprintf("none of the gates at %s leads: the logs of the gates say whether etcd responds, "+
-			"for which a majority of its members must run", gate)
 	case errors.As(err, &remote) && remote.Code == rpc.StandBy:
-		text = fmt.Sprintf("the gate at %s stands by, and %s: give --gate the addresses of all gates", gate,
-			remote.Detail)
+		advice := "give --gate the addresses of all gates"
+		if strings.Contains(string(gate), ",") {
+			advice = "check the connections to the other gates. Their logs say whether etcd responds, for which a " +
+				"majority of its members must run"
+		}
+		text = withoutLeader(gate, err, "the gate at %s stands by, and %s", remote.Detail) + ": " + advice
 	case errors.As(err, &remote) && errors.Is(err, core.ErrIndefinite):
 		text = fmt.Sprintf("the gate at %s reports: %s", gate, remote.Detail)
 	case errors.As(err, &remote):
 		text = fmt.Sprintf("the gate at %s refused: %s", gate, remote.Detail)
 	case errors.As(err, &unreachable):
-		text = fmt.Sprintf("no gate at %s: %s", gate, unreachable.Reason)
+		text = withoutLeader(gate, err, "no gate at %s: %s", unreachable.Reason)
 		if errors.Is(unreachable, transport.ErrNeedsCertificate) {
 			text = fmt.Sprintf("the gate at %s accepts only clients with a certificate: get one with --join TOKEN "+
 				"(docs/operating/security.md)", gate)
 		}
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed), errors.Is(err, context.Canceled):
-		text = fmt.Sprintf("no response from the gate at %s", gate)
+		text = withoutLeader(gate, err, "no response from the gate at %s")
 	case errors.Is(err, client.ErrNotFinished):
 		text = fmt.Sprintf("the gate at %s was restarted and has lost the job", gate)
 	default:
 		return err
 	}
 	return &sentence{text, err}
+}
+
+// withoutLeader describes a call that has reached no leader. format takes the address of the gate, and then args. Of
+// several gates it names only the one whose error this is: the others may have responded, and one of them may lead.
+func withoutLeader(gates core.Address, err error, format string, args ...any) string {
+	describe := func(gate core.Address) string { return fmt.Sprintf(format, append([]any{gate}, args...)...) }
+	var call *rpc.CallError
+	if !strings.Contains(string(gates), ",") || !errors.As(err, &call) {
+		return describe(gates)
+	}
+	return fmt.Sprintf("none of the gates at %s responds as the leader (%s)", gates, describe(call.To))
 }
 
 // withoutCall returns a network error without the name of the system call: "connection refused".
