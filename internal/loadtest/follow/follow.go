@@ -63,6 +63,8 @@ type Gate interface {
 type Job struct {
 	Session *client.Session
 	Course  *series.Recorder
+	// Unstopped is set by Wait if the job had to be cancelled, and no gate has confirmed that. It says what to do.
+	Unstopped error
 
 	env      core.Env
 	gate     Gate
@@ -165,7 +167,8 @@ func (j *Job) cancel(why, advice string) (protocol.JobResult, error) {
 		return s.Wait(config.Interrupt)
 	}
 	if err != nil {
-		return protocol.JobResult{}, Unconfirmed(config.Address, s.Job(), config.Describe(err))
+		j.Unstopped = Unconfirmed(config.Address, s.Job(), config.Describe(err))
+		return protocol.JobResult{}, j.Unstopped
 	}
 	result, err := s.Wait(ctx)
 	switch {

@@ -54,6 +54,9 @@ func interruptDuringOutage(r *simcheck.Run, failure error, outage time.Duration)
 		require.NoError(r, err)
 		end, err := j.Wait(func() {})
 		require.NoError(r, err)
+		if j.Unstopped != nil {
+			require.EqualError(r, j.Unstopped, end.Result.Message)
+		}
 		last, waited = end.Result.Message, env.Now().Sub(began)
 	})
 	require.Nil(r, w.Run())

@@ -140,6 +140,7 @@ func (c *commandIO) closeScreen() {
 type ending struct {
 	outcome.Ending
 	unwritten []error // why files could not be written
+	unstopped error   // why the load may continue; repeated after the summary, where the user looks last
 	crashed   error   // of nodes in this process: a bug in windtunnel, whatever the result is
 }
 
@@ -170,7 +171,7 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 	stop := view.start(s.Silent)
 	end, err := job.Wait(stop)
 	end.Started, end.Windtunnel = view.accepted(), version.String()
-	return ending{Ending: end}, err
+	return ending{Ending: end, unstopped: job.Unstopped}, err
 }
 
 // finish shows the result, writes it, and returns its exit code. A file that could not be written changes the exit
@@ -201,7 +202,7 @@ func (v *viewFlags) finish(c *commandIO, end ending) error {
 		return exitcode.With(exitcode.Crashed, end.crashed)
 	}
 	if code != exitcode.OK {
-		return exitcode.With(code, nil)
+		return exitcode.With(code, end.unstopped)
 	}
 	return nil
 }
