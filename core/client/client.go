@@ -47,12 +47,8 @@ type Client struct {
 	leaving              bool // no session is opened any more
 }
 
-const (
-	// firstRetry is the maximum wait before the first retry of a call.
-	firstRetry = 200 * time.Millisecond
-	// minUnattended is the least CancelUnattended that a gate accepts.
-	minUnattended = time.Second
-)
+// firstRetry is the maximum wait before the first retry of a call.
+const firstRetry = 200 * time.Millisecond
 
 // New opens the client's endpoint.
 func New(env core.Env, config Config) (*Client, error) {
@@ -106,15 +102,11 @@ func (c *Client) Run() error {
 func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) (protocol.Submitted, error) {
 	var submitted protocol.Submitted
 	submit := protocol.Submit{Key: key, Spec: spec, CancelUnattended: c.config.CancelUnattended}
-	retries := c.retries
-	if interrupt := c.config.Interrupt; interrupt != nil && interrupt.Err() != nil {
-		submit.CancelUnattended, retries.Most = minUnattended, retries.First
-	}
 	ctx, giveUp := c.env.WithCancel(ctx)
 	defer giveUp()
 	var refused refusals
 	var tried tries
-	err := retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
+	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
 		ctx, cancel, err := c.node.Preload(ctx, gate, core.High, &submit.Spec)
 		defer cancel()

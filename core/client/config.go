@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"fmt"
 	"time"
 
@@ -16,10 +15,6 @@ type Config struct {
 	// CancelUnattended has the gate cancel a submitted job when no client has followed it for this long: 0 for
 	// never, or 2*Silence + CallTimeout to 24 h. Any client that follows the job counts.
 	CancelUnattended time.Duration
-	// Interrupt ends when the user no longer wants a job; nil: never. A Submit that begins later only serves to learn
-	// the id of the key's job, in order to cancel it. It retries without backoff, because the load starts as soon as
-	// the job is stored. If it creates the job, the gate cancels that job unless a client follows it within a second.
-	Interrupt context.Context
 
 	CallTimeout time.Duration // for one response of the gate: 10 ms to 1 min
 	SubmitTries int           // maximum tries of a submission or cancellation: 1 to 1,000

@@ -50,7 +50,8 @@ func (e *Ending) ExitCode() int {
 		return exitcode.Cancelled
 	case !r.State.Terminal():
 		return exitcode.Incomplete
-	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || e.lostVerdict || slices.ContainsFunc(e.Thresholds, lost)):
+	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || slices.ContainsFunc(e.Thresholds, lost)),
+		ran && !r.AcceptLost && e.lostVerdict:
 		return exitcode.Incomplete
 	case r.State != protocol.JobCompleted && !(partial && r.AcceptLost):
 		if (r.State == protocol.JobTimeout || wasCutShort(r)) && !e.blamesTarget() {

@@ -47,7 +47,7 @@ func (r *RunCommand) submit(c *commandIO, p *place, spec protocol.JobSpec) (prot
 	code, failure := exitcode.NotStarted, remote.GateFailure(gate, err)
 	switch interrupted := c.Ctx.Err() != nil; {
 	case interrupted && (err == nil || mayBeAccepted):
-		code, failure = exitcode.Cancelled, r.withdraw(c, p, key, spec, submitted.Job)
+		code, failure = exitcode.Cancelled, r.withdraw(c, gate, key, spec, submitted.Job)
 	case err == nil:
 		return submitted, refuseOldGate(ctx, gate, submitter, submitted, spec)
 	case errors.Is(err, rpc.Invalid), errors.Is(err, rpc.Conflict):
@@ -61,28 +61,33 @@ func (r *RunCommand) submit(c *commandIO, p *place, spec protocol.JobSpec) (prot
 }
 
 // withdraw cancels the job of an interrupted submission, and returns the command's last message. job is "" if no gate
-// has responded with the id. Only another submission with the same key gets it: see client.Config.Interrupt.
-func (r *RunCommand) withdraw(c *commandIO, p *place, key string, spec protocol.JobSpec, job string) error {
+// has responded with the id. Only another submission with the same key gets it.
+func (r *RunCommand) withdraw(c *commandIO, gate core.Address, key string, spec protocol.JobSpec, job string) error {
+	canceller, stop, err := c.StartCanceller(gate, c.Logger(false))
+	if err != nil {
+		return fmt.Errorf("nothing is cancelled: %w. %s", err, r.adviceForUnknownJob(gate, spec.Name))
+	}
+	defer stop()
 	ctx, cancel := context.WithTimeout(c.StopNow, follow.MaxStopWait)
 	defer cancel()
 	fmt.Fprintf(c.Err, "interrupted: the gate may have accepted the job, trying for %v to cancel it; "+
 		"interrupt again to stop waiting\n", follow.MaxStopWait)
 	if job == "" {
 		submitted, _, err := untilDecided(ctx, func() (protocol.Submitted, error) {
-			return p.submitter.Submit(ctx, key, spec)
+			return canceller.Submit(ctx, key, spec)
 		})
-		switch failure := remote.GateFailure(p.gate, err); {
+		switch failure := remote.GateFailure(gate, err); {
 		case rpc.IsPermanent(err):
 			return failure
 		case err != nil:
-			return fmt.Errorf("nothing is cancelled: %w. %s", failure, r.adviceForUnknownJob(p.gate, spec.Name))
+			return fmt.Errorf("nothing is cancelled: %w. %s", failure, r.adviceForUnknownJob(gate, spec.Name))
 		}
 		job = submitted.Job
 	}
-	response, err := follow.Cancel(ctx, p.submitter.Env, p.submitter.Client, job, "interrupted")
+	response, err := follow.Cancel(ctx, canceller.Env, canceller.Client, job, "interrupted")
 	switch {
 	case err != nil:
-		return follow.Unconfirmed(p.gate, job, remote.GateFailure(p.gate, err))
+		return follow.Unconfirmed(gate, job, remote.GateFailure(gate, err))
 	case !response.Accepted:
 		return fmt.Errorf("job %s had ended before: %s", job, response.State)
 	}

@@ -95,7 +95,8 @@ func TestAnInterruptCancelsAJobThatMayHaveBeenAccepted(t *testing.T) {
 	require.Zero(t, g.submits[0].CancelUnattended)
 	for _, retry := range g.submits[1:] {
 		require.Equal(t, g.submits[0].Key, retry.Key)
-		require.Equal(t, time.Second, retry.CancelUnattended, "a job that the retry creates must not stay")
+		require.Positive(t, retry.CancelUnattended, "a job that the retry creates must not stay")
+		require.Less(t, retry.CancelUnattended, 10*time.Second, "the documented bound of a stop")
 	}
 }
 

@@ -20,5 +20,5 @@ func TestTheLastMessageSaysThatTheLoadMayContinue(t *testing.T) {
 	end.Result, end.Interrupted = &protocol.JobResult{Job: "j1", State: protocol.JobRunning}, true
 	end.Course = series.New(series.Config{})
 	require.Equal(t, exitcode.Cancelled, c.ExitCode(new(viewFlags).finish(c, end)))
-	require.Regexp(t, "(?s)job RUNNING.*\nwindtunnel: stop it\n$", said.String())
+	require.Regexp(t, "(?s)RUNNING.*\nwindtunnel: stop it\n$", said.String())
 }

@@ -47,8 +47,24 @@ func (c *Process) StartClient(gate core.Address, log *slog.Logger, unattended ti
 	gateClient *Client, stop func(), err error,
 ) {
 	config := client.DefaultConfig()
-	config.Gate, config.Interrupt = gate, c.Ctx
-	config.StopWithin, config.CancelUnattended = CloseTimeout/2, unattended
+	config.CancelUnattended = unattended
+	return c.startClient(gate, log, config)
+}
+
+// StartCanceller starts a client that repeats a submission only to learn the job's id, and then cancels the job. It
+// retries often, because the load starts as soon as the job is stored. If such a retry itself creates the job, the gate
+// cancels that job as early as it allows.
+func (c *Process) StartCanceller(gate core.Address, log *slog.Logger) (gateClient *Client, stop func(), err error) {
+	config := client.DefaultConfig()
+	config.RetryMost, config.Silence = 200*time.Millisecond, 100*time.Millisecond
+	config.CancelUnattended = 2*config.Silence + config.CallTimeout
+	return c.startClient(gate, log, config)
+}
+
+func (c *Process) startClient(gate core.Address, log *slog.Logger, config client.Config) (
+	gateClient *Client, stop func(), err error,
+) {
+	config.Gate, config.StopWithin = gate, CloseTimeout/2
 	// Clients on several machines may follow one job, and its gate distinguishes them by their names.
 	name := fmt.Sprintf("client-%d-%08x", os.Getpid(), rand.Uint32())
 	host := cluster.Host{Log: log, TLS: c.TLS}
