@@ -89,6 +89,16 @@ type episode struct {
 	until   time.Duration
 }
 
+// count returns how many of the outages interrupt something.
+func (e episode) count(what interruption) (n int) {
+	for _, o := range e.outages {
+		if o.interrupts&what != 0 {
+			n++
+		}
+	}
+	return n
+}
+
 // episodes groups the outages that are less than gap apart.
 func (h *history) episodes(gap time.Duration) (all []episode) {
 	for _, o := range h.outages {
@@ -114,7 +124,10 @@ func (h *history) exceeds(l limit) bool {
 		reachedBy := l.reachedBy
 		// The gate waits for a straggler after one long silence of its datacenter, but not through further short ones.
 		if reachedBy == oneWorker && len(e.outages) > 1 {
-			reachedBy |= straggling | workerLink
+			reachedBy |= straggling
+			if e.count(workerLink) > 1 { // Between two such outages, some workers may get through and others not.
+				reachedBy |= workerLink
+			}
 		}
 		first := slices.IndexFunc(e.outages, func(o interval) bool { return o.interrupts&reachedBy != 0 })
 		if first < 0 {
