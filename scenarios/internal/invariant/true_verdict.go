@@ -69,7 +69,8 @@ func (x *exit) checkCode(seen *targetLog) error {
 	return nil
 }
 
-// checkLoad requires that the target of a passed run has had the planned load. Each of three thresholds allows 1 % less.
+// checkLoad requires that the target of a passed run has had the planned load. Three default thresholds each allow
+// 1 % less.
 func (x *exit) checkLoad(seen *targetLog) error {
 	if lines := x.document.Reconciliation; x.document.ExitCode == exitcode.OK && len(lines) > 0 {
 		if planned := lines[len(lines)-1].Planned; float64(len(seen.requests)) < 0.97*float64(planned) {
