@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/compare"
@@ -18,13 +19,25 @@ import (
 
 // trueVerdict compares the exit code of a run with what the target has received. A pass means that each threshold holds
 // there, and a failure that one is crossed. Any other code needs a fault that can cost measurements, or a user's stop.
-type trueVerdict struct{ audit *Audit }
+type trueVerdict struct {
+	audit       *Audit
+	firstWindow map[string]int64 // by job, including the entries that came too late for the series
+}
 
 // Name implements check.Invariant.
 func (c *trueVerdict) Name() string { return TrueVerdict }
 
 // Observe implements check.Invariant.
-func (c *trueVerdict) Observe(check.Observation) error { return nil }
+func (c *trueVerdict) Observe(o check.Observation) error {
+	f, isApplied := o.Event.(fact.Applied)
+	if !isApplied {
+		return errIgnored
+	}
+	if first, known := c.firstWindow[f.Stream.Job]; !known || f.Window < first {
+		c.firstWindow[f.Stream.Job] = f.Window
+	}
+	return nil
+}
 
 // End implements check.Invariant.
 func (c *trueVerdict) End() error {
@@ -32,7 +45,7 @@ func (c *trueVerdict) End() error {
 		seen := c.audit.logOf(&x)
 		err := errors.Join(x.checkCode(&seen), x.checkLoad(&seen), x.checkCompared(&seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
-			err = errors.Join(x.checkDecided(), x.checkSeries(&seen), x.checkClocks(seen.workers))
+			err = errors.Join(x.checkDecided(), x.checkSeries(&seen, c.firstWindow[x.job]), x.checkClocks(seen.workers))
 		}
 		if err != nil {
 			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
@@ -158,9 +171,11 @@ func (x *exit) checkDecided() error {
 }
 
 // checkSeries requires that only outages cost windows, and that the series recovers after them.
-func (x *exit) checkSeries(seen *targetLog) error {
+func (x *exit) checkSeries(seen *targetLog, firstWindow int64) error {
 	if x.WholeAfter > 0 && x.document.Series != nil {
-		inSeries, atTarget, from := uint64(0), uint64(0), x.WholeAfter-seen.first
+		// The series begins later than the load if an outage has cost its first windows.
+		missing := x.document.Series.Start.Sub(time.Unix(0, firstWindow*int64(x.file.Window)))
+		inSeries, atTarget, from := uint64(0), uint64(0), x.WholeAfter-seen.first-max(missing, 0)
 		for i, p := range x.document.Series.Points { // with a margin for the start of the first point
 			if time.Duration(i+2)*time.Duration(x.document.Series.StepMS)*time.Millisecond > from {
 				inSeries += p.Ended()
