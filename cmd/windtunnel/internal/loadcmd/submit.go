@@ -96,11 +96,11 @@ func (r *RunCommand) withdraw(c *commandIO, gate core.Address, key string, spec 
 
 // adviceForUnknownJob says what to do about a job whose submission has got no response.
 func (r *RunCommand) adviceForUnknownJob(gate core.Address, name string) string {
-	runs := fmt.Sprintf("until no client has followed it for %v", follow.Unattended)
-	if r.Detach {
-		runs = "to its end"
+	runs := fmt.Sprintf("runs until no client has followed it for %v", follow.Unattended)
+	if r.Detach || r.Key != "" { // The key may name a job that an earlier command has detached.
+		runs = "may run to its end"
 	}
-	return fmt.Sprintf("The job may have been accepted: it then starts once the gate works, and runs %s. Look for the "+
+	return fmt.Sprintf("The job may have been accepted, and then %s. Look for the "+
 		"name %s with `windtunnel list --gate %s`, and stop the job with `windtunnel cancel JOB --gate %[3]s`",
 		runs, name, gate)
 }

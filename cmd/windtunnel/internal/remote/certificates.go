@@ -91,8 +91,12 @@ func (c *Process) ConnectSecurely(gate string, join JoinFlag, files CertificateF
 		Role: certificates.Client, Name: certificates.Client, Via: strings.Split(gate, ","), Now: time.Now,
 		Log: c.Logger(false),
 	}, join)
-	if err == nil {
+	switch {
+	case err == nil:
 		c.Use(m)
+	case c.Ctx.Err() != nil:
+		err = fmt.Errorf("interrupted before the gate at %s gave a certificate", gate)
+		return exitcode.With(exitcode.Cancelled, err)
 	}
 	return err
 }
