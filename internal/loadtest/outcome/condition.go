@@ -122,6 +122,9 @@ func (f *figures) judgeSoFar(c *threshold.Condition) results.Threshold {
 // the job that the condition names: a stall of one small workflow disappears in the delay of the whole job.
 func (e *evidence) generatorDoubt(c *threshold.Condition, maxDelay time.Duration) string {
 	f := figuresOf(c, e.course, e.measured, e.figures)
+	if c.Of.Workflow == "" && f.judge(c).Crossed && !e.withoutLateStarts(f).judge(c).Crossed {
+		return "some workflows have started late, and only that has lowered the rate"
+	}
 	delay := f.delay.Quantile(0.99)
 	// The p99 delay misses a few very late requests, which can still decide a mean or a quantile above p99. Use the
 	// maximum delay if the figure would meet its limit without the delay, or consists mostly of delay.
@@ -135,6 +138,15 @@ func (e *evidence) generatorDoubt(c *threshold.Condition, maxDelay time.Duration
 		return ""
 	}
 	return fmt.Sprintf("the load generator has sent some of these requests %s late", Duration(delay))
+}
+
+// withoutLateStarts returns the figures that a job would have if each workflow had started when it was due.
+func (e *evidence) withoutLateStarts(f figures) *figures {
+	if f.span > 0 {
+		f.span = max(f.span-e.course.StartDelay(), 1)
+	}
+	f.onTime = 1
+	return &f
 }
 
 // judge compares a job that has ended with a condition. If the time of some requests is unknown, the verdict must be

@@ -34,12 +34,13 @@ func figuresOf(
 	if len(c.Tagged) == 0 {
 		return of(c.Of)
 	}
-	sum := figures{latency: &stats.Sketch{}, onTime: 1}
+	sum, spans := figures{latency: &stats.Sketch{}, onTime: 1}, map[string]time.Duration{}
 	add := func(workflow, step string) {
 		f := of(threshold.Part{Workflow: workflow, Datacenter: c.Of.Datacenter, Step: step})
 		sum.counts, _ = sum.counts.Add(f.counts) // cannot overflow: the gate has made the same sum
 		sum.unplaced, _ = sum.unplaced.Add(f.unplaced)
-		sum.planned, sum.span, sum.untimed = sum.planned+f.planned, max(sum.span, f.span), sum.untimed+f.untimed
+		sum.planned, sum.untimed = sum.planned+f.planned, sum.untimed+f.untimed
+		spans[workflow] = max(spans[workflow], f.span)
 		sum.latency.Merge(f.latency)
 		sum.delay.Merge(&f.delay)
 		sum.waiting.Merge(&f.waiting)
@@ -63,6 +64,7 @@ func figuresOf(
 			}
 		}
 	}
+	sum.span = course.JointSpan(spans)
 	return sum
 }
 

@@ -24,6 +24,7 @@ type sequence struct {
 	independent bool // next does not wait for wf
 	steps       bool // each arrival is an iteration with the step login
 	untilDone   bool // wf has a user with a number of iterations, and an hour for them
+	side        bool // a third workflow runs all the time, and sends nothing
 	warmUp      time.Duration
 	lost        []protocol.LostStream
 }
@@ -39,6 +40,11 @@ func (s sequence) run() *Ending {
 	}
 	if s.untilDone {
 		config.Plans["wf"] = load.Plan{Closed: true, Iterations: 100, Duration: time.Hour}
+	}
+	var side []stats.Part
+	if s.side {
+		config.Plans["side"] = load.Plan{Closed: true, Duration: 20 * time.Second}
+		side = []stats.Part{{Datacenter: "dc-a", Workflow: "side"}}
 	}
 	course, all := series.New(config), stats.Tally{}
 	r := &protocol.JobResult{
@@ -67,7 +73,7 @@ func (s sequence) run() *Ending {
 			Delta: p.Tally.Counts, Measures: p.Tally.Measures, Steps: p.Tally.Steps, Requests: p.Tally.Requests,
 		}})
 		if second != 'W' && second != 'N' {
-			course.Callbacks().Windows([]stats.Window{{K: int64(k), Revision: 1, Parts: []stats.Part{p}}})
+			course.Callbacks().Windows([]stats.Window{{K: int64(k), Revision: 1, Parts: append(side, p)}})
 		}
 	}
 	r.Planned, r.Measures, r.Requests = all.Counts.OK, all.Measures, all.Requests
@@ -102,6 +108,8 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 		e, want := c.job.run(), exitcode.Failed
 		if c.want > 9 {
 			want = exitcode.OK
+		} else if c.job.independent {
+			want = exitcode.Unreliable
 		}
 		e.Judge(conditions(t, c.job.warmUp, "rate > 9/s"))
 		require.Equal(t, want, e.ExitCode(), "%s\n%s", name, e.Summary(false))
@@ -117,5 +125,31 @@ func TestTheRateOfAPartLeavesOutTheWaitToo(t *testing.T) {
 		set.Conditions = append(set.Conditions, conditionOn(t, "rate > 9/s", of))
 		e.Judge(set)
 		require.Equal(t, "10/s", e.Thresholds[len(e.Thresholds)-1].Seen, "%+v", of)
+	}
+}
+
+func TestTheRateOfATagCountsTheTimeOfEachOfItsWorkflows(t *testing.T) {
+	for _, seconds := range []string{"wwwwwwwwwwnnnnnnnnnn", withOutage} {
+		e, set := sequence{seconds: seconds, warmUp: time.Second}.run(), conditions(t, time.Second)
+		set.Conditions = []threshold.Condition{conditionOn(t, "rate > 15/s", threshold.Part{},
+			threshold.Tagged{Workflow: "wf", AllBut: true}, threshold.Tagged{Workflow: "next", AllBut: true})}
+		e.Judge(set)
+		require.Equal(t, "10/s", e.Thresholds[len(e.Thresholds)-1].Seen)
+		require.Equal(t, exitcode.Failed, e.ExitCode())
+	}
+}
+
+func TestARateThatALateStartHasLoweredHasNoVerdict(t *testing.T) {
+	for text, want := range map[string]int{
+		"rate > 6/s": exitcode.OK, "rate > 9/s": exitcode.Unreliable, "rate > 11/s": exitcode.Failed,
+	} {
+		e := sequence{seconds: withOutage, side: true}.run()
+		e.Judge(conditions(t, 0, text))
+		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.Summary(false))
+	}
+	for text, want := range map[string]int{"rate > 95%": exitcode.Unreliable, "rate > 21/s": exitcode.Failed} {
+		e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", independent: true}.run()
+		e.Judge(conditions(t, 0, text))
+		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.Summary(false))
 	}
 }

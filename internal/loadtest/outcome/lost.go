@@ -3,6 +3,7 @@ package outcome
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -26,8 +27,12 @@ func (e *Ending) doubtLostLoad(t threshold.Set) {
 		}
 		lines := e.linesOf(c)
 		doubt := known.refusedDoubt(c, lines)
-		if doubt == "" && c.Selector != "" && (!e.Result.AcceptLost || t.Stated[workerLost]) {
-			doubt = shareDoubt(e.Result, lines, t.WorkerLost)
+		isPart := c.Selector != "" || t.WarmUp > 0
+		if doubt == "" && isPart && (!e.Result.AcceptLost || t.Stated[workerLost]) {
+			doubt = known.shareDoubt(lines, t.WorkerLost)
+		}
+		if doubt == "" && !e.Result.AcceptLost && !t.Stated[workerLost] {
+			doubt = known.refusedTimesDoubt(c, lines)
 		}
 		if doubt != "" {
 			v.Crossed, v.Undecided, v.Margin, v.Meaning, e.lostVerdict = true, true, "", doubt, true
@@ -53,13 +58,25 @@ func (e *Ending) mayHaveStep(workflow, step string) bool {
 	return slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Workflow == workflow && p.Iterations })
 }
 
-// shareDoubt describes the lost load of some shards if its share exceeds limit. Otherwise it returns "".
-func shareDoubt(r *protocol.JobResult, lines []stats.Line, limit float64) string {
-	var lost, planned uint64
+// shareDoubt describes the lost load of some shards if its share of the measured plan exceeds limit. Otherwise it
+// returns "". Lost load has no time, so all of it counts as planned after the warm-up.
+func (e *evidence) shareDoubt(lines []stats.Line, limit float64) string {
+	var lost, planned, counted uint64
 	for i := range lines {
 		lost, planned = lost+unsent(&lines[i])+lines[i].Refused.Sent(), planned+lines[i].Planned
+		counted += lines[i].Applied.Planned()
 	}
-	v := shareOfPlanned(workerLost, limit, less(lost, cancelledBeforeStart(r, lines)), planned, "")
+	if e.warmUp > 0 && e.exact {
+		planned = less(planned, counted)
+		for _, t := range e.measured.Totals() {
+			isOfTotal := func(l stats.Line) bool { return l.Datacenter == t.Datacenter && l.Workflow == t.Workflow }
+			if slices.ContainsFunc(lines, isOfTotal) {
+				planned += t.Tally.Counts.Planned()
+			}
+		}
+	}
+	lost = less(lost, cancelledBeforeStart(e.result, lines))
+	v := shareOfPlanned(workerLost, limit, lost, max(planned, lost), "")
 	if !v.Crossed {
 		return ""
 	}
@@ -69,10 +86,7 @@ func shareDoubt(r *protocol.JobResult, lines []stats.Line, limit float64) string
 // refusedDoubt describes how the refused requests of some shards change the verdict on a condition, or returns "". Only
 // their outcomes are known, and not their times or steps.
 func (e *evidence) refusedDoubt(c *threshold.Condition, lines []stats.Line) string {
-	var refused stats.Counts
-	for i := range lines {
-		refused, _ = refused.Add(lines[i].Refused) // cannot overflow: the gate has made the same sum
-	}
+	refused := refusedIn(lines)
 	if refused.Sent() == 0 {
 		return ""
 	}
@@ -91,6 +105,32 @@ func (e *evidence) refusedDoubt(c *threshold.Condition, lines []stats.Line) stri
 		}
 	}
 	return ""
+}
+
+// refusedTimesDoubt says so if the unknown response times of the refused requests of some shards may change the verdict
+// on a condition. Otherwise it returns "". One such request is enough for the maximum and the mean.
+func (e *evidence) refusedTimesDoubt(c *threshold.Condition, lines []stats.Line) string {
+	n, f := refusedIn(lines).Measured(), figuresOf(c, e.course, e.measured, e.figures)
+	if n == 0 || f.pooled {
+		return ""
+	}
+	for _, took := range []time.Duration{0, time.Hour} {
+		with := f
+		with.latency = repeated(took, n)
+		with.latency.Merge(f.latency)
+		if with.judge(c).Crossed != f.judge(c).Crossed {
+			return fmt.Sprintf("it depends on the response times of %d requests that a lost worker has reported "+
+				"too late", n)
+		}
+	}
+	return ""
+}
+
+func refusedIn(lines []stats.Line) (sum stats.Counts) {
+	for i := range lines {
+		sum, _ = sum.Add(lines[i].Refused) // cannot overflow: the gate has made the same sum
+	}
+	return sum
 }
 
 // unsent returns the arrivals that were not sent because their worker was lost, was cut off, or never started them.

@@ -138,3 +138,30 @@ func TestRefusedRequestsThatWouldChangeAVerdictLeaveNone(t *testing.T) {
 	require.Contains(t, e.Summary(false),
 		"no verdict: with the requests that a lost worker has reported too late, the figure is 7 (errors is 0")
 }
+
+func TestUnknownResponseTimesThatMayDecideLeaveNoVerdict(t *testing.T) {
+	for text, want := range map[string]int{
+		"max < 1s": exitcode.Incomplete, "p99.9 < 1s": exitcode.Incomplete, "avg < 1s": exitcode.Incomplete,
+		"p99 < 1s": exitcode.OK, "errors < 1": exitcode.OK,
+	} {
+		e := withLoss(stats.Line{Refused: stats.Counts{OK: 6}}, false)
+		require.Equal(t, want, judgeLoss(t, e, conditions(t, 0, text).Conditions[0], 0.01), text)
+		e.Result.AcceptLost = true
+		require.Equal(t, exitcode.OK, judgeLoss(t, e, conditions(t, 0, text).Conditions[0], 0.01), text)
+	}
+}
+
+func TestThePlanOfTheWarmUpDoesNotDiluteLostLoad(t *testing.T) {
+	for _, c := range []threshold.Condition{
+		conditionOn(t, "p95 < 1s", threshold.Part{Workflow: "pay"}), conditions(t, 0, "p95 < 1s").Conditions[0],
+	} {
+		e := withLoss(stats.Line{WorkerLost: 30}, false)
+		e.WarmUp, e.Result.Measured.WarmUp = time.Second, time.Second
+		for _, l := range []*stats.Line{&e.Result.Books.Lines[1], &e.Result.Books.Sum} { // requests of the warm-up
+			l.Applied.OK, l.Planned = l.Applied.OK+5000, l.Planned+5000
+		}
+		e.Result.Planned += 5000
+		require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, c, 0.01), e.Summary(false))
+		require.Regexp(t, `has lost \S+ \(30 of (40|2040)\)`, e.Summary(false))
+	}
+}

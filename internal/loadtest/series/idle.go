@@ -18,6 +18,33 @@ func (r *Recorder) Idle(without time.Duration) time.Duration {
 	return r.idle(max(begin, without), end)
 }
 
+// StartDelay returns by how much late starts of workflows may have lengthened Span. A workflow is due with the first
+// load, and a dependent one as soon as the last workflow before it has ended.
+func (r *Recorder) StartDelay() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, sum := r.overrun()
+	var waits time.Duration
+	for _, name := range r.config.Later {
+		first, started := r.started[name]
+		if !started || slices.Contains(r.startLost, name) {
+			continue
+		}
+		wait := r.since(first)
+		for other := range r.started {
+			_, to, _ := r.dueIn(other, true)
+			to = max(to, r.endOf(other)-r.config.Window)
+			if r.started[other] < first && to <= r.since(first) {
+				wait = min(wait, r.since(first)-to)
+			}
+		}
+		if wait > startTolerance+r.config.Window && wait < r.since(first) {
+			waits += wait
+		}
+	}
+	return sum + max(0, waits-r.idle(r.due("", true)))
+}
+
 // dueBetween returns for how long load was due from begin to end.
 func (r *Recorder) dueBetween(begin, end time.Duration) time.Duration {
 	return max(0, end-begin-r.idle(begin, end))

@@ -1,6 +1,8 @@
 package series
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -17,6 +19,31 @@ func (r *Recorder) Span(workflow string, without time.Duration) time.Duration {
 	defer r.mu.Unlock()
 	begin, end := r.due(workflow, true)
 	return r.dueBetween(max(begin, without), end)
+}
+
+// JointSpan returns for how long requests were due in any of some workflows, given the span of each. The spans of
+// workflows that have run one after the other add up, and those of simultaneous ones do not.
+func (r *Recorder) JointSpan(spans map[string]time.Duration) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.jointSpan(spans)
+}
+
+func (r *Recorder) jointSpan(spans map[string]time.Duration) (sum time.Duration) {
+	ends := map[string]time.Duration{}
+	for name := range spans {
+		_, ends[name] = r.due(name, false)
+	}
+	end, countedFrom := time.Duration(math.MaxInt64), time.Duration(math.MaxInt64)
+	lastFirst := func(a, b string) int { return cmp.Compare(ends[b], ends[a]) }
+	for _, name := range slices.SortedFunc(maps.Keys(ends), lastFirst) {
+		if end-ends[name] > r.config.Window { // The times are exact to one window, so closer ends count as the same.
+			end = ends[name]
+		}
+		begin := end - spans[name]
+		sum, countedFrom = sum+max(0, min(end, countedFrom)-begin), min(countedFrom, begin)
+	}
+	return sum
 }
 
 // IterationSpan returns for how long iterations were due so far, without the first part of the job's load.
@@ -173,7 +200,16 @@ const startTolerance = time.Second
 func (r *Recorder) OnTime() float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	planned, begin, end := time.Duration(0), time.Duration(math.MaxInt64), time.Duration(0)
+	if planned, over := r.overrun(); over > 0 {
+		return float64(planned) / float64(planned+over-startTolerance)
+	}
+	return 1
+}
+
+// overrun returns the planned length of the workflows without predecessors, and how much longer they have taken because
+// they have not started together. That is 0 within startTolerance.
+func (r *Recorder) overrun() (planned, over time.Duration) {
+	begin, end := time.Duration(math.MaxInt64), time.Duration(0)
 	for name, plan := range r.config.Plans {
 		first, started := r.started[name]
 		if !started || slices.Contains(r.config.Later, name) {
@@ -182,10 +218,10 @@ func (r *Recorder) OnTime() float64 {
 		from := r.since(first)
 		planned, begin, end = max(planned, plan.Duration), min(begin, from), max(end, from+plan.Duration)
 	}
-	if took := end - begin - startTolerance; took > planned && planned > 0 {
-		return float64(planned) / float64(took)
+	if planned > 0 && end-begin > planned+startTolerance {
+		return planned, end - begin - planned
 	}
-	return 1
+	return planned, 0
 }
 
 // Begin returns how long after the begin of its first window the job's load has started.

@@ -1,7 +1,6 @@
 package series
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -32,7 +31,13 @@ func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	begin, end := time.Duration(math.MaxInt64), time.Duration(0)
+	span := func(begin, end time.Duration) time.Duration {
+		if !r.completed && r.table != nil {
+			end = min(end, r.newest())
+		}
+		return r.dueBetween(max(begin, without), end)
+	}
+	spans := map[string]time.Duration{}
 	for at, a := range r.steps {
 		if at.step != step || workflow != "" && at.workflow != workflow {
 			continue
@@ -40,15 +45,12 @@ func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.D
 		from, to := r.due(at.workflow, false)
 		length := max(to-from, r.since(a.last)-r.since(a.first))
 		from += r.since(a.first) - r.since(r.started[at.workflow])
-		begin, end = min(begin, from), max(end, from+length)
+		spans[at.workflow] = span(from, from+length)
 	}
-	if end == 0 { // no window has the step
-		begin, end = r.due(workflow, true)
+	if len(spans) == 0 { // no window has the step
+		return span(r.due(workflow, true))
 	}
-	if !r.completed && r.table != nil {
-		end = min(end, r.newest())
-	}
-	return r.dueBetween(max(begin, without), end)
+	return r.jointSpan(spans)
 }
 
 // IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has that, but not the step.
