@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -97,6 +98,29 @@ func TestASpuriousWakeUpShowsALostOne(t *testing.T) {
 	require.Equal(t, "lost wake-up", failure.Key)
 	require.Contains(t, failure.Message, "n/flusher slept although it had work")
 	require.Contains(t, failure.Message, "after a step of n/writer, it sets an earlier timer")
+}
+
+func TestALoopThatRoundsItsSleepUpHasLostNoWakeUp(t *testing.T) {
+	for seed := range uint64(20) {
+		w := sim.NewWorld(sim.Config{Chooser: choice.NewSeeded(seed), SpuriousWakeUps: true, Stalls: sim.Quiet()})
+		w.Workload(w.AddNode("n", nil), "neighbour", func(env core.Env) {
+			wake, due := env.NewSignal(), env.Now()
+			core.NewRules(env.Context(), env, wake).AllowSpuriousWakeUps()
+			env.Go("loop", func() {
+				for {
+					if env.Now() >= due {
+						due = due.Add(time.Second)
+						env.Note(fact.Heartbeat{})
+					}
+					_ = wake.Wait(env.Context(), due.Sub(env.Now())+time.Millisecond)
+				}
+			})
+			for range 60 { // Each step is at the time at which the loop has work.
+				_ = env.Sleep(env.Context(), time.Second)
+			}
+		})
+		require.Nil(t, w.Run())
+	}
 }
 
 func TestWhenRulesAreChecked(t *testing.T) {
