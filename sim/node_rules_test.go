@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
@@ -110,7 +109,7 @@ func TestALoopThatRoundsItsSleepUpHasLostNoWakeUp(t *testing.T) {
 				for {
 					if env.Now() >= due {
 						due = due.Add(time.Second)
-						env.Note(fact.Heartbeat{})
+						env.Go("work", func() {})
 					}
 					_ = wake.Wait(env.Context(), due.Sub(env.Now())+time.Millisecond)
 				}

@@ -6,8 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -36,5 +38,31 @@ func TestAWorkerPassesOnOnlyOrdersThatAGateHasSigned(t *testing.T) {
 		require.False(r, passesOn(signed("worker", "j")))
 		require.False(r, passesOn(altered))
 		require.True(r, passesOn(signed("gate", "j")))
+	})
+}
+
+func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		var sent *stops.List
+		endpoint, err := s.env.Listen("tcp", "p:2")
+		require.NoError(r, err)
+		worker, err := rpc.New(s.env, endpoint, rpc.Config{})
+		require.NoError(r, err)
+		rpc.HandleInline(worker, stops.WorkerMethod, func(_ core.Address, in *stops.List, _ rpc.Responder) {
+			sent = in
+		})
+		s.env.Go("worker", func() { _ = worker.Serve(s.env.Context()) })
+		s.gateSilent = true
+		_, err = call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &protocol.WorkerHello{
+			Worker: "w", Incarnation: 1, Cores: 2,
+			Stops: &stops.List{Orders: []stops.Order{{Job: "j", Permitted: true}}},
+		})
+		require.NoError(r, err)
+		s.sleep(s.program.config.answersWithoutGate())
+		_, err = rpc.Call[protocol.ManagerReply](s.env.Context(), worker, "m:1", core.Critical,
+			protocol.MethodWorkerHeartbeat, &protocol.WorkerHeartbeat{Worker: "other", Incarnation: 1, Several: true})
+		require.ErrorContains(r, err, "no gate has responded")
+		s.sleep(10 * time.Millisecond)
+		require.True(r, sent.Stops("j", nil))
 	})
 }

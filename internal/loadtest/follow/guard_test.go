@@ -1,17 +1,22 @@
 package follow
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+	"github.com/windtunnel/windtunnel/sim"
 )
 
 func part(seconds int64, ok, failed uint64) measured.Part {
@@ -66,4 +71,32 @@ func TestAJobDoesNotRunUnguardedForLong(t *testing.T) {
 	require.NotNil(t, tripOf(errors, failing(maxUnguarded)))
 	require.Nil(t, tripOf(errors, knowledge{leaderless: maxUnguarded - 1}))
 	require.NotNil(t, tripOf(errors, knowledge{leaderless: maxUnguarded}))
+}
+
+// gateWithOutages stands by, except at one moment.
+type gateWithOutages struct {
+	Gate
+	calls, leadsAt int
+}
+
+func (g *gateWithOutages) StatusWithIncident(context.Context, string) (protocol.JobStatus, error) {
+	g.calls++
+	if g.calls == g.leadsAt {
+		return protocol.JobStatus{State: protocol.JobRunning}, nil
+	}
+	return protocol.JobStatus{}, rpc.StandBy
+}
+
+func TestEachOutageOfTheLeaderCountsFromItsOwnStart(t *testing.T) {
+	w := sim.NewWorld(sim.Config{Stalls: sim.Quiet()})
+	gate := &gateWithOutages{leadsAt: 20}
+	w.Workload(w.AddNode("c", nil), "run", func(env core.Env) {
+		ctx, abort := env.WithCancel(env.Context())
+		j := &Job{Session: new(client.Session), Course: series.New(series.Config{}), env: env, gate: gate}
+		(&guard{job: j}).start(ctx, abort)
+		_ = env.Sleep(ctx, time.Minute)
+		abort()
+	})
+	require.Nil(t, w.Run())
+	require.InDelta(t, gate.leadsAt+int(maxUnguarded/checkInterval), gate.calls, 2)
 }

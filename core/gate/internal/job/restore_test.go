@@ -87,6 +87,23 @@ func TestTheDeadlineOfARestoredJobGoesByTheClockOfItsWorkers(t *testing.T) {
 	}
 }
 
+func TestAWorkflowThatAGateWithAWrongClockHasOpenedStartsWhenItWasOpened(t *testing.T) {
+	b := running(t, func(p *Plan) {
+		w := p.Spec.Workflows[0]
+		w.Name, w.After = "later", []string{"wf"}
+		p.Spec.Workflows = append(p.Spec.Workflows, w)
+	})
+	b.storePushes()
+	b.world.Time = start.Add(time.Hour)
+	b.Job = b.restore(wire.Marshal(b.Job))
+	b.settle(Resume{StoredAt: start}, Entries{Datacenter: "dc", Sent: start.Add(2 * time.Second)})
+	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})
+	b.settle(Turn{Share{"later", "dc"}}, b.split())
+	behind, _ := b.accounting.Behind()
+	require.Greater(t, behind, 59*time.Minute)
+	require.Equal(t, b.world.Time, b.planStart(&b.workflows[1]))
+}
+
 func TestARestoredJobDoesNotWaitForTheClockOfItsWorkersForever(t *testing.T) {
 	b := running(t, nil)
 	b.world.Time = start.Add(time.Hour)
