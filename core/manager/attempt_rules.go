@@ -108,7 +108,8 @@ func (r *attemptRules) seeksSuccessor() bool {
 // check is called before the manager sleeps.
 func (r *attemptRules) check() {
 	a, j := r.a, r.a.share.job
-	mayRun := a.state.mayRun() || !a.share.opened && !j.ended() // under a new manager, if not under this one
+	// Another manager may run an attempt whose opening has not arrived here, unless its worker has reported its end.
+	mayRun := a.state.mayRun() || a.holdsCores && !a.share.opened && !j.ended()
 	if a.holdsCores != mayRun && a.state != stateClosing && a.origin != adoptedEnded {
 		r.Fail("an attempt holds cores while it may run", "%v holds cores: %v, expected %v", a, a.holdsCores, mayRun)
 	}
