@@ -88,13 +88,14 @@ const maxAdoptionWait = 30 * time.Second
 
 func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol.GateHello) {
 	m.contact.Answered(m.env)
+	before := gate.answeredAt
 	gate.answeredAt, gate.failed = sent, 0
 	m.gateAnsweredAt.Store(int64(sent))
 	m.roundTrips.Add(sent, m.env.Now())
 	if lost := gate.watch.Take(hello.Pulse, sent, m.env.Now()); lost > 0 {
 		m.env.Log().Warn(jobclock.DescribeLoss(lost))
 		m.lost.Add(int64(lost))
-		m.commands.MustDo(func() { m.catchUp(lost, sent) })
+		m.commands.MustDo(func() { m.catchUp(lost, before) })
 	}
 	if gate.registered() {
 		gate.standing = gate.after(heartbeatAnswered)

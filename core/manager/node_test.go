@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -74,6 +75,7 @@ type stage struct {
 	conflict             bool                // the gate refuses heartbeats, because another manager has registered
 	gateBoot             uint64              // of the gate's responses to heartbeats, if it is not 3
 	opened               protocol.NextOpened // Plan and Ahead in the response to a request for a successor
+	pulse                jobclock.Pulse      // of the gate's responses to heartbeats
 	lostResults          int                 // the number of results that get no response
 	beats, registrations int                 // of the manager
 	helloIn              protocol.ManagerHello
@@ -143,7 +145,7 @@ func (s *stage) handle() {
 		func(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Responder) {
 			s.beats, s.beatIn = s.beats+1, *in
 			hello := hello
-			hello.Level, hello.GateBoot = s.level, cmp.Or(s.gateBoot, hello.GateBoot)
+			hello.Level, hello.GateBoot, hello.Pulse = s.level, cmp.Or(s.gateBoot, hello.GateBoot), s.pulse
 			switch {
 			case s.gateSilent:
 			case s.conflict:

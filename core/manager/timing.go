@@ -40,11 +40,12 @@ func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
 	}
 }
 
-// catchUp advances job clocks by lost, the time for which this machine was suspended. sent is the time of the heartbeat
-// that revealed the suspension; only clocks that were read before then are advanced.
-func (m *Manager) catchUp(lost time.Duration, sent core.Instant) {
+// catchUp advances job clocks by lost, the time for which this machine was suspended. before is the stamp of the last
+// heartbeat that was answered before the suspension. Clocks that were read by later heartbeats stay: such a heartbeat
+// may have reached the gate after the suspension, and a clock that is ahead would end its job at the deadline.
+func (m *Manager) catchUp(lost time.Duration, before core.Instant) {
 	for _, j := range m.jobs {
-		if t := j.timing.Load(); t != nil && t.stamp < sent {
+		if t := j.timing.Load(); t != nil && t.stamp <= before {
 			known := min(lost, t.lead)
 			j.timing.CompareAndSwap(t, &timing{t.clock.Add(lost - known), t.warmUp, t.stamp, t.lead - known, t.doubted})
 		}

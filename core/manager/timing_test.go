@@ -34,3 +34,28 @@ func TestANewManagerBelievesItsWorkersRatherThanARestartedGate(t *testing.T) {
 		})
 	}
 }
+
+func TestASuspensionAdvancesOnlyTheClocksThatWereReadBeforeIt(t *testing.T) {
+	playExact(t, stage{pulse: jobclock.Pulse{Source: 1}}, func(r *check.Run, s *stage) {
+		dispatch := func(job string) {
+			d, now := dispatchOf(job, 1, 5), stats.At(s.env.Wall())
+			d.Clock = jobclock.Reading{Stamp: s.beatIn.Stamp, Earliest: now, Latest: now, Measured: true}
+			require.NoError(r, s.send(protocol.MethodDispatch, d))
+		}
+		ahead := func(job string) float64 {
+			clock := s.program.job(job).timing.Load().clock
+			return clock.TimeOf(job, s.program.env.Now()).Earliest.Sub(stats.At(s.env.Wall())).Seconds()
+		}
+		s.sleep(2 * time.Second)
+		dispatch("before")
+		s.gateSilent, s.pulse.At = true, s.pulse.At.Add(time.Minute) // The first heartbeat after it is not answered.
+		for beats := s.beats; s.beats == beats; {
+			s.sleep(10 * time.Millisecond)
+		}
+		s.gateSilent = false
+		dispatch("after")
+		s.sleep(5 * time.Second)
+		require.InDelta(r, 60, ahead("before"), 5)
+		require.InDelta(r, 0, ahead("after"), 2)
+	})
+}
