@@ -21,7 +21,7 @@ type Cluster struct {
 
 	gate       process // with several gates, the latest leader
 	token      uint64
-	managers   map[string]process       // by datacenter: the latest leader
+	managers   map[string][]process     // by datacenter: who believes that it leads, the latest first
 	heartbeats map[string]time.Duration // by node: when a manager last responded to its worker
 	work       []work
 }
@@ -47,7 +47,7 @@ const (
 
 // Watch begins to follow a World. It reads shape only in Pending.
 func Watch(world *sim.World, shape *topo.Shape) *Cluster {
-	c := &Cluster{world: world, shape: shape, managers: map[string]process{}, heartbeats: map[string]time.Duration{}}
+	c := &Cluster{world: world, shape: shape, managers: map[string][]process{}, heartbeats: map[string]time.Duration{}}
 	world.Observe(c.observe)
 	return c
 }
@@ -67,9 +67,12 @@ func (c *Cluster) observe(o sim.Observation) {
 			c.work = slices.DeleteFunc(c.work, func(w work) bool { return w.kind == job })
 		}
 	case fact.Leads:
+		// A late response may make a manager lead for a moment, in a term that is over.
+		leaders := slices.DeleteFunc(c.managers[f.Datacenter], func(p process) bool { return p == by })
 		if f.Term > 0 {
-			c.managers[f.Datacenter] = by
+			leaders = slices.Insert(leaders, 0, by)
 		}
+		c.managers[f.Datacenter] = leaders
 	case fact.Heartbeat:
 		if f.Answered {
 			c.heartbeats[o.Node] = o.At
@@ -111,10 +114,12 @@ func (c *Cluster) Pending(faultsEnded time.Duration) string {
 		}
 	}
 	for dc := range c.shape.Datacenters {
-		manager := c.managers[topo.Datacenter(dc)]
-		if !c.runs(manager) {
+		leaders := c.managers[topo.Datacenter(dc)]
+		latest := slices.IndexFunc(leaders, c.runs)
+		if latest < 0 {
 			return "no manager leads " + topo.Datacenter(dc)
 		}
+		manager := leaders[latest]
 		for _, link := range []sim.Link{{From: manager.node, To: gate}, {From: gate, To: manager.node}} {
 			if at, _ := c.world.LastDelivered(link.From, link.To); at <= faultsEnded {
 				return link.To + " has no message from " + link.From
