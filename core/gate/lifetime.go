@@ -43,7 +43,9 @@ func (t *term) leave() {
 	wait := func(over func(core.Instant) bool, left func() string) {
 		for what := left(); what != "" && !over(t.env.Now()); what = left() {
 			stop.Report(t.env, what)
-			_ = t.env.Sleep(t.ctx, leaveCheckInterval)
+			if t.env.Sleep(t.ctx, leaveCheckInterval) != nil {
+				return // The term has ended: another gate leads, and continues the jobs.
+			}
 		}
 	}
 	if t.writer != nil {
