@@ -80,7 +80,10 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		j = &job{id: in.Job, token: in.Token, term: m.term}
 		m.jobs = append(m.jobs, j)
 	}
-	j.gateBoot, j.windows = in.GateBoot, in.Windows
+	j.gateBoot = in.GateBoot
+	if len(j.shares) == 0 {
+		j.windows = in.Windows
+	}
 	m.setTiming(j, in.Clock, in.WarmUp)
 	j.owner.Store(in.Owner)
 	m.obeyStops(j)
@@ -143,6 +146,7 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 		shard.Cores = given.Cores
 	}
 	a := &attempt{share: s, shard: shard, origin: adopted, stream: m.streamOf(s, shard.Shard, given.Attempt.Attempt)}
+	a.cores.Store(shard.Cores)
 	a.rules = m.rules.ofAttempt(a)
 	switch {
 	case given.Closed:

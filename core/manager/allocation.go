@@ -128,6 +128,7 @@ func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, f
 // hold allocates cores of its worker to an attempt. With 0 cores, the attempt shares cores that are in use.
 func (m *Manager) hold(a *attempt, cores uint32) {
 	a.shard.Cores, a.holdsCores = cores, true
+	a.cores.Store(cores)
 	of := uint32(0) // unknown for a worker that has not registered again yet
 	if x := m.workerOf(a); x != nil {
 		of = x.cores

@@ -117,10 +117,11 @@ type attempt struct {
 	origin     origin
 	state      attemptState
 	rules      *attemptRules
-	over       atomic.Bool  // !state.mayRun(), for the task that calls its worker
-	beganAt    core.Instant // latest time at which the gate can have begun the shard's plan
-	ahead      uint64       // load.Assignment.Ahead; set only for a successor
-	holdsCores bool         // its cores are not freed yet; also true if it only shares cores
+	over       atomic.Bool   // !state.mayRun(), for the task that calls its worker
+	cores      atomic.Uint32 // shard.Cores, for the same task: another workflow may take or leave a core meanwhile
+	beganAt    core.Instant  // latest time at which the gate can have begun the shard's plan
+	ahead      uint64        // load.Assignment.Ahead; set only for a successor
+	holdsCores bool          // its cores are not freed yet; also true if it only shares cores
 	end        protocol.EndState
 	reason     string        // why it ended
 	stoppedAt  core.Instant  // by then its worker has certainly stopped

@@ -21,7 +21,7 @@ type job struct {
 	token    uint64
 	term     uint64 // the manager's term when it took the job
 	gateBoot uint64
-	windows  stats.Config
+	windows  stats.Config                // set before it has a share, since the tasks that start attempts read it
 	deadline atomic.Int64                // core.Instant; it may be extended while tasks start the job's attempts
 	state    atomic.Uint32               // jobActive, jobEnded or jobForgotten; other tasks read it, too
 	timing   atomic.Pointer[timing]      // set before it has a share

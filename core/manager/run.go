@@ -43,7 +43,7 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 	r := &protocol.Run{
 		Stream: a.stream, Token: a.share.job.token, Incarnation: a.shard.Incarnation,
 		Engine: a.share.workflow.Engine, Plan: a.shard.Plan, Target: a.share.workflow.Target,
-		Cores: a.shard.Cores, Windows: a.share.job.windows, Deadline: a.share.job.endsAt().Sub(now),
+		Cores: a.cores.Load(), Windows: a.share.job.windows, Deadline: a.share.job.endsAt().Sub(now),
 		Silence: a.share.split.Silence, Ahead: a.ahead, Measure: a.share.measure, Owner: a.share.job.owner.Load(),
 	}
 	r.Plan.Changes = a.share.planChanges()
