@@ -1,7 +1,6 @@
 package scenarios_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/scenarios"
@@ -13,10 +12,6 @@ func FuzzScenarios(f *testing.F) {
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
 		suite = append(suite, simtest.Scenario{Name: s.ID, Body: s.Play})
-	}
-	// Without -fuzz or a corpus only the first scenario runs. TestScenarios replays the kept failures of the others.
-	if _, err := os.Stat("testdata/fuzz"); err != nil && !isSet("test.fuzz") && !isSet("test.fuzzworker") {
-		suite = suite[:1]
 	}
 	simtest.FuzzScenarios(f, suite)
 }

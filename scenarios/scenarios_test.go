@@ -130,8 +130,7 @@ func TestRunsAreDeterministic(t *testing.T) {
 	}
 	for _, s := range scenarios.All() {
 		if s.ID == "everything" || s.ID == "generated-calls" {
-			// Under the scenario's own name, this test would also repeat the replay of its kept failures.
-			o := simtest.Options{Scenario: s.ID + "-twice", Seeds: 4, TwinEvery: 1}
+			o := simtest.Options{Scenario: s.ID, Seeds: 4, TwinEvery: 1}
 			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 		}
 	}

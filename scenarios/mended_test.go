@@ -1,0 +1,37 @@
+package scenarios_test
+
+import (
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/scenarios"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Recorded choices lose their meaning as the code changes, so from the level long on, similar schedules run too.
+func TestMendedFailuresStayGone(t *testing.T) {
+	need.NoRaceDetector(t)
+	paths, err := filepath.Glob(filepath.Join("..", "testdata", "mended", "*.json"))
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	all := scenarios.All()
+	for _, path := range paths {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			t.Parallel()
+			file, err := explore.ReadFile(path)
+			require.NoError(t, err)
+			i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == file.Scenario })
+			require.NotEqual(t, -1, i, "there is no scenario %s", file.Scenario)
+			body := check.Scenario(file.Scenario, all[i].Play).Body
+			answer, err := explore.Nearness{Runs: need.Of(1, 20)}.Replay(t.Context(), file, body)
+			require.NoError(t, err)
+			require.Equal(t, explore.Gone, answer.Verdict, answer.Explain(file))
+			require.Nil(t, answer.Other, answer.Explain(file))
+		})
+	}
+}
