@@ -48,7 +48,7 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 	}
 	s.watchForBursts(env, raised, 10*time.Second)
 	result, ok := s.await(env, session, longEnough)
-	if ok && result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.Cancelled] > 0 {
+	if ok && result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.CutOff] > 0 {
 		s.Run.Reached("a worker learned late of a change")
 	}
 	s.waitForRemoval(env)
