@@ -123,7 +123,7 @@ func (f *figures) judgeSoFar(c *threshold.Condition) results.Threshold {
 func (e *evidence) generatorDoubt(c *threshold.Condition, maxDelay time.Duration) string {
 	f := figuresOf(c, e.course, e.measured, e.figures)
 	if c.Of.Workflow == "" && f.judge(c).Crossed && !e.withoutLateStarts(f).judge(c).Crossed {
-		return "some workflows have started late, and only that has lowered the rate"
+		return "some workflows have started late, which may explain the low rate"
 	}
 	delay := f.delay.Quantile(0.99)
 	// The p99 delay misses a few very late requests, which can still decide a mean or a quantile above p99. Use the
