@@ -61,7 +61,8 @@ func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "commands.json"), append(data, '\n'), 0o644))
 		return
 	}
-	for version := range strings.FieldsSeq("4fca5a1c dec3f642 0a92090c 78240dc7 f39a7f30 e6bd2031 80e9fd14 40cd897c") {
+	const versions = "4fca5a1c dec3f642 0a92090c 78240dc7 f39a7f30 e6bd2031 80e9fd14 40cd897c ce261851"
+	for version := range strings.FieldsSeq(versions) {
 		var then map[string][]string
 		require.NoError(t, json.Unmarshal(released(t, version+"/commands.json"), &then))
 		for command, names := range then {

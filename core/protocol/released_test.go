@@ -33,7 +33,7 @@ func TestMessagesOfTheReleasedVersionAreUnderstood(t *testing.T) {
 		recordMessages(t)
 		return
 	}
-	for _, version := range []string{"afa659d", "4fca5a1c", "f39a7f30", "e6bd2031"} {
+	for _, version := range []string{"afa659d", "4fca5a1c", "f39a7f30", "e6bd2031", "ce261851"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "testdata", "released", version, "messages.jsonl"))
 		require.NoError(t, err)
 		for line := range strings.Lines(string(text)) {

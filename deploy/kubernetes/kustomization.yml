@@ -6,4 +6,4 @@ resources:
 images:
   - name: windtunnel
     newName: registry.example.com/windtunnel
-    newTag: 40cd897c
+    newTag: ce261851

@@ -41,7 +41,9 @@ func TestNodesOfTheSeventhReleaseWorkWithOurs(t *testing.T) {
 
 func TestNodesOfTheEighthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "80e9fd14")) }
 
-func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "40cd897c")) }
+func TestNodesOfTheNinthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "40cd897c")) }
+
+func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "ce261851")) }
 
 // The gate, which stores the jobs, is upgraded while a job with steps is running.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {

@@ -20,16 +20,7 @@ import (
 var changedHabits = map[string]struct {
 	code   int
 	reason string
-}{
-	"./blocks":          {exitcode.OK, "no timer fired while a goroutine slept in a system call"},
-	"./children":        {exitcode.OK, "the undo of writes broke a fixture that a child process had completed"},
-	"./clocks":          {exitcode.OK, "C code had two clocks"},
-	"./collects":        {exitcode.OK, "no cleanup or finalizer ran during runtime.GC"},
-	"./earlier":         {exitcode.OK, "a test that needs the test before it counted as broken"},
-	"./files":           {exitcode.OK, "writes by os.Root and by system calls reached the next run"},
-	"-- ./saves":        {exitcode.Failed, "a package after -- went to the test binary"},
-	"./saves -no-such1": {exitcode.Usage, "an unknown flag made the package count as broken"},
-}
+}{}
 
 // outcome is what a script learns from a search.
 type outcome struct {

@@ -17,7 +17,7 @@ import (
 
 const (
 	present  = "present"
-	previous = "40cd897c"
+	previous = "ce261851"
 )
 
 // The folders of this module, and of the versions that the tests share.

@@ -22,11 +22,11 @@ func (n night) statuses() string { return strings.Join(slices.Sorted(maps.Values
 func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 	need.Full(t)
 	old := newProject(t, sample("module"), previous, previous)
-	require.Equal(t, "new new new new", old.runNight("test . --seeds 30").statuses())
-	old.accept("a-call-panics-*.json", "merged")
+	require.Equal(t, "new new new new new", old.runNight("test . --seeds 30").statuses())
+	old.accept("a-call-panics-*-c934d544.json", "merged") // The same panic in a crowd of goroutines is another finding.
 	old.accept("no-parcel-*.json", "testdata/failures")
 	want := old.runNight("test . --seeds 1") // With one seed, the findings come from replaying their files.
-	require.Equal(t, "accepted accepted known known", want.statuses())
+	require.Equal(t, "accepted accepted known known known", want.statuses())
 	require.Len(t, want.Tests, 6)
 
 	for name, versions := range map[string]struct{ command, library string }{
@@ -42,11 +42,13 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 
 func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 	need.Compiler(t)
-	for _, version := range []string{"78240dc7", "f39a7f30", "e6bd2031", "80e9fd14", previous} {
+	for version, findings := range map[string]int{
+		"78240dc7": 4, "f39a7f30": 4, "e6bd2031": 4, "80e9fd14": 4, "40cd897c": 4, previous: 5,
+	} {
 		p := newProject(t, sample("module"), present, present)
 		p.copy(stored(version, "merged"), "merged")
 		n := p.runNight("test . --seeds 1")
-		require.Equal(t, "known known known known", n.statuses(), version)
+		require.Equal(t, slices.Repeat([]string{"known"}, findings), strings.Fields(n.statuses()), version)
 		require.Equal(t, map[string]string{
 			"TestPasses": "searched", "TestSkips": "skipped",
 			"TestCheck": "failed", "TestAssertion": "failed", "TestType": "failed", "TestCluster": "failed",
@@ -88,6 +90,22 @@ func TestStoredFailuresWithHoldsNeighborsAndSQLiteReplay(t *testing.T) {
 	places, err := planner.ReadPlaces(stored("40cd897c", "holds/merged"))
 	require.NoError(t, err)
 	require.NotEmpty(t, places["example.com/holds.TestShutdown"])
+}
+
+func TestStoredFailuresWithFileStepsAndRacingTasksReplay(t *testing.T) {
+	need.CC(t)
+	for _, c := range []struct{ folder, file, want string }{
+		{"files", "files.*.json", "failed: files_test.go:20, at step 7"},
+		{"tasks", "TestOrders-*.json", "data race at tasks_test.go:24 and tasks_test.go:31"},
+		{"tasks", "TestCounters-*.json", "data race at tasks_test.go:60 and tasks_test.go:60"},
+	} {
+		p := newProject(t, stored("ce261851", c.folder), present, present)
+		out := p.expect(exitcode.Failed, "replay", p.only("testdata/failures/"+c.file))
+		require.Contains(t, out, c.want)
+		if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
+			require.Contains(t, out, "replayed: identical")
+		}
+	}
 }
 
 // Until 0a92090c, the key of a failure in a helper did not name its caller. A new version may also move the schedule,
