@@ -8,7 +8,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/backpressure"
-	"github.com/windtunnel/windtunnel/core/internal/balanced"
 	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
@@ -75,11 +74,11 @@ func (m *Manager) gateLoop() {
 func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 	gate.failed++
 	m.contact.Failed(m.env, err)
-	balanced.LeaveStandby(m.endpoint, m.gates, err)
 	if !gate.gateLost && sent.Sub(gate.answeredAt) >= m.config.gateTimeout() {
 		gate.standing = gate.after(gateTimedOut)
 		m.commands.MustDo(m.loseGate)
 	}
+	m.leaveStandby(err)
 }
 
 // maxAdoptionWait is how long a manager expects the jobs that the gate has named, before it registers again to learn

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"sync/atomic"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/internal/balanced"
 	"github.com/windtunnel/windtunnel/core/internal/interim"
 	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -22,6 +24,8 @@ type stopKeeper struct {
 	leaderless atomic.Bool
 	exchanging atomic.Bool // the task that calls the gates runs
 	interim    interim.Board
+	// round opens when the latest calls of that task have ended. It is nil before the first ones.
+	round atomic.Pointer[core.Latch]
 }
 
 func (k *stopKeeper) hasOrdersToExchange() bool { return k.leaderless.Load() || k.orders.Load() != nil }
@@ -65,18 +69,34 @@ func (m *Manager) exchangeStops() {
 	m.env.Go("stops", func() {
 		defer m.stops.exchanging.Store(false)
 		for m.stops.needsGates(m.env.Now()) && m.ctx.Err() == nil {
-			for _, request := range m.stops.requests(m.env.Now()) {
+			began, round, calls := m.env.Now(), core.NewLatch(m.env), core.NewGroup(m.env, m.ctx)
+			m.stops.round.Store(round)
+			for _, request := range m.stops.requests(began) {
 				for gate := range strings.SplitSeq(string(m.config.Gate), ",") {
-					m.env.Go("stops/"+gate, func() { m.exchangeStopsWith(strings.TrimSpace(gate), request) })
+					calls.Go("stops/"+gate, func(ctx context.Context) error {
+						m.exchangeStopsWith(ctx, strings.TrimSpace(gate), request)
+						return nil
+					})
 				}
 			}
-			_ = m.env.Sleep(m.ctx, m.config.Heartbeat)
+			_ = calls.Wait()
+			round.Open()
+			_ = m.env.Sleep(m.ctx, max(m.config.Heartbeat-m.env.Now().Sub(began), 0))
 		}
 	})
 }
 
-func (m *Manager) exchangeStopsWith(gate string, request *stops.Request) {
-	ctx, cancel := rpc.WithTimeout(m.env, m.ctx, m.config.Heartbeat)
+// leaveStandby closes the connection to a standby that shares its address with other gates. It first waits for the
+// exchange of stops on that connection. The exchange has the period of the heartbeats, so it could lose every response.
+func (m *Manager) leaveStandby(err error) {
+	if round := m.stops.round.Load(); round != nil && m.gates.Len() == 1 && errors.Is(err, rpc.StandBy) {
+		_ = round.Wait(m.ctx, m.config.Heartbeat)
+	}
+	balanced.LeaveStandby(m.endpoint, m.gates, err)
+}
+
+func (m *Manager) exchangeStopsWith(ctx context.Context, gate string, request *stops.Request) {
+	ctx, cancel := rpc.WithTimeout(m.env, ctx, m.config.Heartbeat)
 	defer cancel()
 	class := core.Critical
 	if len(request.Interim) > 0 {

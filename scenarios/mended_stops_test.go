@@ -1,0 +1,25 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// A manager leaves each standby that refuses its heartbeat, on the connection over which it learns of stops.
+func TestAStopPassesGatesThatShareANameWhileNoneLeads(t *testing.T) {
+	for _, oneWay := range []time.Duration{30, 75, 150} {
+		chooser := choice.NewReplayer(map[string]int{"config draw the gates share a name 0": 1}, nil)
+		o, u := playPlan(check.Settings{Chooser: chooser}, 32, func(p *runPlan) {
+			p.shape.Gates, p.shape.Disk, p.oneWay = 2, false, oneWay*time.Millisecond
+			p.faults = []fault{faultAt(ledgerFails, 3, 30)}
+			p.actions = []plannedAction{{what: interrupts, at: 18 * time.Second}}
+		})
+		require.Equal(t, "gates", u.cluster.GateName)
+		require.Nil(t, o.Failure)
+	}
+}
