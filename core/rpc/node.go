@@ -26,6 +26,7 @@ type Node struct {
 	cancelling atomic.Int64 // tasks that send cancellations
 	requests   requests     // incoming
 	preloaded  partStore
+	outgoing   outgoingParts
 	coders     coders
 	counters   counters
 }
@@ -49,6 +50,7 @@ func New(env core.Env, endpoint core.Endpoint, config Config) (*Node, error) {
 	n.calls.mu.Attach(signal)
 	n.requests.mu.Attach(signal)
 	n.coders.mu.Attach(signal)
+	n.outgoing.mu.Attach(signal)
 	n.calls.start(env, n.config.CallsOut)
 	n.requests.start(n.config.CallsIn)
 	if config.Preloads {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -24,7 +26,7 @@ const (
 
 // Preload sends large parts of a request ahead of it, in pieces that the peer acknowledges one by one. So the
 // transfer takes as long as the link needs, delays other messages by about 200 ms, and continues after an error where
-// it has stopped. A part that the peer still has is not sent again.
+// it has stopped. A part that the peer still has is not sent again, nor is one that another call is sending.
 //
 // parts are messages that are nested in the request, in the order of their fields, or the request itself. A call with
 // the returned context refers to them instead of containing them. It is refused as Busy if the peer has dropped one.
@@ -84,9 +86,58 @@ type transfer struct {
 	class   core.Class
 }
 
-// send returns when the peer has all of a part. An empty piece comes first, to ask how much it has.
+// outgoingParts is the set of parts that are being sent.
+type outgoingParts struct {
+	mu   leaf.Mutex
+	keys []outgoingKey
+}
+
+type outgoingKey struct {
+	to     core.Address
+	digest string
+}
+
+// claim adds a part to the set. It returns false if the set has it already.
+func (s *outgoingParts) claim(key outgoingKey) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if slices.Contains(s.keys, key) {
+		return false
+	}
+	s.keys = append(s.keys, key)
+	return true
+}
+
+func (s *outgoingParts) release(key outgoingKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.keys = slices.DeleteFunc(s.keys, func(k outgoingKey) bool { return k == key })
+}
+
+// send returns when the peer has all of a part. The peer takes only the piece that continues what it has, so two
+// transfers of one part would waste each other's pieces. The later one therefore only asks for the progress, until the
+// earlier one ends. So it still has its own timeout and reports.
 func (t transfer) send(part largePart) error {
+	n, key := t.node, outgoingKey{t.to, string(part.digest)}
 	report, _ := t.ctx.Value(progressKey{}).(func(sent, size int) error)
+	for wait := time.Millisecond; !n.outgoing.claim(key); wait = min(2*wait, pieceTime) {
+		sent, _, err := t.sendPiece(&piece{digest: part.digest})
+		if err == nil && report != nil {
+			err = report(sent, len(part.data))
+		}
+		if err != nil || sent >= len(part.data) {
+			return err
+		}
+		if err := n.env.Sleep(t.ctx, wait); err != nil {
+			return err
+		}
+	}
+	defer n.outgoing.release(key)
+	return t.sendRest(part, report)
+}
+
+// sendRest sends what the peer lacks of a part. An empty piece comes first, to ask how much it has.
+func (t transfer) sendRest(part largePart, report func(sent, size int) error) error {
 	sent, roundTrip, err := t.sendPiece(&piece{digest: part.digest})
 	for size := maxInline; err == nil && sent < len(part.data); {
 		next := &piece{digest: part.digest, offset: uint64(sent), data: part.data[sent:min(sent+size, len(part.data))]}

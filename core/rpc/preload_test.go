@@ -140,3 +140,26 @@ func TestPartsBeyondTheBoundDisplaceTheOldest(t *testing.T) {
 		assert.Greater(t, u.carried, 3<<20)
 	})
 }
+
+func TestConcurrentPreloadsOfOnePartShareItsTransfer(t *testing.T) {
+	for name, firstStopsAt := range map[string]int{"both finish": 4 << 20, "the first gives up": 1 << 20} {
+		t.Run(name, func(t *testing.T) {
+			overUplink(t, rpc.Config{Preloads: true}, func(u *uplink) {
+				l, began, first := newLetter('a', 2<<20), u.env.Now(), core.NewGroup(u.env, u.env.Context())
+				first.Go("first", func(ctx context.Context) error {
+					return u.post(rpc.WithProgress(ctx, func(sent, _ int) error {
+						if sent > firstStopsAt {
+							return context.Canceled
+						}
+						return nil
+					}), l)
+				})
+				assert.NoError(t, u.env.Sleep(u.env.Context(), time.Second))
+				assert.NoError(t, u.post(u.env.Context(), l))
+				assert.Equal(t, firstStopsAt > 2<<20, first.Wait() == nil)
+				assert.Less(t, u.carried, 2<<20+60<<10)
+				assert.Less(t, u.env.Now().Sub(began), 20*time.Second, "the link needs 17 s")
+			})
+		})
+	}
+}
