@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -163,7 +164,7 @@ func (d *driver) refuseUnstored(promises []promise) {
 func (d *driver) moment() job.Now {
 	now := job.Now{
 		Time: d.now(), Clock: jobclock.Exactly(d.clock), Level: d.levelNow(), Contact: d.lastContact(),
-		Stored: d.feed.through, Delivered: d.feed.delivered(),
+		Stored: d.feed.through, Delivered: d.feed.delivered(), Wall: stats.At(d.env.Wall()),
 	}
 	if d.writer == nil {
 		now.Stored = math.MaxUint64

@@ -65,7 +65,7 @@ func (h *handle) status() *protocol.JobStatus { return h.view.Load().Status(h.no
 
 func (h *handle) state() protocol.JobState { return h.view.Load().Base.State }
 
-func (h *handle) age() time.Duration { return h.now().Sub(h.view.Load().AcceptedAt) }
+func (h *handle) age() time.Duration { return h.view.Load().Age(h.now()) }
 
 func (h *handle) recordContact() { h.contact.Store(int64(h.now())) }
 

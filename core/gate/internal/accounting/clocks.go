@@ -67,6 +67,9 @@ func (a *Accounting) Behind() (behind time.Duration, known bool) {
 	return a.clock.behind, true
 }
 
+// BehindAtMost is like Behind, but has a value after a restart: all the time that seems to have passed without a gate.
+func (a *Accounting) BehindAtMost() time.Duration { return a.clock.behind }
+
 // Reading converts a reading of the job's clock to the window clock, by which managers number windows.
 func (a *Accounting) Reading(r jobclock.Reading) jobclock.Reading {
 	if a.clock.state == confirmed {

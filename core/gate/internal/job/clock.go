@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/internal/jobclock"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -43,12 +44,37 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 		return
 	}
 	j.skew = behind
+	j.lag = max(j.lag, min(-behind, j.now.Wall.Sub(j.now.Time))) // Either of these two clocks alone may be wrong.
 	if d := &j.countdown; d.runs && d.since <= until {
 		d.since = min(d.since.Add(change), j.now.Time)
 	}
 	if certain > 0 { // A successor may skip load, but must repeat none. For a clock that lags, see catchUp.
 		j.accounting.Postpone(until, certain, j.now.Time)
 	}
+}
+
+// unconfirmedTime returns how much time a restored job knows only from the wall clock of its gate.
+func (j *Job) unconfirmedTime() time.Duration {
+	if _, known := j.accounting.Behind(); known {
+		return 0
+	}
+	return max(j.accounting.BehindAtMost()-j.skew, 0)
+}
+
+// loadEndedBy returns until when the load of a workflow that ends now counts toward the deadline. If the gate has all
+// its entries, and none has come since the restart, then that load had ended before the time without a gate.
+func (j *Job) loadEndedBy(w *workflow) stats.Time {
+	for _, x := range w.all() {
+		for stream := range x.streams {
+			if !j.accounting.Of(stream).Final {
+				return j.now.Time
+			}
+		}
+	}
+	if w.end != protocol.EndCompleted || j.countdown.since >= j.restoredAt {
+		return j.now.Time
+	}
+	return max(j.now.Time.Add(-j.unconfirmedTime()), j.countdown.since)
 }
 
 // planStart returns when the plan of an opened workflow began, by the job's clock as it runs at this gate.

@@ -55,9 +55,12 @@ func (j *Job) left() time.Duration {
 	return j.spec.Deadline + j.extended.sum - j.countdown.at(j.now.Time)
 }
 
+// age returns how long ago the job was accepted.
+func (j *Job) age(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) + j.lag }
+
 // waited returns how long the job has waited in the queue until a time, in all.
 func (j *Job) waited(at stats.Time) time.Duration {
-	return max(at.Sub(j.acceptedAt)-j.skew-j.countdown.at(at), 0)
+	return max(min(at.Sub(j.acceptedAt)-j.skew-j.countdown.at(at), j.age(at)), 0)
 }
 
 // maxMissingWait is how long a job waits for a datacenter that is absent or has too few cores: workers may still join.
@@ -65,12 +68,14 @@ func (j *Job) waited(at stats.Time) time.Duration {
 const maxMissingWait = 5 * time.Minute
 
 // maxWait returns how long the job may wait in the queue, and from when on that counts. The time in which its load ran
-// is left out.
+// is left out. So is the time without a gate of a job that has started, until its workers confirm that time: they send
+// nothing between two workflows, and the gate's wall clock may be wrong.
 func (j *Job) maxWait() (from stats.Time, d time.Duration) {
 	if j.missingSince != 0 && j.spec.QueueWait == 0 {
 		return j.missingSince, min(j.spec.Deadline, maxMissingWait)
 	}
-	return j.acceptedAt.Add(j.skew + j.countdown.passed), cmp.Or(j.spec.QueueWait, j.config.QueueWait)
+	from = j.acceptedAt.Add(j.skew + j.unconfirmedTime() + j.countdown.passed)
+	return from, cmp.Or(j.spec.QueueWait, j.config.QueueWait)
 }
 
 // expires returns when time is up for the job: at its deadline or, if all that is left of it waits in the queue, at the

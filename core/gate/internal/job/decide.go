@@ -71,7 +71,7 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 func (j *Job) conclude(w *workflow, end protocol.EndState, why string) {
 	w.end, w.phase, w.place = end, phaseDecided, 0
 	if !j.isRunning() {
-		j.countdown.stop(j.now.Time)
+		j.countdown.stop(j.loadEndedBy(w))
 	}
 	if end == protocol.EndCompleted {
 		j.provide(w)

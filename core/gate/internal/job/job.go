@@ -84,6 +84,7 @@ type Job struct {
 
 	pause jobPause
 	skew  time.Duration // how far the job's clock is ahead of the workers', as far as the deadline allows for that
+	lag   time.Duration // how much of the job's age its clock has missed, as during a suspension; never negative
 
 	// What follows from the plan.
 	id         string
@@ -133,6 +134,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	j.accounting.LaterFields(c)
 	wire.Nested(c, 28, &j.pause)
 	c.Duration(29, &j.skew)
+	c.Duration(30, &j.lag)
 }
 
 // New returns a job of which nothing has started. now is the time of its clock.

@@ -68,7 +68,8 @@ func (e Resume) apply(j *Job) {
 		return
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
-	j.checkTime() // it may have run out while no gate ran
+	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0)) // the wall clock may have made up for it
+	j.checkTime()                                            // it may have run out while no gate ran
 	for i, w := range j.all() {
 		switch {
 		case w.phase == phaseBlocked || w.phase == phaseDecided:

@@ -111,3 +111,52 @@ func TestARestoredJobDoesNotWaitForTheClockOfItsWorkersForever(t *testing.T) {
 	b.wait(maxClockWait)
 	require.Greater(t, b.stage, Active)
 }
+
+// restartAt is like restart, for a gate whose clock shows a time.
+func (b *rig) restartAt(now stats.Time) {
+	storedAt := b.world.Time
+	b.storePushes()
+	b.world.Time = now
+	b.Job, b.starts = b.restore(wire.Marshal(b.Job)), nil
+	b.settle(Resume{StoredAt: storedAt})
+}
+
+// Between two workflows no entry tells the gate that its clock is wrong.
+func TestAWrongClockEndsNoJobBetweenTwoWorkflows(t *testing.T) {
+	for name, resultIsStored := range map[string]bool{"after the result": true, "before the result": false} {
+		t.Run(name, func(t *testing.T) {
+			b := running(t, second)
+			b.settle(b.entry(true))
+			if resultIsStored {
+				b.settle(Request{b.result(protocol.EndCompleted)})
+			}
+			for range 2 {
+				b.restartAt(b.world.Time.Add(25 * time.Hour))
+			}
+			if !resultIsStored {
+				b.settle(Request{b.result(protocol.EndCompleted)})
+			}
+			require.Equal(t, Active, b.stage, b.message)
+			require.Len(t, b.starts, 1)
+			require.Equal(t, b.spec.Deadline, b.left())
+			b.wait(b.config.QueueWait)
+			require.Contains(t, b.message, "given up after 1h0m0s in the queue")
+		})
+	}
+}
+
+func TestTheAgeOfAJobIncludesASuspensionOfItsGate(t *testing.T) {
+	b := running(t, second)
+	b.world.Wall = start
+	b.settle(Entries{Datacenter: "dc", Sent: start.Add(3 * time.Second)}, b.entry(true))
+	require.Zero(t, b.status().Elapsed, "the workers may have counted a suspension of their own twice")
+	b.world.Wall = start.Add(40 * time.Second)
+	b.settle(Request{b.result(protocol.EndCompleted)})
+	b.settle(Entries{Datacenter: "dc", Sent: start.Add(40 * time.Second)})
+	require.Equal(t, 40*time.Second, b.status().Elapsed)
+	require.Equal(t, 37*time.Second, b.status().Waited)
+
+	b.restartAt(start.Add(45 * time.Second))
+	require.Equal(t, 45*time.Second, b.status().Elapsed, "the wall clock has the suspension already")
+	require.LessOrEqual(t, b.status().Waited, b.status().Elapsed)
+}

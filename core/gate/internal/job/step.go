@@ -17,6 +17,7 @@ import (
 // as events they could wait in a queue and become stale.
 type Now struct {
 	Time      stats.Time         // by the job's clock, which never runs backwards, also not across restarts
+	Wall      stats.Time         // by the gate's wall clock
 	Clock     jobclock.Bounds    // the job's clock, in the form that is sent to managers
 	Level     backpressure.Level // in force for the job
 	Managers  map[string]Manager // the leading manager of each datacenter

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/backpressure"
 	"github.com/windtunnel/windtunnel/core/fact"
@@ -21,6 +22,7 @@ type View struct {
 	Awaited    []string           // datacenters that have run load of a job that has ended, and owe their results
 	Base       protocol.JobStatus // without what changes all the time; see Status
 
+	lag      time.Duration
 	totals   *accounting.Totals
 	observer accounting.Observer
 	record   *incident.Record
@@ -29,7 +31,7 @@ type View struct {
 // View returns the job as it is now.
 func (j *Job) View() *View {
 	v := &View{
-		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt,
+		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt, lag: j.lag,
 		totals: j.accounting.Totals, observer: j.config.Observer, record: j.history.record,
 	}
 	v.Base = protocol.JobStatus{
@@ -43,11 +45,14 @@ func (j *Job) View() *View {
 		v.Base.Place = cmp.Or(v.Base.Place, w.place)
 	}
 	if j.state.Terminal() {
-		v.Base.Elapsed, v.Base.Waited = j.endedAt.Sub(j.acceptedAt), j.waited(j.endedAt)
+		v.Base.Elapsed, v.Base.Waited = j.age(j.endedAt), j.waited(j.endedAt)
 		v.Awaited = j.datacenters((*share).isAwaited)
 	}
 	return v
 }
+
+// Age returns how long before a time the job was accepted.
+func (v *View) Age(now stats.Time) time.Duration { return now.Sub(v.AcceptedAt) + v.lag }
 
 // Status returns the job's status with the present totals, at a time and a backpressure level.
 func (v *View) Status(now stats.Time, level backpressure.Level) *protocol.JobStatus {
@@ -60,7 +65,7 @@ func (v *View) Status(now stats.Time, level backpressure.Level) *protocol.JobSta
 	v.totals.AddTo(&status, iterations)
 	v.observer.Note(fact.StatusRead{Job: status.Job, Totals: status.Totals})
 	if !status.State.Terminal() {
-		status.Elapsed = now.Sub(v.AcceptedAt)
+		status.Elapsed = v.Age(now)
 	}
 	if status.State < protocol.JobRunning {
 		status.Waited = status.Elapsed
@@ -128,7 +133,7 @@ func (j *Job) pushResult() {
 	j.recounted = false // this revision includes all counts so far
 	r := &protocol.JobResult{
 		Job: j.id, Name: j.spec.Name, State: j.state, Message: j.message, Revision: j.revision,
-		Elapsed: j.endedAt.Sub(j.acceptedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,
+		Elapsed: j.age(j.endedAt), Duplicates: j.duplicates, Conflicts: j.conflicts,
 		AcceptLost: j.spec.AcceptLost, Extended: j.extended.sum,
 	}
 	if !j.Changed() { // after a load change, CountJob computes r.Planned from j.plans
@@ -175,7 +180,7 @@ func (j *Job) plans() (plans []stats.Plan) {
 // workflowResult returns a workflow's present aggregate, without its counts.
 func (j *Job) workflowResult(w *workflow) protocol.WorkflowResult {
 	r := protocol.WorkflowResult{
-		Job: j.id, Workflow: w.spec.Name, Revision: w.revision, State: w.end, Elapsed: j.now.Time.Sub(j.acceptedAt),
+		Job: j.id, Workflow: w.spec.Name, Revision: w.revision, State: w.end, Elapsed: j.age(j.now.Time),
 	}
 	for _, x := range w.all() {
 		if !x.whole && w.end != protocol.EndSkipped {
