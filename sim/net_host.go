@@ -14,6 +14,9 @@ type host struct {
 	moves int // how often the node has changed its address; negative for an address that no machine ever had
 	boots int
 	state hostState
+
+	suspended time.Duration // the total length of the suspensions that have begun
+	wakesAt   time.Duration // the end of the latest suspension
 }
 
 type hostState uint8
@@ -25,6 +28,27 @@ const (
 )
 
 func (h *host) String() string { return h.node + "/" + strconv.Itoa(h.moves) }
+
+func (h *host) suspend(now, d time.Duration) {
+	h.suspended, h.wakesAt = h.suspended+max(now+d-max(h.wakesAt, now), 0), max(h.wakesAt, now+d)
+}
+
+// uptime returns the time of the host's kernel, which stands still while the host is suspended.
+func (h *host) uptime(now time.Duration) time.Duration { return max(now, h.wakesAt) - h.suspended }
+
+// afterUptime calls f when d has passed on a host.
+func (n *network) afterUptime(h *host, d time.Duration, f func()) *ticket {
+	var timer *ticket
+	due := h.uptime(n.now()) + max(d, 0)
+	timer = n.after(d, func() {
+		if at := due + h.suspended; at > n.now() {
+			n.world.scheduleAt(timer, at, netRank, timer.cause)
+		} else {
+			f()
+		}
+	})
+	return timer
+}
 
 // restarted returns the host of the node's next process.
 func (h *host) restarted() *host {

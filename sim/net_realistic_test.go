@@ -86,6 +86,18 @@ func TestWhatAFaultCostsARealisticConnection(t *testing.T) {
 	}
 }
 
+func TestASuspendedHostDoesNotBackOff(t *testing.T) {
+	for seed := range uint64(4) {
+		s := newStream(t, seed, "b:7000")
+		s.After(2*time.Second, "begin", func() { s.Partition([]string{"a"}, []string{"b"}) })
+		s.After(2500*time.Millisecond, "suspend", func() { s.Node("a").Suspend(7500 * time.Millisecond) })
+		s.After(10*time.Second, "end", s.Heal)
+		mustRun(t, s.World)
+		require.Less(t, s.longestGap(), 9.0, "the sender has seen an outage of half a second")
+		require.Len(t, s.b, streamLength)
+	}
+}
+
 func TestTheAddressesOfANameTakeTurns(t *testing.T) {
 	s := newStream(t, 1, "service:7000")
 	s.SetAddresses("service", "dead", "b", "c")

@@ -48,14 +48,14 @@ func (e *conn) outgoing() *tcpPath {
 
 func (e *conn) blackHole() { e.outgoing().blackHoled, e.other.outgoing().blackHoled = true, true }
 
-func (s *tcpPath) Now() time.Duration     { return s.side.endpoint.net.now() }
+func (s *tcpPath) Now() time.Duration     { return s.side.endpoint.host.uptime(s.side.endpoint.net.now()) }
 func (s *tcpPath) Draw(n int) int         { return s.side.link.drawTiming(n) }
 func (s *tcpPath) Latency() time.Duration { return s.side.link.typicalLatency() }
 func (s *tcpPath) Deliver(next segment)   { s.side.other.receive(next) }
 
 func (s *tcpPath) After(d time.Duration, f func()) (cancel func()) {
 	net := s.side.endpoint.net
-	timer := net.after(d, f)
+	timer := net.afterUptime(s.side.endpoint.host, d, f)
 	return func() { net.world.cancel(timer) }
 }
 

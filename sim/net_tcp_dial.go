@@ -98,7 +98,7 @@ type stage struct {
 
 func (e *endpoint) beginStage(deadline time.Duration, then func(*endpoint, string)) *stage {
 	s := &stage{from: e, then: then}
-	s.timeout = e.net.after(deadline-e.net.now(), func() { s.end(nil, "no response in time") })
+	s.timeout = e.net.afterUptime(e.host, deadline-e.net.now(), func() { s.end(nil, "no response in time") })
 	return s
 }
 
@@ -126,11 +126,11 @@ func (s *stage) links(to *host) (forward, backward *link) {
 // exchange sends a segment to a host until it arrives, or until a response returns. timeout is the wait before each
 // retransmission.
 func (s *stage) exchange(to *host, returns bool, timeout func(retransmissions int) time.Duration, then func()) {
-	net := s.from.net
+	net, own := s.from.net, s.from.host
 	forward, backward := s.links(to)
 	var send func(retransmissions int)
 	send = func(retransmissions int) {
-		sentAt := net.now()
+		sentAt := own.uptime(net.now())
 		cross := func(l *link, arrived func()) {
 			net.travel(l.drawLatency(core.Critical, nil), func() {
 				switch {
@@ -138,7 +138,8 @@ func (s *stage) exchange(to *host, returns bool, timeout func(retransmissions in
 				case to.state == hostUp && l.holds == 0 && l.carries():
 					arrived()
 				default:
-					net.after(sentAt+timeout(retransmissions)-net.now(), func() { send(retransmissions + 1) })
+					wait := sentAt + timeout(retransmissions) - own.uptime(net.now())
+					net.afterUptime(own, wait, func() { send(retransmissions + 1) })
 				}
 			}, l)
 		}

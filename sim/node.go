@@ -246,13 +246,15 @@ func (n *Node) DriftSteady(ppm int64) {
 }
 
 // Suspend pauses the node for d, and stops its monotonic clock meanwhile, as Linux does while a machine is suspended.
-// Its wall clock continues, and its timers become due d later. It has no effect on a node that is down or paused.
+// Its wall clock continues. Its timers become due d later, and so do the retransmissions of its TCP. It has no effect
+// on a node that is down or paused.
 func (n *Node) Suspend(d time.Duration) {
 	e := n.env
 	if e == nil || n.paused || d <= 0 {
 		return
 	}
 	n.Pause()
+	n.host.suspend(n.world.now, d)
 	old := e.steady
 	e.steady.base, e.steady.at = old.read(n.world.now), n.world.now+d
 	e.rescheduleTimers(old)
