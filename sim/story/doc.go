@@ -31,6 +31,10 @@
 //
 // Concurrent operations follow. The events are then the messages, waits and facts that these operations have caused.
 //
+// If the failure's message names a generated ID, such as that of a job, the story lists what happened to it and to the
+// nodes that the message names. The last events are then left out, unless they concern that ID too. A data race gets
+// the source of its two lines, and the last events of its two tasks.
+//
 // A story uses only traces, lanes, choices and outcomes, and does not depend on what the nodes do. The same
 // failure always produces the same text. Only the story of a reduced failure says which choices matter
 // ([Reduce]).

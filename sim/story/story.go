@@ -82,6 +82,7 @@ func OfShrunk(base uint64, found explore.Found, shrunk explore.Shrunk, replay st
 func (s Story) Text() string {
 	var b strings.Builder
 	s.headline(&b)
+	s.racingLines(&b)
 	end, cited := s.contradictions(&b)
 	if s.Shrunk > 0 {
 		s.matters(&b)
@@ -100,7 +101,11 @@ func (s Story) Text() string {
 	} else {
 		s.faults(&b)
 		if !s.operationEvents(&b, cited) {
-			s.events(&b, end)
+			replacesEnd, rest := s.subjectEvents(&b)
+			if !replacesEnd {
+				s.events(&b, end)
+			}
+			s.Outcome.Trace = rest
 		}
 	}
 	logs(&b, s.Outcome.Trace)
@@ -243,7 +248,7 @@ func (s Story) events(b *strings.Builder, until time.Duration) {
 		until, after = s.Outcome.Failure.At, nextEvents
 	}
 	shown, n := tail(s.Outcome.Trace, tailEvents, func(e trace.Event) bool {
-		if e.Kind == trace.Step || e.Kind == trace.Log || e.Kind == trace.Fault || !concerns(e, nodes) {
+		if !isListed(e) || !concerns(e, nodes) {
 			return false
 		}
 		switch {
@@ -269,6 +274,10 @@ func (s Story) events(b *strings.Builder, until time.Duration) {
 		table.row(when(e.At), e.Lane, e.Kind.String(), e.Text)
 	}
 	table.write(b)
+}
+
+func isListed(e trace.Event) bool {
+	return e.Kind != trace.Step && e.Kind != trace.Log && e.Kind != trace.Fault
 }
 
 func logs(b *strings.Builder, all []trace.Event) {
