@@ -128,6 +128,7 @@ func (d *Disk) lane() *trace.Lane {
 
 // operation is one call of a disk.
 type operation struct {
+	class  diskCallClass
 	what   string // for the trace
 	takes  Latency
 	fails  int          // failures per thousand calls
@@ -135,16 +136,25 @@ type operation struct {
 	failed func()       // called instead of apply if the call fails; may be nil
 }
 
+// diskCallClass says what a call does to a disk.
+type diskCallClass uint8
+
+const (
+	diskRead diskCallClass = iota
+	diskChange
+	diskSync
+)
+
 func (d *Disk) reading(what string, apply func() error) operation {
-	return operation{what, d.config.Read, d.config.FailedReads, apply, nil}
+	return operation{diskRead, what, d.config.Read, d.config.FailedReads, apply, nil}
 }
 
 func (d *Disk) writing(what string, apply func() error) operation {
-	return operation{what, d.config.Write, d.config.FailedWrites, apply, nil}
+	return operation{diskChange, what, d.config.Write, d.config.FailedWrites, apply, nil}
 }
 
 func (d *Disk) syncing(what string, apply func() error, failed func()) operation {
-	return operation{what, d.config.Sync, d.config.FailedSyncs, apply, failed}
+	return operation{diskSync, what, d.config.Sync, d.config.FailedSyncs, apply, failed}
 }
 
 // perform does an operation: it waits, applies it, and waits again, so that a crash may come before or after its
@@ -168,9 +178,11 @@ func (d *Disk) perform(o operation) error {
 	takes := d.drawLatency(o.what, o.takes)
 	fails := d.drawFailure(o)
 	d.park(t, o.what, takes/2)
+	crash, isAimedFailure := d.aimAt(o)
+	crash.before(t, o.what)
 	d.trace(o.what)
 	var err error
-	if fails {
+	if fails || isAimedFailure {
 		err = fmt.Errorf("disk: %s: %w", o.what, ErrDisk)
 		if o.failed != nil {
 			o.failed()
@@ -178,6 +190,7 @@ func (d *Disk) perform(o operation) error {
 	} else {
 		err = o.apply()
 	}
+	crash.after(t)
 	takes = min(takes, d.latency(o.takes).longest()) // a slow disk may have recovered during the first wait
 	d.park(t, o.what, takes-takes/2)
 	return err

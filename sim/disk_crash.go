@@ -25,17 +25,32 @@ const (
 
 // crash decides which unsynced changes survive the crash of the node.
 func (d *Disk) crash() {
-	files := d.files()
-	unsynced := len(d.names.changes) > 0 || slices.ContainsFunc(files, func(f namedInode) bool {
+	if d.hasUnsynced() {
+		d.lose(d.choose("crash", describeCrash, 1, 1, 1))
+	}
+}
+
+// losePower is a crash after which only what has reached the disk can be read.
+func (d *Disk) losePower(power powerState) {
+	outcome := crashLosesAll
+	if power == powerDrawn && d.hasUnsynced() {
+		outcome += d.choose("power cut", func(int) string { return "the power cut spares some unsynced writes" }, 1, 1)
+	}
+	d.lose(outcome)
+}
+
+func (d *Disk) hasUnsynced() bool {
+	return len(d.names.changes) > 0 || slices.ContainsFunc(d.files(), func(f namedInode) bool {
 		return len(f.inode.writes) > 0 || !bytes.Equal(f.inode.data, f.inode.stored)
 	})
-	outcome := crashKeepsAll
-	if unsynced {
-		outcome = d.choose("crash", describeCrash, 1, 1, 1)
-	}
+}
+
+// lose applies the outcome of a crash.
+func (d *Disk) lose(outcome int) {
 	if outcome == crashKeepsAll {
 		return
 	}
+	files := d.files()
 	if outcome == crashKeepsSome {
 		d.names.store(len(d.names.changes) - d.lostNames())
 	}

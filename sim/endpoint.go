@@ -81,6 +81,9 @@ func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) er
 	e.net.world.touch(touchedNetwork)
 	err := e.send(ctx, t, to, m)
 	e.env.checkAlive() // a rule that judged the message may have crashed this node
+	if err == nil {
+		e.net.world.aimAtSend(t, to)
+	}
 	return err
 }
 

@@ -11,6 +11,10 @@ type FaultKind uint8
 
 // The kinds. One of four strengths is drawn per run and kind; place, time and duration are drawn per episode.
 // "A link" is one direction or both directions between two nodes, all links of a node, or all links.
+//
+// An episode of FaultCrash or FaultPowerCut may come before its drawn time: just before or after a call that changes a
+// disk, preferably a rare one, or just after a send. An episode of FaultFailingDisk may likewise begin with a failed
+// sync. The next crashes then hit that node: perhaps one that ends only its process, and later one that cuts its power.
 const (
 	FaultPartition        FaultKind = iota // nothing passes between a set of nodes and the others
 	FaultPartitionOneWay                   // nothing passes out of a set of nodes, or nothing into it
@@ -43,6 +47,10 @@ const (
 	FaultBlackHole // the connections between two nodes drop everything for good, while new ones work
 	FaultVanish    // a node's machine disappears without a notice, and returns at another address
 	FaultLookup    // a node's lookups take 0.1 to 10 s, fail, or return 1 to 4 dead addresses first
+
+	// This occurs only if a test names it. A system that replicates in memory does not promise to survive it.
+
+	FaultPowerCut // all nodes that Faults.Nodes names lose power at once, and boot again when the episode ends
 	FaultKindCount
 )
 
@@ -53,12 +61,17 @@ func (k FaultKind) String() string {
 	return fmt.Sprintf("fault%d", uint8(k))
 }
 
-// EveryFault returns all kinds that do not need a realistic network.
+// EveryFault returns all kinds that do not need a realistic network, except FaultPowerCut.
 func EveryFault() []FaultKind { return faultsOf(false) }
 
-// faultsOf returns all kinds that a network has.
+// occursOn reports whether a network has the kind.
+func (k FaultKind) occursOn(realistic bool) bool {
+	return realistic || k < FaultBlackHole || k > FaultLookup
+}
+
+// faultsOf returns the default kinds of a network.
 func faultsOf(realistic bool) []FaultKind {
-	kinds := make([]FaultKind, FaultKindCount)
+	kinds := make([]FaultKind, FaultPowerCut)
 	if !realistic {
 		kinds = kinds[:FaultBlackHole]
 	}
@@ -71,10 +84,12 @@ func faultsOf(realistic bool) []FaultKind {
 // Faults configures a nemesis. The run's schedule draws what it does: first, as in swarm testing, which kinds
 // are enabled and how strong they are; then the episodes of each.
 type Faults struct {
-	Kinds []FaultKind // which may occur; nil means every kind that the network has
+	// Kinds lists the kinds that may occur. Nil means every kind that the network has, but FaultPowerCut only if Nodes
+	// has an entry for it.
+	Kinds []FaultKind
 	// Nodes lists the nodes that a kind may affect: the one that crashes, or one end of a link. A kind without an entry
-	// may affect every node, except that crashes, stops, disk faults and FaultCore then affect none. Package simtest
-	// logs a kind in Kinds that has no target, unless Kinds lists every kind.
+	// may affect every node, except that crashes, power cuts, stops, disk faults and FaultCore then affect none.
+	// Package simtest logs a kind in Kinds that has no target, unless Kinds lists every kind.
 	Nodes map[FaultKind][]string
 	// Core is the minimum number of the nodes named for FaultCore that stay: a quorum. The others may be lost
 	// at Until, when all else is healed: each is down for good, or cut off from all that are not lost.
@@ -85,7 +100,8 @@ type Faults struct {
 	// (FaultsEnd). Both count from Inject. Until 0 means 60 s after StartAfter; at most 24 h.
 	StartAfter, Until time.Duration
 	// Intensity is the number of slots into which the time is divided for each kind. On average every second
-	// slot has an episode, which lasts from 1/146 to 7/8 of the slot. 1 to 100; 0 means 4.
+	// slot has an episode, which lasts from 1/146 to 7/8 of the slot. An episode that is aimed at a call comes
+	// earlier, but never while another one of its kind lasts. 1 to 100; 0 means 4.
 	Intensity int
 	// NoSwarm enables every kind. Their strengths are still drawn.
 	NoSwarm bool
@@ -101,6 +117,9 @@ const (
 func (f Faults) withDefaults(realistic bool) Faults {
 	if f.Kinds == nil {
 		f.Kinds = faultsOf(realistic)
+		if len(f.Nodes[FaultPowerCut]) > 0 {
+			f.Kinds = append(f.Kinds, FaultPowerCut)
+		}
 	}
 	if f.Until == 0 {
 		f.Until = f.StartAfter + defaultFaultsLast
@@ -143,11 +162,12 @@ func (f Faults) validate(nodes []string) error {
 // withoutTargets returns the selected kinds that can affect none of the nodes. A list of every kind selects whichever
 // kinds have a target, and an empty entry of Nodes turns its kind off.
 func (f Faults) withoutTargets(nodes []string, realistic bool) []FaultKind {
-	if len(nodes) > 0 && len(f.Kinds) >= len(EveryFault()) {
-		return nil
-	}
+	listsAll := len(nodes) > 0 && len(f.Kinds) >= len(EveryFault())
 	return slices.DeleteFunc(slices.Clone(f.Kinds), func(kind FaultKind) bool {
-		if !slices.Contains(faultsOf(realistic), kind) {
+		if listsAll && kind != FaultPowerCut {
+			return true
+		}
+		if !kind.occursOn(realistic) {
 			return false
 		}
 		_, named := f.Nodes[kind]

@@ -14,6 +14,7 @@ type faultRow struct {
 	onNode       func(n *nemesis, e *episode, node *Node)
 
 	namedOnly bool // the kind affects only nodes that the scenario names
+	aimed     bool // its episodes may be brought forward to calls: see aimer
 	datagrams bool // the kind affects only what is sent over "udp"
 }
 
@@ -38,7 +39,7 @@ func faultTable() [FaultKindCount]faultRow {
 		FaultCut:              {name: "cut", chooseTarget: targetConnections, onConnection: (*conn).cut},
 		FaultHalfOpen:         {name: "half-open", chooseTarget: targetConnections, onConnection: (*conn).halfOpen},
 		FaultReset:            {name: "reset", chooseTarget: targetLinks, onLinks: reset},
-		FaultCrash:            {name: "crash", chooseTarget: targetNode, onNode: crash, namedOnly: true},
+		FaultCrash:            {name: "crash", chooseTarget: targetNode, onNode: crash, namedOnly: true, aimed: true},
 		FaultCrashForGood: {
 			name: "crash for good", chooseTarget: targetNode, onNode: crashForGood, namedOnly: true,
 		},
@@ -52,10 +53,13 @@ func faultTable() [FaultKindCount]faultRow {
 		FaultCore:        {name: "core", chooseTarget: targetCore, namedOnly: true}, // nemesis.loseMembers applies it
 		FaultSlowDisk:    {name: "slow disk", chooseTarget: targetNode, onNode: slowDisk, namedOnly: true},
 		FaultFullDisk:    {name: "full disk", chooseTarget: targetNode, onNode: fullDisk, namedOnly: true},
-		FaultFailingDisk: {name: "failing disk", chooseTarget: targetNode, onNode: failingDisk, namedOnly: true},
-		FaultBlackHole:   {name: "black hole", chooseTarget: targetConnections, onConnection: (*conn).blackHole},
-		FaultVanish:      {name: "vanishing host", chooseTarget: targetNode, onNode: vanish, namedOnly: true},
-		FaultLookup:      {name: "bad lookups", chooseTarget: targetNode, onNode: disturbLookups},
+		FaultFailingDisk: {
+			name: "failing disk", chooseTarget: targetNode, onNode: failingDisk, namedOnly: true, aimed: true,
+		},
+		FaultBlackHole: {name: "black hole", chooseTarget: targetConnections, onConnection: (*conn).blackHole},
+		FaultVanish:    {name: "vanishing host", chooseTarget: targetNode, onNode: vanish, namedOnly: true},
+		FaultLookup:    {name: "bad lookups", chooseTarget: targetNode, onNode: disturbLookups},
+		FaultPowerCut:  {name: "power cut", chooseTarget: targetAll, onNode: cutPower, namedOnly: true, aimed: true},
 	}
 }
 

@@ -30,8 +30,10 @@ type enabledKind struct {
 }
 
 // Inject starts a nemesis, which disturbs the existing nodes as the run's schedule decides. All its faults
-// are drawn now, and FaultSummary lists them; the beginning and the end of each episode are events of the
-// trace. If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
+// are drawn now, and FaultSummary lists them; some later come early, aimed at a call (see FaultKind). The beginning and
+// the end of each episode are events of the trace.
+//
+// If a field of faults is out of bounds, Inject returns an error that names it, and injects nothing.
 func (w *World) Inject(faults Faults) error {
 	realistic := w.net.config.Realistic
 	n := &nemesis{world: w, faults: faults.withDefaults(realistic)}
@@ -48,7 +50,7 @@ func (w *World) Inject(faults Faults) error {
 	}
 	w.net.nemeses = append(w.net.nemeses, n)
 	for _, kind := range n.faults.Kinds {
-		if slices.Contains(faultsOf(realistic), kind) {
+		if kind.occursOn(realistic) {
 			n.drawKind(draws{world: w, kind: kind, label: label + "/" + kind.String() + "/"})
 		}
 	}
@@ -88,10 +90,11 @@ func (n *nemesis) drawKind(d draws) {
 	}
 	n.episodes = append(n.episodes, drawn...)
 	d.describeEpisodes(drawn, strength)
+	n.addAimer(d, drawn, strength, slot)
 }
 
 func (n *nemesis) begin(e *episode) {
-	if e.ended {
+	if e.ended || e.aimed && slices.Contains(n.begun, e) {
 		return
 	}
 	n.begun = append(n.begun, e)

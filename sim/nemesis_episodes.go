@@ -22,11 +22,24 @@ type episode struct {
 	order  []string // of FaultCore: its members, in the order in which they are lost
 	losses int      // how many nodes of order are lost
 
+	aimed bool       // an aimer has reserved the episode
+	power powerState // of a crash
+	down  []*Node    // the nodes that boot when the episode ends
+
 	undo     func() // set while the episode is active
 	affected func() uint64
 	stopping *env // of FaultStop: the process that is still shutting down after the episode has ended
 	ended    bool // the episode is over, or EndFaults has dropped it before it began
 }
+
+// powerState says whether a crash takes the machine's power, and with it what was not synced.
+type powerState uint8
+
+const (
+	powerDrawn powerState = iota // the disk draws it
+	powerKept
+	powerLost
+)
 
 const (
 	strengths = 4 // number of levels of a fault's strength
@@ -65,7 +78,10 @@ func (d draws) drawEpisode(start, slot time.Duration) *episode {
 	return &episode{kind: d.kind, where: where, side: side, begin: begin, end: begin + length}
 }
 
-func (e *episode) String() string { return fmt.Sprintf("%v: %s, %s", e.kind, e.target, e.times()) }
+func (e *episode) String() string {
+	power := [...]string{powerKept: " (only its process)", powerLost: " (loses all that was not synced)"}[e.power]
+	return fmt.Sprintf("%v: %s%s, %s", e.kind, e.target, power, e.times())
+}
 
 func (e *episode) times() string {
 	if e.kind == FaultCore {

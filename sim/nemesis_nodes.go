@@ -1,6 +1,10 @@
 package sim
 
-import "time"
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+)
 
 func (n *nemesis) applyToNode(e *episode, onNode func(*nemesis, *episode, *Node)) {
 	node := n.world.Node(e.from)
@@ -69,15 +73,50 @@ func driftSteady(_ *nemesis, e *episode, node *Node) {
 
 // crash takes a node down until the episode ends. In one of four cases the machine crashes: the peers get no notice.
 func crash(n *nemesis, e *episode, node *Node) {
-	net := n.world.net
-	if e.side == sides-1 {
+	switch {
+	case e.power == powerKept:
+		node.end(eventtext.Crash)
+	case e.power == powerLost:
+		node.losePower(e.power)
+	case e.side == sides-1:
 		node.crashMachine()
-	} else {
+	default:
 		node.Crash()
 	}
+	n.bootAtEnd(e, node)
+}
+
+// cutPower takes all nodes of FaultPowerCut down until the episode ends.
+func cutPower(n *nemesis, e *episode, _ *Node) {
+	var touched uint64
+	e.affected = func() uint64 { return touched }
+	for _, name := range n.faults.Nodes[FaultPowerCut] {
+		node := n.world.Node(name)
+		if node.Up() {
+			touched++
+		}
+		node.losePower(e.power)
+		n.bootAtEnd(e, node)
+	}
+}
+
+// losePower crashes the node's machine. Its disk loses unsynced changes even if its process had ended before.
+func (n *Node) losePower(power powerState) {
+	n.host.state = max(n.host.state, hostOff)
+	n.end(eventtext.Crash)
+	if n.disk != nil {
+		n.disk.losePower(power)
+	}
+}
+
+// bootAtEnd has a node boot when the episode ends, if it is still down then.
+func (n *nemesis) bootAtEnd(e *episode, node *Node) {
+	e.down = append(e.down, node)
 	e.undo = func() {
-		if !node.Up() && !net.lostForGood[node.name] {
-			node.Restart()
+		for _, node := range e.down {
+			if !node.Up() && !n.world.net.lostForGood[node.name] {
+				node.Restart()
+			}
 		}
 	}
 }

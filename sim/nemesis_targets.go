@@ -26,6 +26,11 @@ func targetNode(_ *nemesis, e *episode, allowed []string) bool {
 	return true
 }
 
+func targetAll(_ *nemesis, e *episode, allowed []string) bool {
+	e.from, e.target = allowed[0], strings.Join(allowed, " ")
+	return true
+}
+
 func targetPair(n *nemesis, e *episode, allowed []string) bool {
 	n.choosePair(e, allowed)
 	e.coverPair(true)

@@ -91,6 +91,7 @@ func everyFault() Faults {
 		Nodes: map[FaultKind][]string{
 			FaultCrash: crashable, FaultCrashForGood: {"n4"}, FaultStop: crashable, FaultVanish: crashable,
 			FaultSlowDisk: {"n1"}, FaultFullDisk: {"n2"}, FaultFailingDisk: {"n1", "n2"},
+			FaultPowerCut: crashable,
 		},
 		Until: 50 * time.Second, NoSwarm: true,
 	}

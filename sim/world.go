@@ -63,6 +63,7 @@ type World struct {
 	codeStacks    *codeStacks // nil unless Config.Stacks
 	sites         *sites      // nil unless all events are kept
 	injector      *injector   // nil without site faults
+	aimers        []*aimer    // of the kinds of faults that are aimed at calls in this run
 	published     []publication
 	taps          []func(Exchange)
 	rareState     rareState
