@@ -52,7 +52,8 @@ func countChoices(t *testing.T, kind FaultKind, boot func(core.Env), texts ...st
 	t.Helper()
 	counts := map[string]int{}
 	for seed := range uint64(100) {
-		w := runFaulty(t, Config{Chooser: choice.NewSeeded(seed), Keep: trace.All}, Faults{Kinds: []FaultKind{kind}}, boot)
+		config := Config{Chooser: choice.NewSeeded(seed), Keep: trace.All}
+		w := runFaulty(t, config, Faults{Kinds: []FaultKind{kind}}, boot)
 		for _, c := range w.Choices() {
 			for _, text := range texts {
 				if strings.Contains(c.Text, text) {

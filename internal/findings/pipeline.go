@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/cputime"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
@@ -139,6 +140,9 @@ func (p *Pipeline) Finish(ctx context.Context, body explore.Body, report explore
 	for _, c := range p.causes.Of(report.Scenario) {
 		if len(c.runs) > 0 && (!c.Known || p.Shrink > 0 && ctx.Err() == nil) {
 			began := time.Now()
+			if first := c.runs[0]; c.Path == "" && p.Shrink > 0 { // A test that is killed now must lose nothing.
+				p.keep(c, p.asFound(report.Scenario, report.Base, first), first, settings.Rate{})
+			}
 			smallest, from := p.shrink(ctx, body, report, c.runs)
 			c.Took, c.Reported, c.runs = time.Since(began), true, nil
 			p.keep(c, smallest, from, settings.Rate{Failed: c.Times, Runs: report.Runs})
@@ -161,9 +165,6 @@ func (p *Pipeline) shrink(
 ) (smallest Failure, from explore.Found) {
 	smallest, from = p.asFound(report.Scenario, report.Base, runs[0]), runs[0]
 	printf := everySecond(p.Progress, time.Now)
-	shrinking := explore.Shrinking{For: p.Shrink, MinRuns: p.MinRuns, Progress: func(now explore.Progress) {
-		printf("%s: shrinking, %d of %d choices left after %d runs\n", now.Scenario, now.Choices, now.Before, now.Runs)
-	}}
 	body = onlyVariant(body, from.Outcome.Failure)
 	runs = slices.DeleteFunc(runs, func(found explore.Found) bool { return !repeats(found) })
 	for i, found := range runs[:min(len(runs), maxShrunk)] {
@@ -173,7 +174,11 @@ func (p *Pipeline) shrink(
 		case ctx.Err() != nil:
 			f.Story.Remark = fmt.Sprintf("not shrunk: %v", context.Cause(ctx))
 		default:
-			f.File, f.Story = story.Reduce(ctx, shrinking, body, report.Base, found)
+			progress := &shrinkProgress{printf: printf, now: explore.Progress{
+				Scenario: report.Scenario, Before: len(found.File.Choices), Choices: len(found.File.Choices),
+			}}
+			shrinking := explore.Shrinking{For: p.Shrink, MinRuns: p.MinRuns, CPU: cputime.Used, Progress: progress.set}
+			f.File, f.Story = story.Reduce(ctx, shrinking, progress.watch(body), report.Base, found)
 		}
 		if i == 0 || len(f.File.Choices) < len(smallest.File.Choices) {
 			smallest, from = f, found
@@ -206,15 +211,4 @@ func (p *Pipeline) keep(c *Cause, f Failure, from explore.Found, rate settings.R
 		TestFiles: evidence.TestFilesIn(module, p.Source),
 	}.AddTo(f.File.Config)
 	c.Err = c.Write(p.Folder, func(path string) string { return p.ReplayCommand(f.File.Scenario, path) })
-}
-
-// everySecond returns a function that prints to out, if that is not nil, at most once a second.
-func everySecond(out io.Writer, now func() time.Time) func(format string, args ...any) {
-	last := now()
-	return func(format string, args ...any) {
-		if at := now(); out != nil && at.Sub(last) >= time.Second {
-			last = at
-			fmt.Fprintf(out, format, args...)
-		}
-	}
 }

@@ -20,6 +20,8 @@ type Shrinking struct {
 	// MinRuns is the number of runs that are made even after For has passed, within twelve times For, so that a busy
 	// machine shrinks a failure as far as an idle machine does.
 	MinRuns int
+	// CPU, if set, returns the CPU time used so far. MinRuns then extends For only until shrinking has used For of it.
+	CPU func() time.Duration
 	// Now returns the time by which For is measured. Nil means the real time.
 	Now func() time.Time
 	// Parallel is the number of concurrent runs. Zero means one per core. It does not affect the result unless
@@ -42,8 +44,9 @@ const defaultShrinkFor = 10 * time.Second
 // maxOvertime is the factor by which MinRuns may extend For.
 const maxOvertime = 12
 
-func (s Shrinking) isSpent(runs int, elapsed time.Duration) bool {
-	if runs < s.MinRuns {
+// isSpent reports whether shrinking must end, after some runs, some real time and some CPU time.
+func (s Shrinking) isSpent(runs int, elapsed, cpu time.Duration) bool {
+	if runs < s.MinRuns && cpu < s.For {
 		elapsed /= maxOvertime
 	}
 	return s.Runs > 0 && runs >= s.Runs || s.For > 0 && elapsed >= s.For
@@ -74,7 +77,8 @@ func (s Shrunk) Complete() bool { return len(s.Flips) == len(s.File.Choices) }
 // Shrink searches for a smaller failure with the same key. It replaces choices by the default: in a long run first
 // all but the last ones, then whole kinds of choices, beginning with configuration and faults, then streams, then
 // single choices. Then it tries smaller answers for the remaining choices. A change is kept if the run still fails
-// with that key.
+// with that key. If a failure has faults, and its delays cannot be removed, Shrink searches for it in new runs
+// without delays.
 //
 // At the end, it tries simpler failures with the same key: a single answer, as late as possible, in a run with
 // otherwise default choices (if many choices are left, this is also tried before single ones are removed); the
@@ -88,14 +92,18 @@ func (s Shrinking) Shrink(ctx context.Context, body Body, original File) (Shrunk
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", original.Scenario, errNoChoices)
 	}
 	s.setDefaults()
-	began := s.Now()
+	began, cpuBefore := s.Now(), s.CPU()
+	isSpent := func(runs int, factor time.Duration) bool {
+		return ctx.Err() != nil || s.isSpent(runs*int(factor), s.Now().Sub(began)*factor, (s.CPU()-cpuBefore)*factor)
+	}
 	minimum := shrink.Minimize(shrink.Problem{
 		Choices: original.Choices, Step: original.Failure.Step, Who: original.Failure.Who, Parallel: s.Parallel,
 		Run: func(chooser choice.Chooser) shrink.Result {
 			return compared(body(chooser, false), original.Failure.Key)
 		},
-		Fresh: func(number int) choice.Chooser { return choice.NewSeeded(SeedAt(original.Seed, number)) },
-		Spent: func(runs int) bool { return ctx.Err() != nil || s.isSpent(runs, s.Now().Sub(began)) },
+		Fresh:     func(number int) choice.Chooser { return choice.NewSeeded(SeedAt(original.Seed, number)) },
+		Spent:     func(runs int) bool { return isSpent(runs, 1) },
+		HalfSpent: func(runs int) bool { return isSpent(runs, 2) },
 		Progress: func(choices, runs int) {
 			if s.Progress != nil {
 				s.Progress(Progress{
@@ -114,6 +122,9 @@ func (s Shrinking) Shrink(ctx context.Context, body Body, original File) (Shrunk
 func (s *Shrinking) setDefaults() {
 	if s.Now == nil {
 		s.Now = time.Now
+	}
+	if s.CPU == nil {
+		s.CPU = func() time.Duration { return 0 }
 	}
 	if s.For == 0 && s.Runs == 0 {
 		s.For = defaultShrinkFor

@@ -23,7 +23,7 @@ import (
 func newSuite(o Options) *suite {
 	s := &suite{options: o, shrunk: map[string]int{}}
 	s.pipeline = &findings.Pipeline{
-		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: o.AllowUnjudged,
+		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: o.AllowUnjudged, Progress: os.Stderr,
 		ReplayCommand: func(scenario, path string) string { return replayCommand(s.named(scenario).test, path) },
 		SeedCommand:   func(f explore.Found) string { return seedCommand(s.named(f.File.Scenario).test, f) },
 	}
@@ -70,10 +70,7 @@ const maxShrunkOfKey = 3
 // shrink writes the files of the failures of a report and of the replays before it, and describes the last one.
 func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text string) {
 	t.Helper()
-	var err error
-	if s.pipeline.Folder, err = outFolder(t); err != nil {
-		t.Error(err)
-	}
+	s.setFolder(t)
 	ctx, cancel := searchContext(t)
 	defer cancel()
 	if len(r.Found) > 0 {
@@ -87,6 +84,11 @@ func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text str
 	}
 	causes := s.pipeline.Finish(ctx, m.Body, r)
 	c := causes[len(causes)-1]
+	for _, cause := range causes {
+		if cause.Reported { // The others are known, or come from concurrent runs that the report does not count.
+			c = cause
+		}
+	}
 	text = c.Story.Text()
 	switch failure := c.Story.Outcome.Failure; {
 	case c.Diverged != nil:
@@ -110,6 +112,15 @@ const maxShrinkWhileFuzzing = 3 * time.Second
 
 // fuzzing reports whether go test's fuzzer is running.
 func fuzzing() bool { return flagValue("test.fuzz") != "" || flagValue("test.fuzzworker") == "true" }
+
+// setFolder tells the pipeline where to write failure files.
+func (s *suite) setFolder(t testing.TB) {
+	t.Helper()
+	var err error
+	if s.pipeline.Folder, err = outFolder(t); err != nil {
+		t.Fatal(err)
+	}
+}
 
 // outFolder returns the folder for failure files. It uses t.ArtifactDir only with -artifacts: otherwise that
 // folder is deleted after the test, and the failure could not be replayed.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -19,24 +20,49 @@ const maxChoices = 20
 func (s Story) matters(b *strings.Builder) {
 	described := s.decisive()
 	fmt.Fprintf(b, "%s\n", s.Matters())
-	table, lines := newTable(), 0
-	for i := 0; i < len(described); lines++ {
-		same := 1 // number of equally described choices, which share a line
-		for i+same < len(described) && described[i].Alike(described[i+same]) {
-			same++
+	var lines [][]trace.Choice // equally described choices share a line
+	for i, c := range described {
+		if i == 0 || !c.Alike(described[i-1]) {
+			lines = append(lines, nil)
 		}
-		if lines == maxChoices {
-			table.row("...", "", fmt.Sprintf("and %d more, in the file", len(described)-i))
-			break
+		lines[len(lines)-1] = append(lines[len(lines)-1], c)
+	}
+	table, left := newTable(), len(described)
+	for _, line := range mostTelling(lines, s.Outcome.Failure.At) {
+		text := line[0].Text
+		if len(line) > 1 {
+			text += fmt.Sprintf(" (%d choices)", len(line))
 		}
-		text := described[i].Text
-		if same > 1 {
-			text += fmt.Sprintf(" (%d choices)", same)
-		}
-		table.row(when(described[i].At), described[i].Lane, text+s.withoutIt(described[i:i+same]))
-		i += same
+		table.row(when(line[0].At), line[0].Lane, text+s.withoutIt(line))
+		left -= len(line)
+	}
+	if left > 0 {
+		table.row("...", "", fmt.Sprintf("besides these faults and last choices: %d more, in the file", left))
 	}
 	table.write(b)
+}
+
+// mostTelling returns at most maxChoices of the lines, in their order. It prefers the settings and faults before the
+// failure, for up to three quarters of the lines, and then what is nearest to the failure.
+func mostTelling(lines [][]trace.Choice, failedAt time.Duration) [][]trace.Choice {
+	end := len(lines)
+	for end > maxChoices && lines[end-1][0].At > failedAt {
+		end--
+	}
+	shown := map[int]bool{}
+	for i := end - 1; i >= 0 && len(shown) < maxChoices*3/4; i-- {
+		if key := lines[i][0].Key; strings.HasPrefix(key, "fault ") || strings.HasPrefix(key, "config ") {
+			shown[i] = true
+		}
+	}
+	for i := end - 1; i >= 0 && len(shown) < maxChoices; i-- {
+		shown[i] = true
+	}
+	var telling [][]trace.Choice
+	for _, i := range slices.Sorted(maps.Keys(shown)) {
+		telling = append(telling, lines[i])
+	}
+	return telling
 }
 
 // Matters returns a line that says how many choices of a reduced run are left. It is empty for any other run.

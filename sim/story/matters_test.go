@@ -102,6 +102,19 @@ func TestStorySaysHowManyChoicesWereNotTried(t *testing.T) {
 	assert.Less(t, strings.Count(text, "\n"), 60)
 }
 
+func TestStoryOfManyChoicesShowsTheFaultsAndTheLastOnes(t *testing.T) {
+	s := reduced()
+	for i := range 1000 {
+		c := trace.Choice{Key: fmt.Sprint("stall a ", i), At: at(10 * i), Lane: "a", Text: fmt.Sprint("delay ", i)}
+		s.Outcome.Choices, s.Choices[c.Key] = append(s.Outcome.Choices, c), 1
+	}
+	text := s.Text()
+	for _, shown := range []string{"+3.1s to +5.2s (2 choices)\n", "delay 999\n", "by 100ms\n", " 983 more"} {
+		assert.Contains(t, text, shown)
+	}
+	assert.NotContains(t, text, "delay 0\n")
+}
+
 func TestReplayedStoryIsReducedWhereItsFileIs(t *testing.T) {
 	s := reduced()
 	file := explore.NewFile("s", "random", 17, s.Outcome, s.Choices)

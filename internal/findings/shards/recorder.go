@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/base/cputime"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 	"github.com/windtunnel/windtunnel/internal/gotest/planner"
@@ -80,7 +81,7 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 // start notes when and on which code the call begins. It removes the HTML report of an earlier search or merge, which
 // would be mistaken for this call's report if the call were killed.
 func (r *Recorder) start() error {
-	r.cpuBefore = cpuTime()
+	r.cpuBefore = cputime.Used()
 	r.record.FormatRevision, r.record.Started = revision, r.started.UTC().Truncate(time.Second)
 	r.record.Revision = searchedRevision(r.record.Command)
 	return errors.Join(remove(filepath.Join(r.folder, pageFile), []string{""}), r.Save())
@@ -116,7 +117,7 @@ func (r *Recorder) Save() error {
 	}
 	r.mu.Lock()
 	r.record.Seconds = time.Since(r.started).Round(time.Millisecond).Seconds()
-	r.record.CPUSeconds = (cpuTime() - r.cpuBefore).Round(time.Millisecond).Seconds()
+	r.record.CPUSeconds = (cputime.Used() - r.cpuBefore).Round(time.Millisecond).Seconds()
 	text, err := encode(&r.record)
 	r.mu.Unlock()
 	if err == nil {

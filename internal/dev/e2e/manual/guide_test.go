@@ -159,8 +159,10 @@ func printedLike(shown string) string {
 	return `^` + strings.TrimPrefix(pattern.String(), `\n`) + `$`
 }
 
-// steady replaces the real durations in go test's output and removes trailing spaces.
+// steady replaces the real durations in go test's output. It removes trailing spaces, and the progress of shrinking,
+// which only a busy machine prints.
 func steady(output string) string {
+	output = regexp.MustCompile(`(?m)^\S+: shrinking, \d+ of .*\n`).ReplaceAllString(output, "")
 	output = regexp.MustCompile(`\(\d+\.\d+s\)`).ReplaceAllString(output, "(0.00s)")
 	return regexp.MustCompile(`(?m)(?:\s+\d+\.\d+s)?[ \t]*$`).ReplaceAllString(output, "")
 }

@@ -1,8 +1,6 @@
 package shrink
 
 import (
-	"sync"
-
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore/internal/steps"
 )
@@ -35,26 +33,10 @@ func (s *search) failLate() {
 // randomAfter runs a few seeds concurrently, which decide everything after a step except the environment. It
 // accepts the first run that fails with fewer choices than the best so far.
 func (s *search) randomAfter(step uint64, environment schedule, first int) bool {
-	recorders := make([]*choice.Recorder, min(s.Parallel, lateSeeds-first+1))
-	results := make([]Result, len(recorders))
+	choosers := make([]choice.Chooser, min(s.Parallel, lateSeeds-first+1))
 	fixed := environment.byKey()
-	var running sync.WaitGroup
-	for i := range recorders {
-		random := choice.NewReplayer(fixed, s.Fresh(first+i))
-		chooser, recorder := steps.Record(steps.NewSwitch(choice.NewReplayer(fixed, nil), step, random))
-		recorders[i] = recorder
-		running.Go(func() { results[i] = s.Run(chooser) })
+	for i := range choosers {
+		choosers[i] = steps.NewSwitch(choice.NewReplayer(fixed, nil), step, choice.NewReplayer(fixed, s.Fresh(first+i)))
 	}
-	running.Wait()
-	for i, result := range results {
-		s.runs++
-		if !result.Same {
-			continue
-		}
-		if found := s.streams.schedule(recorders[i].Answers()); len(found) < len(s.best) {
-			s.accept(found)
-			return true
-		}
-	}
-	return false
+	return s.firstSmaller(choosers)
 }

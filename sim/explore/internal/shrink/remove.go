@@ -15,7 +15,7 @@ func (s *search) removeFinely() {
 	}
 }
 
-// removeCoarsely removes streams, and then searches for a late failure if many choices are left.
+// removeCoarsely removes streams, and then searches for a calm or a late failure if many choices are left.
 func (s *search) removeCoarsely() {
 	before := len(s.best)
 	groups := byStream(s.best)
@@ -25,7 +25,9 @@ func (s *search) removeCoarsely() {
 	if 2*len(s.best) <= before {
 		s.remove(groups)
 	}
-	s.failLate()
+	if !s.failCalmly() {
+		s.failLate()
+	}
 }
 
 // removeSingly removes single choices until no more can be removed. For each remaining choice it is then known

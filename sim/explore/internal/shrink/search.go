@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore/internal/steps"
 )
 
 // Problem is a failing schedule, and the means to run other ones.
@@ -19,6 +20,8 @@ type Problem struct {
 	Parallel int // number of concurrent runs; it does not affect the result unless a limit is reached
 	// Spent reports whether the search must end after the given number of runs.
 	Spent func(runs int) bool
+	// HalfSpent reports whether the search has used half of its time or runs.
+	HalfSpent func(runs int) bool
 	// Progress is called with the size of every smaller schedule.
 	Progress func(choices, runs int)
 }
@@ -125,6 +128,30 @@ func (s *search) firstFailing(candidates []schedule) int {
 		}
 	}
 	return -1
+}
+
+// firstSmaller runs choosers concurrently. It accepts the first run that fails with fewer choices than the best so far.
+func (s *search) firstSmaller(choosers []choice.Chooser) bool {
+	recorders := make([]*choice.Recorder, len(choosers))
+	results := make([]Result, len(choosers))
+	var running sync.WaitGroup
+	for i := range choosers {
+		chooser, recorder := steps.Record(choosers[i])
+		recorders[i] = recorder
+		running.Go(func() { results[i] = s.Run(chooser) })
+	}
+	running.Wait()
+	for i, result := range results {
+		s.runs++
+		if !result.Same {
+			continue
+		}
+		if found := s.streams.schedule(recorders[i].Answers()); len(found) < len(s.best) {
+			s.accept(found)
+			return true
+		}
+	}
+	return false
 }
 
 // accept makes a schedule the best so far and reports the progress.

@@ -1,14 +1,14 @@
 //go:build unix
 
-package shards
+package cputime
 
 import (
 	"syscall"
 	"time"
 )
 
-// cpuTime returns the CPU time of this process, and of its descendants that have ended.
-func cpuTime() (total time.Duration) {
+// Used returns the CPU time of this process, and of its descendants that have ended.
+func Used() (total time.Duration) {
 	for _, who := range []int{syscall.RUSAGE_SELF, syscall.RUSAGE_CHILDREN} {
 		var used syscall.Rusage
 		if syscall.Getrusage(who, &used) == nil {

@@ -1,0 +1,38 @@
+package explore_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// crashInAWindow fails if a crash meets one of 32 states. Each delay changes which state that is.
+func crashInAWindow(label string) explore.Body {
+	return func(chooser choice.Chooser, _ bool) explore.Outcome {
+		at := choice.NewStream(choice.Fault, label).Ask(chooser, 1000, nil)
+		o, delays := explore.Outcome{Hash: choice.Mix(0, uint64(at))}, choice.NewStream(choice.Delay, "a>b")
+		for step := range uint64(1000) {
+			if answer := delays.Ask(chooser, 100, nil); answer != 0 {
+				o.Hash = choice.Mix(o.Hash, step<<8+uint64(answer))
+			}
+		}
+		if at > 0 && o.Hash%32 == 3 {
+			o.Failure = &explore.Failure{Key: "they coincide", Invariant: true}
+		}
+		return o
+	}
+}
+
+func TestAFailureWithFaultsIsLookedForInRunsWithoutDelays(t *testing.T) {
+	body := crashInAWindow("nemesis/crash/when")
+	search := explore.Campaign{Scenarios: []explore.Scenario{{Name: "window", Body: body}}, Seeds: 1000}
+	found := campaign(t, search)[0].Found[0]
+	require.Greater(t, len(found.File.Choices), 900)
+	shrunk, err := explore.Shrinking{Runs: 200}.Shrink(t.Context(), body, found.File)
+	require.NoError(t, err)
+	require.Len(t, shrunk.File.Choices, 1)
+	require.True(t, shrunk.Complete())
+}
