@@ -181,6 +181,15 @@ func Draw[T any](r *Run, name string, values ...T) T {
 	return values[at]
 }
 
+// DrawSeed returns a seed for a random number generator outside the World, such as that of a library, by a recorded
+// choice. The default is 0. Calls with the same name return the same seed in one run.
+func DrawSeed(r *Run, name string) uint64 {
+	stream := choice.NewStream(choice.Seed, "draw "+name)
+	seed := stream.Ask(r.chooser, 1<<31-1, nil)
+	r.recordDraw(choice.Choice{Kind: choice.Seed, Stream: stream}, seed, name+" draws other random numbers")
+	return uint64(seed)
+}
+
 // recordDraw records a drawn value as text, as a World does for its own choices.
 func (r *Run) recordDraw(question choice.Choice, answer int, text string) {
 	if answer == 0 || r.keep == 0 {

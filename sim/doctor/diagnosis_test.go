@@ -14,10 +14,13 @@ import (
 func TestADiagnosisSaysAsMuchAsIsKnown(t *testing.T) {
 	frames := slices.Repeat([]check.Place{{Function: "shop.order", Short: "shop.go:7"}}, 9)
 	for want, d := range map[string]doctor.Diagnosis{
-		"likely cause: crypto/rand (randomness), at shop.go:7\n": {
-			What: "crypto/rand", Cause: "randomness", Place: "shop.go:7",
+		"cause: crypto/rand (randomness), at shop.go:7\n": {
+			What: "crypto/rand", Cause: "randomness", Place: "shop.go:7", Observed: true,
 		},
-		"likely cause: randomness, at shop.go:7\n  one\n  two\n": {
+		"cause: state shared between runs; a candidate is at shop.go:7\n": {
+			Cause: "state shared between runs", Place: "shop.go:7", Observed: true,
+		},
+		"the cause is not known; a candidate is randomness, at shop.go:7\n  one\n  two\n": {
 			Cause: "randomness", Place: "shop.go:7", Evidence: []string{"one", "two"},
 		},
 		"the cause is not known; the code is at shop.go:7\nthe code at that event:\n" +

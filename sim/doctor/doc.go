@@ -3,12 +3,17 @@
 //	Case       a scenario, a seed, and how to start this program again
 //	Diagnose   runs the seed repeatedly: here, in two equal new processes, and in one with other settings of
 //	           the Go runtime
-//	Diagnosis  the first event that differs, the likely cause with its position in the code, and the evidence
+//	Diagnosis  the first event that differs, the cause or a candidate with its position in the code, and the evidence
 //
-// It infers the cause from three sources:
+// The doctor names a cause only if runs have shown it. They can do that in two ways:
 //
 //	the pattern     which runs agree. If the first, second, ... run of one process agree with those of
 //	                another, but not with each other, state is carried over from run to run
+//	a control       in a new process, crypto/rand is seeded. If that seed then decides the trace, crypto/rand is the
+//	                cause, even if a dependency reads it
+//
+// Otherwise it looks for a candidate, which may be unrelated:
+//
 //	the code        what simvet finds in the functions that were on the stack at the first difference, in
 //	                the functions that they call, and in the package variables that they use; the nearest counts
 //	the goroutines  those of the same packages that appear during the run and are not its tasks

@@ -28,8 +28,10 @@ type Case struct {
 // Diagnosis explains why a seed has several traces.
 type Diagnosis struct {
 	Divergence explore.Divergence
-	// Cause is the likely cause, a simvet.Cause; empty if only the position is known.
+	// Cause is a simvet.Cause; empty if only the position is known.
 	Cause vet.Cause
+	// Observed says that runs have shown the Cause. Otherwise it is a candidate, which the code only suggests.
+	Observed bool
 	// What is what the code uses there, such as "crypto/rand"; empty if only the Cause is known.
 	What string
 	// Place is the position in the code, as file:line: that of the cause if it was found, otherwise that of the
@@ -52,7 +54,13 @@ func Diagnose(ctx context.Context, c Case) (*Diagnosis, error) {
 		return nil, err
 	}
 	d.Evidence = r.evidence()
-	d.setCause(c.findSuspects(r, d.Stack), c.foreignGoroutines(d, step))
+	if err := c.controlCryptoRand(ctx, r, d); err != nil {
+		return nil, err
+	}
+	if !d.Observed {
+		d.setCause(c.findSuspects(r, d.Stack), c.foreignGoroutines(d, step))
+		d.Observed = d.Cause == vet.SharedState // The doctor suspects it only if the pattern of the runs shows it.
+	}
 	return d, nil
 }
 
@@ -84,11 +92,17 @@ func (d *Diagnosis) addEvidence(format string, args ...any) {
 func (d *Diagnosis) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", d.Divergence.Error())
+	what := string(d.Cause)
+	if d.What != "" {
+		what = fmt.Sprintf("%s (%s)", d.What, d.Cause)
+	}
 	switch {
-	case d.What != "":
-		fmt.Fprintf(&b, "likely cause: %s (%s), at %s\n", d.What, d.Cause, orUnknown(d.Place))
+	case d.Observed && d.Cause == vet.SharedState: // the runs do not show which state
+		fmt.Fprintf(&b, "cause: %s; a candidate is at %s\n", d.Cause, orUnknown(d.Place))
+	case d.Observed:
+		fmt.Fprintf(&b, "cause: %s, at %s\n", what, orUnknown(d.Place))
 	case d.Cause != "":
-		fmt.Fprintf(&b, "likely cause: %s, at %s\n", d.Cause, orUnknown(d.Place))
+		fmt.Fprintf(&b, "the cause is not known; a candidate is %s, at %s\n", what, orUnknown(d.Place))
 	default:
 		fmt.Fprintf(&b, "the cause is not known; the code is at %s\n", orUnknown(d.Place))
 	}

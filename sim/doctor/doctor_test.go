@@ -64,6 +64,7 @@ func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
 		{"wallClock", wallClock, simvet.WallClock, "time.Now: use env.Now"},
 		{"dependency", dependency, simvet.WallClock, "time.Now: use env.Now"},
 		{"randomness", randomness, simvet.Randomness, "a new one each time"},
+		{"cryptoDecoy", cryptoDecoy, simvet.Randomness, "but runs also differ if that is seeded"},
 		{"decoy", decoy, simvet.Randomness, "time.Now: use env.Now"},
 		{"sharedVariable", sharedVariable, simvet.SharedState, "package variable runs"},
 		{"sharedAround", sharedAround(), simvet.SharedState, "something is carried over from run to run"},
@@ -76,10 +77,18 @@ func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
 			assert.Equal(t, plant.cause, d.Cause, "%s", d)
 			assert.Equal(t, planted(t, plant.name), d.Place, "%s", d)
 			assert.Contains(t, strings.Join(d.Evidence, "\n"), plant.evidence)
+			assert.Equal(t, plant.cause == simvet.SharedState, d.Observed)
 			assert.GreaterOrEqual(t, d.Divergence.Event, 0)
 			assert.NotEqual(t, d.Divergence.FirstEvent, d.Divergence.SecondEvent)
 		})
 	}
+}
+
+func TestAControlRunShowsCryptoRand(t *testing.T) {
+	d := diagnose(t, cryptoRand)
+	require.NotNil(t, d, "all runs had one trace")
+	require.Contains(t, d.String(), "\ncause: crypto/rand (global randomness), at "+planted(t, "cryptoRand")+"\n")
+	require.Contains(t, d.String(), "simtest.Options.SeedCryptoRand")
 }
 
 func TestNothingIsSaidOfARunThatIsItsSeeds(t *testing.T) {

@@ -1,6 +1,7 @@
 package doctor_test
 
 import (
+	cryptorand "crypto/rand"
 	"math/rand/v2"
 	"os"
 	"runtime"
@@ -102,6 +103,22 @@ func decoy(r *check.Run) {
 		began := time.Now()
 		nap(env, length)
 		_ = began
+	})
+}
+
+func cryptoRand(r *check.Run) {
+	alone(r, func(env core.Env) {
+		length := cryptorand.Text()[0] // planted: cryptoRand
+		nap(env, int(length))
+	})
+}
+
+// cryptoDecoy also reads crypto/rand, but does not use the value.
+func cryptoDecoy(r *check.Run) {
+	alone(r, func(env core.Env) {
+		_ = cryptorand.Text()
+		length := rand.IntN(1 << 30) // planted: cryptoDecoy
+		nap(env, length)
 	})
 }
 

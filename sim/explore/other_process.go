@@ -24,6 +24,8 @@ type RerunRequest struct {
 	Seeds    []uint64 `json:"seeds"`
 	Keep     bool     `json:"keep"` // also return the events
 	Answer   string   `json:"answer"`
+	// CryptoSeeds, if set, has a seed of crypto/rand for each run. The doctor's control runs use it.
+	CryptoSeeds []uint64 `json:"crypto_seeds,omitempty"`
 }
 
 // RerunAnswer is the trace of one run.
@@ -31,6 +33,8 @@ type RerunAnswer struct {
 	Seed   uint64        `json:"seed"`
 	Hash   uint64        `json:"hash"`
 	Events []trace.Event `json:"events,omitempty"`
+	// CryptoStack is where a run with one of the CryptoSeeds has first read crypto/rand, the innermost call first.
+	CryptoStack []runtime.Frame `json:"crypto_stack,omitempty"`
 }
 
 // RerunRequested returns the request if this process was started to serve one. The process must then serve the
@@ -58,9 +62,18 @@ func (r RerunRequest) Serve(body Body) error {
 	}
 	strategy = strategy.For(body)
 	var answers []RerunAnswer
-	for _, seed := range r.Seeds {
-		outcome := body(strategy.New(seed), r.Keep)
-		answers = append(answers, RerunAnswer{Seed: seed, Hash: outcome.Hash, Events: outcome.Trace})
+	for i, seed := range r.Seeds {
+		answer := RerunAnswer{Seed: seed}
+		run := func() {
+			outcome := body(strategy.New(seed), r.Keep)
+			answer.Hash, answer.Events = outcome.Hash, outcome.Trace
+		}
+		if i < len(r.CryptoSeeds) {
+			answer.CryptoStack = runWithSeededCrypto(r.CryptoSeeds[i], run)
+		} else {
+			run()
+		}
+		answers = append(answers, answer)
 	}
 	data, err := json.Marshal(answers)
 	if err != nil {

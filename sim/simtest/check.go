@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
@@ -46,6 +47,7 @@ type suite struct {
 	whole    bool // nothing was left out, so unmet demands are failures
 	members  []*member
 	pipeline *findings.Pipeline
+	running  sync.Mutex // with Options.SeedCryptoRand, held by the run that uses crypto/rand
 
 	isStopped bool           // a failure has stopped the search, because of -failfast
 	shrunk    map[string]int // numbers of failures, by key
@@ -64,7 +66,13 @@ type member struct {
 
 func (s *suite) add(test string, scenario Scenario) *member {
 	m := &member{play: scenario.Body, test: test}
-	m.Scenario = m.races.watch(check.Scenario(scenario.Name, scenario.Body))
+	if s.options.SeedCryptoRand {
+		m.play = withSeededCryptoRand(m.play)
+	}
+	m.Scenario = m.races.watch(check.Scenario(scenario.Name, m.play))
+	if s.options.SeedCryptoRand {
+		m.Scenario = oneAtATime(m.Scenario, &s.running)
+	}
 	m.report.Scenario, m.demands.Sometimes = scenario.Name, scenario.Sometimes
 	m.seeds = cmp.Or(*simFlags.seeds, scenario.Seeds, s.options.Seeds)
 	for _, kind := range scenario.Faults {
@@ -182,7 +190,10 @@ func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c 
 	if len(members) == 0 || s.isStopped {
 		return
 	}
+	var onFailure func(*findings.Cause)
 	if len(s.members) > 1 {
+		s.setFolder(t)
+		onFailure = func(*findings.Cause) {} // Search then stores each failure, which waits for the other scenarios.
 		var stop context.CancelFunc
 		ctx, stop = context.WithCancel(ctx)
 		defer stop()
@@ -192,7 +203,7 @@ func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c 
 	for _, m := range members {
 		c.Scenarios = append(c.Scenarios, announceSlow(m.Scenario, slowRun, os.Stderr))
 	}
-	reports, err := s.pipeline.Search(ctx, c, nil)
+	reports, err := s.pipeline.Search(ctx, c, onFailure)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,8 @@
 //	-sim.out DIR       the folder for failure files
 //	-sim.trace FILE    draw a failure as one page, a space-time diagram with the histories that were judged
 //	-sim.export F=FILE write a failure's trace for another tool, F being a format of package timeline
-//	-sim.shrink T      the maximum time for making a failure small; default 10s or 1,000 runs, 0 for none
+//	-sim.shrink T      the maximum time for making a failure small; 0 for none. By default it is 10s,
+//	                   or on a busy machine up to 10s of CPU time
 //	-sim.report FILE   append a line of JSON for every check
 //
 // go test rejects a flag that one of its packages does not define. To test several packages at once, put the

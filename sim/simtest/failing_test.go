@@ -177,11 +177,11 @@ func TestTheDoctorSaysWhy(t *testing.T) {
 	need.Long(t)
 	output, passed := goTest(t, module(t), "shared", "-test.run=^TestFixtureSharedState$", "-sim.doctor")
 	assert.False(t, passed)
-	assert.Regexp(t, `likely cause: state shared between runs, at sim/simtest/fixture_test.go:\d+\n`, output)
+	assert.Regexp(t, `cause: state shared between runs; a candidate is at sim/simtest/fixture_test.go:\d+\n`, output)
 
 	output, passed = goTest(t, module(t), "process", "-test.run=^TestFixtureProcess$", "-sim.doctor")
 	assert.False(t, passed)
-	assert.Regexp(t, `likely cause: math/rand.* \(global randomness\), at sim/simtest/fixture_test.go:\d+\n`, output)
+	assert.Regexp(t, `a candidate is math/rand.* \(global randomness\), at sim/simtest/fixture_test.go:\d+\n`, output)
 
 	output, passed = goTest(t, module(t), "budget",
 		"-test.run=^TestFixtureBudget$/holds", "-sim.doctor", "-test.v")

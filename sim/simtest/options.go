@@ -35,6 +35,10 @@ type Options struct {
 	// garbage collector and the number of cores. Zero means none. It costs an additional start of the test
 	// binary.
 	Elsewhere int
+	// SeedCryptoRand makes crypto/rand follow the seed of each run, for libraries that draw timeouts or IDs from it.
+	// As with testing/cryptotest, that affects the whole process until the test ends. So the runs are made one at a
+	// time, and neither the test nor its parents may call t.Parallel.
+	SeedCryptoRand bool
 
 	// Sometimes lists states that some run must reach (check.Run.Reached), otherwise the check fails.
 	Sometimes []string
@@ -102,6 +106,10 @@ func (o Options) resolve(t *testing.T) (Options, error) {
 		return o, err
 	}
 	applied = applied.withDefaults(t)
+	if o.SeedCryptoRand {
+		borrowCryptoRand(t)
+		applied.Parallel = 1
+	}
 	_, err = applied.strategy()
 	return applied, err
 }

@@ -22,7 +22,7 @@ type DoctorCommand struct {
 func (*DoctorCommand) Help() string {
 	return "A simulated run must depend on its seed only. The doctor runs each seed ten times here, in two other " +
 		"processes, and in one with different GOGC and GOMAXPROCS. If the traces differ, it prints the first " +
-		"difference and the likely cause with its position in the code: map order, a goroutine or select that " +
+		"difference and the cause, or a candidate, with its position: map order, a goroutine or select that " +
 		"the simulator does not control, the wall clock, global randomness, state shared between runs, or real " +
 		"I/O.\n\n" +
 		"It reads the source code, which must be where the program was built. For a scenario in a Go test, run: " +
