@@ -1,7 +1,6 @@
 package outcome
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -9,13 +8,14 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Violated returns the first aborting condition that does not hold, or nil. It is called while the job runs. totals are
+// Violated returns the first aborting condition that is crossed, or nil. It is called while the job runs. totals are
 // the newest that the gate has reported, or nil; unlike the course, they need neither windows nor a ledger.
 func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals) *results.Threshold {
 	return firstViolated(t, figuresSoFar(t, course, totals))
@@ -42,8 +42,8 @@ func ViolatedByInterim(
 		f := figuresOf(c, course, counted, func(of threshold.Part) figures {
 			return recent(of, counted, totals.Span(of.Workflow)+spread)
 		})
-		f.started = f.counts.Started
-		if f.span > max(spread, 0) {
+		f.Started = f.Counts.Started
+		if f.Span > max(spread, 0) {
 			all[i] = &f
 		}
 	}
@@ -52,8 +52,8 @@ func ViolatedByInterim(
 
 func firstViolated(t threshold.Set, all []*figures) *results.Threshold {
 	for i, f := range all {
-		if c := &t.Conditions[i]; c.Abort && f.span >= c.After {
-			if judged := f.judgeSoFar(c); judged.Crossed && !judged.Undecided {
+		if c := &t.Conditions[i]; c.Abort && f.Span >= c.After {
+			if judged := f.judgeSoFar(c, &t); judged.Crossed && !judged.Undecided {
 				return &judged
 			}
 		}
@@ -64,7 +64,7 @@ func firstViolated(t threshold.Set, all []*figures) *results.Threshold {
 // SoFar judges the conditions of a job that runs, by the same figures as Violated.
 func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (all []results.Threshold) {
 	for i, f := range figuresSoFar(t, course, totals) {
-		all = append(all, f.judgeSoFar(&t.Conditions[i]))
+		all = append(all, f.judgeSoFar(&t.Conditions[i], &t))
 	}
 	return all
 }
@@ -84,7 +84,7 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 			f = figuresOf(c, course, windowed, func(of threshold.Part) figures {
 				return recent(of, windowed, spanOf(of, course, t.WarmUp))
 			})
-			f.started = f.counts.Started
+			f.Started = f.Counts.Started
 		} else {
 			f = figuresOf(c, course, counted, func(of threshold.Part) figures {
 				part := recent(of, counted, totals.Span(of.Workflow))
@@ -97,143 +97,92 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 	return all
 }
 
-// judgeSoFar compares the figures of a running job with a condition, which is undecided until a request is counted. The
-// time that requests in flight have waited so far can break a response time limit, but never helps to meet it.
-func (f *figures) judgeSoFar(c *threshold.Condition) results.Threshold {
+// judgeSoFar judges a running job, for which only the stalls of the load generator are known as uncertainties. The
+// condition is undecided until a request is counted. The time that requests in flight have waited so far can break a
+// response time limit, but never helps to meet it.
+func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) results.Threshold {
 	if c.LimitsTime() && f.waiting.Count() > 0 {
-		with := figures{latency: new(f.waiting.Clone())}
-		with.latency.Merge(f.latency)
-		if judged := with.judge(c); judged.Crossed {
-			judged.Seen, judged.InFlight = "at least "+judged.Seen, true
+		with := part{figures: *f, condition: c, limits: limits}
+		with.Times = new(f.waiting.Clone())
+		with.Times.Merge(f.Times)
+		if judged := with.judge(causeStall); judged.Crossed && !judged.Undecided {
+			judged.Seen, judged.InFlight, judged.Range.High = "at least "+judged.Seen, true, nil
 			return judged
 		}
 	}
-	if f.counts.Planned() == 0 && !f.pooled {
+	if f.Counts.Planned() == 0 && !f.pooled {
 		return results.Threshold{
 			Name: c.Name, Limit: c.Bound, Crossed: true, Undecided: true, Seen: "nothing was measured yet",
 		}
 	}
-	judged := f.judge(c)
-	judged.Undecided = f.pooled
+	judged := (&part{figures: *f, condition: c, limits: limits}).judge(causeStall)
+	judged.Undecided = judged.Undecided || f.pooled
 	return judged
 }
 
-// generatorDoubt returns why the load generator may have crossed a condition itself, or "". It judges only the part of
-// the job that the condition names: a stall of one small workflow disappears in the delay of the whole job.
-func (e *evidence) generatorDoubt(c *threshold.Condition, maxDelay time.Duration) string {
-	f := figuresOf(c, e.course, e.measured, e.figures)
-	if c.Of.Workflow == "" && f.judge(c).Crossed && !e.withoutLateStarts(f).judge(c).Crossed {
-		return "some workflows have started late, which may explain the low rate"
-	}
-	delay := f.delay.Quantile(0.99)
-	// The p99 delay misses a few very late requests, which can still decide a mean or a quantile above p99. Use the
-	// maximum delay if the figure would meet its limit without the delay, or consists mostly of delay.
-	if delay <= maxDelay && c.LimitsTime() && !f.pooled && (c.Figure == threshold.Mean || c.Quantile > 0.99) {
-		own, seen := (&figures{latency: &f.delay}).value(c), f.value(c)
-		if seen-own < c.Limit || own > seen/2 {
-			delay = f.delay.Max()
-		}
-	}
-	if delay <= maxDelay {
-		return ""
-	}
-	return fmt.Sprintf("the load generator has sent some of these requests %s late", Duration(delay))
-}
-
-// withoutLateStarts returns the figures that a job would have if each workflow had started when it was due.
-func (e *evidence) withoutLateStarts(f figures) *figures {
-	if f.span > 0 {
-		f.span = max(f.span-e.course.StartDelay(), 1)
-	}
-	f.onTime = 1
-	return &f
-}
-
-// judge compares a job that has ended with a condition. If the time of some requests is unknown, the verdict must be
-// the same whether or not they belong to the warm-up; otherwise it is undecided.
-func (e *evidence) judge(c *threshold.Condition) results.Threshold {
-	f := figuresOf(c, e.course, e.measured, e.figures)
-	if c.Selector != "" {
-		f.unplaced, _ = f.unplaced.Add(unassigned(e.result)) // cannot overflow: the result has both
-	}
-	out := f.judge(c)
-	if e.warmUp > 0 && out.Unmeasured && !f.pooled {
-		out.Seen += " after the warm-up"
-	}
-	var values []float64
-	for _, extreme := range append(e.extremes(f), f) {
-		out.Undecided = out.Undecided || extreme.judge(c).Crossed != out.Crossed
-		if !f.pooled && !math.IsNaN(extreme.value(c)) {
-			values = append(values, extreme.value(c))
-		}
-	}
-	if out.Undecided {
-		out.Seen = formatFigure(c.Figure, slices.Min(values)) + " to " + formatFigure(c.Figure, slices.Max(values))
-		out.Crossed, out.Margin, out.Meaning = true, "", "requests are counted, but it is not known when they were sent"
-	}
-	return out
-}
-
-// judge compares the figures with a condition. A figure that was not measured fulfils none.
-func (f *figures) judge(c *threshold.Condition) results.Threshold {
+// judge applies the one rule: a condition holds if its whole range does, is crossed if its whole range is, and is
+// otherwise undecided. The range has the uncertainties with the given causes, or all of them.
+//
+// An uncertainty that the job tolerates takes no pass away, and none turns a crossed measurement into a pass.
+func (p *part) judge(causes ...string) results.Threshold {
+	c := p.condition
 	out := results.Threshold{Name: c.Name, Limit: c.Bound, Crossed: true, Unmeasured: true}
-	out.Seen = "nothing was measured"
-	if f.pooled {
+	if p.pooled {
 		out.Seen = fmt.Sprintf("not known: only the first %d steps are counted separately", stats.MaxSteps)
 		return out
 	}
-	seen := f.value(c)
-	if math.IsNaN(seen) {
+	seen := c.Range(&p.Known, threshold.Gap{}).Low
+	measured := c.Verdict(threshold.Range{Low: seen, High: seen})
+	var all, decisive threshold.Gap
+	for _, u := range uncertainties() {
+		if len(causes) > 0 && !slices.Contains(causes, u.cause) {
+			continue
+		}
+		gap, isTolerated := u.find(p)
+		all = all.Plus(gap)
+		if isTolerated && (measured == threshold.Holds || u.code == exitcode.Incomplete && p.result.AcceptLost) {
+			continue // With accept_lost, the measured requests also decide a failure.
+		}
+		decisive = decisive.Plus(gap)
+		if out.Cause == "" && c.Verdict(c.Range(&p.Known, decisive)) != measured {
+			out.Cause, out.Meaning = u.cause, u.text
+		}
+	}
+	whole := c.Range(&p.Known, all)
+	switch {
+	case math.IsNaN(seen):
+		out.Seen, out.Undecided = "nothing was measured", out.Cause != ""
 		return out
+	case c.Verdict(whole) == threshold.Crossed && measured == threshold.Holds:
+		out.Seen, out.Cause = formatRange(c.Figure, whole), ""
+	case out.Cause != "":
+		whole = threshold.Range{Low: min(whole.Low, seen), High: max(whole.High, seen)}
+		out.Seen, out.Undecided = formatRange(c.Figure, whole), true
+	default:
+		out.Crossed = measured == threshold.Crossed
+		out.Seen, out.Margin = formatFigure(c.Figure, seen), margin(c.Figure, seen, c.Limit)
 	}
-	out.Unmeasured = false
-	switch c.Operator {
-	case "<":
-		out.Crossed = !(seen < c.Limit)
-	case "<=":
-		out.Crossed = !(seen <= c.Limit)
-	case ">":
-		out.Crossed = !(seen > c.Limit)
-	case ">=":
-		out.Crossed = !(seen >= c.Limit)
-	}
-	out.Seen, out.Margin = formatFigure(c.Figure, seen), margin(c.Figure, seen, c.Limit)
+	out.Unmeasured, out.Range = false, rangeOf(c.Figure, whole)
 	return out
 }
 
-// value returns the figure of a condition, or NaN if it was not measured.
-func (f *figures) value(c *threshold.Condition) float64 {
-	sent, failed := float64(f.counts.Sent()), float64(f.counts.Errors())
-	measured := float64(f.counts.Measured()) // what windtunnel has interrupted is neither an error nor a success
-	switch c.Figure {
-	case threshold.Quantile, threshold.Mean:
-		switch {
-		case f.latency.Count() == 0:
-			return math.NaN()
-		case c.Figure == threshold.Mean:
-			return float64(f.latency.Mean())
-		case c.Quantile == 0:
-			return float64(f.latency.Min())
-		}
-		return float64(f.latency.Quantile(c.Quantile))
-	case threshold.ErrorRate:
-		return failed / measured // without requests NaN, like the others
-	case threshold.SuccessRate:
-		return float64(f.counts.OK) / measured
-	case threshold.SentRate:
-		return float64(sent / float64(f.planned) * f.onTime)
-	case threshold.PerSecond:
-		if f.span <= 0 {
-			return math.NaN()
-		}
-		return cmp.Or(float64(f.started), sent) / f.span.Seconds()
-	case threshold.Errors:
-		if measured == 0 {
-			return math.NaN()
-		}
-		return failed
+// rangeOf returns a range as results have it.
+func rangeOf(figure threshold.Figure, r threshold.Range) *results.Range {
+	if figure == threshold.Quantile || figure == threshold.Mean {
+		return results.RangeOf(r.Low/float64(time.Millisecond), r.High/float64(time.Millisecond))
 	}
-	return sent
+	return results.RangeOf(r.Low, r.High)
+}
+
+func formatRange(figure threshold.Figure, r threshold.Range) string {
+	switch low := formatFigure(figure, r.Low); {
+	case math.IsInf(r.High, 1):
+		return low + " or more"
+	case r.Low == r.High:
+		return low
+	default:
+		return low + " to " + formatFigure(figure, r.High)
+	}
 }
 
 func formatFigure(figure threshold.Figure, value float64) string {

@@ -67,6 +67,13 @@ func conditions(t *testing.T, warmUp time.Duration, texts ...string) threshold.S
 	return out
 }
 
+// thresholdsOf returns the judged thresholds of a result.
+func thresholdsOf(r *protocol.JobResult, t threshold.Set, course *series.Recorder) []results.Threshold {
+	e := Ending{Result: r, Course: course, WarmUp: t.WarmUp}
+	e.Judge(t)
+	return e.Thresholds
+}
+
 // withRequests lets each iteration of the first workflow have one request, and as many others as it had arrivals.
 func withRequests(r *protocol.JobResult) {
 	w, sum := &r.Workflows[0], &r.Books.Sum
@@ -108,7 +115,7 @@ func TestConditionsOfAJob(t *testing.T) {
 		{"error_rate{step:none} < 2%", 0, true, "nothing was measured", ""},
 		{"rate{step:pay} > 1/s", 0, true, "0.6667/s", "33% below"},
 	} {
-		all := Judge(r, conditions(t, c.warmUp, c.text), courseOf(6))
+		all := thresholdsOf(r, conditions(t, c.warmUp, c.text), courseOf(6))
 		got := all[len(all)-1]
 		require.Equal(t, c.text, got.Condition())
 		require.Equal(t, []any{c.crossed, c.seen, c.margin}, []any{got.Crossed, got.Seen, got.Margin}, c.text)
@@ -133,7 +140,7 @@ func TestAConditionAbortsTheJobAfterItsTime(t *testing.T) {
 	require.Equal(t, exitcode.Failed, e.ExitCode(), "not cancelled by the user")
 	require.Contains(t, e.Summary(false), "✗ error_rate < 5%  10%    (5 points above)")
 	e.Thresholds = append(e.Thresholds, results.Threshold{Name: sendLag, Crossed: true})
-	require.Equal(t, exitcode.Unreliable, e.ExitCode(), "the load generator may be the reason")
+	require.Equal(t, exitcode.Failed, e.ExitCode(), "no stall has touched the failed requests")
 }
 
 func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {
@@ -182,7 +189,7 @@ func TestPlansAreDescribed(t *testing.T) {
 func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	r := result(protocol.JobCompleted)
 	r.Books.Lines[0].Planned += 100 // a lost worker had them
-	all := Judge(r, conditions(t, time.Second, "rate > 95%"), courseOf(6))
+	all := thresholdsOf(r, conditions(t, time.Second, "rate > 95%"), courseOf(6))
 	require.Equal(t, "50%", all[len(all)-1].Seen)
 	require.True(t, all[len(all)-1].Crossed)
 }

@@ -1,7 +1,10 @@
 package outcome
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -26,59 +29,170 @@ func Verdict(code int) string {
 	return "failed"
 }
 
-// ExitCode returns the exit code for the result. An incomplete result is reported as such whatever its thresholds
-// are, because the missing load could change them.
+// ExitCode returns the exit code for the result.
 func (e *Ending) ExitCode() int {
-	if e.Highest != nil {
-		return e.highestCode()
-	}
-	r := e.Result
-	partial := r.State == protocol.JobPartial
-	ran := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0
-	lost := func(v results.Threshold) bool { return v.Crossed && v.Name == workerLost }
-	aborted := e.Aborted != nil && r.State == protocol.JobCancelled
-	abortedInDoubt := func(v results.Threshold) bool { return v.Undecided && v.Condition() == e.Aborted.Condition() }
-	switch {
-	case aborted && !e.nothingSucceeded() && slices.ContainsFunc(e.Thresholds, byGenerator),
-		aborted && slices.ContainsFunc(e.Thresholds, abortedInDoubt):
-		return exitcode.Unreliable
-	case aborted:
-		return exitcode.Failed
-	case e.Unguarded && r.State == protocol.JobCancelled:
-		return exitcode.Incomplete
-	case r.State == protocol.JobCancelled, e.Interrupted && !r.State.Terminal():
-		return exitcode.Cancelled
-	case !r.State.Terminal():
-		return exitcode.Incomplete
-	case ran && !r.AcceptLost && (r.Books.Incomplete(partial) || slices.ContainsFunc(e.Thresholds, lost)),
-		ran && !r.AcceptLost && e.lostVerdict:
-		return exitcode.Incomplete
-	case r.State != protocol.JobCompleted && !(partial && r.AcceptLost):
-		if (r.State == protocol.JobTimeout || wasCutShort(r)) && !e.blamesTarget() {
-			return exitcode.Incomplete
-		}
-		return exitcode.Failed
-	case e.nothingSucceeded() && r.Books.Sum.Applied.Sent() > 0:
-		return exitcode.Failed
-	case slices.ContainsFunc(e.Thresholds, byGenerator):
-		return exitcode.Unreliable
-	case e.nothingSucceeded(), slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool {
-		return t.Crossed && !t.Accepted && !t.Undecided
-	}):
-		return exitcode.Failed
-	case e.lostVerdict:
-		return exitcode.Incomplete
-	case slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return t.Undecided }):
-		return exitcode.Unreliable
-	}
-	return exitcode.OK
+	code, _ := e.verdict()
+	return code
 }
 
-// blamesTarget reports whether the measurements show a failure of the target, although load is missing. A missed
-// deadline alone does not show that: an outage of windtunnel's own nodes may be the cause, and may not be recorded.
-func (e *Ending) blamesTarget() bool {
-	allFailed := e.nothingSucceeded() && sumOf(e.Result).Applied.Errors() > 0
-	return allFailed || e.responsesCrossed && !slices.ContainsFunc(e.Thresholds, byGenerator)
+// VerdictLine returns the last line of the summary, after an empty one: passed, failed or no verdict, and why.
+func (e *Ending) VerdictLine() string {
+	code, reason := e.verdict()
+	word := Verdict(code)
+	if code != exitcode.OK && code != exitcode.Failed {
+		word = Verdict(exitcode.Unreliable)
+	}
+	return "\n" + word + ": " + results.OneLine(strings.TrimPrefix(reason, word+": ")) + "\n"
+}
+
+// unattended is how gates of all versions begin the message of a job that they have cancelled for lack of a client.
+const unattended = "cancelled: no client has followed it"
+
+// verdict returns the exit code and its reason. Evidence against the target comes before any doubt about the run.
+func (e *Ending) verdict() (code int, reason string) {
+	r := e.Result
+	isCancelled := r.State == protocol.JobCancelled
+	switch {
+	case e.Highest != nil:
+		return e.highestCode(), HighestAnswer(e.Highest)
+	case isCancelled && e.Aborted == nil && !e.Unguarded && (e.Interrupted || !strings.HasPrefix(r.Message, unattended)),
+		e.Interrupted && !r.State.Terminal():
+		return exitcode.Cancelled, "the run was cancelled"
+	}
+	if why := cmp.Or(e.allFailed(), e.first(blamesTarget), e.starved()); why != "" {
+		return exitcode.Failed, why
+	}
+	if isCancelled && e.Aborted != nil {
+		if why := e.first(isUndecided); why != "" {
+			return exitcode.Unreliable, why
+		}
+		return exitcode.Failed, explain(e.Aborted)
+	}
+	if why := e.missingLoad(); why != "" {
+		return exitcode.Incomplete, why
+	}
+	if r.State != protocol.JobCompleted && (r.State != protocol.JobPartial || !r.AcceptLost) {
+		return exitcode.Failed, "the job is " + r.State.String() + because(r.Message)
+	}
+	if why := e.first(byGenerator); why != "" {
+		return exitcode.Unreliable, why
+	}
+	if why := cmp.Or(e.noSuccess(), e.first(isFailed)); why != "" {
+		return exitcode.Failed, why
+	}
+	if why := e.first(isUndecided); why != "" {
+		return exitcode.Unreliable, why
+	}
+	if rate, text := e.uncheckedErrors(); rate > 0 {
+		return exitcode.OK, text + ", but no threshold limits the job's errors"
+	}
+	return exitcode.OK, cmp.Or(e.first(func(t *results.Threshold) bool { return t.Accepted }), e.held())
+}
+
+// missingLoad returns why the result lacks too much for a verdict, or "".
+func (e *Ending) missingLoad() string {
+	r := e.Result
+	mayLack := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0 && !r.AcceptLost
+	why := e.first(func(t *results.Threshold) bool {
+		return mayLack && isWorkerLost(*t) || t.Undecided && codeOf(t.Cause) == exitcode.Incomplete &&
+			(r.State == protocol.JobCompleted || mayLack && t.Cause != causeEnded || r.State == protocol.JobPartial)
+	})
+	switch outage := outageOf(r); {
+	case !r.State.Terminal():
+		return "no result has come" + because(r.Message)
+	case r.State == protocol.JobCancelled:
+		return "the job was stopped early" + because(strings.TrimPrefix(r.Message, "cancelled: "))
+	case outage != "":
+		return fmt.Sprintf("the time may have run out because of the cluster (%s)", outage)
+	case r.State == protocol.JobTimeout:
+		return "the time has run out, but no measurement shows a failure of the target"
+	case wasCutShort(r):
+		return "the cluster has stopped the load early, and no measurement shows a failure of the target"
+	case why == "" && mayLack && r.Books.Incomplete(r.State == protocol.JobPartial):
+		return "load was lost, or not every planned request is accounted for"
+	}
+	return why
+}
+
+// first explains the first crossed threshold of a kind. It returns "" if there is none.
+func (e *Ending) first(is func(*results.Threshold) bool) string {
+	for i := range e.Thresholds {
+		if t := &e.Thresholds[i]; t.Crossed && is(t) {
+			return explain(t)
+		}
+	}
+	return ""
+}
+
+func explain(t *results.Threshold) string {
+	if t.Meaning == "" {
+		return fmt.Sprintf("%s is %s, must be %s", t.Name, t.Seen, t.Bound())
+	}
+	return fmt.Sprintf("%s (%s is %s, limit %s)", t.Meaning, t.Name, t.Seen, t.Limit)
+}
+
+// The kinds of crossed thresholds.
+func isUndecided(t *results.Threshold) bool { return t.Undecided }
+func isFailed(t *results.Threshold) bool    { return !t.Undecided && !t.Accepted }
+func byGenerator(t *results.Threshold) bool { return t.Name == sendLag || t.Name == noResources }
+func isWorkerLost(t results.Threshold) bool { return t.Name == workerLost }
+
+// blamesTarget reports whether a crossed threshold is evidence against the target, whatever else has happened.
+func blamesTarget(t *results.Threshold) bool {
+	return isFailed(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
+}
+
+// held describes a pass.
+func (e *Ending) held() string {
+	if slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
+		return "all thresholds hold"
+	}
+	return "no request failed"
+}
+
+// judged returns the counts of the requests after the warm-up, or of all if those are not known.
+func (e *Ending) judged() stats.Counts {
+	if m := e.Result.Measured; m != nil && m.WarmUp == e.WarmUp && !m.Inexact {
+		return series.MeasuredBy(m).Of("", "").Counts
+	}
+	return sumOf(e.Result).Applied
+}
+
+// uncheckedErrors returns the error rate, also as text, if no threshold limits it.
+func (e *Ending) uncheckedErrors() (rate float64, text string) {
+	n := e.judged()
+	if e.limitsErrors || n.Errors() == 0 {
+		return 0, ""
+	}
+	rate = float64(n.Errors()) / float64(n.Measured())
+	return rate, fmt.Sprintf("%s of the requests failed (%d of %d)", percent(rate), n.Errors(), n.Measured())
+}
+
+// noSuccess says so if no request has succeeded, or all have failed after the warm-up. Otherwise it returns "".
+func (e *Ending) noSuccess() string {
+	if e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0 {
+		return "no request succeeded"
+	}
+	if n := e.judged(); n.OK == 0 && n.Errors() > 0 {
+		return "no request succeeded after the warm-up"
+	}
+	return ""
+}
+
+// allFailed is like noSuccess, but only if requests have failed, and no lost worker has reported a success.
+func (e *Ending) allFailed() string {
+	if sumOf(e.Result).Applied.Errors() == 0 || e.Result.Books.Sum.Refused.OK > 0 {
+		return ""
+	}
+	return e.noSuccess()
+}
+
+// starved says so if the target has kept a workflow from starting. Otherwise it returns "".
+func (e *Ending) starved() string {
+	if names := starvedWorkflows(e.Result); len(names) > 0 {
+		return "workflow " + names[0] + " did not start: the responses to an earlier workflow lacked a value for it"
+	}
+	return ""
 }
 
 // wasCutShort reports whether a job has failed only because of the cluster: its datacenters have stopped its load
@@ -109,20 +223,4 @@ func outageOf(r *protocol.JobResult) incident.Kind {
 		}
 	}
 	return ""
-}
-
-// byGenerator reports whether a threshold was crossed because of the load generator. Then the other figures say little
-// about the target.
-func byGenerator(t results.Threshold) bool {
-	return t.Crossed && (t.Name == sendLag || t.Name == noResources)
-}
-
-// nothingSucceeded reports whether no request has succeeded, or all have failed after the warm-up.
-func (e *Ending) nothingSucceeded() bool {
-	if m := e.Result.Measured; m != nil && m.WarmUp == e.WarmUp && !m.Inexact {
-		if n := series.MeasuredBy(m).Of("", "").Counts; n.OK == 0 && n.Errors() > 0 {
-			return true
-		}
-	}
-	return e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0
 }

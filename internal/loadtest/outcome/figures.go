@@ -12,18 +12,18 @@ import (
 
 // figures are what was measured of a part of a job.
 type figures struct {
-	counts  stats.Counts
-	planned uint64
-	started uint64 // requests that were sent, ended or not; only for the rate of a job that runs
-	latency *stats.Sketch
-	delay   stats.Sketch  // the generator delay in the workflows that have these requests
-	waiting stats.Sketch  // how long requests in flight have waited so far
-	span    time.Duration // how long load was due
-	onTime  float64       // see series.Recorder.OnTime
-	pooled  bool          // There are no figures, because a step is not counted separately.
+	threshold.Known
+	generator stats.Measures // the generator's delays and stalls in the workflows that have these requests
+	waiting   stats.Sketch   // how long requests in flight have waited so far
+	pooled    bool           // There are no figures, because a step is not counted separately.
 
-	unplaced stats.Counts // requests that are not in counts, but may belong there
-	untimed  uint64       // response times that are not in latency, but may belong there
+	unplaced stats.Counts // requests that are not in Counts, but may belong there
+	untimed  uint64       // response times that are not in Times, but may belong there
+}
+
+// noFigures returns the figures of a part without requests.
+func noFigures(span time.Duration) figures {
+	return figures{Known: threshold.Known{Times: &stats.Sketch{}, Span: span, OnTime: 1}}
 }
 
 // figuresOf returns the figures that a condition is about. The function of returns the figures of one part of the job.
@@ -34,21 +34,23 @@ func figuresOf(
 	if len(c.Tagged) == 0 {
 		return of(c.Of)
 	}
-	sum, spans := figures{latency: &stats.Sketch{}, onTime: 1}, map[string]time.Duration{}
+	sum, spans := noFigures(0), map[string]time.Duration{}
 	add := func(workflow, step string) {
 		f := of(threshold.Part{Workflow: workflow, Datacenter: c.Of.Datacenter, Step: step})
-		sum.counts, _ = sum.counts.Add(f.counts) // cannot overflow: the gate has made the same sum
+		sum.Counts, _ = sum.Counts.Add(f.Counts) // cannot overflow: the gate has made the same sum
 		sum.unplaced, _ = sum.unplaced.Add(f.unplaced)
-		sum.planned, sum.untimed = sum.planned+f.planned, sum.untimed+f.untimed
-		spans[workflow] = max(spans[workflow], f.span)
-		sum.latency.Merge(f.latency)
-		sum.delay.Merge(&f.delay)
+		sum.Planned, sum.untimed = sum.Planned+f.Planned, sum.untimed+f.untimed
+		spans[workflow] = max(spans[workflow], f.Span)
+		sum.Times.Merge(f.Times)
+		sum.generator.Merge(&f.generator)
 		sum.waiting.Merge(&f.waiting)
 	}
 	for _, t := range c.Tagged {
 		switch {
 		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
-			return figures{pooled: true}
+			sum = noFigures(0)
+			sum.pooled = true
+			return sum
 		case !t.AllBut:
 			for _, step := range t.Steps {
 				add(t.Workflow, step)
@@ -64,7 +66,7 @@ func figuresOf(
 			}
 		}
 	}
-	sum.span = course.JointSpan(spans)
+	sum.Span = course.JointSpan(spans)
 	return sum
 }
 
@@ -84,14 +86,16 @@ func recent(of threshold.Part, measured *series.Measured, span time.Duration) fi
 		for _, t := range measured.Totals() {
 			hasStep := slices.ContainsFunc(t.Tally.Steps, func(s stats.Step) bool { return s.Name == of.Step })
 			if hasStep && of.Includes(t.Datacenter, t.Workflow) {
-				f.delay.Merge(&t.Tally.Measures.SendLag)
+				f.generator.Merge(&t.Tally.Measures)
 			}
 		}
 		return f
 	}
 	return figures{
-		counts: sum.Counts, planned: sum.Counts.Planned(), latency: &sum.Measures.Latency, span: span, onTime: 1,
-		delay: sum.Measures.SendLag,
+		Known: threshold.Known{
+			Counts: sum.Counts, Planned: sum.Counts.Planned(), Times: &sum.Measures.Latency, Span: span, OnTime: 1,
+		},
+		generator: sum.Measures,
 	}
 }
 
@@ -140,22 +144,22 @@ func (e *evidence) figures(of threshold.Part) figures {
 	if of.Step != "" {
 		if of.Datacenter == "" && e.warmUp == 0 && !e.ofGate {
 			whole := e.ofWholeStep(of)
-			whole.delay = f.delay
+			whole.generator = f.generator
 			return whole
 		}
 		return f
 	}
 	if of.Workflow == "" {
-		f.onTime = e.course.OnTime()
+		f.OnTime = e.course.OnTime()
 	}
 	if e.warmUp > 0 {
 		// Requests lost with a worker have no timestamp, so all count as planned after the warm-up.
-		f.planned += planned - min(planned, counts.Planned())
+		f.Planned += planned - min(planned, counts.Planned())
 		return f
 	}
-	f.counts, f.planned, f.unplaced = counts, planned, stats.Counts{}
+	f.Counts, f.Planned, f.unplaced = counts, planned, stats.Counts{}
 	if of.Datacenter == "" && !e.ofGate { // the result has the response times of workflows, but not of datacenters
-		f.latency, f.untimed = e.wholeLatency(of.Workflow), 0
+		f.Times, f.untimed = e.wholeLatency(of.Workflow), 0
 	}
 	return f
 }
@@ -193,49 +197,6 @@ func beyond(all, known stats.Counts) stats.Counts {
 	}
 	rest.NotSent[stats.NotStarted] = less(all.NotSentTotal(), known.NotSentTotal())
 	return rest
-}
-
-// extremes returns best-case and worst-case variants of f, if requests are missing in f or in the time series. The
-// variants include the lowest and the highest possible value of each figure.
-func (e *evidence) extremes(f figures) (all []figures) {
-	if f.pooled {
-		return nil
-	}
-	u := &f.unplaced
-	for _, more := range []stats.Counts{
-		{OK: u.OK}, {Failed: u.Failed}, {OK: u.OK, Failed: u.Failed, Interrupted: u.Interrupted}, {NotSent: u.NotSent},
-	} {
-		if !more.IsZero() {
-			with := f
-			with.counts, _ = f.counts.Add(more)
-			with.planned += more.Planned()
-			all = append(all, with)
-		}
-	}
-	if f.untimed > 0 {
-		for _, took := range []time.Duration{0, e.wholeLatency("").Max()} {
-			with := f
-			with.latency = repeated(took, f.untimed)
-			with.latency.Merge(f.latency)
-			all = append(all, with)
-		}
-	}
-	if e.hasHoles { // The first or the last windows of a workflow may be missing.
-		most := e.result.Elapsed - e.warmUp
-		if e.ofGate && e.exact { // Only the gate's totals tell idle time from missing windows.
-			most -= e.course.Idle(e.from)
-		}
-		for _, of := range append(slices.Clone(all), f) {
-			longest, punctual := of, of
-			longest.span, punctual.onTime = max(f.span, most), 1
-			all = append(all, longest, punctual)
-			if f.span <= 0 {
-				of.span = 1
-				all = append(all, of)
-			}
-		}
-	}
-	return all
 }
 
 // repeated returns the sketch of n equal durations.
@@ -304,15 +265,15 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 
 // ofStep returns the figures of the steps that have a name.
 func ofStep(name string, span time.Duration, all ...stats.Steps) figures {
-	f := figures{latency: &stats.Sketch{}, span: span, onTime: 1}
+	f := noFigures(span)
 	for _, steps := range all {
 		for i := range steps {
 			if steps[i].Name == name {
-				f.counts, _ = f.counts.Add(steps[i].Counts)
-				f.latency.Merge(&steps[i].Service)
+				f.Counts, _ = f.Counts.Add(steps[i].Counts)
+				f.Times.Merge(&steps[i].Service)
 			}
 		}
 	}
-	f.planned = f.counts.Planned()
+	f.Planned = f.Counts.Planned()
 	return f
 }

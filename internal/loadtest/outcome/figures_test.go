@@ -14,7 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // withHole returns a completed job of ten seconds, with ten requests in each and a warm-up of two. They take 10 ms. But
@@ -85,7 +87,9 @@ func TestARequestInNoWindowNeverHelpsAPass(t *testing.T) {
 func TestAnUndecidedThresholdShowsItsRangeAndCause(t *testing.T) {
 	e := withHole(false)
 	e.Judge(conditions(t, 2*time.Second, "errors < 1"))
-	require.Contains(t, e.Summary(false), "? errors < 1  0 to 10\n")
+	require.Contains(t, e.Summary(false), "? errors < 1  0 to 10  (undecided: late results)\n")
+	last := e.Document().Thresholds[len(e.Thresholds)-1]
+	require.Equal(t, []any{results.RangeOf(0, 10), causeLate}, []any{last.Range, last.Cause})
 	require.Contains(t, e.Summary(false), "no verdict: requests are counted, but it is not known when they were sent")
 	require.InDelta(t, 10, e.Document().Throughput, 0.01, "with the responses in no window")
 }
@@ -107,19 +111,23 @@ func unfinished() *Ending {
 
 func TestWithoutAFinalResultThresholdsCountWhatWasReported(t *testing.T) {
 	for text, want := range map[string]string{
-		"error_rate < 20%":       "✓ error_rate < 20% 10% ",
+		"error_rate < 20%":       "? error_rate < 20% 2.5% to 77.5% ",
 		"errors < 5":             "✗ errors < 5 10 ",
-		"success_rate > 80%":     "✓ success_rate > 80% 90% ",
+		"success_rate > 20%":     "✓ success_rate > 20% 90% ",
 		"requests > 50":          "✓ requests > 50 100 ",
-		"error_rate{wf} < 20%":   "✓ error_rate{wf} < 20% 0% ",
+		"error_rate{wf} < 80%":   "✓ error_rate{wf} < 80% 0% ",
 		"requests{dc-a} > 50":    "✓ requests{dc-a} > 50 90 ",
-		"error_rate{dc-a} < 5%":  "? error_rate{dc-a} < 5% 0% to 10% ", // the failures are in no window
-		"errors{wf, dc-a} <= 10": "✓ errors{wf, dc-a} <= 10 0 ",
+		"errors{wf, dc-a} <= 10": "? errors{wf, dc-a} <= 10 0 to 310 ", // the failures are in no window
 	} {
-		e := unfinished()
-		e.Judge(conditions(t, 0, text))
+		e, code := unfinished(), exitcode.Incomplete
+		set := conditions(t, 0, text)
+		set.WorkerLost = 0.01
+		e.Judge(set)
 		require.Contains(t, strings.Join(strings.Fields(e.Summary(false)), " "), want)
-		require.Equal(t, exitcode.Incomplete, e.ExitCode())
+		if strings.HasPrefix(want, "✗") {
+			code = exitcode.Failed
+		}
+		require.Equal(t, code, e.ExitCode(), text)
 	}
 }
 
@@ -139,9 +147,16 @@ func TestTheGatesTotalsAbortAJobWithoutWindows(t *testing.T) {
 	require.Equal(t, "10", crossed.Seen)
 }
 
+// abortedByErrors returns the first condition as it is after ten failed requests.
+func abortedByErrors(t threshold.Set) results.Threshold {
+	f := noFigures(time.Second)
+	f.Counts.Failed = 10
+	return f.judgeSoFar(&t.Conditions[0], &t)
+}
+
 func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 	e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 20% or abort")
-	aborted := (&figures{counts: stats.Counts{Failed: 10}}).judge(&thresholds.Conditions[0])
+	aborted := abortedByErrors(thresholds)
 	e.Result.State, e.Aborted = protocol.JobCancelled, &aborted
 	for late, want := range []int{exitcode.Failed, exitcode.Unreliable} {
 		e.Result.LateEntries = uint64(late)
@@ -151,35 +166,17 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 }
 
 func TestAnAbortIsNotRefutedByAResultThatMayBeOlder(t *testing.T) {
-	const lacks = "results were late at the abort, and the result lacks some requests, so it cannot confirm the figure"
-	for name, c := range map[string]struct {
-		state   protocol.JobState
-		lacking stats.Line
-		code    int
-		meaning string
-	}{
-		"no result": {
-			protocol.JobRunning, stats.Line{}, exitcode.Incomplete,
-			"no result has come: this figure is from the abort, and the others may be older",
-		},
-		"a lost worker": {protocol.JobCancelled, stats.Line{Unknown: 9}, exitcode.Unreliable, lacks},
-		"lost users":    {protocol.JobCancelled, stats.Line{Uncounted: true}, exitcode.Unreliable, lacks},
-		"a silent one":  {protocol.JobCancelled, stats.Line{Missing: 9}, exitcode.Unreliable, lacks},
-		"refused":       {protocol.JobCancelled, stats.Line{Refused: stats.Counts{OK: 9}}, exitcode.Unreliable, lacks},
-		"all requests": {
-			protocol.JobCancelled, stats.Line{}, exitcode.Unreliable,
-			"results were late at the abort, and with them the figure is 12.5%",
-		},
+	for state, want := range map[protocol.JobState]string{
+		protocol.JobRunning: "? error_rate < 20%  100%  (undecided: ended early)",
+		protocol.JobCancelled: "? error_rate < 20%  100% at the abort, 12.5% in the result  " +
+			"(undecided: late results)",
 	} {
 		e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 20% or abort")
-		aborted := (&figures{counts: stats.Counts{Failed: 10}}).judge(&thresholds.Conditions[0])
-		c.lacking.Applied = e.Result.Books.Sum.Applied
-		e.Result.State, e.Result.Books.Sum, e.Aborted, e.ByInterim = c.state, c.lacking, &aborted, true
+		e.Result.State, e.Aborted, e.ByInterim = state, new(abortedByErrors(thresholds)), true
 		e.Judge(thresholds)
-		want := aborted
-		want.Undecided, want.Meaning = c.state.Terminal(), c.meaning
-		require.Equal(t, want, e.Thresholds[len(e.Thresholds)-1], name)
-		require.Equal(t, c.code, e.ExitCode(), name)
+		require.Contains(t, e.Summary(false), want)
+		require.Equal(t, map[bool]int{false: exitcode.Incomplete, true: exitcode.Unreliable}[state.Terminal()],
+			e.ExitCode())
 	}
 }
 

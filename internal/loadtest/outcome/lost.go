@@ -1,9 +1,8 @@
 package outcome
 
 import (
-	"fmt"
+	"math"
 	"slices"
-	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -11,38 +10,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// doubtLostLoad marks a condition as undecided if lost load may have decided it. The threshold worker_lost misses that:
-// half of a small workflow disappears in the load of the whole job.
-func (e *Ending) doubtLostLoad(t threshold.Set) {
-	e.lostVerdict = false
-	if len(t.Conditions) == 0 || e.nothingSucceeded() {
-		return
-	}
-	known, judged := evidenceOf(e.Result, t.WarmUp, e.Course), e.Thresholds[len(e.Thresholds)-len(t.Conditions):]
-	for i := range judged {
-		c, v := &t.Conditions[i], &judged[i]
-		hasAborted := e.Aborted != nil && v.Condition() == e.Aborted.Condition()
-		if hasAborted || e.Result.AcceptLost && v.Crossed && !v.Undecided {
-			continue
-		}
-		lines := e.linesOf(c)
-		doubt := known.refusedDoubt(c, lines)
-		isPart := c.Selector != "" || t.WarmUp > 0
-		if doubt == "" && isPart && (!e.Result.AcceptLost || t.Stated[workerLost]) {
-			doubt = known.shareDoubt(lines, t.WorkerLost)
-		}
-		if doubt == "" && !e.Result.AcceptLost && !t.Stated[workerLost] {
-			doubt = known.refusedTimesDoubt(c, lines)
-		}
-		if doubt != "" {
-			v.Crossed, v.Undecided, v.Margin, v.Meaning, e.lostVerdict = true, true, "", doubt, true
-		}
-	}
-}
-
 // linesOf returns the accounting of the shards that may have requests of a condition. Load is lost in whole iterations,
 // so a step has the shards of its workflow.
 func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
+	if !hasShards(e.Result) {
+		return []stats.Line{e.Result.Books.Sum}
+	}
 	return slices.DeleteFunc(slices.Clone(e.Result.Books.Lines), func(l stats.Line) bool {
 		isTagged := slices.ContainsFunc(c.Tagged, func(t threshold.Tagged) bool { return t.Workflow == l.Workflow })
 		return !c.Of.Includes(l.Datacenter, l.Workflow) || len(c.Tagged) > 0 && !isTagged ||
@@ -58,79 +31,57 @@ func (e *Ending) mayHaveStep(workflow, step string) bool {
 	return slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Workflow == workflow && p.Iterations })
 }
 
-// shareDoubt describes the lost load of some shards if its share of the measured plan exceeds limit. Otherwise it
-// returns "". Lost load has no time, so all of it counts as planned after the warm-up.
-func (e *evidence) shareDoubt(lines []stats.Line, limit float64) string {
-	var lost, planned, counted uint64
-	for i := range lines {
-		lost, planned = lost+unsent(&lines[i])+lines[i].Refused.Sent(), planned+lines[i].Planned
-		counted += lines[i].Applied.Planned()
+// arrivals returns how many arrivals of a part are known to be lost, how many were sent, and how many were planned.
+// Lost load has no time, so all of it counts as planned after the warm-up.
+func (p *part) arrivals() (lost, sent, planned uint64) {
+	var counted uint64
+	for i := range p.lines {
+		l := &p.lines[i]
+		lost, planned, counted = lost+unsent(l)+l.Refused.Sent(), planned+l.Planned, counted+l.Applied.Planned()
+		sent += l.Applied.Sent()
 	}
-	if e.warmUp > 0 && e.exact {
-		planned = less(planned, counted)
-		for _, t := range e.measured.Totals() {
+	if p.warmUp > 0 && p.exact {
+		sent, planned = 0, less(planned, counted)
+		for _, t := range p.measured.Totals() {
 			isOfTotal := func(l stats.Line) bool { return l.Datacenter == t.Datacenter && l.Workflow == t.Workflow }
-			if slices.ContainsFunc(lines, isOfTotal) {
-				planned += t.Tally.Counts.Planned()
+			if slices.ContainsFunc(p.lines, isOfTotal) {
+				sent, planned = sent+t.Tally.Counts.Sent(), planned+t.Tally.Counts.Planned()
 			}
 		}
 	}
-	lost = less(lost, cancelledBeforeStart(e.result, lines))
-	v := shareOfPlanned(workerLost, limit, lost, max(planned, lost), "")
-	if !v.Crossed {
-		return ""
-	}
-	return fmt.Sprintf("this part of the job has lost %s of its load, and %s allows %s", v.Seen, v.Name, v.Limit)
+	lost = less(lost, neverDue(p.result, p.lines))
+	return lost, sent, max(planned, lost)
 }
 
-// refusedDoubt describes how the refused requests of some shards change the verdict on a condition, or returns "". Only
-// their outcomes are known, and not their times or steps.
-func (e *evidence) refusedDoubt(c *threshold.Condition, lines []stats.Line) string {
-	refused := refusedIn(lines)
-	if refused.Sent() == 0 {
-		return ""
+// weighLoss applies the threshold worker_lost to a part, since half of a small workflow disappears in the load of the
+// whole job. It replaces ofJob if only the part has crossed the limit.
+func (p *part) weighLoss(ofJob *results.Threshold) {
+	lost, _, planned := p.arrivals()
+	ofPart := share(workerLost, p.limits.WorkerLost, lost, planned,
+		"the part of the job that "+p.condition.Name+" is about has lost too much of its load")
+	isPart := p.condition.Selector != "" || p.warmUp > 0
+	if ofPart.Crossed && !ofJob.Crossed && isPart && (!p.result.AcceptLost || !ofJob.Default) {
+		ofPart.Default, ofPart.Undecided, ofPart.Cause = ofJob.Default, true, causeLost
+		*ofJob = ofPart
 	}
-	cases, verb := []stats.Counts{refused}, "is"
-	if e.warmUp > 0 || e.result.HasIterations() { // Any of them may belong to the warm-up, or to another step.
-		cases, verb = append(cases, stats.Counts{Failed: refused.Errors()}, stats.Counts{OK: refused.OK}), "may be"
-	}
-	f := figuresOf(c, e.course, e.measured, e.figures)
-	for _, more := range cases {
-		with := f
-		with.counts, _ = f.counts.Add(more)
-		with.planned = max(f.planned, with.counts.Planned())
-		if v := with.judge(c); v.Crossed != f.judge(c).Crossed {
-			return fmt.Sprintf("with the requests that a lost worker has reported too late, the figure %s %s", verb,
-				v.Seen)
+}
+
+// requestsPerArrival returns how many requests of the part one arrival of a workflow stands for. An iteration has as
+// many as the measured iterations had, and at least one for each step.
+func (p *part) requestsPerArrival(workflow string) float64 {
+	most := 1.0
+	for i := range p.result.Workflows {
+		w := &p.result.Workflows[i]
+		if workflow != "" && w.Workflow != workflow || !w.HasIterations() {
+			continue
 		}
-	}
-	return ""
-}
-
-// refusedTimesDoubt says so if the unknown response times of the refused requests of some shards may change the verdict
-// on a condition. Otherwise it returns "". One such request is enough for the maximum and the mean.
-func (e *evidence) refusedTimesDoubt(c *threshold.Condition, lines []stats.Line) string {
-	n, f := refusedIn(lines).Measured(), figuresOf(c, e.course, e.measured, e.figures)
-	if n == 0 || f.pooled {
-		return ""
-	}
-	for _, took := range []time.Duration{0, time.Hour} {
-		with := f
-		with.latency = repeated(took, n)
-		with.latency.Merge(f.latency)
-		if with.judge(c).Crossed != f.judge(c).Crossed {
-			return fmt.Sprintf("it depends on the response times of %d requests that a lost worker has reported "+
-				"too late", n)
+		sent, steps := w.InRequests().Counts.Sent(), len(w.Steps)
+		if step := p.condition.Of.Step; step != "" {
+			sent, steps = ofStep(step, 0, w.Steps).Counts.Sent(), 1
 		}
+		most = max(most, float64(steps), math.Ceil(float64(sent)/float64(max(w.Totals.Sent(), 1))))
 	}
-	return ""
-}
-
-func refusedIn(lines []stats.Line) (sum stats.Counts) {
-	for i := range lines {
-		sum, _ = sum.Add(lines[i].Refused) // cannot overflow: the gate has made the same sum
-	}
-	return sum
+	return most
 }
 
 // unsent returns the arrivals that were not sent because their worker was lost, was cut off, or never started them.
@@ -143,21 +94,49 @@ func unsent(l *stats.Line) (n uint64) {
 	return n
 }
 
-// cancelledBeforeStart returns the arrivals in lines whose workflow had started nowhere when the job was cancelled. In
-// a workflow that has started, load that was not run has another cause, such as a datacenter that has refused it.
-func cancelledBeforeStart(r *protocol.JobResult, lines []stats.Line) (n uint64) {
+// neverDue returns the arrivals in lines that were not run, but are not lost: the target has kept their workflow from
+// starting, or it had started nowhere when the job was cancelled. In a workflow that has started, load that was not run
+// has another cause, such as a datacenter that has refused it.
+func neverDue(r *protocol.JobResult, lines []stats.Line) (n uint64) {
+	starved := starvedWorkflows(r)
 	for i := range r.Workflows {
 		w := &r.Workflows[i]
-		hasRun := func(l stats.Line) bool { return l.Workflow == w.Workflow && l.NotRun < l.Planned }
-		if w.State != protocol.EndCancelled || slices.ContainsFunc(r.Books.Lines, hasRun) ||
-			slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.Whole }) {
-			continue
-		}
+		isCancelled := w.State == protocol.EndCancelled && !hasStarted(r, w)
 		for k := range lines {
-			if lines[k].Workflow == w.Workflow {
+			if lines[k].Workflow == w.Workflow && (isCancelled || slices.Contains(starved, w.Workflow)) {
 				n += lines[k].NotRun
 			}
 		}
 	}
 	return n
+}
+
+func hasStarted(r *protocol.JobResult, w *protocol.WorkflowResult) bool {
+	hasRun := func(l stats.Line) bool { return l.Workflow == w.Workflow && l.NotRun < l.Planned }
+	return slices.ContainsFunc(r.Books.Lines, hasRun) ||
+		slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.Whole })
+}
+
+// starvedWorkflows returns the workflows that did not start because the target gave an earlier one no value for them.
+// Only such a workflow fails without having started. The workflows that wait for it are skipped, and follow it.
+func starvedWorkflows(r *protocol.JobResult) []string {
+	var starved, skipped []string
+	othersCompleted := true
+	for i := range r.Workflows {
+		switch w := &r.Workflows[i]; {
+		case w.State == protocol.EndFailed && hasShards(r) && !hasStarted(r, w):
+			starved = append(starved, w.Workflow)
+		case w.State == protocol.EndSkipped:
+			skipped = append(skipped, w.Workflow)
+		case w.State != protocol.EndCompleted:
+			othersCompleted = false
+		}
+	}
+	switch {
+	case len(starved) == 0, len(r.Lost) > 0: // A lost worker may have taken the value with it.
+		return nil
+	case othersCompleted:
+		return append(starved, skipped...)
+	}
+	return starved
 }

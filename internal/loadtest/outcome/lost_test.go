@@ -80,9 +80,8 @@ func TestLostLoadIsWeighedAgainstThePartOfAThreshold(t *testing.T) {
 	}
 	e := withLoss(cutOff, false)
 	judgeLoss(t, e, conditionOn(t, "p95 < 1s", threshold.Part{Workflow: "pay"}), 0.01)
-	require.Contains(t, e.Summary(false), "? p95 < 1s")
-	require.Contains(t, e.Summary(false),
-		"no verdict: this part of the job has lost 33.33% (5 of 15) of its load, and worker_lost allows 1%")
+	require.Contains(t, e.Summary(false), "? p95 < 1s  1.00ms or more  (undecided: lost load)")
+	require.Contains(t, e.VerdictLine(), "has lost too much of its load (worker_lost is 33.33% (5 of 15), limit 1%)")
 }
 
 func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
@@ -99,7 +98,9 @@ func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
 		{"p95 < 1s", 0, true, exitcode.Failed}, // the whole job has crossed its stated limit
 		{"requests >= 15", 0.01, false, exitcode.Incomplete},
 		{"requests >= 15", 0.01, true, exitcode.Failed},
-		{"requests >= 15", 0.34, false, exitcode.Failed},
+		{"requests >= 15", 0.34, false, exitcode.Incomplete},
+		{"requests >= 16", 0.01, false, exitcode.Failed},
+		{"p50 < 1us", 0.01, false, exitcode.Failed},
 	} {
 		e := withLoss(stats.Line{WorkerLost: 5}, false)
 		e.Result.AcceptLost = c.accept
@@ -108,21 +109,22 @@ func TestAJobMayAllowAPartToLoseLoad(t *testing.T) {
 	}
 }
 
-func TestRefusedRequestsThatWouldChangeAVerdictLeaveNone(t *testing.T) {
+func TestTheOutcomesOfRefusedRequestsCount(t *testing.T) {
 	for _, c := range []struct {
 		text, workflow string
 		warmUp         time.Duration
 		want           int
 	}{
-		{"errors < 1", "", 0, exitcode.Incomplete},
+		{"errors < 1", "", 0, exitcode.Failed},
+		{"errors < 1", "", time.Second, exitcode.Incomplete}, // the failures may be of the warm-up
 		{"errors < 3", "", 0, exitcode.OK},
 		{"errors < 1", "wf", 0, exitcode.OK},
 		{"error_rate < 1%", "", 0, exitcode.OK},
-		{"error_rate < 1%", "pay", 0, exitcode.Incomplete},
-		{"success_rate > 95%", "pay", 0, exitcode.Incomplete},
+		{"error_rate < 1%", "pay", 0, exitcode.Failed},
+		{"success_rate > 95%", "pay", 0, exitcode.Failed},
 		{"error_rate < 15%", "pay", 0, exitcode.OK},
 		{"error_rate < 15%", "pay", time.Second, exitcode.Incomplete}, // the successes may be of the warm-up
-		{"requests <= 10", "pay", 0, exitcode.Incomplete},
+		{"requests <= 10", "pay", 0, exitcode.Failed},
 		{"requests >= 20", "pay", 0, exitcode.Incomplete},
 		{"requests > 20", "pay", 0, exitcode.Failed},
 		{"p95 < 1s", "pay", 0, exitcode.OK},
@@ -134,9 +136,21 @@ func TestRefusedRequestsThatWouldChangeAVerdictLeaveNone(t *testing.T) {
 	}
 	e := withLoss(stats.Line{Refused: stats.Counts{Failed: 7}}, false)
 	e.Result.AcceptLost = true // It accepts unknown outcomes, and these are known.
+	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
+	require.Contains(t, e.VerdictLine(), "reported too late count, too (errors is 7,")
+}
+
+func TestTimeoutsOfALostWorkerFailNoTarget(t *testing.T) {
+	e := withLoss(stats.Line{Refused: stats.Counts{Unknown: 7}}, false)
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
-	require.Contains(t, e.Summary(false),
-		"no verdict: with the requests that a lost worker has reported too late, the figure is 7 (errors is 0")
+}
+
+func TestAStepHasTheSentShareOfItsWorkflow(t *testing.T) {
+	var waiting stats.Line
+	waiting.Applied.NotSent[stats.NotStarted] = 10
+	e := withLoss(waiting, true)
+	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditionOn(t, "rate > 95%", threshold.Part{Step: "pay"}), 0.01))
+	require.Contains(t, e.VerdictLine(), "is 50%")
 }
 
 func TestUnknownResponseTimesThatMayDecideLeaveNoVerdict(t *testing.T) {
@@ -162,6 +176,6 @@ func TestThePlanOfTheWarmUpDoesNotDiluteLostLoad(t *testing.T) {
 		}
 		e.Result.Planned += 5000
 		require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, c, 0.01), e.Summary(false))
-		require.Regexp(t, `has lost \S+ \(30 of (40|2040)\)`, e.Summary(false))
+		require.Regexp(t, `worker_lost is \S+ \(30 of (40|2040)\)`, e.Summary(false))
 	}
 }

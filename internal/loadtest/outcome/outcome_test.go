@@ -76,6 +76,8 @@ func TestExitCodes(t *testing.T) {
 	nothingRan.Books.Sum.Missing = 100
 	nothingSucceeded := result(protocol.JobCompleted)
 	nothingSucceeded.Books.Sum.Applied = stats.Counts{Failed: 100}
+	forgotten := result(protocol.JobCancelled)
+	forgotten.Message = "cancelled: no client has followed it for 30s"
 	accepted := func(r *protocol.JobResult) *protocol.JobResult {
 		r.AcceptLost = true
 		return r
@@ -89,19 +91,21 @@ func TestExitCodes(t *testing.T) {
 		{"completed", result(protocol.JobCompleted), held, exitcode.OK},
 		{"completed, threshold crossed", result(protocol.JobCompleted), crossed, exitcode.Failed},
 		{"completed, and no request succeeded", nothingSucceeded, held, exitcode.Failed},
-		{"completed, too much load lost", result(protocol.JobCompleted), lost, exitcode.Incomplete},
+		{"completed, too much load lost", result(protocol.JobCompleted), lost[1:], exitcode.Incomplete},
+		{"the same, and a threshold crossed", result(protocol.JobCompleted), lost, exitcode.Failed},
 		{"completed, too much load lost, and accepted", accepted(result(protocol.JobCompleted)), lost[1:],
 			exitcode.OK},
 		{"completed, more lost than the user allows", accepted(result(protocol.JobCompleted)), stated, exitcode.Failed},
-		{"completed, the load generator was too slow", result(protocol.JobCompleted), slow, exitcode.Unreliable},
+		{"completed, the load generator was too slow", result(protocol.JobCompleted), slow[1:], exitcode.Unreliable},
+		{"the same, and a threshold crossed", result(protocol.JobCompleted), slow, exitcode.Failed},
 		{"the same, and no request succeeded", nothingSucceeded, slow, exitcode.Failed},
 		{"completed, counts do not add up", unbalanced(protocol.JobCompleted), held, exitcode.Incomplete},
-		{"that comes before a threshold", unbalanced(protocol.JobCompleted), crossed, exitcode.Incomplete},
+		{"a crossed threshold comes first", unbalanced(protocol.JobCompleted), crossed, exitcode.Failed},
 		{"completed, lost accepted", accepted(unbalanced(protocol.JobCompleted)), held, exitcode.OK},
 		{"completed, lost accepted, threshold crossed", accepted(unbalanced(protocol.JobCompleted)), crossed,
 			exitcode.Failed},
 		{"partial", result(protocol.JobPartial), held, exitcode.Incomplete},
-		{"partial, counts do not add up", unbalanced(protocol.JobPartial), crossed, exitcode.Incomplete},
+		{"partial, counts do not add up", unbalanced(protocol.JobPartial), held, exitcode.Incomplete},
 		{"partial, lost accepted", accepted(unbalanced(protocol.JobPartial)), held, exitcode.OK},
 		{"failed", result(protocol.JobFailed), held, exitcode.Failed},
 		{"failed, counts do not add up", unbalanced(protocol.JobFailed), held, exitcode.Incomplete},
@@ -111,12 +115,13 @@ func TestExitCodes(t *testing.T) {
 		{"timeout, counts do not add up", unbalanced(protocol.JobTimeout), held, exitcode.Incomplete},
 		{"cancelled", result(protocol.JobCancelled), held, exitcode.Cancelled},
 		{"cancelled comes before all", unbalanced(protocol.JobCancelled), crossed, exitcode.Cancelled},
+		{"cancelled for lack of a client", forgotten, held, exitcode.Incomplete},
 		{"the gate is gone", accepted(result(protocol.JobRunning)), held, exitcode.Incomplete},
 	} {
 		e := Ending{Result: c.result, Thresholds: c.thresholds}
 		require.Equal(t, c.want, e.ExitCode(), c.name)
 		e.Interrupted = true
-		if !c.result.State.Terminal() {
+		if !c.result.State.Terminal() || c.result == forgotten {
 			c.want = exitcode.Cancelled
 		}
 		require.Equal(t, c.want, e.ExitCode(), "%s, interrupted", c.name)
@@ -142,14 +147,14 @@ func TestThresholdsAreCrossedOnlyBeyondTheirLimit(t *testing.T) {
 		Unwindowed: 0.02, NotStarted: 0.04, Failed: 0.06, SendLagP99: time.Millisecond, WorkerLost: 0.03,
 		NoResources: 0.03,
 	}
-	for _, v := range Judge(r, at, course) {
+	for _, v := range thresholdsOf(r, at, course) {
 		require.False(t, v.Crossed, "%s is at its limit", v.Name)
 	}
 	below := threshold.Set{
 		Unwindowed: 0.019, NotStarted: 0.039, Failed: 0.059, SendLagP99: 9 * time.Microsecond, WorkerLost: 0.029,
 		NoResources: 0.029,
 	}
-	thresholds := Judge(r, below, course)
+	thresholds := thresholdsOf(r, below, course)
 	require.Len(t, thresholds, 6)
 	for _, v := range thresholds {
 		require.True(t, v.Crossed, v.Name)
@@ -158,7 +163,7 @@ func TestThresholdsAreCrossedOnlyBeyondTheirLimit(t *testing.T) {
 	require.Equal(t, "2% (2 of 100)", thresholds[0].Seen)
 	require.Equal(t, "1.9%", thresholds[0].Limit)
 	require.Equal(t, "10µs", thresholds[3].Seen)
-	require.Len(t, Judge(&protocol.JobResult{}, at, course), 6, "a job that planned nothing divides by nothing")
+	require.Len(t, thresholdsOf(&protocol.JobResult{}, at, course), 6, "a job that planned nothing divides by nothing")
 }
 
 func TestTheSummaryOfARun(t *testing.T) {
@@ -175,6 +180,8 @@ func TestTheSummaryOfARun(t *testing.T) {
   response time    p50 48ms    p90 88ms    p95 91ms    p99 96ms    max 96ms
     without delay  p50 1.00ms  p90 1.00ms  p95 1.00ms  p99 1.00ms  max 1.00ms
   generator delay  p50 0.01ms  p90 0.01ms  p95 0.01ms  p99 0.01ms  max 0.01ms
+
+passed: 6.25% of the requests failed (6 of 96), but no threshold limits the job's errors
 `, e.Summary(false))
 	require.Contains(t, e.Summary(true), "revision 1")
 }
@@ -206,7 +213,7 @@ func TestTheSummaryNamesWhatIsMissing(t *testing.T) {
 		"  no whole result of wf from datacenter dc-b in time\n",
 		"  worker w2 in dc-a was lost at 14:02:10: silent for 10s; it may have sent up to 10 more requests than are " +
 			"counted; no other worker took over: what was left of its load was not sent\n",
-		"  too many (failed is 6% (6 of 100), limit 1%)\n",
+		"\nfailed: too many (failed is 6% (6 of 100), limit 1%)\n",
 		"  up to 10 more may have been sent: their worker did not report them\n",
 	} {
 		require.Contains(t, text, line)
@@ -226,7 +233,7 @@ func TestLostLoadIsOneNumber(t *testing.T) {
 	r := result(protocol.JobCompleted)
 	r.Books.Sum.Planned, r.Planned = 110, 110
 	r.Books.Sum.WorkerLost, r.Books.Sum.Applied.NotSent[stats.WorkerLost] = 7, 3
-	e := Ending{Result: r, Thresholds: Judge(r, threshold.Set{}, series.New(series.Config{}))}
+	e := Ending{Result: r, Thresholds: thresholdsOf(r, threshold.Set{}, series.New(series.Config{}))}
 	text, err := e.JSON()
 	require.NoError(t, err)
 	var d struct {
@@ -256,7 +263,7 @@ func TestTheFileHasWhatTheSummarySays(t *testing.T) {
 	require.NoError(t, json.Unmarshal(text, &d))
 	for key, want := range map[string]any{
 		"job": "j1", "name": "quickstart", "state": "COMPLETED", "revision": 1.0, "complete": false,
-		"exit_code": 4.0, "requests": 96.0, "planned": 110.0, "ok": 90.0, "failed": 6.0, "unknown": 0.0,
+		"exit_code": 1.0, "requests": 96.0, "planned": 110.0, "ok": 90.0, "failed": 6.0, "unknown": 0.0,
 		"elapsed_ms": 10000.0, "extended_ms": 30000.0, "coverage": 1.0, "unwindowed": 0.0,
 		"late_entries":      0.0,
 		"duplicate_results": 0.0, "conflicting_results": 0.0,

@@ -26,29 +26,13 @@ func (e *Ending) problems(b *strings.Builder) {
 	for _, o := range e.Result.Clocks {
 		add("%v; the measurements are corrected for that", o)
 	}
-	switch outage := outageOf(e.Result); {
-	case e.Result.State != protocol.JobTimeout && !wasCutShort(e.Result), e.blamesTarget():
-	case wasCutShort(e.Result):
-		add("no verdict: the cluster has stopped the load early, and no measurement shows a failure of the target")
-	case outage != "":
-		add("no verdict: the time may have run out because of the cluster (%s)", outage)
-	default:
-		add("no verdict: the time has run out, but no measurement shows a failure of the target")
+	_, reason := e.verdict()
+	if why := e.noSuccess(); why != "" && why != reason && e.Result.State.Terminal() {
+		add("%s", why)
 	}
-	if e.Result.State.Terminal() && e.nothingSucceeded() {
-		if sumOf(e.Result).Applied.OK > 0 {
-			add("no request succeeded after the warm-up")
-		} else {
-			add("no request succeeded")
-		}
-	}
-	for _, v := range e.Thresholds {
-		meaning := v.Meaning
-		if byGenerator(v) || v.Undecided {
-			meaning = "no verdict: " + meaning
-		}
-		if v.Crossed && meaning != "" {
-			add("%s (%s is %s, limit %s)", meaning, v.Name, v.Seen, v.Limit)
+	for i := range e.Thresholds {
+		if t := &e.Thresholds[i]; t.Crossed && t.Meaning != "" && explain(t) != reason {
+			add("%s", explain(t))
 		}
 	}
 	if len(lines) > 0 {

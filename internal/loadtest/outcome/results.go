@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
@@ -21,7 +22,11 @@ func (e *Ending) JSON() ([]byte, error) { return results.Encode(e.Document()) }
 // Document returns the result as other programs see it.
 func (e *Ending) Document() *results.Document {
 	d := e.totals()
-	d.ExitCode, d.Measured = e.ExitCode(), e.measuredDocument()
+	d.ExitCode, d.Reason = e.verdict()
+	d.Measured = e.measuredDocument()
+	if d.ExitCode == exitcode.OK {
+		d.UncheckedErrors, _ = e.uncheckedErrors()
+	}
 	return d
 }
 

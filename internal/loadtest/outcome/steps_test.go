@@ -41,7 +41,7 @@ func play(seconds ...string) *Ending {
 func judged(t *testing.T, e *Ending, tags []threshold.WorkflowTags, condition string) (seen string, crossed bool) {
 	thresholds, err := jobfile.ThresholdsOf([]string{"buy"}, tags, []string{condition})
 	require.NoError(t, err)
-	all := Judge(e.Result, thresholds, e.Course)
+	all := thresholdsOf(e.Result, thresholds, e.Course)
 	return all[len(all)-1].Seen, all[len(all)-1].Crossed
 }
 

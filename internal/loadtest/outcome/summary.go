@@ -35,13 +35,15 @@ type Ending struct {
 	// the search's best step.
 	Highest *results.HighestRate
 
-	responsesCrossed bool // the times or errors of responses have crossed a threshold; set by Judge
-	lostVerdict      bool // lost load has left a condition undecided; set by Judge
-	cut              *cut // nil unless Result has only the measured requests: see measuredPart
+	limitsErrors bool // a threshold limits the errors of the whole job; set by Judge
+	cut          *cut // nil unless Result has only the measured requests: see measuredPart
 }
 
-// Summary returns the result as text. It is short if everything went well; verbose adds the internals.
-func (e *Ending) Summary(verbose bool) string {
+// Summary returns the result as text, which ends with the verdict.
+func (e *Ending) Summary(verbose bool) string { return e.Figures(verbose) + e.VerdictLine() }
+
+// Figures returns the summary without its verdict. It is short if everything went well; verbose adds the internals.
+func (e *Ending) Figures(verbose bool) string {
 	var b strings.Builder
 	if e.Highest != nil {
 		e.highest(&b)
@@ -381,8 +383,8 @@ func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 		case t.Crossed:
 			mark = "✗"
 		}
-		if t.Margin != "" {
-			margin = "(" + t.Margin + ")"
+		if note := t.Note(); note != "" {
+			margin = "(" + note + ")"
 		}
 		fmt.Fprintf(table, "    %s %s\t%s\t%s\n", mark, results.OneLine(t.Condition()), t.Seen, margin)
 	}

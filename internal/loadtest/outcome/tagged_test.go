@@ -57,7 +57,7 @@ func TestAThresholdIsAboutAllThatHasATag(t *testing.T) {
 	} {
 		job, err := jobfile.Parse("job", []byte(taggedJob+"datacenters: [dc]\nthresholds: ['"+text+"']"))
 		require.NoError(t, err)
-		all := Judge(r, job.Thresholds, course)
+		all := thresholdsOf(r, job.Thresholds, course)
 		require.Equal(t, want, all[len(all)-1].Seen, text)
 		if job.Thresholds.Conditions[0].Abort {
 			require.Equal(t, want, Violated(job.Thresholds, course, nil).Seen)

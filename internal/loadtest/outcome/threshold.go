@@ -12,104 +12,68 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Thresholds with an exit code of their own.
+// The thresholds that every job has.
 const (
+	failed      = "failed"
+	notStarted  = "not_started"
 	workerLost  = "worker_lost"
 	sendLag     = "send_lag_p99"
 	noResources = "no_resources"
 	unwindowed  = "unwindowed"
 )
 
-// Judge compares a result with its thresholds. course, the job's time series, supplies the figures that r lacks.
-func Judge(r *protocol.JobResult, t threshold.Set, course *series.Recorder) []results.Threshold {
+// Judge compares the result with the job's thresholds.
+func (e *Ending) Judge(t threshold.Set) {
+	r := e.Result
 	delay := &r.Measures.SendLag
 	if m := r.Measured; m != nil && m.WarmUp == t.WarmUp && !m.Inexact {
 		delay = &series.MeasuredBy(m).Of("", "").Measures.SendLag
 	}
-	all := shares(r, t, delay.Quantile(0.99))
-	for i := range all {
-		l := &all[i]
-		l.Default = !t.Stated[l.Name]
-		l.Accepted = l.Crossed && l.Default && l.Name == workerLost && r.AcceptLost
-		l.Undecided = l.Crossed && l.Name == unwindowed
-	}
+	e.Thresholds, e.limitsErrors = shares(r, t, delay.Quantile(0.99)), t.Stated[failed]
 	if len(t.Conditions) == 0 {
-		return all
-	}
-	known := evidenceOf(r, t.WarmUp, course)
-	for i := range t.Conditions {
-		all = append(all, known.judge(&t.Conditions[i]))
-	}
-	return all
-}
-
-// Judge compares the result with the job's thresholds.
-func (e *Ending) Judge(t threshold.Set) {
-	e.Thresholds = Judge(e.Result, t, e.Course)
-	for i, final := range e.Thresholds {
-		if e.Aborted != nil && final.Condition() == e.Aborted.Condition() {
-			e.Thresholds[i] = e.judgeAbort(t, final)
-		}
-	}
-	e.doubtGenerator(t)
-	e.doubtLostLoad(t)
-	e.responsesCrossed = slices.ContainsFunc(e.Thresholds, func(v results.Threshold) bool {
-		isOfResponses := v.Name == "failed" || slices.ContainsFunc(t.Conditions, func(c threshold.Condition) bool {
-			return c.Name == v.Name && !c.CountsLoad()
-		})
-		return isOfResponses && v.Crossed && !v.Undecided && !v.Unmeasured
-	})
-}
-
-// judgeAbort returns the threshold that aborted the job. It keeps its figure and stays crossed, even if final, the
-// same threshold judged by the result, holds. It is then undecided if some results arrived late: their absence may have
-// caused the abort. Only a result with all requests is known to be newer than the totals of the abort.
-func (e *Ending) judgeAbort(t threshold.Set, final results.Threshold) results.Threshold {
-	aborted, sum := *e.Aborted, &e.Result.Books.Sum
-	wereLate := e.Result.LateEntries > 0 || e.ByInterim
-	switch {
-	case !e.Result.State.Terminal():
-		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be older"
-	case !wereLate, final.Crossed && !final.Undecided, e.stillHung(t):
-	case sum.Unknown > 0, sum.Uncounted, sum.Missing > 0, sum.Refused.Sent() > 0:
-		aborted.Undecided = true
-		aborted.Meaning = "results were late at the abort, and the result lacks some requests, " +
-			"so it cannot confirm the figure"
-	default:
-		aborted.Undecided = true
-		aborted.Meaning = "results were late at the abort, and with them the figure is " + final.Seen
-	}
-	return aborted
-}
-
-// stillHung reports whether hanging requests have aborted the job, and still break the threshold now that all late
-// results are counted. The abort has interrupted these requests, so the final response times lack them.
-func (e *Ending) stillHung(t threshold.Set) bool {
-	return e.Aborted.InFlight && slices.ContainsFunc(t.Conditions, func(c threshold.Condition) bool {
-		if c.Name != e.Aborted.Name || c.Bound != e.Aborted.Limit {
-			return false
-		}
-		known := evidenceOf(e.Result, t.WarmUp, e.Course)
-		f := figuresOf(&c, e.Course, known.measured, known.figures)
-		f.waiting = *repeated(time.Duration(c.Limit*(1+2*stats.RelativeError)), f.counts.Interrupted)
-		return known.exact && f.judgeSoFar(&c).InFlight
-	})
-}
-
-// doubtGenerator marks a violated condition as undecided if delays of the load generator may have caused the violation.
-func (e *Ending) doubtGenerator(t threshold.Set) {
-	if len(t.Conditions) == 0 || e.nothingSucceeded() {
 		return
 	}
-	known, judged := evidenceOf(e.Result, t.WarmUp, e.Course), e.Thresholds[len(e.Thresholds)-len(t.Conditions):]
-	for i := range judged {
-		if !judged[i].Crossed || judged[i].Undecided {
-			continue
+	known := evidenceOf(r, t.WarmUp, e.Course)
+	for i := range t.Conditions {
+		c := &t.Conditions[i]
+		p := e.partOf(c, &t, known)
+		judged := p.judge()
+		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
+			judged.Seen += " after the warm-up"
 		}
-		if doubt := known.generatorDoubt(&t.Conditions[i], t.SendLagP99); doubt != "" {
-			judged[i].Meaning, judged[i].Undecided = doubt, true
+		if e.Aborted != nil && judged.Condition() == e.Aborted.Condition() {
+			judged = e.abortOf(p)
+		} else {
+			p.weighLoss(&e.Thresholds[slices.IndexFunc(e.Thresholds, isWorkerLost)])
 		}
+		e.Thresholds = append(e.Thresholds, judged)
+		e.limitsErrors = e.limitsErrors || c.Selector == "" && c.CountsErrors()
 	}
+}
+
+// abortOf returns the threshold that aborted the job, with its figure at the abort. If results were late or the load
+// generator stalled, that figure may lack requests, so the result must confirm it.
+func (e *Ending) abortOf(p *part) results.Threshold {
+	aborted, wereLate := *e.Aborted, e.Result.LateEntries > 0 || e.ByInterim
+	if aborted.InFlight { // The abort has interrupted the hanging requests, so the final response times lack them.
+		times := repeated(time.Duration(p.condition.Limit*(1+2*stats.RelativeError)), p.Counts.Interrupted)
+		times.Merge(p.Times)
+		p.Times = times
+	}
+	final := p.judge(causeLate, causeStall)
+	switch {
+	case final.Crossed && !final.Undecided && e.Result.State.Terminal(), !wereLate && final.Cause != causeStall:
+	case !e.Result.State.Terminal():
+		aborted.Undecided, aborted.Cause = true, causeEnded
+		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be older"
+	case final.Cause == causeStall:
+		return final
+	default:
+		aborted.Undecided, aborted.Cause, aborted.Range = true, causeLate, aborted.Range.With(final.Range)
+		aborted.Seen, aborted.Margin = aborted.Seen+" at the abort, "+final.Seen+" in the result", ""
+		aborted.Meaning = "results were late at the abort, and the result does not confirm it"
+	}
+	return aborted
 }
 
 // Measured returns what is known to have been measured after the warm-up.
@@ -120,42 +84,49 @@ func (e *Ending) Measured() *series.Measured {
 // shares compares a result with the thresholds that every job has. delay is the p99 of the generator delay.
 func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []results.Threshold {
 	sum, requests := &r.Books.Sum, sumOf(r)
-	notSent := map[stats.Reason]uint64{}
-	for reason, n := range sum.NotSentByReason() {
-		notSent[reason] = n
-	}
-	lost := less(unsent(sum), cancelledBeforeStart(r, r.Books.Lines))
+	lost := less(unsent(sum), neverDue(r, r.Books.Lines)) + sum.Refused.Sent()
 	whyLost := "too many requests were not sent: workers were lost, or never started them"
-	if refused := sum.Refused.Sent(); refused > 0 { // Their responses are in no figure, and may hide any failure.
-		lost, whyLost = lost+refused, "too many requests were not sent or not measured: workers were lost"
+	if sum.Refused.Sent() > 0 { // Their responses are in no figure, and may hide any failure.
+		whyLost = "too many requests were not sent or not measured: workers were lost"
 	}
 	late := "too many results came too late for the live view"
 	if r.State == protocol.JobTimeout {
 		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
 	}
-	return []results.Threshold{
-		share(r, unwindowed, t.Unwindowed, r.Unwindowed.Measured(), late),
-		share(r, "not_started", t.NotStarted, notSent[stats.NotStarted],
+	all := []results.Threshold{
+		share(unwindowed, t.Unwindowed, r.Unwindowed.Measured(), r.Planned, late),
+		share(notStarted, t.NotStarted, sum.Applied.NotSent[stats.NotStarted], r.Planned,
 			"too many requests were waiting for a response: others were not sent"),
-		shareOfPlanned("failed", t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),
+		share(failed, t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),
 			"too many requests failed"),
 		{
 			Name: sendLag, Limit: t.SendLagP99.String(), Crossed: delay > t.SendLagP99,
 			Seen:    delay.Round(10 * time.Microsecond).String(),
 			Meaning: "the load generator was too slow: response times are unreliable",
 		},
-		share(r, workerLost, t.WorkerLost, lost, whyLost),
-		share(r, noResources, t.NoResources, notSent[stats.NoResources],
+		share(workerLost, t.WorkerLost, lost, r.Planned, whyLost),
+		share(noResources, t.NoResources, sum.Applied.NoResources, r.Planned,
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
+	excused := uint64(stallOf(&r.Measures, t.SendLagP99, 0, 1).Excused)
+	isCertain := share(failed, t.Failed, less(requests.Applied.Errors(), excused), max(r.Planned, requests.Planned), "")
+	for i := range all {
+		l := &all[i]
+		l.Default = !t.Stated[l.Name]
+		l.Accepted = l.Crossed && l.Default && l.Name == workerLost && r.AcceptLost
+		switch {
+		case !l.Crossed:
+		case l.Name == unwindowed:
+			l.Undecided, l.Cause = true, causeLate
+		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !isCertain.Crossed):
+			l.Undecided, l.Cause = true, causeStall // After a stall, all requests that were due leave at once.
+		}
+	}
+	return all
 }
 
 // share compares n arrivals, as a share of the planned ones, with a limit.
-func share(r *protocol.JobResult, name string, limit float64, n uint64, meaning string) results.Threshold {
-	return shareOfPlanned(name, limit, n, r.Planned, meaning)
-}
-
-func shareOfPlanned(name string, limit float64, n, planned uint64, meaning string) results.Threshold {
+func share(name string, limit float64, n, planned uint64, meaning string) results.Threshold {
 	seen := float64(n) / float64(max(planned, 1))
 	return results.Threshold{
 		Name: name, Limit: percent(limit), Crossed: seen > limit, Meaning: meaning,

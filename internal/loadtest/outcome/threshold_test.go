@@ -41,7 +41,7 @@ func TestOnlyLoadThatACancellationKeptFromStartingIsNotLost(t *testing.T) {
 		r.Books.Lines = []stats.Line{{Workflow: "wf", Planned: 50, NotRun: 50}, c.other}
 		r.Books.Sum = c.other
 		r.Books.Sum.NotRun += 50
-		judged := Judge(r, threshold.Set{WorkerLost: 0.01}, nil)
+		judged := thresholdsOf(r, threshold.Set{WorkerLost: 0.01}, nil)
 		lost := judged[slices.IndexFunc(judged, func(v results.Threshold) bool { return v.Name == workerLost })]
 		require.Equal(t, c.want, lost.Seen, name)
 		require.Equal(t, c.want != none, lost.Crossed, name)

@@ -2,7 +2,6 @@ package results
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/incident"
@@ -24,6 +23,9 @@ type Document struct {
 	Revision uint64 `json:"revision" jsonschema:"of the result; what arrives late makes a new one"`
 	Complete bool   `json:"complete" jsonschema:"every planned request is accounted for"`
 	ExitCode int    `json:"exit_code" jsonschema:"of the command; docs/reference/exit-codes.md lists them"`
+	Reason   string `json:"reason,omitempty" jsonschema:"for the exit code, as in the last line of the summary"`
+
+	UncheckedErrors float64 `json:"unchecked_error_rate,omitempty" jsonschema:"of a pass without a limit for errors"`
 
 	Started    *time.Time `json:"started,omitempty" jsonschema:"when the job was accepted, by the client's clock"`
 	Windtunnel string     `json:"windtunnel,omitempty" jsonschema:"version and platform of the client"`
@@ -230,34 +232,4 @@ const IterationsNote = "An older version has written this result: it counts a us
 // one request, with its pauses in the response times.
 func (d *Document) CountsIterations() bool {
 	return slices.ContainsFunc(d.Workflows, func(w Workflow) bool { return len(w.Steps) > 0 && w.Iterations == nil })
-}
-
-// Threshold is a limit and the run's value.
-type Threshold struct {
-	Name    string `json:"name" jsonschema:"as in the job file"`
-	Limit   string `json:"limit"`
-	Seen    string `json:"seen" jsonschema:"the run's value"`
-	Crossed bool   `json:"crossed"`
-	// Accepted is for lost load: accept_lost in the job file.
-	Accepted bool `json:"accepted,omitempty" jsonschema:"the run passes although it is crossed: the job accepts it"`
-	// Undecided implies Crossed, so a program that does not know this field does not report a pass.
-	Undecided bool `json:"undecided,omitempty" jsonschema:"crossed, but perhaps not by the target; no verdict"`
-
-	Unmeasured bool `json:"-"` // crossed because the figure was not measured
-
-	InFlight bool   `json:"-"` // crossed when the waiting times of requests in flight are counted
-	Meaning  string `json:"meaning,omitempty" jsonschema:"what it means if it is crossed"`
-	Margin   string `json:"margin,omitempty" jsonschema:"how far the run's value is from the limit"`
-	Default  bool   `json:"default,omitempty" jsonschema:"it applies to every job that does not state another limit"`
-}
-
-// Condition returns what must hold: "p95 < 400ms".
-func (t *Threshold) Condition() string { return t.Name + " " + t.Bound() }
-
-// Bound returns the limit with its operator. The built-in limits are stored without an operator, and are maxima.
-func (t *Threshold) Bound() string {
-	if strings.HasPrefix(t.Limit, "<") || strings.HasPrefix(t.Limit, ">") {
-		return t.Limit
-	}
-	return "<= " + t.Limit
 }

@@ -18,12 +18,23 @@ func (r *Recorder) Idle(without time.Duration) time.Duration {
 	return r.idle(max(begin, without), end)
 }
 
-// StartDelay returns by how much late starts of workflows may have lengthened Span. A workflow is due with the first
-// load, and a dependent one as soon as the last workflow before it has ended.
-func (r *Recorder) StartDelay() time.Duration {
+// StartDelay returns by how much late starts may have lengthened the Span of a workflow, or of all for "". A workflow
+// is due with the first load, and a dependent one as soon as the last workflow before it has ended. All workers of a
+// workflow are due together.
+func (r *Recorder) StartDelay(workflow string) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, sum := r.overrun()
+	var sum time.Duration
+	for name := range r.started {
+		// The span of one workflow is its plan, unless its iterations send beyond that.
+		if workflow == "" && len(r.config.Later) > 0 || r.iterate[name] && (workflow == "" || workflow == name) {
+			sum += r.lateWorker(name)
+		}
+	}
+	if workflow != "" {
+		return sum
+	}
+	_, over := r.overrun()
 	var waits time.Duration
 	for _, name := range r.config.Later {
 		first, started := r.started[name]
@@ -42,7 +53,23 @@ func (r *Recorder) StartDelay() time.Duration {
 			waits += wait
 		}
 	}
-	return sum + max(0, waits-r.idle(r.due("", true)))
+	return sum + over + max(0, waits-r.idle(r.due("", true)))
+}
+
+// lateWorker returns for how long arrivals of a workflow were still sent after the end of its plan, because one of its
+// workers has started later than the others. That is 0 within startTolerance. A slow target delays no arrival.
+func (r *Recorder) lateWorker(workflow string) time.Duration {
+	last := r.sending[workflow]
+	for at, a := range r.steps { // Iterations begin with the step that stops sending first.
+		if at.workflow == workflow && a.exact && a.first <= r.started[workflow]+1 {
+			last = min(last, a.last)
+		}
+	}
+	plan, known := r.config.Plans[workflow]
+	if over := r.since(last) - r.since(r.started[workflow]) - plan.Duration; known && last > 0 && over > startTolerance {
+		return over + r.config.Window
+	}
+	return 0
 }
 
 // dueBetween returns for how long load was due from begin to end.

@@ -1,0 +1,191 @@
+package outcome
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+// An uncertainty is one reason why the true value of a figure may differ from the measured one.
+type uncertainty struct {
+	cause string // its name in results
+	code  int    // the exit code of a run in which it leaves a threshold undecided
+	text  string
+	// find returns what is unknown about a part for this reason, and whether the job tolerates that much.
+	find func(*part) (gap threshold.Gap, isTolerated bool)
+}
+
+// The causes that code outside the table names.
+const (
+	causeLost  = "lost_load"
+	causeEnded = "ended_early"
+	causeLate  = "late_results"
+	causeStall = "stall"
+)
+
+// uncertainties returns the table. The first row that puts a verdict in doubt is its cause.
+func uncertainties() []uncertainty {
+	const lacks, unreliable = exitcode.Incomplete, exitcode.Unreliable
+	return []uncertainty{
+		{"refused_results", lacks, "requests that a lost worker has reported too late count, too", refusedOutcomes},
+		{"refused_results", lacks, "a lost worker has reported requests without their response times", refusedTimes},
+		{causeLost, lacks, "load was lost", lostLoad},
+		{"interrupted", lacks, "requests were interrupted before their responses", interrupted},
+		{causeEnded, lacks, "the load ended before its plan", endedEarly},
+		{causeLate, unreliable, "requests are counted, but it is not known when they were sent", lateResults},
+		{"late_start", unreliable, "some load has started late, which may explain the low rate", lateStart},
+		{"no_resources", unreliable, "the load generator had too few files, ports or memory", lackedResources},
+		{causeStall, unreliable, "the load generator has stalled during some of these requests", stalled},
+	}
+}
+
+// codeOf returns the exit code for the cause of an undecided threshold.
+func codeOf(cause string) int {
+	all := uncertainties()
+	if i := slices.IndexFunc(all, func(u uncertainty) bool { return u.cause == cause }); i >= 0 {
+		return all[i].code
+	}
+	return exitcode.Unreliable
+}
+
+// part is the part of a job that a condition is about.
+type part struct {
+	figures
+	condition *threshold.Condition
+	limits    *threshold.Set
+	*evidence              // nil while the job runs
+	lines     []stats.Line // the accounting of the shards that may have its requests
+}
+
+func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *evidence) *part {
+	p := &part{figuresOf(c, e.Course, known.measured, known.figures), c, limits, known, e.linesOf(c)}
+	if c.Selector != "" {
+		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result)) // cannot overflow: the result has both
+	}
+	if (c.Of.Step != "" || len(c.Tagged) > 0) && c.Figure == threshold.SentRate {
+		_, sent, planned := p.arrivals() // A step has no plan of its own, and gets the share of its workflow.
+		p.Planned = max(p.Planned, uint64(float64(p.Counts.Sent())*float64(planned)/float64(max(sent, 1))))
+	}
+	return p
+}
+
+// sum adds up a number of arrivals of each shard, and returns it in arrivals and in requests of the part.
+func (p *part) sum(of func(*stats.Line) uint64) (arrivals, requests float64) {
+	for i := range p.lines {
+		if n := float64(of(&p.lines[i])); n > 0 {
+			arrivals, requests = arrivals+n, requests+float64(n*p.requestsPerArrival(p.lines[i].Workflow))
+		}
+	}
+	return arrivals, requests
+}
+
+// refusedOutcomes is never tolerated, because these outcomes are known.
+func refusedOutcomes(p *part) (g threshold.Gap, isTolerated bool) {
+	for i := range p.lines {
+		g.Ended, _ = g.Ended.Add(p.lines[i].Refused) // cannot overflow: the gate has made the same sum
+	}
+	if n := &g.Ended; p.warmUp == 0 && !p.result.HasIterations() {
+		// A request without a response may have failed for the reason for which its worker was lost.
+		g.Outcomes, n.Interrupted, n.Unknown = float64(n.Unknown), n.Unknown+n.Interrupted, 0
+		return g, false
+	}
+	// Any of them may belong to the warm-up, or to another step. An iteration ends at its first failed request.
+	_, sent := p.sum(func(l *stats.Line) uint64 { return l.Refused.Sent() })
+	return threshold.Gap{Sent: sent, OK: sent, Failed: float64(g.Ended.Errors())}, false
+}
+
+func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
+	_, n := p.sum(func(l *stats.Line) uint64 { return l.Refused.Measured() })
+	return g.WithTimes(n), p.result.AcceptLost || p.limits.Stated[workerLost]
+}
+
+// lostLoad has the requests that no worker has sent or reported.
+func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
+	unreported, _ := p.sum(func(l *stats.Line) uint64 { return l.Unknown + l.Missing })
+	_, n := p.sum(func(l *stats.Line) uint64 {
+		return less(unsent(l), neverDue(p.result, []stats.Line{*l})) + l.Unknown + l.Missing
+	})
+	if slices.ContainsFunc(p.lines, func(l stats.Line) bool { return l.Uncounted }) {
+		n, unreported = math.Inf(1), math.Inf(1)
+	}
+	lost, _, planned := p.arrivals()
+	isWithin := (float64(lost)+unreported)/float64(max(planned, 1)) <= p.limits.WorkerLost
+	return threshold.Unknown(n), isWithin || p.result.AcceptLost
+}
+
+// interrupted has the requests that a handover or the end of the job has given up. They are lost measurements.
+func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
+	n := float64(p.Counts.Interrupted)
+	isWithin := n <= p.limits.WorkerLost*float64(p.Counts.Sent())
+	return threshold.Gap{Outcomes: n}.WithTimes(n), isWithin || p.result.AcceptLost
+}
+
+// endedEarly has the rest of the plan of a job that was stopped. The responses until then are judged as they are.
+func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
+	r := p.result
+	if r.State == protocol.JobCompleted || r.State == protocol.JobPartial && r.AcceptLost {
+		return g, true
+	}
+	return threshold.Gap{Sent: math.Inf(1)}, false
+}
+
+// lateResults has the requests that are in the totals but in no window, where only the windows can tell their part.
+func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
+	u := &p.unplaced
+	g = threshold.Gap{
+		Sent: float64(u.Sent()), Planned: float64(u.NotSentTotal()), OK: float64(u.OK), Failed: float64(u.Failed),
+	}
+	if p.untimed > 0 {
+		g.Times, g.Slowest = float64(p.untimed), float64(p.wholeLatency("").Max())
+	}
+	if p.hasHoles { // The first or the last windows of a workflow may be missing.
+		most := p.result.Elapsed - p.warmUp
+		if p.ofGate && p.exact { // Only the gate's totals tell idle time from missing windows.
+			most -= p.course.Idle(p.from)
+		}
+		g.Longer, g.Punctual = max(most-p.Span, 0), true
+	}
+	return g, false
+}
+
+func lateStart(p *part) (g threshold.Gap, isTolerated bool) {
+	return threshold.Gap{Shorter: p.course.StartDelay(p.condition.Of.Workflow), Punctual: true}, true
+}
+
+// lackedResources takes no pass away, since the threshold no_resources does that.
+func lackedResources(p *part) (g threshold.Gap, isTolerated bool) {
+	_, n := p.sum(func(l *stats.Line) uint64 { return l.Applied.NoResources })
+	return threshold.Unknown(n), true
+}
+
+// stalled takes no pass away, since the threshold send_lag_p99 does that. It looks only at the part: a stall of one
+// small workflow disappears in the delay of the whole job.
+func stalled(p *part) (g threshold.Gap, isTolerated bool) {
+	arrivals := float64(max(p.generator.SendLag.Count(), 1))
+	interval := time.Duration(float64(p.Span) / arrivals * float64(max(len(p.lines), 1)))
+	return stallOf(&p.generator, p.limits.SendLagP99, interval, max(float64(p.Counts.Measured())/arrivals, 1)), true
+}
+
+// stallOf returns what the stalls of the load generator have touched. A stall shows in the arrivals that were sent more
+// than tolerance late. interval is the time between two arrivals of a worker, and each has perArrival requests.
+//
+// A stall also touches the requests that are in flight, and those that queue at the target behind the burst of late
+// ones. Little's law gives the number of the first, and the second are taken to be as many as the late ones.
+func stallOf(m *stats.Measures, tolerance, interval time.Duration, perArrival float64) (g threshold.Gap) {
+	delay := &m.SendLag
+	if delay.Max() <= tolerance {
+		return g
+	}
+	late := float64(max(delay.Count()-delay.AtMost(tolerance), 1))
+	inFlight := math.Ceil(late * float64(m.Service.Quantile(0.5)) / float64(delay.Max()))
+	g.Touched, g.Inflation = math.Ceil(float64(2*late*perArrival)+inFlight), 2*delay.Max()+interval
+	if delay.Quantile(0.99) > tolerance { // A burst can cause errors, and users send nothing during a stall.
+		g.Excused, g.Sent = g.Touched, math.Inf(1)
+	}
+	return g
+}

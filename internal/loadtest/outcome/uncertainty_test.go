@@ -1,0 +1,118 @@
+package outcome
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+)
+
+// withStall returns a job of divided whose requests of the sixth second leave a second late. Every n-th request fails.
+func withStall(n int, took time.Duration) *Ending {
+	count := 0
+	return divided(func(_ string, s *load.Sample) {
+		if s.Planned == core.Instant(5*time.Second) {
+			s.Sent = s.Sent.Add(time.Second)
+		}
+		s.End = s.Sent.Add(took)
+		if count++; count%n == 0 {
+			s.Outcome, s.Status = stats.Failed, 500
+		}
+	})
+}
+
+func TestAStallHidesNoBrokenTarget(t *testing.T) {
+	const never, fast = 1 << 30, 10 * time.Millisecond
+	for _, c := range []struct {
+		failing int
+		took    time.Duration
+		text    string
+		want    int
+	}{
+		{2, fast, "error_rate < 1%", exitcode.Failed},
+		{50, fast, "error_rate < 1%", exitcode.Unreliable},
+		{never, fast, "error_rate < 1%", exitcode.Unreliable},
+		{never, time.Second, "p95 < 400ms", exitcode.Failed},
+		{never, fast, "p95 < 400ms", exitcode.Unreliable},
+	} {
+		e := judgedBy(t, withStall(c.failing, c.took), c.text)
+		require.Equal(t, c.want, e.ExitCode(), e.Summary(false))
+		set := conditions(t, e.WarmUp, c.text+" or abort after 1s")
+		set.SendLagP99 = 100 * time.Millisecond
+		require.Equal(t, c.want == exitcode.Failed, Violated(set, e.Course, e.Result.Measured) != nil, "%+v", c)
+	}
+}
+
+func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
+	for failing, want := range map[int]int{1: exitcode.Failed, 2: exitcode.Failed, 50: exitcode.Incomplete} {
+		e := withStall(failing, time.Millisecond)
+		r := e.Result
+		r.Books.Lines = []stats.Line{{Datacenter: "dc-a", Workflow: "wf", Planned: 3000, WorkerLost: 1900, Unknown: 100}}
+		r.Books.Sum.WorkerLost, r.Books.Sum.Unknown, r.Planned = 1900, 100, 3010
+		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.Summary(false))
+		if failing == 1 {
+			require.Equal(t, "\nfailed: no request succeeded\n", judgedBy(t, e).VerdictLine())
+		}
+	}
+}
+
+func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
+	for every, want := range map[int]int{25: exitcode.Incomplete, 200: exitcode.OK} {
+		count := 0
+		e := judgedBy(t, divided(func(_ string, s *load.Sample) {
+			if count++; count%every == 0 {
+				s.Outcome, s.Status = stats.Interrupted, 0
+			}
+		}), "error_rate < 0.1%")
+		require.Equal(t, want, e.ExitCode(), e.Summary(false))
+		require.Greater(t, e.Thresholds[len(e.Thresholds)-1].Range.Top(), 0.001, "the range also has tolerated loss")
+	}
+}
+
+func TestAWorkflowThatLacksAValueFailsTheTarget(t *testing.T) {
+	e := withLoss(stats.Line{}, false)
+	r := e.Result
+	r.State = protocol.JobPartial
+	for name, end := range map[string]protocol.EndState{"cart": protocol.EndFailed, "next": protocol.EndSkipped} {
+		r.Workflows = append(r.Workflows, protocol.WorkflowResult{Workflow: name, State: end})
+		r.Books.Lines = append(r.Books.Lines, stats.Line{Workflow: name, Planned: 500, NotRun: 500})
+		r.Books.Sum.NotRun, r.Planned = r.Books.Sum.NotRun+500, r.Planned+500
+	}
+	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))
+	require.Contains(t, e.VerdictLine(), "workflow cart did not start")
+	require.NotContains(t, e.Summary(false), "lost")
+	r.Lost = []protocol.LostStream{{Worker: "w"}}
+	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))
+}
+
+// Both workflows plan 10/s for 10 s. A late worker sends its half of the first one 8 s after the other worker.
+func TestALateWorkerFailsNoRate(t *testing.T) {
+	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
+	for isLate, want := range map[bool]int{true: exitcode.Unreliable, false: exitcode.Failed} {
+		e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+		e.Course = series.New(series.Config{
+			Window: time.Second, Plans: map[string]load.Plan{"wf": plan, "next": plan}, Later: []string{"next"},
+		})
+		for k := range int64(28) {
+			p := stats.Part{Datacenter: "dc-a", Workflow: map[bool]string{true: "wf", false: "next"}[k < 18]}
+			for range 10 {
+				p.Tally.Sent(stats.Sample{Status: 200})
+			}
+			if isLate || k < 10 || k >= 18 { // Otherwise only the target's responses are late.
+				p.Tally.Started("")
+			}
+			e.Course.Callbacks().Windows([]stats.Window{{K: 1 + k, Revision: 1, Parts: []stats.Part{p}}})
+		}
+		e.Result.Measured.Parts[0].Last, e.Result.Measured.Parts[1].First = 18, 19
+		e.Course.Callbacks().Final(*e.Result)
+		e.Judge(conditions(t, 0, "rate > 8/s"))
+		require.Equal(t, want, e.ExitCode(), e.Summary(false))
+	}
+}

@@ -1,0 +1,76 @@
+package results
+
+import (
+	"math"
+	"strings"
+)
+
+// Threshold is a limit and the run's value.
+type Threshold struct {
+	Name    string `json:"name" jsonschema:"as in the job file"`
+	Limit   string `json:"limit"`
+	Seen    string `json:"seen" jsonschema:"the run's value; its range if that is undecided"`
+	Range   *Range `json:"range,omitempty" jsonschema:"of the true value: milliseconds, a share of 1, or requests"`
+	Crossed bool   `json:"crossed"`
+	// Accepted is for lost load: accept_lost in the job file.
+	Accepted bool `json:"accepted,omitempty" jsonschema:"the run passes although it is crossed: the job accepts it"`
+	// Undecided implies Crossed, so a program that does not know this field does not report a pass.
+	Undecided bool   `json:"undecided,omitempty" jsonschema:"crossed, but perhaps not by the target; no verdict"`
+	Cause     string `json:"cause,omitempty" jsonschema:"why it is undecided: docs/load/results.md"`
+
+	Unmeasured bool `json:"-"` // crossed because the figure was not measured
+
+	InFlight bool   `json:"-"` // crossed when the waiting times of requests in flight are counted
+	Meaning  string `json:"meaning,omitempty" jsonschema:"what it means if it is crossed"`
+	Margin   string `json:"margin,omitempty" jsonschema:"how far the run's value is from the limit"`
+	Default  bool   `json:"default,omitempty" jsonschema:"it applies to every job that does not state another limit"`
+}
+
+// Condition returns what must hold: "p95 < 400ms".
+func (t *Threshold) Condition() string { return t.Name + " " + t.Bound() }
+
+// Bound returns the limit with its operator. The built-in limits are stored without an operator, and are maxima.
+func (t *Threshold) Bound() string {
+	if strings.HasPrefix(t.Limit, "<") || strings.HasPrefix(t.Limit, ">") {
+		return t.Limit
+	}
+	return "<= " + t.Limit
+}
+
+// Note returns what tables show beside the value: the cause of an undecided threshold, or else the margin.
+func (t *Threshold) Note() string {
+	if t.Cause != "" {
+		return "undecided: " + strings.ReplaceAll(t.Cause, "_", " ")
+	}
+	return t.Margin
+}
+
+// Range is the lowest and the highest value that a figure can have, whatever happened to the unknown requests.
+type Range struct {
+	Low  float64  `json:"low"`
+	High *float64 `json:"high" jsonschema:"null if there is no upper bound"`
+}
+
+// RangeOf returns the range from low to high, which may be infinite.
+func RangeOf(low, high float64) *Range {
+	if math.IsInf(high, 1) {
+		return &Range{Low: low}
+	}
+	return &Range{low, &high}
+}
+
+// Top returns the high end, which may be infinite.
+func (r *Range) Top() float64 {
+	if r.High == nil {
+		return math.Inf(1)
+	}
+	return *r.High
+}
+
+// With returns the smallest range that contains r and o. It is nil if one of them is.
+func (r *Range) With(o *Range) *Range {
+	if r == nil || o == nil {
+		return nil
+	}
+	return RangeOf(min(r.Low, o.Low), max(r.Top(), o.Top()))
+}
