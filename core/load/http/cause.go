@@ -77,7 +77,7 @@ func unconnected(err error) *failure {
 
 // noConnection returns the failure of a request that has waited for a connection until its timeout.
 func noConnection() *failure {
-	return &failure{outcome: stats.NotSent, reason: stats.NoResources, cause: causeNoneFree}
+	return &failure{outcome: stats.Failed, cause: causeNoneFree}
 }
 
 // exhausted names the resource that the load generator ran out of; it is empty if that was not the reason.

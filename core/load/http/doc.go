@@ -29,8 +29,8 @@
 //
 // To one origin (scheme, host and port) there are never more connections than requests in flight, or than
 // load.Target.Connections. Connections to the 1,000 origins used last are kept. A request that has to wait
-// because of that maximum is sent late: the wait is a delay of the generator (Sample.Sent), and does not count in its
-// timeout. If it has waited for as long as its timeout, it is not sent.
+// because of that maximum waits for the target, which holds all connections. So the wait is part of the phase Connect,
+// but does not count in the timeout. A request that has waited for as long as its timeout fails.
 //
 // A connection is made only to a target that Config.Targets and load.Target.Allowed allow. That holds for a proxy and
 // the host behind it, and for the hosts of redirects.
@@ -40,9 +40,8 @@
 //	a response with a status under 400       OK
 //	a response with another status           Failed
 //	no connection: refused, no such host,
-//	TLS, or none within the timeout          Failed: certainly not sent
-//	no file, port or memory for one, or
-//	none became free                         NotSent, also after a redirect
+//	TLS, or none free or made in time        Failed: certainly not sent
+//	no file, port or memory for one          NotSent, also after a redirect
 //	a connection, but no complete response:
 //	timeout, broken, attempt stopped         Unknown: it may have reached the target
 //

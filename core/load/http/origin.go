@@ -118,12 +118,13 @@ func (o *origin) acquire(deadline *time.Time, fresh bool, to *load.Sample) (carr
 			}
 		case way.turn != nil:
 			turn = way.turn
-			if f := o.await(turn, latest, noConnection()); f != nil {
+			f, waited := o.await(turn, latest, noConnection()), time.Since(begun)
+			to.Phases.Connect += waited
+			if f != nil {
 				o.giveUp(turn)
 				return nil, f
 			}
-			waited := time.Since(begun)
-			*deadline, to.Sent = deadline.Add(waited), to.Sent.Add(waited)
+			*deadline = deadline.Add(waited)
 		default:
 			return o.connect(*deadline, to)
 		}

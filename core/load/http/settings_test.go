@@ -61,7 +61,6 @@ func TestTheClientCertificateIsShown(t *testing.T) {
 	require.Equal(t, stats.Failed, sample.Outcome)
 }
 
-// A request that has to wait for a connection is late, which is a delay of the generator and not of the target.
 func TestTheMaximumOfConnectionsIsKept(t *testing.T) {
 	const maximum, requests = 3, 60
 	for _, h2 := range []bool{false, true} {
@@ -95,7 +94,7 @@ func TestTheMaximumOfConnectionsIsKept(t *testing.T) {
 	}
 }
 
-func TestARequestThatGetsNoConnectionIsNotSent(t *testing.T) {
+func TestTheWaitForAFreeConnectionIsTheTargetsDoing(t *testing.T) {
 	arrived, stalled := make(chan struct{}, 2), make(chan struct{})
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) {
 		arrived <- struct{}{}
@@ -108,13 +107,13 @@ func TestARequestThatGetsNoConnectionIsNotSent(t *testing.T) {
 	hasty := *s.request
 	hasty.target.Timeout = time.Millisecond
 	late := s.client.Do(Call{Request: &hasty})
-	require.Equal(t, stats.NotSent, late.Outcome)
+	require.Equal(t, stats.Failed, late.Outcome)
 	require.Equal(t, causeNoneFree, late.Cause)
 	require.Empty(t, s.origin.waiting)
 
 	// Another waits until the first has its answer. It is sent only then.
 	const pause = 5 * time.Millisecond
-	begun, second := s.client.env.Now(), make(chan Answer)
+	second := make(chan Answer)
 	go func() { second <- s.client.Do(Call{Request: s.request}) }()
 	for waits := false; !waits; runtime.Gosched() {
 		s.origin.mu.Lock()
@@ -128,7 +127,8 @@ func TestARequestThatGetsNoConnectionIsNotSent(t *testing.T) {
 	require.Equal(t, 200, (<-first).Status)
 	answer := <-second
 	require.Equal(t, 200, answer.Status)
-	require.GreaterOrEqual(t, answer.Sent, begun.Add(pause), "the wait for a connection comes before the request")
+	require.GreaterOrEqual(t, answer.Phases.Connect, pause)
+	require.GreaterOrEqual(t, answer.End.Sub(answer.Sent), pause, "the wait is no generator delay")
 	require.EqualValues(t, 1, answer.Reused)
 }
 
