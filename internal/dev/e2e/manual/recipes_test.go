@@ -34,10 +34,14 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	s := openShop(t)
 	text, err := os.ReadFile("docs/load/recipes.md")
 	require.NoError(t, err)
+	several, err := os.ReadFile("docs/load/several-machines.md")
+	require.NoError(t, err)
+	clusters, goWorker, _ := strings.Cut(string(several), "## Workloads in Go")
 	played := 0
-	for _, b := range blocks(string(text)) {
+	for _, b := range blocks(string(text) + clusters) {
 		kind, name, _ := strings.Cut(b.info, " ")
 		switch {
+		case kind == "": // It needs the id of a job.
 		case kind != "sh":
 			s.write(t, name, b.text)
 			if kind == "yaml" {
@@ -58,7 +62,7 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 		}
 	}
 	require.NotZero(t, played)
-	s.playGoWorkload(t)
+	s.playGoWorkload(t, goWorker)
 	text, err = os.ReadFile("docs/load/writing-jobs.md")
 	require.NoError(t, err)
 	for i, b := range blocks(string(text)) {
@@ -74,11 +78,11 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 }
 
 // playGoWorkload starts a cluster with the worker of the page, in which its job runs.
-func (s *shop) playGoWorkload(t *testing.T) {
+func (s *shop) playGoWorkload(t *testing.T, inCluster string) {
 	s.newCluster(t)
 	text, err := os.ReadFile("docs/load/workloads-in-go.md")
 	require.NoError(t, err)
-	for _, b := range blocks(string(text)) {
+	for _, b := range blocks(string(text) + inCluster) {
 		switch b.info {
 		case "yaml":
 			s.write(t, "job.yaml", b.text)
