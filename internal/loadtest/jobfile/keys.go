@@ -284,7 +284,7 @@ var requestKeys = []key[workflow]{
 	}, {
 		name: "http.connections", to: func(w *workflow) any { return &w.Target.Connections }, example: "50",
 		without: "as many as are needed", bounds: upTo(load.MaxInFlight, ""),
-		text: "maximum for each worker core; the wait for one counts as response time",
+		text: "maximum for each worker core; waiting for one is response time",
 	}, {
 		name: "http.max_answer", to: func(w *workflow) any { return &w.Target.MaxAnswer }, example: "1000000",
 		without: "67108864 bytes", bounds: upTo(load.MaxAnswer, ""),
