@@ -2,6 +2,7 @@ package manager
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -55,6 +56,9 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	m.inheritAdopted()
 	edition, key := in.Workflow.Needs()
 	shards := m.place(j, &in.Workflow, edition)
+	for m.findUnreachable(shards) {
+		shards = m.place(j, &in.Workflow, edition)
+	}
 	if shards == nil {
 		if old := m.members.tooOld(in.Workflow.Cores, edition); old != nil {
 			return nil, rpc.Errorf(rpc.Invalid, "worker %s has an older version of windtunnel, which would ignore %s "+
@@ -85,6 +89,27 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	}
 	j.shares = append(j.shares, s)
 	return &s.split, nil
+}
+
+// findUnreachable marks the workers of shards whose connection has broken, and reports whether there are any. A process
+// that has crashed counts as live until its heartbeats are missed, but its connection ends at once. A single worker is
+// not checked, because the job can only wait for it.
+func (m *Manager) findUnreachable(shards []protocol.Shard) (found bool) {
+	if len(m.members) == 1 {
+		return false
+	}
+	for _, shard := range shards {
+		x := m.members.find(shard.Worker)
+		err := rpc.Notify(m.ctx, m.node, x.address, core.High, protocol.MethodWorkerMarks,
+			&protocol.Marks{Level: m.levelNow()})
+		if errors.Is(err, core.ErrUnreachable) {
+			x.unreachable, found = true, true
+		}
+	}
+	if found {
+		m.publish()
+	}
+	return found
 }
 
 // open runs the attempts that the gate has opened, with the changes of their plan.

@@ -115,7 +115,7 @@ func (m *Manager) refuse(worker string, incarnation uint64, several bool) error 
 
 // recordHeartbeat records a heartbeat in the same step that responds to it.
 func (m *Manager) recordHeartbeat(x *member, from core.Address, wall int64, leaving bool) {
-	x.address, x.leaving = from, x.leaving || leaving
+	x.address, x.leaving, x.unreachable = from, x.leaving || leaving, false
 	x.answeredAt = m.env.Now()
 	x.receivedAt = x.answeredAt
 	m.recordClockOffset(x, time.Duration(wall-int64(stats.At(m.env.Wall()))))

@@ -37,6 +37,7 @@ type member struct {
 	held        uint32         // cores allocated to attempts; may exceed cores after a failover
 	sharing     uint32         // attempts without a core of their own
 	leaving     bool           // shutdown was requested: it gets no new work
+	unreachable bool           // its connection has broken since its last heartbeat: it gets no new work
 	removed     atomic.Bool    // it is no longer a member; read by tasks that call it
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
 	receivedAt  core.Instant   // when its last heartbeat arrived
@@ -56,7 +57,7 @@ type member struct {
 func (x *member) free() uint32 { return x.cores - min(x.cores, x.held) }
 
 // acceptsWork reports whether the worker may get new work.
-func (x *member) acceptsWork() bool { return x.health == live && !x.leaving }
+func (x *member) acceptsWork() bool { return x.health == live && !x.leaving && !x.unreachable }
 
 // canRun reports whether the worker may get new work that needs an edition.
 func (x *member) canRun(edition uint32) bool { return x.acceptsWork() && x.edition >= edition }
