@@ -62,6 +62,8 @@ type Assignment struct {
 	// Ahead is how many arrivals earlier attempts may have sent beyond the Plan, because they had not learned of a
 	// change. This attempt adds Ahead to its arrival numbers, so that no number is used twice.
 	Ahead uint64
+	// Started is called when a user of a closed plan starts an iteration. It is called like Gate, and may be nil.
+	Started func(user uint32)
 }
 
 // Pacer returns a pacer at the first arrival that belongs to this attempt.

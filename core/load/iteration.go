@@ -52,6 +52,8 @@ type Step struct {
 	// user keeps what it provides, one row of the data file, and the Defined values.
 	Once bool
 	Tags []Tag // in addition to those of the workflow
+	// Every has a user take a Once step again when its last success began this long ago, as to renew a token. 0: never.
+	Every time.Duration
 }
 
 // Fields implements wire.Message.
@@ -72,6 +74,7 @@ func (s *Step) Fields(c *wire.Coder) {
 	c.Bool(4, &s.Once)
 	wire.Nested(c, 5, &s.Spread)
 	wire.List(c, 6, &s.Tags)
+	c.Duration(7, &s.Every)
 }
 
 // request is a target without an iteration, so that messages cannot be nested without end.
@@ -234,7 +237,7 @@ func (i *Iteration) validate() error {
 		return invalid("steps", len(i.Steps), "at most 256")
 	}
 	if len(i.Steps) > 0 && !slices.ContainsFunc(i.Steps, func(s Step) bool { return !s.Once }) {
-		return invalid("steps", len(i.Steps), "at least one that is not taken only once")
+		return invalid("steps", len(i.Steps), "at least one that is not taken only once or at an interval")
 	}
 	for n := range i.Steps {
 		s := &i.Steps[n]
@@ -246,6 +249,9 @@ func (i *Iteration) validate() error {
 		}
 		if s.Pause < 0 || s.Pause > MaxPause {
 			return invalid("steps.pause", s.Pause, "0 to 10m")
+		}
+		if s.Every < 0 || s.Every > MaxDuration || s.Every > 0 && !s.Once {
+			return invalid("steps.every", s.Every, "at most 720h, and 0 for a step of each iteration")
 		}
 		if err := s.Spread.validate("steps.pause", s.Pause, MaxPause); err != nil {
 			return err

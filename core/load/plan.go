@@ -45,6 +45,9 @@ type Plan struct {
 	// First is the Number of the first arrival of an open plan, at most 2^62. It lets a job continue the counters and
 	// data rows of an earlier one.
 	First uint64
+	// Done is set if users with Iterations were handed over. It has how many iterations each user of this part has
+	// started in earlier attempts, as a sequence of varints.
+	Done string
 }
 
 // Share is one part of a split. Arrivals are distributed in rounds of Of: in each round, arrivals First to
@@ -70,6 +73,7 @@ func (p *Plan) Fields(c *wire.Coder) {
 	wire.Nested(c, 9, &p.Spread)
 	wire.List(c, 10, &p.Changes)
 	c.Uint64(11, &p.First)
+	c.String(12, &p.Done)
 }
 
 // Fields implements wire.Message.
@@ -115,6 +119,9 @@ func (p Plan) Validate() error {
 		if s.Mixed && (s.First > 0 && s.First+s.Width < s.Of || i > 0 && !p.Shares[i-1].Mixed) {
 			return invalid("share", s, "the first or the last part of its round, before it is split over workers")
 		}
+	}
+	if _, ok := p.done(); !ok {
+		return invalid("done", len(p.Done), "the iterations of each user")
 	}
 	return p.validateChanges()
 }

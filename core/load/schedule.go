@@ -12,7 +12,13 @@ func (p Plan) Arrivals() uint64 { return newSchedule(p).arrivals() }
 func (p Plan) Due(elapsed time.Duration) uint64 { return newSchedule(p).due(elapsed) }
 
 // Before returns how many arrivals are due before an elapsed time: an attempt that starts then skips them.
-func (p Plan) Before(elapsed time.Duration) uint64 { return p.Due(elapsed - 1) }
+func (p Plan) Before(elapsed time.Duration) uint64 {
+	if p.Done != "" && elapsed < p.Duration {
+		done, _ := p.done()
+		return done.Sum()
+	}
+	return p.Due(elapsed - 1)
+}
 
 // Rest returns how many arrivals are due at an elapsed time or later.
 func (p Plan) Rest(elapsed time.Duration) uint64 { return p.Arrivals() - p.Before(elapsed) }

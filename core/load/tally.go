@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/stall"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -17,6 +18,8 @@ type Tally struct {
 	// may change once something is recorded.
 	Now       func() core.Instant
 	WarmUpEnd core.Instant
+	// Stalls are the stalls of the worker, by the clock of the samples.
+	Stalls stall.Log
 
 	position atomic.Uint64
 	shards   [8]atomic.Pointer[shard] // nil until used: a shard is large, and few engines need more than one
@@ -70,6 +73,7 @@ func (t *Tally) NotStarted(n int) {
 // Done implements Recorder.
 func (t *Tally) Done(sample Sample) {
 	measured := sample.Measured()
+	measured.Stalled = t.Stalls.Overlap(sample.Sent, sample.End)
 	s := t.lock()
 	to := &s.tallies[t.classOf(&sample)]
 	to.Sent(measured)
@@ -99,6 +103,7 @@ func (t *Tally) Sending(step string) {
 // Request implements RequestRecorder.
 func (t *Tally) Request(sample Sample) {
 	measured := sample.Measured()
+	measured.Stalled = t.Stalls.Overlap(sample.Sent, sample.End)
 	s := t.lock()
 	s.tallies[t.classOf(&sample)].Request(measured)
 	s.mu.Unlock()

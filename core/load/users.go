@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/progress"
 	"github.com/windtunnel/windtunnel/core/load/generate"
 )
 
@@ -35,6 +36,14 @@ func (p Plan) highest() (rate uint64) {
 // Uncounted reports whether the number of arrivals depends on how fast the target responds: in a closed plan without
 // Iterations.
 func (p Plan) Uncounted() bool { return p.Closed && p.Iterations == 0 }
+
+// done returns Done, or nil if it is empty. ok is false if it does not fit the plan.
+func (p Plan) done() (done progress.Users, ok bool) {
+	if p.Done == "" || p.Iterations == 0 {
+		return nil, p.Done == ""
+	}
+	return progress.Decode(p.Done, p.Users(), p.Iterations)
+}
 
 // HasRest reports whether load is left at an elapsed time, for an attempt that starts then.
 func (p Plan) HasRest(elapsed time.Duration) bool {
@@ -116,6 +125,7 @@ type Crowd struct {
 	before  uint64   // an upper bound on the iterations of each user in earlier attempts
 	pauses  *generate.Source
 	changes func(next uint64) []Change // Assignment.Changes
+	started func(user uint32)          // Assignment.Started
 	elapsed time.Duration              // at the last Update
 }
 
@@ -123,8 +133,8 @@ type Crowd struct {
 type Turn struct {
 	User    uint32       // in this part of the plan, from 0
 	Planned core.Instant // when it starts
-	// Number is unique among the iterations of the workflow. A later attempt has higher numbers than all earlier
-	// attempts.
+	// Number is unique among the iterations of the workflow. In a later attempt, a user has higher numbers than in all
+	// earlier attempts.
 	Number uint64
 }
 
@@ -136,7 +146,10 @@ const shortestIteration = 10 * time.Microsecond
 func (a Assignment) Crowd() *Crowd {
 	c := &Crowd{plan: a.Plan, start: a.Start.Add(-a.From), done: make([]uint32, a.Plan.Users()),
 		users: a.Plan.mixed().Users(), before: uint64((a.From + shortestIteration - 1) / shortestIteration),
-		pauses: a.source("pauses"), changes: a.Changes}
+		pauses: a.source("pauses"), changes: a.Changes, started: a.Started}
+	if done, _ := a.Plan.done(); done != nil {
+		c.done, c.before = done, 0
+	}
 	for user := range c.done {
 		c.schedule(uint32(user), a.Start)
 	}
@@ -180,7 +193,7 @@ func (c *Crowd) Next() (next Turn, ok bool) {
 			next.Planned = c.start.Add(c.elapsed + changeInterval)
 			return next, true
 		default:
-			c.schedule(c.Take().User, c.start.Add(resumed))
+			c.schedule(c.pop().User, c.start.Add(resumed))
 		}
 	}
 	return Turn{}, false
@@ -188,6 +201,15 @@ func (c *Crowd) Next() (next Turn, ok bool) {
 
 // Take starts the next iteration. There must be one.
 func (c *Crowd) Take() Turn {
+	next := c.pop()
+	if c.started != nil {
+		c.started(next.User)
+	}
+	return next
+}
+
+// pop removes the earliest iteration from the queue.
+func (c *Crowd) pop() Turn {
 	next, last := c.waiting[0], len(c.waiting)-1
 	c.waiting[0], c.waiting = c.waiting[last], c.waiting[:last]
 	if last > 0 {

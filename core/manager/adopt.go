@@ -142,6 +142,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 // and which values it provided.
 func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.AdoptedAttempt) *attempt {
 	shard.Worker, shard.Incarnation = given.Attempt.Worker, given.Attempt.Incarnation
+	shard.Plan.Done = given.Done
 	if given.Cores > 0 || given.Attempt.Attempt > 1 { // A successor may have 0 cores: it shares cores in use.
 		shard.Cores = given.Cores
 	}

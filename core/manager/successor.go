@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/progress"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
@@ -53,12 +54,21 @@ func (m *Manager) startSuccessors(now core.Instant) {
 		case !m.synced():
 			return false
 		}
-		x := m.members.spare(a.share.edition())
+		x := m.members.spare(a.successorEdition())
 		if x != nil {
 			m.openSuccessor(a, x)
 		}
 		return x != nil
 	})
+}
+
+// successorEdition returns the edition that a worker needs to run the remainder of the attempt. An older worker would
+// start the iterations of users again.
+func (a *attempt) successorEdition() uint32 {
+	if a.shard.Plan.Iterations > 0 {
+		return max(a.share.edition(), progress.Edition)
+	}
+	return a.share.edition()
 }
 
 // untilSuccessor returns the time until a waiting attempt may continue elsewhere, or has nothing left to run.
@@ -116,6 +126,7 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	next.beganAt = min(next.beganAt, a.beganAt) // the gate's clock may have fallen behind since the request
 	next.ahead = opened.Ahead
 	if opened.Plan != nil {
+		next.shard.Plan.Done = opened.Plan.Done
 		m.change(a.share, opened.Plan.Changes) // the gate computed opened.Ahead with these changes
 	}
 	a.share.attempts[a.stream.Shard] = next

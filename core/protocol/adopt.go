@@ -73,6 +73,7 @@ type AdoptedAttempt struct {
 	Left    time.Duration // with Next: time until nothing remains of the plan
 	Cores   uint32        // cores allocated on its worker; 0 in a first attempt, which has its shard's cores
 	Ahead   uint64        // as in load.Assignment
+	Done    string        // as in load.Plan
 }
 
 // Fields implements wire.Message.
@@ -85,4 +86,5 @@ func (m *AdoptedAttempt) Fields(c *wire.Coder) {
 	c.Duration(6, &m.Left)
 	wire.Enum(c, 7, &m.Cores)
 	c.Uint64(8, &m.Ahead)
+	c.String(9, &m.Done)
 }

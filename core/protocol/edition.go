@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/core/internal/progress"
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
@@ -17,7 +18,8 @@ import (
 //	   WorkflowSpec.Cores
 //	3  plans are changed while they run: see Change
 //	4  provided values are decoded, or are a part of a header
-const Edition = 4
+//	5  steps are repeated at an interval; users with iterations are handed over
+const Edition = 5
 
 // ChangeEdition is the edition that a node needs for a plan that was changed.
 const ChangeEdition = 3
@@ -37,6 +39,12 @@ func (m *JobSpec) Needs() (edition uint32) {
 // Needs returns the edition that a node needs to run the workflow, and the key of a job file that an older one ignores.
 func (m *WorkflowSpec) Needs() (edition uint32, key string) {
 	p, t := &m.Plan, &m.Target
+	if t.Iteration != nil && slices.ContainsFunc(t.Iteration.Steps, func(s load.Step) bool { return s.Every > 0 }) {
+		return 5, "steps.every"
+	}
+	if p.Done != "" {
+		return progress.Edition, "iterations"
+	}
 	key = m.needsFourth()
 	if key != "" {
 		return 4, key

@@ -129,10 +129,13 @@ func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 		return arrivals, true
 	}
 	for _, s := range m.Target.Iteration.Steps {
-		if s.Once && m.Plan.Closed {
-			n += m.Plan.Users()
-		} else {
+		switch {
+		case !s.Once || !m.Plan.Closed:
 			n += arrivals
+		case s.Every > 0:
+			return 0, false
+		default:
+			n += m.Plan.Users()
 		}
 	}
 	return n, true

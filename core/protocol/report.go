@@ -219,7 +219,7 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 type NextOpened struct {
 	Attempt uint32
 	Elapsed time.Duration // at the response
-	Plan    *load.Plan    // of the shard, if it was changed; otherwise nil
+	Plan    *load.Plan    // of the shard, if it was changed or has Done; otherwise nil
 	Ahead   uint64        // as in load.Assignment
 }
 

@@ -68,6 +68,10 @@ func (l *Line) Fields(c *wire.Coder) {
 	wire.Enum(c, 12, &l.Open)
 	wire.Enum(c, 13, &l.Broken)
 	c.Uint64(14, &l.NotRun)
+	c.Uint64(15, &l.UserTime)
+	c.Uint64(16, &l.UserTimeLost)
+	c.Uint64(17, &l.UserTimeStalled)
+	c.Duration(18, &l.LongestStall)
 }
 
 // Fields implements wire.Message.

@@ -42,16 +42,28 @@ type Entry struct {
 	Elapsed    time.Duration // how much of the plan had elapsed when the attempt began
 }
 
-// Followed says which changes of its plan a stream follows.
+// Followed says how a stream has followed its plan: which changes it knows, and how far its users have come.
 type Followed struct {
 	Changes uint32 // the number of changes, counted from the first
 	From    uint64 // the stream's position in the shard's plan when it learned of the last change
+
+	// The next three fields are for users without a number of iterations, and count from the start of the stream.
+	Reached      time.Duration // the elapsed time of the plan until which the users have run
+	Stalled      uint64        // user-milliseconds in which the worker stood still, in stalls of a second or more
+	LongestStall time.Duration // of these stalls
+
+	// Done is load.Plan.Done for a successor. Only the last entry of users who leave iterations to one has it.
+	Done string
 }
 
 // Fields implements wire.Message.
 func (f *Followed) Fields(c *wire.Coder) {
 	wire.Enum(c, 1, &f.Changes)
 	c.Uint64(2, &f.From)
+	c.Duration(3, &f.Reached)
+	c.Uint64(4, &f.Stalled)
+	c.Duration(5, &f.LongestStall)
+	c.String(6, &f.Done)
 }
 
 // tally returns what the entry has counted. It shares memory with e.

@@ -46,7 +46,7 @@ func (o *Outbox) Absorb(now time.Duration, t *Tally) error {
 // Advance sets the number of arrivals that are due so far. A smaller one has no effect.
 func (o *Outbox) Advance(position uint64) { o.position = max(o.position, position) }
 
-// Follow sets the changes of the plan that the stream follows, for the next entries.
+// Follow sets how the stream has followed its plan, for the next entries.
 func (o *Outbox) Follow(f Followed) { o.followed = f }
 
 // Cut makes entries of the windows that have ended at now. A window in which nothing happened gets an entry too,
@@ -103,7 +103,8 @@ func (o *Outbox) prepareCount(now time.Duration, n uint64) bool {
 // window already has an entry.
 func (o *Outbox) cutEntry(final bool) {
 	o.position = max(o.position, o.total.Planned())
-	if !final && o.anyCut && o.cutWindow == o.k && o.tally.IsZero() && o.cutPosition == o.position {
+	hasNews := final || !o.tally.IsZero() || o.cutPosition != o.position || o.followed.Done != ""
+	if !hasNews && o.anyCut && o.cutWindow == o.k {
 		return
 	}
 	o.cutWindow, o.anyCut, o.cutPosition = o.k, true, o.position

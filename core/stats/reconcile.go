@@ -7,6 +7,7 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Plan is the planned load of a shard. Uncounted: the number of arrivals is not known, as in a closed model.
@@ -18,6 +19,10 @@ type Plan struct {
 	Uncounted  bool
 	NotRun     bool // it was never started, and never will be
 	Outdated   bool // its last attempt has finished without learning of a change of the plan: no other runs the rest
+
+	// The load of an uncounted plan, as in Line.
+	UserTime, UserTimeLost, UserTimeStalled uint64
+	LongestStall                            time.Duration
 }
 
 // Reconciliation compares a plan with the accounting. In every line and in the sum
@@ -49,6 +54,12 @@ type Line struct {
 	Excess     uint64 // counted beyond the plan
 	Open       uint32 // attempts that are neither closed nor final
 	Broken     uint32 // attempts with an invalid entry
+
+	// Users without a number of iterations are planned in user-milliseconds. Older gates leave these fields 0.
+	UserTime        uint64
+	UserTimeLost    uint64        // no worker has run the users, or has reported what they did
+	UserTimeStalled uint64        // their worker stood still, for a second or more at a time
+	LongestStall    time.Duration // of these stalls
 }
 
 // NotSentByReason iterates over all reasons for which arrivals were certainly not sent, including those without
@@ -152,6 +163,8 @@ func (l *Line) balance(attempts []*Account, plan Plan) {
 	known := l.Applied.Planned() + l.Refused.Planned()
 	if plan.Uncounted {
 		l.Planned = capped(known, l.Unknown)
+		l.UserTime, l.UserTimeLost = plan.UserTime, plan.UserTimeLost
+		l.UserTimeStalled, l.LongestStall = plan.UserTimeStalled, plan.LongestStall
 		l.Uncounted = l.Uncounted || l.Open > 0 // an open attempt may have executed any number more
 		return
 	}
@@ -195,6 +208,10 @@ func (l *Line) add(m *Line) {
 	l.Excess += m.Excess
 	l.Open += m.Open
 	l.Broken += m.Broken
+	l.UserTime += m.UserTime
+	l.UserTimeLost += m.UserTimeLost
+	l.UserTimeStalled = capped(l.UserTimeStalled, m.UserTimeStalled)
+	l.LongestStall = max(l.LongestStall, m.LongestStall)
 }
 
 // capped returns a + b, at most 2^64-1: a bound computed from a peer's numbers must not wrap to a small one.

@@ -70,7 +70,7 @@ func TestAnAnswerToClosedShowsWhatWasRefused(t *testing.T) {
 	require.Equal(t, Counts{OK: 3, Failed: 1}, a.Refused)
 	require.Zero(t, a.Unknown)
 	accounting := c.Books()
-	r := Reconcile(&accounting, []Plan{{"east", "browse", 0, 20, false, false, false}})
+	r := Reconcile(&accounting, []Plan{{Datacenter: "east", Workflow: "browse", Arrivals: 20}})
 	require.True(t, r.Balanced(), "%+v", r)
 	require.EqualValues(t, 11, r.Sum.WorkerLost)
 	require.EqualValues(t, 4, r.Share.Lacking)
@@ -179,7 +179,7 @@ func attempt(number uint32) Stream {
 // reconciled compares a shard of 100 planned arrivals with what its attempts account for.
 func reconciled(t *testing.T, accounts []Account, want Line, balanced bool) {
 	accounting := Books{Accounts: accounts}
-	r := Reconcile(&accounting, []Plan{{"east", "browse", 0, 100, false, false, false}})
+	r := Reconcile(&accounting, []Plan{{Datacenter: "east", Workflow: "browse", Arrivals: 100}})
 	want.Datacenter, want.Workflow, want.Planned = "east", "browse", 100
 	require.Equal(t, []Line{want}, r.Lines)
 	require.Equal(t, balanced, r.Balanced())
@@ -198,7 +198,10 @@ func TestAClosedModelHasNoPlanButStillSaysWhatIsUnknown(t *testing.T) {
 	whole := fine.report(0, 2)
 	whole.Final = true
 	c.Apply(whole, testSource, at(0))
-	plans := []Plan{{"east", "browse", 1, 0, true, false, false}, {"east", "browse", 0, 0, true, false, false}}
+	plans := []Plan{
+		{Datacenter: "east", Workflow: "browse", Shard: 1, Uncounted: true},
+		{Datacenter: "east", Workflow: "browse", Uncounted: true},
+	}
 	accounting := c.Books()
 	require.True(t, Reconcile(&accounting, plans).Sum.Uncounted, "nobody has closed the attempt of a silent worker")
 	_, err := c.Close(s.stream, Due{Uncounted: true}, at(3))

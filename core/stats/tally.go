@@ -35,6 +35,7 @@ type Sample struct {
 	Latency time.Duration // from the planned start to the end; in a closed model the same as Service
 	Service time.Duration // from the send to the end
 	SendLag time.Duration // from the planned start to the send
+	Stalled time.Duration // the part of Service in which the worker stood still
 
 	Reason   Reason // if NotSent: Cancelled, or anything else for NoResources
 	Status   int    // of the response; 0 if there is none
@@ -60,6 +61,14 @@ type Measures struct {
 	Service Sketch
 	SendLag Sketch
 	Phases  *PhaseTimes // of Service; nil if they were not measured
+
+	// The sketches below have only some samples, and none from nodes of an older version.
+
+	// Stalls has Sample.Stalled of the samples that were in flight while their worker stood still. Their times may be
+	// too long by that much.
+	Stalls Sketch
+	// Interrupted has how long interrupted samples had waited. They are in no other sketch.
+	Interrupted Sketch
 }
 
 // Add counts one sample.
@@ -68,13 +77,17 @@ func (m *Measures) Add(s Sample) { m.add(&s) }
 // Merge adds the samples of o. It returns false if a count would exceed 64 bits; that sketch is unchanged.
 func (m *Measures) Merge(o *Measures) (ok bool) {
 	latency, service := m.Latency.Merge(&o.Latency), m.Service.Merge(&o.Service)
+	stalls, interrupted := m.Stalls.Merge(&o.Stalls), m.Interrupted.Merge(&o.Interrupted)
 	m.Phases = m.Phases.Plus(o.Phases)
-	return m.SendLag.Merge(&o.SendLag) && latency && service
+	return m.SendLag.Merge(&o.SendLag) && latency && service && stalls && interrupted
 }
 
 // Clone returns a copy that shares no memory with m.
 func (m *Measures) Clone() Measures {
-	return Measures{m.Latency.Clone(), m.Service.Clone(), m.SendLag.Clone(), m.Phases.clone()}
+	return Measures{
+		m.Latency.Clone(), m.Service.Clone(), m.SendLag.Clone(), m.Phases.clone(), m.Stalls.Clone(),
+		m.Interrupted.Clone(),
+	}
 }
 
 // Reset empties the sketches and keeps their memory.
@@ -83,21 +96,28 @@ func (m *Measures) Reset() {
 	m.Service.Reset()
 	m.SendLag.Reset()
 	m.Phases.reset()
+	m.Stalls.Reset()
+	m.Interrupted.Reset()
 }
 
 func (m *Measures) memory() int {
-	return m.Latency.memory() + m.Service.memory() + m.SendLag.memory() + m.Phases.memory()
+	return m.Latency.memory() + m.Service.memory() + m.SendLag.memory() + m.Phases.memory() + m.Stalls.memory() +
+		m.Interrupted.memory()
 }
 
 // add counts a sample without copying it.
 func (m *Measures) add(s *Sample) {
-	m.Latency.Add(s.Latency)
-	m.Service.Add(s.Service)
 	m.SendLag.Add(s.SendLag)
-	m.addPhases(s)
+	m.addResponse(s)
 }
 
-func (m *Measures) addPhases(s *Sample) {
+// addResponse counts the times of a sample, except for its send lag.
+func (m *Measures) addResponse(s *Sample) {
+	m.Latency.Add(s.Latency)
+	m.Service.Add(s.Service)
+	if s.Stalled > 0 {
+		m.Stalls.Add(s.Stalled)
+	}
 	if s.Phases == (Phases{}) {
 		return
 	}
@@ -107,12 +127,21 @@ func (m *Measures) addPhases(s *Sample) {
 	m.Phases.add(s)
 }
 
+// addInterrupted counts how long a sample had waited for the target, if it was interrupted.
+func (m *Measures) addInterrupted(s *Sample) {
+	if s.Outcome == Interrupted {
+		m.Interrupted.Add(s.Service - s.Stalled)
+	}
+}
+
 // Fields implements wire.Message.
 func (m *Measures) Fields(c *wire.Coder) {
 	wire.Nested(c, 1, &m.Latency)
 	wire.Nested(c, 2, &m.Service)
 	wire.Nested(c, 3, &m.SendLag)
 	wire.Optional(c, 4, &m.Phases)
+	wire.Nested(c, 5, &m.Stalls)
+	wire.Nested(c, 6, &m.Interrupted)
 }
 
 // Tally is what an engine, or one of its goroutines, has counted since the last Reset. The zero value is empty. It
@@ -139,6 +168,7 @@ func (t *Tally) Sent(s Sample) {
 	if s.isMeasured() {
 		t.Measures.add(&s)
 	}
+	t.Measures.addInterrupted(&s)
 	t.Causes.countSample(&s)
 }
 
@@ -159,10 +189,9 @@ func (t *Tally) Request(s Sample) {
 	s.Started = 0
 	r.Counts.add(&s)
 	if s.isMeasured() {
-		r.Measures.Latency.Add(s.Latency)
-		r.Measures.Service.Add(s.Service)
-		r.Measures.addPhases(&s)
+		r.Measures.addResponse(&s)
 	}
+	r.Measures.addInterrupted(&s)
 	r.Causes.countSample(&s)
 }
 

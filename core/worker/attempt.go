@@ -48,6 +48,7 @@ type attempt struct {
 	lease       *lease
 	provided    provided
 	changes     changes
+	users       users
 	cancel      context.CancelFunc
 	callContext context.Context // ends when the attempt is forgotten; calls about it then end, too
 	forget      context.CancelFunc
@@ -108,6 +109,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	a.deadline.Store(int64(now.Add(run.Deadline)))
 	a.changes.offer(run.Plan.Changes)
 	assignment.Gate, assignment.Provided, assignment.Changes = a.mayRelease, a.provide, a.followChanges
+	a.watchUsers(&assignment)
 	w.attempts = append(w.attempts, a)
 	w.rules.started(a)
 	w.env.Note(fact.LoadAccepted{
@@ -193,7 +195,7 @@ func (a *attempt) finish(err error) {
 	}
 	a.remainder = a.remainder && hasRest
 	if a.remainder {
-		a.outbox.Leave(now)
+		a.leaveRemainder(core.Instant(now))
 	} else {
 		why := stats.Cancelled
 		if err == nil && isRepaced { // The plan has run to its end, so only a change that came late has left arrivals.
@@ -241,7 +243,7 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 // to the previous window. now is an instant of planClock.
 func (a *attempt) absorb(now core.Instant) {
 	defer a.recorded.Reset() // Reset keeps its memory
-	a.outbox.Follow(a.changes.following())
+	a.outbox.Follow(a.followed(now))
 	position, _ := a.tally.Drain(&a.recorded)
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
 	// Not for Go workloads: they record a request only when the next starts, so a pause would look like a hang.

@@ -6,6 +6,8 @@
 // step that fails. Its time is that of the whole iteration, pauses included. Its requests are counted apart from it, in
 // all and by the names of the steps, with their own causes and response times (load.RequestRecorder).
 //
+// A user of a closed plan makes all pauses of an iteration, also those of the steps that a failure has left out.
+//
 // A step that lacks a value which a later step needs has failed, whatever its status.
 //
 // Requests without placeholders are built once, others once for each iteration.

@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/load/datafile"
 	"github.com/windtunnel/windtunnel/core/load/http"
+	"github.com/windtunnel/windtunnel/internal/loadtest/itinerary"
 )
 
 // Name is the name under which workers offer the engine.
@@ -64,10 +65,14 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 // newRun prepares everything that the iterations share, except for the connections.
 func newRun(env core.Env, a load.Assignment, to load.Recorder, files datafile.Folder) (r *run, err error) {
 	r = &run{env: env, to: to, provided: newProvided(a), source: a.Source()}
+	r.steps = []load.Step{{}}
+	if iteration := a.Target.Iteration; iteration != nil && len(iteration.Steps) > 0 {
+		r.steps = iteration.Steps
+	}
 	if a.Plan.Closed {
 		r.users = make([]user, a.Plan.Users())
 		for i := range r.users {
-			r.users[i].number = a.Plan.Number(uint64(i))
+			r.users[i].number, r.users[i].way = a.Plan.Number(uint64(i)), itinerary.New(r.steps)
 		}
 	}
 	r.requests, _ = to.(load.RequestRecorder)

@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/http"
 	"github.com/windtunnel/windtunnel/core/load/rows"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/itinerary"
 )
 
 // Causes of iterations that cannot continue.
@@ -28,8 +29,9 @@ type run struct {
 	env          core.Env
 	client       *http.Client
 	iterationCtx context.Context // ends when iterations in flight are given up
-	plan         []prepared
-	table        *rows.Table // nil without a data file
+	steps        []load.Step     // a target without steps has an empty one
+	plan         []prepared      // by step
+	table        *rows.Table     // nil without a data file
 	rows         datafile.Rows
 	values       []load.Value // values from earlier workflows
 	defined      []load.Value // values that the iteration defines: see load.Iteration
@@ -48,9 +50,17 @@ type run struct {
 type user struct {
 	number uint64 // of the user, over all workers
 	jar    http.Jar
-	now    iteration   // the current iteration; reused to avoid allocations
-	taken  []bool      // by step: whether it is a once-only step that has succeeded
-	seen   []provision // the defined values, then the values that the taken steps have provided
+	now    iteration // the current iteration; reused to avoid allocations
+	way    itinerary.User
+	seen   []provision // the defined values, then the values that once-only steps have provided
+}
+
+// keep keeps the values of a once-only step for later iterations. If the step is repeated, they replace its old values.
+func (u *user) keep(values []provision) {
+	u.seen = slices.DeleteFunc(u.seen, func(old provision) bool {
+		return slices.ContainsFunc(values, func(v provision) bool { return v.step == old.step && v.Name == old.Name })
+	})
+	u.seen = append(u.seen, values...)
 }
 
 // iteration is one user's way through the steps.
@@ -90,7 +100,7 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 	planned, first, pause, paused := arrival.Planned, true, time.Duration(0), time.Duration(0)
 	for i := range r.plan {
 		step := &r.plan[i]
-		if it.user.taken[i] {
+		if r.steps[i].Once && !u.way.Takes(i, r.env.Now().Add(pause)) {
 			continue
 		}
 		if !first {
@@ -106,16 +116,17 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 		sample := it.send(step, planned)
 		it.record(step.name, sample, first)
 		add(&whole, sample, first)
-		first, pause = false, step.spread.Pause(step.pause, &it.made)
+		first = false
 		if sample.Outcome != stats.OK {
+			pause = u.way.Failed(i, sample.End, &it.made)
 			if sample.Cause == CauseInvalid {
 				pause = max(pause, invalidPause)
 			}
 			break
 		}
-		if step.once {
-			it.user.taken[i] = true
-			it.user.seen = append(it.user.seen, it.seen[before:]...)
+		pause = u.way.Succeeded(i, sample.Sent, &it.made)
+		if r.steps[i].Once {
+			u.keep(it.seen[before:])
 		}
 	}
 	whole.End = r.env.Now()
@@ -190,13 +201,9 @@ func (it *iteration) define() {
 // userOf returns the user of an arrival.
 func (r *run) userOf(arrival arrivals.Arrival) *user {
 	if r.users == nil {
-		return &user{taken: make([]bool, len(r.plan))}
+		return &user{way: itinerary.New(r.steps)}
 	}
-	u := &r.users[arrival.User]
-	if u.taken == nil {
-		u.taken = make([]bool, len(r.plan))
-	}
-	return u
+	return &r.users[arrival.User]
 }
 
 // add adds a step to the sample of its iteration, which ends like its last step.

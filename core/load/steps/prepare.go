@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/generate"
@@ -19,9 +18,6 @@ type prepared struct {
 	first     atomic.Pointer[http.Request] // the first request that fill has built; the template for later requests
 	extractor *http.Extractor
 	needed    []string // values that later steps need
-	pause     time.Duration
-	spread    load.Spread // of the pause
-	once      bool        // a user runs the step only until it has succeeded
 }
 
 // prepare prepares the steps of a valid target.
@@ -39,7 +35,7 @@ func prepare(t load.Target) ([]prepared, error) {
 	}
 	plan := make([]prepared, len(iteration.Steps))
 	for i, s := range iteration.Steps {
-		plan[i] = prepared{name: s.Name, target: s.Target, pause: s.Pause, spread: s.Spread, once: s.Once}
+		plan[i] = prepared{name: s.Name, target: s.Target}
 		if err := plan[i].build(); err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	nethttp "net/http"
 	"net/http/httptest"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -239,6 +240,46 @@ func TestThePauseAfterTheLastStepIsNotPartOfAnIteration(t *testing.T) {
 	target := s.session(t, "ann")
 	target.Iteration.Steps[1].Pause = load.MaxPause
 	require.EqualValues(t, 2, users(t, target, 0).Counts.OK)
+}
+
+func TestAUserWhoFailsStillPauses(t *testing.T) {
+	target := newShop(t).session(t, "nobody")
+	target.Iteration.Steps[1].Pause = load.MaxPause
+	require.EqualValues(t, 2, users(t, target, 0).Counts.Failed, "one try each")
+}
+
+func TestAStepAtAnIntervalRenewsItsValues(t *testing.T) {
+	var issued atomic.Int64
+	server := httptest.NewServer(nethttp.HandlerFunc(func(w nethttp.ResponseWriter, r *nethttp.Request) {
+		if r.URL.Path == "/token" {
+			fmt.Fprint(w, issued.Add(1))
+		} else if r.URL.RawQuery != fmt.Sprint(issued.Load()) {
+			w.WriteHeader(nethttp.StatusUnauthorized)
+		}
+	}))
+	defer server.Close()
+	engine, err := steps.New(http.Config{})
+	require.NoError(t, err)
+	for every, want := range map[time.Duration]int64{time.Millisecond: 4, time.Hour: 1} {
+		issued.Store(0)
+		target := load.Target{Method: "GET", URL: server.URL, Timeout: time.Minute}
+		token, use := target, target
+		token.URL, token.Provide = server.URL+"/token", []load.Provide{{Name: "token", Pattern: "([0-9]+)"}}
+		use.URL = server.URL + "/?${token}"
+		target.Iteration = &load.Iteration{Steps: []load.Step{
+			{Name: "token", Target: token, Once: true, Every: every},
+			{Name: "use", Target: use, Pause: time.Millisecond},
+		}}
+		plan := load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
+		plan.Iterations = 4
+		var tally load.Tally
+		var got stats.Tally
+		require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()},
+			load.Assignment{Plan: plan, Target: target}, &tally))
+		tally.Drain(&got)
+		require.EqualValues(t, 4, got.Counts.OK, "%v", got.Causes)
+		require.Equal(t, want, issued.Load())
+	}
 }
 
 func TestUsersWithoutAValidRequestPause(t *testing.T) {

@@ -140,7 +140,7 @@ func (a *Accounting) Postpone(until stats.Time, d time.Duration, now stats.Time)
 func (a *Accounting) ResumeAt(stream stats.Stream, now stats.Time) (load.Plan, time.Duration) {
 	plan, elapsed := a.Elapsed(stream, now)
 	if plan.Closed {
-		return plan, elapsed
+		return a.resumeUsers(stream, elapsed)
 	}
 	o, account := a.openings.of(stream), a.Of(stream)
 	position := plan.Before(max(o.from, o.began)) + account.Applied.Planned() + account.Refused.Planned()

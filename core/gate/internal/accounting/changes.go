@@ -22,7 +22,8 @@ func (a *Accounting) follow(e *stats.Entry) {
 		return
 	}
 	if i, found := a.openings.search(e.Stream); found && e.Followed.Changes > a.openings[i].followed.Changes {
-		a.openings[i].followed = e.Followed
+		f := &a.openings[i].followed
+		f.Changes, f.From = e.Followed.Changes, e.Followed.From
 	}
 }
 

@@ -30,6 +30,7 @@ func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (mark
 			a.noteReceipt(e, receipt)
 			if receipt.Result.Taken() {
 				a.follow(e)
+				a.followUsers(e)
 				a.recordBegin(e)
 				a.recordClock(e, report.Source.Worker)
 				taken = append(taken, e)

@@ -76,8 +76,8 @@ func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
 			Final: account.Final, Closed: account.Closed && !account.Final,
 		}
 		if stream.Attempt > 1 {
-			_, a.Elapsed = j.accounting.Elapsed(stream, j.now.Time)
-			a.Ahead = j.accounting.Ahead(stream)
+			plan, elapsed := j.accounting.Elapsed(stream, j.now.Time)
+			a.Elapsed, a.Ahead, a.Done = elapsed, j.accounting.Ahead(stream), plan.Done
 		}
 		if a.Closed {
 			a.Next, a.Left = j.mayHaveSuccessor(stream)

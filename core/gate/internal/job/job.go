@@ -190,7 +190,7 @@ func outline(spec protocol.JobSpec) *protocol.JobSpec {
 			target.Iteration = &load.Iteration{}
 			for _, s := range iteration.Steps {
 				target.Iteration.Steps = append(target.Iteration.Steps,
-					load.Step{Name: s.Name, Once: s.Once, Tags: s.Tags})
+					load.Step{Name: s.Name, Once: s.Once, Every: s.Every, Tags: s.Tags})
 			}
 		}
 		spec.Workflows[i].Target = target

@@ -88,11 +88,13 @@ func (j *Job) mayHaveSuccessor(stream stats.Stream) (may bool, left time.Duratio
 		int(stream.Shard) >= len(x.attempts) || x.attempts[stream.Shard] != uint64(stream.Attempt) {
 		return false, 0
 	}
-	edition, _ := x.spec.Needs()
+	plan, elapsed := j.accounting.ResumeAt(stream, j.now.Time)
+	remainder := x.spec
+	remainder.Plan.Done = plan.Done
+	edition, _ := remainder.Needs()
 	if m := j.now.Managers[stream.Datacenter]; m.Incarnation != 0 && m.Edition < edition {
 		return false, 0 // the new manager is too old to understand the workflow, and would run a different load
 	}
-	plan, elapsed := j.accounting.ResumeAt(stream, j.now.Time)
 	if !plan.HasRest(elapsed) {
 		return false, 0
 	}
@@ -136,7 +138,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 func (j *Job) nextOpened(next stats.Stream) *protocol.NextOpened {
 	plan, elapsed := j.accounting.Elapsed(next, j.now.Time)
 	opened := &protocol.NextOpened{Attempt: next.Attempt, Elapsed: elapsed}
-	if plan.Changed() {
+	if plan.Changed() || plan.Done != "" {
 		opened.Plan, opened.Ahead = &plan, j.accounting.Ahead(next)
 	}
 	return opened

@@ -162,15 +162,19 @@ func (j *Job) plans() (plans []stats.Plan) {
 			Uncounted: x.spec.Plan.Uncounted(), NotRun: w.phase == phaseDecided && !x.isOpened(),
 		}
 		if x.split == nil {
+			j.accounting.PlanUsers(&plan, x.spec.Plan, stats.Stream{})
 			plans = append(plans, plan)
 			continue
 		}
 		for _, shard := range x.split.Shards {
 			plan := plan
 			plan.Shard, plan.Arrivals = shard.Shard, shard.Plan.Arrivals()
+			var last stats.Stream
 			if int(shard.Shard) < len(x.attempts) {
-				j.accounting.Replan(&plan, x.stream(int(shard.Shard)))
+				last = x.stream(int(shard.Shard))
+				j.accounting.Replan(&plan, last)
 			}
+			j.accounting.PlanUsers(&plan, shard.Plan, last)
 			plans = append(plans, plan)
 		}
 	}

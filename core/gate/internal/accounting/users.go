@@ -1,0 +1,78 @@
+package accounting
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/internal/progress"
+	"github.com/windtunnel/windtunnel/core/internal/usertime"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// followUsers records how far the users of an attempt have come, as an applied entry reports.
+func (a *Accounting) followUsers(e *stats.Entry) {
+	i, found := a.openings.search(e.Stream)
+	if !found || !a.openings[i].plan.Closed {
+		return
+	}
+	o, f := &a.openings[i], &e.Followed
+	o.followed.Done = f.Done
+	if !o.plan.Uncounted() {
+		return
+	}
+	reached := f.Reached
+	if reached == 0 { // an older worker or manager reports only the window
+		reached = o.from + a.config.Windows.End(e.K).Sub(a.clock.at(o.at))
+	}
+	o.followed.Reached = max(o.followed.Reached, reached)
+	o.followed.Stalled = max(o.followed.Stalled, f.Stalled)
+	o.followed.LongestStall = max(o.followed.LongestStall, f.LongestStall)
+}
+
+// PlanUsers sets the user time of a shard with a plan, given its last attempt. That is attempt 0 if none was opened.
+// Time is lost from the last entry of a closed attempt until its successor begins. A first attempt loses none by a late
+// start, because the plan begins with it.
+func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream) {
+	if !plan.Uncounted() {
+		return
+	}
+	if o := a.openings.of(last); o.plan.Closed {
+		plan = o.plan // with its changes
+	}
+	p.UserTime = usertime.Between(plan, 0, plan.Duration)
+	if p.NotRun {
+		p.UserTimeLost = p.UserTime
+	}
+	resumed := plan.Duration
+	for stream := last; stream.Attempt > 0; stream.Attempt-- {
+		o, account := a.openings.of(stream), a.Of(stream)
+		p.UserTimeStalled += min(o.followed.Stalled, p.UserTime)
+		p.LongestStall = max(p.LongestStall, o.followed.LongestStall)
+		began := max(o.from, o.began)
+		isKnown := o.followed.Reached > 0 || account.Last == 0 // an older gate has not stored it
+		if account.Closed && !account.Final && isKnown {
+			p.UserTimeLost += usertime.Between(plan, max(began, o.followed.Reached), resumed)
+		}
+		resumed = began
+	}
+}
+
+// resumeUsers returns the plan for the successor of a closed attempt with users. Users with a number of iterations can
+// continue only if their worker has said how many each has started. Otherwise some iterations would be run twice.
+func (a *Accounting) resumeUsers(stream stats.Stream, elapsed time.Duration) (load.Plan, time.Duration) {
+	o, account := a.openings.of(stream), a.Of(stream)
+	plan := o.plan
+	if plan.Uncounted() {
+		return plan, elapsed
+	}
+	if o.followed.Done != "" {
+		plan.Done = o.followed.Done
+	}
+	done, ok := progress.Decode(plan.Done, plan.Users(), plan.Iterations)
+	started := o.plan.Before(o.from) + account.Applied.Planned() + account.Refused.Planned()
+	if !ok || !account.Answered || done.Sum() != started {
+		return o.plan, plan.Duration
+	}
+	plan.Done = done.Encode()
+	return plan, elapsed
+}

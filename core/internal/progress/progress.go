@@ -1,0 +1,46 @@
+// Package progress counts the iterations that each user of a shard has started, so that a successor on another worker
+// runs exactly the remaining ones. Messages carry the counts as load.Plan.Done.
+package progress
+
+import "encoding/binary"
+
+// Edition is the first protocol.Edition whose nodes understand these counts.
+const Edition = 5
+
+// Users has the number of iterations of each user.
+type Users []uint32
+
+// Encode returns the counts as a sequence of varints.
+func (u Users) Encode() string {
+	var text []byte
+	for _, n := range u {
+		text = binary.AppendUvarint(text, uint64(n))
+	}
+	return string(text)
+}
+
+// Decode returns the counts of some users who each have at most limit iterations. With an empty text, all counts are 0.
+// ok is false if the text has other counts than such ones.
+func Decode(text string, users uint64, limit uint32) (u Users, ok bool) {
+	u = make(Users, users)
+	if text == "" {
+		return u, true
+	}
+	rest := []byte(text)
+	for i := range u {
+		n, size := binary.Uvarint(rest)
+		if size <= 0 || n > uint64(limit) {
+			return u, false
+		}
+		u[i], rest = uint32(n), rest[size:]
+	}
+	return u, len(rest) == 0
+}
+
+// Sum returns the iterations of all users.
+func (u Users) Sum() (sum uint64) {
+	for _, n := range u {
+		sum += uint64(n)
+	}
+	return sum
+}

@@ -1,0 +1,81 @@
+// Package stall records when a worker stood still, as after Ctrl-Z, in a suspended machine or without CPU time.
+//
+// A response that arrives during a stall is read only afterwards, so its time says little about the target. A late
+// request reveals a stall only if one is due meanwhile, and users who wait for their responses have none due.
+package stall
+
+import (
+	"iter"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+const (
+	// MaxInterval is the longest time for which a beat may be planned ahead. A stall between two beats goes unnoticed.
+	MaxInterval = time.Second
+	// maxLate is how late a beat may be without a stall.
+	maxLate = 100 * time.Millisecond
+	// maxKept bounds the stalls that a Log keeps. It forgets the oldest.
+	maxKept = 1024
+)
+
+// Span is a stall. It began after the beat at From and before the next one was Due, and lasted until To.
+type Span struct{ From, Due, To core.Instant }
+
+// Log has the recent stalls. One task calls Beat, and any number may call the other methods. A Log that has had no beat
+// has no stalls.
+type Log struct{ state atomic.Pointer[state] }
+
+// state is immutable.
+type state struct {
+	beat, due core.Instant // the last beat, and the next one
+	stalls    []Span       // the oldest first
+}
+
+// Beat records that the process runs at an instant, and that the next beat is due after next at the latest.
+func (l *Log) Beat(now core.Instant, next time.Duration) {
+	s := &state{beat: now, due: now.Add(next)}
+	if last := l.state.Load(); last != nil {
+		s.stalls = last.stalls
+		if now.Sub(last.due) > maxLate {
+			s.stalls = slices.Concat(s.stalls[max(len(s.stalls)+1-maxKept, 0):], []Span{{last.beat, last.due, now}})
+		}
+	}
+	l.state.Store(s)
+}
+
+// Between iterates over the parts of stalls that lie between two instants, the newest first. to must not be in the
+// future. A stall counts before its closing beat, because any task may be the first to run after it.
+func (l *Log) Between(from, to core.Instant) iter.Seq[Span] {
+	return func(yield func(Span) bool) {
+		yieldPart := func(s Span) bool {
+			return s.From >= to || yield(Span{max(s.From, from), min(max(s.Due, from), to), min(s.To, to)})
+		}
+		s := l.state.Load()
+		if s == nil || to.Sub(s.due) > maxLate && !yieldPart(Span{s.beat, s.due, to}) {
+			return
+		}
+		for _, stall := range slices.Backward(s.stalls) {
+			if stall.To <= from || !yieldPart(stall) {
+				return
+			}
+		}
+	}
+}
+
+// Overlap returns for how long at most the process stood still while a request was in flight. A short request has not
+// waited for the end of a stall, so most requests need no look at the log.
+func (l *Log) Overlap(sent, ended core.Instant) (sum time.Duration) {
+	if ended.Sub(sent) <= maxLate {
+		return 0
+	}
+	for s := range l.Between(sent, ended) {
+		if s.To > s.Due { // otherwise the request has ended before the stall began
+			sum += s.To.Sub(s.From)
+		}
+	}
+	return sum
+}

@@ -1,0 +1,62 @@
+package worker
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/progress"
+	"github.com/windtunnel/windtunnel/core/internal/usertime"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// minUserStall is the shortest stall in which users count as not running. Shorter stalls are usual on a busy machine,
+// and only make the times of the requests in flight uncertain.
+const minUserStall = time.Second
+
+// users is how far the users of an attempt have come. The gate needs that to notice users who do not run, and to have a
+// successor continue.
+type users struct {
+	through      core.Instant // of planClock; the fields below include everything before it
+	stalled      uint64       // user-milliseconds
+	longestStall time.Duration
+
+	// started is nil unless the users have a number of iterations. The engine owns it until it has returned.
+	started progress.Users
+}
+
+// watchUsers prepares to follow the users of an assignment, if it has any.
+func (a *attempt) watchUsers(assignment *load.Assignment) {
+	a.users.through = a.began
+	if plan := &assignment.Plan; plan.Iterations > 0 {
+		a.users.started, _ = progress.Decode(plan.Done, plan.Users(), plan.Iterations) // the plan is valid
+		assignment.Started = func(user uint32) { a.users.started[user]++ }
+	}
+}
+
+// followed returns how the attempt has followed its plan until now, an instant of planClock.
+func (a *attempt) followed(now core.Instant) stats.Followed {
+	f, u := a.changes.following(), &a.users
+	if !a.run.Plan.Uncounted() {
+		return f
+	}
+	elapsed := func(at core.Instant) time.Duration { return a.run.Elapsed + at.Sub(a.began) }
+	for s := range a.tally.Stalls.Between(u.through, now) {
+		if length := s.To.Sub(s.Due); length >= minUserStall {
+			plan, _ := a.followedPlan()
+			u.stalled += usertime.Between(plan, elapsed(s.Due), elapsed(s.To))
+			u.longestStall = max(u.longestStall, length)
+		}
+	}
+	u.through = now
+	f.Reached, f.Stalled, f.LongestStall = elapsed(now), u.stalled, u.longestStall
+	return f
+}
+
+// leaveRemainder cuts the last entry of an attempt whose plan a successor may continue.
+func (a *attempt) leaveRemainder(now core.Instant) {
+	f := a.followed(now)
+	f.Done = a.users.started.Encode()
+	a.outbox.Follow(f)
+	a.outbox.Leave(time.Duration(now))
+}
