@@ -22,6 +22,7 @@ import (
 const (
 	causeCompleted = "completed"
 	causePanic     = "the function panicked"
+	causeTimeout   = "timeout of the function, outside of user.HTTP"
 	causeNoRow     = "no row of the data file is left"
 	causeAbandoned = "the function ended before the answer"
 )
@@ -50,10 +51,8 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 		defer opened.Close()
 		table = opened
 	}
-	connections := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: a.InFlight(),
-	}
-	defer connections.CloseIdleConnections()
+	settings := newSettings(a.Target, a.InFlight())
+	defer settings.connections.CloseIdleConnections()
 	// Not a child of ctx: iterations in flight when ctx ends still get the drain time.
 	flying, abandon := context.WithCancel(context.Background())
 	defer abandon()
@@ -68,7 +67,7 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 		}
 		user.Iteration, user.State = arrival.Number, own.state
 		if recorder != nil {
-			user.requests = &requests{env: env, to: recorder, explains: explains}
+			user.requests = &requests{env: env, to: recorder, explains: explains, checks: &settings.checks}
 		}
 		if table != nil {
 			cause := causeNoRow
@@ -91,16 +90,27 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 		if own.jar == nil {
 			own.jar = newJar()
 		}
-		limited, cancel := context.WithTimeout(flying, a.Target.Timeout)
-		defer cancel()
-		user.HTTP = newClient(bound{limited, connections, user.requests}, own.jar)
-		sample := load.Sample{Planned: arrival.Planned, Sent: env.Now()}
-		err := e.call(limited, &user)
-		own.state = user.State
-		sample.End = env.Now()
-		judge(limited, err, &sample)
+		running, end := context.WithCancel(flying)
+		defer end()
+		user.HTTP = settings.newClient(&bound{running, settings, settings.headersOf(&user), user.requests}, own.jar)
+		sample := e.iterate(running, &user, a.Target.Timeout)
+		own.state, sample.Planned = user.State, arrival.Planned
 		user.requests.done(to, sample)
 	}, abandon)
+}
+
+// iterate runs the function for a user, and returns how it ended.
+func (e engine) iterate(ctx context.Context, user *User, timeout time.Duration) load.Sample {
+	limited := newLimit(ctx, timeout)
+	defer limited.timer.Stop()
+	if user.requests != nil {
+		user.requests.limit = limited
+	}
+	sample := load.Sample{Sent: user.env.Now()}
+	err := e.call(limited, user)
+	sample.End = user.env.Now()
+	judge(limited, err, &sample)
+	return sample
 }
 
 // session is what a user of a closed plan keeps from one iteration to the next.
@@ -130,7 +140,7 @@ func (e engine) call(ctx context.Context, user *User) error {
 	return <-ended
 }
 
-// judge records how a function ended.
+// judge records how a function, a step or a request ended.
 func judge(ctx context.Context, err error, sample *load.Sample) {
 	var refused *url.Error
 	var system syscall.Errno
@@ -141,8 +151,10 @@ func judge(ctx context.Context, err error, sample *load.Sample) {
 	switch {
 	case err == nil:
 		sample.Outcome, sample.Cause = stats.OK, causeCompleted
-	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+	case errors.Is(err, timeoutError{}):
 		sample.Outcome, sample.Cause = stats.Unknown, load.CauseTimeout
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		sample.Outcome, sample.Cause = stats.Unknown, causeTimeout
 	case ctx.Err() != nil:
 		sample.Outcome, sample.Cause = stats.Interrupted, load.CauseStopped
 	case errors.Is(err, errPanic):

@@ -6,7 +6,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/load"
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
-	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // excerpt is the beginning of a response's body, as far as the function has read it.
@@ -29,12 +28,11 @@ func (e *excerpt) Read(p []byte) (int, error) {
 
 // keepBody keeps what the function reads of a response that will be shown as a failure.
 func (r *requests) keepBody(e *exchange, answer *http.Response) {
-	if r.explains == nil || answer.StatusCode < http.StatusBadRequest ||
-		!r.explains.WantsExchange("", stats.Failed, answer.StatusCode, "") {
-		return
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.explains == nil || !r.explains.WantsExchange("", e.Outcome, e.Status, e.Cause) {
+		return
+	}
 	e.body = &excerpt{ReadCloser: answer.Body, requests: r}
 	answer.Body = e.body
 }

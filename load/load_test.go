@@ -144,7 +144,7 @@ func TestHowAFunctionEndsIsCounted(t *testing.T) {
 		return nil
 	})
 	require.Equal(t, map[string]uint64{
-		"sold out": 10, causePanic: 10, load.CauseTimeout: 10, "connection refused": 10, causeCompleted: 9,
+		"sold out": 10, causePanic: 10, causeTimeout: 10, "connection refused": 10, causeCompleted: 9,
 		errGone.Error(): 1,
 	}, causes(got.Causes))
 	require.EqualValues(t, 10, got.Counts.Unknown)

@@ -2,9 +2,11 @@ package load
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"sync"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -20,6 +22,8 @@ type requests struct {
 	env      core.Env
 	to       load.RequestRecorder
 	explains load.ExchangeRecorder // nil if the recorder wants no exchanges
+	checks   *checks
+	limit    *limit
 
 	mu     sync.Mutex // a function may send requests from several goroutines
 	open   []*exchange
@@ -27,6 +31,9 @@ type requests struct {
 	counts int // requests that were recorded
 	failed bool
 	ended  bool // the iteration has ended: what still runs is not counted
+
+	usesHTTP    bool      // the function has called User.HTTP
+	lastFailure *exchange // the latest of the recorded requests of User.HTTP that have failed
 }
 
 // exchange is one request of User.HTTP, with the redirects that it follows.
@@ -36,67 +43,94 @@ type exchange struct {
 	answer   *http.Response
 	body     *excerpt // of the response; nil if it is not kept
 	finished bool     // the response was read
+	number   int      // the value of requests.sent after its start
 }
 
-// start counts a request that is being sent. It returns the exchange that it belongs to.
-func (r *requests) start(request *http.Request) *exchange {
+// start counts a request that is being sent. It returns the exchange that it belongs to, and what is left of the
+// timeout. The exchange is nil if the function's own time is over, so that the request is not sent.
+func (r *requests) start(request *http.Request) (*exchange, time.Duration) {
 	now := r.env.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.usesHTTP = true
+	if r.hasExpired() && request.Context().Err() != nil {
+		return nil, 0
+	}
+	r.limit.suspend()
 	r.sent++
 	if request.Response != nil { // the request follows a redirect
 		for _, e := range r.open {
 			if e.answer == request.Response {
 				e.Followed++
-				e.finished, e.request = false, request
-				return e
+				e.finished, e.request, e.body = false, request, nil
+				return e, r.wait(e, 0)
 			}
 		}
 	}
 	r.recordFinished()
-	e := &exchange{Sample: load.Sample{Planned: now, Sent: now, Counted: true}, request: request}
+	e := &exchange{Sample: load.Sample{Planned: now, Sent: now, Counted: true}, request: request, number: r.sent}
 	r.open = append(r.open, e)
 	if !r.ended {
 		r.to.Sending("")
 	}
-	return e
+	return e, r.limit.timeout
 }
 
-// answered records the header of a response, or why there is none.
-func (r *requests) answered(ctx context.Context, e *exchange, answer *http.Response, err error) {
-	now := r.env.Now()
+// hasExpired reports whether the function has used up its own time.
+func (r *requests) hasExpired() bool { return errors.Is(r.limit.Err(), context.DeadlineExceeded) }
+
+// wait adds to the time of a request, and returns what is left of its timeout. Called under the lock.
+func (r *requests) wait(e *exchange, d time.Duration) (left time.Duration) {
+	e.End = max(e.End, e.Sent).Add(d)
+	r.checks.judgeTime(&e.Sample)
+	return r.limit.timeout - e.End.Sub(e.Sent)
+}
+
+// answered records the header of a response, or why there is none, after a wait. It returns what is left of the
+// timeout.
+func (r *requests) answered(
+	ctx context.Context, e *exchange, waited time.Duration, answer *http.Response, err error,
+) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	e.End, e.answer = now, answer
+	e.answer, e.finished = answer, err != nil
 	if err != nil {
+		e.Status = 0
 		judge(ctx, err, &e.Sample)
-		e.finished = true
-		return
+	} else {
+		r.checks.judgeHeader(&e.Sample, answer)
 	}
-	e.Status, e.Outcome = answer.StatusCode, stats.OK
-	if answer.StatusCode >= http.StatusBadRequest {
-		e.Outcome = stats.Failed
-	}
+	return r.wait(e, waited)
 }
 
-// read records that the body of a response was read, or closed.
-func (r *requests) read(e *exchange) {
-	now := r.env.Now()
+// read records a wait for the body of a response, and returns what is left of the timeout. err is io.EOF if the body
+// was read to its end, or closed.
+func (r *requests) read(ctx context.Context, e *exchange, waited time.Duration, err error) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !e.finished {
-		e.End, e.finished = now, true
+	if e.finished {
+		return r.limit.timeout
 	}
+	e.finished = err != nil
+	// A function may cancel a response that it does not need to its end, such as a stream of events.
+	isDropped := errors.Is(err, context.Canceled) && ctx.Err() == nil
+	if err != nil && !errors.Is(err, io.EOF) && !isDropped && e.Outcome == stats.OK {
+		judge(ctx, err, &e.Sample)
+	}
+	return r.wait(e, waited)
 }
 
 // recordFinished records the requests that have ended. Called under the lock.
 func (r *requests) recordFinished() {
 	rest := r.open[:0]
 	for _, e := range r.open {
-		if e.finished {
-			r.record(r.explain(e))
-		} else {
+		if !e.finished {
 			rest = append(rest, e)
+			continue
+		}
+		r.record(r.explain(e))
+		if e.Outcome != stats.OK && (r.lastFailure == nil || e.number > r.lastFailure.number) {
+			r.lastFailure = e
 		}
 	}
 	r.open = rest
@@ -120,28 +154,50 @@ func (r *requests) soFar() int {
 }
 
 // step records the end of a step. before is the number of requests that User.HTTP had sent when the step began. A step
-// that has sent no such request counts as one request itself.
+// that has sent no such request counts as one request itself. Any other step fails if one of its requests has.
 func (r *requests) step(name string, before int, s load.Sample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ended {
 		return
 	}
-	r.to.Step(name, s)
 	if r.sent == before {
+		if s.Cause == causeTimeout && !r.usesHTTP {
+			s.Cause = load.CauseTimeout
+		}
+		r.to.Step(name, s)
 		r.record(s)
 		return
 	}
 	r.blame(s)
+	if e := r.failedSince(before); e != nil && s.Outcome == stats.OK {
+		s.Outcome, s.Status, s.Cause, s.Err = e.Outcome, e.Status, e.Cause, e.Err
+	}
+	r.to.Step(name, s)
+}
+
+// failedSince returns a request that has failed, and was sent after a number of others, or nil. Called under the lock.
+func (r *requests) failedSince(before int) *exchange {
+	for _, e := range r.open {
+		if e.number > before && e.Outcome != stats.OK {
+			return e
+		}
+	}
+	if e := r.lastFailure; e != nil && e.number > before {
+		return e
+	}
+	return nil
 }
 
 // blame gives the latest request the failure s of the function, which has found the response wrong. It does nothing if
 // a request has already failed. Called under the lock.
 func (r *requests) blame(s load.Sample) {
 	for _, e := range r.open {
-		r.failed = r.failed || e.finished && e.Outcome != stats.OK
+		r.failed = r.failed || e.Outcome != stats.OK
 	}
-	if last := len(r.open) - 1; s.Outcome != stats.OK && !r.failed && last >= 0 {
+	// If the load was stopped while the function was thinking, its latest request has still had a good response.
+	isWrong := s.Outcome != stats.OK && s.Outcome != stats.Interrupted
+	if last := len(r.open) - 1; isWrong && !r.failed && last >= 0 {
 		e := &r.open[last].Sample
 		e.Outcome, e.Status, e.Cause, e.Err = s.Outcome, 0, s.Cause, s.Err
 		r.failed = true
@@ -164,6 +220,9 @@ func (r *requests) end(whole load.Sample) {
 	for _, e := range r.open {
 		if e.End == 0 { // a goroutine of the function still waits for the response
 			e.End, e.Outcome, e.Cause = whole.End, stats.Unknown, causeAbandoned
+			if whole.Outcome == stats.Interrupted {
+				e.Outcome, e.Cause = whole.Outcome, whole.Cause
+			}
 		}
 		r.record(r.explain(e))
 	}
@@ -171,57 +230,4 @@ func (r *requests) end(whole load.Sample) {
 		r.record(whole)
 	}
 	r.ended, r.open = true, nil
-}
-
-// bound is an http.RoundTripper that counts requests, and cancels them when their iteration ends. That includes
-// requests without the iteration's context, as from HTTP.Get.
-type bound struct {
-	iteration context.Context
-	next      http.RoundTripper
-	requests  *requests // nil: they are not counted
-}
-
-func (b bound) RoundTrip(r *http.Request) (*http.Response, error) {
-	ctx, cancel := context.WithCancel(r.Context())
-	context.AfterFunc(b.iteration, cancel) // the iteration's context always ends
-	if b.requests == nil {
-		return b.next.RoundTrip(r.WithContext(ctx))
-	}
-	e := b.requests.start(r)
-	answer, err := b.next.RoundTrip(r.WithContext(ctx))
-	if err == nil {
-		b.requests.keepBody(e, answer)
-		answer.Body = withEnd(answer.Body, func() { b.requests.read(e) })
-	}
-	b.requests.answered(b.iteration, e, answer, err)
-	return answer, err
-}
-
-// countedBody is the body of a response. It reports when it was read or closed.
-type countedBody struct {
-	io.ReadCloser
-	ended func()
-}
-
-// withEnd wraps a body to call ended when it is read to its end or closed. A writable body, as after a protocol
-// upgrade, is returned unwrapped, and ended is called at once.
-func withEnd(body io.ReadCloser, ended func()) io.ReadCloser {
-	if _, writes := body.(io.Writer); writes {
-		ended()
-		return body
-	}
-	return &countedBody{body, ended}
-}
-
-func (b *countedBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if err != nil {
-		b.ended()
-	}
-	return n, err
-}
-
-func (b *countedBody) Close() error {
-	b.ended()
-	return b.ReadCloser.Close()
 }

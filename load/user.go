@@ -10,8 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/rows"
 )
 
-// Function is what one user does in one iteration. ctx ends at the workflow's timeout, and when the load is stopped.
-// Many iterations run at once, each with a user of its own.
+// Function is what one user does in one iteration. Many iterations run at once, each with a user of its own.
+//
+// ctx ends when the load is stopped. It also ends if the function or one of its steps runs for the workflow's timeout
+// before it uses User.HTTP or another step. Each request of User.HTTP has that timeout, too, and the time between
+// requests and steps is not limited by it.
 type Function func(ctx context.Context, user *User) error
 
 // User is the user of an iteration. Only the goroutine of the iteration may use it. With a rate, each iteration has a
@@ -20,7 +23,8 @@ type User struct {
 	// Iteration is the number of the iteration over all workers, from 0. No other iteration of the workflow has it.
 	Iteration uint64
 	// HTTP is a client with a cookie jar of its own. All users share the connections. After a redirect to another
-	// scheme, host or port, it does not send headers like Authorization.
+	// scheme, host or port, it does not send headers like Authorization. The workflow's settings of connections apply to
+	// it, as do its headers, its timeout and its checks of status, headers and time.
 	HTTP *http.Client
 	// State is what the user's last iteration has left here, such as the token of a login. It is nil in the first one.
 	State any
@@ -46,13 +50,16 @@ func (u *User) Value(column string) string {
 }
 
 // Step runs a part of the iteration, and counts it under a name, with response times and causes of its own. It returns
-// what do returns. A workflow may have up to 32 names.
+// what do returns. The step counts as failed if do returns an error, or one of its requests fails. A workflow may have
+// up to 32 names.
 func (u *User) Step(ctx context.Context, name string, do func(ctx context.Context) error) error {
 	if u.requests == nil {
 		return do(ctx)
 	}
 	start, before := u.env.Now(), u.requests.soFar()
+	u.requests.limit.restart()
 	err := do(ctx)
+	u.requests.limit.suspend()
 	sample := load.Sample{Planned: start, Sent: start, End: u.env.Now()}
 	judge(ctx, err, &sample)
 	u.requests.step(name, before, sample)
@@ -62,10 +69,10 @@ func (u *User) Step(ctx context.Context, name string, do func(ctx context.Contex
 // Try runs one iteration of a function against a target, like "http://127.0.0.1:8080", without a cluster and without
 // counting it: for tests of the function.
 func Try(ctx context.Context, target string, function Function) error {
-	connections := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true}
-	defer connections.CloseIdleConnections()
+	settings := newSettings(load.Target{URL: target}, 0)
+	defer settings.connections.CloseIdleConnections()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	user := &User{base: target, HTTP: newClient(bound{ctx, connections, nil}, newJar())}
+	user := &User{base: target, HTTP: settings.newClient(&bound{iteration: ctx, settings: settings}, newJar())}
 	return engine{function: function}.call(ctx, user)
 }

@@ -1,0 +1,95 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+// timeoutError ends a request of User.HTTP that has used up the workflow's timeout.
+type timeoutError struct{}
+
+func (timeoutError) Error() string { return "no response within http.timeout" }
+func (timeoutError) Timeout() bool { return true }
+func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
+
+// bound is the http.RoundTripper of one iteration. It applies the workflow's settings, counts requests, and cancels
+// them when the iteration ends. That includes requests without the iteration's context, as from HTTP.Get.
+type bound struct {
+	iteration context.Context
+	settings  *settings
+	headers   []load.Header
+	requests  *requests // nil: they are not counted, and have no timeout
+}
+
+// RoundTrip implements http.RoundTripper.
+func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(original.Context())
+	context.AfterFunc(b.iteration, func() { cancel(nil) }) // the iteration's context always ends
+	r := original.WithContext(ctx)
+	b.settings.addHeaders(r, b.headers)
+	if b.requests == nil {
+		return b.settings.connections.RoundTrip(r)
+	}
+	e, left := b.requests.start(r)
+	if e == nil { // the request's context has ended, so the transport only closes its body
+		return b.settings.connections.RoundTrip(r)
+	}
+	w := &waiter{bound: b, ctx: ctx, exchange: e, timer: time.AfterFunc(left, func() { cancel(timeoutError{}) })}
+	began := b.requests.env.Now()
+	answer, err := b.settings.connections.RoundTrip(r)
+	w.timer.Stop()
+	err = w.explain(err)
+	w.left = b.requests.answered(b.iteration, e, b.requests.env.Now().Sub(began), answer, err)
+	if err != nil {
+		return nil, err
+	}
+	if _, isUpgraded := answer.Body.(io.Writer); isUpgraded { // another protocol follows
+		b.requests.read(b.iteration, e, 0, io.EOF)
+		b.requests.limit.restart()
+		return answer, nil
+	}
+	b.requests.keepBody(e, answer)
+	w.body, answer.Body = answer.Body, w
+	return answer, nil
+}
+
+// waiter is the body of a response. The request's time and its timeout run only while the function waits for the
+// target, and not while it thinks with the body still open.
+type waiter struct {
+	*bound
+	ctx      context.Context // of the request
+	exchange *exchange
+	body     io.ReadCloser
+	timer    *time.Timer   // cancels the request
+	left     time.Duration // of the timeout
+}
+
+// Read implements io.Reader.
+func (w *waiter) Read(p []byte) (int, error) {
+	began := w.requests.env.Now()
+	w.timer.Reset(w.left)
+	n, err := w.body.Read(p)
+	w.timer.Stop()
+	err = w.explain(err)
+	w.left = w.requests.read(w.iteration, w.exchange, w.requests.env.Now().Sub(began), err)
+	return n, err
+}
+
+// Close implements io.Closer.
+func (w *waiter) Close() error {
+	w.requests.read(w.iteration, w.exchange, 0, io.EOF)
+	return w.body.Close()
+}
+
+// explain returns a timeoutError in place of the error that the timeout has caused.
+func (w *waiter) explain(err error) error {
+	if err != nil && !errors.Is(err, io.EOF) && errors.Is(context.Cause(w.ctx), timeoutError{}) {
+		return timeoutError{}
+	}
+	return err
+}
