@@ -59,7 +59,7 @@ func ParseCondition(text string) (c threshold.Condition, err error) {
 		return c, errors.New("must be a figure, < or >, and a limit, like p95 < 400ms or error_rate < 1%")
 	}
 	name, limit := parts[1], strings.TrimSpace(parts[4])
-	if c.Figure, c.Quantile, err = parseFigure(name); err != nil {
+	if err := parseName(&c, name); err != nil {
 		return c, err
 	}
 	c.Selector = strings.TrimSpace(parts[2])
@@ -73,14 +73,28 @@ func ParseCondition(text string) (c threshold.Condition, err error) {
 	return c, checkPossible(&c)
 }
 
-func parseFigure(name string) (threshold.Figure, float64, error) {
+// iterationPrefix turns a figure of response times into one of the times of whole iterations.
+const iterationPrefix = "iteration_"
+
+// parseName sets the figure of a condition.
+func parseName(c *threshold.Condition, name string) (err error) {
 	plain := strings.ToLower(name)
+	if ours, known := otherFigures[plain]; known {
+		return fmt.Errorf("%s: write %s", name, ours)
+	}
+	plain, c.Iteration = strings.CutPrefix(plain, iterationPrefix)
+	c.Figure, c.Quantile, err = parseFigure(name, plain)
+	if c.Iteration && (err != nil || c.Figure != threshold.Quantile && c.Figure != threshold.Mean) {
+		return fmt.Errorf("%s: must be a time of iterations, like iteration_p95, iteration_avg or iteration_max", name)
+	}
+	return err
+}
+
+// parseFigure parses plain, which is the figure in a name, in lower case.
+func parseFigure(name, plain string) (threshold.Figure, float64, error) {
 	if parts := quantileForm.FindStringSubmatch(plain); parts != nil {
 		share, err := strconv.ParseFloat(parts[1]+"e-2", 64) // exactly 0.999 for p99.9
 		return threshold.Quantile, share, err
-	}
-	if ours, known := otherFigures[plain]; known {
-		return 0, 0, fmt.Errorf("%s: write %s", name, ours)
 	}
 	var known []string
 	for _, f := range figures {

@@ -99,7 +99,7 @@ func TestMistakesInIterationsAreExplained(t *testing.T) {
 		},
 		{"steps: [{http: {url: /}}]", "steps[0].name: missing"},
 		{"steps: [{name: a}, {name: a}]", `steps.name: "a": must be another name`},
-		{"steps: [{name: a, rate: 1/s}]", "steps[0].rate: unknown key: must be one of pause, once, name, tags"},
+		{"steps: [{name: a, rate: 1/s}]", "steps[0].rate: unknown key: must be one of pause, once, every, name, tags"},
 		{
 			"steps: [{name: a, http: {url: '/${b}'}}]",
 			`steps[0].http.url: ${b}: no step before this one provides "b"`,

@@ -74,7 +74,7 @@ func (j *Job) resolveConditions() error {
 			err = cmp.Or(j.checkStep(t.Conditions[i].Of), t.Conditions[i].FindTagged(j.tags()))
 		}
 		if err == nil {
-			err = j.checkCounted(&t.Conditions[i])
+			err = cmp.Or(j.checkIterations(&t.Conditions[i]), j.checkCounted(&t.Conditions[i]))
 		}
 		if err != nil {
 			return &jobspec.Error{Field: fmt.Sprintf("thresholds.require[%d]", i), Text: err.Error()}
@@ -83,6 +83,17 @@ func (j *Job) resolveConditions() error {
 	if load := jobspec.LoadDuration(j.Spec.Workflows); t.WarmUp >= load && len(t.Conditions) > 0 {
 		return &jobspec.Error{Field: "warm_up", Text: fmt.Sprintf("%s: must be shorter than the load: %s",
 			jobspec.FormatDuration(t.WarmUp), jobspec.FormatDuration(load))}
+	}
+	return nil
+}
+
+// checkIterations returns an error if a condition is about the time of iterations, and its part has none.
+func (j *Job) checkIterations(c *threshold.Condition) error {
+	iterates := func(w protocol.WorkflowSpec) bool {
+		return w.HasIterations() && (c.Of.Workflow == "" || c.Of.Workflow == w.Name)
+	}
+	if c.Iteration && !slices.ContainsFunc(j.Spec.Workflows, iterates) {
+		return fmt.Errorf("%s: needs a workflow with steps or a function: leave out %s", c.Name, iterationPrefix)
 	}
 	return nil
 }

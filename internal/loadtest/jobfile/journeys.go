@@ -69,7 +69,7 @@ func validateSteps(spec protocol.JobSpec, workflow int, all *load.Iteration) err
 // onlyStep returns an iteration that ends with one of the steps. The earlier ones only provide its values.
 func onlyStep(all *load.Iteration, n int) *load.Iteration {
 	one, step := *all, all.Steps[n]
-	one.Steps, step.Once = nil, false
+	one.Steps, step.Once, step.Every = nil, false, 0
 	for _, name := range step.Target.IterationPlaceholders() {
 		provider := slices.IndexFunc(all.Steps[:n], func(s load.Step) bool {
 			return (&load.Iteration{Steps: []load.Step{s}}).ProvidedBefore(1, name)

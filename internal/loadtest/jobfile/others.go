@@ -23,5 +23,5 @@ const neededUsers = "leave it out: a rate has as many requests in flight as it n
 // otherFigures say what to write for the metrics of k6.
 var otherFigures = map[string]string{
 	"http_req_duration": "p95 < 400ms", "http_req_failed": "error_rate < 1%", "http_reqs": "rate > 95%",
-	"checks": "success_rate > 99%",
+	"checks": "success_rate > 99%", "iteration_duration": "iteration_p95 < 5s",
 }

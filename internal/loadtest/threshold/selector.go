@@ -51,6 +51,9 @@ func (c *Condition) Resolve(workflows, datacenters []string) error {
 			tags++
 		}
 	}
+	if c.Iteration && (tags > 0 || c.Of.Step != "") {
+		return fmt.Errorf("{%s}: an iteration has all steps: name a workflow or a datacenter", c.Selector)
+	}
 	if tags > 1 || tags > 0 && c.Of.Step != "" {
 		return fmt.Errorf("{%s}: must have at most one tag or one step", c.Selector)
 	}

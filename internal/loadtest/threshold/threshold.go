@@ -42,6 +42,9 @@ type Condition struct {
 	Abort bool          // cancel the job as soon as the condition does not hold,
 	After time.Duration // but not before its load has run for this long
 
+	// Iteration is set if the figure is about the times of whole iterations, with their pauses, and not of requests.
+	Iteration bool
+
 	Selector string // the text between its braces, from which Resolve finds Of
 }
 

@@ -1,0 +1,69 @@
+package jobfile
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+)
+
+func parseUsers(keys, thresholds string) (*Job, error) {
+	return Parse("job.yaml", []byte("{name: a, target: builtin, thresholds: ["+thresholds+"], "+
+		"workflows: [{name: buy, users: 2, duration: 1s, "+keys+"}]}"))
+}
+
+func TestSettingsThatAFunctionIgnoresAreNamed(t *testing.T) {
+	job, err := parseUsers("function: buy, http: {insecure: true, retries: 2, redirects: 0, compressed: true}, "+
+		"checks: {status: 200, body: Thanks}", "")
+	require.NoError(t, err)
+	var keys []string
+	for _, warning := range job.Warnings {
+		keys = append(keys, strings.Fields(warning)[2])
+	}
+	require.Equal(t, []string{"http.redirects", "http.retries", "checks.body"}, keys)
+}
+
+func TestAStepHasAnInterval(t *testing.T) {
+	job, err := parseUsers("steps: [{name: token, every: 5m}, {name: cart}]", "")
+	require.NoError(t, err)
+	w := &job.Spec.Workflows[0]
+	require.Equal(t, 5*time.Minute, w.Target.Iteration.Steps[0].Every)
+	require.True(t, w.Target.Iteration.RowPerUser())
+	edition, key := w.Needs()
+	require.EqualValues(t, 5, edition)
+	require.Equal(t, "steps.every", key)
+
+	for step, want := range map[string]string{
+		"{name: a, every: 0s}, {name: b}":             "must be over 0s",
+		"{name: a, every: 1m, once: true}, {name: b}": "leave out once",
+		"{name: a, every: 1m}":                        "at least one that is not taken only once or at an interval",
+	} {
+		_, err := parseUsers("steps: ["+step+"]", "")
+		require.ErrorContains(t, err, want)
+	}
+}
+
+func TestAThresholdNamesTheTimeOfIterations(t *testing.T) {
+	const steps = "tags: {team: shop}, steps: [{name: a}, {name: b}]"
+	job, err := parseUsers(steps, "'iteration_p95{buy} < 5s'")
+	require.NoError(t, err)
+	require.Equal(t, threshold.Condition{
+		Name: "iteration_p95{buy}", Bound: "< 5s", Figure: threshold.Quantile, Quantile: 0.95, Iteration: true,
+		Of: threshold.Part{Workflow: "buy"}, Operator: "<", Limit: 5e9, Selector: "buy",
+	}, job.Thresholds.Conditions[0])
+
+	for text, want := range map[string]string{
+		"iteration_errors < 5":          "must be a time of iterations",
+		"iteration_duration < 5s":       "write iteration_p95",
+		"iteration_avg{step:a} < 5s":    "an iteration has all steps",
+		"iteration_avg{team:shop} < 5s": "an iteration has all steps",
+	} {
+		_, err := parseUsers(steps, "'"+text+"'")
+		require.ErrorContains(t, err, want)
+	}
+	_, err = parseUsers("pause: 1s", "iteration_max < 5s")
+	require.ErrorContains(t, err, "needs a workflow with steps or a function")
+}
