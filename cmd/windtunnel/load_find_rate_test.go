@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -33,6 +34,16 @@ func TestASearchThatCannotWorkIsRefused(t *testing.T) {
 		require.Equal(t, exitcode.Usage, code, problems)
 		require.Contains(t, problems, c.want)
 	}
+}
+
+func TestASearchNamesTheTimeThatItsJourneysNeed(t *testing.T) {
+	t.Parallel()
+	job := filepath.Join(t.TempDir(), "job.yaml")
+	require.NoError(t, os.WriteFile(job, []byte(`{name: a, target: builtin, workflows: [
+  {name: apply, rate: 7/s, duration: 1m, steps: [{name: open, pause: 40s}, {name: send}]}]}`), 0o600))
+	code, _, problems := windtunnel(t, "run", job, "--find-rate", "p95 < 1s", "--for", "2m")
+	require.Equal(t, exitcode.Usage, code, problems)
+	require.Contains(t, problems, "takes 16m20s or longer, because its iterations take 40s")
 }
 
 // The target answers 200 requests a second, whatever else the machine does: see target.Config.Parallel.

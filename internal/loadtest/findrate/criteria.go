@@ -44,6 +44,9 @@ func CheckCriterion(c *threshold.Condition) error {
 	if c.Of.Tag.Name != "" {
 		return errors.New("a search cannot be about a tag: name a workflow or a step")
 	}
+	if c.Iteration {
+		return errors.New("a search is about requests: use their response times")
+	}
 	if c.Abort {
 		return errors.New("a step cannot be aborted: leave out abort")
 	}

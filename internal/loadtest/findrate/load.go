@@ -66,6 +66,24 @@ func (l *Load) Timeout() time.Duration {
 	return shortest
 }
 
+// negligible is the length of a journey that the warm-up of any step covers.
+const negligible = 250 * time.Millisecond
+
+// Journey returns the longest time that an iteration pauses before its last request. The think times of functions and
+// the response times are only known after a step: see Taken.LongerJourney.
+func (l *Load) Journey() (longest time.Duration) {
+	for i := range l.spec.Workflows {
+		iteration, sum := l.spec.Workflows[i].Target.Iteration, time.Duration(0)
+		for k := 0; iteration != nil && k < len(iteration.Steps)-1; k++ {
+			sum += iteration.Steps[k].Spread.Max(iteration.Steps[k].Pause)
+		}
+		if sum > negligible {
+			longest = max(longest, sum)
+		}
+	}
+	return longest
+}
+
 // Next returns the job of the next step, with a constant rate in arrivals a second. Its workflows keep their parts of
 // the load, and continue the counters and data rows of the steps before.
 func (l *Load) Next(rate float64, length time.Duration) protocol.JobSpec {

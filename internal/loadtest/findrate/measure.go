@@ -66,6 +66,7 @@ type Taken struct {
 	Rate           float64 // in arrivals a second
 	Length, WarmUp time.Duration
 	Took           time.Duration
+	Journey        time.Duration // as in ratesearch.Config
 	Criteria       []threshold.Condition
 	Timeout        time.Duration // of requests
 	Ending         *outcome.Ending
@@ -77,10 +78,14 @@ type Taken struct {
 
 // Measure returns what a step says for the search, and for people.
 func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
-	measured := t.Ending.Measured()
-	all := measured.Of("", "")
 	size := stats.DefaultConfig().Size
 	windows, count := t.Windows.steady(size, t.WarmUp, t.Length)
+	whole := t.Ending.Measured()
+	measured := whole
+	if t.Journey > 0 { // The last iterations end under a falling load, which would hide that the full load fails.
+		measured = measuredIn(windows)
+	}
+	all := measured.Of("", "")
 	answered := uint64(0)
 	for i := range windows {
 		answered += windows[i].Counts().Answered()
@@ -100,6 +105,9 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 	for i := range t.Criteria {
 		c := &t.Criteria[i]
 		bad, allowed, reason := badRequests(c, measured)
+		if more, of, why := badRequests(c, whole); bad <= allowed && more > of { // such as timeouts after the windows
+			bad, allowed, reason = more, of, why
+		}
 		if limit := t.responseTime(c); bad <= allowed && ratesearch.Grows(means(windows, c.Of), size, limit) {
 			bad, reason = step.Requests, "response times keep growing"
 		}

@@ -6,7 +6,7 @@ import "time"
 const afterFailure = 0.95
 
 // confirmLength returns how long a step takes that confirms a result. It is longer than any other.
-func (c Config) confirmLength() time.Duration { return c.For / 4 }
+func (c Config) confirmLength() time.Duration { return c.Journey + c.measuring()/4 }
 
 // confirm decides what follows from a result of the short steps, and from the long ones that have tested it. A target
 // with a buffer or a token bucket takes more for some seconds than it can sustain, so no rate is reported unless the
@@ -29,7 +29,7 @@ func confirm(c Config, found Decision, tests []Step, left time.Duration) Decisio
 			next.Estimate = Estimate{Rate: next.Rate, Low: next.Rate, High: s.Rate}
 		}
 	}
-	if left < next.Length {
+	if left < next.Length+c.Journey {
 		return Decision{State: Unconfirmed, Estimate: Estimate{High: tests[len(tests)-1].Rate}}
 	}
 	return next

@@ -15,7 +15,22 @@ type Config struct {
 	// Allowed is the smallest share of bad requests that a criterion allows: 0.01 for a p99. Steps near the highest
 	// rate are long enough for this share to be at least one request.
 	Allowed float64
+	// Journey is the time from the first request of an arrival to its last. The target gets all requests at the rate of
+	// a step only after that time, and a step ends that much later than its last arrival.
+	Journey time.Duration
 }
+
+// plannedSteps is the number of steps whose journeys the time of a search must allow for.
+const plannedSteps = 12
+
+// Waiting returns how much of For a search is expected to spend on waiting for journeys, and not on measuring.
+func (c Config) Waiting() time.Duration { return plannedSteps * 2 * c.Journey }
+
+// measuring returns the time from which the lengths of steps follow.
+func (c Config) measuring() time.Duration { return max(c.For-c.Waiting(), min(c.For, MinTime)) }
+
+// MinTime is the shortest time for a search, without Config.Waiting.
+const MinTime = 20 * time.Second
 
 // Step is what was measured at one rate.
 type Step struct {
@@ -123,7 +138,8 @@ func narrow(c Config, steps []Step) Decision {
 	}
 	d.Rate = min(max(d.Rate, c.Lowest), c.Highest)
 	d.Length, d.WarmUp = c.lengths(near, d.Rate)
-	if d.State == Searching && (len(steps) >= maxSteps || spent(steps)+d.Length > c.For-c.confirmLength()) {
+	needed := d.Length + c.confirmLength() + 2*c.Journey
+	if d.State == Searching && (len(steps) >= maxSteps || spent(steps)+needed > c.For) {
 		d.State = b.outOfTime()
 	}
 	return d
@@ -131,15 +147,16 @@ func narrow(c Config, steps []Step) Decision {
 
 // lengths returns how long a step takes, and its warm-up.
 func (c Config) lengths(near bool, rate float64) (length, warmUp time.Duration) {
-	length, warmUp = c.For/45, c.For/220
+	all := c.measuring()
+	length, warmUp = all/45, all/220
 	requests := 4.0 // fewer would say nothing
 	if near {
-		length, warmUp = c.For/14, c.For/110
+		length, warmUp = all/14, all/110
 		requests = 1 / max(c.Allowed, 0.001)
 	}
-	length = min(max(length, warmUp+time.Duration(requests/rate*float64(time.Second))), c.For/5)
+	length = min(max(length, warmUp+time.Duration(requests/rate*float64(time.Second))), all/5)
 	const unit = 50 * time.Millisecond
-	return max(length, time.Second).Round(unit), max(warmUp, time.Second/4).Round(unit)
+	return (c.Journey + max(length, time.Second)).Round(unit), (c.Journey + max(warmUp, time.Second/4)).Round(unit)
 }
 
 func spent(steps []Step) (sum time.Duration) {

@@ -162,3 +162,25 @@ func TestOnlySteadyGrowthIsAQueueThatFills(t *testing.T) {
 	require.False(t, grows(20, 60, 25, 80, 30, 20, 35), "noise")
 	require.False(t, grows(20, 21), "too short")
 }
+
+func TestEachStepWaitsForAJourney(t *testing.T) {
+	plain, c := config(), config()
+	c.Journey = 40 * time.Second
+	c.For += c.Waiting()
+	require.Equal(t, Plan(plain, nil).WarmUp+c.Journey, Plan(c, nil).WarmUp)
+	require.Equal(t, Plan(plain, nil).Length+c.Journey, Plan(c, nil).Length)
+
+	q, random := queue{servers: 4, service: 20 * time.Millisecond, limit: time.Second}, rand.New(rand.NewPCG(1, 1))
+	var steps []Step
+	d := Plan(c, nil)
+	for ; d.State == Searching; d = Plan(c, steps) {
+		require.Greater(t, d.WarmUp, c.Journey)
+		d.Length, d.WarmUp = d.Length-c.Journey, d.WarmUp-c.Journey
+		step := q.run(d, random)
+		step.Took += 2 * c.Journey
+		steps = append(steps, step)
+	}
+	require.Equal(t, Found, d.State)
+	require.InEpsilon(t, q.highest(), d.Estimate.Rate, 0.05)
+	require.LessOrEqual(t, spent(steps), c.For)
+}

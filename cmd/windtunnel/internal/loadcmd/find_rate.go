@@ -30,11 +30,8 @@ type searchFlags struct {
 	FindRate string `sep:"none" placeholder:"TEXT" help:"Find the highest rate at which this holds: 'p99 < 200ms'."`
 }
 
-// The default duration of a search, chosen so that it ends within two minutes, and the minimum duration.
-const (
-	searchTime     = 110 * time.Second
-	shortestSearch = 20 * time.Second
-)
+// searchTime is the default duration of a search without journeys, chosen so that it ends within two minutes.
+const searchTime = 110 * time.Second
 
 // checkSearch replaces the conditions of a job by the conditions of --find-rate, or returns why it cannot be searched.
 func (r *RunCommand) checkSearch(job *jobfile.Job) error {
@@ -69,26 +66,33 @@ func (r *RunCommand) checkSearch(job *jobfile.Job) error {
 			}
 		}
 	}
+	var scaled *findrate.Load
 	if err == nil {
-		_, err = findrate.NewLoad(job.Spec)
+		scaled, err = findrate.NewLoad(job.Spec)
 	}
 	if err != nil {
 		return fmt.Errorf("--find-rate: %w", err)
 	}
-	if limit := r.searchTime(job.Spec); limit < shortestSearch {
-		return fmt.Errorf("--for is %v: a search for the highest rate takes %v or longer; %v if left out", limit,
-			shortestSearch, searchTime)
-	}
-	return nil
+	_, err = r.searchTime(job.Spec, scaled.Journey())
+	return err
 }
 
-// searchTime returns how long a search may take: the default, or --for, which has become the duration of the job's
-// load.
-func (r *RunCommand) searchTime(spec protocol.JobSpec) time.Duration {
+// searchTime returns how long a search may take: the default for the length of its journeys, or --for, which has become
+// the duration of the job's load. With an error, that time is too short.
+func (r *RunCommand) searchTime(spec protocol.JobSpec, journey time.Duration) (time.Duration, error) {
+	waiting := (ratesearch.Config{Journey: journey}.Waiting() + time.Second - 1).Truncate(time.Second)
 	if r.For == "" {
-		return searchTime
+		return searchTime + waiting, nil
 	}
-	return jobspec.LoadDuration(spec.Workflows)
+	limit, why := jobspec.LoadDuration(spec.Workflows), ""
+	if limit >= ratesearch.MinTime+waiting {
+		return limit, nil
+	}
+	if journey > 0 {
+		why = fmt.Sprintf(", because its iterations take %v", journey)
+	}
+	return limit, fmt.Errorf("--for is %v: a search for the highest rate takes %v or longer%s; %v if left out", limit,
+		ratesearch.MinTime+waiting, why, searchTime+waiting)
 }
 
 // stepView is what a search adds to the view of one of its steps.
@@ -114,11 +118,14 @@ type search struct {
 	command    *RunCommand
 	console    *commandIO
 	place      *place
+	spec       protocol.JobSpec
 	load       *findrate.Load
 	thresholds threshold.Set
 	config     ratesearch.Config
 	steps      []ratesearch.Step
-	ends       []ending // how each step ended
+	ends       []ending      // how each step ended
+	last       ending        // how the latest job ended, whether or not it counts as a step
+	discarded  time.Duration // the time of steps whose warm-up was shorter than their journeys
 
 	mu      sync.Mutex // guards found, which a page reads
 	found   results.HighestRate
@@ -135,14 +142,17 @@ func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thr
 		return ending{}, exitcode.With(exitcode.Usage, err)
 	}
 	s := &search{
-		command: r, console: c, place: p, load: scaled, thresholds: thresholds,
+		command: r, console: c, place: p, spec: spec, load: scaled, thresholds: thresholds,
 		config: ratesearch.Config{
-			Start: scaled.Rate, Lowest: min(1, scaled.Rate), Highest: load.MaxRate, For: r.searchTime(spec),
+			Start: scaled.Rate, Lowest: min(1, scaled.Rate), Highest: load.MaxRate,
 			Allowed: findrate.SmallestShare(thresholds.Conditions),
 		},
 		found: results.HighestRate{
 			Unit: scaled.Unit(), Criteria: findrate.Text(thresholds.Conditions), Steps: []results.RateStep{},
 		},
+	}
+	if err := s.planJourney(scaled.Journey()); err != nil {
+		return ending{}, err
 	}
 	c.sayf("looking for the highest rate, for up to %v, at which\n  %s\n\n%s\n", s.config.For, s.found.Criteria,
 		outcome.RateStepHeader())
@@ -162,6 +172,23 @@ func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thr
 		s.summarize(next)
 	}
 	return s.end(), nil
+}
+
+// planJourney gives the next steps the time for a journey. If --for is too short for that, it refuses a search that has
+// no result yet. Any other search gets as far as its time allows.
+func (s *search) planJourney(journey time.Duration) error {
+	limit, err := s.command.searchTime(s.spec, journey)
+	if err != nil && len(s.steps) == 0 {
+		return exitcode.With(exitcode.Usage, err)
+	}
+	if s.command.For != "" {
+		limit = max(limit-s.discarded, 0)
+	}
+	s.config.For, s.config.Journey = limit, journey
+	if journey > 0 {
+		s.console.sayf("iterations take %v, so each rate runs for that long before it is measured\n", journey)
+	}
+	return nil
 }
 
 func (s *search) summarize(next ratesearch.Decision) {
@@ -190,15 +217,17 @@ func (s *search) run(next ratesearch.Decision) error {
 	thresholds, windows := s.thresholds, &findrate.Windows{}
 	thresholds.WarmUp = next.WarmUp
 	began, used := time.Now(), processorTime()
-	end, err := s.command.runAt(console, s.place, s.load.Next(rate, next.Length), thresholds, &stepView{
-		windows: windows.Add, highest: s.highest,
-	})
+	spec := s.load.Next(rate, next.Length)
+	if s.config.Journey > 0 { // the default deadline leaves a minute for the last iterations
+		spec.Deadline = max(spec.Deadline, next.Length+s.config.Journey+time.Minute)
+	}
+	end, err := s.command.runAt(console, s.place, spec, thresholds, &stepView{windows: windows.Add, highest: s.highest})
 	if err != nil {
 		return err
 	}
+	s.last = end
 	if end.Interrupted || end.Result.State != protocol.JobCompleted {
 		s.stopped = true
-		s.ends = append(s.ends, end)
 		if !end.Interrupted {
 			return fmt.Errorf("the step at %s ended as %s: %s", results.PerSecond(rate), end.Result.State,
 				end.Result.Message)
@@ -208,12 +237,15 @@ func (s *search) run(next ratesearch.Decision) error {
 	took := time.Since(began)
 	taken := findrate.Taken{
 		Rate: rate, Length: next.Length, WarmUp: next.WarmUp, Took: took, Criteria: s.thresholds.Conditions,
-		Timeout: s.load.Timeout(), Ending: &end.Ending, Windows: windows,
+		Timeout: s.load.Timeout(), Ending: &end.Ending, Windows: windows, Journey: s.config.Journey,
 	}
 	if s.place.group != nil {
 		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
 	}
 	step, row := taken.Measure()
+	if journey := taken.LongerJourney(); journey > 0 && step.Bad <= step.Allowed {
+		return s.discard(took, journey)
+	}
 	step.Confirms = next.Confirms
 	s.console.sayf("%s\n", strings.TrimRight(outcome.RateStepLine(&row)+"  "+row.Reason, " "))
 	step.Took += s.coolDown(taken.CoolDown(step))
@@ -221,6 +253,16 @@ func (s *search) run(next ratesearch.Decision) error {
 	s.found.Steps = append(s.found.Steps, row)
 	s.mu.Unlock()
 	s.steps, s.ends = append(s.steps, step), append(s.ends, end)
+	return nil
+}
+
+// discard leaves out a step that was too short for its journeys, so that the search repeats it with a longer warm-up.
+func (s *search) discard(took, journey time.Duration) error {
+	s.discarded += took
+	if err := s.planJourney(journey); err != nil {
+		return err
+	}
+	s.console.sayf("the search takes up to %v in all\n", (s.config.For + s.discarded).Round(time.Second))
 	return nil
 }
 
@@ -237,7 +279,7 @@ func (s *search) coolDown(wait time.Duration) time.Duration {
 // end returns the result of the passing step whose rate is nearest to the highest rate found, or of the last step if
 // none passed. It adds the findings of the search.
 func (s *search) end() (best ending) {
-	best = s.ends[len(s.ends)-1]
+	best = s.last
 	nearest := math.Inf(1)
 	for i, row := range s.found.Steps {
 		distance := math.Abs(math.Log(row.Rate / max(s.found.Rate, 1e-9)))

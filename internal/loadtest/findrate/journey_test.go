@@ -1,0 +1,46 @@
+package findrate
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+func TestAJourneyEndsWithItsLastRequest(t *testing.T) {
+	job, err := jobfile.Parse("job.yaml", []byte(`{name: a, target: builtin, rate: 9/s, duration: 1s, workflows: [
+  {name: plain},
+  {name: long, steps: [{name: a, pause: 1s..3s}, {name: b, pause: 4s}, {name: c, pause: 1m}]},
+  {name: short, steps: [{name: a, pause: 1s}, {name: b}]}]}`))
+	require.NoError(t, err)
+	scaled, err := NewLoad(job.Spec)
+	require.NoError(t, err)
+	require.Equal(t, 7*time.Second, scaled.Journey())
+}
+
+func TestAStepNoticesThinkTimesBeyondItsWarmUp(t *testing.T) {
+	for think, want := range map[time.Duration]time.Duration{time.Second / 2: 0, 10 * time.Second: 11 * time.Second} {
+		step := taken(t, "p99 < 1s", func(int) (all stats.Tally) {
+			all.Sent(stats.Sample{Service: think + 2*time.Millisecond})
+			all.Request(stats.Sample{Service: time.Millisecond})
+			return all
+		})
+		require.Equal(t, want, step.LongerJourney())
+	}
+}
+
+func TestTheEndsOfJourneysDoNotHideAFailure(t *testing.T) {
+	step := taken(t, "p95 < 1s", func(int) stats.Tally { return answered(25, 0, 2*time.Second) })
+	step.Journey = time.Second / 4
+	tail := []stats.Window{{K: 12, Revision: 1, Parts: []stats.Part{
+		{Workflow: "request", Tally: answered(10_000, 0, time.Millisecond)},
+	}}}
+	step.Ending.Course.Callbacks().Windows(tail)
+	step.Windows.Add(tail)
+	_, row := step.Measure()
+	require.Equal(t, results.StepExceeds, row.Result)
+}
