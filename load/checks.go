@@ -45,7 +45,8 @@ func (c *checks) judgeHeader(s *load.Sample, answer *http.Response) {
 		return
 	}
 	for _, k := range c.headers {
-		if !slices.ContainsFunc(answer.Header.Values(k.Name), func(v string) bool { return strings.Contains(v, k.Want) }) {
+		isWanted := func(value string) bool { return strings.Contains(value, k.Want) }
+		if !slices.ContainsFunc(answer.Header.Values(k.Name), isWanted) {
 			s.Cause = k.Failure()
 			return
 		}

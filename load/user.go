@@ -23,8 +23,8 @@ type User struct {
 	// Iteration is the number of the iteration over all workers, from 0. No other iteration of the workflow has it.
 	Iteration uint64
 	// HTTP is a client with a cookie jar of its own. All users share the connections. After a redirect to another
-	// scheme, host or port, it does not send headers like Authorization. The workflow's settings of connections apply to
-	// it, as do its headers, its timeout and its checks of status, headers and time.
+	// scheme, host or port, it does not send headers like Authorization. The workflow's settings of connections apply
+	// to it, as do its headers, its timeout and its checks of status, headers and time.
 	HTTP *http.Client
 	// State is what the user's last iteration has left here, such as the token of a login. It is nil in the first one.
 	State any

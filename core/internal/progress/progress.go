@@ -1,5 +1,9 @@
 // Package progress counts the iterations that each user of a shard has started, so that a successor on another worker
 // runs exactly the remaining ones. Messages carry the counts as load.Plan.Done.
+//
+// A worker sends them in the last entry of an attempt that it hands over. The gate stores them, and passes them to the
+// successor if they agree with its accounting. Nobody has the counts of a worker that has crashed, so its users do not
+// continue. Cookies and provided values are not handed over: a user takes its once-only steps again.
 package progress
 
 import "encoding/binary"

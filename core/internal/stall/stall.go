@@ -2,6 +2,8 @@
 //
 // A response that arrives during a stall is read only afterwards, so its time says little about the target. A late
 // request reveals a stall only if one is due meanwhile, and users who wait for their responses have none due.
+//
+// So a task of the worker calls [Log.Beat] each time before it sleeps. If it wakes clearly too late, that is a stall.
 package stall
 
 import (

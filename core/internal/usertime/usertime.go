@@ -1,5 +1,9 @@
 // Package usertime measures the load of a plan with users but without a number of iterations. How many requests such a
 // plan sends depends on the target. How many users run for how long does not, so it shows whether load was lost.
+//
+// The gate computes the planned time of a shard, and the time between two attempts. A worker computes the time of its
+// stalls. A ramp counts as a straight line, although its users start one by one, so the time of a ramp may be off by
+// half a user.
 package usertime
 
 import (

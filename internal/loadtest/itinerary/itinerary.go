@@ -1,5 +1,9 @@
 // Package itinerary decides which steps of an iteration a user takes, and how long the user pauses after each. The
 // engine for steps and the scenarios' simulated engine share these decisions.
+//
+// A step is taken in each iteration, only until it has succeeded (load.Step.Once), or again after an interval
+// (load.Step.Every). The interval is a minimum: a step that is due waits for its turn in the next iteration. A [User]
+// reads no clock and sends nothing, and is not safe for concurrent use.
 package itinerary
 
 import (

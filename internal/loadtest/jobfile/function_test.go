@@ -10,13 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-func parseUsers(keys, thresholds string) (*Job, error) {
+func parseWithKeys(keys, thresholds string) (*Job, error) {
 	return Parse("job.yaml", []byte("{name: a, target: builtin, thresholds: ["+thresholds+"], "+
 		"workflows: [{name: buy, users: 2, duration: 1s, "+keys+"}]}"))
 }
 
 func TestSettingsThatAFunctionIgnoresAreNamed(t *testing.T) {
-	job, err := parseUsers("function: buy, http: {insecure: true, retries: 2, redirects: 0, compressed: true}, "+
+	job, err := parseWithKeys("function: buy, http: {insecure: true, retries: 2, redirects: 0, compressed: true}, "+
 		"checks: {status: 200, body: Thanks}", "")
 	require.NoError(t, err)
 	var keys []string
@@ -27,7 +27,7 @@ func TestSettingsThatAFunctionIgnoresAreNamed(t *testing.T) {
 }
 
 func TestAStepHasAnInterval(t *testing.T) {
-	job, err := parseUsers("steps: [{name: token, every: 5m}, {name: cart}]", "")
+	job, err := parseWithKeys("steps: [{name: token, every: 5m}, {name: cart}]", "")
 	require.NoError(t, err)
 	w := &job.Spec.Workflows[0]
 	require.Equal(t, 5*time.Minute, w.Target.Iteration.Steps[0].Every)
@@ -41,14 +41,14 @@ func TestAStepHasAnInterval(t *testing.T) {
 		"{name: a, every: 1m, once: true}, {name: b}": "leave out once",
 		"{name: a, every: 1m}":                        "at least one that is not taken only once or at an interval",
 	} {
-		_, err := parseUsers("steps: ["+step+"]", "")
+		_, err := parseWithKeys("steps: ["+step+"]", "")
 		require.ErrorContains(t, err, want)
 	}
 }
 
 func TestAThresholdNamesTheTimeOfIterations(t *testing.T) {
 	const steps = "tags: {team: shop}, steps: [{name: a}, {name: b}]"
-	job, err := parseUsers(steps, "'iteration_p95{buy} < 5s'")
+	job, err := parseWithKeys(steps, "'iteration_p95{buy} < 5s'")
 	require.NoError(t, err)
 	require.Equal(t, threshold.Condition{
 		Name: "iteration_p95{buy}", Bound: "< 5s", Figure: threshold.Quantile, Quantile: 0.95, Iteration: true,
@@ -61,9 +61,9 @@ func TestAThresholdNamesTheTimeOfIterations(t *testing.T) {
 		"iteration_avg{step:a} < 5s":    "an iteration has all steps",
 		"iteration_avg{team:shop} < 5s": "an iteration has all steps",
 	} {
-		_, err := parseUsers(steps, "'"+text+"'")
+		_, err := parseWithKeys(steps, "'"+text+"'")
 		require.ErrorContains(t, err, want)
 	}
-	_, err = parseUsers("pause: 1s", "iteration_max < 5s")
+	_, err = parseWithKeys("pause: 1s", "iteration_max < 5s")
 	require.ErrorContains(t, err, "needs a workflow with steps or a function")
 }
