@@ -78,7 +78,7 @@ func (m *Merged) addHistory(previous Merged) {
 // night sums up the merge, apart from its code coverage.
 func (m *Merged) night() triage.Night {
 	n := triage.Night{
-		Number: m.Number, Runs: m.Tally.Runs(), Incomplete: len(m.incomplete()) > 0,
+		Number: m.Number, Runs: m.Tally.Runs(), Orders: m.Tally.orders(), Incomplete: len(m.incomplete()) > 0,
 		New: m.Count(New), Known: m.Count(Known), Accepted: m.Count(Accepted), Stale: m.Count(Stale),
 		Gone: m.Count(Gone),
 	}

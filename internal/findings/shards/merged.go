@@ -91,7 +91,7 @@ func (s shard) runs() account.Account {
 	if a.Started > 0 {
 		return a
 	}
-	a.Started = s.Tally.Runs()
+	a.Started = s.Tally.Runs() + s.Tally.orders()
 	for _, f := range s.Failures {
 		a.Failed = min(a.Failed+f.Runs, a.Started)
 	}
@@ -320,7 +320,7 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 // addUnseen adds an earlier finding that no shard has met. It is gone only if there is evidence: its file has passed in
 // the call passedIn or, without a file, a complete search has run its scenario.
 func (m *Merged) addUnseen(f Finding, passedIn string, shards []shard) {
-	if f.File == "" && len(m.Missing) == 0 && m.Tally.Scenarios[f.Scenario].Runs > 0 {
+	if f.File == "" && len(m.Missing) == 0 && m.Tally.Scenarios[f.Scenario].hasRun() {
 		passedIn = m.Calls[0].ID
 	}
 	f.Seen, f.Runs = nil, 0

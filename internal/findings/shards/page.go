@@ -38,7 +38,7 @@ func (m *Merged) page() triage.Page {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Tally.Scenarios)) {
 		test := pageTest(name, m.Tally.Scenarios[name])
-		if test.Runs == 0 && test.NotSearched == "" {
+		if test.Runs+test.Orders == 0 && test.NotSearched == "" {
 			p.Gaps = append(p.Gaps, name+": it had no run")
 		}
 		p.Tests = append(p.Tests, test)
@@ -99,7 +99,7 @@ func bisectCommand(file string, h History) triage.Command {
 }
 
 func pageTest(name string, c Counts) triage.Test {
-	test := triage.Test{Name: name, Runs: c.Runs, NotSearched: c.NotSearched}
+	test := triage.Test{Name: name, Runs: c.Runs, Orders: c.Orders, NotSearched: c.NotSearched}
 	for _, times := range c.States {
 		test.States.Total++
 		test.States.Count += rank(times > 0)

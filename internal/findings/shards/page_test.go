@@ -298,3 +298,19 @@ func TestRecordsOfRevision8NeedASearchedGroup(t *testing.T) {
 	require.Equal(t, exitcode.NotStarted, codeWith(unsearched, write(t.TempDir(), "b.yaml", Shard{}, false)))
 	require.Equal(t, exitcode.OK, codeWith(write(t.TempDir(), "a.yaml", Shard{1, 1}, false)))
 }
+
+// The sample has the record of a search in which one group has had only orders, and another was not sent.
+func TestOrdersOfRevision9AreNoRunsButCountAsASearch(t *testing.T) {
+	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision9")
+	if need.Record() != "" {
+		call := Call{ID: "1", Search: Search{Command: "races"}, Done: true}
+		r := Recorder{record: Record{Format: format, FormatRevision: revision, Call: call}}
+		r.SetOrders("a,a", 2)
+		r.SetOrders("a,a", 6)
+		r.record.Tally.addCounts("a,b", Counts{NotSearched: "too many"})
+		writeShard(t, sample, r.record)
+	}
+	m := mergeInto(t, t.TempDir(), sample)
+	require.Equal(t, []string{"a,b: not searched: too many"}, m.page().Gaps)
+	require.Regexp(t, `(?s)Not fully checked.*0 runs and 6 orders of 2 tests`, pageText(t, m.folder))
+}

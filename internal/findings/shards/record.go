@@ -22,9 +22,9 @@ const format = 1
 
 // revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
 // the history of a folder, revision 3 the rates of earlier nights, revision 4 ranks, revision 5 accounts,
-// revision 6 the steps of a race, revision 7 variants, and revision 8 Call.NoGroupSearched. A record without a revision
-// is of the first.
-const revision = 8
+// revision 6 the steps of a race, revision 7 variants, revision 8 Call.NoGroupSearched, and revision 9 Counts.Orders.
+// A record without a revision is of the first.
+const revision = 9
 
 // The records within a folder. They are not at its top, where every .json file is a failure.
 const (

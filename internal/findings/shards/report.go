@@ -72,7 +72,7 @@ func (f Finding) note() string {
 // totals returns the lines about runs, coverage and findings.
 func (m *Merged) totals() []string {
 	runs := fmt.Sprintf("%s in %s",
-		textfmt.Plural(m.Tally.Runs(), "run"), textfmt.Plural(len(counted(m.Calls)), "shard"))
+		describeRuns(m.Tally.Runs(), m.Tally.orders()), textfmt.Plural(len(counted(m.Calls)), "shard"))
 	if earlier := m.Earlier.Runs(); earlier > 0 {
 		runs += fmt.Sprintf(", %d with earlier merges", m.Tally.Runs()+earlier)
 	}
@@ -187,8 +187,8 @@ func (m *Merged) Report() findings.Report {
 	}
 	for _, scenario := range slices.Sorted(maps.Keys(m.Tally.Scenarios)) {
 		counts := m.Tally.Scenarios[scenario]
-		c := findings.Case{Class: class, Name: scenario, Title: scenario, Text: textfmt.Plural(counts.Runs, "run")}
-		if counts.Runs == 0 {
+		c := findings.Case{Class: class, Name: scenario, Title: scenario, Text: describeRuns(counts.Runs, counts.Orders)}
+		if !counts.hasRun() {
 			c.Verdict, c.Message = findings.Skipped, cmp.Or(counts.NotSearched, "it had no run")
 		}
 		if !failed[scenario] {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/abi/assertions"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -23,9 +24,20 @@ type Tally struct {
 // Counts is what the runs of one scenario or test have covered.
 type Counts struct {
 	Runs        int               `json:"runs"`
+	Orders      int               `json:"orders,omitempty"` // of a group of windtunnel races; Runs does not include them
 	States      map[string]uint64 `json:"states,omitempty"` // how often each was reached
 	Faults      map[string]Fault  `json:"faults,omitempty"` // by kind
 	NotSearched string            `json:"not_searched,omitempty"`
+}
+
+func (c Counts) hasRun() bool { return c.Runs+c.Orders > 0 }
+
+// describeRuns returns a phrase such as "3 runs", or "3 runs and 12 orders".
+func describeRuns(runs, orders int) string {
+	if orders == 0 {
+		return textfmt.Plural(runs, "run")
+	}
+	return textfmt.Plural(runs, "run") + " and " + textfmt.Plural(orders, "order")
 }
 
 // Fault counts one kind of fault.
@@ -63,6 +75,14 @@ func Demanded(demands map[string]explore.Demands, rare []string) Tally {
 		put(&t.Rare, point, 0)
 	}
 	return t
+}
+
+// orders returns the number of all orders.
+func (t *Tally) orders() (orders int) {
+	for _, c := range t.Scenarios {
+		orders += c.Orders
+	}
+	return orders
 }
 
 // Runs returns the number of all runs.
@@ -149,7 +169,7 @@ func (t *Tally) goals() map[goal]bool {
 
 func (t *Tally) addCounts(scenario string, more Counts) {
 	c := t.Scenarios[scenario]
-	c.Runs += more.Runs
+	c.Runs, c.Orders = c.Runs+more.Runs, c.Orders+more.Orders
 	c.NotSearched = cmp.Or(more.NotSearched, c.NotSearched)
 	for state, times := range more.States {
 		put(&c.States, state, c.States[state]+times)
@@ -174,4 +194,11 @@ func put[T any](m *map[string]T, key string, value T) {
 		*m = map[string]T{}
 	}
 	(*m)[key] = value
+}
+
+// SetOrders records how many distinct orders a group of windtunnel races has had so far.
+func (r *Recorder) SetOrders(scenario string, orders int) {
+	r.update(func(record *Record) {
+		record.Tally.addCounts(scenario, Counts{Orders: orders - record.Tally.Scenarios[scenario].Orders})
+	})
 }

@@ -33,6 +33,7 @@ type Night struct {
 	Started  time.Time `json:"started,omitzero"`
 	Revision           // zero if the shards ran on different revisions
 	Runs     int       `json:"runs"`
+	Orders   int       `json:"orders,omitempty"` // of windtunnel races; Runs does not include them
 	// CPUSeconds is the sum over the shards, or 0 if one of them has not measured it.
 	CPUSeconds float64 `json:"cpu_seconds,omitempty"`
 	Incomplete bool    `json:"incomplete,omitempty"` // a shard is missing, or runs have no verdict
@@ -120,6 +121,7 @@ type Property struct {
 type Test struct {
 	Name        string
 	Runs        int
+	Orders      int
 	States      Fraction
 	Faults      []string // for each kind, how often it took effect
 	NotSearched string

@@ -26,7 +26,7 @@ func (p Page) Verdict() Verdict {
 		fmt.Sprintf("%s new and %s", number(night.New), plural(night.Known, "known finding", "known findings")))
 	missing := add(len(p.Missing) > 0, "shards are missing or did not finish")
 	undecided := add(len(p.Problems) > 0, plural(len(p.Problems), "problem prevents", "problems prevent")+" a verdict")
-	idle := add(night.Runs == 0, "there was no run")
+	idle := add(night.Runs+night.Orders == 0, "there was no run")
 	add(night.Accepted > 0, plural(night.Accepted, "finding is", "findings are")+" accepted")
 	stale := add(night.Stale > 0, plural(night.Stale, "finding is", "findings are")+" stale, and may still exist")
 	never := p.Count(NeverReached)

@@ -180,7 +180,7 @@ func (e *Engine) printVerdict() error {
 	case accepted:
 		e.env.printLine(screen.Success, fmt.Sprintf("nothing new has failed; %d accepted", len(e.result.Findings)))
 	default:
-		e.env.printLine(screen.Success, e.result.conclusion(e.env.traits.Noun))
+		e.env.printLine(screen.Success, e.result.conclusion(e.env.traits.Noun)+e.env.caveat())
 	}
 	if at := slices.IndexFunc(e.result.Findings, isNote); at >= 0 {
 		f := e.result.Findings[at]
@@ -200,6 +200,10 @@ func (e *Engine) printVerdict() error {
 func (e *Engine) shardGaps() (a account.Account) {
 	if c := e.result.Coverage(); c.Hardly > 0 {
 		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are under-explored", c.Hardly, c.All(), e.env.traits.Noun,
+			e.env.Shard), "see the output of that shard")
+	}
+	if c := e.result.Coverage(); c.Not > 0 && e.env.traits.Runs.IsService {
+		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are not searched", c.Not, c.All(), e.env.traits.Noun,
 			e.env.Shard), "see the output of that shard")
 	}
 	if percent := e.result.Coverage().Percent(); percent < e.env.MinSearched {

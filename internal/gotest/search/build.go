@@ -40,6 +40,9 @@ type Build struct {
 	// failure files.
 	Selected []gotest.Package
 	Programs *nodes.Programs // what tests start on nodes
+	// Began is set by a suite that runs its programs to plan its tests. Config.For then counts from this time, and
+	// includes the shrinking.
+	Began time.Time
 
 	env       *env
 	cache     string          // the folder for data that calls of the command share

@@ -9,9 +9,13 @@ import (
 // has had a run in this search, too.
 type Coverage struct {
 	Searched int `json:"searched"`
-	Hardly   int `json:"hardly"` // tests with fewer than enoughRuns runs
+	Hardly   int `json:"hardly"` // tests with fewer than enoughRuns runs that count
 	Not      int `json:"not"`
 	Skipped  int `json:"skipped,omitempty"` // how many of the tests in Not skip themselves
+	NoTime   int `json:"no_time,omitempty"` // how many of the tests in Not have had no time
+	Unsent   int `json:"unsent,omitempty"`  // how many of the tests in Not come from Traits.Unsent
+	// Uncounted says how many of the tests in Hardly have had enoughRuns runs, of which too few count.
+	Uncounted int `json:"uncounted,omitempty"`
 }
 
 // Coverage returns how much of the tests was searched.
@@ -19,13 +23,18 @@ func (r Result) Coverage() Coverage {
 	var c Coverage
 	for _, s := range r.Tests {
 		switch runs := s.checkedRuns(); {
+		case s.Unsent > 0:
+			c.Not, c.Unsent = c.Not+s.Unsent, c.Unsent+s.Unsent
+		case s.Reason == noTime:
+			c.Not++
+			c.NoTime++
 		case s.Skipped:
 			c.Not++
 			c.Skipped++
 		case s.Reason != "":
 			c.Not++
 		case s.Orders.neverSuffice(), s.lacksAloneRuns, s.inDoubt():
-			c.Hardly++
+			c.addHardly(s)
 		case s.Orders.Suffice():
 			c.Searched++
 		case runs >= enoughRuns, s.Alone:
@@ -35,10 +44,17 @@ func (r Result) Coverage() Coverage {
 		case runs+s.Orders.Count == 0:
 			c.Not++
 		default:
-			c.Hardly++
+			c.addHardly(s)
 		}
 	}
 	return c
+}
+
+func (c *Coverage) addHardly(s Searchable) {
+	c.Hardly++
+	if s.Runs+s.Earlier >= enoughRuns {
+		c.Uncounted++
+	}
 }
 
 // searchedInParts reports whether a test is a suite whose subtests were all searched one by one, or skip themselves.
@@ -87,17 +103,28 @@ func (c Coverage) Percent() int {
 	return 100 * c.Searched / c.All()
 }
 
-// String describes the coverage in a line, which is the same for every search: CI can look for it.
+// String describes the coverage in a line, whose beginning is the same for every search: CI can look for it.
 func (c Coverage) String() string { return c.describe("test") }
 
 // describe is String with another noun for a test.
 func (c Coverage) describe(noun string) string {
-	line := fmt.Sprintf("searched %d of %d %ss; %d under-explored, in fewer than %d runs; %d not at all",
-		c.Searched, c.All(), noun, c.Hardly, enoughRuns, c.Not)
-	if c.Not > 0 {
-		line += fmt.Sprintf(" (%d skipped, %d could not run)", c.Skipped, c.Not-c.Skipped)
+	few := fmt.Sprintf("in fewer than %d runs", enoughRuns)
+	if c.Uncounted > 0 {
+		few += " that count"
 	}
-	return line
+	line := fmt.Sprintf("searched %d of %d %ss; %d under-explored, %s; %d not at all",
+		c.Searched, c.All(), noun, c.Hardly, few, c.Not)
+	if c.Not == 0 {
+		return line
+	}
+	line += fmt.Sprintf(" (%d skipped, %d could not run", c.Skipped, c.Not-c.Skipped-c.NoTime-c.Unsent)
+	if c.NoTime > 0 {
+		line += fmt.Sprintf(", %d had no time", c.NoTime)
+	}
+	if c.Unsent > 0 {
+		line += fmt.Sprintf(", %d not sent", c.Unsent)
+	}
+	return line + ")"
 }
 
 // caveat says that a search without failures has not seen everything. It is empty if all tests were searched.

@@ -33,3 +33,11 @@ func TestASearchOfSelectedTestsNamesTheFlagsThatItLacks(t *testing.T) {
 	require.Regexp(t, `^not tried: --long-delays`, Config{Pattern: "A", Race: true}.untried())
 	require.Regexp(t, `^not tried: --types`, Config{Race: true, Guidance: Guidance{LongDelays: true}}.untried())
 }
+
+func TestCoverageSaysWhyGroupsDoNotCount(t *testing.T) {
+	r := Result{Tests: []Searchable{
+		{Runs: 50, Orders: Orders{NeverMet: true}}, {Reason: noTime}, {Reason: "too many", Unsent: 3},
+	}}
+	require.Equal(t, "searched 0 of 5 groups; 1 under-explored, in fewer than 20 runs that count; 4 not at all "+
+		"(0 skipped, 0 could not run, 1 had no time, 3 not sent)", r.Coverage().describe("group"))
+}

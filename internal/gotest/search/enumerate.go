@@ -98,10 +98,7 @@ func (s *scheduler) noteEnumerated(part Enumerated) {
 		s.watch.saw(explore.Ran{Scenario: scenario})
 	}
 	r.tests[scenario], r.orders[scenario] = part.Test, part.Orders
-	// Record one run, or a merge of shards would report the test as not searched.
-	if len(part.Found)+part.Passed == 0 && part.Orders.Count > 0 {
-		s.env.Recorder.Saw(explore.Ran{Scenario: scenario})
-	}
+	s.env.Recorder.SetOrders(scenario, part.Orders.Count)
 	for _, found := range part.Found {
 		s.watch.saw(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
 		if !slices.ContainsFunc(r.enumerated[scenario], sameAs(part.Test, found)) {

@@ -15,8 +15,8 @@ func TestOnlyAllOrdersReplaceRandomRuns(t *testing.T) {
 		{Count: 6, All: true}:                                {5, Coverage{Searched: 1}},
 		{Count: 6, All: true, Suspected: true}:               {4, Coverage{Hardly: 1}},
 		{Count: 500}:                                         {50, Coverage{Searched: 1}},
-		{Count: 6, All: true, Unjudged: "two starts differ"}: {50, Coverage{Hardly: 1}},
-		{NeverMet: true}:                                     {50, Coverage{Hardly: 1}},
+		{Count: 6, All: true, Unjudged: "two starts differ"}: {50, Coverage{Hardly: 1, Uncounted: 1}},
+		{NeverMet: true}:                                     {50, Coverage{Hardly: 1, Uncounted: 1}},
 	} {
 		require.Equal(t, want.coverage, Result{Tests: []Searchable{{Runs: want.runs, Orders: orders}}}.Coverage())
 	}

@@ -141,8 +141,7 @@ func (r *reducer) repeatable(reports []explore.Report) {
 	}
 }
 
-// reportAll returns the findings for the known failures and for the new failures. Shrinking and confirming all new
-// failures may take two thirds of the time of the search.
+// reportAll returns the findings for the known failures and for the new failures.
 func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	r.repeatable(reports)
 	found := r.distinct(reports)
@@ -158,10 +157,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	slices.SortFunc(all, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
-	began, total := time.Now(), r.env.For*2/3
-	if r.env.Wanted != nil { // Explaining the wanted failure is the purpose of this search, so allow more time.
-		total = max(total, 2*r.env.Shrink)
-	}
+	began, total := time.Now(), r.timeForReports()
 	var reduced []explain.Finding
 	r.progress = &shrinkProgress{failures: len(found)}
 	stop := r.env.sayProgress(r.progress.String)

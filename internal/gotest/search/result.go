@@ -125,6 +125,8 @@ type Searchable struct {
 	MoreSubtests bool         `json:"more_subtests,omitempty"`
 	// InSuite reports that a subtest needs its sibling subtests. Its runs are the runs of its suite.
 	InSuite bool `json:"in_suite,omitempty"`
+	// Unsent is the number of planned groups that the entry stands for, if windtunnel races has not sent them.
+	Unsent int `json:"unsent,omitempty"`
 	// NeedsLinux reports that the portable search cannot run the test.
 	NeedsLinux bool `json:"needs_linux,omitempty"`
 	Missing    bool `json:"-"` // the test has not started, or has no such subtest

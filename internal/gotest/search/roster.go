@@ -89,6 +89,9 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 	}
 	r.env.printf("%s", r.build.localhost.Notices())
 	switch {
+	case len(all) == 0 && r.unsent() != nil:
+		r.addUnsent()
+		return nil, fmt.Errorf("none of these %ss can be searched", r.env.traits.Noun)
 	case !usable && unknown != "":
 		return nil, fmt.Errorf("%s: %w", string(unknown), ErrUnknownFlag)
 	case !usable:

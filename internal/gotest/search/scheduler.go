@@ -34,13 +34,17 @@ type scheduler struct {
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
 func (s *scheduler) left() time.Duration {
-	return s.env.For + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
+	left := s.env.For + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
+	if !s.build.Began.IsZero() && s.watch.latest.Load() != nil {
+		left -= reserveForReports(s.env.For, s.env.Shrink)
+	}
+	return left
 }
 
 // searchTests makes the baselines of tests, and searches the tests that can be searched. First each test gets enough
 // runs to count as searched, then each subtest of a suite does, and then all share the remaining time.
 func (s *scheduler) searchTests(all []run.Test) {
-	s.began, s.built = time.Now(), s.build.Programs.Took()
+	s.began, s.built = time.Now().Add(-s.chargePlan()), s.build.Programs.Took()
 	s.env.Recorder.OnSave(func() error {
 		s.env.Recorder.CountAssertions(s.roster.tally.Counts(nil))
 		return nil

@@ -115,7 +115,7 @@ func TestGroupsCountOnlyWithRunsInWhichTheirRequestsMet(t *testing.T) {
 		}
 	}
 	require.NoError(t, s.conclude(), "some groups have run")
-	require.Equal(t, Coverage{Searched: 1, Hardly: 1, Not: 2, Skipped: 1}, s.result.Coverage())
+	require.Equal(t, Coverage{Searched: 1, Hardly: 1, Not: 2, Skipped: 1, Uncounted: 1}, s.result.Coverage())
 	require.Regexp(t, `never: skipped: in 50 of 50 runs .* 429 .* rate limiter`, out.String())
 	require.Contains(t, out.String(), "seldom: in 45 of 50 runs")
 	require.NotContains(t, out.String(), "mostly")

@@ -50,6 +50,10 @@ type Traits struct {
 	Unjudged      func(test string) string         // see Orders.Unjudged; may be nil
 	// Accounts returns for each test its gaps, and its runs that no Enumerated has reported. It may be nil.
 	Accounts func([]Searchable) []account.Account
+	// Unsent returns the selected tests that Build has planned, and that List does not return. It may be nil.
+	Unsent func() []Searchable
+	// Caveat returns what the verdict of a search without failures must add, or "". It may be nil.
+	Caveat func() string
 
 	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
 	Ordered        bool          // tests are examined in the order of their list, not in a random one

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/findings/shards"
 )
 
 // addSuiteAccounts adds to each test's account what Traits.Accounts reports: further runs, and what was not checked. It
@@ -13,6 +15,7 @@ func (r *roster) addSuiteAccounts() {
 	if r.env.traits.Accounts == nil {
 		return
 	}
+	r.addUnsent()
 	for i, more := range r.env.traits.Accounts(r.accounted) {
 		t := &r.accounted[i]
 		if passed := r.passed[t.Name()]; t.Runs == 0 { // The baseline has excluded an enumerated group.
@@ -27,6 +30,42 @@ func (r *roster) addSuiteAccounts() {
 	if !r.env.traits.AreGoTests { // Otherwise Engine.Search prints it.
 		r.env.printAccount(Result{Tests: r.accounted}.Account())
 	}
+}
+
+// unsent returns the shard's part of Traits.Unsent.
+func (r *roster) unsent() []Searchable {
+	if r.env.traits.Unsent == nil {
+		return nil
+	}
+	return shards.Share(r.env.Shard, r.env.traits.Unsent())
+}
+
+// addUnsent accounts for the tests that were planned and not sent, and prints a line for each reason.
+func (r *roster) addUnsent() {
+	var examples []Searchable
+	counts := map[string]int{}
+	for _, t := range r.unsent() {
+		if counts[t.Reason] == 0 {
+			examples = append(examples, t)
+		}
+		counts[t.Reason] += t.Unsent
+		r.accounted = append(r.accounted, t)
+	}
+	for _, t := range examples {
+		name := r.env.traits.Name(t)
+		if others := counts[t.Reason] - 1; others > 0 {
+			name += " and " + textfmt.Plural(others, "more "+r.env.traits.Noun)
+		}
+		r.env.printf("not searched: %s: %s\n", name, t.Reason)
+	}
+}
+
+// caveat returns the end of the last line of a search without failures.
+func (e *env) caveat() string {
+	if e.traits.Caveat == nil || e.traits.Caveat() == "" {
+		return ""
+	}
+	return "; " + e.traits.Caveat()
 }
 
 // couldShowRace reports whether a group of windtunnel races has had a run that would have shown a race. A group that

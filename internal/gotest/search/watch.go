@@ -70,6 +70,9 @@ func (w *searchWatch) sawBaseline(test run.Test, b run.Baseline) {
 func (w *searchWatch) recordBaseline(c *candidate) {
 	if found, name := c.baseline.Found, w.splitter.owner(c.test.ScenarioName()); found != nil {
 		w.env.Recorder.Saw(explore.Ran{Scenario: name, Outcome: found.Outcome})
+		if w.env.traits.ShowsFirstRuns {
+			w.runs++
+		}
 		if w.known.find(c.test.ScenarioName(), found.Outcome.Failure) == nil {
 			w.settle(name, findingOf(c.test, found.Outcome.Failure, nil))
 			repeat := w.learning.repeatCommand(c.test, *found)

@@ -1,0 +1,34 @@
+package search
+
+import "time"
+
+// This file divides Config.For between the plan, the search and the reports of a suite that sets Build.Began.
+
+// chargePlan returns how much of the time is used up when the search begins. The search keeps at least half, because
+// the plan cannot be cut short: all shards need the same one.
+func (s *scheduler) chargePlan() time.Duration {
+	if s.build.Began.IsZero() {
+		return 0
+	}
+	took := time.Since(s.build.Began)
+	if over := (took - s.env.For/2).Round(time.Second); over > 0 {
+		s.env.printf("the plan and the replays have taken %v, so --for may be exceeded by %v; %s\n",
+			took.Round(time.Second), over, s.env.traits.Narrow)
+	}
+	return min(took, s.env.For/2)
+}
+
+// reserveForReports returns the time that a search leaves for shrinking, once it has a failure.
+func reserveForReports(total, shrink time.Duration) time.Duration { return min(shrink, total/5) }
+
+// timeForReports returns the time for shrinking and confirming all new failures.
+func (r *reducer) timeForReports() time.Duration {
+	total := r.env.For * 2 / 3
+	switch {
+	case r.env.Wanted != nil: // Explaining the wanted failure is the purpose of this search, so allow more time.
+		return max(total, 2*r.env.Shrink)
+	case !r.build.Began.IsZero():
+		return max(min(total, r.env.For-time.Since(r.build.Began)), reserveForReports(r.env.For, r.env.Shrink))
+	}
+	return total
+}
