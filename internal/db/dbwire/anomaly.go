@@ -3,6 +3,8 @@ package dbwire
 import (
 	"slices"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/db/sqltext"
 )
 
 // AnomalyKind is a pattern of transactions that is known to cause bugs.
@@ -17,6 +19,7 @@ const (
 	DuplicateKey  AnomalyKind = "duplicate key"
 	UnknownCommit AnomalyKind = "unknown commit"
 	LockUpgrade   AnomalyKind = "write after read"
+	OpenCursor    AnomalyKind = "open cursor"
 	NoBusyTimeout AnomalyKind = "no busy timeout"
 )
 
@@ -30,6 +33,7 @@ func (k AnomalyKind) Explanation() string {
 		DuplicateKey:  "a client writes a key that another one has written since it was looked for",
 		UnknownCommit: "a change has taken effect, but its client has not received the reply",
 		LockUpgrade:   "SQLite does not wait for the lock once a transaction has read: begin it with BEGIN IMMEDIATE",
+		OpenCursor:    "SQLite does not wait for the lock while a query is open: close its cursor before the write",
 		NoBusyTimeout: "a connection does not wait for the lock: give each one a PRAGMA busy_timeout",
 	}[k]
 }
@@ -132,10 +136,10 @@ func lockedAtOnce(victim *Transaction, near []*Transaction) Anomaly {
 	if at < 0 {
 		return Anomaly{}
 	}
-	a, failed := Anomaly{NoBusyTimeout, []*Transaction{victim}}, victim.Statements[at]
-	if earlier := (&Transaction{Statements: victim.Statements[:at]}); len(failed.Written) > 0 && !earlier.Writes() &&
-		slices.ContainsFunc(earlier.Statements, func(s *Statement) bool { return len(s.Read) > 0 }) {
-		a.Kind = LockUpgrade
+	failed := victim.Statements[at]
+	a := Anomaly{whyNoWait(victim.Statements[:at], failed), []*Transaction{victim}}
+	if a.Kind == "" {
+		return Anomaly{}
 	}
 	for _, t := range near {
 		if t.Covers(victim.Statements[0].At, failed.Done) && (t.Writes() || a.Kind == NoBusyTimeout) {
@@ -143,6 +147,37 @@ func lockedAtOnce(victim *Transaction, near []*Transaction) Anomaly {
 		}
 	}
 	return a
+}
+
+// whyNoWait says why a statement of SQLite has failed without waiting for the lock, or nothing if that is unknown.
+// SQLite ignores the busy timeout of a connection that has only a read lock, and in some pragmas. earlier has the
+// statements since the connection was idle, so outside of a transaction block they have left a cursor open.
+func whyNoWait(earlier []*Statement, failed *Statement) AnomalyKind {
+	var inBlock, hasCursor, hasRead, hasWritten bool
+	for _, s := range earlier {
+		switch verb := sqltext.Verb(s.Text); {
+		case s.Failed:
+		case s.Text == FileLock, verb == "begin", verb == "savepoint":
+			inBlock = true
+		case verb == "commit", verb == "end", verb == "rollback" && !slices.Contains(s.Names, "to"):
+			inBlock, hasCursor, hasWritten = false, true, false
+		case !inBlock:
+			hasCursor = true
+		default:
+			hasRead, hasWritten = true, hasWritten || len(s.Written) > 0
+		}
+	}
+	isScript := slices.Contains(failed.Names[:max(0, len(failed.Names)-1)], ";")
+	switch verb := sqltext.Verb(failed.Text); {
+	case hasWritten, verb == "commit", verb == "end":
+	case hasCursor:
+		return OpenCursor
+	case hasRead:
+		return LockUpgrade
+	case verb == "pragma", isScript, failed.Shared:
+		return ""
+	}
+	return NoBusyTimeout
 }
 
 // lostUpdate looks for a read by the client, another transaction's commit, and then a write that depends on the read.

@@ -9,6 +9,9 @@ import (
 // ProbeColumn names a column of each query by which windtunnel itself waits for a server. Reports leave these out.
 const ProbeColumn = "windtunnel_probe"
 
+// FileLock is the text of a statement by which windtunnel takes the lock of SQLite for a write.
+const FileLock = "(SQLite locks the file for the next statement)"
+
 // Statement is an SQL statement or a Redis command, with its result.
 type Statement struct {
 	Text   string // on one line, with the values of its parameters

@@ -46,6 +46,9 @@ type Verdict struct {
 	MayBeTimeout bool
 	// Disclosed names the column of a secret that two responses contain. The caller sets it by Check.DisclosedTwice.
 	Disclosed string
+	// Granted names a credential that more requests get than in any serial order. The caller sets it by
+	// Check.GrantedTwice.
+	Granted string
 }
 
 // DiffersIn reports whether the run differs from each serial order in one of some tables.
@@ -89,8 +92,9 @@ type Check struct {
 	// the Service. An error of Blame ends the check.
 	Blame func(run Run, request int) (Culprit, error)
 
-	orders map[string]*serialOrder
-	err    error
+	orders    map[string]*serialOrder
+	tolerated map[string]Tolerance // by column
+	err       error
 }
 
 // serialOrder is what is known about one order.
@@ -100,6 +104,7 @@ type serialOrder struct {
 	needsPlain bool
 	plainRuns  int
 	slowed     bool
+	prompted   bool
 }
 
 // Concurrent judges a run in which all requests were sent at about the same time. ended lists them in the order in
@@ -177,7 +182,7 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 			}
 		}
 	}
-	if slices.ContainsFunc(orders, func(order []int) bool { return c.matchesWithSeconds(run, c.serial(order)) }) {
+	if slices.ContainsFunc(orders, func(order []int) bool { return c.matchesWithTime(run, c.serial(order)) }) {
 		return Verdict{}
 	}
 	v := Verdict{Finding: NoOrder}
@@ -199,7 +204,7 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 
 // matches compares a run with an order, and repeats that order until they are equal or nothing more can be learned.
 func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
-	for c.err == nil && s.Compare(run).Result != Equal {
+	for c.err == nil && !c.isEqual(run, s) {
 		switch {
 		case !s.probed:
 			s.needsPlain = s.Learn(c.run(s.order, Shifted), Shifted)
@@ -212,6 +217,20 @@ func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 		}
 	}
 	return true
+}
+
+// matchesWithTime is the last attempt to explain a run by an order. It may need further kinds of repetitions.
+func (c *Check) matchesWithTime(run Run, s *serialOrder) bool {
+	return c.matchesWithLateTimes(run, s) || c.matchesWithSeconds(run, s)
+}
+
+// isEqual compares a run with an order. If they are equal, it notes the tolerances that this has needed.
+func (c *Check) isEqual(run Run, s *serialOrder) bool {
+	comparison := s.Compare(run)
+	for place, t := range comparison.tolerated {
+		c.tolerated = withTolerance(c.tolerated, place, t)
+	}
+	return comparison.Result == Equal
 }
 
 // inconclusive returns why a comparison does not show that the run differs from an order, or else Equivalent.

@@ -156,10 +156,10 @@ func TestManyFreshRowsArePairedInAnyOrder(t *testing.T) {
 }
 
 var (
-	ok       = Response{Responded, "200", 200}
-	declined = Response{Declined, "status 409", 409}
-	errored  = Response{Errored, "status 500", 500}
-	refused  = Response{Unknown, "connection refused", 0}
+	ok       = Response{Responded, "200", 200, ""}
+	declined = Response{Declined, "status 409", 409, ""}
+	errored  = Response{Errored, "status 500", 500, ""}
+	refused  = Response{Unknown, "connection refused", 0, ""}
 )
 
 // counter returns serial runs of a service in which each request adds 1 if respond says ok for its place in the order.
@@ -184,7 +184,7 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 	secondRequest := func(r Response) func([]int, Repetition) (Run, error) {
 		return counter(func(_, request int) Response { return []Response{ok, r}[request] })
 	}
-	unauthorized := Response{Rejected, "401", 401}
+	unauthorized := Response{Rejected, "401", 401, ""}
 	for name, test := range map[string]struct {
 		serial              func([]int, Repetition) (Run, error)
 		after               string
@@ -220,7 +220,7 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 func TestResponsesAloneAreToldFromWrongData(t *testing.T) {
 	check := Check{Requests: []string{"a", "b"}, Serial: counter(func(int, int) Response { return ok })}
 	for after, want := range map[string]bool{"n|2": true, "n|1": false} {
-		verdict, err := check.Concurrent(runOf(0, "n|0", after, ok, Response{Responded, "201", 201}), []int{0, 1})
+		verdict, err := check.Concurrent(runOf(0, "n|0", after, ok, Response{Responded, "201", 201, ""}), []int{0, 1})
 		require.NoError(t, err)
 		require.Equal(t, NoOrder, verdict.Finding)
 		require.Equal(t, want, verdict.OnlyResponses(), after)
@@ -319,7 +319,7 @@ func TestOrdersMayLeaveOutFailedRequests(t *testing.T) {
 }
 
 func TestRequestsThatARateLimiterKeepsApartAreThrottled(t *testing.T) {
-	limited, busy := Response{Declined, "status 429 slow down", 429}, Response{Errored, "status 503", 503}
+	limited, busy := Response{Declined, "status 429 slow down", 429, ""}, Response{Errored, "status 503", 503, ""}
 	for name, test := range map[string]struct {
 		serial, concurrent Response // the responses to the second request
 		after              string
@@ -354,7 +354,7 @@ func TestRequestsMayTakeEffectInAnotherOrderThanTheyEnd(t *testing.T) {
 }
 
 func TestRefusedLoginsMustBothBeCounted(t *testing.T) {
-	refused := Response{Rejected, "401", 401}
+	refused := Response{Rejected, "401", 401, ""}
 	check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
 		return runOf(0, "n|0", fmt.Sprint("n|", len(order)), refused, refused), nil
 	}}
@@ -367,11 +367,11 @@ func TestRefusedLoginsMustBothBeCounted(t *testing.T) {
 func TestARefusedRequestWithoutEffectIsNoWrongData(t *testing.T) {
 	const right, responses, wrong = "right", "only responses differ", "wrong data"
 	for second, want := range map[Response]string{
-		{Rejected, "412", 412}: right,
-		{Rejected, "422", 422}: responses,
-		{Responded, `200 {"errors": [{"message": "stale"}]}`, 200}: responses,
-		{Responded, `200 {"success": false}`, 200}:                 responses,
-		{Responded, `200 {"errors": [ ], "error": null}`, 200}:     wrong,
+		{Rejected, "412", 412, ""}:                                     right,
+		{Rejected, "422", 422, ""}:                                     responses,
+		{Responded, `200 {"errors": [{"message": "stale"}]}`, 200, ""}: responses,
+		{Responded, `200 {"success": false}`, 200, ""}:                 responses,
+		{Responded, `200 {"errors": [ ], "error": null}`, 200, ""}:     wrong,
 	} {
 		judge := func(after string) string {
 			check := Check{Requests: []string{"a", "b"}, Serial: counter(func(int, int) Response { return ok })}

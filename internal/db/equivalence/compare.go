@@ -23,6 +23,9 @@ type Comparison struct {
 	// a table has many differences, only the first are listed.
 	Differences []Difference
 	renamedIDs  []Difference // renamedIDs has the IDs of the starting state that the two runs give to different rows.
+
+	hasCloseTimes bool                 // The runs may be Different only because of times that are seconds apart.
+	tolerated     map[string]Tolerance // for Equal: see Check.ToleratedTimes
 }
 
 // Compare compares a run with the reference. A request that has no definite response in the run may have had any.
@@ -45,9 +48,9 @@ func (r *Reference) Compare(run Run) Comparison {
 	case len(start) > 0 && (len(end) > 0 || m.sawRandom || slices.ContainsFunc(start, changed)):
 		return Comparison{Result: DifferentStart, Differences: start}
 	case len(end) > 0:
-		return Comparison{Result: Different, Differences: end, renamedIDs: renamedIDs}
+		return Comparison{Result: Different, Differences: end, renamedIDs: renamedIDs, hasCloseTimes: m.sawCloseTimes}
 	}
-	return Comparison{Result: Equal}
+	return Comparison{Result: Equal, tolerated: m.tolerated}
 }
 
 // compare returns the differences in the sections of one phase, and extends the renaming by the rows that match.

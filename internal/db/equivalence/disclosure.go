@@ -8,13 +8,15 @@ import (
 )
 
 // Most responses that differ from every serial order are harmless, as when two deletions both succeed. This file finds
-// the exception: a secret that each serial order hands out once, and that two responses contain.
+// an exception: a secret that each serial order hands out once, and that two responses contain.
 
 // Client is what the sender of the requests knows.
 type Client struct {
 	Sent, Received []string // the bodies of its earlier requests and responses
 	Requests       []string // the URLs and the bodies of the judged requests
 	OnlyReads      bool     // These requests have safe methods, so their purpose is the response.
+	Headers        []string // the Response.Header of its earlier responses
+	LogsIn         bool     // The judged requests are named like requests whose purpose is a credential.
 }
 
 // sentPlace stands for a value that the client has sent, and that the service does not store in plain text.

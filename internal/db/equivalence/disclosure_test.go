@@ -8,7 +8,7 @@ import (
 
 func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
 	const body = `{"text":"swordfish"}`
-	shown, known := Response{Responded, "200 " + body, 200}, []string{body}
+	shown, known := Response{Responded, "200 " + body, 200, ""}, []string{body}
 	for name, test := range map[string]struct {
 		before, after, column string
 		client                Client
@@ -35,7 +35,7 @@ func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
 		check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
 			r := run()
 			if !test.always {
-				r.Responses[order[1]] = Response{Rejected, "404", 404}
+				r.Responses[order[1]] = Response{Rejected, "404", 404, ""}
 			}
 			return r, nil
 		}}

@@ -10,7 +10,7 @@
 // Reference.Compare looks for a pairing of rows and one renaming of IDs and tokens under which a run equals the
 // reference. The renaming is one-to-one, holds across tables and responses, and never turns a fresh value into NULL or
 // into a value from before the requests. Times are not renamed, because equal times are a coincidence: two times match
-// if they have the same distance from the clocks of their runs.
+// if they have the same distance from the clocks of their runs, up to the time that the requests took.
 //
 // Check chooses the serial orders and repetitions that a verdict needs. Nothing here does I/O or reads a clock: the
 // caller supplies the runs.

@@ -74,7 +74,7 @@ func (r *Reference) mayCountSeconds(run Run) bool {
 	})
 }
 
-// matchesWithSeconds is the last attempt to explain a run by an order. If requests time out in the Slow repetition, it
+// matchesWithSeconds tries to explain a run by stored durations. If requests time out in the Slow repetition, it
 // tries one that is less slow.
 func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
 	if s.slowed || run.Busy == (Period{}) || !s.mayCountSeconds(run) {
@@ -84,5 +84,5 @@ func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
 	if s.Learn(c.run(s.order, Slow), Slow) {
 		s.Learn(c.run(s.order, LessSlow), Slow)
 	}
-	return s.Compare(run).Result == Equal
+	return c.isEqual(run, s)
 }

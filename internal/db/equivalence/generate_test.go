@@ -148,7 +148,7 @@ func (w *world) handler(request int, response *Response) []func() {
 	read := func() { seen = w.read() }
 	write := func() { w.write(request, seen) }
 	respond := func() {
-		*response = Response{Responded, "200 ok", 200}
+		*response = Response{Responded, "200 ok", 200, ""}
 		if w.Race != wrongReference {
 			w.tables["items"] = append(w.tables["items"], []string{order[0], fmt.Sprint("item", request)})
 		}

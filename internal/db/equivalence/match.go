@@ -43,6 +43,9 @@ type matcher struct {
 	phase     phase
 	steps     int  // steps counts the pairs of rows that were tried.
 	sawRandom bool // sawRandom says that a value was accepted only because it is random.
+	// sawCloseTimes says that two times were rejected only by areClose.
+	sawCloseTimes bool
+	tolerated     map[string]Tolerance // by column
 
 	table, column string // the place of the value that is being compared
 	old           map[columnID]map[string]bool
@@ -165,8 +168,11 @@ func (m *matcher) matchTimes(p *pattern, text string) bool {
 		if !isTime || !isAlsoTime || (!isCoarse(a) || !isCoarse(b)) && m.isBack(own, other) {
 			return false
 		}
-		match := compareTimes(reading{a, m.reference.run}, reading{b, m.other})
-		return match == timesMatch || match == timesMayMatch && p.origin == clock
+		x, y := reading{a, m.reference.run}, reading{b, m.other}
+		if match := compareTimes(x, y); match == timesDiffer || match == timesMayMatch && p.origin != clock {
+			return false
+		}
+		return m.phase == before || m.oldWords(x.run)[own] && m.oldWords(y.run)[other] || m.areClose(x, y)
 	})
 }
 

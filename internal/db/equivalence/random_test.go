@@ -72,7 +72,7 @@ func TestOnlyANewExactTimeCountsAsStored(t *testing.T) {
 }
 
 func TestObjectsWithOtherKeysAreShownWhole(t *testing.T) {
-	run := func(body string) Run { return runOf(0, "", "", Response{Responded, "200 " + body, 200}) }
+	run := func(body string) Run { return runOf(0, "", "", Response{Responded, "200 " + body, 200, ""}) }
 	differences := NewReference(run(`{"message":"used"}`)).Compare(run(`{"data":100}`)).Differences
 	require.Equal(t, `the response to request 1 is {"data":100} here, but {"message":"used"} there`,
 		sentences(differences))

@@ -15,12 +15,15 @@ type Reference struct {
 	probed bool
 	// tokensRepeat says that serial runs do not agree on which tokens are equal, so they are not renamed.
 	tokensRepeat bool
-	unstable     []Difference // unstable has the differences between serial runs that no fresh value explains.
-	randomRows   []Difference // see learnRandomRows
+	unstable     []Difference        // unstable has the differences between serial runs that no fresh value explains.
+	randomRows   []Difference        // see learnRandomRows
+	looseTimes   map[timeColumn]bool // see learnLooseTimes
 }
 
 // NewReference returns a reference that compares all values exactly, except times and the IDs of the starting state.
-func NewReference(serial Run) *Reference { return &Reference{run: &serial, nodes: map[rowID]*node{}} }
+func NewReference(serial Run) *Reference {
+	return &Reference{run: &serial, nodes: map[rowID]*node{}, looseTimes: map[timeColumn]bool{}}
+}
 
 // phase is the part of a run that a row belongs to.
 type phase int
@@ -138,6 +141,7 @@ const (
 	Plain
 	Slow     // Each round trip takes a second.
 	LessSlow // Each round trip takes a fifth of a second.
+	Prompt   // like Plain, but Run.After is read without waiting for background work
 )
 
 // Learn marks the values that differ in a repetition as fresh. It reports whether another repetition is needed: a
@@ -153,6 +157,9 @@ func (r *Reference) Learn(repeated Run, kind Repetition) (needsAnother bool) {
 	l.behavesAlike = sameOutcomes && !slices.ContainsFunc(sections, (*section).differsInSize)
 	if kind == Slow && !l.behavesAlike {
 		return true
+	}
+	if kind == Plain || kind == Shifted && l.behavesAlike {
+		r.learnLooseTimes(&repeated)
 	}
 	if kind == Plain {
 		r.learnRandomRows(&repeated)

@@ -50,7 +50,7 @@ func (c *Check) withoutRefused(run Run, orders [][]int, v Verdict) Verdict {
 		}
 		switch {
 		case slices.Equal(rest.Responses, run.Responses):
-		case !c.matches(rest, c.serial(order), 1) && !c.matchesWithSeconds(rest, c.serial(order)):
+		case !c.matches(rest, c.serial(order), 1) && !c.matchesWithTime(rest, c.serial(order)):
 		case m.Differences == nil:
 			return Verdict{}
 		case !v.OnlyResponses():

@@ -17,6 +17,10 @@ type Run struct {
 	Before, After State
 	Responses     []Response // Responses has one element for each request, also for those that were not sent.
 	Restless      []string   // Restless names the tables that were still changing when After was read.
+	// Lag bounds by how much the search has delayed work that follows a response. Faulted says that the test has
+	// injected a fault, which may have delayed it without a bound.
+	Lag     time.Duration `json:",omitempty"`
+	Faulted bool          `json:",omitempty"`
 }
 
 // State is the content of a service's databases at one moment.
@@ -96,16 +100,17 @@ type Response struct {
 	Outcome Outcome
 	Text    string // Text is the response, or the error.
 	Status  int    // Status is the status code of HTTP, or 0.
+	Header  string // Header has lines of the form "Name: value". Only Check.GrantedTwice looks at them.
 }
 
 // MarshalText is like Value.MarshalText.
 func (r Response) MarshalText() ([]byte, error) {
-	return fmt.Appendf(nil, "%d %d %q", r.Outcome, r.Status, r.Text), nil
+	return fmt.Appendf(nil, "%d %d %q %q", r.Outcome, r.Status, r.Text, r.Header), nil
 }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (r *Response) UnmarshalText(text []byte) error {
-	_, err := fmt.Sscanf(string(text), "%d %d %q", &r.Outcome, &r.Status, &r.Text)
+	_, err := fmt.Sscanf(string(text), "%d %d %q %q", &r.Outcome, &r.Status, &r.Text, &r.Header)
 	return err
 }
 

@@ -89,7 +89,7 @@ const (
 // compareTimes checks whether two times can have the same offset from the clocks of their runs, as with now + 1 hour.
 func compareTimes(a, b reading) timeMatch {
 	const rounding = time.Second
-	unit := min(resolution(time.Duration(a.time.UnixNano())), resolution(time.Duration(b.time.UnixNano())))
+	unit := commonUnit(a, b)
 	leastA, greatestA := a.offsets(unit)
 	leastB, greatestB := b.offsets(unit)
 	least, greatest := max(leastA, leastB), min(greatestA, greatestB)

@@ -128,11 +128,20 @@ func (c *Check) Decide(run *equivalence.Run) (equivalence.Verdict, error) {
 	return v, err
 }
 
-// ReportUncompared sends a gap for each column whose tokens contain a number, and returns the RandomPlaces.
+// ReportUncompared sends a gap for each column whose tokens contain a number, or whose times have needed a tolerance.
+// It returns the RandomPlaces.
 func (s *Serial) ReportUncompared() (random []string) {
 	random, numbered := s.UncomparedPlaces()
 	for _, place := range numbered {
 		records.Gap.Send("the number within the random words of "+place, "store it in a column of its own, too")
+	}
+	for _, place := range s.ToleratedTimes(equivalence.WithinRequests) {
+		records.Gap.Send("close times in "+place,
+			"they count as equal within the time that the requests took; if a request adds less, let it add more")
+	}
+	for _, place := range s.ToleratedTimes(equivalence.WithinRun) {
+		records.Gap.Send("times in "+place+" that are seconds apart",
+			"they count as equal within the quiet period, since chance, background work or a fault may move them")
 	}
 	return random
 }
@@ -172,6 +181,7 @@ func (c *Check) runJudged(send Sender) equivalence.Run {
 		send(run.Responses)
 		c.Baseline, c.faulted = c.Baseline && c.isBaseline(), c.Host.Faulted()
 	})
+	run.Lag, run.Faulted = c.timing.delay, c.faulted
 	time.Sleep(SettleTime)
 	c.setReporting(control.Mute)
 	c.readAtRest(&run)

@@ -26,6 +26,10 @@ func (c *Check) ListRequests(run equivalence.Run) string {
 // Explain returns the lines that say what a verdict means. how is Mode.How, or says how a control was sent.
 func Explain(v equivalence.Verdict, how string) string {
 	const ignore = "or leave it out with Ignore\n"
+	if v.Granted != "" {
+		return "more requests succeed than in any serial order, and each gets its own value of " + v.Granted + "\n" +
+			describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
+	}
 	switch v.Finding {
 	case equivalence.Equivalent:
 		return Doubt(v)
@@ -88,8 +92,10 @@ func describeMismatches(mismatches []equivalence.Mismatch, how string, otherwise
 		for _, d := range m.Differences[:min(len(m.Differences), maxDifferences)] {
 			fmt.Fprintln(&b, d.Describe(how, otherwise(m.Order)))
 		}
-		if len(m.Differences) > maxDifferences {
-			fmt.Fprintf(&b, "  and at least %d more\n", len(m.Differences)-maxDifferences)
+		if more := len(m.Differences) - maxDifferences; more > 0 && len(mismatches) > 1 {
+			fmt.Fprintf(&b, "  and at least %d more %s\n", more, otherwise(m.Order))
+		} else if more > 0 {
+			fmt.Fprintf(&b, "  and at least %d more\n", more)
 		}
 	}
 	return b.String()

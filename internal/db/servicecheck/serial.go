@@ -142,7 +142,7 @@ func pair(p Plan, requests int, watches bool) (plans []Plan, index int) {
 	if p.Watch {
 		p.Order, p.Number = slices.Sorted(slices.Values(p.Order)), len(kinds)
 	}
-	if p.Number > len(kinds) || p.Number == 0 && p.Latency > 0 {
+	if p.Number > len(kinds) || p.Number == 0 && p.Latency > 0 || p.Kind == equivalence.Prompt {
 		return []Plan{p}, 0
 	}
 	first, opposite := p.Order, slices.Clone(p.Order)
@@ -203,6 +203,9 @@ func (c *Check) complete(run *equivalence.Run, p Plan, read func(*equivalence.Ru
 		run.Busy = Timed(func() { c.sendPlanned(p, run.Responses) })
 		time.Sleep(ShortWait)
 	})
+	if p.Kind == equivalence.Prompt {
+		read = c.Read
+	}
 	read(run)
 	if p.Watch {
 		run.Restless = c.Data.Watch(run.After, longQuietPeriod)

@@ -65,7 +65,7 @@ func statementOf(m message, at time.Duration) *dbwire.Statement {
 	}
 	s.Locks = m[3] == driverFlag
 	if m[3] == lockFlag {
-		s.Text = "(SQLite locks the file for the next statement)"
+		s.Text = dbwire.FileLock
 	}
 	return s
 }

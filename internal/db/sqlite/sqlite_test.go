@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/db/internal/dialogue"
 )
 
@@ -65,4 +66,40 @@ func TestTheServerKnowsWhenTheFileIsInUse(t *testing.T) {
 	s.Close(1)
 	assert.False(t, s.IsBusy(func() bool { return false }))
 	assert.Equal(t, Usage{Opened: true, Others: []string{"/other.db", ""}, Writes: 4}, s.usage)
+}
+
+// Each case has statements with the state after them. Its last statement fails without a wait.
+func TestAMissingBusyTimeoutIsNamedOnlyIfATimeoutWouldHaveHelped(t *testing.T) {
+	for script, want := range map[string]dbwire.AnomalyKind{
+		"I UPDATE t SET a = 1":                                            dbwire.NoBusyTimeout,
+		"I SELECT a FROM t":                                               dbwire.NoBusyTimeout,
+		"I BEGIN IMMEDIATE":                                               dbwire.NoBusyTimeout,
+		"T BEGIN|T DELETE FROM t":                                         dbwire.NoBusyTimeout,
+		"T BEGIN|T SELECT a FROM t|T DELETE FROM t|T COMMIT":              dbwire.NoBusyTimeout,
+		"T BEGIN|T SELECT a FROM t|T DELETE FROM t":                       dbwire.LockUpgrade,
+		"T BEGIN|T PRAGMA user_version|T CREATE TABLE u (a)":              dbwire.LockUpgrade,
+		"C SELECT a FROM t|C DELETE FROM t":                               dbwire.OpenCursor,
+		"C SELECT a FROM t|C DELETE FROM u|C DELETE FROM t":               dbwire.OpenCursor,
+		"C SELECT a FROM t|C BEGIN IMMEDIATE":                             dbwire.OpenCursor,
+		"T BEGIN|T SELECT a FROM t|T DELETE FROM u|C END|C DELETE FROM t": dbwire.OpenCursor,
+		"I PRAGMA journal_mode = wal":                                     "",
+		"T BEGIN; SELECT a FROM t; DELETE FROM t":                         "",
+	} {
+		log, lines := dbwire.Log{Database: Database}, strings.Split(script, "|")
+		for i, line := range lines {
+			problem := ""
+			if i == len(lines)-1 {
+				problem = "database is locked"
+			}
+			for _, m := range []string{encode("Q", line[2:]), encode("R", line[:1], problem)} {
+				log.Request(1, "service", []byte(m), 1)
+				log.Reply(1, []byte("."), 1)
+			}
+		}
+		var got dbwire.AnomalyKind
+		for _, a := range dbwire.FindAnomalies(log.Transactions) {
+			got = a.Kind
+		}
+		assert.Equal(t, want, got, script)
+	}
 }

@@ -1,0 +1,171 @@
+package equivalence
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A one-time code that works twice may leave no trace in the data: the service deletes the code, and responds with a
+// signed token that it does not store. Correct idempotent requests also succeed more often than in a serial order, and
+// their responses may have random values, too. So only values that are named like credentials count.
+
+// A credential is a value in a response that may grant something.
+type credential struct {
+	source string // such as "the cookie session" or "the field access_token"
+	value  string
+}
+
+// GrantedTwice returns the source of a credential if more requests of a run succeed and get one of their own than in
+// any serial order. It is empty otherwise. It calls newClient only if several responses have credentials.
+func (c *Check) GrantedTwice(run Run, newClient func() Client) (source string, _ error) {
+	g := grantCounter{finder: newCredentialFinder(), Client: Client{LogsIn: true}}
+	if count, _ := g.count(run); count < 2 {
+		return "", nil
+	}
+	g.Client = newClient()
+	for _, text := range g.Received {
+		g.ignore(Response{Text: text})
+	}
+	g.ignore(Response{Header: strings.Join(g.Headers, "")})
+	order := make([]int, len(run.Responses))
+	for i := range order {
+		order[i] = i
+	}
+	for _, order := range Permutations(order) {
+		serial := c.serial(order).run
+		for _, r := range serial.Responses {
+			if r.uncertain() || r.Throttled() { // A limit in time may rightly admit requests that are further apart.
+				return "", c.err
+			}
+			if !r.succeeds() {
+				g.ignore(r)
+			}
+		}
+		var count int
+		count, source = g.count(run)
+		// A login may be refused with a redirect or with a page, so that only the missing credential shows it.
+		isRefused := g.LogsIn || serial.countSuccesses() < run.countSuccesses()
+		if inSerial, _ := g.count(*serial); count < 2 || inSerial >= count || !isRefused {
+			return "", c.err
+		}
+	}
+	return source, c.err
+}
+
+func (r Response) succeeds() bool { return r.Outcome == Responded && !r.refuses() }
+
+func (r Run) countSuccesses() int {
+	return len(slices.DeleteFunc(slices.Clone(r.Responses), func(r Response) bool { return !r.succeeds() }))
+}
+
+// grantCounter counts the responses that grant something.
+type grantCounter struct {
+	Client
+	finder  credentialFinder
+	ignored []string // sources
+}
+
+// ignore notes the credentials of a refusal or an earlier response. A service may renew these with every response, as
+// it does with an encrypted session. So they count only for a login.
+func (g *grantCounter) ignore(r Response) {
+	if g.LogsIn {
+		return
+	}
+	for _, found := range g.finder.find(r, false) {
+		g.ignored = append(g.ignored, found.source)
+	}
+}
+
+// count returns the number of successful responses with a credential of their own, and the source of the last one.
+func (g *grantCounter) count(run Run) (count int, source string) {
+	var texts []string
+	for _, r := range run.Responses {
+		texts = append(texts, r.Header+r.Text)
+	}
+	isOwn := func(c credential) bool {
+		_, isTime := parseTime(c.value, run.Started)
+		// Two JSON Web Tokens that are signed in the same second may be equal.
+		isNew := isToken(c.value) && !isTime && countContaining(texts, c.value) == 1 || isJWT(c.value)
+		return isNew && !slices.Contains(g.ignored, c.source) && !run.Before.contains(c.value) &&
+			countContaining(slices.Concat(g.Requests, g.Sent, g.Received, g.Headers), c.value) == 0
+	}
+	for _, r := range run.Responses {
+		if !r.succeeds() {
+			continue
+		}
+		found := g.finder.find(r, g.LogsIn)
+		if at := slices.IndexFunc(found, isOwn); at >= 0 {
+			count, source = count+1, found[at].source
+		}
+	}
+	return count, source
+}
+
+func isJWT(text string) bool { return strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") == 2 }
+
+// credentialFinder knows the names of credentials. Its patterns are compiled when they are needed, because the work of
+// a package's initialization is part of the stored failures of tests that import it.
+type credentialFinder struct{ field, cookie, harmless, parameter *regexp.Regexp }
+
+func newCredentialFinder() credentialFinder {
+	return credentialFinder{
+		field: regexp.MustCompile(`(?i)token|secret|passw|jwt|session|credential|authorization|bearer|ticket|voucher|` +
+			`coupon|signature|(api|access|private|licen[cs]e|product|auth|gift|login|recovery)[_-]?(key|code)|` +
+			`\b(access|refresh|auth|code|otp|sig)$`),
+		cookie: regexp.MustCompile(`(?i)sess|sid\b|auth|token|jwt|login|user|remember|identity|ticket`),
+		harmless: regexp.MustCompile(`(?i)[cx]srf|forgery|nonce|flash|message|request|trace|track|correlation|` +
+			`idempot|page|next|cursor|continu|sync|consisten|version|change|etag|lock|undo|operation|job|task|poll`),
+		parameter: regexp.MustCompile(`([\w-]+)(?:=|: )([\w.~+/%-]+)`),
+	}
+}
+
+// find returns the credentials in a response. For a login, these also include any other cookie, and a body of one word.
+// A page of HTML has none: its tokens are those of its forms.
+func (f credentialFinder) find(r Response, isLogin bool) (found []credential) {
+	add := func(kind, name, value string, isNamed bool) {
+		if value = strings.TrimPrefix(value, "Bearer "); (isNamed || isJWT(value)) && !f.harmless.MatchString(name) {
+			found = append(found, credential{strings.TrimSpace("the " + kind + " " + name), value})
+		}
+	}
+	addParameters := func(text string) {
+		for _, p := range f.parameter.FindAllStringSubmatch(text, -1) {
+			add("parameter", p[1], p[2], f.field.MatchString(p[1]))
+		}
+	}
+	for line := range strings.Lines(r.Header) {
+		switch name, value, _ := strings.Cut(strings.TrimSpace(line), ": "); name {
+		case "Set-Cookie":
+			pair, _, _ := strings.Cut(value, ";")
+			name, value, _ = strings.Cut(pair, "=")
+			add("cookie", name, value, isLogin || f.cookie.MatchString(name))
+		case "Location":
+			addParameters(value)
+		default:
+			add("header", name, value, f.field.MatchString(name))
+		}
+	}
+	var walk func(path string, n *node)
+	walk = func(path string, n *node) {
+		if n.shape == leaf || isJWT(n.text) {
+			add("field", path, n.text, f.field.MatchString(path))
+			addParameters(n.text)
+		} else if len(n.children) == 2 && n.children[0].text == n.name { // a member of an object
+			walk(strings.TrimPrefix(path+"."+n.name, "."), n.children[1])
+		} else {
+			for _, child := range n.children {
+				walk(path, child)
+			}
+		}
+	}
+	_, body, _ := strings.Cut(r.Text, " ")
+	switch n := textNode(body, false); {
+	case strings.HasPrefix(body, "<"):
+	case n.shape == leaf || isJWT(body):
+		add("body", "", strings.Trim(body, `"`), isLogin)
+		addParameters(body)
+	default:
+		walk("", n)
+	}
+	return found
+}
