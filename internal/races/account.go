@@ -118,17 +118,18 @@ func (s *suite) accounts(tests []search.Searchable) []account.Account {
 	if len(tests) == 0 {
 		return all
 	}
-	indexOf := func(name string) int {
-		return slices.IndexFunc(tests, func(t search.Searchable) bool { return t.Test == name })
+	indexes := map[string]int{}
+	for i, t := range tests {
+		indexes[t.Test] = i
 	}
 	for _, g := range s.searches {
-		if i := indexOf(g.test.Name); i >= 0 {
+		if i, ok := indexes[g.test.Name]; ok {
 			all[i] = g.runs.final(tests[i].Account.Failed > 0)
 		}
 	}
 	all[0] = all[0].Plus(s.probes)
 	for _, gap := range slices.Concat(s.underived, s.comparisonGaps()) {
-		all[max(0, indexOf(gap.Group))].AddGap(gap.What, gap.Remedy)
+		all[indexes[gap.Group]].AddGap(gap.What, gap.Remedy)
 	}
 	return all
 }

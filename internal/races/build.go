@@ -56,8 +56,9 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 	if err := s.buildService(ctx, b); err != nil {
 		return err
 	}
-	var groups []journey.Group
-	var steps, writers, similar, unlikely int
+	b.Began = time.Now()
+	var all roll
+	var steps, writers int
 	for _, j := range s.spec.Journeys {
 		effects, err := s.observe(ctx, b, j)
 		if err := s.whyUnusable(j, err); err != nil {
@@ -67,36 +68,30 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 			return fmt.Errorf("--ignore %s %w; keys of Redis begin with %q, and steps with %q", pattern, ErrNoSuchData,
 				journey.RedisPrefix, journey.StepPrefix)
 		}
-		plan := j.Plan(effects, s.spec.Settings)
-		plan.Groups = s.withDerived(ctx, b, plan)
-		groups = append(groups, s.withSecondBrowser(ctx, b, plan)...)
-		s.incidental = append(s.incidental, plan.Incidental...)
-		unlikely += plan.Unlikely
-		steps, writers, similar = steps+len(j.Steps), writers+plan.Writers, similar+plan.Similar
+		steps, writers = steps+len(j.Steps), writers+s.plan(ctx, b, j, effects, &all)
 	}
+	groups := all.groups()
 	if s.oneAtATime != "" && !slices.ContainsFunc(groups, journey.Group.HasTwoBrowsers) {
+		advice := s.moreWorkers()
+		if !s.servesOthers {
+			advice = "it may have one worker, one connection or a lock: " + advice
+		}
 		fmt.Fprintf(b.Config().Out, "warning: the service handles the requests of %q one at a time, so they cannot "+
-			"race here; it may have one worker, one connection or a lock: %s\n", s.oneAtATime, s.moreWorkers())
+			"race here; %s\n", s.oneAtATime, advice)
 	}
 	fmt.Fprintf(b.Config().Out, "%s, %d of them write; %s\n", textfmt.Plural(steps, "request"), writers,
-		textfmt.Plural(len(groups), "group"))
+		textfmt.Plural(len(groups)+len(all.unsent), "group"))
 	if b.Config().Verbose {
 		for _, g := range groups {
 			fmt.Fprintf(b.Config().Out, "  %s\n", g.Name())
 		}
-	}
-	if similar > 0 {
-		fmt.Fprintf(b.Config().Out, "left out: %s whose routes others have\n", textfmt.Plural(similar, "group"))
-	}
-	if unlikely > 0 {
-		fmt.Fprintf(b.Config().Out, "left out: %s whose requests seem to share no data\n",
-			textfmt.Plural(unlikely, "group"))
 	}
 	if len(groups) == 0 {
 		return errors.New("no request writes to the databases of --with, so there is nothing to check" +
 			describeFailedFiles(s.failedFiles, s.isGo))
 	}
 	s.groups = s.withKeptGroups(b, groups)
+	s.unsent = all.unsentTests(b.Packages[0].Path, s.groups)
 	return nil
 }
 
@@ -122,7 +117,14 @@ func (s *suite) moreWorkers() string {
 	hasWorkers := slices.ContainsFunc(s.spec.Env, func(v string) bool {
 		return strings.HasPrefix(v, "PHP_CLI_SERVER_WORKERS=")
 	})
+	const isLocked = "it serves other requests at the same time, so these wait for a lock, such as that of a session"
+	servesOthers := s.servesOthers ||
+		slices.ContainsFunc(s.searches, func(g *groupSearch) bool { return g.Distinct() > 1 })
 	switch {
+	case servesOthers && (s.spec.HasSQLite() || settings.Instances > 1):
+		return isLocked
+	case servesOthers:
+		return isLocked + "; for a lock in memory, use --instances 2"
 	case strings.HasPrefix(filepath.Base(settings.Program), "php") && !hasWorkers:
 		return "add --env PHP_CLI_SERVER_WORKERS=4"
 	case s.spec.HasSQLite() || settings.Instances > 1:
@@ -300,16 +302,14 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	case r.TimedOut:
 		return nil, fmt.Errorf("it takes longer than %v", maxJourneyTime)
 	case r.Failure != nil:
-		return nil, errors.New(strings.TrimSpace(r.Failure.Message + "\n" + test.Remedy(r)))
+		return nil, errors.New(strings.TrimSpace(s.describeFailure(r) + "\n" + test.Remedy(r)))
 	default:
 		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
 	}
 	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() { // The query of a mark was not recorded.
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
-	if probe, ok := r.Records.First(records.Resumed); ok && waitingConnections(r.Guests, probe.At) == 1 {
-		s.oneAtATime = probe.Name
-	}
+	s.noteOverlap(r)
 	late := j.IgnoredWork(marks, statements, s.spec.Settings.Ignore)
 	s.idle = slices.Concat(s.idle, journey.Idle(marks, statements), late)
 	s.skipsLocked = s.skipsLocked || slices.ContainsFunc(statements, skipsLocked)
@@ -322,6 +322,28 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	}
 	s.underived = append(s.underived, uncomparedWrites(j, effects, r.Guests, s.spec.Settings.Ignore)...)
 	return effects, nil
+}
+
+// describeFailure returns the message of a failed run. For a program that has ended without a stack of Go, it has more
+// of the output than its last lines, which are often the end of a stack.
+func (s *suite) describeFailure(r run.Result) string {
+	heading, _, _ := strings.Cut(r.Failure.Message, "\n")
+	if node := r.Records.Node; node != nil && r.Failure.Who == node.Name && node.Log.Dump == "" &&
+		len(node.Log.Race) == 0 {
+		return heading + s.spec.DescribeOutput("it", node.Output)
+	}
+	return r.Failure.Message
+}
+
+// noteOverlap reads from a journey that was sent once whether the service handles two requests at the same time.
+func (s *suite) noteOverlap(r run.Result) {
+	for _, probe := range r.Records.All(records.Resumed) {
+		waiting := waitingConnections(r.Guests, probe.At)
+		if probe.Text == journey.SameSession && waiting == 1 {
+			s.oneAtATime = probe.Name
+		}
+		s.servesOthers = s.servesOthers || probe.Text == journey.GuestIsServed || waiting > 1
+	}
 }
 
 // waitingConnections returns the number of connections that a database serves right after a pause.

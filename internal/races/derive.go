@@ -10,14 +10,13 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/races/journey"
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// prober is the run.Harness that tries the candidates of a journey.Derivation.
+// prober is the run.Harness that tries candidates for groups.
 type prober struct {
 	*suite
 	candidates []journey.Group
@@ -31,11 +30,14 @@ func (p prober) Start(ctx context.Context, t run.Test, r overlay.Run, o run.Opti
 
 // withDerived puts the derived groups that the service accepts after the copies of their steps. That takes a start for
 // each step, so it leaves out the groups that the search does not select.
-func (s *suite) withDerived(ctx context.Context, b *search.Build, plan journey.Plan) []journey.Group {
+func (s *suite) withDerived(
+	plan journey.Plan, selected journey.Selector, probe func([]journey.Group) []journey.Probe,
+) []journey.Group {
+	isLeftOut := func(name string) bool { return !selected([]string{name})[name] }
 	for _, d := range plan.Derivations {
-		d.Candidates = slices.DeleteFunc(d.Candidates, func(g journey.Group) bool { return isLeftOut(b, g.Name()) })
-		maps.DeleteFunc(d.Gaps, func(name string, _ journey.Gap) bool { return isLeftOut(b, name) })
-		groups, gaps := d.Resolve(s.probe(ctx, b, d.Candidates))
+		d.Candidates = slices.DeleteFunc(d.Candidates, func(g journey.Group) bool { return isLeftOut(g.Name()) })
+		maps.DeleteFunc(d.Gaps, func(name string, _ journey.Gap) bool { return isLeftOut(name) })
+		groups, gaps := d.Resolve(probe(d.Candidates))
 		s.underived = append(s.underived, gaps...)
 		for _, derived := range groups {
 			at := slices.IndexFunc(plan.Groups, func(g journey.Group) bool {
@@ -47,31 +49,19 @@ func (s *suite) withDerived(ctx context.Context, b *search.Build, plan journey.P
 	return plan.Groups
 }
 
-// isLeftOut reports whether --run or --skip leaves out the group with a name.
-func isLeftOut(b *search.Build, name string) bool {
-	selects := func(pattern string) bool { return gotest.Select(pattern, []string{name}) != nil }
-	return !selects(b.Config().Pattern) || b.Config().Without != "" && selects(b.Config().Without)
-}
-
-// withSecondBrowser returns the groups of a plan, and their twins from two browsers if the service accepts a second
-// login. The twins come last, unless the requests of one session seem never to meet.
-func (s *suite) withSecondBrowser(ctx context.Context, b *search.Build, plan journey.Plan) []journey.Group {
-	twins := plan.Twins()
-	if !slices.ContainsFunc(twins, func(g journey.Group) bool { return !isLeftOut(b, g.Name()) }) {
-		return plan.Groups
+// plan adds the groups of a journey to a roll. It asks the service which of them can be sent, and how.
+func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, effects []journey.Effect, all *roll) int {
+	selected := selectorOf(b.Config().Pattern, b.Config().Without)
+	probe := func(candidates []journey.Group) []journey.Probe { return s.probe(ctx, b, candidates) }
+	plan := j.Plan(effects, s.spec.Settings, selected)
+	plan.Groups = plan.WithoutDependent(selected, probe)
+	plan.Groups = s.withDerived(plan, selected, probe)
+	works := func(twin journey.Group) bool {
+		return slices.ContainsFunc(probe([]journey.Group{twin}), func(p journey.Probe) bool { return p.Works })
 	}
-	sample := journey.SampleOf(twins)
-	if probes := s.probe(ctx, b, []journey.Group{sample}); len(probes) == 0 || probes[0].Accepted < len(sample.Steps) {
-		s.underived = append(s.underived, journey.Gap{
-			What:   "requests from two browsers, because " + sample.Title() + " does not work",
-			Remedy: "if a user may have two sessions, let the journey log in with a step named login",
-		})
-		return plan.Groups
-	}
-	if s.oneAtATime != "" {
-		return append(twins, plan.Groups...)
-	}
-	return append(plan.Groups, twins...)
+	all.add(j, plan, selected, works, s.oneAtATime != "") // The requests of one session may never meet.
+	s.incidental = append(s.incidental, plan.Incidental...)
+	return plan.Writers
 }
 
 // slowJourney is the real time of a journey above which each probe prints a line, so that the wait is not silent.

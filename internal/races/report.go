@@ -63,7 +63,7 @@ func (s *suite) priorityOf(v journey.Verdict) int {
 	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidental) {
 		return 2*int(journey.NoRecovery) + 1
 	}
-	if v.Rank == journey.Disclosure {
+	if v.Rank == journey.Disclosure || v.Rank == journey.DoubleGrant {
 		return 2*int(journey.WrongData) + 1
 	}
 	return 2 * int(v.Rank)
@@ -103,9 +103,9 @@ func signatureOf(f explain.Finding, v journey.Verdict) signature {
 		return c
 	}
 	c.anomaly = f.Statements.Anomaly
+	isLocked := c.anomaly == dbwire.LockUpgrade || c.anomaly == dbwire.OpenCursor || c.anomaly == dbwire.NoBusyTimeout
 	for _, s := range f.Statements.Shown {
-		if isLocked := c.anomaly == dbwire.LockUpgrade || c.anomaly == dbwire.NoBusyTimeout; isLocked &&
-			!strings.HasPrefix(s.Result, "ERROR") { // Only the failed statement counts: any write may hold the lock.
+		if isLocked && !strings.HasPrefix(s.Result, "ERROR") { // Any write may hold the lock.
 			continue
 		}
 		shape := journey.Shape(generatedName.ReplaceAllString(s.Text, "$1"))
@@ -203,19 +203,23 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 		return !g.Retries()
 	}))
 	others := s.withDifferingOrders(counts)
-	list := func(heading string, key func(journey.Group) string) {
+	list := func(heading string, key func(journey.Group) string) (groups int) {
 		for _, g := range s.groups {
 			others = slices.DeleteFunc(others, func(count assertions.Count) bool {
 				if count.Name == key(g) && searched[g.Name()] {
 					text += fmt.Sprintf("%s  %s, in %s\n", heading, g.Title(), textfmt.Plural(count.Held, "run"))
-					heading = ""
+					heading, groups = "", groups+1
 				}
 				return count.Name == key(g) || count.Name == g.ThrottledKey() // The engine reports throttled runs.
 			})
 		}
+		return groups
 	}
-	list("in these groups only responses differ from a serial order, which fails with --responses:\n",
+	differing := list("in these groups only responses differ from a serial order, which fails with --responses:\n",
 		func(g journey.Group) string { return g.Key(journey.ResponsesDiffer) })
+	if differing > 0 {
+		s.caveat = "in " + textfmt.Plural(differing, "group") + ", responses differ from each serial order (see above)"
+	}
 	list("in these groups some runs could check nothing:\n", journey.Group.UncheckedKey)
 	return text + s.describeOrders(searched), others
 }

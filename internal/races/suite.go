@@ -41,10 +41,13 @@ type suite struct {
 	specFiles map[bool]string // where the driver reads spec, by Settings.MailTLS
 	files     []nodes.File
 	groups    []journey.Group
+	unsent    []search.Searchable    // see search.Traits
 	observed  map[string]observation // by the ID of a step
 	idle      []dbwire.Statement     // what the service sends without any request
 	// oneAtATime is a step whose copies the service has handled one after the other, as a single worker does, or "".
-	oneAtATime string
+	oneAtATime   string
+	servesOthers bool   // the service has handled a request while another one was waiting for the database
+	caveat       string // see search.Traits; set by Summarize
 	// unseen says that the service changes its file of SQLite without announcing the statements, so that they cannot
 	// be put in order.
 	unseen      bool
@@ -92,6 +95,7 @@ func (s *suite) Traits() search.Traits {
 		Name:     func(group search.Searchable) string { return cmp.Or(group.Test, group.Package) },
 		Skipped:  func(groups, _ int) string { return textfmt.Plural(groups, "group") + " could check nothing" },
 		Unjudged: s.whyUnjudged, Accounts: s.accounts,
+		Unsent: func() []search.Searchable { return s.unsent }, Caveat: func() string { return s.caveat },
 		Runs: run.Traits{
 			UsualConditions: true, // No short reads: a failure that they cause is not a race between requests.
 			JudgedAtEnd:     true, Recorded: s.document,
@@ -228,8 +232,12 @@ func (s *suite) whyUnjudged(test string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.unjudged[test] == "" && s.mayNeverMeet(test) {
-		return "the service may have one worker, and no order was run to find that out; allow orders with --orders " +
-			"and --for, or " + s.moreWorkers()
+		const noOrder = "the requests may never meet, and no order was run to find that out; allow orders with " +
+			"--orders and --for"
+		if s.servesOthers {
+			return noOrder
+		}
+		return noOrder + ", or " + s.moreWorkers()
 	}
 	return s.unjudged[test]
 }
@@ -241,7 +249,7 @@ func (s *suite) mayNeverMeet(test string) bool {
 		return g.Distinct() > 0 || g.test.Name == test && g.claim() != orders.NoTime
 	})
 	g, _ := s.group(test)
-	return s.oneAtATime != "" && !isKnown && !g.Retries()
+	return s.oneAtATime != "" && !isKnown && !g.Retries() && !(s.servesOthers && g.HasTwoBrowsers())
 }
 
 // verdictOf returns the verdict of the runs that have failed with a key.

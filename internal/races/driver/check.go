@@ -80,11 +80,11 @@ func (t *groupTest) selectGroup(g journey.Group) {
 	}
 }
 
-// start starts the service, and sends the steps that lead to the state of the group. If there are several groups, it
-// leaves out their Prelude.
+// start starts the service, and sends the steps that lead to the state of the group. For several groups and for
+// probes, it leaves out the Prelude.
 func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Service {
-	g, only := t.group, 0
-	if len(t.groups) > 1 {
+	g, only, isAlone := t.group, 0, len(t.groups) == 1 && ordering != journey.Probing
+	if !isAlone {
 		g.Needs, g.Login = nil, nil
 	}
 	if p.Number > 0 { // Ports differ between real runs, too.
@@ -97,7 +97,7 @@ func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Servi
 	u, err := t.service.play(t.scriptOf(g).Journeys, func() {}, func(*user, journey.Step, bool) {})
 	t.requirePrepared(err)
 	t.common, t.user, t.needs = u, u, g.Prelude()
-	if len(t.groups) == 1 {
+	if isAlone {
 		t.fillRequests()
 	}
 	if g.Retries() && p.Control != sentTwice { // After a fault, a correct service may have to repeat a call.

@@ -69,8 +69,8 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 
 // revise corrects a verdict in three cases. A throttled run counts if it was a quota that refused the request. Wrong
 // data is no finding if SKIP LOCKED may explain it: a worker that finds a row locked takes the next row, which it takes
-// in no serial order. If only the responses differ, revise looks for a disclosed secret in them, unless a step is a
-// deletion, which may rightly respond with the deleted data.
+// in no serial order. If the data is right, revise looks for secrets and credentials that too many responses have,
+// unless a step is a deletion, which may rightly respond with the deleted data.
 func (t *groupTest) revise(
 	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
 ) (_ equivalence.Verdict, err error) {
@@ -79,8 +79,14 @@ func (t *groupTest) revise(
 		v.Throttled = !isQuota
 		return v, err
 	}
-	if v.OnlyResponses() && !slices.ContainsFunc(t.script.Steps, journey.Step.IsDeletion) {
-		v.Disclosed, err = serial.DisclosedTwice(run, t.user.asClientOf(t.filled))
+	if !slices.ContainsFunc(t.script.Steps, journey.Step.IsDeletion) && !t.group.Retries() {
+		newClient := func() equivalence.Client { return t.user.asClientOf(t.script.Steps, t.filled) }
+		if v.OnlyResponses() {
+			v.Disclosed, err = serial.DisclosedTwice(run, newClient())
+		}
+		if err == nil && v.Disclosed == "" && (v.OnlyResponses() || v.Finding == equivalence.Equivalent) {
+			v.Granted, err = serial.GrantedTwice(run, newClient)
+		}
 	}
 	if v.Finding != equivalence.NoOrder || v.OnlyResponses() {
 		return v, err

@@ -3,13 +3,11 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/db/dbstate"
@@ -40,7 +38,7 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	begins()
 	time.Sleep(idleTime)
 	begins()
-	atStart = describeOutput(spec, "at its start", output)
+	atStart = spec.DescribeOutput("at its start the service", output)
 	started := output
 	u, err := s.play(spec.Journeys.Whole(j).Journeys, begins, func(u *user, step journey.Step, newCookie bool) {
 		if mark(journey.Mark{NewCookie: newCookie}) {
@@ -51,8 +49,9 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	})
 	if err != nil {
 		time.Sleep(journey.SettleTime) // The service may log the cause after it has closed the connection.
-		t.Fatal(err.Error() + atStart + describeOutput(spec, "in earlier steps", strings.TrimPrefix(output, started)) +
-			describeOutput(spec, "meanwhile", strings.TrimPrefix(s.first.Output(), output)))
+		t.Fatal(err.Error() + atStart +
+			spec.DescribeOutput("in earlier steps the service", strings.TrimPrefix(output, started)) +
+			spec.DescribeOutput("meanwhile the service", strings.TrimPrefix(s.first.Output(), output)))
 	}
 	if writer != nil && spec.Settings.Instances == 1 {
 		s.probeOverlap(u, *writer)
@@ -63,40 +62,36 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	}
 }
 
-// describeOutput returns what the service has printed at some time, for an error message. Of a long text it keeps both
-// ends, because Go prints the cause of a panic first, and Python last.
-func describeOutput(spec journey.Spec, when, output string) string {
-	const kept = 8
-	var secrets []load.Value
-	for _, j := range spec.Journeys {
-		secrets = append(secrets, j.Secrets...)
+// probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
+// connections waiting, which the command sees in the traffic. A second probe without cookies tells one worker from a
+// lock on the session.
+func (s *service) probeOverlap(u *user, step journey.Step) {
+	s.sendDuringPause(step, journey.SameSession, u, u)
+	if len(u.cookies) > 0 {
+		guest := u.clone()
+		guest.cookies = nil
+		s.sendDuringPause(step, journey.WithGuest, u, guest)
 	}
-	output = load.Target{Secrets: secrets}.Mask(output)
-	lines := slices.Collect(strings.Lines(strings.TrimSpace(output)))
-	if len(lines) == 0 {
-		return ""
-	}
-	if len(lines) > 2*kept {
-		lines = slices.Replace(lines, kept, len(lines)-kept, "...\n")
-	}
-	return "\n" + when + " the service has printed:\n| " + strings.Join(lines, "| ")
 }
 
-// probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
-// connections waiting, which the command sees in the traffic. If a request ends meanwhile, the probe shows nothing.
-func (s *service) probeOverlap(u *user, step journey.Step) {
+// sendDuringPause sends a step for two users. It records nothing if a request with the user's cookies ends meanwhile.
+func (s *service) sendDuringPause(step journey.Step, kind string, first, second *user) {
 	s.database.Pause()
-	var ended atomic.Bool
-	for range 2 {
+	var ended [2]atomic.Bool
+	for i, u := range []*user{first, second} {
 		request, _ := u.Fill(step) // Fill has succeeded for this step before.
 		go func() {
 			u.sendInGroup(step, request, s.routes[0])
-			ended.Store(true)
+			ended[i].Store(true)
 		}()
 		time.Sleep(journey.SettleTime / 2) // One worker of several may accept both connections if they arrive together.
 	}
-	if !ended.Load() {
-		records.Resumed.Send(step.ID, "")
+	switch {
+	case ended[0].Load():
+	case !ended[1].Load():
+		records.Resumed.Send(step.ID, kind)
+	case kind == journey.WithGuest:
+		records.Resumed.Send(step.ID, journey.GuestIsServed)
 	}
 	s.database.Resume()
 	time.Sleep(journey.SettleTime)

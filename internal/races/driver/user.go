@@ -53,17 +53,20 @@ func (u *user) jarOf(step journey.Step) *jar {
 	return &u.cookies
 }
 
-// asClientOf returns what the user knows when it sends some requests.
-func (u *user) asClientOf(requests []load.Target) equivalence.Client {
+// asClientOf returns what the user knows when it sends the requests of some steps.
+func (u *user) asClientOf(steps []journey.Step, requests []load.Target) equivalence.Client {
 	c := equivalence.Client{OnlyReads: true}
+	c.LogsIn = !slices.ContainsFunc(steps, func(s journey.Step) bool { return !s.AsksForCredential() })
 	for i, body := range u.sent {
 		c.Sent, c.Received = append(c.Sent, u.mask(string(body))), append(c.Received, u.mask(textOf(u.received[i])))
+		c.Headers = append(c.Headers, u.headerOf(u.received[i]))
 		if form, err := url.ParseQuery(string(body)); err == nil {
 			for name := range form {
 				c.Sent = append(c.Sent, u.mask(form.Get(name)))
 			}
 		}
 	}
+	c.Headers = append(c.Headers, u.headerOf(loadhttp.Answer{}, u.cookies...))
 	for _, r := range requests {
 		c.Requests = append(c.Requests, r.URL, string(r.Body))
 		c.OnlyReads = c.OnlyReads && standin.IsSafe(r.Method)
@@ -104,19 +107,40 @@ func (u *user) sendInGroup(step journey.Step, request load.Target, route string)
 	request.Checks = nil
 	cookies := slices.Clone(*u.jarOf(step))
 	answer, err := send(request, route, &cookies)
+	r := equivalence.Response{Outcome: equivalence.Responded, Status: answer.Status}
 	switch code := answer.Status; {
 	case errors.Is(err, errNoResponse): // The service listens, so its handler has panicked or hangs.
 		return equivalence.Response{Outcome: equivalence.Errored, Text: u.mask(err.Error())}
 	case err != nil:
 		return equivalence.Response{Outcome: equivalence.Unknown, Text: u.mask(err.Error())}
 	case code >= http.StatusInternalServerError:
-		return equivalence.Response{Outcome: equivalence.Errored, Text: "status " + u.errorText(answer), Status: code}
+		r.Outcome, r.Text = equivalence.Errored, "status "+u.errorText(answer)
 	case code == http.StatusConflict, code == http.StatusTooManyRequests:
-		return equivalence.Response{Outcome: equivalence.Declined, Text: "status " + u.errorText(answer), Status: code}
+		r.Outcome, r.Text = equivalence.Declined, "status "+u.errorText(answer)
 	case code >= http.StatusBadRequest:
-		return equivalence.Response{Outcome: equivalence.Rejected, Text: u.mask(textOf(answer)), Status: code}
+		r.Outcome, r.Text = equivalence.Rejected, u.mask(textOf(answer))
+	default:
+		r.Text = u.mask(textOf(answer))
 	}
-	return equivalence.Response{Outcome: equivalence.Responded, Text: u.mask(textOf(answer)), Status: answer.Status}
+	r.Header = u.headerOf(answer, cookies[len(*u.jarOf(step)):]...)
+	return r
+}
+
+// headerOf returns equivalence.Response.Header. It includes some further cookies, which a redirect may have set.
+func (u *user) headerOf(a loadhttp.Answer, further ...setCookies) string {
+	var lines []string
+	for name, values := range a.Header {
+		for _, value := range values {
+			lines = append(lines, name+": "+value+"\n")
+		}
+	}
+	for _, set := range further {
+		for _, cookie := range set.cookies {
+			lines = append(lines, "Set-Cookie: "+cookie.Name+"="+cookie.Value+"\n")
+		}
+	}
+	slices.Sort(lines)
+	return u.mask(strings.Join(lines, ""))
 }
 
 func (u *user) errorText(a loadhttp.Answer) string {

@@ -17,12 +17,14 @@ import (
 func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, found journey.Verdict) {
 	j.Unjudged, found.Rank = whyUnjudged(v), journey.Unranked
 	switch {
+	// Failure files have the key of ResponsesDiffer even for a secret or a credential, so this case comes first.
+	case v.OnlyResponses() && t.spec.Settings.Responses:
+		found.Rank = journey.ResponsesDiffer
+	case v.Granted != "":
+		found.Rank, j.Unjudged = journey.DoubleGrant, ""
 	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows, // Other runs may find a race.
 		v.Finding == equivalence.NoEffect && t.mayCancelOut():
 		j.Equal, j.Unchecked = true, v.Throttled || v.MayBeTimeout
-	// Failure files have the key of ResponsesDiffer even for a disclosed secret, so this case comes first.
-	case v.OnlyResponses() && t.spec.Settings.Responses:
-		found.Rank = journey.ResponsesDiffer
 	case v.Disclosed != "":
 		found.Rank = journey.Disclosure
 	case v.OnlyResponses():
@@ -53,7 +55,7 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 		found.How, found.Responses, found.Mismatches = t.how, run.Responses, v.Mismatches
 		found.Symptom = journey.SymptomOf(run.Responses, v)
 		for i, r := range found.Responses { // A page of HTML would leave no room for the rows.
-			found.Responses[i].Text = fmt.Sprintf("%.2000s", r.Text)
+			found.Responses[i].Text, found.Responses[i].Header = fmt.Sprintf("%.2000s", r.Text), ""
 		}
 		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.how)))
 		t.test.FailNow()

@@ -1,6 +1,7 @@
 package journey
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,7 +9,7 @@ import (
 
 // A service may lock a session for a whole request, as PHP does. Requests with one cookie then never meet, but the
 // requests of a user with two devices do. So a group that needs cookies has a twin, whose second request comes from
-// a second browser. That browser has its own cookies, and repeats the steps that log in.
+// a second browser. That browser has its own cookies, and repeats the steps that it needs.
 
 // browserSuffix ends the ID of a step that the second browser sends.
 const browserSuffix = ":browser"
@@ -45,32 +46,68 @@ func AreTwinKeys(a, b string) bool {
 	return inX == inY && (x.IsTwinOf(y) || y.IsTwinOf(x))
 }
 
-// Twins returns a twin for each group of the plan whose second request has a cookie.
-func (p Plan) Twins() (twins []Group) {
+// A depth says which steps the second browser repeats. Each includes the steps of the lower ones.
+type depth int
+
+const (
+	onlyLogin    depth = iota // the logins, and the steps that give cookies and tokens without creating anything
+	withSession               // the steps after the login that write nothing, and so may fill a cart in the session
+	withWrites                // the steps after the login that write what the request reads
+	beyondDepths              // The request does not work from a second browser.
+)
+
+// Twins returns a twin for each group of the plan whose second request has a cookie. For the selected twins, it finds
+// out which steps the second browser must repeat: works says whether a step works from two browsers after a twin's
+// Login. The twins for which no steps suffice are returned as failed.
+func (p Plan) Twins(selected Selector, works func(Group) bool) (twins, failed []Group) {
+	var names []string
 	for _, g := range p.Groups {
 		if g.Retries() || strings.HasSuffix(g.Steps[1], freshSuffix) { // A twin generates its own values anyway.
 			continue
 		}
-		g.Login = p.journey.secondLogin(g, p.footprints)
-		g.Steps = []string{g.Steps[0], g.Steps[1] + browserSuffix}
-		if g.HasTwoBrowsers() {
-			twins = append(twins, g)
+		if twin := p.twinOf(g, onlyLogin); twin.HasTwoBrowsers() {
+			twins, names = append(twins, twin), append(names, twin.Name())
 		}
 	}
-	return twins
+	all, isSelected, depths := twins, selected(names), map[string]depth{}
+	twins = nil
+	for _, twin := range all {
+		step := p.journey.index(twin.Steps[1])
+		if !p.footprints[step].writes { // Only a step that writes shows whether it has worked.
+			step = p.journey.index(twin.Steps[0])
+		}
+		handler := p.footprints[step].handler
+		if _, known := depths[handler]; !known && isSelected[twin.Name()] {
+			depths[handler] = p.depthOf(step, works)
+		}
+		switch d := depths[handler]; {
+		case d == onlyLogin, !isSelected[twin.Name()]:
+			twins = append(twins, twin)
+		case d == beyondDepths:
+			failed = append(failed, twin)
+		default:
+			twins = append(twins, p.twinOf(twin.inOneBrowser(), d))
+		}
+	}
+	return twins, failed
 }
 
-// SampleOf returns the twin that best shows whether a second login works. Both copies of a step are known to write,
-// and the longest login is the likeliest to fail.
-func SampleOf(twins []Group) Group {
-	rank := func(g Group) int {
-		if !g.inOneBrowser().AreCopies() {
-			return 0
+// depthOf returns the lowest depth at which a step works from two browsers.
+func (p Plan) depthOf(step int, works func(Group) bool) depth {
+	copies := p.journey.group(candidate{first: step, second: step}, p.footprints, p.episodes, 2)
+	var tried []string
+	for d := range beyondDepths {
+		twin := p.twinOf(copies, d)
+		if !twin.HasTwoBrowsers() || !slices.Equal(twin.Login, tried) && works(twin) {
+			return d
 		}
-		return len(g.Login)
+		tried = twin.Login
 	}
-	return slices.MaxFunc(twins, func(a, b Group) int { return rank(a) - rank(b) })
+	return beyondDepths
 }
+
+// HasLogin reports whether a step of the journey is recognized as a login.
+func (j Journey) HasLogin() bool { return slices.ContainsFunc(j.Steps, Step.mayLogIn) }
 
 var loginWord = regexp.MustCompile(`(?i)(\b|_)((log|sign)[-_ ]?in|authenticate)(\b|_)`)
 
@@ -79,28 +116,70 @@ func (s Step) mayLogIn() bool {
 	return !s.isSafe() && !s.ExpectsRefusal() && (s.IsLogin() || loginWord.MatchString(s.Name+" "+s.Path()))
 }
 
-// secondLogin returns the steps that the second browser repeats before a group: the logins, and the steps that give it
-// cookies and tokens without creating anything. It returns nil if the second request needs no cookie.
-func (j Journey) secondLogin(g Group, all []footprint) (ids []string) {
+// twinOf returns a group with its second request from a second browser. It has no Login if that request needs no
+// cookie.
+func (p Plan) twinOf(g Group, d depth) Group {
+	j, all := p.journey, p.footprints
 	j.After = nil
 	script, _ := Journeys{j}.Script(g) // The group was planned for this journey.
-	hasLogin, hasCookie := slices.ContainsFunc(script.Preparation(), Step.mayLogIn), false
-	users := []footprint{all[j.index(g.Steps[1])]}
-	for _, step := range slices.Backward(script.Preparation()) {
-		i := j.index(step.ID)
-		isUsed := slices.ContainsFunc(users, func(f footprint) bool { return f.uses[i] })
-		repeats := step.mayLogIn() || isUsed && (step.isSafe() || !all[i].writes)
-		if !hasLogin && !step.isSafe() { // Any such step may be the login.
-			repeats = all[i].newCookie || !all[i].writes && !step.ExpectsRefusal()
+	sent := make([]bool, len(all))
+	for _, step := range script.Preparation() {
+		if step.ID == withoutSuffix(step.ID) {
+			sent[p.positions[step.ID]] = true
 		}
-		if repeats && step.ID == withoutSuffix(step.ID) {
-			ids, users = append(ids, step.ID+browserSuffix), append(users, all[i])
+	}
+	first, second := j.index(g.Steps[0]), j.index(g.Steps[1])
+	g.Steps = []string{g.Steps[0], g.Steps[1] + browserSuffix}
+	if slices.ContainsFunc(script.Steps[1].Request.Headers, isAuthorization) {
+		return g
+	}
+	repeats, login := p.loginSteps(sent, second)
+	for i := login + 1; login >= 0 && d > onlyLogin && i < second; i++ {
+		isPossible := sent[i] || i >= first
+		for used := range all[i].uses {
+			isPossible = isPossible && (sent[used] || repeats[used])
 		}
-		hasCookie = hasCookie || all[i].newCookie
+		mayHelp := !all[i].writes || d == withWrites && (all[i].opaque || all[second].readsWritesOf(all[i]))
+		repeats[i] = repeats[i] || isPossible && mayHelp && !j.Steps[i].ExpectsRefusal()
 	}
-	if !hasCookie || slices.ContainsFunc(script.Steps[1].Request.Headers, isAuthorization) {
-		return nil
+	for i, step := range j.Steps {
+		if repeats[i] {
+			g.Login = append(g.Login, step.ID+browserSuffix)
+		}
 	}
-	slices.Reverse(ids)
-	return ids
+	return g
+}
+
+// loginSteps marks the steps of the depth onlyLogin among those that were sent before a group. login is the position
+// of the last login or, without one, of the first marked step. It is -1 if the second request needs no cookie.
+func (p Plan) loginSteps(sent []bool, second int) (repeats []bool, login int) {
+	all := p.footprints
+	repeats, login = make([]bool, len(all)), -1
+	hasCookie := false
+	for i, f := range all {
+		hasCookie = hasCookie || sent[i] && f.newCookie
+		if sent[i] && f.logsIn {
+			login = i
+		}
+	}
+	if !hasCookie {
+		return repeats, -1
+	}
+	used := maps.Clone(all[second].uses)
+	for i, step := range slices.Backward(p.journey.Steps) {
+		switch {
+		case !sent[i]:
+		case login < 0 && !step.isSafe(): // Any such step may be the login.
+			repeats[i] = all[i].newCookie || !all[i].writes && !step.ExpectsRefusal()
+		default:
+			repeats[i] = all[i].logsIn || used[i] && (step.isSafe() || !all[i].writes)
+		}
+		if repeats[i] {
+			maps.Copy(used, all[i].uses)
+		}
+	}
+	if login < 0 {
+		login = slices.Index(repeats, true)
+	}
+	return repeats, login
 }

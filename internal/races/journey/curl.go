@@ -19,8 +19,9 @@ import (
 func (s Script) Curl(title string, v Verdict) string {
 	w := &curlWriter{logins: map[string]string{}}
 	scope := w.writePreparation(s.Journeys)
-	w.writeGroup(s.Steps, scope)
-	fmt.Fprintf(w, "\nhas_symptom() { %s; }\n%s", v.Symptom.condition(), curlRounds)
+	w.writeGroup(s.Steps, scope, v.Symptom.isServerError())
+	fmt.Fprintf(w, "\nhas_symptom() { %s; }\n\nconclude() {\n  %s\n}\n%s",
+		v.Symptom.condition(), v.Symptom.conclusion(), curlRounds)
 	for _, step := range s.Reads {
 		if request, err := scope.Fill(step); err == nil {
 			fmt.Fprintf(w, "curl %s -w ' %%{http_code}\\n'\n", w.arguments(step, request))
@@ -76,12 +77,18 @@ func (w *curlWriter) writePreparation(journeys Journeys) (scope *Scope) {
 
 // writeGroup writes two shell functions that send the requests of a group and print their statuses. "together" sends
 // them from one curl process within microseconds, which suits identical requests. "staggered" uses a process for each,
-// which varies the time between them, and so suits different requests.
-func (w *curlWriter) writeGroup(steps []Step, scope *Scope) {
-	var all []string
+// which varies the time between them, and so suits different requests. With hasControl, "in_a_row" sends them
+// one after the other.
+func (w *curlWriter) writeGroup(steps []Step, scope *Scope, hasControl bool) {
+	var all, inRow []string
 	requests, _ := scope.FillAll(steps) // The journey has run, so it has all values.
 	for i, request := range requests {
-		all = append(all, fmt.Sprintf(`%s -o response%d -w '%%{http_code}\n'`, w.arguments(steps[i], request), i+1))
+		arguments := w.arguments(steps[i], request)
+		all = append(all, fmt.Sprintf(`%s -o response%d -w '%%{http_code}\n'`, arguments, i+1))
+		inRow = append(inRow, "curl "+arguments+` -o body -w '%{http_code}\n' || true`)
+	}
+	if hasControl {
+		fmt.Fprintf(w, "\nin_a_row() {\n%s\n}\n", strings.Join(inRow, "\n"))
 	}
 	fmt.Fprintf(w, "\nstaggered() {\ncurl %s &\nwait\n}\n", strings.Join(all, " &\ncurl "))
 	if slices.ContainsFunc(steps, Step.InSecondBrowser) { // The requests of one process share their cookies.
@@ -106,6 +113,7 @@ const curlHead = `#!/bin/sh
 #   ROUNDS  the most attempts
 #   RESET   a command that restores the data before each further attempt
 #   CHECK   a command that fails if the data is wrong; without it, the responses decide
+# Without RESET, only the first round has the data with which the search began.
 set -e
 TARGET=${TARGET:-%s}
 ROUNDS=${ROUNDS:-100}
@@ -125,7 +133,7 @@ while [ $round -lt "$ROUNDS" ]; do
   rm -f response*
   statuses=$(if [ $((round % 2)) = 1 ]; then together; else staggered; fi | sort | xargs)
   if [ -z "$CHECK" ] && has_symptom; then
-    result="round $round has the responses of the failure"
+    conclude
     break
   elif ! (cd "$origin" && eval "$CHECK"); then
     result="CHECK fails after round $round"

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -75,5 +76,47 @@ func TestCurlRepeatsAGroupUntilTheRaceShows(t *testing.T) {
 		require.Contains(t, string(printed), want)
 		require.Equal(t, payments.Load(), 2*sessions.Load(), "each browser pays once in a round")
 		require.NoFileExists(t, filepath.Join(shell.Dir, "body"))
+	}
+}
+
+// The service is correct, but the first round leaves enough for both withdrawals of the second.
+func TestCurlConfirmsNoRaceOnACorrectService(t *testing.T) {
+	need.Program(t, "curl")
+	var mu sync.Mutex
+	var balance, refusal int
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case r.URL.Path == "/deposit":
+			balance += 100
+		case balance < 60:
+			w.WriteHeader(refusal)
+		default:
+			balance -= 60
+		}
+	}))
+	defer server.Close()
+	script, err := journeysOf(t, step("deposit", "/deposit"), step("take", "/take")).
+		Script(Group{Steps: []string{"take", "take"}})
+	require.NoError(t, err)
+	for _, c := range []struct {
+		balance, refusal int
+		symptom          Symptom
+		want             string
+	}{
+		{0, 422, Symptom{Statuses: []int{200, 200}}, "a later round proves nothing without RESET or CHECK"},
+		{20, 422, Symptom{Statuses: []int{200, 200}, EqualBodies: true}, "only CHECK can prove"},
+		{-30, 500, Symptom{Statuses: []int{200, 500}}, "so have requests that are sent in a row"},
+	} {
+		mu.Lock()
+		balance, refusal = c.balance, c.refusal
+		mu.Unlock()
+		shell := exec.CommandContext(t.Context(), "sh", "-c", script.Curl("it", Verdict{Symptom: c.symptom}))
+		shell.Env = append(os.Environ(), "TARGET="+server.URL, "no_proxy=*")
+		printed, err := shell.CombinedOutput()
+		require.NoError(t, err, "%s", printed)
+		require.Contains(t, string(printed), c.want)
+		require.NotContains(t, string(printed), "has the responses of the failure")
 	}
 }

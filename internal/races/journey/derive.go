@@ -38,7 +38,7 @@ type Derivation struct {
 	Candidates []Group
 	Gaps       map[string]Gap // what stays unchecked if no candidate with a name fits
 
-	route string
+	handler string // see footprint
 }
 
 // Fit turns a candidate into a group, given how many times in a row the service has accepted its variant in place of
@@ -106,12 +106,12 @@ func hasValue(constants, value string) bool {
 	return strings.Contains(words(constants), words(plain(value)))
 }
 
-// appendDerivation adds what may be derived from a group of copies, unless another step with its route has candidates.
+// appendDerivation adds what may be derived from a group of copies, unless a step with its handler has candidates.
 func (j Journey) appendDerivation(known []Derivation, copies Group, all []footprint) []Derivation {
 	id := copies.Steps[0]
 	f, fields := all[j.index(id)], j.Steps[j.index(id)].fields()
 	family := copies.Name()
-	s, d := suspect(f.statements), Derivation{Gaps: map[string]Gap{}, route: f.route}
+	s, d := suspect(f.statements), Derivation{Gaps: map[string]Gap{}, handler: f.handler}
 	add := func(second string, tries int, variants []Variant) (name string) {
 		copies.Steps = []string{id, second}
 		for _, v := range variants[:min(len(variants), maxCandidates)] {
@@ -120,7 +120,7 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 		}
 		return copies.Name()
 	}
-	if slices.ContainsFunc(known, func(d Derivation) bool { return d.route == f.route && d.Candidates != nil }) {
+	if slices.ContainsFunc(known, func(d Derivation) bool { return d.handler == f.handler && d.Candidates != nil }) {
 		return known
 	}
 	if i := j.rivalCreator(j.index(id), all); i >= 0 {

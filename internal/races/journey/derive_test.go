@@ -30,7 +30,7 @@ func sent(statements ...string) (e Effect) {
 // firstCandidates returns the path and the body of the best variant with each ID.
 func firstCandidates(t *testing.T, steps []load.Step, effects ...Effect) map[string]string {
 	all, first := journeysOf(t, steps...), map[string]string{}
-	for _, d := range all[0].Plan(effects, Settings{Copies: 2}).Derivations {
+	for _, d := range all[0].Plan(effects, Settings{Copies: 2}, everything).Derivations {
 		for _, g := range slices.Backward(d.Candidates) {
 			script, err := all.Script(g)
 			require.NoError(t, err)
@@ -58,7 +58,7 @@ func TestAStepThatWritesBackGetsVariantsOfTheSameRow(t *testing.T) {
 func TestAStepThatCountsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
 	all := journeysOf(t, step("add", "/add?owner=ann&name=p1"))
 	counting := sent("SELECT count(*) FROM p WHERE owner = 'ann'", "INSERT INTO p (owner, name) VALUES ('ann', 'p1')")
-	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}).Derivations[0]
+	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}, everything).Derivations[0]
 	require.Contains(t, d.Gaps["add,add:limit"].Remedy, "room for only one more")
 	varied := d.Candidates[len(d.Candidates)-1]
 	for _, accepted := range []int{0, 1, maxCounted} {
@@ -97,16 +97,16 @@ func TestOnlyReadsThatMayShowMemoryFollowAGroup(t *testing.T) {
 	reads := []string{"cached", "set-1"}
 	require.Equal(t, []Group{
 		{Steps: []string{"set", "set"}, Reads: reads}, {Steps: []string{"set", "cached"}, Reads: reads},
-	}, j.Plan(effects, Settings{Copies: 2}).Groups)
+	}, j.Plan(effects, Settings{Copies: 2}, everything).Groups)
 	require.Equal(t, []Group{{Steps: []string{"set", "set"}, Reads: reads[1:]}},
-		j.Plan(effects, Settings{Copies: 2, Ignore: []string{"step:cached"}}).Groups)
+		j.Plan(effects, Settings{Copies: 2, Ignore: []string{"step:cached"}}, everything).Groups)
 }
 
 func TestALogThatManyRoutesWriteIsIncidental(t *testing.T) {
 	j := journeysOf(t, step("a", "/a"), step("b", "/b"), step("c", "/c"))[0]
 	logged := effect("SELECT x", "UPDATE x", "INSERT log")
 	effects := []Effect{logged, logged, effect("UPDATE x", "INSERT payments", "INSERT log")}
-	require.Equal(t, []string{"log"}, j.Plan(effects, Settings{Copies: 2}).Incidental)
+	require.Equal(t, []string{"log"}, j.Plan(effects, Settings{Copies: 2}, everything).Incidental)
 }
 
 func TestACreationIsSentAgainWithTheDeletionOfItsThing(t *testing.T) {
@@ -124,10 +124,10 @@ func TestAValueThatIsStoredEncodedIsVariedToo(t *testing.T) {
 
 func TestALimitThatRepetitionsDoNotReachIsAGap(t *testing.T) {
 	withdrawal := sent("SELECT balance FROM accounts", "UPDATE accounts SET balance = balance - 25")
-	d := journeysOf(t, step("take", "/take"))[0].Plan([]Effect{withdrawal}, Settings{Copies: 2}).Derivations[0]
+	d := journeysOf(t, step("take", "/take"))[0].Plan([]Effect{withdrawal}, Settings{Copies: 2}, everything).Derivations[0]
 	unreached := []Gap{{"take,take", `"take" near a limit`, approachLimit}}
 	for accepted, want := range map[int][]Gap{0: unreached, 1: nil, 4: nil, maxUncounted: unreached} {
-		groups, gaps := d.Resolve([]Probe{{d.Candidates[0], accepted}})
+		groups, gaps := d.Resolve([]Probe{{Candidate: d.Candidates[0], Accepted: accepted}})
 		require.Equal(t, want, gaps, accepted)
 		require.Equal(t, accepted == 4, len(groups) == 1, accepted)
 	}
@@ -139,7 +139,7 @@ func TestAChoiceAmongProvidedIDsIsVariedOrIsAGap(t *testing.T) {
 	steps := []load.Step{step("list", "/options"), withBody(step("vote", "/votes"), `{"option":"${a}"}`)}
 	steps[0].Target.Provide = []load.Provide{{Name: "a", Pointer: "/0/id"}, {Name: "title", Pointer: "/1/title"}}
 	vote := sent("DELETE FROM votes WHERE voter = 'ann'", "INSERT INTO votes VALUES (1, 'ann')")
-	_, gaps := journeysOf(t, steps...)[0].Plan([]Effect{{}, vote}, Settings{Copies: 2}).Derivations[0].Resolve(nil)
+	_, gaps := journeysOf(t, steps...)[0].Plan([]Effect{{}, vote}, Settings{Copies: 2}, everything).Derivations[0].Resolve(nil)
 	require.Equal(t, []Gap{{"vote,vote", `"vote" with another value`, addVariant}}, gaps)
 
 	steps[0].Target.Provide[1] = load.Provide{Name: "b", Pointer: "/1/id"}

@@ -17,7 +17,7 @@ type Group struct {
 	Steps []string `json:"steps"` // Steps has IDs, in the order of the journey.
 	// Needs has the steps after the first one that are sent beforehand, because the last one depends on them.
 	Needs []string `json:"needs,omitempty"`
-	// Login has the steps that a second browser sends after Needs, to get a session for the last of Steps.
+	// Login has the steps that a second browser sends after Needs, to prepare its session for the last of Steps.
 	Login []string `json:"login,omitempty"`
 	// Omits has the first and the last step of each episode that is not sent before the group. An episode is the steps
 	// from the creation of a resource to its deletion.
@@ -151,11 +151,13 @@ const (
 	Unranked // The failure is not one of a comparison. The service may have crashed, for example.
 	// Disclosure is as serious as WrongData. It comes last, so that the other ranks keep their numbers.
 	Disclosure
+	DoubleGrant // is as serious as Disclosure
 )
 
 func (r Rank) String() string {
 	return [...]string{
 		"wrong data", "server error", "no recovery", "only responses differ", "failure", "secret handed out twice",
+		"one-time request works twice",
 	}[r]
 }
 

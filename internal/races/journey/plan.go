@@ -3,11 +3,8 @@ package journey
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/base/urlroute"
 	"github.com/windtunnel/windtunnel/internal/db/dbwire"
 )
 
@@ -33,24 +30,33 @@ func (e *Effect) NoteRepetition(reads int) { e.Repeatable, e.Cached = true, read
 
 // Plan is the groups of a journey.
 type Plan struct {
-	Groups      []Group // Groups has the likeliest ones first.
-	Writers     int     // Writers is the number of steps that write.
-	Similar     int     // Similar is the number of groups that are left out, because enough others have their routes.
-	Unlikely    int     // Unlikely is the number of groups that are left out, because they seem to share no data.
+	Groups []Group // Groups has the likeliest ones first.
+	// Omitted has the names of the selected groups that exceed a bound, and so are not in Groups.
+	Omitted     []string
+	Writers     int // Writers is the number of steps that write.
 	Derivations []Derivation
 	// Incidental has the tables that look like sessions or logs. Wrong data in them is often harmless.
 	Incidental []string
 
 	journey    Journey
 	footprints []footprint // for each step of journey
+	episodes   []episode
+	positions  map[string]int  // of the steps, by their IDs
+	late       map[string]bool // by the name of a group
 }
 
-// maxSimilar bounds the number of groups with the same routes. A recorded test suite sends most routes many times.
-const maxSimilar = 3
+// IsLate reports whether a group should wait for the other groups of all journeys.
+func (p Plan) IsLate(g Group) bool { return p.late[g.Name()] || p.late[g.Family()] }
 
-// maxUnrelated is the number of pairs of a journey whose statements show no common data. Their number is quadratic, and
-// they take their time from likelier groups.
-const maxUnrelated = 100
+// A Selector returns those names of groups that the user has selected.
+type Selector func(names []string) map[string]bool
+
+// A recorded test suite sends most routes many times. After maxEarly groups with the same routes, the others are late.
+const maxEarly = 3
+
+// The number of pairs is quadratic, so the plan bounds those that take their time from likelier groups: pairs whose
+// statements show no common data, and the other late ones.
+const maxUnrelated, maxSimilar = 100, 2000
 
 // A group with more than maxRepeatedSteps steps before it leaves out the finished episodes. An episode may have left
 // something behind, so a short journey is repeated as it is.
@@ -64,6 +70,7 @@ const (
 	oneWay // Only one request reads what the other one writes, or they share only their route.
 	otherEpisode
 	unrelated // The statements show no common data, but a view, a trigger or a cascade may hide some.
+	unlikely  // The steps belong to different tests of a suite, or one of them only notes a visit.
 )
 
 // candidate is a group by the positions of its steps.
@@ -76,70 +83,99 @@ type candidate struct {
 
 // Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair that
 // may write. What the statements seem to touch is an estimate, so it orders the pairs, and rules out none.
-func (j Journey) Plan(effects []Effect, settings Settings) (p Plan) {
+func (j Journey) Plan(effects []Effect, settings Settings, selected Selector) (p Plan) {
 	all := j.footprints(effects)
 	j.markMemory(all, effects, settings.Ignore)
 	p.journey, p.footprints, p.Incidental = j, all, incidentalTables(all, effects)
-	episodes := j.episodes(all)
-	var candidates []candidate
-	for first, a := range all {
-		if a.writes {
-			p.Writers++
-			twice := candidate{first: first, second: first, likelihood: min(a.likelihood(a), writesTwice)}
-			candidates = append(candidates, twice)
-		}
-		for second := first + 1; second < len(all); second++ {
-			b := all[second]
-			if b.uses[first] || j.createsUser(episodes, first, second) {
-				continue
-			}
-			if !a.mayRace(b, settings.Responses) {
-				if effects[first].Wrote && effects[second].Wrote { // The server has seen more than the statements show.
-					p.Unlikely++
-				}
-				continue
-			}
-			c := candidate{first: first, second: second}
-			switch {
-			case !endsBetween(episodes, first, second):
-				c.likelihood = a.likelihood(b)
-			case j.mayAim(first, second):
-				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
-			case len(all) > maxRepeatedSteps && a.route != b.route && belongsTo(episodes, second):
-				p.Unlikely++ // The steps belong to different tests of a suite.
-				continue
-			default:
-				c.likelihood = max(a.likelihood(b), otherEpisode)
-			}
-			candidates = append(candidates, c)
-		}
+	p.episodes, p.late, p.positions = j.episodes(all), map[string]bool{}, map[string]int{}
+	for i, step := range j.Steps {
+		p.positions[step.ID] = i
 	}
 	for _, id := range settings.Idempotent {
 		if j.index(id) >= 0 {
 			p.Groups = append(p.Groups, Group{Steps: []string{id}})
 		}
 	}
-	planned := map[int]int{} // by likelihood
-	for _, c := range ordered(candidates, all) {
-		switch {
-		case c.earlier >= maxSimilar:
-			p.Similar++
-		case c.likelihood == unrelated && planned[unrelated] == maxUnrelated:
-			p.Unlikely++
-		default:
-			planned[c.likelihood]++
-			g := j.group(c, all, episodes, settings.Copies)
-			p.Groups = append(p.Groups, g)
-			if c.first == c.second {
-				p.Derivations = j.appendDerivation(p.Derivations, g, all)
-			}
-			if c.first == c.second && j.Steps[c.first].generatesValues() {
-				g.Steps = slices.Concat(g.Steps[:1], slices.Repeat([]string{g.Steps[0] + freshSuffix}, len(g.Steps)-1))
-				p.Groups = append(p.Groups, g)
-			}
+	for _, c := range p.withinBounds(ordered(p.candidates(effects, settings.Responses), all), selected) {
+		g := j.group(c, all, p.episodes, settings.Copies)
+		p.add(g, c)
+		if c.first != c.second {
+			continue
+		}
+		p.Writers++
+		p.Derivations = j.appendDerivation(p.Derivations, g, all)
+		if j.Steps[c.first].generatesValues() {
+			g.Steps = slices.Concat(g.Steps[:1], slices.Repeat([]string{g.Steps[0] + freshSuffix}, len(g.Steps)-1))
+			p.add(g, c)
 		}
 	}
 	return p
+}
+
+func (p *Plan) add(g Group, c candidate) {
+	p.Groups, p.late[g.Name()] = append(p.Groups, g), c.earlier >= maxEarly || c.likelihood == unlikely
+}
+
+func (p *Plan) candidates(effects []Effect, responses bool) (candidates []candidate) {
+	j, all := p.journey, p.footprints
+	for first, a := range all {
+		if a.writes {
+			twice := candidate{first: first, second: first, likelihood: min(a.likelihood(a), writesTwice)}
+			candidates = append(candidates, twice)
+		}
+		for second := first + 1; second < len(all); second++ {
+			b, c := all[second], candidate{first: first, second: second, likelihood: unlikely}
+			switch {
+			case b.uses[first] || j.createsUser(p.episodes, first, second):
+				continue
+			case !a.mayRace(b, responses):
+				if !effects[first].Wrote || !effects[second].Wrote { // The server may see more than statements show.
+					continue
+				}
+			case !endsBetween(p.episodes, first, second):
+				c.likelihood = a.likelihood(b)
+			case j.mayAim(first, second):
+				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
+			case len(all) <= maxRepeatedSteps || a.route == b.route || !belongsTo(p.episodes, second):
+				c.likelihood = max(a.likelihood(b), otherEpisode)
+			}
+			candidates = append(candidates, c)
+		}
+	}
+	return candidates
+}
+
+// withinBounds returns the candidates that become groups, and sets Omitted. Pairs that are not selected have bounds of
+// their own, so that any pair is sent if it is selected alone.
+func (p *Plan) withinBounds(candidates []candidate, selected Selector) (kept []candidate) {
+	var names, twins []string
+	for _, c := range candidates {
+		name := p.journey.Steps[c.first].ID + "," + p.journey.Steps[c.second].ID
+		names, twins = append(names, name), append(twins, name+browserSuffix)
+	}
+	type class struct {
+		bound      int
+		isSelected bool
+	}
+	isSelected, hasSelectedTwin, counts := selected(names), selected(twins), map[class]int{}
+	for i, c := range candidates {
+		k := class{len(candidates), isSelected[names[i]] || hasSelectedTwin[twins[i]]}
+		if c.likelihood >= unrelated {
+			k.bound = maxUnrelated
+		} else if c.earlier >= maxEarly && c.first != c.second {
+			k.bound = maxSimilar
+		}
+		counts[k]++
+		switch {
+		case counts[k] <= k.bound:
+			kept = append(kept, c)
+		case isSelected[names[i]]:
+			p.Omitted = append(p.Omitted, names[i])
+		case k.isSelected:
+			p.Omitted = append(p.Omitted, twins[i])
+		}
+	}
+	return kept
 }
 
 // ordered sorts candidates by likelihood, and moves a candidate back if an earlier candidate has the same routes.
@@ -200,186 +236,4 @@ func (j Journey) group(c candidate, all []footprint, episodes []episode, copies 
 		}
 	}
 	return g
-}
-
-// footprint is what a step touches.
-type footprint struct {
-	route      string
-	statements []dbwire.Statement
-	writes     bool
-	newCookie  bool // see Effect
-	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
-	mayWrite bool
-	opaque   bool         // opaque says that the step writes although no statement shows it, as in a function.
-	uses     map[int]bool // uses has the steps whose values or cookies the step needs, also indirectly.
-	// showsMemory says that the step only reads, and that its response may not come from the databases. fillsCache
-	// says that the step reads less when it is sent again.
-	showsMemory, fillsCache bool
-}
-
-// mayRace reports whether sending two steps concurrently can lead to a finding. A read-only step cannot leave wrong
-// data, except in a cache.
-func (a footprint) mayRace(b footprint, responses bool) bool {
-	return (a.writes || b.writes) && (a.mayWrite && b.mayWrite || responses ||
-		a.fillsCache && a.readsWritesOf(b) || b.fillsCache && b.readsWritesOf(a))
-}
-
-func (j Journey) footprints(effects []Effect) []footprint {
-	bookkeeping := j.bookkeeping(effects)
-	all := make([]footprint, len(j.Steps))
-	for i, step := range j.Steps {
-		f := footprint{route: step.route(), uses: map[int]bool{}, newCookie: effects[i].NewCookie}
-		f.statements = slices.DeleteFunc(slices.Clone(effects[i].Statements), func(s dbwire.Statement) bool {
-			return bookkeeping[Shape(s.Text)]
-		})
-		isSafe := step.isSafe()
-		f.opaque = effects[i].Wrote && (!isSafe || effects[i].Unseen) && !slices.ContainsFunc(f.statements, isWrite)
-		f.writes = f.opaque || slices.ContainsFunc(f.statements, isWrite)
-		f.mayWrite = f.writes || !isSafe
-		providers := map[int]bool{}
-		for _, name := range step.Request.IterationPlaceholders() {
-			providers[j.provider(i, name)] = true
-		}
-		// A step with an Authorization header does not depend on earlier cookies. For example, an administrator's
-		// request that locks an account may race with the login to that account.
-		needsCookies := !slices.ContainsFunc(step.Request.Headers, isAuthorization)
-		for earlier := range i {
-			if providers[earlier] || needsCookies && effects[earlier].NewCookie {
-				f.uses[earlier] = true
-				maps.Copy(f.uses, all[earlier].uses)
-			}
-		}
-		all[i] = f
-	}
-	return all
-}
-
-// bookkeeping returns the shapes of the writes that most routes have, such as the update of the last login.
-func (j Journey) bookkeeping(effects []Effect) map[string]bool {
-	const minRoutes, minSafeRoutes = 4, 3
-	// In routesOf, a route maps to true if its HTTP method is safe.
-	all, routesOf := map[string]bool{}, map[string]map[string]bool{}
-	for i, step := range j.Steps {
-		all[step.route()] = true
-		for _, s := range effects[i].Statements {
-			if shape := Shape(s.Text); isWrite(s) {
-				if routesOf[shape] == nil {
-					routesOf[shape] = map[string]bool{}
-				}
-				routesOf[shape][step.route()] = step.isSafe()
-			}
-		}
-	}
-	common := map[string]bool{}
-	for shape, routes := range routesOf {
-		count := len(routes)
-		maps.DeleteFunc(routes, func(_ string, isSafe bool) bool { return !isSafe })
-		// Not every route must have the write, because the pages before a login do no bookkeeping.
-		common[shape] = count >= minRoutes &&
-			(4*count > 3*len(all) || 2*count > len(all) && len(routes) >= minSafeRoutes)
-	}
-	return common
-}
-
-// incidentalTables returns the tables that only bookkeeping writes, or that many routes write and none reads.
-func incidentalTables(all []footprint, effects []Effect) (tables []string) {
-	const minRoutes = 3
-	isRead, routes := map[string]bool{}, map[string][]string{}
-	for i, f := range all {
-		for _, s := range effects[i].Statements {
-			tables = append(tables, s.Written...)
-		}
-		for _, s := range f.statements {
-			for _, table := range s.Read {
-				isRead[table] = true
-			}
-			for _, table := range s.Written {
-				routes[table] = distinct(append(routes[table], f.route))
-			}
-		}
-	}
-	return slices.DeleteFunc(distinct(tables), func(table string) bool {
-		return routes[table] != nil && (isRead[table] || len(routes[table]) < minRoutes)
-	})
-}
-
-func distinct(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
-
-func isWrite(s dbwire.Statement) bool { return len(s.Written) > 0 }
-
-// likelihood estimates how likely two steps have a race.
-func (a footprint) likelihood(b footprint) int {
-	switch {
-	case a.readsWritesOf(b) && b.readsWritesOf(a):
-		return readsThenWrites
-	case a.anyPair(b, func(x, y dbwire.Statement) bool { return writesOf(x).Conflicts(writesOf(y)) }):
-		return writesSameRows
-	case a.readsWritesOf(b), b.readsWritesOf(a), a.opaque, b.opaque, a.route == b.route:
-		return oneWay
-	}
-	return unrelated
-}
-
-func (a footprint) readsWritesOf(b footprint) bool {
-	return a.anyPair(b, func(x, y dbwire.Statement) bool {
-		read := dbwire.Access{Read: x.Read}
-		if !isWrite(x) { // The constants of a statement that writes describe the written rows.
-			read.Values = x.Values
-		}
-		return read.Conflicts(writesOf(y))
-	})
-}
-
-func (a footprint) createsRowsOf(b footprint) bool {
-	return a.anyPair(b, func(x, y dbwire.Statement) bool {
-		verb, _, _ := strings.Cut(x.Text, " ")
-		return strings.EqualFold(verb, "INSERT") && writesOf(x).Conflicts(y.Access)
-	})
-}
-
-func writesOf(s dbwire.Statement) dbwire.Access {
-	return dbwire.Access{Written: s.Written, Values: s.Values}
-}
-
-func (a footprint) anyPair(b footprint, holds func(x, y dbwire.Statement) bool) bool {
-	return slices.ContainsFunc(a.statements, func(x dbwire.Statement) bool {
-		return slices.ContainsFunc(b.statements, func(y dbwire.Statement) bool { return holds(x, y) })
-	})
-}
-
-var (
-	constant     = regexp.MustCompile(`'(?:[^']|'')*'|\b\d+\b`)
-	pathVariable = regexp.MustCompile(`\$\{[^}]*\}|\b\d+\b`)
-)
-
-// Shape returns the text of a statement without its constants.
-func Shape(statement string) string { return constant.ReplaceAllString(statement, "?") }
-
-// route returns the method and the path of a step, without the parts that look like IDs. Words in the query count if
-// they select the handler.
-func (s Step) route() string {
-	path := pathVariable.ReplaceAllString(s.withoutQuery(), "*")
-	return strings.Join(append([]string{s.Request.Method, path}, urlroute.Selectors(s.Path())...), " ")
-}
-
-func (s Step) isSafe() bool {
-	return slices.Contains([]string{"GET", "HEAD", "OPTIONS"}, s.Request.Method)
-}
-
-var loginRoute = regexp.MustCompile(`(?i)^POST .*\b((log|sign)[-_]?in|sessions?)/?$`)
-
-// IsLogin reports whether the route of the step is named like one that begins a session.
-func (s Step) IsLogin() bool { return loginRoute.MatchString(s.route()) }
-
-// IsDeletion reports whether the method, the name, the URL or the body of the step asks to remove something.
-func (s Step) IsDeletion() bool {
-	text := strings.ToLower(s.String())
-	return slices.ContainsFunc([]string{"delete", "remove", "destroy", "cancel", "revoke"}, func(verb string) bool {
-		return strings.Contains(text, verb)
-	})
-}
-
-func (s Step) withoutQuery() string {
-	path, _, _ := strings.Cut(s.Path(), "?")
-	return path
 }

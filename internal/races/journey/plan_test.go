@@ -31,6 +31,14 @@ func journeysOf(t *testing.T, steps ...load.Step) Journeys {
 	return all
 }
 
+func everything(names []string) map[string]bool {
+	selected := map[string]bool{}
+	for _, name := range names {
+		selected[name] = true
+	}
+	return selected
+}
+
 // effect reads statements of the form "VERB table [id]".
 func effect(statements ...string) (e Effect) {
 	for _, text := range statements {
@@ -102,7 +110,7 @@ func TestPlan(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.settings.Copies = 2
 			var got []string
-			for _, g := range journeysOf(t, c.steps...)[0].Plan(c.effects, c.settings).Groups {
+			for _, g := range journeysOf(t, c.steps...)[0].Plan(c.effects, c.settings, everything).Groups {
 				got = append(got, strings.Join(append([]string{g.Name()}, g.Needs...), "+"))
 			}
 			require.Equal(t, c.want, strings.Join(got, " "))
@@ -116,14 +124,49 @@ func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
 	for name := range strings.SplitSeq("abcdefghijklmnop", "") {
 		steps, effects = append(steps, step(name, "/"+name)), append(effects, effect("UPDATE "+name))
 	}
-	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2})
+	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, everything)
 	require.Len(t, p.Groups, 16+maxUnrelated)
-	require.Equal(t, 16*15/2-maxUnrelated, p.Unlikely)
+	require.Len(t, p.Omitted, 16*15/2-maxUnrelated)
+
+	last := p.Omitted[len(p.Omitted)-1]
+	p = journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, func([]string) map[string]bool {
+		return map[string]bool{last: true}
+	})
+	require.Empty(t, p.Omitted)
+	require.Equal(t, last, p.Groups[len(p.Groups)-1].Name(), "a selected pair is sent")
+}
+
+func TestOperationsWithOneURLAreAllPlannedAndDerived(t *testing.T) {
+	var steps []load.Step
+	var effects []Effect
+	for name := range strings.SplitSeq("abcde", "") {
+		steps, effects = append(steps, step(name, "/graphql")), append(effects, effect("SELECT "+name, "INSERT "+name))
+	}
+	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, everything)
+	require.Len(t, p.Groups, 5+10)
+	require.Len(t, p.Derivations, 5)
+	require.False(t, p.IsLate(p.Groups[0]))
+	require.True(t, p.IsLate(p.Groups[14]))
+}
+
+func TestAPairWhoseIDComesFromAListIsProbed(t *testing.T) {
+	list := step("list", "/list", "id")
+	list.Target.Method = "GET"
+	j := journeysOf(t, step("other", "/other"), step("add", "/add"), list, step("edit", "/edit/${id}"))[0]
+	effects := []Effect{effect("INSERT y"), effect("INSERT x"), effect("SELECT x"), effect("UPDATE x 1")}
+	p := j.Plan(effects, Settings{Copies: 2}, everything)
+	for _, isEmpty := range []bool{false, true} {
+		groups := p.WithoutDependent(everything, func(pairs []Group) []Probe {
+			require.Equal(t, []Group{{Steps: []string{"add", "edit"}, Needs: []string{"list"}}}, pairs)
+			return []Probe{{Candidate: pairs[0], NeedsFirst: isEmpty}}
+		})
+		require.Equal(t, !isEmpty, len(groups) == len(p.Groups))
+	}
 }
 
 func TestCopiesAreSentWithEqualAndWithFreshValues(t *testing.T) {
 	all, urls := journeysOf(t, step("buy", "/buy/${uuid()}")), map[string]int{}
-	for _, g := range all[0].Plan([]Effect{effect("UPDATE x")}, Settings{Copies: 3}).Groups {
+	for _, g := range all[0].Plan([]Effect{effect("UPDATE x")}, Settings{Copies: 3}, everything).Groups {
 		script, err := all.Script(g)
 		require.NoError(t, err)
 		requests, err := NewScope(all[0], nil).FillAll(script.Steps)
@@ -147,7 +190,8 @@ func TestPlanOfATestSuite(t *testing.T) {
 			effect("DELETE feeds "+id))
 	}
 	all := journeysOf(t, steps...)
-	groups := all[0].Plan(effects, Settings{Copies: 2}).Groups
+	plan := all[0].Plan(effects, Settings{Copies: 2}, everything)
+	groups := slices.DeleteFunc(plan.Groups, plan.IsLate)
 	at := slices.IndexFunc(groups, func(g Group) bool { return g.Name() == "edit,refresh" })
 	require.GreaterOrEqual(t, at, 0)
 	require.False(t, slices.ContainsFunc(groups, func(g Group) bool { return g.Name() == "edit,new-refresh" }))
@@ -235,7 +279,7 @@ func TestCurlComputesABasicLoginFromItsSecret(t *testing.T) {
 
 func TestAGroupNeedsAStepThatOnlyProvidesAValue(t *testing.T) {
 	j := journeysOf(t, step("a", "/a"), step("find", "/find", "id"), step("b", "/b/${id}"))[0]
-	groups := j.Plan([]Effect{effect("UPDATE x"), {}, effect("UPDATE x")}, Settings{Copies: 2}).Groups
+	groups := j.Plan([]Effect{effect("UPDATE x"), {}, effect("UPDATE x")}, Settings{Copies: 2}, everything).Groups
 	require.Contains(t, groups, Group{Steps: []string{"a", "b"}, Needs: []string{"find"}})
 }
 
@@ -271,9 +315,9 @@ func TestPlanOfAJourneyThroughForms(t *testing.T) {
 	plan := j.Plan([]Effect{
 		effect("INSERT mails"), effect("INSERT users"), login, effect(seen), effect(seen),
 		effect(seen, "INSERT tasks"), effect(seen, "SELECT tasks"), effect(seen, "UPDATE tasks"),
-	}, Settings{Copies: 2})
+	}, Settings{Copies: 2}, everything)
 	require.Equal(t, 4, plan.Writers, "a page that notes a visit does not write")
-	require.Zero(t, plan.Similar, "the query has the route")
+	require.False(t, slices.ContainsFunc(plan.Groups, plan.IsLate), "the query has the route")
 	needs := map[string][]string{}
 	for _, g := range plan.Groups {
 		needs[g.Name()] = g.Needs

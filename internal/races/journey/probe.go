@@ -17,10 +17,54 @@ const (
 	approachLimit = "repeating reaches none: if there is one, add steps that leave room for only one more"
 )
 
-// Probe says how often in a row the service has accepted the variant of a candidate.
+// Probe says what the service has made of a candidate.
 type Probe struct {
 	Candidate Group
-	Accepted  int
+	Accepted  int  // how often in a row it has accepted the variant of a derived group
+	Works     bool // the step of a twin has the same effect from both browsers
+	// NeedsFirst says that the second request of a pair can be prepared only after the first one.
+	NeedsFirst bool
+}
+
+// maxProbedPairs bounds the pairs of one run, which an environment variable has to hold.
+const maxProbedPairs = 50
+
+// WithoutDependent returns the groups without the pairs whose second request needs a value of the first, although no
+// placeholder says so: its ID comes from a list that has no element until the first request adds one. probe gets
+// selected pairs with the same first step.
+func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) []Group {
+	var names []string
+	for _, g := range p.Groups {
+		names = append(names, g.Name(), g.Name()+browserSuffix)
+	}
+	isSelected, suspects := selected(names), make([][]Group, len(p.footprints))
+	for _, g := range p.Groups {
+		first := p.positions[g.Steps[0]]
+		if (isSelected[g.Name()] || isSelected[g.Name()+browserSuffix]) && p.mayList(first, g.Needs) {
+			suspects[first] = append(suspects[first], g)
+		}
+	}
+	isDependent := map[string]bool{}
+	for _, pairs := range suspects {
+		if !slices.ContainsFunc(pairs, func(g Group) bool { return !p.IsLate(g) }) {
+			continue // A late pair may get no time at all, so it is not worth a start of the service.
+		}
+		for chunk := range slices.Chunk(pairs, maxProbedPairs) {
+			for _, result := range probe(chunk) {
+				isDependent[result.Candidate.Name()] = result.NeedsFirst
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(p.Groups), func(g Group) bool { return isDependent[g.Name()] })
+}
+
+// mayList reports whether one of some steps provides a value, and may read a row that an earlier step has inserted.
+func (p Plan) mayList(earlier int, ids []string) bool {
+	a := p.footprints[earlier].ofAnyRows()
+	return slices.ContainsFunc(ids, func(id string) bool {
+		b := p.footprints[p.positions[id]]
+		return len(p.journey.Steps[p.positions[id]].Request.Provide) > 0 && !b.writes && (a.opaque || a.createsRowsOf(b))
+	})
 }
 
 // Resolve returns the groups that fit, and the gaps that the others leave. A candidate without a probe does not fit.

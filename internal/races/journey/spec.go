@@ -95,6 +95,13 @@ func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ 
 	return marks, statements, again
 }
 
+// The texts of a records.Resumed, which ends a pause of the database during which the driver has sent two requests.
+const (
+	SameSession   = ""               // Both requests have had the user's cookies.
+	WithGuest     = "guest"          // The second request has had no cookies.
+	GuestIsServed = "guest responds" // like WithGuest, and the second request has had its response during the pause
+)
+
 // FirstStepMark is the index of the mark that ends the first step.
 const FirstStepMark = 3
 

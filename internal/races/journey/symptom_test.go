@@ -17,5 +17,6 @@ func TestASymptomOccursInNoSerialOrder(t *testing.T) {
 	assert.Equal(t, Symptom{Statuses: []int{200, 200}}, of(responses{one, two}, responses{one, {Status: 409}}))
 	assert.Equal(t, Symptom{[]int{200, 200}, true}, of(responses{one, one}, responses{one, two}))
 	assert.Zero(t, of(responses{one, one}, responses{one, two}, responses{two, two}))
+	assert.Zero(t, of(responses{one, {Status: 409}}, responses{one, two}), "optimistic locking has these statuses")
 	assert.Zero(t, of(responses{two, one}, responses{one, two}))
 }

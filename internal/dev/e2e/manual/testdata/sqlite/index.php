@@ -9,7 +9,12 @@ if ($step == 'login' || $step == 'enter' && @$db->exec("INSERT INTO users VALUES
     $_SESSION['user'] = 'ann';
 } elseif (!isset($_SESSION['user'])) {
     header('Location: /login');
+} elseif ($step == 'cart') {
+    $_SESSION['cart'] = 'tea';
+} elseif ($step == 'checkout' && !isset($_SESSION['cart'])) {
+    header('Location: /cart');
 } else {
+    unset($_SESSION['cart']);
     $balance = $db->querySingle('SELECT balance FROM account');
     $db->exec('UPDATE account SET balance = 10 + ' . ($step == 'add' ? 'balance' : $balance));
 }

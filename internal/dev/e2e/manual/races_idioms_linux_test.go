@@ -1,0 +1,88 @@
+package manual_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+const idiomsService = " " + withSQLite + " -- /usr/bin/python3 idioms.py"
+
+// searchIdiom sends the last step of a journey of idioms.py twice.
+func searchIdiom(t *testing.T, wantCode int, steps, flags string) string {
+	last := steps[strings.LastIndexByte(steps, ' ')+1:]
+	return newSQLiteService(t, steps).search(wantCode, flags+" --run=^"+last+","+last+"$"+idiomsService)
+}
+
+func TestRacesPassesCorrectIdioms(t *testing.T) {
+	need.Full(t)
+	const note = "no failures; in 1 group, responses differ"
+	for _, steps := range []string{
+		"delete", "archive", "upsert", "follow", "mark_read", "login accept_terms", "confirm_address", "unsubscribe",
+		"login publish", "ensure_key", "login logout", "export",
+	} {
+		t.Run(steps, func(t *testing.T) { assert.Contains(t, searchIdiom(t, 0, steps, ""), note) })
+	}
+	for _, steps := range []string{
+		"recover", "login_link", "login", "start_auction extend", "book", "slide", "back_off", "count_in_window",
+		"enqueue", "remind_later",
+	} {
+		t.Run(steps, func(t *testing.T) {
+			flags := "--seeds=10"
+			if steps == "enqueue" {
+				flags += " --env=WORKER=1"
+			}
+			printed := searchIdiom(t, 0, steps, flags)
+			t.Log(printed)
+			assert.Contains(t, printed, "no failures")
+		})
+	}
+}
+
+func TestRacesFindsALinkThatWorksTwice(t *testing.T) {
+	assert.Regexp(t, `(?s)"login_link" twice: one-time request works twice.*the cookie sid`,
+		searchIdiom(t, 1, "login_link", "--env=RACY=1"))
+}
+
+func TestRacesFindsCodesAndShortTimesThatAreUsedTwice(t *testing.T) {
+	need.Full(t)
+	for steps, want := range map[string]string{
+		"recover": "the field access_token", "start_auction extend": "wrong data in auction.ends",
+		"book": "wrong data in slots.begins",
+	} {
+		assert.Contains(t, searchIdiom(t, 1, steps, "--env=RACY=1"), want)
+	}
+}
+
+func TestRacesPlansNoPairWhoseIDNeedsTheFirstRequest(t *testing.T) {
+	need.Full(t)
+	s := newSQLiteService(t, "enqueue")
+	path := filepath.Join(s.folder, "journey.yaml")
+	journey, err := os.ReadFile(path)
+	require.NoError(t, err)
+	journey = append(journey, "  - {name: jobs, http: {url: /jobs}, provide: {id: {json: /0}}}\n"+
+		"  - {name: lease, http: {method: POST, url: '/lease/${id}'}}\n"...)
+	require.NoError(t, os.WriteFile(path, journey, 0o600))
+	assert.Contains(t, s.search(0, "--min-searched=100"+idiomsService), "searched 2 of 2 groups")
+}
+
+func TestRacesFillsTheCartOfASecondBrowser(t *testing.T) {
+	need.Full(t)
+	need.Program(t, "php")
+	need.Program(t, "/usr/lib/php/*/sqlite3.so")
+	const php = " --env=PHP_CLI_SERVER_WORKERS=4 " + withSQLite + " -- php -S 127.0.0.1:8080 index.php"
+	s := newSQLiteService(t, "login cart checkout")
+	assert.Contains(t, s.search(1, "--seeds=10 --run=^checkout,checkout:browser"+php), "two browsers: wrong data")
+
+	s = newSQLiteService(t, "enter add")
+	printed := s.search(4, "--run=^add --min-searched=100 --out=out"+php)
+	assert.Regexp(t, `(?s)such as that of a session.*not searched: add,add:browser.*of 2 groups.*1 not sent`, printed)
+	assert.NotContains(t, printed, "workers")
+	assert.Contains(t, s.run(3, "merge", "out"), "add,add:browser: not searched")
+}
