@@ -32,6 +32,7 @@ func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, 
 	}()
 	log := c.Logger(r.Logs)
 	if r.Gate != "" {
+		c.JoinWithin = r.Connect
 		err = c.ConnectSecurely(r.Gate, r.JoinFlag, r.CertificateFlags)
 	} else {
 		err = p.startCluster(c, r, spec, cluster.Local{Log: log, Engine: r.sampled})

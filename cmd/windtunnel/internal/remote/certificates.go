@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,7 +86,7 @@ func (c *Process) ConnectSecurely(gate string, join JoinFlag, files CertificateF
 	if c.TLS != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(c.Ctx, ResponseTimeout(core.Address(gate)))
+	ctx, cancel := context.WithTimeout(c.Ctx, cmp.Or(c.JoinWithin, ResponseTimeout(core.Address(gate))))
 	defer cancel()
 	m, err := files.Member(ctx, certificates.Config{
 		Role: certificates.Client, Name: certificates.Client, Via: strings.Split(gate, ","), Now: time.Now,

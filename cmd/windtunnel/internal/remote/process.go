@@ -23,6 +23,8 @@ type Process struct {
 	*console.Console
 	TLS    *transport.TLS       // of its connections; nil: they are plain
 	Member *certificates.Member // provides TLS; nil without certificates
+
+	JoinWithin time.Duration // how long a client tries to get its certificate; 0: ResponseTimeout
 }
 
 // ResponseTimeout returns the timeout of a request to gates, whose addresses are separated by commas. Each gate adds to
