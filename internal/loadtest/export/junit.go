@@ -23,9 +23,9 @@ func JUnit(d *results.Document) ([]byte, error) {
 		"%d of %d requests sent, %d ok, %d failed, %d no response", d.Requests, d.Planned, d.OK, d.Failed, d.Unknown)}
 	crossed := false
 	for _, t := range d.Thresholds {
-		crossed = crossed || t.Crossed
+		crossed = crossed || t.Crossed && !t.Undecided && !t.Accepted
 	}
-	reason := d.State + ": " + cmp.Or(d.Message, run.Out)
+	reason := d.State + ": " + cmp.Or(d.Reason, d.Message, run.Out)
 	switch verdict := Verdict(d); {
 	case verdict == "passed":
 	case verdict == "failed" && crossed: // The threshold's own test case reports the failure.

@@ -15,6 +15,9 @@ import (
 func Markdown(d *results.Document) ([]byte, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s: %s\n\n", Code(d.Name), Verdict(d))
+	if d.Reason != "" && d.HighestRate == nil {
+		fmt.Fprintf(&b, "%s\n\n", Code(d.Reason))
+	}
 	if d.Message != "" {
 		fmt.Fprintf(&b, "%s\n\n", Code(d.Message))
 	}
@@ -73,7 +76,7 @@ func thresholds(b *strings.Builder, all []results.Threshold) {
 		case t.Crossed:
 			mark = "❌"
 		}
-		table = append(table, []string{mark, Code(t.Condition()), plain(t.Seen), plain(t.Margin)})
+		table = append(table, []string{mark, Code(t.Condition()), plain(t.Seen), plain(t.Note())})
 	}
 	if len(table) > 0 {
 		Table(b, []string{"", "threshold", "result", ""}, table)

@@ -18,13 +18,13 @@ type section struct {
 	Charts []chart
 }
 
-// sectionsOf returns all charts of a job.
+// sectionsOf returns all charts of a job. d has the measured totals, so that the legends agree with the tiles.
 func sectionsOf(d *results.Document) []section {
 	s := d.Series
 	if s == nil || len(s.Points) == 0 {
 		return nil
 	}
-	out := []section{{"Over time", []chart{rateChart(d), latencyChart(d), errorChart(s), delayChart(d)}}}
+	out := []section{{"Over time", []chart{rateChart(d), latencyChart(d), errorChart(d), delayChart(d)}}}
 	for _, group := range []struct {
 		title string
 		lines []series.Line
@@ -83,37 +83,67 @@ func times(s *series.Series, points []series.Point, of func(*series.Point) *floa
 	return out
 }
 
-func sent(p *series.Point) uint64     { return p.SentOrEnded() }
-func answered(p *series.Point) uint64 { return p.OK + p.Failed }
-func errored(p *series.Point) uint64  { return p.Failed + p.Unknown }
-func notSent(p *series.Point) uint64  { return p.NotSent }
-func p99(p *series.Point) *float64    { return p.P99 }
+func sent(p *series.Point) uint64    { return p.SentOrEnded() }
+func errored(p *series.Point) uint64 { return p.Failed + p.Unknown }
+func notSent(p *series.Point) uint64 { return p.NotSent }
+func p99(p *series.Point) *float64   { return p.P99 }
 
-// total sums a count over all points.
-func total(points []series.Point, count func(*series.Point) uint64) (sum uint64) {
+func answered(p *series.Point) uint64 {
+	if p.Answered == 0 && p.OK > 0 { // results of older versions lack it
+		return p.OK + p.Failed
+	}
+	return p.Answered
+}
+
+// warmUpSteps returns when the warm-up ends, in steps of the series.
+func warmUpSteps(d *results.Document) float64 {
+	if d.WarmUpMS == 0 {
+		return 0
+	}
+	return (d.Series.LoadMS + d.WarmUpMS) / d.Series.StepMS
+}
+
+// total sums a count over the points. If the totals leave out the warm-up, so does the sum: the point in which the
+// warm-up ends counts in part.
+func total(d *results.Document, points []series.Point, count func(*series.Point) uint64) (sum float64) {
+	from := 0.0
+	if d.Measured != nil {
+		from = warmUpSteps(d)
+	}
 	for i := range points {
-		sum += count(&points[i])
+		sum += float64(float64(count(&points[i])) * min(max(float64(i+1)-from, 0), 1))
 	}
 	return sum
 }
 
+// occurs reports whether any point has a count, also in the warm-up.
+func occurs(points []series.Point, count func(*series.Point) uint64) bool {
+	return slices.ContainsFunc(points, func(p series.Point) bool { return count(&p) > 0 })
+}
+
+func totalText(n float64) string { return "total " + grouped(uint64(math.Round(n))) }
+
 func rateChart(d *results.Document) chart {
 	s := d.Series
-	c := chart{Title: "Requests per second", Lines: []line{{
-		Name: "responses", Class: "c2", values: rates(s, s.Points, answered), Rest: "avg " + number(d.Throughput),
-	}}}
-	if d.Throughput == 0 {
-		c.Lines[0].Rest = "avg " + mean(d, total(s.Points, answered))
+	responses, requests := number(d.Throughput), number(d.Rate)
+	if d.Measured == nil {
+		requests = mean(d, total(d, s.Points, sent))
+		if d.Throughput == 0 {
+			responses = mean(d, total(d, s.Points, answered))
+		}
 	}
+	c := chart{Title: "Requests per second", Lines: []line{{
+		Name: "responses", Class: "c2", values: rates(s, s.Points, answered), Rest: "avg " + responses,
+	}}}
 	if s.KnowsSent() {
 		c.Lines = slices.Insert(c.Lines, 0, line{
-			Name: "sent", Class: "c1", filled: true, values: rates(s, s.Points, sent),
-			Rest: "avg " + mean(d, total(s.Points, sent)),
+			Name: "sent", Class: "c1", filled: true, values: rates(s, s.Points, sent), Rest: "avg " + requests,
 		})
 	}
 	if s.Points[0].Planned != nil {
 		c.Lines = append(c.Lines, line{
-			Name: "planned", Class: "plan", values: plannedRates(s), Rest: "avg " + mean(d, total(s.Points, planned)),
+			Name: "planned", Class: "plan", values: plannedRates(s),
+			Rest: "avg " + mean(d, total(d, s.Points, planned)),
 		})
 	}
 	c.draw(width(s), perSecond())
@@ -145,17 +175,17 @@ func plannedRates(s *series.Series) []float64 {
 }
 
 // mean returns n requests as an average rate while load was due. The wait for the last responses does not count.
-func mean(d *results.Document, n uint64) string {
+func mean(d *results.Document, n float64) string {
 	length := d.Series.LengthMS / 1000
 	if d.Rate > 0 && d.Complete {
 		length = float64(d.Requests) / d.Rate
 	} else if d.Rate > 0 { // the totals of an incomplete result may be newer than its points
-		length = float64(total(d.Series.Points, sent)) / d.Rate
+		length = total(d, d.Series.Points, sent) / d.Rate
 	}
 	if length <= 0 {
 		return ""
 	}
-	return number(float64(n) / length)
+	return number(n / length)
 }
 
 func latencyChart(d *results.Document) chart {
@@ -198,29 +228,34 @@ func delayChart(d *results.Document) chart {
 }
 
 // errorChart has a line for each of the most frequent causes.
-func errorChart(s *series.Series) chart {
-	c := chart{Title: "Errors per second"}
-	sums := map[string]uint64{}
+func errorChart(d *results.Document) chart {
+	s, c := d.Series, chart{Title: "Errors per second"}
+	add := func(name, class string, count func(*series.Point) uint64, sum float64) {
+		c.Lines = append(c.Lines, line{Name: name, Class: class, values: rates(s, s.Points, count), Rest: totalText(sum)})
+	}
+	sums, measured := map[string]uint64{}, map[string]float64{}
 	for i := range s.Points {
 		for cause, n := range s.Points[i].Errors {
 			sums[cause] += n
 		}
 	}
+	for _, cause := range d.Causes {
+		if cause.Outcome != "ok" {
+			measured[cause.Cause] += float64(cause.Count)
+		}
+	}
 	causes := slices.SortedFunc(maps.Keys(sums), func(a, b string) int {
 		return cmp.Or(cmp.Compare(sums[b], sums[a]), cmp.Compare(a, b))
 	})
-	if len(causes) == 0 && total(s.Points, errored) > 0 {
-		c.Lines = append(c.Lines, line{
-			Name: "failed or without a response", Class: "e1", values: rates(s, s.Points, errored),
-			Rest: "total " + grouped(total(s.Points, errored)),
-		})
+	if len(causes) == 0 && occurs(s.Points, errored) {
+		add("failed or without a response", "e1", errored, total(d, s.Points, errored))
 	}
 	const separate = maxLines - 3
 	for i, cause := range causes[:min(len(causes), separate)] {
-		c.Lines = append(c.Lines, line{
-			Name: cause, Class: fmt.Sprintf("e%d", i+1), Rest: "total " + grouped(sums[cause]),
-			values: rates(s, s.Points, func(p *series.Point) uint64 { return p.Errors[cause] }),
-		})
+		if d.Measured == nil {
+			measured[cause] = float64(sums[cause])
+		}
+		add(cause, fmt.Sprintf("e%d", i+1), func(p *series.Point) uint64 { return p.Errors[cause] }, measured[cause])
 	}
 	if len(causes) > separate {
 		others := func(p *series.Point) (n uint64) {
@@ -229,15 +264,10 @@ func errorChart(s *series.Series) chart {
 			}
 			return n
 		}
-		c.Lines = append(c.Lines, line{
-			Name: fmt.Sprintf("%d other causes", len(causes)-separate), Class: "e6",
-			values: rates(s, s.Points, others), Rest: "total " + grouped(total(s.Points, others)),
-		})
+		add(fmt.Sprintf("%d other causes", len(causes)-separate), "e6", others, total(d, s.Points, others))
 	}
-	if n := total(s.Points, notSent); n > 0 {
-		c.Lines = append(c.Lines, line{
-			Name: "not sent", Class: "plan", values: rates(s, s.Points, notSent), Rest: "total " + grouped(n),
-		})
+	if occurs(s.Points, notSent) {
+		add("not sent", "plan", notSent, total(d, s.Points, notSent))
 	}
 	if len(c.Lines) == 0 {
 		c.Empty = "No errors."
@@ -250,7 +280,7 @@ func errorChart(s *series.Series) chart {
 func groupCharts(d *results.Document, lines []series.Line) []chart {
 	s := d.Series
 	sorted := slices.SortedStableFunc(slices.Values(lines), func(a, b series.Line) int {
-		return cmp.Compare(total(b.Points, sent), total(a.Points, sent))
+		return cmp.Compare(total(d, b.Points, sent), total(d, a.Points, sent))
 	})
 	note := ""
 	if len(sorted) > maxLines {
@@ -262,17 +292,16 @@ func groupCharts(d *results.Document, lines []series.Line) []chart {
 		{Title: "Errors per second", Note: note},
 		{Title: "Generator delay, p99", Note: note},
 	}
-	failures, hasDelay := uint64(0), false
+	hasErrors, hasDelay := false, false
 	for i, l := range sorted {
 		class := fmt.Sprintf("c%d", i+1)
-		n := total(l.Points, errored)
-		failures += n
+		hasErrors = hasErrors || occurs(l.Points, errored)
 		delay := func(p *series.Point) *float64 { return p.DelayP99 }
 		hasDelay = hasDelay || slices.ContainsFunc(l.Points, func(p series.Point) bool { return p.DelayP99 != nil })
 		for j, part := range []line{
-			{values: rates(s, l.Points, sent), Rest: "avg " + mean(d, total(l.Points, sent))},
+			{values: rates(s, l.Points, sent), Rest: "avg " + mean(d, total(d, l.Points, sent))},
 			{values: times(s, l.Points, p99)},
-			{values: rates(s, l.Points, errored), Rest: "total " + grouped(n)},
+			{values: rates(s, l.Points, errored), Rest: totalText(total(d, l.Points, errored))},
 			{values: times(s, l.Points, delay)},
 		} {
 			part.Name, part.Class = l.Name, class
@@ -282,7 +311,7 @@ func groupCharts(d *results.Document, lines []series.Line) []chart {
 	if !hasDelay {
 		out = out[:3]
 	}
-	if failures == 0 {
+	if !hasErrors {
 		out = slices.Delete(out, 2, 3)
 	}
 	for i := range out {

@@ -60,7 +60,8 @@ type page struct {
 	Charts  []section
 	Points  string // the times of the charts' points
 	Ticks   []tick
-	Live    bool // the job is running
+	WarmUp  float64 // the percentage of a chart's width that the warm-up covers
+	Live    bool    // the job is running
 
 	Times  []quantile           // of the response times
 	Limits []*results.Threshold // thresholds that the job states, and default ones that were crossed
@@ -106,7 +107,7 @@ func WriteBody(w io.Writer, d *results.Document) error {
 func pageOf(whole *results.Document) *page {
 	d := whole.AsMeasured()
 	p := &page{
-		Document: d, Verdict: verdictOf(d), Tiles: tilesOf(d), Outcome: endingsOf(d), Charts: sectionsOf(whole),
+		Document: d, Verdict: verdictOf(d), Tiles: tilesOf(d), Outcome: endingsOf(d), Charts: sectionsOf(d),
 		Live: running(d.State), Times: quantilesOf(d), Highest: highestOf(d), Notes: whole.MeasuredNotes(),
 	}
 	for i := range d.Thresholds {
@@ -118,6 +119,7 @@ func pageOf(whole *results.Document) *page {
 	}
 	if s := d.Series; len(p.Charts) > 0 {
 		p.Points = strings.Join(pointTimes(s), "|")
+		p.WarmUp = math.Round(1000*min(warmUpSteps(d)/width(s), 1)) / 10
 		p.Ticks = timeTicks(time.Duration(width(s) * s.StepMS * float64(time.Millisecond)))
 	}
 	return p
@@ -139,6 +141,11 @@ func (p *page) Running() string {
 	}
 	text, _ := json.Marshal(names) // strings can be encoded
 	return string(text)
+}
+
+// Explains reports whether the reason of the verdict already says what a threshold means.
+func (p *page) Explains(t results.Threshold) bool {
+	return !p.Live && strings.HasPrefix(p.Reason, t.Meaning+" ("+t.Name+" ")
 }
 
 // OldIterations explains a result that counts iterations as requests.
@@ -164,6 +171,9 @@ func verdictOf(d *results.Document) verdict {
 		return verdict{"run", strings.ToLower(d.State)}
 	}
 	v := verdictOfCode(d.ExitCode)
+	if d.UncheckedErrors > 0 {
+		return verdict{"warn", v.Text + " with errors"}
+	}
 	if v.Class == "good" && len(d.Thresholds) == 0 { // The job's thresholds are not known.
 		v.Text = strings.ToLower(d.State)
 	}
@@ -200,7 +210,7 @@ func tilesOf(d *results.Document) []tile {
 	if s := d.Series; s != nil && s.LengthMS > 0 {
 		rate := number(d.Rate)
 		if d.Rate == 0 && d.Measured == nil { // results of older versions have no rate
-			rate = mean(d, d.Requests)
+			rate = mean(d, float64(d.Requests))
 		}
 		out = append(out, tile{"Rate", rate + "/s", "sent", ""})
 	}

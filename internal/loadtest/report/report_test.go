@@ -45,6 +45,23 @@ func TestAPageWithoutAVerdictSaysSo(t *testing.T) {
 }
 
 // Whatever text of a user appears in a page, it is neither markup nor a script.
+func TestAPassWithErrorsIsNotGreen(t *testing.T) {
+	d := sample()
+	d.ExitCode, d.UncheckedErrors, d.Reason = exitcode.OK, 0.88, "88% of the requests failed"
+	require.Contains(t, written(t, d), `"badge warn">passed with errors<`)
+	require.Contains(t, written(t, d), ">88% of the requests failed<")
+}
+
+func TestChartsMarkTheWarmUpAndTheirLegendsLeaveItOut(t *testing.T) {
+	d := sample()
+	d.WarmUpMS, d.Measured = d.Series.LengthMS/4, results.MeasuredOf(d)
+	d.Measured.Latency.P90, d.Measured.Rate = new(777.0), 333
+	page := written(t, d)
+	require.Regexp(t, `class="warm-up" style="width:25(\.\d)?%"`, page)
+	require.Regexp(t, `>p90<output data-v="[^"]*">777`, page)
+	require.Regexp(t, `>sent<output data-v="[^"]*">avg 333`, page)
+}
+
 func TestTextOfUsersStaysText(t *testing.T) {
 	const hostile = `</script></title></style><img src=x onerror=alert(1)>"'><b>{{.}}|`
 	text, err := json.Marshal(sample())

@@ -61,6 +61,12 @@ func (d *Document) MeasuredNotes() (notes []string) {
 		add("The warm-up of %v is left out: %d requests, of which %d failed.", warmUp, less(d.Requests, m.Requests),
 			less(d.Failed+d.Unknown, m.Failed+m.Unknown))
 	}
+	for i := range m.Workflows {
+		w := &m.Workflows[i]
+		if warmUp > 0 && w.Requests > 0 && i < len(d.Workflows) && w.Requests == d.Workflows[i].Requests {
+			add("Workflow %s had no warm-up: it has sent nothing in that time.", OneLine(w.Name))
+		}
+	}
 	if m.ByEnd {
 		add("Requests that began in the warm-up and ended after it could not be left out.")
 	}

@@ -33,7 +33,7 @@ type Point struct {
 	Planned *uint64 `json:"planned,omitempty" jsonschema:"due in this step; missing if that is not known"`
 	// Sent is nil if workers of an older version have not reported when they sent.
 	Sent        *uint64 `json:"sent" jsonschema:"sent in this step, whenever they ended"`
-	Answered    uint64  `json:"answered,omitempty" jsonschema:"ended in this step: ok + failed"`
+	Answered    uint64  `json:"answered,omitempty" jsonschema:"ended in this step with a response"`
 	OK          uint64  `json:"ok" jsonschema:"ended in this step, as all below"`
 	Failed      uint64  `json:"failed"`
 	Unknown     uint64  `json:"unknown" jsonschema:"without a response"`
@@ -86,7 +86,7 @@ func (p *Point) Bad() uint64 { return p.Failed + p.Unknown }
 // their workers do not report when they send.
 func (s *Series) KnowsSent() bool {
 	return !slices.ContainsFunc(s.Points, func(p Point) bool {
-		return p.Sent == nil || p.OK+p.Failed > 0 && p.Answered == 0
+		return p.Sent == nil || p.OK > 0 && p.Answered == 0
 	})
 }
 
@@ -109,13 +109,14 @@ func (s *Series) Rate(i int, n uint64) float64 {
 
 func pointOf(c *cell) Point {
 	p := Point{
-		Answered: c.counts.Answered(), OK: c.counts.OK, Failed: c.counts.Failed, Unknown: c.counts.Unknown,
+		Answered: c.responses(), OK: c.counts.OK, Failed: c.counts.Failed, Unknown: c.counts.Unknown,
 		Interrupted: c.counts.Interrupted, NotSent: c.counts.NotSentTotal(), Iterations: c.iterations,
 		Errors: maps.Clone(c.errors), started: c.counts.Started,
 	}
-	if l := &c.latency; l.Count() > 0 {
-		p.P50, p.P90, p.P95 = quantile(l, 0.5), quantile(l, 0.9), quantile(l, 0.95)
-		p.P99, p.Max = quantile(l, 0.99), quantile(l, 1)
+	if n := c.latency.Count(); n > c.untimed {
+		above := float64(n-c.untimed) / float64(n) // Requests that failed at once are taken to be the fastest.
+		timed := func(q float64) *float64 { return quantile(&c.latency, q+float64((1-q)*(1-above))) }
+		p.P50, p.P90, p.P95, p.P99, p.Max = timed(0.5), timed(0.9), timed(0.95), timed(0.99), timed(1)
 	}
 	if d := &c.delay; d.Count() > 0 {
 		p.DelayP50, p.DelayP99 = quantile(d, 0.5), quantile(d, 0.99)

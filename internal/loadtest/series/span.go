@@ -161,15 +161,15 @@ func (r *Recorder) since(k int64) time.Duration {
 // Rate returns how many requests a second were sent in the windows so far. While a job runs, its totals are newer than
 // these, and belong to a longer time.
 func (r *Recorder) Rate() float64 {
-	return r.perSecond(func(c stats.Counts) uint64 { return max(c.Started, c.Sent()) })
+	return r.perSecond(func(c *cell) uint64 { return max(c.counts.Started, c.counts.Sent()) })
 }
 
 // Throughput returns how many requests a second were answered while load was due. A target that is too slow for the
 // load answers the rest later.
-func (r *Recorder) Throughput() float64 { return r.perSecond(stats.Counts.Answered) }
+func (r *Recorder) Throughput() float64 { return r.perSecond((*cell).responses) }
 
 // perSecond returns a count of the requests while load was due, per second.
-func (r *Recorder) perSecond(count func(stats.Counts) uint64) float64 {
+func (r *Recorder) perSecond(count func(*cell) uint64) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	begin, end := r.due("", true)
@@ -177,18 +177,21 @@ func (r *Recorder) perSecond(count func(stats.Counts) uint64) float64 {
 	if span == 0 {
 		return 0
 	}
-	var sum stats.Counts // cannot overflow: the gate has made the same sum
-	for i, c := range r.table.lines[place{}] {
+	var sum cell
+	add := func(c *cell) { sum.merge(&cell{counts: c.counts, unconnected: c.unconnected}) }
+	for i := range r.table.lines[place{}] {
 		if r.since(r.table.first+int64(i)*r.table.width) < end {
-			sum, _ = sum.Add(c.counts)
+			add(&r.table.lines[place{}][i])
 		}
 	}
 	for i := range r.recent {
-		if r.since(r.recent[i].K) < end {
-			sum, _ = sum.Add(r.recent[i].Requests())
+		for k := range r.recent[i].Parts {
+			if r.since(r.recent[i].K) < end {
+				add(new(cellOf(&r.recent[i].Parts[k].Tally)))
+			}
 		}
 	}
-	return float64(count(sum)) / span.Seconds()
+	return float64(count(&sum)) / span.Seconds()
 }
 
 // startTolerance is how much later than others a workflow may start and still be on time: managers and workers take a

@@ -1,7 +1,6 @@
 package series
 
 import (
-	"maps"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -24,21 +23,47 @@ type place struct{ datacenter, workflow, step string }
 type cell struct {
 	counts         stats.Counts
 	iterations     uint64 // that ended
+	unconnected    uint64 // the failed requests that got no response
+	untimed        uint64 // the part of unconnected that failed at once: charts leave out their times
 	latency, delay stats.Sketch
 	phases         *stats.PhaseTimes
 	errors         map[string]uint64
 }
 
-func (c *cell) add(counts stats.Counts, iterations uint64, latency, delay *stats.Sketch, phases *stats.PhaseTimes) {
-	c.counts, _ = c.counts.Add(counts) // cannot overflow: the gate refuses such counts
-	c.iterations += iterations
-	c.latency.Merge(latency)
-	c.delay.Merge(delay)
-	c.phases = c.phases.Plus(phases)
+// Responses returns how many requests got a response. A refused connection has failed without one. Windows have no
+// causes, so only the phases tell the two apart: each response has a transfer.
+func Responses(r *stats.Requests) uint64 {
+	if r.Measures.Phases == nil {
+		return r.Counts.Answered()
+	}
+	return min(max(r.Measures.Phases.Transfer.Count(), r.Counts.OK), r.Counts.Answered())
 }
 
+// cellOf returns the cell of a tally. It shares memory with t.
+func cellOf(t *stats.Tally) cell {
+	r := t.InRequests()
+	m := &r.Measures
+	c := cell{
+		counts: r.Counts, unconnected: r.Counts.Answered() - Responses(&r), latency: m.Latency, delay: m.SendLag,
+		phases: m.Phases,
+	}
+	if t.HasIterations() {
+		c.iterations = t.Counts.Sent()
+	}
+	if p := m.Phases; p != nil {
+		c.untimed = min(c.unconnected, max(p.Connect.AtMost(time.Second), p.Lookup.AtMost(time.Second)))
+	}
+	return c
+}
+
+func (c *cell) responses() uint64 { return c.counts.Answered() - c.unconnected }
+
 func (c *cell) merge(o *cell) {
-	c.add(o.counts, o.iterations, &o.latency, &o.delay, o.phases)
+	c.counts, _ = c.counts.Add(o.counts) // cannot overflow: the gate refuses such counts
+	c.iterations, c.unconnected, c.untimed = c.iterations+o.iterations, c.unconnected+o.unconnected, c.untimed+o.untimed
+	c.latency.Merge(&o.latency)
+	c.delay.Merge(&o.delay)
+	c.phases = c.phases.Plus(o.phases)
 	for cause, n := range o.errors {
 		c.fail(cause, n)
 	}
@@ -51,11 +76,9 @@ func (c *cell) fail(cause string, n uint64) {
 	c.errors[cause] += n
 }
 
-func (c *cell) clone() cell {
-	return cell{
-		c.counts, c.iterations, c.latency.Clone(), c.delay.Clone(), (*stats.PhaseTimes)(nil).Plus(c.phases),
-		maps.Clone(c.errors),
-	}
+func (c *cell) clone() (sum cell) {
+	sum.merge(c)
+	return sum
 }
 
 // table has the cells of all places. When it has too many cells, it doubles the length of its time steps.
@@ -125,29 +148,29 @@ func (t *table) add(w *stats.Window) {
 		if p.Workflow == "" {
 			places = places[:1] // the gate sent only the window's counts
 		}
-		requests, iterations := p.Tally.InRequests(), uint64(0)
-		if p.Tally.HasIterations() {
-			iterations = p.Tally.Counts.Sent()
-		}
+		c := cellOf(&p.Tally)
 		for _, where := range places {
-			m := &requests.Measures
-			t.at(where, w.K).add(requests.Counts, iterations, &m.Latency, &m.SendLag, m.Phases)
+			t.at(where, w.K).merge(&c)
 		}
 		for j := range p.Tally.Steps {
-			t.addStep(p.Workflow, &p.Tally.Steps[j], w.K)
+			// Steps have no phases, so the workflow's failed connections go to the first steps that have failed.
+			s := &p.Tally.Steps[j]
+			step := cell{counts: s.Counts, latency: s.Service, unconnected: min(s.Counts.Failed, c.unconnected)}
+			step.untimed = min(step.unconnected, c.untimed)
+			c.unconnected, c.untimed = c.unconnected-step.unconnected, c.untimed-step.untimed
+			t.addStep(place{workflow: p.Workflow, step: s.Name}, &step, w.K)
 		}
 	}
 }
 
-func (t *table) addStep(workflow string, s *stats.Step, k int64) {
-	where := place{workflow: workflow, step: s.Name}
+func (t *table) addStep(where place, c *cell, k int64) {
 	if !t.named[where] {
 		if len(t.named) == maxSteps {
 			return
 		}
 		t.named[where] = true
 	}
-	t.at(where, k).add(s.Counts, 0, &s.Service, &stats.Sketch{}, nil)
+	t.at(where, k).merge(c)
 }
 
 // combined returns a copy of the cells at a place, with those of another table of the same steps added.

@@ -100,8 +100,11 @@ func (p *progress) windows(windows []stats.Window) {
 	for i := range windows {
 		for j := range windows[i].Parts {
 			requests := windows[i].Parts[j].Tally.InRequests()
-			p.recent.Merge(&requests.Measures.Latency)
-			p.answers += requests.Counts.Answered()
+			responses := series.Responses(&requests)
+			if responses+requests.Counts.Unknown > 0 { // Refused connections would look like fast responses.
+				p.recent.Merge(&requests.Measures.Latency)
+			}
+			p.answers += responses
 		}
 	}
 }
