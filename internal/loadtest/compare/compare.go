@@ -17,9 +17,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/strictmath"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // Comparison has the figures of two results side by side.
@@ -36,6 +38,8 @@ type Line struct {
 	// Change is relative to A, or for shares, the difference: 0.1 is 10 %, or 10 points. It is nil if a figure was
 	// not measured.
 	Change *Change
+
+	ranges [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
 }
 
 // Change is a difference with its interval.
@@ -71,6 +75,8 @@ func Of(a, b *results.Document) Comparison {
 // part is what is compared of a job, or of one of its workflows.
 type part struct {
 	requests, failed uint64  // without the interrupted ones
+	untimed          uint64  // requests without a response time
+	timeouts         uint64  // requests without a response whose times are only lower bounds
 	rate             float64 // 0: not known
 	times            *results.Quantiles
 	points           []series.Point
@@ -79,6 +85,7 @@ type part struct {
 func whole(d *results.Document) part {
 	p := part{
 		requests: d.OK + d.Failed + d.Unknown, failed: d.Failed + d.Unknown, times: &d.Latency, rate: d.Rate,
+		untimed: untimed(d.Requests, d.Causes, &d.Latency), timeouts: d.Unknown,
 	}
 	if d.Series != nil {
 		p.points = settled(d, d.Series.Points)
@@ -88,8 +95,9 @@ func whole(d *results.Document) part {
 
 func partOf(d *results.Document, w *results.Workflow) part {
 	p := part{requests: w.OK + w.Failed + w.Unknown, failed: w.Failed + w.Unknown, times: &w.Latency}
+	p.untimed, p.timeouts = untimed(w.Requests, w.Causes, &w.Latency), w.Unknown
 	if w.NotSent == nil { // the oldest files have no other figure of a workflow than its p99
-		p.requests, p.times = 0, &results.Quantiles{P99: w.P99}
+		p.requests, p.untimed, p.times = 0, 0, &results.Quantiles{P99: w.P99}
 	}
 	if d.Series != nil {
 		for _, line := range d.Series.Workflows {
@@ -101,6 +109,18 @@ func partOf(d *results.Document, w *results.Workflow) part {
 	return p
 }
 
+// untimed returns how many requests have no response time. Results without measured totals have times for refused
+// connections, but those say nothing either.
+func untimed(requests uint64, causes []results.Cause, times *results.Quantiles) uint64 {
+	var unconnected uint64
+	for _, c := range causes {
+		if c.Outcome == stats.Failed.String() && c.Status == 0 && c.Cause != stats.NoCause && times.Ranges == nil {
+			unconnected += c.Count
+		}
+	}
+	return max(requests-min(requests, times.Count), unconnected)
+}
+
 func lines(name string, a, b part) []Line {
 	all := []Line{{Part: name, Figure: "error_rate", A: a.errorRate(), B: b.errorRate(), Change: errorChange(a, b)}}
 	if a.rate > 0 && b.rate > 0 {
@@ -108,25 +128,25 @@ func lines(name string, a, b part) []Line {
 			Part: name, Figure: "rate", A: &a.rate, B: &b.rate, Change: relative(&a.rate, &b.rate, nil, nil),
 		})
 	}
-	for _, f := range []struct {
-		name string
-		of   func(*results.Quantiles) *float64
-	}{
-		{"avg", func(q *results.Quantiles) *float64 { return q.Mean }},
-		{"p50", func(q *results.Quantiles) *float64 { return q.P50 }},
-		{"p90", func(q *results.Quantiles) *float64 { return q.P90 }},
-		{"p95", func(q *results.Quantiles) *float64 { return q.P95 }},
-		{"p99", func(q *results.Quantiles) *float64 { return q.P99 }},
-		{"p99.9", func(q *results.Quantiles) *float64 { return q.P999 }},
-		{"max", func(q *results.Quantiles) *float64 { return q.Max }},
-	} {
-		x, y := f.of(a.times), f.of(b.times)
-		all = append(all, Line{
-			Part: name, Figure: f.name, A: x, B: y,
-			Change: relative(x, y, a.times.Intervals[f.name], b.times.Intervals[f.name]),
-		})
+	for _, f := range results.TimeFigures() {
+		l := Line{Part: name, Figure: f.Name, A: f.Of(a.times), B: f.Of(b.times)}
+		l.Change = relative(l.A, l.B, a.times.Intervals[f.Name], b.times.Intervals[f.Name])
+		if l.Change != nil && a.untimed+b.untimed+a.timeouts+b.timeouts > 0 {
+			l.ranges = [2]*results.Range{a.rangeOf(&f), b.rangeOf(&f)}
+		}
+		all = append(all, l)
 	}
 	return all
+}
+
+// rangeOf returns the range of a figure of the response times. The timeouts are taken to be the slowest requests.
+func (p *part) rangeOf(f *results.TimeFigure) *results.Range {
+	r := p.times.RangeOf(f, p.untimed)
+	above := float64((1 - f.Quantile) * float64(p.times.Count+p.untimed))
+	if p.timeouts > 0 && (f.Figure == threshold.Mean || float64(p.timeouts) > above) {
+		return &results.Range{Low: r.Low}
+	}
+	return r
 }
 
 // relative returns the change from a to b as a share of a. Its interval is combined from those of both values by the

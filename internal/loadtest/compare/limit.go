@@ -58,25 +58,53 @@ var ErrNotMeasured = errors.New("was not measured in both runs")
 // Exceeded reports whether a change exceeds its limit, and is more than the variation within the runs. If it does, text
 // says by how much.
 func (l Limit) Exceeded(c Comparison) (exceeded bool, text string, err error) {
-	for _, line := range c.Lines {
-		if line.Part != l.Part && (line.Part != "" || l.Part != c.only) || line.Figure != l.Figure {
-			continue
-		}
-		if line.Change == nil {
-			break
-		}
-		beyond := line.Change.Value > l.Change
-		if l.Below {
-			beyond = line.Change.Value < l.Change
-		}
-		if !beyond || !line.Change.Clear() {
-			return false, "", nil
-		}
-		text = "it is " + line.cells()[2]
-		if line.Change.Low == nil {
-			text += ", without an interval, so it may be chance"
-		}
-		return true, text, nil
+	line := l.lineOf(c)
+	if line == nil {
+		return false, "", fmt.Errorf("%s: %w", l.Text, ErrNotMeasured)
 	}
-	return false, "", fmt.Errorf("%s: %w", l.Text, ErrNotMeasured)
+	if !l.isExceededBy(line.Change) {
+		return false, "", nil
+	}
+	text = "it is " + line.cells()[2]
+	if line.Change.Low == nil {
+		text += ", without an interval, so it may be chance"
+	}
+	return true, text, nil
+}
+
+// Undecided says so if the requests without a response could exceed a limit on response times. Otherwise it returns "".
+func (l Limit) Undecided(c Comparison) string {
+	line := l.lineOf(c)
+	if line == nil || line.ranges[0] == nil {
+		return ""
+	}
+	a, b := line.ranges[0], line.ranges[1]
+	ratio := b.Top() / a.Low
+	if l.Below {
+		ratio = b.Low / a.Top()
+	}
+	worst := Change{Value: ratio - 1}
+	if seen := line.Change; seen.Low != nil { // The interval moves with the value.
+		factor := ratio / (1 + seen.Value)
+		worst.Low, worst.High = new(float64((1+*seen.Low)*factor)-1), new(float64((1+*seen.High)*factor)-1)
+	}
+	if !l.isExceededBy(&worst) {
+		return ""
+	}
+	return l.Text + ": it is " + line.cells()[2] + ", but the requests without a response could exceed the limit"
+}
+
+func (l Limit) isExceededBy(c *Change) bool {
+	return c.Clear() && (l.Below && c.Value < l.Change || !l.Below && c.Value > l.Change)
+}
+
+// lineOf returns the line that a limit is about, or nil if its figure was not measured in both runs.
+func (l Limit) lineOf(c Comparison) *Line {
+	for i := range c.Lines {
+		line := &c.Lines[i]
+		if (line.Part == l.Part || line.Part == "" && l.Part == c.only) && line.Figure == l.Figure && line.Change != nil {
+			return line
+		}
+	}
+	return nil
 }

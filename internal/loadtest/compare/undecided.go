@@ -8,11 +8,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Undecided says why a run has no verdict, so that its figures say little about the target. It is empty if the run has
-// one.
+// Undecided says why the figures of a run say little about the target: it has no verdict, or it has failed although
+// load was lost or the load generator was too slow. Otherwise it returns "".
 func Undecided(d *results.Document) string {
-	verdict := export.Verdict(d)
-	if verdict == "passed" || verdict == "failed" {
+	switch export.Verdict(d) {
+	case "passed":
+		return ""
+	case "failed":
+		for _, t := range d.Thresholds {
+			isOfCluster := t.Name == "send_lag_p99" || t.Name == "no_resources" || t.Name == "worker_lost"
+			if isOfCluster && t.Crossed && !t.Accepted && d.OK > 0 {
+				return "the run has failed, and its figures are uncertain: " + t.Meaning
+			}
+		}
 		return ""
 	}
 	text := fmt.Sprintf("the run has no verdict (%s, exit code %d)", strings.ToLower(d.State), d.ExitCode)

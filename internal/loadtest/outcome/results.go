@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // JSON returns the content of results.json.
@@ -43,7 +44,7 @@ func (e *Ending) totals() *results.Document {
 		NotSent: reasons(sum.NotSentByReason()), Followed: sum.Applied.Followed, Resent: sum.Applied.Resent,
 		Causes: causesOf(requests.Causes, sum.Applied), ElapsedMS: ms(r.Elapsed), Extended: ms(r.Extended),
 		Duplicates: r.Duplicates, Conflicts: r.Conflicts, Incident: r.Incident,
-		Latency: quantilesOf(&requests.Measures.Latency), Service: quantilesOf(&requests.Measures.Service),
+		Latency: latencyOf(&requests), Service: quantilesOf(&requests.Measures.Service),
 		SendLag: quantilesOf(&requests.Measures.SendLag), Phases: phasesOf(requests.Measures.Phases),
 		Coverage:   r.Books.Share.Fraction(),
 		Unwindowed: e.unwindowed(), Late: r.LateEntries,
@@ -119,11 +120,12 @@ func (e *Ending) throughput() float64 {
 	if e.cut != nil {
 		whole := e.cut.whole
 		inTime := uint64(math.Round(whole.throughput() * whole.span().Seconds()))
-		ofWarmUp := less(whole.Result.InRequests().Counts.Answered(), e.Result.InRequests().Counts.Answered())
-		return perSecond(less(inTime, ofWarmUp), e.span())
+		measured := e.Result.InRequests() // It has no phases if all connections were refused, but also no times.
+		responses := min(series.Responses(&measured), measured.Measures.Latency.Count())
+		return perSecond(less(inTime, less(series.Responses(new(whole.Result.InRequests())), responses)), e.span())
 	}
-	all, windowed := e.Result.InRequests().Counts.Answered(), e.Course.Windowed().Counts.Answered()
-	return e.Course.Throughput() + perSecond(all-min(all, windowed), e.Course.Span("", 0))
+	unwindowed := less(series.Responses(new(e.Result.InRequests())), series.Responses(new(e.Course.Windowed())))
+	return e.Course.Throughput() + perSecond(unwindowed, e.Course.Span("", 0))
 }
 
 // unwindowed returns how many requests are in the totals, but not in the series. The gate's count is in iterations for
@@ -248,7 +250,7 @@ func workflowOf(end workflowEnd, w *protocol.WorkflowResult) results.Workflow {
 	}
 	requests := w.InRequests()
 	out.Revision, out.Counts = w.Revision, countsOf(requests.Counts, requests.Causes)
-	out.Latency = quantilesOf(&requests.Measures.Latency)
+	out.Latency = latencyOf(&requests)
 	out.P99, out.Phases = out.Latency.P99, phasesOf(requests.Measures.Phases)
 	out.Steps = stepsOf(w.Steps)
 	for _, dc := range w.Datacenters {
@@ -322,6 +324,20 @@ func lineOf(l *stats.Line) results.Line {
 		Refused: l.Refused.Planned(), RefusedSent: l.Refused.Sent(),
 		UnknownAtMost: l.Unknown, Missing: l.Missing, Excess: l.Excess,
 	}
+}
+
+// latencyOf returns the response times of requests, with their ranges if some requests have no time.
+func latencyOf(r *stats.Requests) results.Quantiles {
+	times := &r.Measures.Latency
+	out, untimed := quantilesOf(times), less(r.Counts.Sent(), times.Count())
+	if untimed > 0 && times.Count() > 0 {
+		out.Ranges = map[string]*results.Range{}
+		for _, f := range results.TimeFigures() {
+			known, gap := &threshold.Known{Times: times}, threshold.Unknown(float64(untimed))
+			out.Ranges[f.Name] = rangeOf(f.Figure, f.Range(known, gap))
+		}
+	}
+	return out
 }
 
 func quantilesOf(s *stats.Sketch) results.Quantiles {

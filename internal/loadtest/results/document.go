@@ -140,6 +140,7 @@ type Quantiles struct {
 	Max          *float64 `json:"max_ms"`
 
 	Intervals map[string][]float64 `json:"intervals_ms,omitempty" jsonschema:"95 % confidence intervals by quantile"`
+	Ranges    map[string]*Range    `json:"ranges_ms,omitempty" jsonschema:"by figure, if some requests have no time"`
 }
 
 // Line accounts for the arrivals of one shard, requests or iterations:

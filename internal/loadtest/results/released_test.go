@@ -9,10 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The results of a job with steps, as its client has written them and as its gate has kept them, and a result with the
-// record of an incident.
+// The results of a job with steps, as its client has written them and as its gate has kept them, a result with the
+// record of an incident, and one with measured totals.
 func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
-	names := []string{"dec3f642/results.json", "dec3f642/results/j65dbpvp.json", "f39a7f30/results.json"}
+	names := []string{
+		"dec3f642/results.json", "dec3f642/results/j65dbpvp.json", "f39a7f30/results.json", "ce261851/results.json",
+	}
 	for _, name := range names {
 		path := filepath.Join("../../../testdata/released", name)
 		old, err := os.ReadFile(path)

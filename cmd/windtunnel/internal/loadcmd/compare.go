@@ -27,8 +27,8 @@ type CompareCommand struct {
 func (CompareCommand) Help() string {
 	return "A change is clear if its 95 % interval does not include 0. --fail-if needs a clear one, or any " +
 		"change of a figure that has no interval.\n\n" +
-		"Exit codes: 0 compared, 1 a --fail-if applies, 2 the files cannot be compared, 6 a run has no " +
-		"verdict or no totals without its warm-up, so that --fail-if has no verdict."
+		"Exit codes: 0 compared, 1 a --fail-if applies, 2 the files cannot be compared, 6 --fail-if has no " +
+		"verdict: a run has none or no totals without its warm-up, or requests without a response may decide it."
 }
 
 // Run executes the command.
@@ -66,7 +66,7 @@ func (k *CompareCommand) Run(c *commandIO) error {
 		c.Printf("%s\n", why)
 	}
 	c.Printf("%s", comparison.Text())
-	var exceeded []string
+	var exceeded, doubts []string
 	for _, l := range limits {
 		beyond, why, err := l.Exceeded(comparison)
 		if err != nil {
@@ -75,7 +75,13 @@ func (k *CompareCommand) Run(c *commandIO) error {
 		if beyond {
 			exceeded = append(exceeded, l.Text+": "+why)
 			text += "\n❌ " + export.Code(l.Text) + ": " + why + "\n"
+		} else if why = l.Undecided(comparison); why != "" {
+			doubts = append(doubts, why)
+			text += "\n⚠️ " + export.Code(why) + "\n"
 		}
+	}
+	if len(exceeded) == 0 {
+		undecided = append(undecided, doubts...)
 	}
 	unwritten := c.write(markdown, []byte(text))
 	switch {

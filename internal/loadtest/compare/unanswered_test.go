@@ -1,0 +1,70 @@
+package compare
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// judge returns whether a limit is exceeded, and whether it is undecided.
+func judge(t *testing.T, text string, before, after *results.Document) [2]bool {
+	limit, err := ParseLimit(text)
+	require.NoError(t, err)
+	c := Of(before, after)
+	exceeded, _, err := limit.Exceeded(c)
+	require.NoError(t, err)
+	return [2]bool{exceeded, limit.Undecided(c) != ""}
+}
+
+// withUnanswered returns a result with 1000 response times.
+func withUnanswered(refused, timeouts uint64, ranges map[string]*results.Range) *results.Document {
+	return &results.Document{
+		Requests: 1000 + refused, OK: 1000 - timeouts, Failed: refused, Unknown: timeouts,
+		Latency: results.Quantiles{
+			Count: 1000, Mean: new(90.0), P50: new(80.0), P90: new(85.0), P95: new(100.0), P99: new(200.0),
+			Ranges: ranges,
+		},
+	}
+}
+
+func TestRequestsWithoutAResponseMayExceedALimit(t *testing.T) {
+	narrow := map[string]*results.Range{"p95": results.RangeOf(99, 101)}
+	for name, c := range map[string]struct {
+		limit     string
+		after     *results.Document
+		undecided bool
+	}{
+		"all are answered":          {"avg > +10%", withUnanswered(0, 0, nil), false},
+		"many are refused":          {"p95 > +10%", withUnanswered(100, 0, nil), true},
+		"one is refused":            {"p95 > +10%", withUnanswered(1, 0, narrow), false},
+		"an older file lacks range": {"p95 > +10%", withUnanswered(1, 0, nil), true},
+		"its next quantile is near": {"p50 > +10%", withUnanswered(1, 0, nil), false},
+		"a few time out":            {"p95 > +10%", withUnanswered(0, 10, nil), false},
+		"many time out":             {"p95 > +10%", withUnanswered(0, 60, nil), true},
+		"a mean has no bound":       {"avg > +10%", withUnanswered(0, 1, nil), true},
+		"errors are known":          {"error_rate > +50%", withUnanswered(100, 0, nil), false},
+	} {
+		require.Equal(t, [2]bool{false, c.undecided}, judge(t, c.limit, withUnanswered(0, 0, nil), c.after), name)
+	}
+}
+
+// The released version has passed this run, whose service refuses all connections after 4.5 of 8 s.
+func TestAReleasedResultOfACrashPassesNoComparison(t *testing.T) {
+	crashed, err := results.Read("../../../testdata/released/ce261851/results.json")
+	require.NoError(t, err)
+	require.Empty(t, Undecided(crashed))
+	healthy := *crashed
+	healthy.Measured = new(*crashed.Measured)
+	healthy.Measured.Counts = results.Counts{Requests: crashed.Measured.OK, OK: crashed.Measured.OK}
+	require.Equal(t, [2]bool{false, false}, judge(t, "p95 > +10%", &healthy, &healthy))
+	require.Equal(t, [2]bool{false, true}, judge(t, "p95 > +10%", &healthy, crashed))
+}
+
+func TestAFailedRunWithASlowGeneratorIsNotCompared(t *testing.T) {
+	d := &results.Document{ExitCode: 1, OK: 1, Thresholds: []results.Threshold{{Name: "errors", Crossed: true}}}
+	require.Empty(t, Undecided(d))
+	d.Thresholds = append(d.Thresholds, results.Threshold{Name: "send_lag_p99", Crossed: true})
+	require.NotEmpty(t, Undecided(d))
+}
