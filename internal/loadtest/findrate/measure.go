@@ -88,7 +88,10 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 	all := measured.Of("", "")
 	answered := uint64(0)
 	for i := range windows {
-		answered += windows[i].Counts().Answered()
+		for k := range windows[i].Parts {
+			t := &windows[i].Parts[k].Tally // An iteration has no phases, and counts as answered when it ends.
+			answered += series.Responses(&stats.Requests{Counts: t.Counts, Measures: t.Measures})
+		}
 	}
 	step := ratesearch.Step{
 		Rate: t.Rate, Took: t.Took, Requests: float64(all.Counts.Planned()),
@@ -101,7 +104,7 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 		P50:    milliseconds(latency, 0.5), P99: milliseconds(latency, 0.99), DelayP99: milliseconds(delay, 0.99),
 		Result: results.StepHolds, Processors: t.Processors,
 	}
-	slow := false // whether the first criterion that fails is about response times
+	doubt := "" // how the load generator may have caused the first criterion to fail
 	for i := range t.Criteria {
 		c := &t.Criteria[i]
 		bad, allowed, reason := badRequests(c, measured)
@@ -113,14 +116,14 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 		}
 		if bad > allowed && row.Reason == "" {
 			row.Result, row.Reason = results.StepExceeds, reason
-			slow = c.Figure == threshold.Quantile || c.Figure == threshold.Mean
+			doubt = late(c, measured)
 		}
 		if i == 0 || bad/allowed > step.Bad/step.Allowed || bad == 0 && step.Bad == 0 && allowed < step.Allowed {
 			step.Bad, step.Allowed = min(bad, step.Requests), allowed
 		}
 	}
-	if why := late(all); step.Requests == 0 || slow && why != "" {
-		step.Late, row.Result, row.Reason = true, results.StepLate, cmp.Or(why, "nothing was sent")
+	if step.Requests == 0 || doubt != "" {
+		step.Late, row.Result, row.Reason = true, results.StepLate, cmp.Or(doubt, "nothing was sent")
 	}
 	return step, row
 }
@@ -196,14 +199,17 @@ func means(windows []stats.Window, of threshold.Part) (all []time.Duration) {
 // thresholds.send_lag_p99.
 const unreliable = 100 * time.Millisecond
 
-// late returns how the load generator has distorted the response times of a step, or "" if they reflect the target.
-func late(all *series.Sum) string {
-	if 100*all.Counts.NoResources > all.Counts.Planned() {
-		return "no files, ports or memory left"
-	}
-	// Tolerate only a small part of the latency: late requests leave in a burst, and then also queue at the target.
+// late returns how the load generator may have made a step fail a criterion, or "" if the target has.
+func late(c *threshold.Condition, measured *series.Measured) string {
+	all, tolerance := measured.Of("", ""), unreliable
 	delay := all.Measures.SendLag.Quantile(0.99)
-	if delay <= min(unreliable, all.Measures.Latency.Quantile(0.99)/4) {
+	if c.LimitsTime() { // Late requests leave in a burst and queue at the target, so tolerate only a part of the latency.
+		tolerance = min(unreliable, all.Measures.Latency.Quantile(0.99)/4)
+	}
+	switch judged := outcome.JudgeStep(c, measured, tolerance); {
+	case c.LimitsTime() && 100*all.Counts.NoResources > all.Counts.Planned():
+		return "no files, ports or memory left"
+	case judged.Crossed && !judged.Undecided, delay <= tolerance:
 		return ""
 	}
 	return fmt.Sprintf("the generator was %s late", outcome.Duration(delay))

@@ -52,6 +52,13 @@ func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 	steady := func(late, takes time.Duration) func(int) stats.Tally {
 		return func(int) stats.Tally { return answered(25, late, takes) }
 	}
+	failing := func(late time.Duration) func(int) stats.Tally {
+		return func(int) stats.Tally {
+			all := answered(25, late, 20*ms)
+			all.Counts.OK, all.Counts.Failed = 20, 5
+			return all
+		}
+	}
 	for _, c := range []struct {
 		name, criteria string
 		window         func(k int) stats.Tally
@@ -61,6 +68,7 @@ func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 		{"slow", "p99 < 200ms and error_rate < 1%", steady(ms, 300*ms), results.StepExceeds, "p99 was 30"},
 		{"slow on average", "avg < 200ms", steady(ms, 300*ms), results.StepExceeds, "avg was 30"},
 		{"sent late", "p99 < 200ms", steady(150*ms, 100*ms), results.StepLate, "the generator was 15"},
+		{"sent late, and slow anyway", "p99 < 200ms", steady(150*ms, 900*ms), results.StepExceeds, "p99 was"},
 		{"sent late, but in time", "p99 < 1s", steady(150*ms, 100*ms), results.StepHolds, ""},
 		{"slow in the warm-up", "p99 < 200ms", func(k int) stats.Tally {
 			if k < 2 {
@@ -71,11 +79,8 @@ func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 		{"a queue that fills", "p99 < 200ms", func(k int) stats.Tally {
 			return answered(25, 0, time.Duration(20+3*k)*ms)
 		}, results.StepExceeds, "response times keep growing"},
-		{"failures", "p99 < 1s and error_rate < 1%", func(int) stats.Tally {
-			all := answered(25, 150*ms, 20*ms)
-			all.Counts.OK, all.Counts.Failed = 20, 5
-			return all
-		}, results.StepExceeds, "20% of the requests failed"},
+		{"failures", "p99 < 1s and error_rate < 1%", failing(50 * ms), results.StepExceeds, "20% of the requests"},
+		{"failures in bursts", "error_rate < 1%", failing(150 * ms), results.StepLate, "the generator was 15"},
 		{"too many waiting", "p99 < 1s", func(int) stats.Tally {
 			all := answered(5, 0, 20*ms)
 			all.Counts.NotSent[stats.NotStarted] = 20
