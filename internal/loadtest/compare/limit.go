@@ -102,7 +102,8 @@ func (l Limit) isExceededBy(c *Change) bool {
 func (l Limit) lineOf(c Comparison) *Line {
 	for i := range c.Lines {
 		line := &c.Lines[i]
-		if (line.Part == l.Part || line.Part == "" && l.Part == c.only) && line.Figure == l.Figure && line.Change != nil {
+		isOfPart := line.Part == l.Part || line.Part == "" && l.Part == c.only
+		if isOfPart && line.Figure == l.Figure && line.Change != nil {
 			return line
 		}
 	}

@@ -203,7 +203,7 @@ const unreliable = 100 * time.Millisecond
 func late(c *threshold.Condition, measured *series.Measured) string {
 	all, tolerance := measured.Of("", ""), unreliable
 	delay := all.Measures.SendLag.Quantile(0.99)
-	if c.LimitsTime() { // Late requests leave in a burst and queue at the target, so tolerate only a part of the latency.
+	if c.LimitsTime() { // Late requests leave in a burst and queue at the target, so tolerate less.
 		tolerance = min(unreliable, all.Measures.Latency.Quantile(0.99)/4)
 	}
 	switch judged := outcome.JudgeStep(c, measured, tolerance); {

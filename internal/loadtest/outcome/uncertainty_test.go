@@ -22,7 +22,8 @@ func withStall(n int, took time.Duration) *Ending {
 			s.Sent = s.Sent.Add(time.Second)
 		}
 		s.End = s.Sent.Add(took)
-		if count++; count%n == 0 {
+		count++
+		if count%n == 0 {
 			s.Outcome, s.Status = stats.Failed, 500
 		}
 	})
@@ -54,7 +55,7 @@ func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
 	for failing, want := range map[int]int{1: exitcode.Failed, 2: exitcode.Failed, 50: exitcode.Incomplete} {
 		e := withStall(failing, time.Millisecond)
 		r := e.Result
-		r.Books.Lines = []stats.Line{{Datacenter: "dc-a", Workflow: "wf", Planned: 3000, WorkerLost: 1900, Unknown: 100}}
+		r.Books.Lines = []stats.Line{{Workflow: "wf", Planned: 3000, WorkerLost: 1900, Unknown: 100}}
 		r.Books.Sum.WorkerLost, r.Books.Sum.Unknown, r.Planned = 1900, 100, 3010
 		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.Summary(false))
 		if failing == 1 {
@@ -67,7 +68,8 @@ func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 	for every, want := range map[int]int{25: exitcode.Incomplete, 200: exitcode.OK} {
 		count := 0
 		e := judgedBy(t, divided(func(_ string, s *load.Sample) {
-			if count++; count%every == 0 {
+			count++
+			if count%every == 0 {
 				s.Outcome, s.Status = stats.Interrupted, 0
 			}
 		}), "error_rate < 0.1%")

@@ -231,7 +231,8 @@ func delayChart(d *results.Document) chart {
 func errorChart(d *results.Document) chart {
 	s, c := d.Series, chart{Title: "Errors per second"}
 	add := func(name, class string, count func(*series.Point) uint64, sum float64) {
-		c.Lines = append(c.Lines, line{Name: name, Class: class, values: rates(s, s.Points, count), Rest: totalText(sum)})
+		l := line{Name: name, Class: class, values: rates(s, s.Points, count), Rest: totalText(sum)}
+		c.Lines = append(c.Lines, l)
 	}
 	sums, measured := map[string]uint64{}, map[string]float64{}
 	for i := range s.Points {

@@ -66,7 +66,8 @@ func (r *Recorder) lateWorker(workflow string) time.Duration {
 		}
 	}
 	plan, known := r.config.Plans[workflow]
-	if over := r.since(last) - r.since(r.started[workflow]) - plan.Duration; known && last > 0 && over > startTolerance {
+	over := r.since(last) - r.since(r.started[workflow]) - plan.Duration
+	if known && last > 0 && over > startTolerance {
 		return over + r.config.Window
 	}
 	return 0

@@ -182,8 +182,8 @@ func (c *Condition) timeRange(times *stats.Sketch, g Gap) Range {
 	rank := float64(least.Count()) - c.ranksAbove(float64(least.Count())+g.Times)
 	low := max(c.atRank(least, rank-g.Touched), c.atRank(least, rank)-float64(g.Inflation))
 	high := max(slowest, float64(times.Max()))
-	if rank = c.rank(n + more); rank <= n {
-		high = c.atRank(times, rank)
+	if highRank := c.rank(n + more); highRank <= n {
+		high = c.atRank(times, highRank)
 	}
 	return Range{min(low, high), high}
 }

@@ -80,7 +80,8 @@ func observe(all []request) (k *Known, g Gap) {
 			more = more.WithTimes(1)
 			count(&more.Ended, r.failed)
 		case unplaced:
-			if more = (Gap{Sent: 1, OK: 1}).WithTimes(1); r.failed {
+			more = Gap{Sent: 1, OK: 1}.WithTimes(1)
+			if r.failed {
 				more.OK, more.Failed = 0, 1
 			}
 		case interrupted:

@@ -75,9 +75,9 @@ func (k *CompareCommand) Run(c *commandIO) error {
 		if beyond {
 			exceeded = append(exceeded, l.Text+": "+why)
 			text += "\n❌ " + export.Code(l.Text) + ": " + why + "\n"
-		} else if why = l.Undecided(comparison); why != "" {
-			doubts = append(doubts, why)
-			text += "\n⚠️ " + export.Code(why) + "\n"
+		} else if doubt := l.Undecided(comparison); doubt != "" {
+			doubts = append(doubts, doubt)
+			text += "\n⚠️ " + export.Code(doubt) + "\n"
 		}
 	}
 	if len(exceeded) == 0 {
