@@ -2,7 +2,8 @@ package core
 
 import (
 	"context"
-	"sync"
+
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // Group runs tasks that are awaited together. The first one that returns an error ends the context of the
@@ -13,7 +14,8 @@ type Group struct {
 	cancel context.CancelFunc
 	done   Signal
 
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu      leaf.Guard
+	ended   leaf.Edge
 	running int
 	err     error
 }
@@ -34,6 +36,7 @@ func (g *Group) Go(name string, f func(ctx context.Context) error) {
 
 func (g *Group) end(err error) {
 	g.mu.Lock()
+	g.ended.Release()
 	g.running--
 	last := g.running == 0
 	first := err != nil && g.err == nil
@@ -58,6 +61,7 @@ func (g *Group) Wait() error {
 	for {
 		g.mu.Lock()
 		running, err := g.running, g.err
+		g.mu.Acquire(&g.ended)
 		g.mu.Unlock()
 		if running == 0 {
 			g.cancel()

@@ -3,15 +3,17 @@ package core
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
+
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // Latch opens once and stays open. Any number of tasks wait for it.
 type Latch struct {
 	env Env
 
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu      leaf.Guard
+	opened  leaf.Edge
 	open    bool
 	signals []Signal
 }
@@ -22,11 +24,14 @@ func NewLatch(env Env) *Latch { return &Latch{env: env} }
 // Open releases all present and future waiters. Calling it again does nothing.
 func (l *Latch) Open() {
 	l.mu.Lock()
+	if !l.open {
+		l.opened.Release()
+	}
 	signals := l.signals
 	l.open, l.signals = true, nil
 	l.mu.Unlock()
 	for _, signal := range signals {
-		signal.Notify()
+		leaf.Notify(signal)
 	}
 }
 
@@ -34,6 +39,12 @@ func (l *Latch) Open() {
 func (l *Latch) IsOpen() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.seesOpen()
+}
+
+// seesOpen reports whether the latch is open, and then orders the caller after the first Open. The caller holds mu.
+func (l *Latch) seesOpen() bool {
+	l.mu.Acquire(&l.opened)
 	return l.open
 }
 
@@ -42,7 +53,7 @@ func (l *Latch) IsOpen() bool {
 func (l *Latch) Wait(ctx context.Context, d time.Duration) error {
 	signal := l.env.NewSignal()
 	l.mu.Lock()
-	if l.open {
+	if l.seesOpen() {
 		l.mu.Unlock()
 		return nil
 	}
@@ -51,7 +62,7 @@ func (l *Latch) Wait(ctx context.Context, d time.Duration) error {
 	err := signal.Wait(ctx, d)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.open {
+	if l.seesOpen() {
 		return nil
 	}
 	l.signals = slices.DeleteFunc(l.signals, func(b Signal) bool { return b == signal })

@@ -85,18 +85,16 @@ func (m *Mailbox[T]) Take(ctx context.Context) (T, error) {
 }
 
 // Len returns the number of items in the mailbox.
-func (m *Mailbox[T]) Len() int {
-	m.mu.LockNow()
-	defer m.mu.Unlock()
-	return m.count
+func (m *Mailbox[T]) Len() (count int) {
+	m.mu.Query(func() { count = m.count })
+	return count
 }
 
 // Bound returns the maximum number of items.
 func (m *Mailbox[T]) Bound() int { return m.bound }
 
 // Refused returns the number of items that Put refused.
-func (m *Mailbox[T]) Refused() uint64 {
-	m.mu.LockNow()
-	defer m.mu.Unlock()
-	return m.refused
+func (m *Mailbox[T]) Refused() (count uint64) {
+	m.mu.Query(func() { count = m.refused })
+	return count
 }

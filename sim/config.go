@@ -62,7 +62,8 @@ type Config struct {
 	DataRaces bool
 	// IsTestCode, if set, names the files that may share memory freely, by their paths in their module. A data race
 	// is ignored if both of its lines are in such files. Workload tasks, and the tasks that they start in such files,
-	// then count as ordered with each other, so that they can hand over values of the code under test.
+	// may hand over values of the code under test that way. So they count as ordered with each other once test code
+	// has shared memory in a run; see Unchecked.SharedAt. Until then, their races in the code under test are found.
 	IsTestCode func(file string) bool
 
 	// UnwindCrashed runs the deferred calls of a crashed node's tasks right after the crash. By default such

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
-	"github.com/windtunnel/windtunnel/sim/internal/source"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // This file lets Go's race detector watch the tasks of a World; see Config.DataRaces.
@@ -27,7 +28,8 @@ func Unwatched(f func()) {
 // raceWatch is the state of a World's search for data races.
 type raceWatch struct {
 	past        detector.Edge // happens after every step so far
-	scripts     detector.Edge // happens after every step of a script; see isScript
+	scripts     scriptOrder
+	mode        settings.RaceMode
 	world       *World
 	session     *detector.Session // nil before Run
 	isSelfCheck bool
@@ -48,7 +50,24 @@ type origin struct {
 }
 
 func newRaceWatch(w *World) *raceWatch {
-	return &raceWatch{world: w, origins: map[*task]*origin{}, byGoroutine: map[int]*origin{}}
+	r := &raceWatch{world: w, mode: w.drawRaceMode(), origins: map[*task]*origin{}, byGoroutine: map[int]*origin{}}
+	r.scripts.isOrdered = r.mode == settings.RacesLenient || r.mode == settings.RacesAsReleased
+	return r
+}
+
+func (w *World) drawRaceMode() settings.RaceMode {
+	// Config.Rare names the scenario, so that scenarios with the same seed draw independently.
+	s := w.stream(choice.Config, strings.TrimSpace(settings.RaceModeLabel+" "+w.config.Rare))
+	weights := []uint32{settings.RacesStrict: 1, settings.RacesLenient: 1, settings.RacesAsReleased: 0}
+	mode := settings.RaceMode(w.choose(s, len(weights), weights))
+	if w.Keeping() {
+		text := "each sync.Pool keeps its values"
+		if mode == settings.RacesAsReleased {
+			text = "the race detector sees the run as in release ce261851"
+		}
+		w.describeChoice(s, int(mode), w.now, w.lane.Name(), text)
+	}
+	return mode
 }
 
 // run runs the World's loop under the detector, and returns as World.runWatched does.
@@ -62,7 +81,9 @@ func (r *raceWatch) run() bool {
 		err = checkDetector()
 	}
 	if err == nil {
-		r.session, err = detector.Begin()
+		r.session, err = detector.Begin(detector.Config{
+			KeepsPools: r.mode == settings.RacesLenient, ShowsInternals: r.mode == settings.RacesAsReleased,
+		})
 	}
 	if err != nil {
 		r.cannotDetect(err)
@@ -74,7 +95,7 @@ func (r *raceWatch) run() bool {
 		w.loopGuarded(done)
 	})
 	if hasEnded && w.failure == nil {
-		w.failure = r.found
+		w.failure, w.unchecked.SharedAt = r.found, r.scripts.hidingLine()
 	}
 	return hasEnded
 }
@@ -99,17 +120,7 @@ func (r *raceWatch) noteStart(t, parent *task) {
 		return
 	}
 	o.started.Release()
-	if r.isScript(parent) {
-		for _, line := range frames.UnderTest(callers(), 1) {
-			file, _ := source.InModule(line.File)
-			o.byTestCode = r.world.config.IsTestCode(file)
-		}
-	}
-}
-
-// isScript reports whether a task belongs to the harness that Config.IsTestCode describes.
-func (r *raceWatch) isScript(t *task) bool {
-	return r.world.config.IsTestCode != nil && (t.workload || r.origins[t].byTestCode)
+	o.byTestCode = r.isScript(o.parent) && r.isCalledByTestCode()
 }
 
 // orderTasksOfTest orders the tasks that the test has started after all steps so far. It runs between two steps,
@@ -149,6 +160,9 @@ func (r *raceWatch) newCoroutine(t *task) *coroutine {
 		defer close(parked)
 		<-resume
 		r.byGoroutine[goroutine] = r.origins[t]
+		if r.isScript(r.origins[t]) {
+			r.scripts.count++
+		}
 		r.enter(t)
 		defer r.leave(t)
 		r.origins[t].started.Acquire()
@@ -182,15 +196,18 @@ func (r *raceWatch) enter(t *task) {
 	if r.found == nil {
 		r.session.Enter()
 	}
-	if r.isScript(t) {
-		r.scripts.Acquire()
-	}
+	r.orderAfterScripts(t)
+}
+
+// continueTask is called by a task that begins its next step without a switch.
+func (r *raceWatch) continueTask(t *task) {
+	r.noteScriptStep(t)
+	r.judgeReports()
+	r.orderAfterScripts(t)
 }
 
 func (r *raceWatch) leave(t *task) {
-	if r.isScript(t) {
-		r.scripts.Release()
-	}
+	r.noteScriptStep(t)
 	r.past.Release()
 	r.session.Leave()
 }

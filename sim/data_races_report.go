@@ -26,14 +26,19 @@ func (r *raceWatch) judgeReports() {
 	if err != nil {
 		r.cannotDetect(err)
 	}
+	isExcused := false // a script may have been handed a value earlier in this step
 	for _, report := range reports {
 		earlier, later := r.accessOf(report.Accesses[0]), r.accessOf(report.Accesses[1])
 		switch {
 		case earlier.isInSimulator() || later.isInSimulator():
 		case earlier.origin == nil || later.origin == nil:
 			r.session.Forward(report)
-		case r.found == nil && !(r.isInTestCode(earlier) && r.isInTestCode(later)):
-			r.found = raceFailure(r.world, earlier, later)
+		case r.found != nil || isExcused:
+		case r.sharingOfTest(earlier, later) == "":
+			r.found = r.raceFailure(earlier, later)
+		case !r.scripts.isOrdered:
+			r.scripts.isOrdered, r.scripts.sharedAt = true, r.sharingOfTest(earlier, later)
+			isExcused = r.isScript(later.origin)
 		}
 	}
 }
@@ -64,11 +69,6 @@ func isSimulatorFrame(f detector.Frame) bool {
 		!strings.HasSuffix(f.Function, "check.(*History).Record") && path.Base(f.File) != "data_races_selfcheck.go"
 }
 
-func (r *raceWatch) isInTestCode(a access) bool {
-	isTestCode := r.world.config.IsTestCode
-	return isTestCode != nil && isTestCode(a.calls()[0].File)
-}
-
 // calls returns the stack with paths relative to their modules. It leaves out the standard library, unless nothing
 // else is there.
 func (a access) calls() (calls []detector.Frame) {
@@ -85,7 +85,7 @@ func (a access) calls() (calls []detector.Frame) {
 }
 
 // raceFailure describes a data race in the present step. Its key does not depend on which access comes first.
-func raceFailure(w *World, earlier, later access) *Failure {
+func (r *raceWatch) raceFailure(earlier, later access) *Failure {
 	var places, functions []string
 	for _, a := range []access{earlier, later} {
 		f := a.calls()[0]
@@ -93,10 +93,12 @@ func raceFailure(w *World, earlier, later access) *Failure {
 	}
 	slices.Sort(places)
 	slices.Sort(functions)
-	t := later.origin.task
+	w, t := r.world, later.origin.task
 	message := "two tasks access the same memory, and nothing orders them\n" +
 		"first " + earlier.describe() + "\nthen " + later.describe()
-	if earlier.origin.task.env.node != t.env.node {
+	if r.isScript(earlier.origin) && r.isScript(later.origin) {
+		message += "\nif the test makes these tasks take turns, order them by a lock, a core.Latch or a core.Mailbox"
+	} else if earlier.origin.task.env.node != t.env.node {
 		message += "\nnodes share no memory in production; if this is the test's own, access it within sim.Unwatched"
 	}
 	return &Failure{

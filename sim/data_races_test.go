@@ -17,6 +17,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -59,6 +60,11 @@ func inBoth(f func(*World, core.Env)) handOver {
 	return func(w *World, env core.Env) (_, _ func()) { return func() { f(w, env) }, func() { f(w, env) } }
 }
 
+// inMode returns a chooser that selects a mode, and leaves all other choices to next, which may be nil.
+func inMode(mode settings.RaceMode, next choice.Chooser) choice.Chooser {
+	return choice.NewReplayer(map[string]int{"config " + settings.RaceModeLabel + " 0": int(mode)}, next)
+}
+
 var nothingBetween = inBoth(func(*World, core.Env) {})
 
 func TestDataRacesAreNotHiddenByTheSimulator(t *testing.T) {
@@ -79,7 +85,8 @@ func TestDataRacesAreNotHiddenByTheSimulator(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(20) {
-				f := h.run(Config{Chooser: choice.NewSeeded(seed), Keep: trace.All, CheckPublished: true})
+				chooser := inMode(settings.RacesStrict, choice.NewSeeded(seed))
+				f := h.run(Config{Chooser: chooser, Keep: trace.All, CheckPublished: true})
 				require.NotNil(t, f, "seed %d", seed)
 				require.Regexp(t, `^data race at sim/data_races_test.go:\d+ and sim/data_races_test.go:\d+$`, f.Key)
 				require.Regexp(t, `(?s)first n/early writes it.*started by n/boot.*then n/late reads it`, f.Message)
@@ -171,31 +178,96 @@ func TestDataRacesBetweenNodes(t *testing.T) {
 	assert.Nil(t, run(Config{IsTestCode: func(file string) bool { return file == "sim/data_races_test.go" }}, plainly))
 }
 
-func TestDataRacesOfWorkloadsCountOnlyWithoutAHarness(t *testing.T) {
+// runHarness runs two workloads, a second apart. This file is test code, and a choice.Stream is the code under test.
+func runHarness(mode settings.RaceMode, boot, first, second func(core.Env)) (*Failure, Unchecked) {
+	w := NewWorld(Config{
+		DataRaces: true, Chooser: inMode(mode, nil),
+		IsTestCode: func(file string) bool { return file == "sim/data_races_test.go" },
+	})
+	n := w.AddNode("n", boot)
+	w.Workload(n, "first", first)
+	w.Workload(n, "second", func(env core.Env) {
+		sleepASecond(env)
+		second(env)
+		sleepASecond(env)
+	})
+	return w.Run(), w.Unchecked()
+}
+
+func newProduct() *choice.Stream { return choice.NewStream(choice.Pick, "has no lock") }
+
+func TestDataRacesOfAHarnessInTheCodeUnderTestAreFound(t *testing.T) {
 	needDetector(t)
-	run := func(harness string, inNewTask bool) *Failure {
-		config := Config{DataRaces: true}
-		if harness != "" {
-			config.IsTestCode = func(file string) bool { return file == harness }
+	calls := 0
+	for name, use := range map[string]func(core.Env, *choice.Stream){
+		"in workloads":   func(_ core.Env, s *choice.Stream) { s.Skip() },
+		"in their tasks": func(env core.Env, s *choice.Stream) { env.Go("child", func() { s.Skip() }) },
+		"before sharing": func(_ core.Env, s *choice.Stream) { s.Skip(); calls++ },
+		"after Unwatched sharing": func(_ core.Env, s *choice.Stream) {
+			Unwatched(func() { calls++ })
+			s.Skip()
+		},
+	} {
+		product := newProduct()
+		task := func(env core.Env) { use(env, product) }
+		f, _ := runHarness(settings.RacesStrict, nil, task, task)
+		require.NotNil(t, f, name)
+		assert.Regexp(t, `^data race at sim/choice/stream.go:\d+ and sim/choice/stream.go`, f.Key, name)
+		assert.Contains(t, f.Message, "if the test makes these tasks take turns", name)
+	}
+}
+
+func TestDataRacesSpareWhatAHarnessHandsOver(t *testing.T) {
+	needDetector(t)
+	var handed *choice.Stream
+	passed := make(chan *choice.Stream, 1)
+	boot := func(env core.Env) {
+		_ = env.Sleep(env.Context(), 1500*time.Millisecond)
+		if len(passed) > 0 {
+			(<-passed).Skip()
 		}
-		w, shared := NewWorld(config), choice.NewStream(choice.Pick, "has no lock, and is no test code")
-		n := w.AddNode("n", nil)
+	}
+	give := func(core.Env) {
+		s := newProduct()
+		s.Skip()
+		handed = s
+	}
+	for name, take := range map[string]func(core.Env){
+		"in that step":        func(core.Env) { handed.Skip() },
+		"in a later step":     func(env core.Env) { s := handed; env.Yield("point"); s.Skip() },
+		"in a new task":       func(env core.Env) { env.Go("child", handed.Skip) },
+		"in a task of a node": func(core.Env) { passed <- handed },
+	} {
+		f, unchecked := runHarness(settings.RacesStrict, boot, give, take)
+		assert.Nil(t, f, name)
+		assert.Regexp(t, `^sim/data_races_test.go:\d+$`, unchecked.SharedAt, name)
+		f, _ = runHarness(settings.RacesLenient, boot, give, take)
+		assert.Nil(t, f, name)
+	}
+}
+
+func TestDataRacesOfANodeAreFoundAfterAHarnessHasSharedMemory(t *testing.T) {
+	needDetector(t)
+	for _, mode := range []settings.RaceMode{settings.RacesStrict, settings.RacesLenient} {
+		w := NewWorld(Config{
+			DataRaces: true, Chooser: inMode(mode, nil),
+			IsTestCode: func(file string) bool { return file == "sim/data_races_test.go" },
+		})
+		product, calls := newProduct(), 0
+		n := w.AddNode("n", func(core.Env) { product.Skip() })
+		w.AddNode("other", func(env core.Env) {
+			sleepASecond(env)
+			product.Skip()
+		})
 		for range 2 {
 			w.Workload(n, "script", func(env core.Env) {
-				if inNewTask {
-					env.Go("child", shared.Skip)
-				} else {
-					shared.Skip()
-				}
+				calls++
+				sleepASecond(env)
 				sleepASecond(env)
 			})
 		}
-		return w.Run()
+		assert.ErrorContains(t, w.Run(), "data race at sim/choice/stream.go", "mode %d", mode)
 	}
-	assert.NotNil(t, run("", false))
-	assert.Nil(t, run("other.go", false))
-	assert.NotNil(t, run("other.go", true))
-	assert.Nil(t, run("sim/data_races_test.go", true))
 }
 
 func TestDataRacesSpareCrashesAndCallsOfTheWorld(t *testing.T) {

@@ -39,13 +39,18 @@ type signal struct {
 }
 
 func (s *signal) Notify() {
+	s.notified.Release()
+	s.NotifyUnordered()
+}
+
+// NotifyUnordered is Notify for package blocking. To the race detector, it does not order the waiter after the caller.
+func (s *signal) NotifyUnordered() {
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}
 	s.env.checkAlive()
 	s.env.acts("notifies a task")
 	s.env.spurious = spuriousWakeUp{} // A callback of the World may give a loop real work, too.
-	s.notified.Release()
 	s.notifier.notify(s.env.world, s.env.world.event)
 }
 

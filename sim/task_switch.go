@@ -95,7 +95,7 @@ func (t *task) continueNow(due time.Duration) bool {
 	}
 	w.heartbeat.beat()
 	if detector.Built && w.races != nil {
-		w.races.judgeReports()
+		w.races.continueTask(t)
 	}
 	if due > w.now {
 		w.setTime(due)

@@ -18,6 +18,9 @@ type Unchecked struct {
 	Panics []string
 	// Random says that a node has called Env.Rand, so that one schedule can have several results.
 	Random bool
+	// SharedAt is the line at which test code has first shared memory without order; see Config.IsTestCode. Later data
+	// races between the tasks of the test were not looked for. It is empty if the run has seen no such line.
+	SharedAt string
 }
 
 // Unchecked returns what may hide a failure in this run, such as unfinished workloads. Call it after Run, and with

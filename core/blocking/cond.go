@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // Cond is a condition variable for state that a lock guards. A task that waits for it checks the state again each
@@ -22,7 +23,8 @@ type Cond struct {
 	env    core.Env
 	locker sync.Locker
 
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu      leaf.Guard
+	chosen  leaf.Edge // for a waiter that is chosen as it gives up
 	waiting []core.Signal
 }
 
@@ -52,6 +54,7 @@ func (c *Cond) withdraw(signal core.Signal) bool {
 	defer c.mu.Unlock()
 	i := slices.Index(c.waiting, signal)
 	if i < 0 {
+		c.mu.Acquire(&c.chosen)
 		return false
 	}
 	c.waiting = slices.Delete(c.waiting, i, i+1)
@@ -71,10 +74,11 @@ func (c *Cond) wake(n int) {
 	if n < 0 || n > len(c.waiting) {
 		n = len(c.waiting)
 	}
+	c.chosen.Release()
 	woken := slices.Clone(c.waiting[:n])
 	c.waiting = slices.Delete(c.waiting, 0, n)
 	c.mu.Unlock()
 	for _, signal := range woken {
-		signal.Notify()
+		leaf.Notify(signal)
 	}
 }

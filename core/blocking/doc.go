@@ -42,6 +42,9 @@
 // detects tasks that wait forever, as a deadlock or by the limits of the run. On a real node such a task keeps
 // waiting.
 //
+// Each type orders memory accesses as its counterpart in Go does, and no further: two readers of an RWLock are not
+// ordered, nor are two tasks that put items into a Queue. See sim.Config.DataRaces.
+//
 // Misuse panics, as with package sync: unlocking a lock that is not held, a count below zero. The panic ends the
 // task's node.
 //

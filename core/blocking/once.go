@@ -2,9 +2,9 @@ package blocking
 
 import (
 	"context"
-	"sync"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // Once runs a function once.
@@ -12,7 +12,7 @@ type Once struct {
 	env  core.Env
 	done *core.Latch
 
-	mu    sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu    leaf.Guard
 	begun bool
 }
 

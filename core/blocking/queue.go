@@ -3,9 +3,9 @@ package blocking
 import (
 	"context"
 	"errors"
-	"sync"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // ErrClosed says that a queue is closed: it accepts no more items, or has none left.
@@ -16,7 +16,9 @@ type Queue[T any] struct {
 	env   core.Env
 	bound int
 
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu      leaf.Guard
+	order   leaf.Channel
+	closing leaf.Edge
 	items   []T
 	closed  bool
 	putters waitQueue
@@ -48,11 +50,13 @@ func (q *Queue[T]) TryPut(item T) (ok bool, err error) {
 	defer q.mu.Unlock()
 	switch {
 	case q.closed:
+		q.mu.Acquire(&q.closing)
 		return false, ErrClosed
 	case len(q.items) == q.bound:
 		return false, nil
 	}
 	q.items = append(q.items, item)
+	q.mu.Send(&q.order, q.bound)
 	q.takers.wake()
 	return true, nil
 }
@@ -67,9 +71,11 @@ func (q *Queue[T]) TryTake() (item T, ok bool, err error) {
 		var zero T
 		item, q.items[0] = q.items[0], zero
 		q.items = q.items[1:]
+		q.mu.Receive(&q.order)
 		q.putters.wake()
 		return item, true, nil
 	case q.closed:
+		q.mu.Acquire(&q.closing)
 		return item, false, ErrClosed
 	}
 	return item, false, nil
@@ -79,6 +85,9 @@ func (q *Queue[T]) TryTake() (item T, ok bool, err error) {
 func (q *Queue[T]) Close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if !q.closed {
+		q.closing.Release()
+	}
 	q.closed = true
 	q.wake()
 }

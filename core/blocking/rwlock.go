@@ -2,9 +2,9 @@ package blocking
 
 import (
 	"context"
-	"sync"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // RWLock is held by any number of readers or by one writer. While a writer waits, no new reader gets it. So a
@@ -13,7 +13,9 @@ import (
 type RWLock struct {
 	env core.Env
 
-	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu      leaf.Guard
+	written leaf.Edge // released by Unlock
+	read    leaf.Edge // released by RUnlock
 	writing bool
 	reading int
 	writers waitQueue
@@ -45,6 +47,8 @@ func (l *RWLock) TryLock() bool {
 		return false
 	}
 	l.writing = true
+	l.mu.Acquire(&l.written)
+	l.mu.Acquire(&l.read)
 	return true
 }
 
@@ -56,6 +60,7 @@ func (l *RWLock) TryRLock() bool {
 		return false
 	}
 	l.reading++
+	l.mu.Acquire(&l.written)
 	return true
 }
 
@@ -67,6 +72,7 @@ func (l *RWLock) Unlock() {
 		panic("blocking: Unlock of an RWLock that no writer holds")
 	}
 	l.writing = false
+	l.written.Release()
 	l.wake()
 }
 
@@ -78,6 +84,7 @@ func (l *RWLock) RUnlock() {
 		panic("blocking: RUnlock of an RWLock that no reader holds")
 	}
 	l.reading--
+	l.read.Release()
 	l.wake()
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // Case is an operation that Select can wait for, made by Queue.Putting or Queue.Taking. It may be reused.
@@ -77,6 +78,6 @@ func (l *waitQueue) leave(signal core.Signal) {
 
 func (l *waitQueue) wake() {
 	if len(l.signals) > 0 {
-		l.signals[0].Notify()
+		leaf.Wake(l.signals[0])
 	}
 }

@@ -2,9 +2,9 @@ package blocking
 
 import (
 	"context"
-	"sync"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/internal/leaf"
 )
 
 // WaitGroup is a counter; any number of tasks can wait until it is zero. Unlike in a sync.WaitGroup, the count may
@@ -12,7 +12,8 @@ import (
 type WaitGroup struct {
 	env core.Env
 
-	mu    sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	mu    leaf.Guard
+	done  leaf.Edge // released by each decrease of count
 	count int
 	zero  *core.Latch // opens when the count becomes zero; nil while it is zero
 }
@@ -37,6 +38,9 @@ func (g *WaitGroup) add(n int) (opens *core.Latch) {
 	if g.count+n < 0 {
 		panic("blocking: WaitGroup below zero")
 	}
+	if n < 0 {
+		g.done.Release()
+	}
 	g.count += n
 	switch {
 	case g.count > 0 && g.zero == nil:
@@ -54,8 +58,11 @@ func (g *WaitGroup) Wait(ctx context.Context) error {
 	g.mu.Lock()
 	zero := g.zero
 	g.mu.Unlock()
-	if zero == nil {
-		return nil
+	if zero != nil {
+		if err := zero.Wait(ctx, core.Forever); err != nil {
+			return err
+		}
 	}
-	return zero.Wait(ctx, core.Forever)
+	leaf.Acquire(&g.done)
+	return nil
 }

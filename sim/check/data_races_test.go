@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -50,4 +51,39 @@ func TestDataRacesAreFoundAndReplayedOnlyWithTheOption(t *testing.T) {
 	require.Equal(t, explore.Identical, replayed.Verdict)
 	_, err = explore.Replay(file, without.Body)
 	require.ErrorContains(t, err, "only with -race and sim.Config.DataRaces", "removing the option is no fix")
+}
+
+// pooling fails if a task gets a value that another has put into a sync.Pool.
+func pooling() explore.Scenario {
+	return check.Scenario("pooling", func(r *check.Run) {
+		w, pool := r.World(sim.Config{DataRaces: true}), new(sync.Pool)
+		n := w.AddNode("n", nil)
+		for _, name := range []string{"ann", "bob"} {
+			w.Workload(n, name, func(core.Env) {
+				if pool.Get() != nil {
+					r.Unreachable("a value is reused", "by %s", name)
+				}
+				for range 30 { // With -race, a pool drops some values at random.
+					pool.Put(new(int))
+				}
+			})
+		}
+		w.Run()
+	})
+}
+
+func TestDataRacesKeepTheFailuresThatNeedAPool(t *testing.T) {
+	campaign := explore.Campaign{Scenarios: []explore.Scenario{pooling()}, Base: 1, Seeds: 20, Collect: true}
+	reports, err := campaign.Explore(t.Context())
+	require.NoError(t, err)
+	require.Len(t, reports[0].Found, 1)
+	exhausted, err := explore.Exhaustive{Scenario: pooling()}.Explore(t.Context())
+	require.NoError(t, err)
+	require.NotNil(t, exhausted.Found)
+
+	for _, file := range []explore.File{reports[0].Found[0].File, exhausted.Found.File} {
+		replayed, err := explore.Replay(file, pooling().Body)
+		require.NoError(t, err)
+		require.Equal(t, explore.Identical, replayed.Verdict)
+	}
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,12 +22,12 @@ func (r *Run) vacuousChecks() (checks []string) {
 	return checks
 }
 
-// addUnchecked copies the result of World.Unchecked of each World into the outcome's fields Undone, Panics and Random.
+// addUnchecked copies the result of World.Unchecked of each World into the outcome's fields of the same names.
 // The Worlds must be closed.
 func (r *Run) addUnchecked(o *explore.Outcome) {
 	for _, w := range r.worlds {
 		u := w.Unchecked()
 		o.Undone, o.Panics = append(o.Undone, u.Undone...), append(o.Panics, u.Panics...)
-		o.Random = o.Random || u.Random
+		o.Random, o.SharedAt = o.Random || u.Random, cmp.Or(o.SharedAt, u.SharedAt)
 	}
 }

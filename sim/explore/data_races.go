@@ -2,8 +2,10 @@ package explore
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // raceReplays is how often the file of a simulated data race is replayed before it counts as passing. The detector can
@@ -16,4 +18,43 @@ var errNoDetector = errors.New("a data race is found only with -race and sim.Con
 // isSimulatedRace reports whether the race detector has failed a run of a World, which does not show in its trace.
 func isSimulatedRace(f *Failure, config map[string]string) bool {
 	return f != nil && settings.IsDataRace(f.Key, config)
+}
+
+// replayRace is called with the result of the first replay of a simulated data race, and replays it again if needed.
+// The file may be of a release that has missed an earlier race of the same run, so the last tries use that release's
+// mode.
+func replayRace(f File, body Body, answer Answer) (_ Answer, err error) {
+	if answer.Verdict == Gone && !settings.DetectsDataRaces(answer.Outcome.config()) {
+		return Answer{}, fmt.Errorf("replay: %w", errNoDetector)
+	}
+	for n := 1; n < raceReplays && err == nil && !answer.Outcome.Failure.Same(f.failure()); n++ {
+		answer, err = replayOnce(f, body, nil)
+	}
+	for n := 0; n < raceReplays && err == nil && !hasKey(answer, f); n++ {
+		var released Answer
+		released, err = replayOnce(f, body, &raceModeChooser{mode: settings.RacesAsReleased})
+		if hasKey(released, f) {
+			answer = released
+		}
+	}
+	return answer, err
+}
+
+func hasKey(a Answer, f File) bool {
+	return a.Outcome.Failure != nil && a.Outcome.Failure.Key == f.Failure.Key
+}
+
+// raceModeChooser chooses one settings.RaceMode, and gives the default answer to all other questions.
+type raceModeChooser struct {
+	mode     settings.RaceMode
+	wasAsked bool // a World has drawn its mode, and so was under the race detector
+}
+
+// Choose implements choice.Chooser.
+func (r *raceModeChooser) Choose(c choice.Choice) int {
+	if c.Kind != choice.Config || !settings.DrawsRaceMode(c.Stream.Label()) {
+		return 0
+	}
+	r.wasAsked = true
+	return int(r.mode)
 }

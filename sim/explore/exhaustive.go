@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -60,6 +61,9 @@ func (e Exhaustive) validate() error {
 
 // Explore searches until every schedule was tried, a run failed, or the limits or ctx end the search. An error
 // means that the result cannot be trusted, because the body is not deterministic.
+//
+// A scenario under the race detector is searched twice, each time within the limits: with each sync.Pool emptied
+// between tasks, which exposes data races, and with the pools left alone.
 func (e Exhaustive) Explore(ctx context.Context) (Exhausted, error) {
 	if err := e.validate(); err != nil {
 		return Exhausted{}, err
@@ -67,12 +71,27 @@ func (e Exhaustive) Explore(ctx context.Context) (Exhausted, error) {
 	if e.Most == 0 {
 		e.Most = MaxRuns
 	}
+	t := &tree{reduce: e.Reduce}
+	done, err := e.search(ctx, t)
+	if err != nil || done.Found != nil || !t.wasAsked {
+		return done, err
+	}
+	t = &tree{reduce: e.Reduce}
+	t.mode = settings.RacesLenient
+	lenient, err := e.search(ctx, t)
+	if err != nil || lenient.Found != nil || done.Complete && done.Unjudged == 0 {
+		return lenient, err
+	}
+	return done, nil
+}
+
+// search tries the schedules of a new tree.
+func (e Exhaustive) search(ctx context.Context, t *tree) (Exhausted, error) {
 	if e.For > 0 {
 		bounded, cancel := context.WithTimeout(ctx, e.For)
 		defer cancel()
 		ctx = bounded
 	}
-	t := &tree{reduce: e.Reduce}
 	done := Exhausted{Scenario: e.Scenario.Name, Reduced: e.Reduce}
 	for done.Schedules+done.Twins < e.Most && ctx.Err() == nil {
 		t.begin()

@@ -20,15 +20,16 @@ type Outcome struct {
 	// with that release, the processor, and the settings whose names begin with "server ".
 	Go string
 
-	Config  []Setting // the configuration that the run drew, in the order drawn
-	Reached []Count   // coverage states, by name
-	Faults  []Fault   // by kind
-	Rare    []Branch  // points at which rare branches may be taken, by name
-	Unknown []string  // checks that ran out of time, and so neither held nor failed
-	Vacuous []string  // describes the checks that had nothing to judge
-	Undone  []string  // see sim.Unchecked; empty after a failure
-	Panics  []string  // see sim.Unchecked; empty after a failure
-	Random  bool      // see sim.Unchecked; false after a failure
+	Config   []Setting // the configuration that the run drew, in the order drawn
+	Reached  []Count   // coverage states, by name
+	Faults   []Fault   // by kind
+	Rare     []Branch  // points at which rare branches may be taken, by name
+	Unknown  []string  // checks that ran out of time, and so neither held nor failed
+	Vacuous  []string  // describes the checks that had nothing to judge
+	Undone   []string  // see sim.Unchecked; empty after a failure
+	Panics   []string  // see sim.Unchecked; empty after a failure
+	Random   bool      // see sim.Unchecked; false after a failure
+	SharedAt string    // see sim.Unchecked; empty after a failure
 
 	SiteFaults []Branch    // faults at call sites: asked if they were possible, and taken if they were injected
 	Eventually []Eventual  // conditions that must eventually become true, in the order of their first check

@@ -3,7 +3,6 @@ package explore
 import (
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -62,25 +61,20 @@ func (v Verdict) String() string {
 
 // Replay runs body with the recorded choices, and with default answers for everything that was not recorded.
 func Replay(f File, body Body) (Answer, error) {
-	answer, err := replayOnce(f, body)
+	answer, err := replayOnce(f, body, nil)
 	if err != nil || !isSimulatedRace(f.failure(), f.Config) {
 		return answer, err
 	}
-	if answer.Verdict == Gone && !settings.DetectsDataRaces(answer.Outcome.config()) {
-		return Answer{}, fmt.Errorf("replay: %w", errNoDetector)
-	}
-	for n := 1; n < raceReplays && err == nil && !answer.Outcome.Failure.Same(f.failure()); n++ {
-		answer, err = replayOnce(f, body)
-	}
-	return answer, err
+	return replayRace(f, body, answer)
 }
 
-func replayOnce(f File, body Body) (Answer, error) {
+// replayOnce asks fallback what the file has not recorded. A nil fallback gives the default answers.
+func replayOnce(f File, body Body, fallback choice.Chooser) (Answer, error) {
 	want, err := f.hash()
 	if err != nil {
 		return Answer{}, fmt.Errorf("replay: %w", err)
 	}
-	replayer := choice.NewReplayer(f.Choices, nil)
+	replayer := choice.NewReplayer(f.Choices, fallback)
 	draws := &drawWatcher{Replayer: replayer, file: f}
 	recorder := choice.NewRecorder(draws)
 	outcome := body(recorder, true)

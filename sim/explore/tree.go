@@ -9,6 +9,8 @@ import (
 // tree visits all schedules of a program, depth first. As a chooser it follows one path; advance moves to the
 // next. Choices that do not concern the order of tasks get the default answer.
 type tree struct {
+	raceModeChooser
+
 	path     []decision // the decisions of the current run; deeper decisions are not known yet
 	depth    int        // number of decisions of path that this run has made
 	diverged bool       // this run did not follow path, so the body is not deterministic
@@ -32,9 +34,6 @@ type step struct {
 	touched choice.Touched // choice.Everything until the step has run
 	skip    bool           // the step was in the sleep set when the decision was reached
 }
-
-// Choose returns the default answer.
-func (t *tree) Choose(choice.Choice) int { return 0 }
 
 // Picker returns the tree itself.
 func (t *tree) Picker() choice.Picker { return t }

@@ -3,6 +3,7 @@ package simtest
 import (
 	"slices"
 	"sync/atomic"
+	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
@@ -12,7 +13,10 @@ import (
 )
 
 // raceOption remembers whether a run of a scenario has set sim.Config.DataRaces.
-type raceOption struct{ isSet atomic.Bool }
+type raceOption struct {
+	isSet    atomic.Bool
+	sharedAt atomic.Pointer[string] // the first explore.Outcome.SharedAt; nil if no run has one
+}
 
 func (r *raceOption) watch(s explore.Scenario) explore.Scenario {
 	body := s.Body
@@ -22,19 +26,32 @@ func (r *raceOption) watch(s explore.Scenario) explore.Scenario {
 		if slices.Contains(o.Config, explore.Setting{Name: name, Value: value}) {
 			r.isSet.Store(true)
 		}
+		if line := o.SharedAt; line != "" {
+			r.sharedAt.CompareAndSwap(nil, &line)
+		}
 		return o
 	}
 	return s
 }
 
-// addGap lists data races as not checked if only one of sim.Config.DataRaces and -race is set.
+// addGap lists the data races that were not checked.
 func (r *raceOption) addGap(a *account.Account) {
+	r.addGapOfBuild(a, detector.Built, testing.CoverMode() != "")
+}
+
+func (r *raceOption) addGapOfBuild(a *account.Account, hasDetector, hasCoverage bool) {
 	const what = "data races between tasks"
 	switch {
-	case detector.Built && !r.isSet.Load():
+	case hasDetector && !r.isSet.Load():
 		a.AddGap(what, "set sim.Config.DataRaces")
-	case !detector.Built && r.isSet.Load():
+	case !hasDetector && r.isSet.Load():
 		a.AddGap(what, "run go test -race")
+	case hasDetector && hasCoverage:
+		a.AddGap(what+" that run the same code", "the atomic counters of -cover order them: run without -cover, too")
+	}
+	if line := r.sharedAt.Load(); line != nil {
+		a.AddGap("data races between the tasks of the test after they share memory at "+*line,
+			"access it within sim.Unwatched")
 	}
 }
 

@@ -1,20 +1,24 @@
-// Package leaf has a lock under which nothing waits, and before which a simulated run may switch tasks.
+// Package leaf has locks under which nothing waits, and which do not hide data races from sim.Config.DataRaces.
 //
-// The switch exposes data races. If a task takes the lock twice and no other task runs in between, its accesses in
-// between look synchronized with all other users of the lock. Only some runs with sim.Config.DataRaces switch there.
-// In production the lock is a sync.Mutex.
+// If a task takes a lock twice and no other task runs in between, its accesses in between look synchronized with all
+// other users of the lock. So some runs switch tasks before a Mutex, and the race detector does not see a Guard. In
+// production both are a sync.Mutex.
 package leaf
 
 import "sync"
 
+// notifier is a core.Signal.
+type notifier interface{ Notify() }
+
 // Mutex is a sync.Mutex with an optional interleaving point. The zero value has none.
 type Mutex struct {
-	mu    sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
-	point func()     // nil, except in a simulated run with finer steps
+	unlocked Edge       // for Query
+	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+	point    func()     // nil, except in a simulated run with finer steps
 }
 
 // Attach gives the lock its interleaving point if signal is a simulated core.Signal. Call it before the first Lock.
-func (m *Mutex) Attach(signal interface{ Notify() }) {
+func (m *Mutex) Attach(signal notifier) {
 	if simulated, is := signal.(interface{ FinerPoint() func() }); is {
 		m.point = simulated.FinerPoint()
 	}
@@ -28,8 +32,11 @@ func (m *Mutex) Lock() {
 	m.mu.Lock()
 }
 
-// LockNow locks m without a switch, as in a query that rules and invariants make.
+// LockNow locks m without a switch.
 func (m *Mutex) LockNow() { m.mu.Lock() }
 
 // Unlock unlocks m.
-func (m *Mutex) Unlock() { m.mu.Unlock() }
+func (m *Mutex) Unlock() {
+	m.unlocked.Release()
+	m.mu.Unlock()
+}

@@ -13,6 +13,12 @@ package detector
 
 import "sync"
 
+// Config has the options of a Session.
+type Config struct {
+	KeepsPools     bool // Enter does not empty each sync.Pool
+	ShowsInternals bool // HideInternals hides nothing
+}
+
 // Mutex guards the state of a check that tasks call. Unlike a sync.Mutex it does not order the tasks, which would hide
 // their data races. Outside a Session it is a sync.Mutex.
 type Mutex struct {

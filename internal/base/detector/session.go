@@ -18,6 +18,7 @@ type Session struct {
 	running *thread  // the goroutine between Enter and Leave, or nil
 	log     *os.File // receives the reports
 	offset  int64    // in log, of the first report that is not read yet
+	config  Config
 	before  options
 	cores   int // GOMAXPROCS before the session
 }
@@ -28,9 +29,10 @@ var (
 )
 
 // Begin waits until no other session is open. The detector then forgets all earlier accesses.
-func Begin() (*Session, error) {
-	if err := checkLayout(); err != nil {
-		return nil, err
+func Begin(config Config) (*Session, error) {
+	layout.once.Do(func() { layout.err = checkLayout() })
+	if layout.err != nil {
+		return nil, layout.err
 	}
 	log, err := os.CreateTemp("", "windtunnel-races")
 	if err != nil {
@@ -38,7 +40,7 @@ func Begin() (*Session, error) {
 	}
 	_ = os.Remove(log.Name()) // The open file stays usable without its name.
 	turn.Lock()
-	s := &Session{log: log, cores: runtime.GOMAXPROCS(1)}
+	s := &Session{config: config, log: log, cores: runtime.GOMAXPROCS(1)}
 	s.before = setOptions(options{reportFile: int32(log.Fd()), isUncounted: true})
 	setSession(s)
 	forgetAccesses()
@@ -64,7 +66,9 @@ func setSession(s *Session) { session = s }
 
 // Enter makes the calling goroutine, which is hidden, the running task.
 func (s *Session) Enter() {
-	emptyPools()
+	if !s.config.KeepsPools {
+		emptyPools()
+	}
 	s.running = currentThread()
 }
 
@@ -107,6 +111,26 @@ func Hide() Visibility { return Visibility{isHidden: true}.swap() }
 
 // Reveal is the opposite of Hide.
 func Reveal() Visibility { return Visibility{}.swap() }
+
+// HideInternals is Hide for the inside of a type that synchronizes tasks, unless Config.ShowsInternals is set.
+//
+//go:norace
+func HideInternals() Visibility {
+	if t := runningCaller(); t != nil && session.config.ShowsInternals {
+		return Visibility{t.isHidden()}
+	}
+	return Hide()
+}
+
+// Acquire is Edge.Acquire, unless the task was hidden already. So a check may query a type without gaining its order.
+func (v Visibility) Acquire(e *Edge) {
+	if !v.isHidden {
+		e.Acquire()
+	}
+}
+
+// IsTask reports whether the caller is the running task of a session.
+func IsTask() bool { return runningCaller() != nil }
 
 // Restore undoes Hide or Reveal.
 func (v Visibility) Restore() { v.swap() }

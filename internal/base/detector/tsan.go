@@ -25,8 +25,11 @@ type thread struct {
 const ignoreAccesses = 1 << 31
 
 //go:norace
+func (t *thread) isHidden() bool { return t.fastState&ignoreAccesses != 0 }
+
+//go:norace
 func (t *thread) setHidden(isHidden bool) (wasHidden bool) {
-	wasHidden = t.fastState&ignoreAccesses != 0
+	wasHidden = t.isHidden()
 	t.fastState, t.ignoreSync = t.fastState&^ignoreAccesses, 0
 	if isHidden {
 		t.fastState, t.ignoreSync = t.fastState|ignoreAccesses, 1
@@ -87,8 +90,15 @@ var threadWord int
 //go:nocheckptr
 func currentThread() *thread { return *(**thread)(unsafe.Pointer(&goroutine()[threadWord])) }
 
+// layout is the result of checkLayout. A sync.OnceValue would link the detector's symbols into programs that begin no
+// session.
+var layout struct {
+	once sync.Once
+	err  error
+}
+
 // checkLayout finds threadWord, and compares the mirrors with what the runtime says, before anything is written.
-var checkLayout = sync.OnceValue(func() error {
+func checkLayout() error {
 	for threadWord = range len(goroutine()) {
 		if !isThread(goroutineWord(threadWord)) {
 			continue
@@ -100,7 +110,7 @@ var checkLayout = sync.OnceValue(func() error {
 		return nil
 	}
 	return errors.New("the detector's state of a goroutine is not where it is expected")
-})
+}
 
 //go:norace
 func goroutineWord(index int) uintptr { return goroutine()[index] }

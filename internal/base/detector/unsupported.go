@@ -8,7 +8,7 @@ import "errors"
 type Session struct{}
 
 // Begin fails.
-func Begin() (*Session, error) {
+func Begin(Config) (*Session, error) {
 	return nil, errors.New("it needs Linux on amd64 or arm64, and Go 1.26 to 1.28")
 }
 
@@ -38,6 +38,15 @@ func Hide() Visibility { return Visibility{} }
 
 // Reveal does nothing.
 func Reveal() Visibility { return Visibility{} }
+
+// HideInternals does nothing.
+func HideInternals() Visibility { return Visibility{} }
+
+// Acquire does nothing.
+func (Visibility) Acquire(*Edge) {}
+
+// IsTask returns false.
+func IsTask() bool { return false }
 
 // Restore does nothing.
 func (Visibility) Restore() {}

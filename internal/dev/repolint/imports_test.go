@@ -32,7 +32,7 @@ func importRules() []importRule {
 			of: []string{"core"}, only: []string{"core/internal/leaf"}, tests: worlds,
 			why: "core's root is what any node may ask of the world; it knows nothing that is built on it",
 		}, {
-			of: []string{"core/blocking"}, only: []string{"core"}, tests: worlds,
+			of: []string{"core/blocking"}, only: []string{"core", "core/internal/leaf"}, tests: worlds,
 			why: "what ported code waits with is for any node, of any system, in both worlds",
 		}, {
 			of: []string{"core/..."}, never: []string{"transport/...", "sim/...", "scenarios/...", "cmd/..."},

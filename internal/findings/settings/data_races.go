@@ -4,6 +4,32 @@ import "strings"
 
 const dataRacesKey = "data races"
 
+// RaceMode says how a simulated run is shown to the race detector. It is a choice of the run.
+type RaceMode int
+
+// The modes. Each hides some failures, so searches use the first two.
+const (
+	// RacesStrict empties each sync.Pool whenever the task changes, and orders the tasks of a harness as late as
+	// possible. A task then never gets a pooled value of another, which hides the bugs that need one.
+	RacesStrict RaceMode = iota
+	// RacesLenient leaves pools alone, and orders the tasks of a harness from the start.
+	RacesLenient
+	// RacesAsReleased is the only mode of release ce261851, for the replay of its files. It empties pools, orders the
+	// tasks of a harness from the start, and lets the locks inside the types of core order all their users.
+	RacesAsReleased
+)
+
+// RaceModeLabel begins the label of the stream that draws the RaceMode.
+const RaceModeLabel = "race mode"
+
+// DrawsRaceMode reports whether a stream of the kind choice.Config with this label draws a RaceMode.
+func DrawsRaceMode(label string) bool {
+	if strings.HasPrefix(label, "world") { // A run's later Worlds have a prefix, such as "world2/".
+		_, label, _ = strings.Cut(label, "/")
+	}
+	return strings.HasPrefix(label, RaceModeLabel)
+}
+
 // DataRaces returns the setting of a run with sim.Config.DataRaces. Data races are detected only with -race.
 func DataRaces(areDetected bool) (name, value string) {
 	if areDetected {

@@ -1,0 +1,50 @@
+//go:build !race
+
+package leaf
+
+import "sync"
+
+// Guard is a sync.Mutex in this build. See guard_race.go for what the names of this file mean.
+type Guard struct {
+	mu sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
+}
+
+// Lock locks g.
+func (g *Guard) Lock() { g.mu.Lock() }
+
+// Unlock unlocks g.
+func (g *Guard) Unlock() { g.mu.Unlock() }
+
+// Edge is empty.
+type Edge struct{}
+
+// Channel is empty.
+type Channel struct{}
+
+// Release does nothing.
+func (*Edge) Release() {}
+
+// Acquire does nothing.
+func (*Guard) Acquire(*Edge) {}
+
+// Acquire does nothing.
+func Acquire(*Edge) {}
+
+// Send does nothing.
+func (*Guard) Send(*Channel, int) {}
+
+// Receive does nothing.
+func (*Guard) Receive(*Channel) {}
+
+// Notify notifies signal.
+func Notify(signal notifier) { signal.Notify() }
+
+// Wake notifies signal.
+func Wake(signal notifier) { signal.Notify() }
+
+// Query calls f under m, without a switch.
+func (m *Mutex) Query(f func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f()
+}

@@ -1,0 +1,88 @@
+package sim
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/base/detector"
+	"github.com/windtunnel/windtunnel/sim/internal/frames"
+	"github.com/windtunnel/windtunnel/sim/internal/source"
+)
+
+// This file has the exceptions that Config.IsTestCode makes in the search for data races.
+//
+// A script is a workload task, or a task that a script has started in test code. Scripts may hand each other values of
+// the code under test through plain variables. But ordering all scripts hides their races in the code under test. A
+// handover begins with a race in test code, so the scripts are ordered only from the first such race on.
+
+// scriptOrder orders the scripts of a run with each other.
+type scriptOrder struct {
+	steps detector.Edge // happens after every step of a script
+	// early happens after the steps of scripts until isOrdered. Every task acquires it from then on: the report of a
+	// handover comes at the end of its step, and the script may have passed the value to any task by then.
+	early     detector.Edge
+	isOrdered bool
+	sharedAt  string // the line of the race that has set isOrdered; empty if the scripts were ordered from the start
+	count     int    // of the scripts that have started
+}
+
+// isScript reports whether a task is a script. o is nil for a goroutine that is no task.
+func (r *raceWatch) isScript(o *origin) bool {
+	return r.world.config.IsTestCode != nil && o != nil && (o.task.workload || o.byTestCode)
+}
+
+// isCalledByTestCode reports whether the running task has called the simulator from test code.
+func (r *raceWatch) isCalledByTestCode() bool {
+	lines := frames.UnderTest(callers(), 1)
+	if len(lines) == 0 {
+		return false
+	}
+	file, _ := source.InModule(lines[0].File)
+	return r.world.config.IsTestCode(file)
+}
+
+// sharingOfTest returns the line of test code that excuses a data race, or "". Either both lines are test code, or one
+// is and both tasks are scripts.
+func (r *raceWatch) sharingOfTest(earlier, later access) string {
+	isTestCode := r.world.config.IsTestCode
+	if isTestCode == nil {
+		return ""
+	}
+	first, second := earlier.calls()[0], later.calls()[0]
+	if !isTestCode(first.File) {
+		first, second = second, first
+	}
+	if isTestCode(first.File) && (isTestCode(second.File) || r.isScript(earlier.origin) && r.isScript(later.origin)) {
+		return fmt.Sprintf("%s:%d", first.File, first.Line)
+	}
+	return ""
+}
+
+// orderAfterScripts is called by a task whose step begins.
+func (r *raceWatch) orderAfterScripts(t *task) {
+	if !r.scripts.isOrdered {
+		return
+	}
+	r.scripts.early.Acquire()
+	if r.isScript(r.origins[t]) {
+		r.scripts.steps.Acquire()
+	}
+}
+
+// noteScriptStep is called by a task that stops running.
+func (r *raceWatch) noteScriptStep(t *task) {
+	if !r.isScript(r.origins[t]) {
+		return
+	}
+	r.scripts.steps.Release()
+	if !r.scripts.isOrdered {
+		r.scripts.early.Release()
+	}
+}
+
+// hidingLine returns the line from which on races between scripts were hidden, or "" if the run has only one script.
+func (s *scriptOrder) hidingLine() string {
+	if s.count < 2 {
+		return ""
+	}
+	return s.sharedAt
+}
