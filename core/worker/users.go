@@ -17,7 +17,7 @@ const minUserStall = time.Second
 // users is how far the users of an attempt have come. The gate needs that to notice users who do not run, and to have a
 // successor continue.
 type users struct {
-	through      core.Instant // of planClock; the fields below include everything before it
+	through      core.Instant // of planClock; earlier stalls are in the fields below, or in the warm-up
 	stalled      uint64       // user-milliseconds
 	longestStall time.Duration
 
@@ -27,7 +27,7 @@ type users struct {
 
 // watchUsers prepares to follow the users of an assignment, if it has any.
 func (a *attempt) watchUsers(assignment *load.Assignment) {
-	a.users.through = a.began
+	a.users.through = max(a.began, a.tally.WarmUpEnd)
 	if plan := &assignment.Plan; plan.Iterations > 0 {
 		a.users.started, _ = progress.Decode(plan.Done, plan.Users(), plan.Iterations) // the plan is valid
 		assignment.Started = func(user uint32) { a.users.started[user]++ }
@@ -48,7 +48,7 @@ func (a *attempt) followed(now core.Instant) stats.Followed {
 			u.longestStall = max(u.longestStall, length)
 		}
 	}
-	u.through = now
+	u.through = max(u.through, now)
 	f.Reached, f.Stalled, f.LongestStall = elapsed(now), u.stalled, u.longestStall
 	return f
 }

@@ -57,7 +57,7 @@ func (l *Log) Between(from, to core.Instant) iter.Seq[Span] {
 			return s.From >= to || yield(Span{max(s.From, from), min(max(s.Due, from), to), min(s.To, to)})
 		}
 		s := l.state.Load()
-		if s == nil || to.Sub(s.due) > maxLate && !yieldPart(Span{s.beat, s.due, to}) {
+		if s == nil || from >= to || to.Sub(s.due) > maxLate && !yieldPart(Span{s.beat, s.due, to}) {
 			return
 		}
 		for _, stall := range slices.Backward(s.stalls) {

@@ -31,6 +31,9 @@ func noFigures(span time.Duration) figures {
 func figuresOf(
 	c *threshold.Condition, course *series.Recorder, measured *series.Measured, of func(threshold.Part) figures,
 ) figures {
+	if c.Iteration {
+		return ofIterations(c.Of, measured, of(c.Of).Span)
+	}
 	if len(c.Tagged) == 0 {
 		return of(c.Of)
 	}
@@ -86,7 +89,7 @@ func recent(of threshold.Part, measured *series.Measured, span time.Duration) fi
 		for _, t := range measured.Totals() {
 			hasStep := slices.ContainsFunc(t.Tally.Steps, func(s stats.Step) bool { return s.Name == of.Step })
 			if hasStep && of.Includes(t.Datacenter, t.Workflow) {
-				f.generator.Merge(&t.Tally.Measures)
+				f.generator.Merge(new(t.Tally.InRequests().Measures))
 			}
 		}
 		return f
@@ -261,6 +264,20 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 		}
 	}
 	return counts, planned
+}
+
+// ofIterations returns the figures of whole iterations, in the workflows of a part that have steps or a function.
+func ofIterations(of threshold.Part, measured *series.Measured, span time.Duration) figures {
+	f := noFigures(span)
+	for _, t := range measured.Totals() {
+		if t.Tally.HasIterations() && of.Includes(t.Datacenter, t.Workflow) {
+			f.Counts, _ = f.Counts.Add(t.Tally.Counts) // cannot overflow: the gate has made the same sum
+			f.Times.Merge(&t.Tally.Measures.Latency)
+			f.generator.Merge(&t.Tally.Measures)
+		}
+	}
+	f.Planned = f.Counts.Planned()
+	return f
 }
 
 // ofStep returns the figures of the steps that have a name.

@@ -57,7 +57,7 @@ func (p *part) arrivals() (lost, sent, planned uint64) {
 // whole job. It replaces ofJob if only the part has crossed the limit.
 func (p *part) weighLoss(ofJob *results.Threshold) {
 	lost, _, planned := p.arrivals()
-	ofPart := share(workerLost, p.limits.WorkerLost, lost, planned,
+	ofPart := lostShare(p.limits.WorkerLost, lost, planned, absenceIn(p.result, p.lines),
 		"the part of the job that "+p.condition.Name+" is about has lost too much of its load")
 	isPart := p.condition.Selector != "" || p.warmUp > 0
 	if ofPart.Crossed && !ofJob.Crossed && isPart && (!p.result.AcceptLost || !ofJob.Default) {
@@ -70,6 +70,9 @@ func (p *part) weighLoss(ofJob *results.Threshold) {
 // many as the measured iterations had, and at least one for each step.
 func (p *part) requestsPerArrival(workflow string) float64 {
 	most := 1.0
+	if p.condition.Iteration {
+		return most
+	}
 	for i := range p.result.Workflows {
 		w := &p.result.Workflows[i]
 		if workflow != "" && w.Workflow != workflow || !w.HasIterations() {
@@ -98,17 +101,24 @@ func unsent(l *stats.Line) (n uint64) {
 // starting, or it had started nowhere when the job was cancelled. In a workflow that has started, load that was not run
 // has another cause, such as a datacenter that has refused it.
 func neverDue(r *protocol.JobResult, lines []stats.Line) (n uint64) {
-	starved := starvedWorkflows(r)
-	for i := range r.Workflows {
-		w := &r.Workflows[i]
-		isCancelled := w.State == protocol.EndCancelled && !hasStarted(r, w)
-		for k := range lines {
-			if lines[k].Workflow == w.Workflow && (isCancelled || slices.Contains(starved, w.Workflow)) {
-				n += lines[k].NotRun
-			}
+	workflows := neverDueWorkflows(r)
+	for i := range lines {
+		if slices.Contains(workflows, lines[i].Workflow) {
+			n += lines[i].NotRun
 		}
 	}
 	return n
+}
+
+// neverDueWorkflows returns the workflows whose load neverDue counts.
+func neverDueWorkflows(r *protocol.JobResult) []string {
+	names := starvedWorkflows(r)
+	for i := range r.Workflows {
+		if w := &r.Workflows[i]; w.State == protocol.EndCancelled && !hasStarted(r, w) {
+			names = append(names, w.Workflow)
+		}
+	}
+	return names
 }
 
 func hasStarted(r *protocol.JobResult, w *protocol.WorkflowResult) bool {

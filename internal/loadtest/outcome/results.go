@@ -323,6 +323,8 @@ func lineOf(l *stats.Line) results.Line {
 		Sent: l.Applied.Sent(), NotSent: l.NotSentTotal() - lost - notRun, WorkerLost: lost, NotRun: notRun,
 		Refused: l.Refused.Planned(), RefusedSent: l.Refused.Sent(),
 		UnknownAtMost: l.Unknown, Missing: l.Missing, Excess: l.Excess,
+		UserSeconds: float64(l.UserTime) / 1000, UserSecondsLost: float64(l.UserTimeLost) / 1000,
+		UserSecondsStalled: float64(l.UserTimeStalled) / 1000,
 	}
 }
 

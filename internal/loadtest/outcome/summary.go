@@ -85,8 +85,9 @@ func (e *Ending) requests(b *strings.Builder) {
 	sum, requests := sumOf(e.Result), e.Result.InRequests()
 	n := &sum.Applied
 	planned, rate, throughput := fmt.Sprintf(" of %d planned", sum.Planned), "", 0.0
-	if e.Result.HasIterations() {
-		planned = "" // an iteration sends as many as its steps allow
+	absent := absenceIn(e.Result, []stats.Line{e.Result.Books.Sum})
+	if e.Result.HasIterations() || absent.lost > 0 {
+		planned = "" // an iteration sends as many as its steps allow, and absent users had no planned requests
 	}
 	if e.Course != nil && e.span() > 0 {
 		rate = ", " + results.RateText(perSecond(n.Sent(), e.span()))
@@ -103,6 +104,9 @@ func (e *Ending) requests(b *strings.Builder) {
 			fmt.Fprintf(b, "  %-16s %s: %s; a slow target gets fewer\n", "closed model", results.OneLine(plan.Workflow),
 				plan.Load)
 		}
+	}
+	if absent.lost > 0 {
+		fmt.Fprintf(b, "  %-16s %v\n", "users not run", absent)
 	}
 	causes := requests.Causes.Explain(*n)
 	for _, row := range []struct {

@@ -29,7 +29,7 @@ func (e *Ending) Judge(t threshold.Set) {
 	if m := r.Measured; m != nil && m.WarmUp == t.WarmUp && !m.Inexact {
 		delay = &series.MeasuredBy(m).Of("", "").Measures.SendLag
 	}
-	e.Thresholds, e.limitsErrors = shares(r, t, delay.Quantile(0.99)), t.Stated[failed]
+	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	if len(t.Conditions) == 0 {
 		return
 	}
@@ -104,7 +104,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 			Seen:    delay.Round(10 * time.Microsecond).String(),
 			Meaning: "the load generator was too slow: response times are unreliable",
 		},
-		share(workerLost, t.WorkerLost, lost, r.Planned, whyLost),
+		lostShare(t.WorkerLost, lost, r.Planned, absenceIn(r, r.Books.Lines), whyLost),
 		share(noResources, t.NoResources, sum.Applied.NoResources, r.Planned,
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}

@@ -67,6 +67,10 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 	if c.Selector != "" {
 		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result)) // cannot overflow: the result has both
 	}
+	if c.Iteration && !known.exact {
+		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
+		p.untimed = less(uint64(ended), p.Times.Count())
+	}
 	if (c.Of.Step != "" || len(c.Tagged) > 0) && c.Figure == threshold.SentRate {
 		_, sent, planned := p.arrivals() // A step has no plan of its own, and gets the share of its workflow.
 		p.Planned = max(p.Planned, uint64(float64(p.Counts.Sent())*float64(planned)/float64(max(sent, 1))))
@@ -104,7 +108,7 @@ func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
 	return g.WithTimes(n), p.result.AcceptLost || p.limits.Stated[workerLost]
 }
 
-// lostLoad has the requests that no worker has sent or reported.
+// lostLoad has the requests that no worker has sent or reported. Those of absent users are in no plan, either.
 func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	unreported, _ := p.sum(func(l *stats.Line) uint64 { return l.Unknown + l.Missing })
 	_, n := p.sum(func(l *stats.Line) uint64 {
@@ -114,15 +118,24 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 		n, unreported = math.Inf(1), math.Inf(1)
 	}
 	lost, _, planned := p.arrivals()
-	isWithin := (float64(lost)+unreported)/float64(max(planned, 1)) <= p.limits.WorkerLost
-	return threshold.Unknown(n), isWithin || p.result.AcceptLost
+	absent := absenceIn(p.result, p.lines)
+	unplanned := absent.requests(p.Counts.Sent())
+	g = threshold.Unknown(n + unplanned)
+	g.Planned = unplanned
+	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost
+	return g, isWithin || p.result.AcceptLost
 }
 
-// interrupted has the requests that a handover or the end of the job has given up. They are lost measurements.
+// interrupted has the requests that a handover or the end of the job has given up. They are lost measurements,
+// but would have taken at least as long as they had waited. That time is not known for single steps.
 func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 	n := float64(p.Counts.Interrupted)
 	isWithin := n <= p.limits.WorkerLost*float64(p.Counts.Sent())
-	return threshold.Gap{Outcomes: n}.WithTimes(n), isWithin || p.result.AcceptLost
+	g, waited := threshold.Gap{Outcomes: n}, &p.generator.Interrupted
+	if c := p.condition; c.Of.Step == "" && len(c.Tagged) == 0 && waited.Count() <= p.Counts.Interrupted {
+		g.AtLeast, n = waited, n-float64(waited.Count())
+	}
+	return g.WithTimes(n), isWithin || p.result.AcceptLost
 }
 
 // endedEarly has the rest of the plan of a job that was stopped. The responses until then are judged as they are.
@@ -142,6 +155,9 @@ func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 	}
 	if p.untimed > 0 {
 		g.Times, g.Slowest = float64(p.untimed), float64(p.wholeLatency("").Max())
+		if p.condition.Iteration {
+			g.Slowest = float64(p.result.Measures.Latency.Max())
+		}
 	}
 	if p.hasHoles { // The first or the last windows of a workflow may be missing.
 		most := p.result.Elapsed - p.warmUp
@@ -168,22 +184,29 @@ func lackedResources(p *part) (g threshold.Gap, isTolerated bool) {
 func stalled(p *part) (g threshold.Gap, isTolerated bool) {
 	arrivals := float64(max(p.generator.SendLag.Count(), 1))
 	interval := time.Duration(float64(p.Span) / arrivals * float64(max(len(p.lines), 1)))
-	return stallOf(&p.generator, p.limits.SendLagP99, interval, max(float64(p.Counts.Measured())/arrivals, 1)), true
+	g = stallOf(&p.generator, p.limits.SendLagP99, interval, max(float64(p.Counts.Measured())/arrivals, 1))
+	if slices.ContainsFunc(p.lines, func(l stats.Line) bool { return l.UserTimeStalled > 0 }) {
+		g.Sent = math.Inf(1) // users do not make up for the requests of that time
+	}
+	return g, true
 }
 
 // stallOf returns what the stalls of the load generator have touched. A stall shows in the arrivals that were sent more
 // than tolerance late. interval is the time between two arrivals of a worker, and each has perArrival requests.
 //
 // A stall also touches the requests that are in flight, and those that queue at the target behind the burst of late
-// ones. Little's law gives the number of the first, and the second are taken to be as many as the late ones.
+// ones. Workers count the first, whether or not any is late, and for older workers Little's law gives their number. The
+// second are taken to be as many as the late ones.
 func stallOf(m *stats.Measures, tolerance, interval time.Duration, perArrival float64) (g threshold.Gap) {
-	delay := &m.SendLag
+	delay, counted := &m.SendLag, float64(m.Stalls.Count())
+	g.Touched, g.Inflation, g.Excused = counted, m.Stalls.Max(), counted // a stall can use up a request's timeout
 	if delay.Max() <= tolerance {
 		return g
 	}
 	late := float64(max(delay.Count()-delay.AtMost(tolerance), 1))
 	inFlight := math.Ceil(late * float64(m.Service.Quantile(0.5)) / float64(delay.Max()))
-	g.Touched, g.Inflation = math.Ceil(float64(2*late*perArrival)+inFlight), 2*delay.Max()+interval
+	g.Touched = math.Ceil(float64(2*late*perArrival) + max(inFlight, counted))
+	g.Inflation = max(g.Inflation, 2*delay.Max()+interval)
 	if delay.Quantile(0.99) > tolerance { // A burst can cause errors, and users send nothing during a stall.
 		g.Excused, g.Sent = g.Touched, math.Inf(1)
 	}

@@ -160,6 +160,10 @@ type Line struct {
 	UnknownAtMost uint64 `json:"unknown_at_most" jsonschema:"may have been sent by a lost worker"`
 	Missing       uint64 `json:"missing"`
 	Excess        uint64 `json:"excess"`
+
+	UserSeconds        float64 `json:"user_seconds,omitempty" jsonschema:"planned, for users without iterations"`
+	UserSecondsLost    float64 `json:"user_seconds_lost,omitempty" jsonschema:"no worker has run or reported them"`
+	UserSecondsStalled float64 `json:"user_seconds_stalled,omitempty" jsonschema:"their worker stood still"`
 }
 
 // Lost is a worker that was lost.

@@ -1,0 +1,70 @@
+package accounting
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/internal/progress"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+)
+
+// openUsers opens a second stream with two users for a minute, and applies its entry of the tenth second.
+func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.Stream, load.Plan) {
+	b, users := newRig(t), shard
+	users.Plan = load.WithUsers(load.Stage{From: 2, To: 2, For: time.Minute})
+	users.Plan.Iterations = iterations
+	e := entry(1, int64(10*time.Second/stats.DefaultConfig().Size)-1)
+	e.Stream.Shard, e.Followed = 1, f
+	require.NoError(t, b.Open(e.Stream, users, start, 0))
+	b.apply(start.Add(10*time.Second), e)
+	require.EqualValues(t, 1, b.Of(e.Stream).Last)
+	return b, e.Stream, users.Plan
+}
+
+func TestUsersAreLostBetweenTwoAttempts(t *testing.T) {
+	for name, f := range map[string]stats.Followed{"a worker": {Reached: 10 * time.Second}, "an older worker": {}} {
+		b, stream, plan := openUsers(t, 0, f)
+		lost := func() uint64 {
+			var p stats.Plan
+			b.PlanUsers(&p, plan, stream)
+			require.EqualValues(t, 120_000, p.UserTime)
+			return p.UserTimeLost
+		}
+		require.Zero(t, lost(), name)
+		_, _, err := b.Close(stream, source, start.Add(20*time.Second), 0, "lost")
+		require.NoError(t, err)
+		require.EqualValues(t, 100_000, lost(), name)
+
+		successor := shard
+		successor.Plan, stream.Attempt = plan, 2
+		require.NoError(t, b.Open(stream, successor, start.Add(25*time.Second), 25*time.Second))
+		require.EqualValues(t, 30_000, lost(), name)
+	}
+}
+
+func TestIterationsContinueOnlyIfTheirCountsAreKnown(t *testing.T) {
+	done := progress.Users{0, 1}.Encode()
+	for name, c := range map[string]struct {
+		done    string
+		counted uint64 // 0: the worker has not reported its counts
+		rest    uint64
+	}{
+		"a handover":          {done, 1, 9},
+		"a crash":             {"", 0, 0},
+		"an older worker":     {"", 1, 0},
+		"some entries lacked": {done, 2, 0},
+	} {
+		b, stream, _ := openUsers(t, 5, stats.Followed{Done: c.done})
+		_, _, err := b.Close(stream, source, start.Add(11*time.Second), 0, "left")
+		require.NoError(t, err)
+		if c.counted > 0 {
+			_, err = b.Answer(stats.Statement{Stream: stream, Cumulative: stats.Counts{OK: c.counted}}, source)
+			require.NoError(t, err)
+		}
+		plan, elapsed := b.ResumeAt(stream, start.Add(11*time.Second))
+		require.Equal(t, c.rest, plan.Rest(elapsed), name)
+	}
+}

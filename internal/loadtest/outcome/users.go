@@ -1,0 +1,64 @@
+package outcome
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// absence is the lost load of users without a number of iterations, in user-milliseconds. Their requests have no plan,
+// so a count of requests cannot show that users did not run.
+type absence struct{ lost, planned uint64 }
+
+// absenceIn returns the absence of the users of some shards.
+func absenceIn(r *protocol.JobResult, lines []stats.Line) (a absence) {
+	excused := neverDueWorkflows(r)
+	for i := range lines {
+		a.planned += lines[i].UserTime
+		if !slices.Contains(excused, lines[i].Workflow) {
+			a.lost += lines[i].UserTimeLost
+		}
+	}
+	return a
+}
+
+func (a absence) share() float64 { return float64(a.lost) / float64(max(a.planned, 1)) }
+
+// String returns the lost and the planned time.
+func (a absence) String() string {
+	return fmt.Sprintf("%.1f of %.0f user-seconds", float64(a.lost)/1000, float64(a.planned)/1000)
+}
+
+// requests returns how many requests the absent users would have sent, at the pace of the users who have sent some.
+func (a absence) requests(sent uint64) float64 {
+	switch {
+	case a.lost == 0:
+		return 0
+	case a.lost >= a.planned || sent == 0:
+		return math.Inf(1)
+	}
+	return math.Ceil(float64(sent) * float64(a.lost) / float64(a.planned-a.lost))
+}
+
+// lostShare returns the threshold worker_lost, by the share of lost arrivals or of absent users, whichever is greater.
+func lostShare(limit float64, lost, planned uint64, absent absence, meaning string) results.Threshold {
+	t := share(workerLost, limit, lost, planned, meaning)
+	if absent.share() > float64(lost)/float64(max(planned, 1)) {
+		t.Crossed, t.Seen = absent.share() > limit, fmt.Sprintf("%s (%v)", percent(absent.share()), absent)
+	}
+	return t
+}
+
+// userDelay returns what stands for the p99 of the generator delay of users: their longest stall, if stalls have taken
+// more than 1 % of their time. With a rate, that share of the requests would have been late.
+func userDelay(sum *stats.Line) time.Duration {
+	if sum.UserTimeStalled > sum.UserTime/100 {
+		return sum.LongestStall
+	}
+	return 0
+}

@@ -1,0 +1,93 @@
+package outcome
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+)
+
+// withUsers returns a job of divided whose workflow wf has 1,000 user-seconds, and pay has 10.
+func withUsers(wf, pay stats.Line, change func(string, *load.Sample)) *Ending {
+	e := divided(change)
+	r := e.Result
+	wf.Workflow, wf.UserTime, wf.Applied = "wf", 1_000_000, r.Workflows[1].Totals
+	pay.Workflow, pay.UserTime, pay.Applied = "pay", 10_000, r.Workflows[0].Totals
+	for _, l := range []stats.Line{pay, wf} {
+		l.Datacenter, l.Planned = "dc-a", l.Applied.Planned()
+		r.Books.Lines = append(r.Books.Lines, l)
+		sum := &r.Books.Sum
+		sum.UserTime, sum.UserTimeLost = sum.UserTime+l.UserTime, sum.UserTimeLost+l.UserTimeLost
+		sum.UserTimeStalled += l.UserTimeStalled
+		sum.LongestStall = max(sum.LongestStall, l.LongestStall)
+	}
+	return e
+}
+
+func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
+	stall := func(ms uint64) stats.Line { return stats.Line{UserTimeStalled: ms, LongestStall: 2 * time.Second} }
+	for name, c := range map[string]struct {
+		wf, pay stats.Line
+		text    string
+		want    int
+	}{
+		"all run":                {text: "rate > 99%", want: exitcode.OK},
+		"within worker_lost":     {wf: stats.Line{UserTimeLost: 9_000}, text: "max < 1s", want: exitcode.OK},
+		"beyond worker_lost":     {wf: stats.Line{UserTimeLost: 11_000}, text: "p50 < 1s", want: exitcode.Incomplete},
+		"of a small workflow":    {pay: stats.Line{UserTimeLost: 5_000}, text: "p50{pay} < 1s", want: exitcode.Incomplete},
+		"a slow target":          {wf: stats.Line{UserTimeLost: 200_000}, text: "p95 < 1ms", want: exitcode.Failed},
+		"they lower the count":   {wf: stats.Line{UserTimeLost: 500_000}, text: "requests > 900", want: exitcode.Incomplete},
+		"a stall in a long test": {wf: stall(9_000), text: "p50 < 1s", want: exitcode.OK},
+		"a stall in a short one": {wf: stall(11_000), text: "p50 < 1s", want: exitcode.Unreliable},
+	} {
+		e := judgedBy(t, withUsers(c.wf, c.pay, func(string, *load.Sample) {}), c.text)
+		require.Equal(t, c.want, e.ExitCode(), "%s\n%s", name, e.Summary(false))
+	}
+	e := judgedBy(t, withUsers(stats.Line{UserTimeLost: 500_000}, stats.Line{}, func(string, *load.Sample) {}))
+	require.Contains(t, e.Summary(false), "users not run    500.0 of 1010 user-seconds")
+	require.EqualValues(t, 500, e.Document().Reconciliation[2].UserSecondsLost)
+}
+
+func TestARequestInFlightDuringAStallBlamesNobody(t *testing.T) {
+	for stalled, want := range map[time.Duration]int{
+		0: exitcode.Failed, time.Second: exitcode.Failed, 6 * time.Second: exitcode.Unreliable,
+	} {
+		e := divided(func(workflow string, s *load.Sample) {
+			if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
+				s.End = s.End.Add(6 * time.Second)
+			}
+		})
+		if stalled > 0 {
+			e.Result.Measured.Parts[0].Tally.Measures.Stalls.Add(stalled)
+		}
+		require.Equal(t, want, judgedBy(t, e, "max < 3s").ExitCode(), e.Summary(false))
+	}
+}
+
+func TestARequestThatHungAtAHandoverKeepsItsTime(t *testing.T) {
+	e := divided(func(workflow string, s *load.Sample) {
+		if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
+			s.End, s.Outcome, s.Status = s.End.Add(4*time.Second), stats.Interrupted, 0
+		}
+	})
+	require.Equal(t, exitcode.Failed, judgedBy(t, e, "max < 3s").ExitCode(), e.Summary(false))
+}
+
+func TestAThresholdOnIterationsLeavesOutSingleRequests(t *testing.T) {
+	e := divided(func(workflow string, s *load.Sample) {
+		if workflow == "pay" {
+			s.End = s.End.Add(4 * time.Second)
+		}
+	})
+	e.Result.Measured.Parts[0].Tally.Request(stats.Sample{Latency: time.Millisecond, Service: time.Millisecond})
+	for text, want := range map[string]int{
+		"max < 3s": exitcode.OK, "iteration_p50 < 3s": exitcode.Failed, "iteration_avg{pay} < 5s": exitcode.OK,
+	} {
+		require.Equal(t, want, judgedBy(t, e, text).ExitCode(), "%s\n%s", text, e.Summary(false))
+	}
+}
