@@ -130,8 +130,10 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 // but would have taken at least as long as they had waited. That time is not known for single steps.
 func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 	n := float64(p.Counts.Interrupted)
-	isWithin := n <= p.limits.WorkerLost*float64(p.Counts.Sent())
 	g, waited := threshold.Gap{Outcomes: n}, &p.generator.Interrupted
+	// A request that had waited longer than any response took is no random loss: it hung, and might have timed out.
+	hasHung := n > 0 && waited.Max() > p.generator.Latency.Max()
+	isWithin := !hasHung && n <= p.limits.WorkerLost*float64(p.Counts.Sent())
 	if c := p.condition; c.Of.Step == "" && len(c.Tagged) == 0 && waited.Count() <= p.Counts.Interrupted {
 		g.AtLeast, n = waited, n-float64(waited.Count())
 	}

@@ -36,14 +36,14 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 		text    string
 		want    int
 	}{
-		"all run":                {text: "rate > 99%", want: exitcode.OK},
-		"within worker_lost":     {wf: stats.Line{UserTimeLost: 9_000}, text: "max < 1s", want: exitcode.OK},
-		"beyond worker_lost":     {wf: stats.Line{UserTimeLost: 11_000}, text: "p50 < 1s", want: exitcode.Incomplete},
-		"of a small workflow":    {pay: stats.Line{UserTimeLost: 5_000}, text: "p50{pay} < 1s", want: exitcode.Incomplete},
-		"a slow target":          {wf: stats.Line{UserTimeLost: 200_000}, text: "p95 < 1ms", want: exitcode.Failed},
-		"they lower the count":   {wf: stats.Line{UserTimeLost: 500_000}, text: "requests > 900", want: exitcode.Incomplete},
-		"a stall in a long test": {wf: stall(9_000), text: "p50 < 1s", want: exitcode.OK},
-		"a stall in a short one": {wf: stall(11_000), text: "p50 < 1s", want: exitcode.Unreliable},
+		"all run":       {text: "rate > 99%", want: exitcode.OK},
+		"tolerated":     {wf: stats.Line{UserTimeLost: 9_000}, text: "max < 1s", want: exitcode.OK},
+		"too many":      {wf: stats.Line{UserTimeLost: 11_000}, text: "p50 < 1s", want: exitcode.Incomplete},
+		"of one part":   {pay: stats.Line{UserTimeLost: 5_000}, text: "p50{pay} < 1s", want: exitcode.Incomplete},
+		"a slow target": {wf: stats.Line{UserTimeLost: 200_000}, text: "p95 < 1ms", want: exitcode.Failed},
+		"fewer sent":    {wf: stats.Line{UserTimeLost: 500_000}, text: "requests > 900", want: exitcode.Incomplete},
+		"a short stall": {wf: stall(9_000), text: "p50 < 1s", want: exitcode.OK},
+		"a long stall":  {wf: stall(11_000), text: "p50 < 1s", want: exitcode.Unreliable},
 	} {
 		e := judgedBy(t, withUsers(c.wf, c.pay, func(string, *load.Sample) {}), c.text)
 		require.Equal(t, c.want, e.ExitCode(), "%s\n%s", name, e.Summary(false))
@@ -69,13 +69,15 @@ func TestARequestInFlightDuringAStallBlamesNobody(t *testing.T) {
 	}
 }
 
-func TestARequestThatHungAtAHandoverKeepsItsTime(t *testing.T) {
+func TestARequestThatHungAtAHandoverIsNotForgotten(t *testing.T) {
 	e := divided(func(workflow string, s *load.Sample) {
 		if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
 			s.End, s.Outcome, s.Status = s.End.Add(4*time.Second), stats.Interrupted, 0
 		}
 	})
 	require.Equal(t, exitcode.Failed, judgedBy(t, e, "max < 3s").ExitCode(), e.Summary(false))
+	require.Equal(t, exitcode.Incomplete, judgedBy(t, e, "error_rate < 0.1%").ExitCode(), e.Summary(false))
+	require.Equal(t, exitcode.OK, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.Summary(false))
 }
 
 func TestAThresholdOnIterationsLeavesOutSingleRequests(t *testing.T) {

@@ -1,0 +1,38 @@
+package manager
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/simtest"
+)
+
+func TestAWorkerThatHasJustCrashedGetsNoJob(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, func(s *stage) {
+			endpoint, err := s.env.Listen("tcp", "p:2")
+			require.NoError(r, err)
+			other, err := rpc.New(s.env, endpoint, rpc.Config{})
+			require.NoError(r, err)
+			s.env.Go("serve a", func() { _ = other.Serve(s.env.Context()) })
+			_, err = rpc.Call[protocol.ManagerReply](s.env.Context(), other, "m:1", core.High,
+				protocol.MethodWorkerRegister, &protocol.WorkerHello{Worker: "a", Incarnation: 7, Cores: 2})
+			require.NoError(r, err)
+			split, err := s.dispatch("before", 1, 5)
+			require.NoError(r, err)
+			require.Equal(r, "a", split.Shards[0].Worker)
+
+			require.NoError(r, endpoint.Close())
+			s.sleep(time.Second)
+			split, err = s.dispatch("after", 1, 5)
+			require.NoError(r, err)
+			require.Equal(r, "w", split.Shards[0].Worker)
+		})
+	})
+}

@@ -1,0 +1,51 @@
+package worker
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/internal/progress"
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// withUsers returns a request to run three users, who pause for a second.
+func (s *stage) withUsers(d time.Duration) *protocol.Run {
+	request := s.request(d)
+	request.Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: d})
+	request.Plan.Pause = time.Second
+	return request
+}
+
+func TestAWorkerReportsThatItStoodStill(t *testing.T) {
+	playAll(t, func(r *check.Run, s *stage) {
+		s.callRun(s.withUsers(10 * time.Second))
+		s.sleep(2 * time.Second)
+		s.worker.Pause()
+		s.sleep(4 * time.Second)
+		s.worker.Resume()
+		s.sleep(6 * time.Second)
+		last := s.entries[len(s.entries)-1].Followed
+		require.InDelta(r, 4, last.LongestStall.Seconds(), 0.5)
+		require.InDelta(r, 3*4000, last.Stalled, 1500)
+		require.Greater(r, last.Reached, 8*time.Second)
+	})
+}
+
+func TestUsersContinueTheirIterationsAndHandThemOver(t *testing.T) {
+	playAll(t, func(r *check.Run, s *stage) {
+		request := s.withUsers(time.Hour)
+		request.Plan.Iterations, request.Elapsed = 100, time.Minute
+		request.Plan.Done = progress.Users{100, 99, 7}.Encode()
+		s.callRun(request)
+		s.sleep(2 * time.Second)
+		s.worker.Stop()
+		s.sleep(20 * time.Second)
+		done, ok := progress.Decode(s.entries[len(s.entries)-1].Followed.Done, 3, 100)
+		require.True(r, ok)
+		require.Equal(r, progress.Users{100, 100, 7 + uint32(s.sent) - 1}, done)
+	})
+}
