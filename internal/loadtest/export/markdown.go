@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -49,19 +49,7 @@ func Markdown(d *results.Document) ([]byte, error) {
 }
 
 // Verdict returns the result in a word or two.
-func Verdict(d *results.Document) string {
-	switch d.ExitCode {
-	case exitcode.OK, exitcode.NotWritten:
-		return "passed"
-	case exitcode.Incomplete:
-		return "incomplete"
-	case exitcode.Unreliable:
-		return "no verdict"
-	case exitcode.Cancelled:
-		return "cancelled"
-	}
-	return "failed"
-}
+func Verdict(d *results.Document) string { return outcome.Verdict(d.ExitCode) }
 
 func thresholds(b *strings.Builder, all []results.Threshold) {
 	var table [][]string

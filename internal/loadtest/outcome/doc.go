@@ -1,10 +1,10 @@
 // Package outcome presents the progress and the result of a job: as text, as JSON, and as an exit code.
 //
-//	Judge      compares a result with the job's thresholds
 //	Ending     everything known about a job that has ended
+//	  Judge      compares the range of each figure with its threshold; uncertainty.go lists what widens a range
 //	  Summary    the result as text
 //	  JSON       results.json
-//	  ExitCode   the exit code; ExitCodes lists them all
+//	  ExitCode   the exit code; VerdictLine gives its reason
 //	Status     the state of a running job as text; StatusJSON as JSON
 //	State, Workflow, Problems    parts of it, for the progress lines of a running job
 //

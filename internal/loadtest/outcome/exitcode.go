@@ -52,11 +52,11 @@ const unattended = "cancelled: no client has followed it"
 func (e *Ending) verdict() (code int, reason string) {
 	r := e.Result
 	isCancelled := r.State == protocol.JobCancelled
+	isUnattended := !e.Interrupted && strings.HasPrefix(r.Message, unattended)
 	switch {
 	case e.Highest != nil:
 		return e.highestCode(), HighestAnswer(e.Highest)
-	case isCancelled && e.Aborted == nil && !e.Unguarded && (e.Interrupted || !strings.HasPrefix(r.Message, unattended)),
-		e.Interrupted && !r.State.Terminal():
+	case isCancelled && e.Aborted == nil && !e.Unguarded && !isUnattended, e.Interrupted && !r.State.Terminal():
 		return exitcode.Cancelled, "the run was cancelled"
 	}
 	if why := cmp.Or(e.allFailed(), e.first(blamesTarget), e.starved()); why != "" {
@@ -94,8 +94,10 @@ func (e *Ending) missingLoad() string {
 	r := e.Result
 	mayLack := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0 && !r.AcceptLost
 	why := e.first(func(t *results.Threshold) bool {
-		return mayLack && isWorkerLost(*t) || t.Undecided && codeOf(t.Cause) == exitcode.Incomplete &&
-			(r.State == protocol.JobCompleted || mayLack && t.Cause != causeEnded || r.State == protocol.JobPartial)
+		// A job that is FAILED for a reason of its own has also ended early, and keeps its exit code.
+		isMissing := t.Undecided && codeOf(t.Cause) == exitcode.Incomplete
+		isMissing = isMissing && (r.State != protocol.JobFailed || mayLack && t.Cause != causeEnded)
+		return isMissing || mayLack && isWorkerLost(*t)
 	})
 	switch outage := outageOf(r); {
 	case !r.State.Terminal():
@@ -147,7 +149,7 @@ func (e *Ending) held() string {
 	if slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
 		return "all thresholds hold"
 	}
-	return "no request failed"
+	return "no measured request failed"
 }
 
 // judged returns the counts of the requests after the warm-up, or of all if those are not known.

@@ -108,7 +108,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		share(noResources, t.NoResources, sum.Applied.NoResources, r.Planned,
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
-	excused := uint64(stallOf(&r.Measures, t.SendLagP99, 0, 1).Excused)
+	excused := uint64(stallOf(&r.Measures, requests.Applied.Unknown, t.SendLagP99, 0, 1).Excused)
 	isCertain := share(failed, t.Failed, less(requests.Applied.Errors(), excused), max(r.Planned, requests.Planned), "")
 	for i := range all {
 		l := &all[i]

@@ -98,7 +98,7 @@ func refusedOutcomes(p *part) (g threshold.Gap, isTolerated bool) {
 		g.Outcomes, n.Interrupted, n.Unknown = float64(n.Unknown), n.Unknown+n.Interrupted, 0
 		return g, false
 	}
-	// Any of them may belong to the warm-up, or to another step. An iteration ends at its first failed request.
+	// Any of them may belong to the warm-up, or to another step. A failed iteration has one failed request.
 	_, sent := p.sum(func(l *stats.Line) uint64 { return l.Refused.Sent() })
 	return threshold.Gap{Sent: sent, OK: sent, Failed: float64(g.Ended.Errors())}, false
 }
@@ -186,7 +186,8 @@ func lackedResources(p *part) (g threshold.Gap, isTolerated bool) {
 func stalled(p *part) (g threshold.Gap, isTolerated bool) {
 	arrivals := float64(max(p.generator.SendLag.Count(), 1))
 	interval := time.Duration(float64(p.Span) / arrivals * float64(max(len(p.lines), 1)))
-	g = stallOf(&p.generator, p.limits.SendLagP99, interval, max(float64(p.Counts.Measured())/arrivals, 1))
+	perArrival := max(float64(p.Counts.Measured())/arrivals, 1)
+	g = stallOf(&p.generator, p.Counts.Unknown, p.limits.SendLagP99, interval, perArrival)
 	if slices.ContainsFunc(p.lines, func(l stats.Line) bool { return l.UserTimeStalled > 0 }) {
 		g.Sent = math.Inf(1) // users do not make up for the requests of that time
 	}
@@ -199,9 +200,12 @@ func stalled(p *part) (g threshold.Gap, isTolerated bool) {
 // A stall also touches the requests that are in flight, and those that queue at the target behind the burst of late
 // ones. Workers count the first, whether or not any is late, and for older workers Little's law gives their number. The
 // second are taken to be as many as the late ones.
-func stallOf(m *stats.Measures, tolerance, interval time.Duration, perArrival float64) (g threshold.Gap) {
+func stallOf(
+	m *stats.Measures, timeouts uint64, tolerance, interval time.Duration, perArrival float64,
+) (g threshold.Gap) {
 	delay, counted := &m.SendLag, float64(m.Stalls.Count())
-	g.Touched, g.Inflation, g.Excused = counted, m.Stalls.Max(), counted // a stall can use up a request's timeout
+	g.Touched, g.Inflation = counted, m.Stalls.Max()
+	g.Excused = min(counted, float64(timeouts)) // A stall can use up a request's timeout, but changes no status.
 	if delay.Max() <= tolerance {
 		return g
 	}

@@ -51,6 +51,19 @@ func TestAStallHidesNoBrokenTarget(t *testing.T) {
 	}
 }
 
+func TestAStallInFlightExcusesOnlyTimeouts(t *testing.T) {
+	codes := map[stats.Outcome]int{stats.Failed: exitcode.Failed, stats.Unknown: exitcode.Unreliable}
+	for outcome, want := range codes {
+		e := divided(func(workflow string, s *load.Sample) {
+			if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
+				s.Outcome, s.Status = outcome, 500
+			}
+		})
+		e.Result.Measured.Parts[0].Tally.Measures.Stalls.Add(200 * time.Millisecond)
+		require.Equal(t, want, judgedBy(t, e, "errors < 1").ExitCode(), e.Summary(false))
+	}
+}
+
 func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
 	for failing, want := range map[int]int{1: exitcode.Failed, 2: exitcode.Failed, 50: exitcode.Incomplete} {
 		e := withStall(failing, time.Millisecond)
