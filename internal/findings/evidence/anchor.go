@@ -3,6 +3,7 @@ package evidence
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 )
@@ -31,6 +32,17 @@ func Span(module string, a settings.Anchor, scope settings.Scope) (first, last s
 		return equal[a.Nth], equal[a.Nth], true
 	}
 	return first, last, false
+}
+
+// FormerCaller returns the first line of an anchor's function. It is ok if the anchor has called a function with some
+// name, and its function no longer does.
+func FormerCaller(module string, a settings.Anchor, callee string) (_ settings.Line, ok bool) {
+	calls := func(l settings.Line) bool { return strings.Contains(l.Text, callee+"(") }
+	function := functionIn(module, a)
+	if callee == "" || !calls(a.Line) || len(function) == 0 || slices.ContainsFunc(function, calls) {
+		return settings.Line{}, false
+	}
+	return function[0], true
 }
 
 // functionIn returns the lines of an anchor's function, which may have moved to another file of its package.

@@ -48,6 +48,8 @@ type Config struct {
 	Provocation Provocation
 	Places      []Place  // the lines of the module that identify the failure
 	Also        []string // other tests of the package that have had the same failure
+	// WholeMessage says that the search has told failures apart by their whole messages, not only by the first lines.
+	WholeMessage bool
 }
 
 // Place is a line of source, with the data that is needed to find it again after an edit.
@@ -59,6 +61,10 @@ type Place struct {
 	// Copies is the number of lines of the function with that text, and Index says which of them this is.
 	Copies int `json:"copies"`
 	Index  int `json:"index"`
+	// Similar and SimilarIndex are the same for the lines that differ only in comments and names of variables.
+	// Similar is 0 in files of earlier versions.
+	Similar      int `json:"similar,omitempty"`
+	SimilarIndex int `json:"similar_index,omitempty"`
 }
 
 // TestFiles identifies the content of the test files in a folder, which is relative to the module.
@@ -96,6 +102,7 @@ const (
 	oldHashesKey = "check v1 hashes" // lacks the helpers outside of test files
 	placesKey    = "places v1"
 	alsoKey      = "also in"
+	wholeKey     = "whole message"
 	rateKey      = "failure rate"
 	ratedKey     = "failure rate of"
 	busyKey      = "failure rate on a busy machine"
@@ -112,7 +119,7 @@ func Read(config map[string]string) Config {
 		Inexact: config[inexactKey] != "", RealSockets: config[socketsKey] != "",
 		Lines: readLines(config), Provocation: readProvocation(config), Loop: Document(config[loopKey]),
 		Tags: config[tagsKey], Short: config[shortKey] != "", Subtest: config[subtestKey],
-		TypeTest: config[typeTestKey],
+		TypeTest: config[typeTestKey], WholeMessage: config[wholeKey] != "",
 	}
 	if Decode(Document(config[argsKey]), &c.Args) != nil {
 		c.Args = nil
@@ -169,6 +176,7 @@ func (c Config) Write(put func(key, value string)) {
 	putIf(len(c.CheckHashes) > 0, hashesKey, strings.Join(c.CheckHashes, " "))
 	putIf(len(c.Places) > 0, placesKey, string(Encode(c.Places)))
 	putIf(len(c.Also) > 0, alsoKey, strings.Join(c.Also, " "))
+	putIf(c.WholeMessage, wholeKey, "true")
 	putIf(c.Rate.IsKnown(), rateKey, c.Rate.stored())
 	putIf(c.RatedTest != "", ratedKey, c.RatedTest)
 	putIf(c.Busy, busyKey, "true")
