@@ -18,7 +18,8 @@ type Cause struct {
 	Invariant bool   `json:"invariant,omitempty"`
 	Function  string `json:"function,omitempty"`
 	Wording   string `json:"wording,omitempty"` // of the message; tells apart the checks that share a key
-	// Variant is a hash of what else identifies the failure of a Go test. It is empty before revision 7.
+	// Variant is a hash of what else identifies the failure of a Go test. It is empty before revision 7. A version
+	// that compares more of a failure appends a further hash.
 	Variant string `json:"variant,omitempty"`
 }
 
@@ -55,10 +56,10 @@ func (c Cause) place() Cause {
 	return c
 }
 
-// asKnownTo returns the cause without its variant if an earlier cause has none, so that the two can be compared.
+// asKnownTo returns the cause with only as much of its variant as an earlier cause has, so that the two compare.
 func (c Cause) asKnownTo(earlier Cause) Cause {
-	if earlier.Variant == "" {
-		c.Variant = ""
+	if strings.HasPrefix(c.Variant, earlier.Variant) {
+		c.Variant = earlier.Variant
 	}
 	return c
 }

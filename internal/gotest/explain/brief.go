@@ -22,6 +22,7 @@ const (
 	maxAnomalyLines = 7
 	maxOutputLines  = 4
 	maxStatements   = 10
+	maxCallerLines  = 16
 )
 
 // block builds the short form of a report.
@@ -68,9 +69,7 @@ func (b *block) part(limit int, write func(*strings.Builder)) {
 func (f Finding) Brief(width int) []screen.Line {
 	b := &block{width: width}
 	if f.Accepted != "" {
-		b.whole(screen.Plain, f.title())
-		first, _, _ := strings.Cut(f.BriefMessage(), "\n")
-		b.add(screen.Faint, fmt.Sprintf("  %s: %s (accepted: %s)", f.Key, screen.Clip(first, width), f.Accepted))
+		f.briefAccepted(b)
 		return b.lines
 	}
 	b.whole(f.tone(), f.title())
@@ -89,6 +88,20 @@ func (f Finding) Brief(width int) []screen.Line {
 	}
 	f.briefReproduction(b)
 	return b.lines
+}
+
+// briefAccepted adds the report of an accepted failure.
+func (f Finding) briefAccepted(b *block) {
+	b.whole(screen.Plain, f.title())
+	if f.Messages == nil {
+		first, _, _ := strings.Cut(f.BriefMessage(), "\n")
+		b.add(screen.Faint, fmt.Sprintf("  %s: %s (accepted: %s)", f.Key, screen.Clip(first, b.width), f.Accepted))
+		return
+	}
+	b.add(screen.Faint, fmt.Sprintf("  %s (accepted: %s)", f.Key, f.Accepted))
+	for _, line := range f.Messages.lines(f.Times, 2*b.width) {
+		b.add(screen.Plain, "  "+line)
+	}
 }
 
 // short returns the name of a function or goroutine for a line of the finding.
@@ -118,6 +131,7 @@ func (f Finding) briefCause(b *block) {
 		b.whole(screen.Plain, "what happens:")
 		b.lines = append(b.lines, stepLines(narrative.Essentials(f.Steps, f.Test), b.width)...)
 	}
+	b.part(maxCallerLines, f.callers)
 	// How long a goroutine is delayed matters only if a timeout may end meanwhile.
 	if at := slices.IndexFunc(f.Delays, func(d narrative.Delay) bool {
 		return d.Deadline || d.Timers && f.Kind == Timing

@@ -42,6 +42,8 @@ type Finding struct {
 	Note  account.Reason `json:"note_reason,omitempty"`
 	Times int            `json:"times"` // the number of runs with this failure
 	Runs  int            `json:"runs"`
+	// Messages is set if the failure is accepted, and not all of its runs have had the accepted message.
+	Messages *Messages `json:"messages,omitempty"`
 	// Delays make the test fail. If the failure needs no delay, PassesWith has a delay that makes the test pass, if
 	// one was found.
 	Delays     []narrative.Delay `json:"held,omitempty"`
@@ -152,7 +154,7 @@ func (f Finding) Text() string {
 	}
 	if f.Accepted != "" {
 		indent(&b, "accepted: "+f.Accepted)
-		indent(&b, f.Message)
+		indent(&b, f.message())
 		f.surroundings(&b)
 		return b.String()
 	}
@@ -164,6 +166,7 @@ func (f Finding) Text() string {
 	f.Statements.Print(&b)
 	f.Conditions.Print(&b)
 	f.race(&b)
+	f.callers(&b)
 	f.logs(&b)
 	if f.Stack != "" && (f.Kind == Crash || f.Kind == TestCrash || f.Kind == NoEnd) {
 		b.WriteString("stack:\n")
@@ -184,7 +187,7 @@ func (f Finding) Summary() string {
 	const maxLines = 8
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n", f.Kind, f.Key)
-	lines := strings.SplitN(strings.TrimSpace(f.Message), "\n", maxLines+1)
+	lines := strings.SplitN(strings.TrimSpace(f.message()), "\n", maxLines+1)
 	if len(lines) > maxLines {
 		lines[maxLines] = "..."
 	}
@@ -228,6 +231,25 @@ func (f Finding) alsoIn(b *strings.Builder) {
 	if len(f.AlsoWrong) > 0 {
 		fmt.Fprintf(b, "in other runs, the same statements leave wrong data in %s\n", strings.Join(f.AlsoWrong, ", "))
 	}
+}
+
+// callers writes how the goroutines that cannot continue have come to the lines at which they wait.
+func (f Finding) callers(b *strings.Builder) {
+	if len(f.Waiters) > 0 {
+		b.WriteString("callers of the waiting goroutines:\n")
+	}
+	for _, w := range f.Waiters {
+		fmt.Fprintf(b, "  %s at %s (%s)\n", f.function(w.Function), w.Position, w.State)
+		for _, c := range w.Callers {
+			fmt.Fprintf(b, "    called from %s at %s\n", f.function(c.Function), c.Position)
+		}
+	}
+}
+
+// function returns the name of a function without its package.
+func (f Finding) function(name string) string {
+	_, name, _ = strings.Cut(name, ".")
+	return f.short(name)
 }
 
 // reproduction writes what plain Go does, and how to replay the failure.

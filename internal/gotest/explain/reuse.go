@@ -23,7 +23,21 @@ const (
 // earlier delays may come from other tests.
 func (x Explainer) Reuse(
 	ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken,
-) (_ Explanation, ok bool) {
+) (e Explanation, ok bool) {
+	e, ok = reuse(ctx, t, found, earlier)
+	if ok {
+		e = x.complete(ctx, t, e)
+	}
+	return e, ok
+}
+
+// CanReuse reports whether Reuse would explain a failure. It is much quicker, because it needs no plain go test.
+func CanReuse(ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken) bool {
+	_, ok := reuse(ctx, t, found, earlier)
+	return ok
+}
+
+func reuse(ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken) (_ Explanation, ok bool) {
 	base := withoutDelays(found.File.Choices)
 	// A longer delay than the failure has needed would give it another kind, such as "depends on timing".
 	earlier = slices.DeleteFunc(slices.Clone(earlier), func(d overlay.Taken) bool {
@@ -56,7 +70,7 @@ func (x Explainer) Reuse(
 			}
 		}
 		file.ShrunkFrom = max(file.ShrunkFrom, len(found.File.Choices))
-		return x.complete(ctx, t, Explanation{Test: t, Cause: cause, File: file}), true
+		return Explanation{Test: t, Cause: cause, File: file}, true
 	}
 	return Explanation{}, false
 }

@@ -41,7 +41,7 @@ func (t Test) File(s Sighting) (explore.File, error) {
 	lines := evidence.Lines(file.Failure, t.Package.Module, t.Package.Folder)
 	file.Config = settings.Config{
 		Loop: settings.Encode(Record{recordVersion, s.Mode, hash}), Rate: s.Rate,
-		Subtest: s.Failure.Subtest, Places: places,
+		Subtest: s.Failure.Subtest, Places: places, WholeMessage: true,
 		Lines: lines, CheckHashes: evidence.CheckHashes(t.Package.Module, lines),
 		Tags: t.Tags, TestFiles: evidence.TestFilesIn(t.Package.Module, t.Package.Folder),
 	}.AddTo(nil)

@@ -31,3 +31,34 @@ func TestMessagesDifferInWordsButNotInValues(t *testing.T) {
 		require.Equal(t, c.differs, Of(c.a).Differs(Of(c.b)), "%q and %q", c.a, c.b)
 	}
 }
+
+func TestWholeMessagesDifferInWordsButNotInValuesOrOrder(t *testing.T) {
+	account := func(lines string) string { return "differs (-want +got):\n  Account{\nID: 7,\n" + lines + "}" }
+	const views, deposits = "- Views: 2,\n+ Views: 1,\n", "- Deposits: 2,\n+\u00a0Deposits: 1,\n"
+	list := func(lines string) string { return "Diff:\n--- Expected\n+++ Actual\n@@ -1,4 +1,4 @@\n" + lines }
+	const swap = "([]string) (len=2) {\n- (string) \"ann\",\n(string) \"bob\"\n+ (string) \"ann\"\n}"
+	for _, c := range []struct {
+		a, b    string
+		differs bool
+	}{
+		{`got ["bob" "ann"], want ["ann" "bob"]`, `got ["ann"], want ["ann" "bob"]`, true},
+		{account(views + "Deposits: 2,\n"), account(views + deposits), true},
+		{account(views + "Deposits: 2,\n"), account("Views: 2,\n" + deposits), true},
+		{`409: {"error":"conflict"}`, `500: {"error":"internal"}`, true},
+		{`body "{\"error\":\"conflict\"}\n"`, `body "{\"error\":\"internal\"}\n"`, true},
+		{"{\n\"error\": \"conflict\"\n}", "{\n\"error\": \"internal\"\n}", true},
+		{"one\ntwo\nthree\nit is closed", "one\ntwo\nthree\nit has expired", true},
+		{list(swap), list("([]string) (len=2) {\n- (string) \"ann\",\n(string) \"bob\"\n}"), true},
+		{list(swap), list("+ (string) \"bob\",\n(string) \"ann\",\n- (string) \"bob\""), false},
+		{account(views), account("- Views: 3,\n+ Views: 0,\n... // 2 identical fields\n"), false},
+		{"got [bob cid ann]", "got [cid ann bob]", false},
+		{"[{ID:1 Done:true}] has 1", "[{ID:1 Done:true} {ID:2 Done:false}] has 2", false},
+		{`key "apples" is [ab 0f] at Mon Jan 2`, `key "pears" is [fe ca] at Tue Feb 3`, false},
+		{"{id:4f2a-abcd path:/tmp/one}", "{id:beef-77aa path:/tmp/two}", false},
+		{"panic: closed [recovered, repanicked]", "panic: closed", false},
+		{"stuck\ngoroutine 7 [select]:\na.read()", "stuck\ngoroutine 9 [chan send]:\na.write()", false},
+	} {
+		a, b := (*Vocabulary)(nil).Phrases(c.a), (*Vocabulary)(nil).Phrases(c.b)
+		require.Equal(t, c.differs, a != b, "%q and %q", a, b)
+	}
+}

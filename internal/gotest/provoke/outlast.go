@@ -37,6 +37,7 @@ type Challenge struct {
 type Trial struct {
 	Fails, Recurs bool          // whether the run has a failure, and whether that is the recorded one
 	Crashes       bool          // The runtime has rejected an operation of the program, which no timeout excuses.
+	OldWait       bool          // The run Fails only because it outlasts a wait that the fix has not changed.
 	Took          time.Duration // virtual time until the test has ended
 }
 
@@ -188,6 +189,9 @@ func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (n
 		passing = try(kinds[at])
 		if !passing.Fails {
 			break
+		}
+		if passing.OldWait { // A shorter delay may still show a sleep of the fix.
+			continue
 		}
 		if passing.Recurs {
 			needed = at

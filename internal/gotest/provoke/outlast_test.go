@@ -30,6 +30,14 @@ func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
 			return rest(delay)
 		}
 	}
+	withOldWait := func(d time.Duration, rest test) test {
+		return func(delay time.Duration) Trial {
+			if delay > d {
+				return Trial{Fails: true, OldWait: true}
+			}
+			return rest(delay)
+		}
+	}
 	for name, c := range map[string]struct {
 		test   test
 		needed time.Duration
@@ -38,6 +46,8 @@ func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
 		"short sleep":            {sleeps(15 * ms), 20 * ms, true},
 		"long sleep":             {sleeps(3000 * ms), 5120 * ms, true},
 		"sleep behind a timeout": {withTimeout(time.Second, sleeps(500*ms)), 640 * ms, true},
+		"old wait":               {withOldWait(50*ms, polls(time.Hour)), 0, false},
+		"sleep in an old wait":   {withOldWait(50*ms, sleeps(15*ms)), 20 * ms, true},
 		"a few retries":          {polls(50 * ms), 80 * ms, true},
 		"generous polling":       {polls(time.Second), 1280 * ms, false},
 		"wait with a timeout":    {withTimeout(50*ms, polls(time.Hour)), 0, false},
@@ -51,6 +61,7 @@ func TestASleepIsBrokenAndAGenerousWaitIsNot(t *testing.T) {
 		}.Run()
 		require.Equal(t, c.needed, o.Needed, name)
 		require.Equal(t, c.broken, o.Broken, name)
+		require.False(t, name == "old wait" && o.Other != nil)
 		require.Equal(t, c.needed > 0, o.Place == "a.go:7", name)
 	}
 }

@@ -99,6 +99,9 @@ func (t trial) judgeForSearch() trial {
 	if !t.options.isSearched {
 		return t
 	}
+	if aside, ok := t.withOldWait(); ok {
+		return aside
+	}
 	var facts account.Facts
 	switch {
 	case slices.Contains(t.Notes, shm.RealWait) && verdict.SymptomOf(t.Failure) != verdict.DataRace:

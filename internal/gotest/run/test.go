@@ -44,6 +44,9 @@ type Test struct {
 	MarksTimeouts           bool
 	// Accepts, if it is set, selects the failures whose runs are set aside as accepted.
 	Accepts func(*explore.Failure) bool
+	// OutlastsOldWait, if it is set, gets each failing run of a search or a replay in which timers may fire during a
+	// delay, with its log of operations. The runs that it selects get the control run of withOldWait.
+	OutlastsOldWait func(Result) bool
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration
 	Profile

@@ -222,6 +222,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 		test.Args = append(test.Args, "-test.short")
 	}
 	test.OwnArgs, test.Accepts, test.SourceTree = b.env.Args, b.env.Accepts, b.tree
+	test.OutlastsOldWait = b.env.OutlastsOldWait
 	return test
 }
 

@@ -187,7 +187,7 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 func shuffle(tests []*candidate, seed uint64) []int {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
 	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
-	searched := func(i int) int { return min(tests[i].before.Runs/enoughAloneRuns, 1) }
+	searched := func(i int) int { return min(tests[i].before.Runs, enoughAloneRuns) }
 	slices.SortStableFunc(order, func(a, b int) int {
 		return cmp.Or(searched(a)-searched(b), cmp.Compare(rank(a), rank(b)))
 	})

@@ -26,6 +26,11 @@ type knownFailure struct {
 	stored   verdict.Stored
 	// seen is the failure as this search has had it, in the replay or later. It is nil until then.
 	seen *explore.Failure
+
+	// These fields are set only for an accepted failure.
+	messages   explain.MessageTally
+	counted    []string // the tests whose runs finding.Runs includes
+	unselected bool     // The search runs only some subtests of the test, so the file is not replayed.
 }
 
 // knownFailures has the failures whose replays fail, and the accepted failures whether or not they do.
@@ -44,7 +49,7 @@ func (k *knownFailure) covers(scenario string) bool {
 
 // find returns the known failure that matches the failure f of a scenario, or nil.
 func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure {
-	var unseen *knownFailure
+	var similar *knownFailure
 	for _, k := range all {
 		switch {
 		case !k.covers(scenario):
@@ -52,10 +57,39 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 		case verdict.Same(k.pkg, k.seen, f):
 			return k
 		case k.seen == nil && k.stored.Is(f):
-			unseen = cmp.Or(unseen, k)
+			similar = cmp.Or(similar, k)
+		case k.finding.Accepted != "" && k.stored.OnlyFirstLines && k.seen != nil && k.seen.Key == f.Key &&
+			verdict.IdentityOf(k.pkg, k.seen).WithoutPhrases() == verdict.IdentityOf(k.pkg, f).WithoutPhrases():
+			similar = cmp.Or(similar, k)
 		}
 	}
-	return unseen
+	return similar
+}
+
+// countMessage counts the message of a run if its failure, which may be nil, is accepted.
+func (all knownFailures) countMessage(scenario string, f *explore.Failure) {
+	if f == nil {
+		return
+	}
+	if k := all.find(scenario, f); k != nil && k.finding.Accepted != "" {
+		k.messages.Add(explain.MessageOf(k.pkg.Module, f))
+	}
+}
+
+// report returns the finding of a failure that the search has had.
+func (k *knownFailure) report() explain.Finding {
+	f, accepted := k.finding, k.stored.Failure
+	if f.Accepted == "" {
+		return f
+	}
+	if verdict.SymptomOf(accepted) == verdict.DataRace { // The file has the paths of another checkout.
+		accepted = k.seen
+	}
+	f.Messages = k.messages.Messages(f, explain.MessageOf(k.pkg.Module, accepted))
+	if f.Messages != nil {
+		f.Messages.OnlyFirstLines = k.stored.OnlyFirstLines && f.Unplaced.Phrases != ""
+	}
+	return f
 }
 
 // of returns the known failures of a scenario.
@@ -74,12 +108,18 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 		seen.Known, seen.OnlyInSearch, seen.File, seen.Accepted = true, true, f.File, f.Accepted
 		*f = seen
 	}
-	switch name := topOf(test.Name); {
-	case slices.Contains(k.also, name) && name != topOf(f.Test):
-		if !slices.Contains(f.Also, name) {
-			f.Also = append(f.Also, name)
+	name := topOf(test.Name)
+	isOther := slices.Contains(k.also, name) && name != topOf(f.Test)
+	if isOther && !slices.Contains(f.Also, name) {
+		f.Also = append(f.Also, name)
+	}
+	switch {
+	case f.Accepted != "": // Every run that the file keeps from failing the search is counted.
+		f.Times += found.Times
+		if !slices.Contains(k.counted, test.Name) {
+			f.Runs, k.counted = f.Runs+runs, append(k.counted, test.Name)
 		}
-	case f.Times == 0 || f.Test == test.Name:
+	case !isOther && (f.Times == 0 || f.Test == test.Name):
 		f.Times, f.Runs = found.Times, runs
 	}
 }
@@ -135,6 +175,7 @@ func (p *replayer) addUnaccepted(test run.Test, report *Report) {
 		if !slices.ContainsFunc(report.Found, sameAs(test, found)) {
 			report.Found = append(report.Found, found)
 			report.Runs++
+			p.known.countMessage(report.Scenario, found.Outcome.Failure)
 			report.account = report.account.Plus(account.Account{Started: 1, Failed: 1})
 		}
 	}
@@ -175,7 +216,8 @@ func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
 func (p *replayer) nameUnseen() {
 	for _, k := range p.lost {
 		isSeen := func(other *knownFailure) bool { return k.stored.Is(other.seen) }
-		if k.finding.Accepted != "" && k.seen == nil && !slices.ContainsFunc(p.known.of(k.scenario), isSeen) {
+		if k.finding.Accepted != "" && k.seen == nil && !k.unselected &&
+			!slices.ContainsFunc(p.known.of(k.scenario), isSeen) {
 			p.env.printf("accepted, but not seen in this search: %s\n  if it is fixed, remove its line from "+
 				"accepted.yaml, so that its return fails the search\n", ShortPath(k.finding.File))
 		}

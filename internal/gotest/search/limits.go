@@ -97,7 +97,7 @@ func (r Result) acceptedGaps() (a account.Account) {
 		if isNote(f) {
 			a.AddGap("what else fails with "+f.Key, "a note hides it; decide that in a test of your own")
 		} else if f.Accepted != "" {
-			a.AddGap("what else fails after "+f.Key+" in "+f.Test, "an accepted failure hides it; fix that")
+			a.AddGap("what else fails at or after "+f.Key+" in "+f.Test, "an accepted failure hides it; fix that")
 		}
 	}
 	return a

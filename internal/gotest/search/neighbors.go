@@ -165,6 +165,7 @@ func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit t
 	}
 	campaign.Base, campaign.For, campaign.Parallel = s.env.Base, limit-time.Since(began), s.env.Parallel
 	campaign.LongDelays, campaign.UntilQuiet, campaign.OwnStarts = s.env.LongDelays, s.env.UntilQuiet, s.ownStarts
+	campaign.Each = func(ran run.Planned) { s.known.countMessage(ran.Scenario, ran.Outcome.Failure) }
 	for _, report := range campaign.Explore(s.env.ctx, searched) {
 		n.reports, n.runs, late = append(n.reports, report), n.runs+report.Runs, late-min(report.Runs, 1)
 	}

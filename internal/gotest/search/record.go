@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
@@ -54,6 +55,9 @@ func (r *recorder) record(f explain.Finding) {
 	if id := f.Unplaced; id != (verdict.Identity{Key: id.Key}) || len(f.Operations) > 0 {
 		variant := strings.Join(append([]string{id.Subtest, id.Form, id.Waits}, f.Operations...), " ")
 		recorded.Cause.Variant = fmt.Sprintf("%08x", uint32(choice.HashString(0, variant)))
+		if id.Phrases != "" {
+			recorded.Cause.Variant += fmt.Sprintf("%08x", uint32(choice.HashString(0, id.Phrases)))
+		}
 	}
 	if !f.HasCluster() && f.Title == "" {
 		recorded.Race, recorded.Rank = new(raceOf(f)), f.Severity()
@@ -109,6 +113,7 @@ func (r *recorder) recordEarly(test run.Test, found explore.Found, repeat string
 	f := findingOf(test, cause, nil)
 	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", repeat
 	if !cause.Blocked {
+		found.File.Config = settings.Config{WholeMessage: true}.AddTo(found.File.Config)
 		path, err := findings.WriteNew(findings.PathIn(r.env.Folder, found.File), found.File)
 		if err != nil {
 			r.env.Warn(err)

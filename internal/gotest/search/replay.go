@@ -254,15 +254,42 @@ func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[stri
 	kept, unreadable := findings.Read(folder)
 	p.env.problem(unreadable...)
 	for _, k := range acceptedFirst(kept, accepted) {
+		part := slices.IndexFunc(all, func(test run.Test) bool { return isPartOf(test, k.File.Scenario) })
 		switch test, scenario, ok := testOfKept(all, k.File.Scenario); {
 		case p.env.ctx.Err() != nil, p.env.needsOwnBuild(all, k):
 		case ok:
 			p.replayOne(test, scenario, k, accepted[k.Path])
+		case accepted[k.Path] != "" && part >= 0:
+			p.acceptInSubtests(all[part], k, accepted[k.Path])
 		case accepted[k.Path] != "" && len(all) > 0 && len(settings.Read(k.File.Config).Also) > 0:
 			// The test of the file is not selected, but another test with its failure may be.
 			if path, _, _ := TestOf(k.File.Scenario); path == all[0].Package.Path {
 				p.known = append(p.known, newKnown(all[0].Package, k.File.Scenario, k, accepted[k.Path]))
 			}
+		}
+	}
+}
+
+// isPartOf reports whether a test selects some subtests of the test to which the failure of a scenario belongs.
+func isPartOf(test run.Test, scenario string) bool {
+	path, name, _ := TestOf(scenario)
+	return test.Package.Path == path && topOf(test.Name) == topOf(lastMember(name))
+}
+
+// acceptInSubtests makes an accepted failure known to the search of some subtests of its test. The replay would run
+// other subtests, too, so it is made only if nothing else shows where the lines of the failure are now.
+func (p *replayer) acceptInSubtests(part run.Test, kept findings.Kept, reason string) {
+	k := newKnown(part.Package, part.Package.Path+"."+topOf(part.Name), kept, reason)
+	k.unselected = true
+	p.known, p.lost = append(p.known, k), append(p.lost, k)
+	if !k.stored.MayHaveMoved() || settings.Read(kept.File.Config).Loop != "" {
+		return
+	}
+	_, part.Name, _ = TestOf(kept.File.Scenario)
+	if test, ok := p.forKept(part, kept); ok {
+		_, r, err := p.replayFile(test, kept, maxSimilarTests/5)
+		if err == nil && r.Verdict != explore.Gone && r.Verdict != explore.OtherFailure {
+			k.stored.Key = r.Outcome.Failure.Key
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -77,15 +76,7 @@ func (f *foundFailure) add(test run.Test, found explore.Found, report explore.Re
 	f.Found, f.scenario, f.runs = found, report.Scenario, report.Runs
 }
 
-// priority orders failures by their kinds. Runs without an end take long, so the others are reduced first.
-func (f *foundFailure) priority() int {
-	if kind := explain.KindOf(f.Outcome.Failure, nil); kind != explain.NoEnd {
-		return int(kind)
-	}
-	return math.MaxInt
-}
-
-// distinct returns each new failure once, the most serious kinds first. Tests share a failure if it has the same
+// distinct returns each new failure once, in the order of a report. Tests share a failure if it has the same
 // identity and lies outside of test files. The runs with a known failure are only added to its finding.
 func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 	byPlace := map[failureID]*foundFailure{}
@@ -122,7 +113,11 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 			all = append(all, f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *foundFailure) int { return cmp.Compare(a.priority(), b.priority()) })
+	severity := map[*foundFailure]int{}
+	for _, f := range all {
+		severity[f] = findingOf(r.tests[f.scenario], f.Outcome.Failure, nil).Severity()
+	}
+	slices.SortStableFunc(all, func(a, b *foundFailure) int { return severity[a] - severity[b] })
 	return all
 }
 
@@ -150,7 +145,7 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 			r.env.warn(r.env.Suite.Describe(&k.finding))
 		}
 		if k.seen != nil {
-			all = append(all, k.finding)
+			all = append(all, k.report())
 		}
 	}
 	r.replayer.nameUnseen()
@@ -158,14 +153,11 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
 	began, total := time.Now(), r.timeForReports()
-	var reduced []explain.Finding
 	r.progress = &shrinkProgress{failures: len(found)}
 	stop := r.env.sayProgress(r.progress.String)
-	for i, f := range found {
-		r.progress.beginNext()
-		reduced = append(reduced, r.report(f, shareOf(total, time.Since(began)-r.overtime, i, len(found))))
-	}
-	left := func() time.Duration { return total - time.Since(began) + r.overtime }
+	spent := func() time.Duration { return time.Since(began) - r.overtime }
+	reduced := r.reduceAll(found, total, spent)
+	left := func() time.Duration { return total - spent() }
 	for i, f := range found {
 		variants := r.reportVariants(f, &reduced[i], left)
 		reduced = append(reduced, variants...)
@@ -183,17 +175,6 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 	return explain.Group(all)
 }
 
-// shareOf returns the time for reducing the next failure, when done of all failures are reduced. A confirmation needs a
-// build, and so may take more than its share. Each later failure still gets half of an equal share, until twice the
-// total time is spent.
-func shareOf(total, spent time.Duration, done, all int) time.Duration {
-	share := (total - spent) / time.Duration(all-done)
-	if spent < 2*total {
-		return max(share, total/time.Duration(2*all))
-	}
-	return share
-}
-
 // notShrunk begins the remark on a failure that is shown as it was found.
 const notShrunk = "not shrunk to the delays that matter: "
 
@@ -201,14 +182,19 @@ const notShrunk = "not shrunk to the delays that matter: "
 // explain.Explainer.Reuse.
 const reuseGrace = 15 * time.Second
 
-// report reduces a failure within a time, writes its file and tries it with plain go test. It first tries the delays
-// that explain earlier failures, and adds the delay of this failure.
-func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Finding {
+// testFor returns the test with the settings for reducing a failure.
+func (r *reducer) testFor(found *foundFailure) run.Test {
 	test, cause := r.tests[found.scenario], found.Outcome.Failure
 	if r.env.postpones(test, cause) { // The test has this failure in every run, so it must be reported.
 		test.MayBeTimeout, test.Postpones = nil, nil
 	}
-	test = r.env.forFailure(test, cause)
+	return r.env.forFailure(test, cause)
+}
+
+// report reduces a failure within a time, writes its file and tries it with plain go test. It first tries some delays
+// that explain earlier failures, and adds the delay of this failure to reducer.delays.
+func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []overlay.Taken) explain.Finding {
+	test, cause := r.testFor(found), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
 	if cause.Blocked { // The run was ended from outside: there is no file to replay.
@@ -223,7 +209,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration) explain.Findi
 	if reduced {
 		e = r.unreduced(test, found.Found)
 	} else if r.env.Shrink > 0 && limit > -reuseGrace {
-		e, reduced = explainer.Reuse(r.env.ctx, test, found.Found, r.delays)
+		e, reduced = explainer.Reuse(r.env.ctx, test, found.Found, earlier)
 	}
 	limit = min(limit, r.env.Shrink)
 	if !reduced && limit > 0 && r.env.ctx.Err() == nil {
@@ -292,7 +278,7 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 // identifying returns what each failure file needs to be replayed, and to be recognized after an edit.
 func (e *env) identifying(test run.Test, cause *explore.Failure) settings.Config {
 	places := evidence.Places(test.Package.Module, verdict.IdentityOf(test.Package, cause).Positions())
-	return settings.Config{Tags: e.Tags, Short: e.Short, Args: e.Args, Places: places}
+	return settings.Config{Tags: e.Tags, Short: e.Short, Args: e.Args, Places: places, WholeMessage: true}
 }
 
 // shrink reduces a failure within a time.

@@ -137,7 +137,8 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 			r.admitWithoutRuns(test)
 			continue
 		}
-		searched = append(searched, Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part})
+		searched = append(searched,
+			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part, b.Found != nil})
 	}
 	return searched
 }

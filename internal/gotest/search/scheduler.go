@@ -52,6 +52,7 @@ func (s *scheduler) searchTests(all []run.Test) {
 	s.watch.started, s.watch.printed = s.began, s.began
 	s.watch.settleKnown(all)
 	s.shared = s.campaign().open()
+	s.shared.othersWait = true
 	tests := s.candidates(s.enumerate(all))
 	s.all = tests
 	s.admitAll(tests, minLastLimit)
@@ -63,15 +64,18 @@ func (s *scheduler) searchTests(all []run.Test) {
 		s.finish(s.shared.finish(s.env.ctx))
 		return
 	}
+	hasSuites := slices.ContainsFunc(tests, s.splitter.mayBeSuite) && !slices.ContainsFunc(tests, s.isUntried)
+	s.shared.othersWait = hasSuites
 	s.searchEnough()
-	if s.env.ctx.Err() == nil && !slices.ContainsFunc(tests, s.isUntried) {
+	if hasSuites && s.env.ctx.Err() == nil {
 		parts := s.candidates(s.splitter.split(tests, s.memory, s.left()/3))
 		parts = slices.DeleteFunc(parts, s.isSettledPart)
 		s.all = slices.Concat(tests, parts)
 		if len(parts) > 0 {
 			s.admitAll(parts, 0)
-			s.searchEnough()
 		}
+		s.shared.othersWait = false
+		s.searchEnough()
 	}
 	limit := max(s.left(), time.Millisecond)
 	if len(s.roster.orders) == 0 { // The first runs may have taken all the time.
@@ -163,7 +167,12 @@ func (s *scheduler) admit(examined []*candidate) {
 	for _, c := range examined {
 		c.before = s.memory[c.test.Package.Path].resume(c.test.Name, *c.baseline)
 	}
-	s.shared.add(s.roster.admit(examined))
+	searched := s.roster.admit(examined)
+	for i, test := range searched {
+		isSeen := func(k *knownFailure) bool { return k.seen != nil && k.covers(test.Test.ScenarioName()) }
+		searched[i].failed = test.failed || !test.part && slices.ContainsFunc(*s.known, isSeen)
+	}
+	s.shared.add(searched)
 	for _, c := range examined {
 		s.watch.recordBaseline(c)
 	}
@@ -191,6 +200,7 @@ func (s *scheduler) searchEnough() {
 func (s *scheduler) searchCheapest(limit, maxNeed time.Duration) {
 	for until := time.Now().Add(limit); ; limit = time.Until(until) {
 		before := s.watch.runs
+		yieldToUntried(s.shared.tests, s.shared.othersWait)
 		among := cheapest(s.shared.tests, limit*time.Duration(s.shared.Parallel)/2)
 		s.search(limit, focus{enoughWithin: maxNeed, among: among})
 		if s.watch.runs == before {

@@ -127,7 +127,7 @@ func TestFailuresAtOnePlaceOfTheProgramAreOne(t *testing.T) {
 	s.replayer.known = knownFailures{known}
 	all := s.reducer.distinct(reports)
 	require.Len(t, all, 1+3+2+3)
-	require.Equal(t, "no end at a_test.go:5", all[8].Outcome.Failure.Key, "its runs take long")
+	require.Equal(t, "no end at a_test.go:5", all[5].Outcome.Failure.Key, "as in the report, before failed checks")
 	require.Equal(t, "panic at a.go:7", all[0].Outcome.Failure.Key, "a crash of the program comes first")
 	require.Equal(t, []string{"TestB", "TestC"}, all[0].also)
 	require.Equal(t, 10, known.finding.Runs)

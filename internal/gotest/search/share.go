@@ -54,6 +54,21 @@ type contender struct {
 	onlyEarlier bool
 	begun       int // runs that this search has begun
 	active      int // runs that have not ended
+
+	hasFailed bool // The search, the baseline or the replay of a file has shown a failure of the test.
+	yields    bool // see yieldToUntried
+}
+
+// yieldToUntried keeps the tests that have failed, or that have only one schedule, from further runs while another test
+// has had none. othersWait says that there are such tests outside of the campaign.
+func yieldToUntried(tests []contender, othersWait bool) {
+	for i := 0; i < len(tests) && !othersWait; i++ {
+		othersWait = tests[i].begun == 0 && !tests[i].finished()
+	}
+	for i := range tests {
+		c := &tests[i]
+		c.yields = othersWait && c.begun > 0 && (c.hasFailed || c.sequential())
+	}
 }
 
 func (c *contender) sequential() bool { return c.alone && !c.Interacts }
@@ -130,7 +145,7 @@ const maxCheapNeed = 2 * time.Second
 func cheapest(tests []contender, total time.Duration) []bool {
 	var open []int
 	for i := range tests {
-		if !tests[i].finished() {
+		if !tests[i].finished() && !tests[i].yields {
 			open = append(open, i)
 		}
 	}
@@ -153,7 +168,7 @@ type focus struct {
 
 func (f focus) has(test int, c *contender) bool {
 	isSlow := f.maxRun > 0 && c.took > f.maxRun
-	if f.among != nil && !f.among[test] || isSlow || f.onlyFirst && c.begun > 0 {
+	if c.yields || f.among != nil && !f.among[test] || isSlow || f.onlyFirst && c.begun > 0 {
 		return false
 	}
 	return f.enoughWithin == 0 || c.need() > 0 && c.need() <= f.enoughWithin

@@ -129,3 +129,17 @@ func TestTimeFollowsTheWeights(t *testing.T) {
 	}
 	require.Equal(t, 4*tests[0].Spent, tests[1].Spent)
 }
+
+func TestFailedAndSequentialTestsYieldToUntriedOnes(t *testing.T) {
+	tests := []contender{{begun: 1, hasFailed: true}, {begun: 1, alone: true}, {took: time.Hour}}
+	choose := func(othersWait bool) int {
+		yieldToUntried(tests, othersWait)
+		return next([]int{0, 1, 2}, tests, budget{share: time.Second, left: time.Minute})
+	}
+	require.Equal(t, 2, choose(false))
+	tests[2].over = true
+	require.Equal(t, -1, choose(true), "other tests wait for their baselines")
+	require.Equal(t, 0, choose(false))
+	tests[1].begun = 0
+	require.Equal(t, 1, choose(true), "a first run is no further run")
+}

@@ -67,19 +67,21 @@ func (d *divided) isSuite() bool {
 	return len(d.list.Subtests) >= minSubtests && d.baseline.Concurrent
 }
 
+// mayBeSuite reports whether the baseline of a test is a reason to list its subtests.
+func (s *splitter) mayBeSuite(c *candidate) bool {
+	b := c.baseline
+	if s.env.WholeSuites || b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips {
+		return false
+	}
+	return !(&divided{candidate: c}).healthy() || b.Completed >= minSubtests && b.Concurrent
+}
+
 // split returns the subtests of those tests that have turned out to be suites. Listing them takes about limit at most.
 func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit time.Duration) (parts []run.Test) {
-	if s.env.WholeSuites {
-		return nil
-	}
 	var fresh []*divided
 	for _, c := range tests {
-		b, name := c.baseline, c.test.ScenarioName()
-		if b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips || s.suites[name] != nil {
-			continue
-		}
-		d := &divided{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
-		if !d.healthy() || b.Completed >= minSubtests && b.Concurrent {
+		if name := c.test.ScenarioName(); s.mayBeSuite(c) && s.suites[name] == nil {
+			d := &divided{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
 			s.suites[name], fresh = d, append(fresh, d)
 		}
 	}

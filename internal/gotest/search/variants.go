@@ -26,7 +26,7 @@ func (r *reducer) reportVariants(
 		operations := verdict.OperationsOf(variant.Outcome.Failure)
 		at := slices.IndexFunc(all, func(f *explain.Finding) bool { return operations.Include(f.Operations) })
 		if at < 0 && r.env.Shrink > 0 && left() > 0 && r.env.ctx.Err() == nil {
-			all = append(all, new(r.report(variant, left())))
+			all = append(all, new(r.report(variant, left(), r.delays)))
 		} else {
 			all[max(at, 0)].Times += variant.Times
 		}

@@ -73,6 +73,7 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 		if w.env.traits.ShowsFirstRuns {
 			w.runs++
 		}
+		w.known.countMessage(c.test.ScenarioName(), found.Outcome.Failure)
 		if w.known.find(c.test.ScenarioName(), found.Outcome.Failure) == nil {
 			w.settle(name, findingOf(c.test, found.Outcome.Failure, nil))
 			repeat := w.learning.repeatCommand(c.test, *found)
@@ -98,6 +99,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 	recorded := ran
 	recorded.Scenario = w.splitter.owner(ran.Scenario)
 	w.env.Recorder.Saw(recorded)
+	w.known.countMessage(ran.Scenario, ran.Outcome.Failure)
 	if ran.Outcome.Failure != nil {
 		w.failed++
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -18,6 +19,9 @@ import (
 type Stored struct {
 	*explore.Failure
 	Guessed bool // the version that wrote the file derived keys from the output of tests
+	// OnlyFirstLines reports that the version that wrote the file has compared only the beginning of messages. The file
+	// then stands for all failures with that beginning, which had no files of their own.
+	OnlyFirstLines bool
 
 	pkg    gotest.Package
 	traced []string // the present positions of the lines that could be followed through the edits of the module
@@ -26,6 +30,7 @@ type Stored struct {
 // StoredIn returns the failure of a file, with the positions that its lines have in the package now.
 func StoredIn(p gotest.Package, file explore.File, guessed bool) Stored {
 	s := Stored{Failure: CauseOf(file), Guessed: guessed, pkg: p}
+	s.OnlyFirstLines = !settings.Read(file.Config).WholeMessage
 	if s.Invariant {
 		return s
 	}
@@ -50,6 +55,9 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 	if s.Guessed || strings.HasSuffix(s.Message, " other places") { // Released versions have listed only ten places.
 		stored.Form, stored.Waits = now.Form, now.Waits
 	}
+	if s.OnlyFirstLines || s.Guessed {
+		stored.Phrases = now.Phrases
+	}
 	if hasOwnName(s.Failure) && stored.Form == "" { // Early versions of ops.Check have not named what is left.
 		stored.Form = now.Form
 	}
@@ -59,9 +67,14 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 // mayHaveMovedTo reports whether a failure differs from the stored failure only in lines that could not be followed.
 // Those are the lines of dependencies, and the lines for which a released file has no text.
 func (s Stored) mayHaveMovedTo(f *explore.Failure) bool {
-	before, now := IdentityOf(s.pkg, s.Failure).Positions(), IdentityOf(s.pkg, f).Positions()
+	now := IdentityOf(s.pkg, f).Positions()
 	isMissing := func(at string) bool { return !slices.Contains(now, at) }
-	return len(s.traced) < len(before) && !slices.ContainsFunc(s.traced, isMissing) && s.agrees(Unplaced, f)
+	return s.MayHaveMoved() && !slices.ContainsFunc(s.traced, isMissing) && s.agrees(Unplaced, f)
+}
+
+// MayHaveMoved reports whether the stored failure has a line that could not be followed through the edits.
+func (s Stored) MayHaveMoved() bool {
+	return len(s.traced) < len(IdentityOf(s.pkg, s.Failure).Positions())
 }
 
 // MayHaveFormerKey reports whether the stored failure may have another key now. Files of version 78240dc7 name a data

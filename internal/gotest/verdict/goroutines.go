@@ -33,6 +33,7 @@ type goroutine struct {
 	function, position string // of the innermost frame of the program
 	state              string // such as "chan receive"
 	stack              string
+	callers            []records.Frame // the frames below position
 }
 
 // goroutines returns the goroutines in a dump that run code of the program.
@@ -50,13 +51,50 @@ func (j judge) goroutines(dump string) []goroutine {
 			function: gotest.ShortFunction(innermost.Function), position: j.position(innermost),
 			state: stateOf(state[1], frames), stack: "goroutine " + strings.TrimSpace(stack),
 		}
+		g.callers = frames[slices.Index(frames, innermost)+1:]
 		if own := slices.IndexFunc(frames, j.inModule); own >= 0 && frames[own] != innermost && g.isTest() {
 			// Name the caller in the module, because different deadlocks may wait at the same line of a dependency.
 			g.state += " in " + g.function
 			g.function, g.position = gotest.ShortFunction(frames[own].Function), j.position(frames[own])
+			g.callers = frames[own+1:]
 		}
 		all = append(all, g)
 	}
+	return all
+}
+
+// A Call is a line of a function.
+type Call struct {
+	Function string `json:"function"`
+	Position string `json:"position"`
+}
+
+// A Waiter is a goroutine that cannot continue. Its callers are no part of the message, because they do not identify
+// the failure.
+type Waiter struct {
+	Call
+	State   string `json:"state"`
+	Callers []Call `json:"callers"` // those in the module, the innermost first
+}
+
+// waiters returns the goroutines of a dump that have callers in the module, equal ones only once. Those that wait for
+// a lock come first, because the others may just be idle.
+func (j judge) waiters(dump string) (all []Waiter) {
+	for _, g := range j.goroutines(dump) {
+		w := Waiter{Call: Call{g.function, g.position}, State: g.state}
+		for _, f := range g.callers {
+			if j.inModule(f) {
+				w.Callers = append(w.Callers, Call{gotest.ShortFunction(f.Function), j.position(f)})
+			}
+		}
+		isEqual := func(other Waiter) bool { return other.Call == w.Call && slices.Equal(other.Callers, w.Callers) }
+		if len(w.Callers) > 0 && len(all) < maxWaiting && !slices.ContainsFunc(all, isEqual) {
+			all = append(all, w)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Waiter) int {
+		return strings.Count(b.State, "Mutex") - strings.Count(a.State, "Mutex")
+	})
 	return all
 }
 

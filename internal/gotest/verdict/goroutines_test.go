@@ -1,11 +1,14 @@
 package verdict
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/gotest"
 )
 
 func TestASimulatedSocketDoesNotWaitOnACond(t *testing.T) {
@@ -20,4 +23,26 @@ func TestASimulatedSocketDoesNotWaitOnACond(t *testing.T) {
 		}
 		require.Equal(t, want, stateOf("sync.Cond.Wait", frames))
 	}
+}
+
+func TestWaitersHaveTheirCallersInTheModule(t *testing.T) {
+	need.Unix(t)
+	goroutine := func(state string, calls ...string) string {
+		text := "\ngoroutine 7 [" + state + "]:\n"
+		for _, call := range calls {
+			function, position, _ := strings.Cut(call, " ")
+			text += function + "()\n\t" + position + " +0x1\n"
+		}
+		return text
+	}
+	idle := goroutine("chan receive", "dep.Next /dep/d.go:3", "m.loop /m/a.go:30")
+	dump := goroutine("select", "m.alone /m/a.go:40") + idle + idle + goroutine("sync.Mutex.Lock",
+		"sync.Lock /go/src/sync/m.go:1", "m.count /m/a.go:5", "m.hook /m/a.go:9",
+		"dep.Do /dep/d.go:7", "m.end /m/a.go:12")
+	j := judge{pkg: gotest.Package{Module: "/m", Folder: "/m", Library: "/go/src"}}
+	waiters := j.waiters(dump)
+	require.Len(t, waiters, 2)
+	require.Equal(t, []Call{{"m.hook", "a.go:9"}, {"m.end", "a.go:12"}}, waiters[0].Callers)
+	require.Equal(t, []Call{{"m.loop", "a.go:30"}}, waiters[1].Callers)
+	require.NotContains(t, j.stacks(Deadlock, "", dump).Message, "hook", "the message identifies the failure")
 }

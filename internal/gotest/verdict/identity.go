@@ -15,7 +15,8 @@ import (
 type Identity struct {
 	Key     string // the kind of the failure, and its line
 	Subtest string // without random numbers
-	Form    string // the words of the message, without its values
+	Form    string // the words at the beginning of the message, without its values
+	Phrases string // the words of the whole message; see message.Vocabulary.Phrases
 	Waits   string // the sorted lines at which the goroutines of a deadlock or a leak wait, each once
 }
 
@@ -24,9 +25,10 @@ func IdentityOf(p gotest.Package, f *explore.Failure) Identity {
 	if hasOwnName(f) {
 		return Identity{Key: f.Key, Form: programForm(p, f)}
 	}
+	text := decidingText(f)
 	return Identity{
-		Key: f.Key, Subtest: withoutRandomNumbers(f.Subtest), Form: p.Vocabulary.Form(decidingText(f)),
-		Waits: strings.Join(waitsOf(f, waitPosition), " "),
+		Key: f.Key, Subtest: withoutRandomNumbers(f.Subtest), Form: p.Vocabulary.Form(text),
+		Phrases: p.Vocabulary.Phrases(text), Waits: strings.Join(waitsOf(f, waitPosition), " "),
 	}
 }
 
@@ -53,6 +55,12 @@ func Unplaced(p gotest.Package, f *explore.Failure) Identity {
 
 // Positions returns the lines that the identity names, each as FILE:LINE.
 func (id Identity) Positions() []string { return position.FindAllString(id.Key+" "+id.Waits, -1) }
+
+// WithoutPhrases returns the identity with only the beginning of its message.
+func (id Identity) WithoutPhrases() Identity {
+	id.Phrases = ""
+	return id
+}
 
 // Agrees is equality for identities of which one may not know all of its subtest, because it comes from an older
 // failure file or from the output of plain go test.

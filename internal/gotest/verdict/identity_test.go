@@ -41,6 +41,8 @@ func TestFailuresDifferInAllButTheirValues(t *testing.T) {
 	}{
 		"random names":     {check("", "key qzx is lost"), check("", "key w7ux is lost"), true},
 		"other words":      {check("", "key 1 is lost"), check("", "key 1 is refused"), false},
+		"words in a list":  {check("", "[key lost]"), check("", "[key refused]"), false},
+		"names in a list":  {check("", "[key qzx]"), check("", "[key wuxv]"), true},
 		"what follows":     {check("", "lost"), check("", "lost"+laterFailure+"refused"), true},
 		"rows":             {check("TestA/#01", ""), check("TestA/#02", ""), false},
 		"sizes":            {check("TestA/65536", ""), check("TestA/100000", ""), false},
@@ -102,5 +104,43 @@ func TestAStoredProgramCoversOnlyThoseWithItsOperations(t *testing.T) {
 		require.Equal(t, isCovered, stored.MayBe(CauseOf(fileOf(hang, program)), nil), program)
 		stored = StoredIn(gotest.Package{}, fileOf(race, "Put;Get"), false)
 		require.True(t, stored.Is(CauseOf(fileOf(race, program))), "a line identifies a data race")
+	}
+}
+
+func TestAReleasedFileStandsForAllMessagesWithItsFirstLines(t *testing.T) {
+	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:7", Message: "got [bob ann]"}}
+	loss := &explore.Failure{Key: "a_test.go:7", Message: "got [bob]"}
+	require.True(t, StoredIn(gotest.Package{}, file, false).Is(loss))
+	file.Config = settings.Config{WholeMessage: true}.AddTo(nil)
+	require.False(t, StoredIn(gotest.Package{}, file, false).MayBe(loss, nil))
+}
+
+func TestAStoredFailureFollowsCommentsAndRenamedVariables(t *testing.T) {
+	p := gotest.Package{Module: t.TempDir()}
+	write := func(body string) {
+		text := "package a\nfunc TestA(t *T) {\n" + strings.ReplaceAll(body, ";", "\n") + "\n}\n"
+		require.NoError(t, os.WriteFile(filepath.Join(p.Module, "a_test.go"), []byte(text), 0o600))
+	}
+	for _, c := range []struct {
+		before, after string
+		now, released int // the line of the first statement, as a present and a released file find it
+	}{
+		{`fail(t, "a//b", got)`, `;fail(t, "a//b", got) // see below`, 4, 4},
+		{`fail(t, got)`, `;;fail(t, /* the */ views)`, 5, 5},
+		{`is(t, a);is(t, b)`, `;is(t, c);is(t, b)`, 4, 3},
+		{`is(t, a);is(t, b)`, `;is(t, a) // why;is(t, b)`, 4, 4},
+		{`is(t, err);is(t, err)`, `;is(t, closeErr);is(t, err)`, 4, 3},
+		{`is(t, a);is(t, b)`, `;;is(t, b)`, 3, 5}, // Only a present file can tell a deletion from a new name.
+		{`is(t, a)`, `;isNot(t, a)`, 3, 3},
+	} {
+		write(c.before)
+		places := evidence.Places(p.Module, []string{"a_test.go:3"})
+		write(c.after)
+		for _, want := range []int{c.now, c.released} {
+			file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:3"}}
+			file.Config = settings.Config{Places: places}.AddTo(nil)
+			require.Equal(t, fmt.Sprint("a_test.go:", want), StoredIn(p, file, false).Key, "%v %v", c, places)
+			places[0].Similar = 0
+		}
 	}
 }

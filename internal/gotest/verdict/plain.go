@@ -46,9 +46,11 @@ const LeftMarker = "windtunnel: goroutines after the test:\n"
 // run in which the failure was found, or nil.
 func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []byte) bool {
 	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
-	want := IdentityOf(p, cause)
+	// Real time and real random numbers may change what a message lists, so only its beginning is compared.
+	want := IdentityOf(p, cause).WithoutPhrases()
 	isSame := func(f *explore.Failure) bool {
-		return f.Key == want.Key && (decidingText(cause) == "" || hasOwnName(cause) || IdentityOf(p, f).Agrees(want))
+		return f.Key == want.Key &&
+			(decidingText(cause) == "" || hasOwnName(cause) || IdentityOf(p, f).WithoutPhrases().Agrees(want))
 	}
 	if r.Passed {
 		_, left, _ := strings.Cut(output, LeftMarker)

@@ -42,6 +42,8 @@ type Details struct {
 	Accesses    [][]records.Frame   `json:"-"`
 	Stuck       []program.Goroutine `json:"-"` // what the hang or the leak of a Program has left
 	OutOfMemory bool                `json:"-"` // the process of a Program has crashed for that reason
+	// Waiters has the goroutines of a deadlock, or of a test that does not end, that have callers in the module.
+	Waiters []Waiter `json:"waiters,omitempty"`
 }
 
 // Skip is a test or subtest that has skipped itself.
@@ -122,6 +124,9 @@ func (j judge) describe(v *Verdict) {
 		return
 	}
 	v.Failure, v.formerKeys = j.processFailure()
+	if s := SymptomOf(v.Failure); s == Deadlock || s == OutOfSteps {
+		v.Waiters = j.waiters(j.log.Dump)
+	}
 	v.formerKeys = append(v.formerKeys, j.wrapperKeys()...)
 	released := j
 	released.released = true

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/screen"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/accept"
@@ -29,8 +30,12 @@ func (*AcceptCommand) Help() string {
 	return "It replays each file, and leaves it out if its failure is gone. " +
 		"It adds the others to accepted.yaml in the failure folder of their package, and copies a file that lies " +
 		"elsewhere. Commit both. A search still replays an accepted failure, but passes; verify and bisect leave " +
-		"its runs out. To take it back, remove its line.\n"
+		"its runs out. To take it back, remove its line.\n\n" + acceptLimit + "\n"
 }
+
+// acceptLimit says what accepting a failure costs.
+const acceptLimit = "A check with an accepted failure no longer guards against other values: a new bug passes " +
+	"if its message differs only in values, such as numbers. A search lists such messages below ACCEPTED."
 
 // Run executes the command.
 func (a *AcceptCommand) Run(c *console.Console) error {
@@ -51,6 +56,9 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 		if err := a.add(c, f); err != nil {
 			return err
 		}
+	}
+	if slices.ContainsFunc(all, func(f acceptCandidate) bool { return !f.IsGone }) {
+		c.Printf("%s\n", strings.Join(screen.Fold(acceptLimit, screen.Width(c.Writer())), "\n"))
 	}
 	if !a.All && slices.ContainsFunc(all, func(f acceptCandidate) bool { return f.IsGone }) {
 		return errors.New("a failure that does not occur was left out; if it occurs elsewhere, use --no-replay")
