@@ -74,6 +74,9 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 			return provoke.Trial{Took: verdict.Duration(r.Result)}, true
 		}
 		o.count(r, len(ran.Outcome.Unknown) == 0)
+		if r.Failure == nil && r.Aside != "" && r.Aside.Effect() == account.Caused { // see outlastsOldWait
+			return provoke.Trial{Fails: true, OldWait: true}, true
+		}
 		trial := provoke.Trial{Fails: r.Failure != nil, Took: verdict.Duration(r.Result)}
 		trial.Crashes = trial.Fails && run.IsFault(r.Failure) && !verdict.InTestCode(r.Failure)
 		if trial.Fails && s.isWanted(*r.Failure) {
@@ -169,7 +172,10 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 }
 
 // describeLimit says what the long delays have shown about a fix that they have not broken.
-func describeLimit(o challenged) string {
+func describeLimit(o challenged, wait OldWait) string {
+	if wait.Delay > 0 && (o.Needed == 0 || wait.Delay <= o.Needed) {
+		return wait.String()
+	}
 	if o.Needed > 0 {
 		return "only a delay of " + o.Delay() + " brings the failure back, which is more than a busy machine has"
 	}

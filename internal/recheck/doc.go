@@ -10,6 +10,7 @@
 //	simulation.go  runs a test of package simtest
 //	verify.go      searches until a fix is shown
 //	challenge.go   tries to break a fix by long delays
+//	waits.go       tells the old waits of a test from those of a fix
 //	race.go        searches a fix for data races
 //	confidence.go  how many runs that takes
 //	result.go      the result of a verification, and its text

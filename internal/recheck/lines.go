@@ -22,7 +22,8 @@ type tracker struct {
 	invariant bool // The failing line states an invariant or an assertion.
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
 	copies    map[settings.Line]settings.Copies
-	hashes    []string // see evidence.CheckHashes; none for a fault, and in files of earlier versions
+	hashes    []string       // see evidence.CheckHashes; none for a fault, and in files of earlier versions
+	aims      []settings.Aim // have the callers of the racing lines
 	// replacement is the line that the user has named in place of the checks that were removed or changed. locate
 	// adds its function and text.
 	replacement settings.Line
@@ -43,6 +44,7 @@ func linesOf(file explore.File) tracker {
 	if len(t.lines) > 0 && t.isCheck(t.lines[0]) {
 		t.copies = map[settings.Line]settings.Copies{t.lines[0]: settings.Read(file.Config).Copies}
 	}
+	t.aims = settings.Read(file.Config).Provocation.Aims
 	if !fault {
 		t.hashes = settings.Read(file.Config).CheckHashes
 	}
@@ -89,10 +91,25 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 		t.changed = checks
 	}
 	for _, m := range t.found {
-		path := filepath.Join(module, filepath.FromSlash(m.to.File))
-		watched = append(watched, probe.Line{Path: path, Number: m.to.Number})
+		l := t.toReach(m)
+		watched = append(watched, probe.Line{Path: filepath.Join(module, filepath.FromSlash(l.File)), Number: l.Number})
 	}
 	return watched
+}
+
+// toReach returns the line that the runs must reach for a line of the failure. That is the line itself, unless it has
+// raced in a call that the fix has removed from the product. Then it is the function that has had that call.
+func (t *tracker) toReach(m move) settings.Line {
+	for _, a := range t.aims {
+		if m.from.Role != settings.Racing || len(a.Stack) < 2 || a.Stack[0].String() != m.from.String() ||
+			gotest.IsTestFile(a.Stack[1].File) {
+			continue
+		}
+		if caller, ok := evidence.FormerCaller(t.module, a.Stack[1], gotest.Method(m.from.Function)); ok {
+			return caller
+		}
+	}
+	return m.to
 }
 
 // foundChecks returns the checks in test files at their present positions.
@@ -129,7 +146,7 @@ func (t *tracker) caveats(reached []bool) Caveats {
 	}
 	for i, m := range t.found {
 		if !reached[i] {
-			d.Unreached = append(d.Unreached, describeLine(m.to))
+			d.Unreached = append(d.Unreached, describeLine(t.toReach(m)))
 		}
 	}
 	return d

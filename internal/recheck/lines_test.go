@@ -93,3 +93,21 @@ func TestAVerdictNamesLeftGoroutines(t *testing.T) {
 	a := answerOf(search.Result{Tests: []search.Searchable{{Left: []string{"f at a.go:1"}}}}, nil, nil)
 	require.Contains(t, observed{search: a}.result().String(), "left behind in f at a.go:1")
 }
+
+func TestARacingLineThatTheProductNoLongerCallsNeedsNoRun(t *testing.T) {
+	for _, c := range []struct {
+		file, fix string
+		want      int
+	}{{"a.go", "inline()", 5}, {"a.go", "_ = changes()", 3}, {"a_test.go", "inline()", 3}} {
+		module := t.TempDir()
+		write := func(call string) {
+			text := "package a\nfunc changes() {\nmu.Lock()\n}\nfunc await() {\n" + call + "\n}\n"
+			require.NoError(t, os.WriteFile(filepath.Join(module, c.file), []byte(text), 0o600))
+		}
+		write("changes()")
+		stack := []settings.Anchor{evidence.AnchorAt(module, c.file, 3), evidence.AnchorAt(module, c.file, 6)}
+		lines := tracker{lines: []settings.Line{stack[0].Line}, aims: []settings.Aim{{Stack: stack}}}
+		write(c.fix)
+		require.Equal(t, c.want, lines.locate(module)[0].Number, c)
+	}
+}

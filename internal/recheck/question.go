@@ -37,7 +37,8 @@ type Question struct {
 	Parallel         int           // Parallel is the number of runs at a time, or 0 for one per core.
 	Replay           bool          // Replay begins with File. Otherwise the runs are independent of it.
 
-	isAimed bool // Aimed runs may follow the replay.
+	isAimed bool       // Aimed runs may follow the replay.
+	waits   *waitJudge // nil unless a fix is judged
 }
 
 // subject is a test that has been built.

@@ -45,6 +45,9 @@ type Result struct {
 	Aimed  Aimed         `json:"aimed,omitzero"`
 	// LongDelays describes the runs that have tried to break the fix. Runs does not count them.
 	LongDelays *provoke.Outlasted `json:"long_delays,omitempty"`
+	// OldWait is the limit of a fix whose test fails when a delay outlasts one of its unchanged waits. Before and
+	// Aimed.Before then leave out the estimated number of such runs.
+	OldWait OldWait `json:"old_wait,omitzero"`
 	// Account has all new runs, also those with long delays and with the race detector.
 	Account account.Account `json:"account,omitzero"`
 }
@@ -61,10 +64,12 @@ type observed struct {
 	before         settings.Rate
 	aimed          Aimed
 	long           challenged
+	waits          waitsSeen
 	race           Answer        // the answer of the search with the race detector
 	replay, search Answer        // The search includes the aimed runs.
 	took           time.Duration // The search has taken this long.
 	isVariant      bool          // The failure that was found only resembles the recorded failure.
+	isDiscounted   bool          // see discounted
 	isLoop         bool          // The runs are processes of plain go test, and there is no replay.
 	unrated        string        // why the loop has measured no rate without the fix
 }
@@ -81,9 +86,17 @@ func (o observed) result() Result {
 		r.LongDelays = &o.long.Outlasted
 	}
 	if all.Found != nil || all.Failed > 0 {
-		return o.withFailure(r, all)
+		r = o.withFailure(r, all)
+	} else {
+		r = o.withoutFailure(r, all)
 	}
-	return o.withoutFailure(r, all)
+	if r.Status == Fixed {
+		r.OldWait = o.waits.limit
+	} else if len(r.Failures) > 0 && o.waits.unknownAt != "" {
+		r.Advice = strings.TrimPrefix(r.Advice+"\n", "\n") + "the delay outlasts the wait at " + o.waits.unknownAt +
+			": if your fix has added or changed no wait, pass --before COMMIT, for a commit without the fix"
+	}
+	return r
 }
 
 // withFailure adds the verdict to a result whose replay or search has failed.
@@ -188,16 +201,21 @@ func (o observed) describeFix() string {
 		text += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
 	}
 	if o.long.Runs > 0 {
-		return text + "; " + describeLimit(o.long)
+		return text + "; " + describeLimit(o.long, o.waits.limit)
 	}
 	return text + "; no long delays were tried, so a sleep or a retry that only hides the bug may pass, too"
 }
 
 func (o observed) describeBefore() string {
-	if before := o.aimed.Before; o.demand().restsOnAim {
-		return fmt.Sprintf("%d of %s failed", before.Failed, textfmt.Plural(before.Runs, "aimed run"))
+	before, noun := o.before, "run"
+	if o.demand().restsOnAim {
+		before, noun = o.aimed.Before, "aimed run"
 	}
-	return fmt.Sprintf("%d of %s failed", o.before.Failed, textfmt.Plural(o.before.Runs, "run"))
+	text := fmt.Sprintf("%d of %s failed", before.Failed, textfmt.Plural(before.Runs, noun))
+	if o.isDiscounted {
+		return "about " + text + ", apart from those that only outlasted a wait of the test"
+	}
+	return text
 }
 
 // shortfall says what too few clean runs show, and how to get enough.
@@ -249,7 +267,7 @@ func (r Result) String() string {
 		}
 	}
 	if r.Advice != "" {
-		fmt.Fprintf(&b, "  %s\n", r.Advice)
+		fmt.Fprintf(&b, "  %s\n", strings.ReplaceAll(r.Advice, "\n", "\n  "))
 	}
 	if r.File != "" {
 		fmt.Fprintf(&b, "replay: %s\n", campaign.ReplayCommand(r.File))

@@ -22,7 +22,7 @@ var (
 // count against a fix. To be reported as the same failure, or to be accepted, a failure must have the same identity.
 func resembles(p gotest.Package, recorded, f explore.Failure) bool {
 	a, b := verdict.Unplaced(p, &recorded), verdict.Unplaced(p, &f)
-	a.Waits = b.Waits
+	a.Waits, a.Phrases = b.Waits, b.Phrases
 	equalWithout := func(part *regexp.Regexp) bool {
 		return part.ReplaceAllString(recorded.Key, "") == part.ReplaceAllString(f.Key, "")
 	}

@@ -33,12 +33,16 @@ type goTest struct {
 }
 
 func (s *session) searchConfig() search.Config {
-	return search.Config{
+	config := search.Config{
 		Suite: cmp.Or(typesearch.SuiteOf(s.File), races.SuiteOf(s.File)),
 		Tags:  s.Tags, With: s.With, Parallel: s.Parallel,
 		Accepts: func(f *explore.Failure) bool { return s.isAccepted(*f) },
 		Out:     io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
 	}
+	if s.waits != nil {
+		config.OutlastsOldWait = s.outlastsOldWait
+	}
+	return config
 }
 
 func openTest(ctx context.Context, s *session) (subject, error) {

@@ -43,7 +43,8 @@ type Verification struct {
 	// SearchRuns is the length of the search that has measured the rate. Before may be the sum of several.
 	SearchRuns int
 
-	isMeasured bool // Measure has set Before.
+	isMeasured bool              // Measure has set Before.
+	unfixed    evidence.Snapshot // the code that Measure has seen
 }
 
 // roundLength returns the number of runs of one search. A planned search finds less the longer it lasts, so the runs
@@ -68,6 +69,9 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 			textfmt.Plural(a.runs(), "run"))
 	}
 	v.Before, v.Seen, v.isMeasured = settings.Rate{Failed: a.Times, Runs: a.runs()}, a.Found, true
+	if s.pkg.Module != "" {
+		v.unfixed = snapshotOf(s.pkg)
+	}
 	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" { // a file of an earlier version
 		found := explore.FileFailure{Key: a.Found.Key, Invariant: a.Found.Invariant}
 		v.File.Config = settings.Config{Lines: evidence.Lines(found, s.module, "")}.AddTo(v.File.Config)
@@ -85,6 +89,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
 	lines := linesOf(v.File)
 	lines.replacement, v.isAimed = v.Check, settings.Read(v.File.Config).Provocation.IsKnown()
+	v.waits = &waitJudge{before: v.unfixed}
 	s, err := v.open(ctx, scratch, lines, false)
 	if err != nil {
 		return Result{}, cmp.Or(ctx.Err(), err)
@@ -108,6 +113,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	if e.result().Status == Fixed && ctx.Err() == nil {
 		e.race = v.searchDataRaces(ctx, s)
 	}
+	e.waits = v.waits.take()
 	e.isVariant = s.isVariant(e.replay.plus(e.search).Found)
 	result := e.result()
 	result.Seed = v.Seed
@@ -138,12 +144,25 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	// More runs cannot remove a caveat, so a caveat ends the search as a failure does.
 	isDone := func(a Answer) bool { return a.Found != nil || a.Orders > 0 || !e.replay.plus(a).Caveats.None() }
 	began := time.Now()
-	if d := e.demand(); d.aimed > 0 {
-		e.search = v.searchUntil(ctx, s, round{
-			seed: v.Seed + 1, runs: d.aimed, limit: v.For * 3 / 4, untilFound: true, planner: aims.Plan,
-			folder: filepath.Join(s.scratch, "aimed"),
-		}, isDone)
-		e.aimed.Runs = e.search.runs()
+	aim := func(seed uint64, folder string) {
+		runs, limit := e.demand().aimed-e.aimed.Runs, v.For*3/4-time.Since(began)
+		if runs > 0 && limit > 0 {
+			a := v.searchUntil(ctx, s, round{
+				seed: seed, runs: runs, limit: limit, untilFound: true, planner: aims.Plan,
+				folder: filepath.Join(s.scratch, folder),
+			}, isDone)
+			e.search, e.aimed.Runs = e.search.plus(a), e.aimed.Runs+a.runs()
+		}
+	}
+	discount := func(rate *settings.Rate, passed int) {
+		if lower := discounted(*rate, v.waits.take().runs, passed); lower != *rate && e.search.Found == nil {
+			*rate, e.isDiscounted = lower, true
+		}
+	}
+	v.waits.take()
+	if e.demand().aimed > 0 {
+		aim(v.Seed+1, "aimed")
+		discount(&e.aimed.Before, e.aimed.Runs)
 		// The code no longer has the operations at which the delays are aimed.
 		if e.search.OnTarget == 0 && e.search.Found == nil {
 			e.aimed.Before = settings.Rate{}
@@ -161,6 +180,10 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	}
 	// The long delays need few runs, so they do not wait for all fresh runs of a rare failure.
 	fresh(v.Seed, "search", min(e.demand().fresh, max(unratedRuns, v.roundLength())), time.Until(until))
+	discount(&e.before, e.freshRuns())
+	if isOpen() { // The lower rates may need more aimed runs.
+		aim(v.Seed+5, "aimed again")
+	}
 	e.took = time.Since(began)
 	if test, ok := s.subject.(goTest); ok && isOpen() {
 		var broken Answer
