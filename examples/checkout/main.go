@@ -10,6 +10,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 
 	"github.com/windtunnel/windtunnel/load"
@@ -40,5 +41,6 @@ func get(ctx context.Context, user *load.User, path string) error {
 	if answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("status %d", answer.StatusCode)
 	}
-	return nil
+	_, err = io.Copy(io.Discard, answer.Body) // a connection is reused only if its response was read
+	return err
 }
