@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"os/exec"
 	"slices"
 	"strings"
@@ -14,6 +16,8 @@ import (
 )
 
 const deployedSeed = 1
+
+var deployedDelays = overlay.Strategy{Every: 1000, Ranked: 16}
 
 // A search runs each test at least four times. This is one run of each, with faults and delays.
 func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
@@ -30,6 +34,29 @@ func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 		}
 		t.Logf("%v of virtual time, %d processes, %d faults", result.Virtual, result.Nodes, len(result.Faults))
 	})
+}
+
+const (
+	variedPlanTest = "TestAVariedPlan"
+	variedPlans    = 400
+)
+
+// Each night has other seeds. A failure prints its plan, which can be added to the written ones.
+func TestVariedPlansOnSimulatedMachines(t *testing.T) {
+	need.Full(t)
+	need.Compiler(t)
+	run, base := built(t, deployed, variedPlanTest), uint64(rand.Uint32())
+	for seed := base; seed < base+variedPlans; seed++ {
+		t.Run(fmt.Sprint(seed-base), func(t *testing.T) {
+			t.Parallel()
+			run := run
+			run.Chooser, run.Test.Seed, run.Test.DelaySeed = choice.NewSeeded(seed), seed, seed
+			run.Test.Strategy = deployedDelays
+			result, err := run.Start(t.Context())
+			require.NoError(t, err)
+			require.True(t, result.Passed, "seed %d: %s", seed, result.Output)
+		})
+	}
 }
 
 func TestNodesSeeEachOtherAsOnLinux(t *testing.T) {
@@ -60,7 +87,7 @@ func forEachTest(t *testing.T, folder string, f func(t *testing.T, run Run, name
 			t.Parallel()
 			run := all
 			run.Chooser, run.Test.Test = choice.NewSeeded(deployedSeed), "^"+name+"$"
-			run.Test.DelaySeed, run.Test.Strategy = deployedSeed, overlay.Strategy{Every: 1000, Ranked: 16}
+			run.Test.DelaySeed, run.Test.Strategy = deployedSeed, deployedDelays
 			f(t, run, name)
 		})
 	}

@@ -97,6 +97,11 @@ func toolRules() []importRule {
 			why: "a check that asks the product for the right answer shares its mistakes",
 		},
 		{
+			of:   []string{"internal/dev/e2e/deployed/oracle", "internal/dev/e2e/deployed/plan"},
+			only: []string{"internal/dev/e2e/deployed/plan"}, tests: []string{"internal/loadtest/jobfile"},
+			why: "the oracle knows only the manual",
+		},
+		{
 			of: []string{"core/..."}, never: []string{"github.com/anishathalye/porcupine"},
 			tests: []string{"github.com/anishathalye/porcupine"},
 			why:   "a checker judges a World from outside it",

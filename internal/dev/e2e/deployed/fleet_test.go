@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
@@ -17,7 +18,40 @@ import (
 const (
 	windtunnel = "../../../../cmd/windtunnel"
 	etcd       = "./testdata/etcd"
+	workload   = "./testdata/workload"
 )
+
+// The exit codes of a whole and of an incomplete result.
+const (
+	whole = exitcode.OK
+	lacks = exitcode.Incomplete
+)
+
+// lenient lets the exit code depend on what was lost only: a paused process sends and reports late.
+const lenient = "thresholds: {send_lag_p99: 1m, not_started: 100%, unwindowed: 100%}\n"
+
+// event happens to some machines.
+type event func(nodes ...*cluster.Node)
+
+func each(do func(*cluster.Node)) event {
+	return func(nodes ...*cluster.Node) {
+		for _, n := range nodes {
+			do(n)
+		}
+	}
+}
+
+var (
+	kill     = each((*cluster.Node).Kill)
+	powerOff = each((*cluster.Node).PowerOff)
+)
+
+func restarted(end event) event {
+	return func(nodes ...*cluster.Node) {
+		end(nodes...)
+		each(func(n *cluster.Node) { n.Wait(); n.Restart() })(nodes...)
+	}
+}
 
 // fleet is a control plane with a target. Each node has a machine of its name.
 type fleet struct {

@@ -1,0 +1,99 @@
+package oracle
+
+import (
+	"math"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+)
+
+// This file has the rules of "What happened to every planned request" in docs/load/results.md, and those about the
+// amount of load.
+
+func (j *judge) checkCounts() {
+	seen := map[[2]string]Request{}
+	for _, r := range j.Log {
+		key := [2]string{r.Step, r.Iteration}
+		first, isRepeated := seen[key]
+		j.check("no request is sent twice", !isRepeated, "%+v, and before it %+v", r, first)
+		seen[key] = r
+	}
+	if !j.hasEnded() {
+		return
+	}
+	r, successes := j.result, j.count(Request.succeeded)
+	j.check("the result has no more successes than the target", r.OK <= successes, "%d of %d", r.OK, successes)
+	j.check("requests add up", r.Requests == r.OK+r.Failed+r.Unknown+r.Interrupted, "%+v", r)
+	most := r.Requests
+	if n := len(r.Reconciliation); n > 0 {
+		sum, longest := r.Reconciliation[n-1], 0
+		for _, w := range j.Plan.Workflows {
+			longest = max(longest, w.Requests())
+		}
+		most += longest * (sum.RefusedSent + sum.UnknownAtMost + sum.Missing)
+	}
+	if r.Complete || !j.Plan.Has(func(w plan.Workflow) bool { return w.Users > 0 }) { // Lost users have no bound.
+		j.check("the result bounds what has arrived", len(j.Log) <= most,
+			"%d requests have arrived, and the result allows %d", len(j.Log), most)
+	}
+	if r.Complete && len(r.Lost) == 0 && !j.hasStalled() && !j.hasPool() {
+		j.check("a complete result has the target's errors",
+			r.OK >= successes-r.Interrupted && r.Failed+r.Unknown <= len(j.Log)-successes,
+			"the target has %d requests and %d errors, and the result %+v", len(j.Log), len(j.Log)-successes, r)
+	}
+}
+
+func (j *judge) checkThroughput() {
+	if len(j.Plan.Workflows) > 1 || j.result.State != "COMPLETED" || len(j.outages()) > 0 {
+		return
+	}
+	responses := j.count(func(r Request) bool { return r.succeeded() || r.Target == plan.Fails })
+	lasts := j.Plan.Workflows[0].Lasts
+	j.check("the throughput counts only responses", j.result.Throughput*(lasts-1) <= float64(responses),
+		"it is %.1f a second, and the target has responded %d times in %v s", j.result.Throughput, responses, lasts)
+}
+
+// checkPace requires that users keep their pauses, whatever the target responds. Each outage may start them anew.
+func (j *judge) checkPace() {
+	for i, w := range j.Plan.Workflows {
+		if w.Users == 0 || w.Pauses() == 0 || w.Lasts == 0 {
+			continue
+		}
+		n, most := j.iterations(i, 0, math.Inf(1)), float64(w.Users)*(w.Lasts/w.Pauses()+1+float64(len(j.Faults)))
+		j.check("users are no faster than their pauses", float64(n) <= most,
+			"those of %s have begun %d iterations, and have time for %.0f", plan.NameOf(i), n, most)
+	}
+}
+
+// checkLoad requires that the load of a run that has passed has reached the target.
+func (j *judge) checkLoad() {
+	planned, arrived := 0.0, 0
+	for i, w := range j.Plan.Workflows {
+		n := j.iterations(i, 0, math.Inf(1))
+		if w.Rate > 0 || w.Iterations > 0 {
+			planned, arrived = planned+float64(w.Rate)*w.Lasts+float64(w.Iterations), arrived+n
+			continue
+		}
+		busy := float64(n) * w.Pauses() // A user pauses, or waits for a response.
+		for _, r := range j.Log {
+			if r.Workflow == plan.NameOf(i) {
+				busy += r.Took + networkTime
+			}
+		}
+		share := busy / (float64(w.Users) * w.Lasts)
+		j.check("exit code 0 means that the users have run", share >= 0.9,
+			"those of %s have run for %.0f %% of their time", plan.NameOf(i), 100*share)
+	}
+	j.check("exit code 0 means that the load has arrived",
+		planned-float64(arrived) <= 0.01*max(planned, float64(len(j.Log))), "%d of %v iterations", arrived, planned)
+}
+
+// checkOrder checks the key `after`. A lost worker may still send when the next workflow has begun.
+func (j *judge) checkOrder() {
+	first := slices.IndexFunc(j.Log, func(r Request) bool { return r.Workflow == "b" })
+	if first < 0 || !j.Plan.Workflows[1].After || len(j.result.Lost) > 0 || !j.hasEnded() {
+		return
+	}
+	n := j.count(func(r Request) bool { return r.Workflow == "a" && r.At > j.Log[first].At })
+	j.check("a workflow waits for the one before it", n == 0, "%d requests of a follow the first of b", n)
+}

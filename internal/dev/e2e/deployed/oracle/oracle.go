@@ -1,0 +1,205 @@
+package oracle
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+)
+
+// Patience is how long the command may take: the longest load and its deadline, three outages, and a wait for workers.
+const Patience = 900
+
+// Evidence is what has been seen of a run.
+type Evidence struct {
+	Plan   plan.Plan
+	Log    []Request
+	Done   []Done
+	Faults []plan.Fault // those that have begun, with the times that they have lasted
+
+	Code        int // of `run`; -1 if a signal has ended it
+	Ended       float64
+	Result      []byte // results.json; nil if there is none
+	CompareCode int    // with Plan.Compare
+}
+
+// Request is a line of the target's log.
+type Request struct {
+	At, Took                  float64
+	Workflow, Step, Iteration string
+	Node                      string // that has sent it
+	Target                    plan.Behavior
+}
+
+func (r Request) succeeded() bool { return r.Target == plan.Healthy || r.Target == plan.Slow }
+
+// hasTime reports whether the request has a response time. A timeout counts with its length.
+func (r Request) hasTime() bool { return r.Target != plan.Drops && r.Target != plan.Crashes }
+
+// Done is an action of the user with its outcome.
+type Done struct {
+	plan.Action
+	Ended float64
+	Code  int
+}
+
+// Finding is a broken rule.
+type Finding struct{ Rule, Detail string }
+
+// result has the fields of results.json that the rules read.
+type result struct {
+	State                                               string
+	Complete                                            bool
+	ExitCode                                            int `json:"exit_code"`
+	Planned, Requests, OK, Failed, Unknown, Interrupted int
+	Throughput                                          float64
+	Lost                                                []struct{ Worker string }
+	Changes                                             []struct{ Action string }
+	Thresholds                                          []line
+	Reconciliation                                      []struct {
+		RefusedSent   int `json:"refused_sent"`
+		UnknownAtMost int `json:"unknown_at_most"`
+		Missing       int
+	}
+	HighestRate struct {
+		Rate, Low float64
+		Limit     string
+	} `json:"highest_rate"`
+}
+
+// line is a threshold in results.json.
+type line struct {
+	Name               string
+	Crossed, Undecided bool
+}
+
+type judge struct {
+	Evidence
+	result   result
+	findings []Finding
+}
+
+// Judge returns the rules that a run has broken.
+func Judge(e Evidence) []Finding {
+	j := &judge{Evidence: e}
+	if e.Result != nil {
+		err := json.Unmarshal(e.Result, &j.result)
+		j.check("results.json is JSON", err == nil, "%v", err)
+	}
+	j.checkEnd()
+	if e.Plan.FindRate { // The result is of one step of the search, and the log is of all.
+		j.checkHighestRate()
+		return j.findings
+	}
+	j.addRefused()
+	for _, check := range []func(){
+		j.checkCounts, j.checkThroughput, j.checkPass, j.checkFailure, j.checkLines, j.checkComparison,
+		j.checkPace, j.checkOutage, j.checkRecovery, j.checkStop, j.checkAbort, j.checkChanges, j.checkOrder,
+	} {
+		check()
+	}
+	return j.findings
+}
+
+// check records the first violation of a rule.
+func (j *judge) check(rule string, holds bool, format string, args ...any) {
+	if !holds && !slices.ContainsFunc(j.findings, func(f Finding) bool { return f.Rule == rule }) {
+		j.findings = append(j.findings, Finding{rule, fmt.Sprintf(format, args...)})
+	}
+}
+
+// addRefused completes the log of a target that has crashed by the requests that were due afterwards.
+func (j *judge) addRefused() {
+	crash, crashes := j.Plan.Crash()
+	if !crashes || len(j.Log) == 0 {
+		return
+	}
+	w, first := j.Plan.Workflows[0], j.Log[0]
+	j.Log = slices.Clip(j.Log)
+	for n := len(j.Log); n < int(float64(w.Rate)*w.Lasts); n++ {
+		if after := float64(n) / float64(w.Rate); after > crash.From-1 {
+			refused := first
+			refused.At, refused.Iteration, refused.Target = first.At+after, fmt.Sprint("refused ", n), plan.Crashes
+			j.Log = append(j.Log, refused)
+		}
+	}
+}
+
+func (j *judge) count(which func(Request) bool) (n int) {
+	for _, r := range j.Log {
+		if which(r) {
+			n++
+		}
+	}
+	return n
+}
+
+// iterations returns how many iterations of a workflow have begun between two times.
+func (j *judge) iterations(workflow int, from, until float64) int {
+	return j.count(func(r Request) bool { return r.Step == plan.NameOf(workflow)+"1" && r.At >= from && r.At < until })
+}
+
+// did returns the first action of some kinds that the user has taken while the command ran.
+func (j *judge) did(verbs ...plan.Verb) (_ Done, found bool) {
+	for _, d := range j.Done {
+		if slices.Contains(verbs, d.Do) && d.At < j.Ended {
+			return d, true
+		}
+	}
+	return Done{}, false
+}
+
+func (j *judge) stop() (_ Done, found bool) {
+	return j.did(plan.Interrupt, plan.Terminate, plan.Cancel)
+}
+
+func (j *judge) isChanged() bool {
+	_, found := j.did(plan.Pause, plan.SetRate)
+	return found
+}
+
+func (j *judge) hasEnded() bool {
+	return slices.Contains([]string{"COMPLETED", "PARTIAL", "FAILED", "TIMEOUT", "CANCELLED"}, j.result.State)
+}
+
+// recovered returns when the nodes have reconnected after a fault.
+func recovered(f plan.Fault) float64 {
+	switch f.Kind {
+	case plan.SlowDisk: // its last operation may just have begun
+		return f.End() + max(f.Lasts, 6)
+	case plan.BlackHole:
+		return f.End() + 12
+	default:
+		return f.End() + 6
+	}
+}
+
+// outages returns the faults, without wrong clocks and some other kinds.
+func (j *judge) outages(except ...plan.FaultKind) []plan.Fault {
+	return slices.DeleteFunc(slices.Clone(j.Faults), func(f plan.Fault) bool {
+		return f.Kind == plan.Clock || slices.Contains(except, f.Kind)
+	})
+}
+
+// isDisturbed reports whether an outage, other than of some kinds, touches a period.
+func (j *judge) isDisturbed(from, until float64, except ...plan.FaultKind) bool {
+	return slices.ContainsFunc(j.outages(except...), func(f plan.Fault) bool {
+		return f.At <= until && recovered(f) >= from
+	})
+}
+
+// sendsLoad reports whether a fault has hit a node that sends load.
+func (j *judge) sendsLoad(f plan.Fault) bool {
+	return j.Plan.Local || plan.RoleOf(f.Node) == plan.Worker
+}
+
+// hasStalled reports whether a load generator has stood still, so that its requests may have timed out.
+func (j *judge) hasStalled() bool {
+	return slices.ContainsFunc(j.Faults, func(f plan.Fault) bool { return f.Kind == plan.Stall && j.sendsLoad(f) })
+}
+
+// hasPool reports whether requests may wait for a connection, which the target does not see.
+func (j *judge) hasPool() bool {
+	return j.Plan.Has(func(w plan.Workflow) bool { return w.Connections > 0 })
+}

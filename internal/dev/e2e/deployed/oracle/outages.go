@@ -1,0 +1,76 @@
+package oracle
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+)
+
+// This file has the rules of docs/operating/outages.md, and of "When something fails" in docs/operating/cluster.md.
+
+// freeFor returns for how long a fault costs nothing, or a negative time if it always may.
+func (j *judge) freeFor(f plan.Fault) float64 {
+	role, free := plan.RoleOf(f.Node), 10.0
+	isOfLink := f.Kind == plan.Split || f.Kind == plan.Deaf || f.Kind == plan.Mute
+	switch {
+	case j.sendsLoad(f) && (f.EndsProcess() || f.Kind == plan.Stall), f.Kind == plan.SlowDisk,
+		role == plan.Gate && f.EndsProcess() && j.Plan.NoLedger, j.isChanged():
+		return -1
+	case role == plan.Gate, role == plan.Manager && isOfLink:
+		free = 25
+	case role == plan.User:
+		free = 20
+	}
+	if role != plan.User && j.Plan.Standby {
+		free -= 3
+	}
+	first := j.Plan.Workflows[0].Lasts
+	waits := j.Plan.Has(func(w plan.Workflow) bool { return w.After })
+	if f.At < 2 || waits && f.At < first+6 && f.End() > first-2 { // a workflow is being dispatched
+		return min(free, 5)
+	}
+	return free
+}
+
+func (j *judge) checkOutage() {
+	outages, r := j.outages(), j.result
+	_, isStopped := j.stop()
+	if len(outages) > 1 || len(outages) == 1 && outages[0].Lasts > j.freeFor(outages[0]) ||
+		isStopped && (len(j.Log) == 0 || j.Result == nil) { // A stop during the submission leaves no result.
+		return
+	}
+	rule, hasVerdict := "without faults there is a verdict", j.Code == 0 || j.Code == 1 || j.Code == cancelled
+	if len(outages) == 1 {
+		rule = "a short outage costs nothing"
+		for _, t := range r.Thresholds { // except for the time series, and for a rate after a late start
+			hasVerdict = hasVerdict || j.Code == 6 && (t.Name == "unwindowed" && t.Crossed || t.Undecided)
+		}
+	}
+	aborts := slices.ContainsFunc(j.Plan.Thresholds, func(t plan.Threshold) bool { return t.Abort })
+	isWhole := r.Complete && (r.State == "COMPLETED" || r.State == "CANCELLED" && (isStopped || aborts))
+	lacksValue := j.Code == 1 && j.Plan.Has(func(w plan.Workflow) bool { return w.NeedsValue })
+	j.check(rule, hasVerdict && len(r.Lost) == 0 && (isWhole || lacksValue), "the exit code is %d, with %+v", j.Code, r)
+}
+
+// checkRecovery requires that the rest of the first workflow runs when the nodes are back.
+func (j *judge) checkRecovery() {
+	const takeover = 18 // until another worker runs the load of a lost one
+	w, state := j.Plan.Workflows[0], j.result.State
+	if len(j.Done) > 0 || w.Rate == 0 || j.Plan.Degrade || j.hasPool() || len(j.Log) == 0 ||
+		state != "COMPLETED" && state != "PARTIAL" {
+		return
+	}
+	from, until := j.Log[0].At, j.Log[0].At+w.Lasts-1
+	for _, f := range j.Faults {
+		if f.At < 1 || f.Lasts > 16 && j.sendsLoad(f) { // A datacenter may be left out, or have no worker to take over.
+			return
+		}
+		if f.At < until {
+			from = max(from, f.At+takeover, recovered(f))
+		}
+	}
+	if n := j.iterations(0, from, until); until-from > 4 {
+		j.check("the full load returns after an outage", float64(n) >= 0.8*float64(w.Rate)*(until-from),
+			"%d iterations from %.1f to %.1f s", n, from, until)
+	}
+}

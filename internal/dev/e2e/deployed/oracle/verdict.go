@@ -1,0 +1,121 @@
+package oracle
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+)
+
+// This file has the rules of docs/reference/exit-codes.md: the codes 0 and 1 are statements about the target.
+
+const cancelled = 130
+
+func (j *judge) checkEnd() {
+	stop, isStopped := j.stop()
+	j.check("the command ends", j.Ended < Patience, "it was killed after %d s", Patience)
+	isDocumented := slices.Contains([]int{0, 1, 3, 4, 6, cancelled}, j.Code)
+	j.check("the exit code is documented", isDocumented || j.Code == -1 && (isStopped || j.Ended >= Patience),
+		"it is %d", j.Code)
+	if j.Result != nil || j.Code == 0 || j.Code == 1 {
+		j.check("results.json has the exit code", j.Result != nil && j.result.ExitCode == j.Code,
+			"it has %d, not %d", j.result.ExitCode, j.Code)
+	}
+	j.check("exit code 130 means that the user has cancelled", j.Code != cancelled || isStopped, "nobody has")
+	if stop.Do == plan.Cancel && stop.Code == 0 && j.hasEnded() {
+		j.check("a confirmed cancellation holds", j.result.State == "CANCELLED", "the job is %s", j.result.State)
+	}
+}
+
+func (j *judge) checkPass() {
+	if j.Code != 0 {
+		return
+	}
+	v := wholeRun()
+	v.lost = max(len(j.Log)-j.result.Requests, 0)
+	if !j.Plan.AcceptLost {
+		v.lost = min(v.lost, len(j.Log)/100)
+	}
+	for _, t := range j.Plan.Thresholds {
+		x := j.truthOf(t, v)
+		j.check("exit code 0 means that each threshold holds", x.canHold() && x.possible > 0, "%v", x)
+	}
+	if !j.isChanged() && !j.Plan.AcceptLost {
+		j.checkLoad()
+	}
+}
+
+func (j *judge) checkFailure() {
+	if j.Code != 1 {
+		return
+	}
+	_, measuredFrom := j.warmUpEnd()
+	isCrossed := len(j.Log) > 0 && j.count(func(r Request) bool { return r.At > measuredFrom && r.succeeded() }) == 0
+	var truths []truth
+	for _, t := range j.Plan.Thresholds {
+		x := j.truthOf(t, wholeRun())
+		isCrossed, truths = isCrossed || x.canBeCrossed() || j.mayHaveEndedEarly(t), append(truths, x)
+	}
+	j.check("exit code 1 means that a threshold is crossed", isCrossed, "the job is %s: %v", j.result.State, truths)
+}
+
+// checkLines judges each threshold that a complete result has decided, since one of them is enough for the exit code.
+func (j *judge) checkLines() {
+	if j.result.State != "COMPLETED" || !j.result.Complete {
+		return
+	}
+	lines := slices.Clone(j.result.Thresholds)
+	for _, t := range j.Plan.Thresholds { // The lines of one name are in the order of the job file.
+		name, _, _ := strings.Cut(t.String(), " ")
+		i := slices.IndexFunc(lines, func(l line) bool { return l.Name == name })
+		j.check("the result has each threshold", i >= 0, "it lacks %v", t)
+		if i < 0 {
+			continue
+		}
+		l, x := lines[i], j.truthOf(t, wholeRun())
+		isTrue := l.Crossed && x.canBeCrossed() || !l.Crossed && x.canHold()
+		j.check("each decided threshold is true", l.Undecided || isTrue, "the result has %+v, but %v", l, x)
+		lines = slices.Delete(lines, i, i+1)
+	}
+}
+
+// mayHaveEndedEarly reports whether a job has not completed, and a threshold can have been crossed at some time.
+func (j *judge) mayHaveEndedEarly(t plan.Threshold) bool {
+	if j.result.State == "COMPLETED" || len(j.Log) == 0 {
+		return false
+	}
+	for at := j.Log[0].At + abortDelay - 1; at < j.Ended; at += 0.25 {
+		if x := j.truthOf(t, view{until: at, settled: at - 1}); x.certain > 0 && x.canBeCrossed() {
+			return true
+		}
+	}
+	return false
+}
+
+// checkComparison judges `compare --fail-if` on the p95. The baseline is quick, and a slow response is far slower. A
+// request without a response may have any time.
+func (j *judge) checkComparison() {
+	if !j.Plan.Compare {
+		return
+	}
+	from, until := j.warmUpEnd()
+	isBad := func(r Request) bool { return r.Took >= plan.SlowTime || !r.hasTime() }
+	bad := j.count(func(r Request) bool { return r.At >= until && isBad(r) })
+	all := j.count(func(r Request) bool { return r.At >= from })
+	// A comparison needs confidence, so it may pass a share that is near 5 %.
+	j.check("compare passes only a target that is as fast as before", j.CompareCode != 0 || bad <= all/5,
+		"%d of %d requests were slow or had no response", bad, all)
+	isHealthy := j.count(func(r Request) bool { return r.Target != plan.Healthy }) == 0
+	j.check("compare passes a target that has not changed", j.CompareCode == 0 || !isHealthy,
+		"its exit code is %d", j.CompareCode)
+}
+
+// checkHighestRate judges `run --find-rate` against a target with a queue, which serves each rate up to its capacity.
+func (j *judge) checkHighestRate() {
+	found, capacity := j.result.HighestRate, j.Plan.Capacity/float64(j.Plan.Workflows[0].Requests())
+	j.check("the highest rate is one that the target can serve", found.Low <= 1.05*capacity,
+		"at least %.1f iterations a second are said to hold, and it can serve %.1f", found.Low, capacity)
+	j.check("the search finds the limit of the target",
+		j.Code == 0 && found.Limit == "target" && found.Rate >= capacity/2,
+		"it ends with exit code %d and %+v, and the target can serve %.1f iterations a second", j.Code, found, capacity)
+}

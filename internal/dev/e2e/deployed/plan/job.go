@@ -1,0 +1,87 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Job returns the job file. The path of each request is /WORKFLOW/STEP/ITERATION.
+func (p *Plan) Job(target string) string {
+	var b strings.Builder
+	line := func(isWanted bool, format string, args ...any) {
+		if isWanted {
+			fmt.Fprintf(&b, format+"\n", args...)
+		}
+	}
+	line(true, "name: plan\ntarget: %s", target)
+	line(!p.Local, "datacenters: [%s]", strings.Join(p.Datacenters(), ", "))
+	line(p.WarmUp > 0, "warm_up: %vs", p.WarmUp)
+	line(p.Degrade, "lost_workers: degrade")
+	line(p.AcceptLost, "accept_lost: true")
+	requires := len(p.Thresholds) > 0 && !p.FindRate
+	line(requires || p.Lenient, "thresholds:")
+	line(p.Lenient, "  send_lag_p99: 1m\n  not_started: 100%%\n  unwindowed: 100%%")
+	line(requires, "  require:")
+	for _, t := range p.Thresholds {
+		line(requires, "    - %q", t)
+	}
+	line(true, "workflows:")
+	for i, w := range p.Workflows {
+		line(true, "  - name: %s\n    cores: %d", NameOf(i), max(w.Cores, 1))
+		line(w.Rate > 0, "    rate: %d/s", w.Rate)
+		line(w.Users > 0, "    users: %d", w.Users)
+		line(w.Lasts > 0, "    duration: %vs", w.Lasts)
+		line(w.Iterations > 0, "    iterations: %d", w.Iterations)
+		line(w.Pause > 0, "    pause: %vs", w.Pause)
+		line(w.After, "    after: [a]")
+		line(w.Function, "    function: %s", NameOf(i))
+		line(i == 0 && p.Has(func(w Workflow) bool { return w.NeedsValue }), "    provide: {token: {json: /token}}")
+		line(!w.Function && len(w.Steps) == 0, "    http: %s", w.request(NameOf(i), 0))
+		line(len(w.Steps) > 0, "    steps:")
+		for n, pause := range w.Steps {
+			line(true, "      - {name: %s%d, pause: %vs, http: %s}", NameOf(i), n+1, pause, w.request(NameOf(i), n))
+		}
+		line(w.Function, "    http: {timeout: %vs}", Timeout*float64(w.Requests()))
+	}
+	return b.String()
+}
+
+func (w Workflow) request(name string, step int) string {
+	query, more := "", ""
+	if w.NeedsValue {
+		query = "?token=${a.token}"
+	}
+	if w.Connections > 0 {
+		more = fmt.Sprintf(", connections: %d", w.Connections)
+	}
+	return fmt.Sprintf(`{url: "/%[1]s/%[1]s%d/${counter}%s", timeout: %vs%s}`, name, step+1, query, Timeout, more)
+}
+
+// String returns the threshold as a job file has it.
+func (t Threshold) String() string {
+	text := t.Figure
+	switch {
+	case t.Step != "":
+		text += "{step:" + t.Step + "}"
+	case t.Datacenter != "":
+		text += "{datacenter:" + t.Datacenter + "}"
+	case t.Workflow != "":
+		text += "{" + t.Workflow + "}"
+	}
+	switch t.Figure {
+	case "error_rate":
+		text += fmt.Sprintf(" < %v%%", t.Limit)
+	case "errors":
+		text += fmt.Sprintf(" < %v", t.Limit)
+	case "rate":
+		text += fmt.Sprintf(" > %v/s", t.Limit)
+	case "requests":
+		text += fmt.Sprintf(" > %v", t.Limit)
+	default:
+		text += fmt.Sprintf(" < %vms", t.Limit)
+	}
+	if t.Abort {
+		text += " or abort"
+	}
+	return text
+}

@@ -1,0 +1,285 @@
+package deployed
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/oracle"
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+	"github.com/windtunnel/windtunnel/sim/cluster"
+)
+
+// stopWithin lets a gate without a ledger finish its job when it shuts down.
+const stopWithin = 90 * time.Second
+
+// player plays a plan, and gathers the evidence.
+type player struct {
+	*fleet
+	plan   plan.Plan
+	target *planTarget
+	over   chan struct{} // closed when nothing more can be learned
+
+	mu       sync.Mutex
+	began    time.Time // the time 0 of the plan
+	evidence oracle.Evidence
+
+	linking sync.Mutex
+	splits  []*cluster.Links
+}
+
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+
+// play plays a plan, and returns the evidence and what the command has printed.
+func play(f *fleet, p plan.Plan) (_ oracle.Evidence, output string) {
+	const lead = 2 * time.Second // for the nodes to connect, and for faults before the time 0
+	r := &player{fleet: f, plan: p, over: make(chan struct{}), evidence: oracle.Evidence{Plan: p}}
+	r.startNodes()
+	r.target = newPlanTarget(f.t, p.Nodes(), r.now)
+	user := r.nodes["user"]
+	user.Disk().WriteFile("/job.yaml", []byte(p.Job(planTargetURL)))
+	if p.Compare {
+		time.Sleep(lead)
+		output, code := user.Run(windtunnel, r.command("/baseline.json")...)
+		require.LessOrEqual(f.t, code, 1, output)
+	}
+	r.target.follow(p)
+	r.update(func(*oracle.Evidence) { r.began = time.Now().Add(2 * lead) })
+
+	var others sync.WaitGroup
+	for _, f := range p.Faults {
+		others.Go(func() { r.inject(f) })
+	}
+	others.Go(func() {
+		for _, a := range p.Actions {
+			r.act(a)
+		}
+	})
+	r.runCommand()
+	close(r.over)
+	others.Wait()
+
+	e := r.evidence
+	e.Log, output = r.target.requests(), user.Output()
+	e.Result, _ = user.Disk().ReadFile("/results.json")
+	if p.Compare {
+		var more string
+		more, e.CompareCode = user.Run(windtunnel, "compare", "/baseline.json", "/results.json",
+			"--fail-if=p95 > +200%")
+		output += more
+	}
+	r.shutDownAll()
+	return e, output
+}
+
+func (r *player) startNodes() {
+	for _, name := range r.plan.Nodes() {
+		dc, _, _ := strings.Cut(name, "-")
+		r.machine(name)
+		switch role := plan.RoleOf(name); {
+		case role == plan.Gate && r.plan.NoLedger:
+			r.startGate(name, "--stop-within", stopWithin.String())
+		case role == plan.Gate:
+			r.startGate(name, "--data", "/data")
+		case role == plan.Manager:
+			r.startManager(dc, name)
+			time.Sleep(200 * time.Millisecond) // The first one leads.
+		case role == plan.Worker && r.plan.Has(func(w plan.Workflow) bool { return w.Function }):
+			r.nodes[name].Start(workload, "-name", name, "-cores", "2", "-manager", strings.Join(r.managers[dc], ","))
+		case role == plan.Worker:
+			r.startWorker(dc, name, "--cores", "2")
+		}
+	}
+}
+
+func (r *player) command(out string) []string {
+	args := []string{"run", "/job.yaml", "--out", out}
+	if !r.plan.Local {
+		args = append(args, "--gate", r.gates[0])
+	}
+	if r.plan.FindRate {
+		var criteria []string
+		for _, t := range r.plan.Thresholds {
+			criteria = append(criteria, t.String())
+		}
+		args = append(args, "--find-rate", strings.Join(criteria, " and "))
+	}
+	return args
+}
+
+// runCommand runs `windtunnel run`. Unless that passes, it then waits for load that may return after the faults.
+func (r *player) runCommand() {
+	user := r.nodes["user"]
+	r.waitUntil(0)
+	user.Launch(windtunnel, r.command("/results.json")...)
+	limit := time.AfterFunc(seconds(oracle.Patience), user.Kill)
+	code := user.Wait()
+	limit.Stop()
+	ended := r.now()
+	r.update(func(e *oracle.Evidence) { e.Code, e.Ended = code, ended })
+	for time.Sleep(2 * time.Second); code != 0 && r.now() < 2*oracle.Patience; time.Sleep(2 * time.Second) {
+		quietFrom := r.plan.Calm() + 9
+		if log := r.target.requests(); len(log) > 0 {
+			quietFrom = max(quietFrom, log[len(log)-1].At+3)
+		}
+		if r.now() >= quietFrom {
+			break
+		}
+	}
+}
+
+// shutDownAll requires that the nodes that are left end in time.
+func (r *player) shutDownAll() {
+	r.Heal()
+	for _, name := range r.plan.Nodes() {
+		r.nodes[name].Resume()
+		r.nodes[name].Signal(syscall.SIGTERM)
+	}
+	began := time.Now()
+	for _, name := range r.plan.Nodes() {
+		r.nodes[name].Wait()
+	}
+	require.LessOrEqual(r.t, time.Since(began), stopWithin, "--stop-within")
+}
+
+func (r *player) update(change func(*oracle.Evidence)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.evidence)
+}
+
+func (r *player) now() float64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Since(r.began).Seconds()
+}
+
+// waitUntil waits for a time of the plan, and reports whether the run has not ended by then.
+func (r *player) waitUntil(at float64) bool {
+	select {
+	case <-time.After(seconds(min(at-r.now(), 3*oracle.Patience))):
+		return true
+	case <-r.over:
+		return false
+	}
+}
+
+// startTime is when the command has certainly been started.
+const startTime = 0.01
+
+// act sends the command a signal, or runs another command on a machine that no fault hits.
+func (r *player) act(a plan.Action) {
+	if !r.waitUntil(max(a.At, startTime)) {
+		return
+	}
+	user, done := r.nodes["user"], oracle.Done{Action: a}
+	done.At = r.now()
+	switch id := regexp.MustCompile(jobID).FindStringSubmatch(user.Output()); {
+	case a.Do == plan.Interrupt:
+		user.Signal(syscall.SIGINT)
+	case a.Do == plan.Terminate:
+		user.Signal(syscall.SIGTERM)
+	case id == nil:
+		return
+	case a.Do == plan.Cancel:
+		_, done.Code = r.launch("cancel", id[1]).end()
+	case a.Do == plan.SetRate:
+		_, done.Code = r.launch("set", id[1], "--workflow=a", fmt.Sprintf("--rate=%d/s", a.Rate)).end()
+	default:
+		_, done.Code = r.launch("set", id[1], "--"+string(a.Do)).end()
+	}
+	done.Ended = r.now()
+	r.update(func(e *oracle.Evidence) { e.Done = append(e.Done, done) })
+}
+
+func (r *player) inject(f plan.Fault) {
+	if f.Node == "user" && f.Kind == plan.Stall {
+		f.At = max(f.At, startTime)
+	}
+	if !r.waitUntil(f.At) {
+		return
+	}
+	end := r.begin(f)
+	if r.waitUntil(f.End()) {
+		end()
+		f.Lasts = math.Round(100*(r.now()-f.At)) / 100 // A shutdown may take longer.
+	}
+	r.update(func(e *oracle.Evidence) { e.Faults = append(e.Faults, f) })
+}
+
+// begin begins a fault, and returns the function that ends it.
+func (r *player) begin(f plan.Fault) (end func()) {
+	n, peers := r.nodes[f.Node], r.upstream(f.Node)
+	restart := func() { n.Wait(); n.Restart() }
+	switch f.Kind {
+	case plan.Kill:
+		n.Kill()
+		return restart
+	case plan.PowerCut:
+		n.PowerOff()
+		return func() { n.SetClock(seconds(f.Ahead)); restart() }
+	case plan.Shutdown:
+		n.Signal(syscall.SIGTERM)
+		return restart
+	case plan.Stall:
+		n.Pause()
+		return n.Resume
+	case plan.Split, plan.Mute:
+		return r.split(cluster.Links{From: []*cluster.Node{n}, To: peers, OneWay: f.Kind == plan.Mute})
+	case plan.Deaf:
+		return r.split(cluster.Links{From: peers, To: []*cluster.Node{n}, OneWay: true})
+	case plan.BlackHole:
+		r.BlackHole(n, peers...)
+	case plan.SlowDisk:
+		n.Disk().SetFaults(cluster.DiskFaults{Slow: seconds(f.Lasts)})
+		return func() { n.Disk().SetFaults(cluster.DiskFaults{}) }
+	case plan.FullDisk:
+		n.Disk().SetFaults(cluster.DiskFaults{Full: true})
+		return func() { n.Disk().SetFaults(cluster.DiskFaults{}) }
+	case plan.Clock:
+		n.SetClock(seconds(f.Ahead))
+	}
+	return func() {}
+}
+
+// upstream returns the other ends of the links that a fault of a node hits.
+func (r *player) upstream(node string) (peers []*cluster.Node) {
+	for _, name := range r.plan.Nodes() {
+		isPeer := plan.RoleOf(name) == plan.Gate
+		switch plan.RoleOf(node) {
+		case plan.Worker:
+			isPeer = plan.RoleOf(name) == plan.Manager
+		case plan.Gate:
+			isPeer = plan.RoleOf(name) == plan.Manager || plan.RoleOf(name) == plan.User
+		default:
+		}
+		if isPeer {
+			peers = append(peers, r.nodes[name])
+		}
+	}
+	return peers
+}
+
+// split splits links, and returns the function that heals them. Heal ends all splits, so that makes the others again.
+func (r *player) split(links cluster.Links) (heal func()) {
+	r.linking.Lock()
+	defer r.linking.Unlock()
+	r.Split(links)
+	r.splits = append(r.splits, &links)
+	return func() {
+		r.linking.Lock()
+		defer r.linking.Unlock()
+		r.Heal()
+		r.splits = slices.DeleteFunc(r.splits, func(l *cluster.Links) bool { return l == &links })
+		for _, other := range r.splits {
+			r.Split(*other)
+		}
+	}
+}

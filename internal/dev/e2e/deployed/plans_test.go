@@ -1,0 +1,99 @@
+package deployed
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/oracle"
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+)
+
+// Each file of plans has a test, so that they run in parallel.
+
+func TestPlansOfProcesses(t *testing.T) { playWritten(t, "processes") }
+func TestPlansOfOutages(t *testing.T)   { playWritten(t, "outages") }
+func TestPlansOfStops(t *testing.T)     { playWritten(t, "stops") }
+func TestPlansOfUsers(t *testing.T)     { playWritten(t, "users") }
+func TestPlansOfTargets(t *testing.T)   { playWritten(t, "targets") }
+func TestPlansOfCommands(t *testing.T)  { playWritten(t, "commands") }
+
+func playWritten(t *testing.T, file string) {
+	plans, err := plan.Read("testdata/plans/" + file + ".yaml")
+	require.NoError(t, err)
+	for _, p := range plans {
+		t.Run(p.Name, func(t *testing.T) { judgePlan(t, newFleet(t), p) })
+	}
+}
+
+// In a simulated run, math/rand follows the seed.
+func TestAVariedPlan(t *testing.T) {
+	f := newFleet(t)
+	plans, err := plan.Read("testdata/plans/*.yaml")
+	require.NoError(t, err)
+	random := rand.New(rand.NewPCG(rand.Uint64(), 0))
+	judgePlan(t, f, plans[random.IntN(len(plans))].Vary(random))
+}
+
+func judgePlan(t *testing.T, f *fleet, p plan.Plan) {
+	e, output := play(f, p)
+	defer func() {
+		if t.Failed() {
+			t.Logf("the plan:\n%v\nthe command has printed:\n%s", &p, output)
+		}
+	}()
+	for _, finding := range oracle.Judge(e) {
+		t.Errorf("broken: %s: %s", finding.Rule, finding.Detail)
+	}
+	if p.Expect != nil {
+		require.Equal(t, p.Expect.Code, e.Code, "the exit code")
+	}
+	if e.Result == nil {
+		return
+	}
+	rules, err := schema()
+	require.NoError(t, err)
+	r, err := rules.Parse(e.Result)
+	require.NoError(t, err)
+	if isTerminal(r.State) && r.Iterations == nil {
+		require.NoError(t, audit.AddsUp(r))
+	}
+	if p.Expect != nil {
+		checkExpectation(t, *p.Expect, r, uint64(len(e.Log)), output)
+	}
+}
+
+func checkExpectation(t *testing.T, want plan.Expectation, r *results.Document, received uint64, output string) {
+	for _, text := range want.Prints {
+		assert.Contains(t, output, text)
+	}
+	if want.State == "" {
+		return
+	}
+	assert.Equal(t, want.State, r.State)
+	assert.NoError(t, audit.Explains(r, received))
+	assert.ElementsMatch(t, want.Lost, lostWorkers(r))
+	for _, l := range r.Lost {
+		assert.NotEmpty(t, l.Next, "nobody has run the remainder: %+v", l)
+	}
+	if want.Code == whole && len(want.Lost) == 0 {
+		handovers := float64(len(r.Lost)) // Each takes milliseconds, in which a request may be due.
+		assert.InDelta(t, r.Planned, r.Requests, handovers)
+		assert.Equal(t, received, r.Requests)
+	}
+}
+
+// lostWorkers leaves out those that have handed over their load.
+func lostWorkers(r *results.Document) (workers []string) {
+	for _, l := range r.Lost {
+		if !strings.Contains(l.Why, "it was asked to stop") {
+			workers = append(workers, l.Worker)
+		}
+	}
+	return workers
+}
