@@ -138,7 +138,7 @@ func TestAConditionAbortsTheJobAfterItsTime(t *testing.T) {
 	e := Ending{Result: r, Course: courseOf(4), Aborted: crossed}
 	e.Judge(at)
 	require.Equal(t, exitcode.Failed, e.ExitCode(), "not cancelled by the user")
-	require.Contains(t, e.Summary(false), "✗ error_rate < 5%  10%    (5 points above)")
+	require.Contains(t, e.printed(false), "✗ error_rate < 5%  10%    (5 points above)")
 	e.Thresholds = append(e.Thresholds, results.Threshold{Name: sendLag, Crossed: true})
 	require.Equal(t, exitcode.Failed, e.ExitCode(), "no stall has touched the failed requests")
 }
@@ -151,7 +151,7 @@ func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {
 	n.BytesSent, n.BytesReceived, n.Connected, n.Reused = 999, 12_345_678, 3, 93
 	withRequests(r)
 	e := Ending{Result: r}
-	text := e.Summary(false)
+	text := e.printed(false)
 	require.Contains(t, text, "  data             sent 999 B, received 12.3 MB\n")
 	require.Contains(t, text, "  connections      3 new, reused for 93 requests\n")
 	require.Regexp(t, `(?m)^    pay +4 +3 +1 +0 +1\.00s +1\.00s`, text)

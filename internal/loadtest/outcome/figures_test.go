@@ -79,7 +79,7 @@ func TestARequestInNoWindowNeverHelpsAPass(t *testing.T) {
 		for i, want := range []int{c.exact, c.bounded} {
 			e := withHole(i == 0)
 			e.Judge(conditions(t, 2*time.Second, c.text))
-			require.Equal(t, want, e.ExitCode(), e.Summary(false))
+			require.Equal(t, want, e.ExitCode(), e.printed(false))
 		}
 	}
 }
@@ -87,10 +87,10 @@ func TestARequestInNoWindowNeverHelpsAPass(t *testing.T) {
 func TestAnUndecidedThresholdShowsItsRangeAndCause(t *testing.T) {
 	e := withHole(false)
 	e.Judge(conditions(t, 2*time.Second, "errors < 1"))
-	require.Contains(t, e.Summary(false), "? errors < 1  0 to 10  (undecided: late results)\n")
+	require.Contains(t, e.printed(false), "? errors < 1  0 to 10  (undecided: late results)\n")
 	last := e.Document().Thresholds[len(e.Thresholds)-1]
 	require.Equal(t, []any{results.RangeOf(0, 10), causeLate}, []any{last.Range, last.Cause})
-	require.Contains(t, e.Summary(false), "no verdict: requests are counted, but it is not known when they were sent")
+	require.Contains(t, e.printed(false), "no verdict: requests are counted, but it is not known when they were sent")
 	require.InDelta(t, 10, e.Document().Throughput, 0.01, "with the responses in no window")
 }
 
@@ -123,7 +123,7 @@ func TestWithoutAFinalResultThresholdsCountWhatWasReported(t *testing.T) {
 		set := conditions(t, 0, text)
 		set.WorkerLost = 0.01
 		e.Judge(set)
-		require.Contains(t, strings.Join(strings.Fields(e.Summary(false)), " "), want)
+		require.Contains(t, strings.Join(strings.Fields(e.printed(false)), " "), want)
 		if strings.HasPrefix(want, "✗") {
 			code = exitcode.Failed
 		}
@@ -174,7 +174,7 @@ func TestAnAbortIsNotRefutedByAResultThatMayBeOlder(t *testing.T) {
 		e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 20% or abort")
 		e.Result.State, e.Aborted, e.ByInterim = state, new(abortedByErrors(thresholds)), true
 		e.Judge(thresholds)
-		require.Contains(t, e.Summary(false), want)
+		require.Contains(t, e.printed(false), want)
 		require.Equal(t, map[bool]int{false: exitcode.Incomplete, true: exitcode.Unreliable}[state.Terminal()],
 			e.ExitCode())
 	}
@@ -189,7 +189,7 @@ func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	require.Equal(t, exitcode.Incomplete, e.ExitCode())
 	e.Result.Incident.Events = []incident.Event{{Kind: incident.GateReplaced}}
 	require.Equal(t, exitcode.Incomplete, e.ExitCode())
-	require.Contains(t, e.Summary(false), "because of the cluster (gate replaced)")
+	require.Contains(t, e.printed(false), "because of the cluster (gate replaced)")
 }
 
 func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
@@ -198,7 +198,7 @@ func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
 	e.Result.Books.Sum.Applied.NotSent[stats.Cancelled] = 100
 	e.Judge(conditions(t, 2*time.Second, "requests > 500"))
 	require.Equal(t, exitcode.Incomplete, e.ExitCode())
-	require.Contains(t, e.Summary(false), "the cluster has stopped the load early")
+	require.Contains(t, e.printed(false), "the cluster has stopped the load early")
 	e.Result.Workflows[0].State = protocol.EndFailed
 	require.Equal(t, exitcode.Failed, e.ExitCode())
 
@@ -214,6 +214,6 @@ func TestTheResultNamesAWrongClock(t *testing.T) {
 	e.Result.Clocks = slices.Grow(e.Result.Clocks, 1)[:1] // The type of an element is internal to core.
 	clock := &e.Result.Clocks[0]
 	clock.Worker, clock.Datacenter, clock.Ahead = "w2", "dc-a", -8*time.Second
-	require.Contains(t, e.Summary(false), "the clock of worker w2 in dc-a is 8s behind the gate's")
+	require.Contains(t, e.printed(false), "the clock of worker w2 in dc-a is 8s behind the gate's")
 	require.InDelta(t, -8000, e.Document().Clocks[0].AheadMS, 0)
 }

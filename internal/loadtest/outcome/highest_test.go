@@ -43,7 +43,7 @@ func TestASearchStatesItsAnswerFirst(t *testing.T) {
 		},
 	} {
 		e := Ending{Result: &protocol.JobResult{Name: "shop", State: protocol.JobCompleted}, Highest: &c.found}
-		text := e.Summary(false)
+		text := e.printed(false)
 		require.Equal(t, c.want, text[:min(len(text), len(c.want))])
 		require.Equal(t, c.code, e.ExitCode())
 		require.Equal(t, &c.found, e.Document().HighestRate)

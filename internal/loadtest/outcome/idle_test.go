@@ -112,7 +112,7 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 			want = exitcode.Unreliable
 		}
 		e.Judge(conditions(t, c.job.warmUp, "rate > 9/s"))
-		require.Equal(t, want, e.ExitCode(), "%s\n%s", name, e.Summary(false))
+		require.Equal(t, want, e.ExitCode(), "%s\n%s", name, e.printed(false))
 		require.InDelta(t, c.want, e.Document().Measured.Rate, 0.01, name)
 		require.InDelta(t, c.want, e.Document().Measured.Throughput, 0.01, name)
 	}
@@ -145,11 +145,11 @@ func TestARateThatALateStartHasLoweredHasNoVerdict(t *testing.T) {
 	} {
 		e := sequence{seconds: withOutage, side: true}.run()
 		e.Judge(conditions(t, 0, text))
-		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.Summary(false))
+		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.printed(false))
 	}
 	for text, want := range map[string]int{"rate > 95%": exitcode.Unreliable, "rate > 21/s": exitcode.Failed} {
 		e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", independent: true}.run()
 		e.Judge(conditions(t, 0, text))
-		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.Summary(false))
+		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.printed(false))
 	}
 }

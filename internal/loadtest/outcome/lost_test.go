@@ -74,13 +74,13 @@ func TestLostLoadIsWeighedAgainstThePartOfAThreshold(t *testing.T) {
 				conditionOn(t, "p95 < 1s", threshold.Part{}, threshold.Tagged{Workflow: name, Steps: []string{name}}),
 			} {
 				e := withLoss(loss, true)
-				require.Equal(t, want, judgeLoss(t, e, c, 0.01), "%+v\n%s", c, e.Summary(false))
+				require.Equal(t, want, judgeLoss(t, e, c, 0.01), "%+v\n%s", c, e.printed(false))
 			}
 		}
 	}
 	e := withLoss(cutOff, false)
 	judgeLoss(t, e, conditionOn(t, "p95 < 1s", threshold.Part{Workflow: "pay"}), 0.01)
-	require.Contains(t, e.Summary(false), "? p95 < 1s  1.00ms or more  (undecided: lost load)")
+	require.Contains(t, e.printed(false), "? p95 < 1s  1.00ms or more  (undecided: lost load)")
 	require.Contains(t, e.VerdictLine(), "has lost too much of its load (worker_lost is 33.33% (5 of 15), limit 1%)")
 }
 
@@ -132,12 +132,17 @@ func TestTheOutcomesOfRefusedRequestsCount(t *testing.T) {
 		e := withLoss(stats.Line{Refused: stats.Counts{OK: 8, Failed: 1, Unknown: 1}}, false)
 		e.WarmUp, e.Result.Measured.WarmUp = c.warmUp, c.warmUp
 		got := judgeLoss(t, e, conditionOn(t, c.text, threshold.Part{Workflow: c.workflow}), 1)
-		require.Equal(t, c.want, got, "%+v\n%s", c, e.Summary(false))
+		require.Equal(t, c.want, got, "%+v\n%s", c, e.printed(false))
 	}
 	e := withLoss(stats.Line{Refused: stats.Counts{Failed: 7}}, false)
 	e.Result.AcceptLost = true // It accepts unknown outcomes, and these are known.
 	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
 	require.Contains(t, e.VerdictLine(), "reported too late count, too (errors is 7,")
+}
+
+func TestRefusedRequestsAreLostLoad(t *testing.T) {
+	e := withLoss(stats.Line{Refused: stats.Counts{OK: 100}}, false)
+	require.Equal(t, exitcode.Incomplete, judgedBy(t, e).ExitCode())
 }
 
 func TestTimeoutsOfALostWorkerFailNoTarget(t *testing.T) {
@@ -175,7 +180,7 @@ func TestThePlanOfTheWarmUpDoesNotDiluteLostLoad(t *testing.T) {
 			l.Applied.OK, l.Planned = l.Applied.OK+5000, l.Planned+5000
 		}
 		e.Result.Planned += 5000
-		require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, c, 0.01), e.Summary(false))
-		require.Regexp(t, `worker_lost is \S+ \(30 of (40|2040)\)`, e.Summary(false))
+		require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, c, 0.01), e.printed(false))
+		require.Regexp(t, `worker_lost is \S+ \(30 of (40|2040)\)`, e.printed(false))
 	}
 }

@@ -75,11 +75,11 @@ func TestReportsShowTheFiguresOfTheThresholds(t *testing.T) {
 			s.End, s.Outcome, s.Status = s.End.Add(5*time.Second), stats.Failed, 503
 		}
 	}), "p95 < 400ms", "errors < 1", "rate < 102/s", "rate > 100/s")
-	require.Equal(t, exitcode.OK, e.ExitCode(), e.Summary(false))
+	require.Equal(t, exitcode.OK, e.ExitCode(), e.printed(false))
 	for _, text := range []string{
 		"The warm-up of 2s is left out: 202 requests, of which 202 failed.", "808 of 808 planned, 101/s", "p95 10ms",
 	} {
-		require.Contains(t, e.Summary(false), text)
+		require.Contains(t, e.printed(false), text)
 	}
 	d := e.Document()
 	require.InEpsilon(t, 5010, *d.Latency.P95, 0.01, "the released fields keep their meaning")
@@ -95,7 +95,7 @@ func TestRefusedConnectionsKeepNoLimitForResponseTimes(t *testing.T) {
 		}
 	}), "p50 < 5ms")
 	require.Equal(t, exitcode.Failed, e.ExitCode())
-	require.Contains(t, e.Summary(false), "Response times leave out 800 requests")
+	require.Contains(t, e.printed(false), "Response times leave out 800 requests")
 }
 
 func TestAStalledWorkerFailsNoTarget(t *testing.T) {

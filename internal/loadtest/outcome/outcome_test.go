@@ -45,6 +45,9 @@ func result(state protocol.JobState) *protocol.JobResult {
 	return r
 }
 
+// printed returns what a command prints at the end of a job.
+func (e *Ending) printed(verbose bool) string { return e.Summary(verbose) + e.VerdictLine() }
+
 // unbalanced returns a result whose worker was lost and has not answered.
 func unbalanced(state protocol.JobState) *protocol.JobResult {
 	r := result(state)
@@ -182,15 +185,15 @@ func TestTheSummaryOfARun(t *testing.T) {
   generator delay  p50 0.01ms  p90 0.01ms  p95 0.01ms  p99 0.01ms  max 0.01ms
 
 passed: 6.25% of the requests failed (6 of 96), but no threshold limits the job's errors
-`, e.Summary(false))
-	require.Contains(t, e.Summary(true), "revision 1")
+`, e.printed(false))
+	require.Contains(t, e.printed(true), "revision 1")
 }
 
 func TestASummaryWithoutRequestsHasNoResponseTimes(t *testing.T) {
 	r := result(protocol.JobFailed)
 	r.Books.Sum.Applied, r.Books.Sum.NotRun, r.Measures, r.Causes = stats.Counts{}, 100, stats.Measures{}, nil
 	e := Ending{Result: r}
-	text := e.Summary(false)
+	text := e.printed(false)
 	require.NotContains(t, text, "response time")
 	require.NotContains(t, text, "p50")
 	require.Contains(t, text, "100 x never started")
@@ -207,7 +210,7 @@ func TestTheSummaryNamesWhatIsMissing(t *testing.T) {
 		Name: "failed", Limit: "1%", Seen: "6% (6 of 100)", Crossed: true, Meaning: "too many",
 	}}
 	e := Ending{Result: r, Thresholds: thresholds}
-	text := e.Summary(false)
+	text := e.printed(false)
 	for _, line := range []string{
 		"quickstart PARTIAL after 10.0s, with an incomplete result (job j1)\n",
 		"  no whole result of wf from datacenter dc-b in time\n",
@@ -219,13 +222,13 @@ func TestTheSummaryNamesWhatIsMissing(t *testing.T) {
 		require.Contains(t, text, line)
 	}
 	r.Lost[0].Answered, r.Lost[0].Refused, r.Lost[0].Next = true, stats.Counts{OK: 3}, "w3"
-	require.Contains(t, e.Summary(false), "it sent 3 more requests than are counted; w3 took over\n")
+	require.Contains(t, e.printed(false), "it sent 3 more requests than are counted; w3 took over\n")
 	withSteps := *r
 	withSteps.Workflows = []protocol.WorkflowResult{{Workflow: r.Lost[0].Stream.Workflow, Requests: &stats.Requests{}}}
-	require.Contains(t, (&Ending{Result: &withSteps}).Summary(false), "it sent 3 more iterations than are counted")
+	require.Contains(t, (&Ending{Result: &withSteps}).printed(false), "it sent 3 more iterations than are counted")
 	r.Lost[0].Refused = stats.Counts{}
-	require.Contains(t, e.Summary(false), "all that it sent is counted; w3 took over\n")
-	require.Contains(t, e.Summary(true), "counted through entry 7")
+	require.Contains(t, e.printed(false), "all that it sent is counted; w3 took over\n")
+	require.Contains(t, e.printed(true), "counted through entry 7")
 }
 
 // What workers counted as lost and what no worker ran are shown as one number everywhere.
@@ -247,7 +250,7 @@ func TestLostLoadIsOneNumber(t *testing.T) {
 	require.Equal(t, 10.0, sum["worker_lost"])
 	require.Equal(t, 4.0, sum["not_sent"], "the rest")
 	require.Contains(t, d.Thresholds[4].Seen, "(10 of 110)")
-	require.Contains(t, e.Summary(false), "10 x the worker was lost")
+	require.Contains(t, e.printed(false), "10 x the worker was lost")
 }
 
 func TestTheFileHasWhatTheSummarySays(t *testing.T) {
@@ -313,7 +316,7 @@ func TestTheSummaryHasEveryWorkflow(t *testing.T) {
 		Datacenter: "dc-b", State: protocol.EndStopped, Error: "stopped", Totals: stats.Counts{OK: 1},
 	})
 	e := Ending{Result: r, Status: skipping()}
-	require.Contains(t, e.Summary(false), `
+	require.Contains(t, e.printed(false), `
   workflow   state      sent  ok  failed  no response  p50   p99
   wf         COMPLETED  96    90  6       0            48ms  96ms  4 x connection refused, 2 x status 503
     in dc-a  COMPLETED  96    90  6       0                        4 x connection refused, 2 x status 503
@@ -324,7 +327,7 @@ func TestTheSummaryHasEveryWorkflow(t *testing.T) {
 `)
 	wf.State = protocol.EndCancelled
 	e.Status = protocol.JobStatus{}
-	require.Contains(t, e.Summary(false), "  wf         CANCELLED", "as the result has it")
+	require.Contains(t, e.printed(false), "  wf         CANCELLED", "as the result has it")
 }
 
 func TestAStatusSaysWhatIsWaitedForAndWhatIsLost(t *testing.T) {

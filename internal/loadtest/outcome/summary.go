@@ -39,11 +39,9 @@ type Ending struct {
 	cut          *cut // nil unless Result has only the measured requests: see measuredPart
 }
 
-// Summary returns the result as text, which ends with the verdict.
-func (e *Ending) Summary(verbose bool) string { return e.Figures(verbose) + e.VerdictLine() }
-
-// Figures returns the summary without its verdict. It is short if everything went well; verbose adds the internals.
-func (e *Ending) Figures(verbose bool) string {
+// Summary returns the result as text, without VerdictLine. It is short if everything went well; verbose adds the
+// internals.
+func (e *Ending) Summary(verbose bool) string {
 	var b strings.Builder
 	if e.Highest != nil {
 		e.highest(&b)

@@ -44,7 +44,7 @@ func TestAStallHidesNoBrokenTarget(t *testing.T) {
 		{never, fast, "p95 < 400ms", exitcode.Unreliable},
 	} {
 		e := judgedBy(t, withStall(c.failing, c.took), c.text)
-		require.Equal(t, c.want, e.ExitCode(), e.Summary(false))
+		require.Equal(t, c.want, e.ExitCode(), e.printed(false))
 		set := conditions(t, e.WarmUp, c.text+" or abort after 1s")
 		set.SendLagP99 = 100 * time.Millisecond
 		require.Equal(t, c.want == exitcode.Failed, Violated(set, e.Course, e.Result.Measured) != nil, "%+v", c)
@@ -60,7 +60,7 @@ func TestAStallInFlightExcusesOnlyTimeouts(t *testing.T) {
 			}
 		})
 		e.Result.Measured.Parts[0].Tally.Measures.Stalls.Add(200 * time.Millisecond)
-		require.Equal(t, want, judgedBy(t, e, "errors < 1").ExitCode(), e.Summary(false))
+		require.Equal(t, want, judgedBy(t, e, "errors < 1").ExitCode(), e.printed(false))
 	}
 }
 
@@ -70,7 +70,7 @@ func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
 		r := e.Result
 		r.Books.Lines = []stats.Line{{Workflow: "wf", Planned: 3000, WorkerLost: 1900, Unknown: 100}}
 		r.Books.Sum.WorkerLost, r.Books.Sum.Unknown, r.Planned = 1900, 100, 3010
-		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.Summary(false))
+		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.printed(false))
 		if failing == 1 {
 			require.Equal(t, "\nfailed: no request succeeded\n", judgedBy(t, e).VerdictLine())
 		}
@@ -86,7 +86,7 @@ func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 				s.Outcome, s.Status = stats.Interrupted, 0
 			}
 		}), "error_rate < 0.1%")
-		require.Equal(t, want, e.ExitCode(), e.Summary(false))
+		require.Equal(t, want, e.ExitCode(), e.printed(false))
 		require.Greater(t, e.Thresholds[len(e.Thresholds)-1].Range.Top(), 0.001, "the range also has tolerated loss")
 	}
 }
@@ -102,7 +102,7 @@ func TestAWorkflowThatLacksAValueFailsTheTarget(t *testing.T) {
 	}
 	require.Equal(t, exitcode.Failed, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))
 	require.Contains(t, e.VerdictLine(), "workflow cart did not start")
-	require.NotContains(t, e.Summary(false), "lost")
+	require.NotContains(t, e.printed(false), "lost")
 	r.Lost = []protocol.LostStream{{Worker: "w"}}
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))
 }
@@ -128,6 +128,6 @@ func TestALateWorkerFailsNoRate(t *testing.T) {
 		e.Result.Measured.Parts[0].Last, e.Result.Measured.Parts[1].First = 18, 19
 		e.Course.Callbacks().Final(*e.Result)
 		e.Judge(conditions(t, 0, "rate > 8/s"))
-		require.Equal(t, want, e.ExitCode(), e.Summary(false))
+		require.Equal(t, want, e.ExitCode(), e.printed(false))
 	}
 }

@@ -46,10 +46,10 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 		"a long stall":  {wf: stall(11_000), text: "p50 < 1s", want: exitcode.Unreliable},
 	} {
 		e := judgedBy(t, withUsers(c.wf, c.pay, func(string, *load.Sample) {}), c.text)
-		require.Equal(t, c.want, e.ExitCode(), "%s\n%s", name, e.Summary(false))
+		require.Equal(t, c.want, e.ExitCode(), "%s\n%s", name, e.printed(false))
 	}
 	e := judgedBy(t, withUsers(stats.Line{UserTimeLost: 500_000}, stats.Line{}, func(string, *load.Sample) {}))
-	require.Contains(t, e.Summary(false), "users not run    500.0 of 1010 user-seconds")
+	require.Contains(t, e.printed(false), "users not run    500.0 of 1010 user-seconds")
 	require.EqualValues(t, 500, e.Document().Reconciliation[2].UserSecondsLost)
 }
 
@@ -65,7 +65,7 @@ func TestARequestInFlightDuringAStallBlamesNobody(t *testing.T) {
 		if stalled > 0 {
 			e.Result.Measured.Parts[0].Tally.Measures.Stalls.Add(stalled)
 		}
-		require.Equal(t, want, judgedBy(t, e, "max < 3s").ExitCode(), e.Summary(false))
+		require.Equal(t, want, judgedBy(t, e, "max < 3s").ExitCode(), e.printed(false))
 	}
 }
 
@@ -75,9 +75,9 @@ func TestARequestThatHungAtAHandoverIsNotForgotten(t *testing.T) {
 			s.End, s.Outcome, s.Status = s.End.Add(4*time.Second), stats.Interrupted, 0
 		}
 	})
-	require.Equal(t, exitcode.Failed, judgedBy(t, e, "max < 3s").ExitCode(), e.Summary(false))
-	require.Equal(t, exitcode.Incomplete, judgedBy(t, e, "error_rate < 0.1%").ExitCode(), e.Summary(false))
-	require.Equal(t, exitcode.OK, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.Summary(false))
+	require.Equal(t, exitcode.Failed, judgedBy(t, e, "max < 3s").ExitCode(), e.printed(false))
+	require.Equal(t, exitcode.Incomplete, judgedBy(t, e, "error_rate < 0.1%").ExitCode(), e.printed(false))
+	require.Equal(t, exitcode.OK, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.printed(false))
 }
 
 func TestAThresholdOnIterationsLeavesOutSingleRequests(t *testing.T) {
@@ -90,6 +90,6 @@ func TestAThresholdOnIterationsLeavesOutSingleRequests(t *testing.T) {
 	for text, want := range map[string]int{
 		"max < 3s": exitcode.OK, "iteration_p50 < 3s": exitcode.Failed, "iteration_avg{pay} < 5s": exitcode.OK,
 	} {
-		require.Equal(t, want, judgedBy(t, e, text).ExitCode(), "%s\n%s", text, e.Summary(false))
+		require.Equal(t, want, judgedBy(t, e, text).ExitCode(), "%s\n%s", text, e.printed(false))
 	}
 }

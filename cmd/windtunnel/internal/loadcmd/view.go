@@ -182,7 +182,7 @@ func (v *viewFlags) finish(c *commandIO, end ending) error {
 	c.KeepOutput()
 	end.unwritten = append(end.unwritten, v.write(c, document)...) // first, since showing the summary may block
 	c.closeScreen()
-	c.sayf("\n%s", end.Figures(v.Verbose))
+	c.sayf("\n%s", end.Summary(v.Verbose))
 	switch {
 	case v.ShowFailures:
 		c.Printf("%s", outcome.Failures(document, document.Failures))
