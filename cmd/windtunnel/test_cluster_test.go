@@ -91,6 +91,18 @@ func TestClustersRestartGracefullyAndWaitLong(t *testing.T) {
 	require.Regexp(t, `the test has waited for data from a for \S+ of virtual time, .*\n +the limit is 10m0s, `, out)
 }
 
+func TestTestsOfClustersChangeNoFileOfTheUser(t *testing.T) {
+	inClusterModule(t)
+	report, err := filepath.Abs("files/report")
+	require.NoError(t, err)
+	t.Setenv("REPORT", report)
+	code, out := testCommandLine(t, "test", "./files", "--seed", "1", "--seeds", "3", "--for", "20m")
+	require.Equal(t, exitcode.NotStarted, code, "go test skips the second test, so nothing checks it: %s", out)
+	require.Contains(t, out, "files/report, went to a private copy")
+	require.Regexp(t, `not searched: \S+TestWritesByAFixedPath: it writes \S+/files/report, `, out)
+	require.NoDirExists(t, report)
+}
+
 func TestClustersWhoseProgramDoesNotBuildCannotRun(t *testing.T) {
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", ".", "--run", "^Test(NoSuchPackage|Connections)$", "--seeds", "1")

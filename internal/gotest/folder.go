@@ -3,59 +3,10 @@ package gotest
 import (
 	"cmp"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
-
-	"github.com/windtunnel/windtunnel/internal/findings/shards"
 )
-
-// Files is the state of the files in a package's folder.
-type Files map[string]fileState
-
-type fileState struct {
-	size    int64
-	changed time.Time
-}
-
-// maxFiles is the largest number of files that are looked at.
-const maxFiles = 20000
-
-// Files returns the state of the package's folder and of the folders below it.
-func (p Package) Files() Files {
-	files := Files{}
-	root := p.Folder + string(filepath.Separator) // With the separator, WalkDir enters a folder that is a link.
-	_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || len(files) == maxFiles {
-			return fs.SkipAll // A test cannot write where the walk cannot read.
-		}
-		if entry.IsDir() && path != root && shards.IsFolder(path) {
-			return fs.SkipDir // Searches write to this folder; tests do not.
-		}
-		if entry.IsDir() && path == filepath.Join(root, ".git") {
-			return fs.SkipDir // Even read-only commands, such as git status, rewrite .git/index.
-		}
-		if info, err := entry.Info(); err == nil && !entry.IsDir() {
-			files[path] = fileState{info.Size(), info.ModTime()}
-		}
-		return nil
-	})
-	return files
-}
-
-// Written returns a file that is new or different since before, relative to the package's folder, or nothing.
-func (p Package) Written(before Files) string {
-	for path, now := range p.Files() {
-		if before[path] != now {
-			if short, err := filepath.Rel(p.Folder, path); err == nil {
-				return short
-			}
-		}
-	}
-	return ""
-}
 
 // DefaultFailures is the folder of a package's failure files, unless Package.Failures names another.
 const DefaultFailures = "testdata/failures"

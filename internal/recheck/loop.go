@@ -46,7 +46,7 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 	}
 	s.usePackage(packages[0])
 	l := &looped{marks: marks{scratch: s.scratch}, session: s, record: record}
-	test := loop.Test{Package: packages[0], Name: gotest.NameOf(name), Tags: s.Tags}
+	test := loop.Test{Package: packages[0], Name: gotest.NameOf(name), Tags: s.Tags, Tree: s.tree}
 	l.test, err = test.Build(ctx, plain, record.Race, test.Package.BinaryIn(filepath.Join(s.scratch, "loop")))
 	if err != nil || test.Package.Cached { // The go command replaces no file of the module cache.
 		return l, err

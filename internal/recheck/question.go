@@ -3,6 +3,8 @@ package recheck
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/planner"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -35,6 +38,7 @@ type Question struct {
 	Seeds            int           // Seeds is the number of runs of the search.
 	For              time.Duration // For limits the search of an ordinary test.
 	Parallel         int           // Parallel is the number of runs at a time, or 0 for one per core.
+	InPlace          bool          // InPlace lets a test change the files of the user.
 	Replay           bool          // Replay begins with File. Otherwise the runs are independent of it.
 
 	isAimed bool       // Aimed runs may follow the replay.
@@ -67,6 +71,7 @@ type session struct {
 	subject
 	tracker
 	scratch string
+	tree    *sourcetree.Tree
 
 	// These fields are empty for a simulation.
 	pkg      gotest.Package
@@ -77,7 +82,7 @@ type session struct {
 // open builds the test in the working directory. isCopy says that the code is a disposable copy beside scratch.
 func (q Question) open(ctx context.Context, scratch string, t tracker, isCopy bool) (s *session, err error) {
 	q.Tags = cmp.Or(q.Tags, settings.Read(q.File.Config).Tags)
-	s = &session{Question: q, tracker: t, scratch: scratch}
+	s = &session{Question: q, tracker: t, scratch: scratch, tree: &sourcetree.Tree{InPlace: q.InPlace, Warn: warn}}
 	switch {
 	case q.Package != "":
 		s.subject, err = openSimulation(ctx, s, isCopy)
@@ -88,6 +93,13 @@ func (q Question) open(ctx context.Context, scratch string, t tracker, isCopy bo
 	}
 	return s, err
 }
+
+func (s *session) close() {
+	s.subject.close()
+	s.tree.Close()
+}
+
+func warn(err error) { fmt.Fprintln(os.Stderr, err) }
 
 // Ask searches the code in the working directory, and writes its files to the folder scratch. It removes the failure
 // files that are kept with a simulation, so the code must be in a disposable copy beside scratch. Without a replay it

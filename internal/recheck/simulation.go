@@ -17,6 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -33,8 +35,9 @@ const (
 // simulation is a test of package simtest. It runs with the version of that package that the code requires.
 type simulation struct {
 	marks
-	session        *session
-	binary, folder string
+	session *session
+	binary  string
+	pkg     gotest.Package // only its path and its folders
 
 	runs int // runs so far; took is their total time
 	took time.Duration
@@ -61,7 +64,8 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 			}
 		}
 	}
-	m := &simulation{session: s, binary: filepath.Join(s.scratch, "simulation.test"), folder: folder}
+	m := &simulation{session: s, binary: filepath.Join(s.scratch, "simulation.test")}
+	m.pkg = gotest.Package{Path: s.Package, Folder: folder, Module: module}
 	toolchain, err := overlay.FindToolchain(ctx, ".")
 	if err != nil {
 		return nil, err
@@ -182,24 +186,31 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 		return nil, "", err
 	}
 	report := filepath.Join(out, "report.jsonl")
-	var printed bytes.Buffer
-	process := group.Test{Binary: m.binary, Folder: m.folder, Output: &printed, Args: append(flags,
+	process := group.Test{Binary: m.binary, Args: append(flags,
 		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")}
 	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for the number of parallel runs.
 		process.Env = []string{fmt.Sprint("GOMAXPROCS=", n)}
 	}
-	_, failed := process.Run(ctx)
-	if failed != nil {
-		failed = fmt.Errorf("the test fails: %w: %s", failed, bytes.TrimSpace(printed.Bytes()))
+	_, output, failed := m.session.tree.RunPlain(ctx, sourcetree.Plain{
+		Request: sourcetree.Request{Package: m.pkg}, Outside: true, LacksOverlay: true, Output: &bytes.Buffer{},
+		Process: func(sourcetree.View) group.Test {
+			_ = os.Remove(report) // An earlier process of this run may have written it.
+			return process
+		},
+	})
+	if sourcetree.Unjudged(failed) {
+		return nil, "", fmt.Errorf("the test cannot run: %w", failed)
+	} else if failed != nil {
+		failed = fmt.Errorf("the test fails: %w: %s", failed, strings.TrimSpace(output))
 	}
 	text, _ := os.ReadFile(report) // If there is no report, the output says why.
 	for line := range bytes.Lines(text) {
 		var checked reportLine
 		if json.Unmarshal(line, &checked) == nil && checked.Scenario == m.session.File.Scenario {
-			return &checked, printed.String(), failed
+			return &checked, output, failed
 		}
 	}
-	return nil, printed.String(), failed
+	return nil, output, failed
 }
 
 // isWithin reports whether a path is below a folder.

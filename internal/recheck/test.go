@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -37,7 +36,7 @@ func (s *session) searchConfig() search.Config {
 		Suite: cmp.Or(typesearch.SuiteOf(s.File), races.SuiteOf(s.File)),
 		Tags:  s.Tags, With: s.With, Parallel: s.Parallel,
 		Accepts: func(f *explore.Failure) bool { return s.isAccepted(*f) },
-		Out:     io.Discard, Err: io.Discard, Warn: func(err error) { fmt.Fprintln(os.Stderr, err) },
+		Out:     io.Discard, Err: io.Discard, Warn: warn, Tree: s.tree,
 	}
 	if s.waits != nil {
 		config.OutlastsOldWait = s.outlastsOldWait

@@ -69,14 +69,17 @@ func (r *Run) limit(ctx context.Context, meter *group.Meter) (context.Context, c
 	return limited, cancel
 }
 
+func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
+
 // execute runs the command of a run, and returns the connections that the firewall has refused.
 //
 // The overlay keeps the sockets of package net in memory. The firewall is for what goes around it: child processes, C
 // code and system calls. The portable overlay refuses these itself. On a Linux without the firewall, nothing does.
 func (r Run) execute(command *exec.Cmd) (refused []string, err error) {
-	var wall firewall.Firewall
+	wall := firewall.Firewall{Outside: r.Outside}
+	wall.Watch(r.Writes)
 	start := wall.Start
-	if r.Outside || portable.On || firewall.Check() != nil {
+	if !hasFirewall() {
 		start = (*exec.Cmd).Start
 	}
 	if command.Stdin != nil { // A debugger has the terminal, so it stays in this process group.

@@ -77,21 +77,25 @@ func (r Run) obstacle() string {
 // run with Describe, so that no report depends on a run server.
 func (r Run) serve(ctx context.Context) (result Result, _ error) {
 	if r.Sharing.Pool == nil || r.Sharing.NewProcess || r.obstacle() != "" ||
-		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil {
+		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil || r.View.Temporary != "" {
 		return result, runserver.ErrNoServer
 	}
 	seed, _ := r.seeds()
-	began := time.Now()
+	began, endAtRefusal := time.Now(), func(*Result) {}
 	response, err := r.Sharing.Pool.Serve(ctx, runserver.Request{
 		Test: runserver.Test{Binary: r.Binary, Pattern: r.Test},
-		Start: fmt.Sprintf("%q %q %q %q %q %d %d %d %t",
-			r.Folder, r.View.Folder, r.startPattern(), r.Args, r.Env, seed, r.Memory, r.flags(), r.Sharing.Twin),
+		Start: fmt.Sprintf("%q %q %q %q %q %d %d %d %t %t", r.Folder, r.View.Folder, r.startPattern(), r.Args, r.Env,
+			seed, r.Memory, r.flags(), r.Sharing.Twin, r.Writes == nil),
 		ClockShift: r.ClockShift, Blocks: min(max(r.Blocks, 0), shm.MaxBlocks),
 		Timeout: min(cmp.Or(r.Timeout, defaultTimeout), cmp.Or(r.MaxSpin, defaultMaxSpin)),
 		Command: func(memory *os.File, folder string) *exec.Cmd {
 			return r.command(context.WithoutCancel(ctx), memory, folder)
 		},
-		Write: r.share,
+		Writes: r.Writes,
+		Write: func(memory *os.File) error {
+			endAtRefusal = r.watchRefusal(memory)
+			return r.share(memory)
+		},
 		Read: func(memory *os.File) (err error) {
 			result, err = r.readShared(memory)
 			return err
@@ -99,6 +103,7 @@ func (r Run) serve(ctx context.Context) (result Result, _ error) {
 	})
 	result.Passed, result.Output, result.Sharing.Served = response.Passed, response.Output, err == nil
 	result.Notes, result.Sharing.CPU = append(result.Notes, response.Refused...), time.Since(began)
+	endAtRefusal(&result)
 	return result, err
 }
 

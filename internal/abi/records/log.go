@@ -27,12 +27,10 @@ const (
 	Panic       Kind = shm.EntryPanic       // a panic that ends the process; its stack has the runtime's frames, too
 	NeedsLinux  Kind = shm.EntryNeedsLinux  // the portable overlay has ended the process; the text says why
 
-	// The name of these entries is an absolute path with slashes; see shm.View.
+	// The guard of files writes these entries. Their name is an absolute path with slashes; see shm.View.
 
-	Changed Kind = shm.EntryChanged // the run was about to change the path in its copy of the module
-	Escaped Kind = shm.EntryEscaped // like Changed, but the path is one of the user's own
-	Created Kind = shm.EntryCreated // the path of an Escaped did not exist before
-	Stopped Kind = shm.EntryStopped // the process has ended itself instead of changing a path of the user
+	Changed Kind = shm.EntryChanged // the run was about to change the path in its copy of the repository
+	Refused Kind = shm.EntryRefused // the process has ended instead of changing the path, which is empty if unknown
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
 	Broken       Kind = shm.EntryBroken       // the entry names an invariant, and the text says how it is broken

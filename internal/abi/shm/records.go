@@ -39,14 +39,7 @@ const (
 	UsesParallel                         // two or more subtests have called Parallel
 	UsesStartGoroutines                  // it has started a goroutine before its first test
 	UsesParallelTest                     // a top-level test has called Parallel
-
-	// The following members need a View.
-
-	UsesC             // it has called C code outside of the standard library
-	UsesOtherFiles    // it has changed a file outside of the module and of its TMPDIR
-	UsesUnlistedFiles // it may have changed files that no entry names
-	UsesRefusedMove   // it has tried to move a file of the user into a folder that the host removes
-	UsesOriginal      // it has read the user's files from within a copy, or has changed them by an absolute path
+	UsesUnlistedFiles                    // it may have changed files of its copy that no entry names
 )
 
 // Has reports whether the set has one of the members.
@@ -80,7 +73,5 @@ const (
 	EntryPanic
 	EntryNeedsLinux
 	EntryChanged
-	EntryEscaped
-	EntryCreated
-	EntryStopped
+	EntryRefused
 )

@@ -29,11 +29,18 @@ const RunVariable = "WINDTUNNEL_RUN"
 // Environment variables for a process that is built with the portable overlay, but is not a simulated run.
 const (
 	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process reaches only its own sockets.
+	ZonesVariable = "WINDTUNNEL_ZONES" // The guard of files applies these Zones.
 	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, the process ends after so many ns, as by SIGABRT.
 )
 
 // ExitNeedsLinux is the exit code of a process that the guard of the portable overlay has ended.
 const ExitNeedsLinux = 119
+
+// The guard of files ends a process with ExitRefused. Its last line of output is then RefusedLine and the path.
+const (
+	ExitRefused = 118
+	RefusedLine = "windtunnel: refused to write: "
+)
 
 // RunMagic is "windtun" and the version of Run.
 const RunMagic = 0x77696e6474756e0d
@@ -99,6 +106,7 @@ const (
 	FlagAwaitsTimers                 // see overlay.Run.AwaitsTimers
 	FlagFilePoints                   // see overlay.Run.FilePoints
 	FlagBlockingSleeps               // see overlay.Run.BlockingSleeps
+	FlagGuardsFiles                  // the overlay enforces the Zones, because the kernel does not
 )
 
 // Results is what the process writes while it runs.

@@ -1,10 +1,11 @@
 package shm
 
-// A View says where a run finds the module under test, and whose files lie where. With the zero value, the run uses
-// the module in place, and reports no changes of files.
+// A View says where a run finds its files, and which of them it may change. With the zero value, the run uses the
+// user's files.
 type View struct {
-	Folder string // the working directory in a copy of the module; empty without a copy
-	Zones  Zones
+	Folder    string // the working directory in a copy of the repository; empty without a copy
+	Temporary string // a TMPDIR that the caller makes and removes; empty if the run needs one of its own
+	Zones     Zones
 }
 
 // The limits of a View, in bytes.
@@ -16,16 +17,16 @@ const (
 // A Zone says what it means to change a path.
 type Zone byte
 
-// The zones of paths.
+// The zones of paths. A path that no zone contains is closed.
 const (
-	ZoneOutside   Zone = iota // The path has nothing to do with the module.
-	ZoneTemporary             // The path is in the TMPDIR of the run.
-	ZoneCopy                  // The path is in the run's private copy of the module.
-	ZoneGuarded               // The path is the user's. A run stops before it changes the path, if that is safe.
-	ZoneOpen                  // The path is the user's, and the run may change it.
-	ZoneAround                // The path is beside a copy. There, links stand in for the neighbors of the module.
-	ZoneLink                  // The path is a symbolic link that leads out of a copy.
-	ZoneStart                 // This is no zone: the path is the first working directory.
+	ZoneClosed    Zone = 'x' // The path is the user's.
+	ZoneTemporary Zone = 't' // The path is in the TMPDIR of the run.
+	ZoneShared    Zone = 's' // The path is in a folder for the temporary files or the caches of all programs.
+	ZoneCopy      Zone = 'c' // The path is in the run's private copy of the repository.
+	ZoneAround    Zone = 'a' // The path is beside a copy. There, links stand in for the neighbors of the repository.
+	ZoneLink      Zone = 'l' // The path is a symbolic link to a closed path. Only the guard needs to be told.
+	ZoneStart     Zone = '.' // This is no zone: the path is the first working directory.
+	ZoneSource    Zone = 'o' // Neither is this: the path is the original of the copy, as the compiler has named it.
 )
 
 // A Change is a way to change a path.
@@ -33,17 +34,21 @@ type Change byte
 
 // The ways to change a path.
 const (
-	ChangeContent Change = iota // The operation writes the file or its attributes, and follows a link.
-	ChangeEnd                   // The operation appends to the file.
-	ChangeEntry                 // The operation creates, renames or removes the name itself.
+	ChangeContent Change = 1 + iota // The operation writes the file or its attributes, and follows a link.
+	ChangeEntry                     // The operation creates or removes the name itself.
+	ChangeName                      // The operation gives the file another name, by a renaming or a hard link.
 )
 
-// Zones is a list of folders with their zones. Each entry has the zone, a clean path with slashes, and a zero.
+// Zones is a list of folders with their zones. Each entry has the zone, a clean path with slashes, and ZoneEnd.
 type Zones string
 
-func (z Zones) first() (zone Zone, folder string, rest Zones) {
+// ZoneEnd ends an entry of Zones. It is not zero, because Zones may be the value of an environment variable.
+const ZoneEnd = '\x1f'
+
+// Cut returns the first entry of a list that is not empty, and the other entries.
+func (z Zones) Cut() (zone Zone, folder string, rest Zones) {
 	end := 1
-	for z[end] != 0 {
+	for z[end] != ZoneEnd {
 		end++
 	}
 	return Zone(z[0]), string(z[1:end]), z[end+1:]
@@ -52,7 +57,7 @@ func (z Zones) first() (zone Zone, folder string, rest Zones) {
 // Folder returns the first folder of a zone, or "".
 func (z Zones) Folder(wanted Zone) string {
 	for z != "" {
-		zone, folder, rest := z.first()
+		zone, folder, rest := z.Cut()
 		if zone == wanted {
 			return folder
 		}
@@ -61,19 +66,26 @@ func (z Zones) Folder(wanted Zone) string {
 	return ""
 }
 
-// Of returns the zone of the innermost folder that contains a clean path. follows says whether the operation follows a
-// link at the end of the path, as writing does and removing does not.
-func (z Zones) Of(path string, follows bool) (found Zone) {
+// Of returns the zone in which a change of a clean path takes place: that of the innermost folder with the path, and of
+// the first such entry. A folder that contains a closed one is closed itself, because it could be removed or moved.
+func (z Zones) Of(path string, how Change) Zone {
+	found := ZoneClosed
 	for longest := 0; z != ""; {
-		zone, folder, rest := z.first()
-		applies := zone != ZoneStart && (zone != ZoneLink || follows || path != folder)
-		if applies && len(folder) > longest && IsBelow(path, folder) {
+		zone, folder, rest := z.Cut()
+		z = rest
+		switch {
+		case zone == ZoneStart, zone == ZoneSource, zone == ZoneLink && how == ChangeEntry && path == folder:
+		case (zone == ZoneClosed || zone == ZoneLink && how == ChangeName) && IsBelow(folder, path):
+			return zone
+		case len(folder) > longest && IsBelow(path, folder):
 			found, longest = zone, len(folder)
 		}
-		z = rest
 	}
 	return found
 }
+
+// IsOpen reports whether a run may change the paths of the zone.
+func (z Zone) IsOpen() bool { return z == ZoneTemporary || z == ZoneShared || z == ZoneCopy }
 
 // IsBelow reports whether a clean path is a folder, or lies below it.
 func IsBelow(path, folder string) bool {
@@ -86,10 +98,21 @@ func IsAbsolute(path string, separator byte) bool {
 	return path != "" && (path[0] == '/' || path[0] == separator) || separator != '/' && len(path) > 1 && path[1] == ':'
 }
 
+// IsWindowsDevice reports whether a name is the null device, the console or a pipe on Windows.
+func IsWindowsDevice(name string) bool {
+	const pipes = `\\.\pipe\`
+	return name == "NUL" || name == "nul" || name == "CONIN$" || name == "CONOUT$" ||
+		len(name) > len(pipes) && name[:len(pipes)] == pipes
+}
+
 // ResolvePath makes a path absolute and clean within a buffer, with slashes. folder is the working directory in that
 // form, in which the root is empty. A path that does not fit is cut after a name.
 func ResolvePath(buffer *[MaxPath]byte, folder, path string, separator byte) []byte {
+	const long = `\\?\`
 	n := 0
+	if separator != '/' && len(path) > len(long) && path[:len(long)] == long {
+		path = path[len(long):]
+	}
 	if !IsAbsolute(path, separator) {
 		n = copy(buffer[:], folder)
 	} else if path[0] != '/' && path[0] != separator {

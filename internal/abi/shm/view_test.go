@@ -23,16 +23,23 @@ func TestResolvePathAgreesWithPackagePath(t *testing.T) {
 	})
 	require.Equal(t, "C:/m/a", string(ResolvePath(&buffer, "C:/m/p", `..\a`, '\\')))
 	require.Equal(t, "D:/a/b", string(ResolvePath(&buffer, "C:/m/p", `D:\..\a/b`, '\\')))
+	require.Equal(t, "D:/a", string(ResolvePath(&buffer, "C:/m/p", `\\?\D:\a`, '\\')))
 	require.Equal(t, "/m", string(ResolvePath(&buffer, "/m", strings.Repeat("a", MaxPath), '/')))
 }
 
 func TestTheInnermostZoneApplies(t *testing.T) {
-	entry := func(zone Zone, folder string) Zones { return Zones(string(rune(zone)) + folder + "\x00") }
-	zones := entry(ZoneStart, "/c/m/p") + entry(ZoneCopy, "/c/m") + entry(ZoneAround, "/c") + entry(ZoneLink, "/c/m/l")
+	entry := func(zone Zone, folder string) Zones { return Zones(string(rune(zone)) + folder + string(ZoneEnd)) }
+	zones := entry(ZoneStart, "/t/c/m/p") + entry(ZoneCopy, "/t/c/m") + entry(ZoneAround, "/t/c") +
+		entry(ZoneClosed, "/t/u/own") + entry(ZoneShared, "/t") + entry(ZoneShared, "/t/u/own/cache") +
+		entry(ZoneLink, "/t/c/m/p/l")
 	for name, want := range map[string]Zone{
-		"/c/m/p/a": ZoneCopy, "/c/mm": ZoneAround, "/d": ZoneOutside, "/c/m/l/a": ZoneLink, "/c/m/l": ZoneCopy,
+		"/t/c/m/p/a": ZoneCopy, "/t/c/mm": ZoneAround, "/d": ZoneClosed, "/t/c/m/p/l/a": ZoneLink,
+		"/t/c/m/p/l": ZoneCopy,
+		"/t/a":       ZoneShared, "/t/u": ZoneClosed, "/t/u/a": ZoneShared, "/t/u/own/a": ZoneClosed,
+		"/t/u/own/cache/a": ZoneShared,
 	} {
-		require.Equal(t, want, zones.Of(name, false), name)
+		require.Equal(t, want, zones.Of(name, ChangeEntry), name)
 	}
-	require.Equal(t, ZoneLink, zones.Of("/c/m/l", true))
+	require.Equal(t, ZoneLink, zones.Of("/t/c/m/p/l", ChangeContent))
+	require.Equal(t, ZoneLink, zones.Of("/t/c/m/p", ChangeName), "the link would get a name that is not listed")
 }

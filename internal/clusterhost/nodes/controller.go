@@ -100,7 +100,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.Add:
 		return h.addMachine(r)
 	case control.Start:
-		if r.Function == 0 && h.c.run.Programs.isInstalled(h.c.ctx, h.c.run.Test.Folder, r.Program) {
+		if r.Function == 0 && h.c.run.Programs.isInstalled(h.c.ctx, h.c.run.testFolder(), r.Program) {
 			r.Guest, r.Env = &control.Guest{}, nil
 			return h.actOnGuest(r)
 		}

@@ -102,7 +102,7 @@ func (c *cluster) launch(n *node, p *process) error {
 	run, tag, memory := c.run.Test, uint64(maxTag), p.memory
 	if !n.isTest() {
 		run.Seed = c.run.seedOf(n)
-		run.Folder, run.View, run.MaxSteps = n.disk.Folder, shm.View{}, 0
+		run.Folder, run.View, run.Writes, run.MaxSteps = n.disk.Folder, shm.View{}, nil, 0 // Its disk confines it.
 		tag = run.Seed>>32%maxTag + 1
 		if n.program.Function == 0 {
 			run.Binary = n.binary

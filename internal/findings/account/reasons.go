@@ -17,6 +17,7 @@ const (
 	BadVariant   Reason = "ended while trying variants"
 	Discarded    Reason = "discarded with a reused cluster"
 	Refused      Reason = "needed what is not simulated"
+	RefusedWrite Reason = "tried to change a file of the user"
 
 	NoResult      Reason = "ended without a result"
 	TimedOut      Reason = "timed out"
@@ -88,6 +89,7 @@ func table() []row {
 		{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
 		{Discarded, Unchecked, "The memory of the service may have affected the run, so its group began again."},
 		{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
+		{RefusedWrite, Unchecked, "The output names the path, and lists the test as not searched."},
 
 		{Reason(Accepted), Separate, "`verify` or `bisect` has met another failure, which `accepted.yaml` lists."},
 		{Reason(OtherMessage), Separate, "`--flaky` reports this failure if it does not find the failure of the log."},

@@ -18,6 +18,7 @@ import (
 type Flags struct {
 	Race    bool     `json:"race,omitempty"`
 	Outside bool     `json:"outside,omitempty"`
+	InPlace bool     `json:"in_place,omitempty"`
 	Skip    string   `json:"skip,omitempty"`
 	Build   []string `json:"build,omitempty"`
 }

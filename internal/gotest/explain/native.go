@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -27,7 +26,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/group"
-	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -46,7 +44,7 @@ type native struct {
 	reportsHangs bool
 	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
 	until func(output []byte) bool
-	// refused is set once the guard of the portable search has ended a run. Such a run says nothing about the failure.
+	// refused is set once a run has had a refusal. Such a run says nothing about the failure.
 	refused error
 }
 
@@ -65,6 +63,9 @@ func (w *watchedOutput) Write(data []byte) (int, error) {
 	}
 	return len(data), nil
 }
+
+func (w *watchedOutput) Reset()         { w.text = nil }
+func (w *watchedOutput) String() string { return string(w.text) }
 
 // buildNative builds the tests of the package with pauses and more source files. It writes the binary and the changed
 // files to folder.
@@ -261,29 +262,27 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 	if n.until != nil { // Otherwise a message is printed only when its test ends.
 		args = append(args, "-test.v")
 	}
-	output := watchedOutput{until: n.until, stop: cancel}
-	process := n.process(t, append(args, t.Arguments()...),
-		append(slices.Clip(env), program.ReportVariable+"=1"), &output)
-	process.Timeout = t.Timeout
-	if n.reportsHangs {
-		dumpBeforeTimeout(running, &process)
+	env = append(slices.Clip(env), program.ReportVariable+"=1")
+	plain := plainOf(t, &watchedOutput{until: n.until, stop: cancel})
+	plain.Process = func(view sourcetree.View) group.Test {
+		process := n.process(t, slices.Concat(args, t.Arguments()), env)
+		process.Timeout = view.Limit(t.Timeout)
+		if n.reportsHangs {
+			dumpBeforeTimeout(running, &process)
+		}
+		return process
 	}
-	var ended group.Ended
-	var err error
-	t.SourceTree.RunUnguarded(ctx, t.Package, t.Name, func(view sourcetree.View) {
-		ended, err = view.Run(running, process)
-		output.text = []byte(view.UserPaths(string(output.text)))
-	})
-	if portable.Refused(err) {
+	ended, text, err := t.Tree().RunPlain(running, plain)
+	if sourcetree.Unjudged(err) {
 		n.refused = err
 	}
-	passed, text := err == nil, output.text
+	passed := err == nil
 	for copied, original := range n.copies { // Restore the original paths: failures are compared by file and line.
-		text = bytes.ReplaceAll(text, []byte(filepath.ToSlash(copied)), []byte(filepath.ToSlash(original)))
+		text = strings.ReplaceAll(text, filepath.ToSlash(copied), filepath.ToSlash(original))
 	}
-	text = bytes.ReplaceAll(text, []byte(n.position[0]), []byte(n.position[1]))
+	text = strings.ReplaceAll(text, n.position[0], n.position[1])
 	isStopped := ended.TimedOut || !passed && running.Err() != nil
-	return verdict.PlainRun{Passed: passed, Output: string(text), TimedOut: isStopped}
+	return verdict.PlainRun{Passed: passed, Output: text, TimedOut: isStopped}
 }
 
 // libraryPosition returns native.position for a failure. The overlay moves lines, such as the one at which package
@@ -318,12 +317,15 @@ func dumpBeforeTimeout(running context.Context, process *group.Test) {
 
 const noTimeout = "-test.timeout=0"
 
-// process returns a process of the binary. It reaches real servers only if the test may.
-func (n *native) process(t run.Test, args, env []string, output io.Writer) group.Test {
-	return group.Test{
-		Binary: n.binary, Folder: t.Package.Folder, Args: args, Env: env, Output: output,
-		Sandbox: sandbox.Unless(t.Outside), Prepare: t.Traits.Confine,
-	}
+// process returns a process of the binary.
+func (n *native) process(t run.Test, args, env []string) group.Test {
+	return group.Test{Binary: n.binary, Args: args, Env: env, Prepare: t.Traits.Confine}
+}
+
+// plainOf returns a run of a test, still without its Process. It reaches real servers only if the test may.
+func plainOf(t run.Test, output sourcetree.Output) sourcetree.Plain {
+	request := sourcetree.Request{Package: t.Package, Test: t.Name}
+	return sourcetree.Plain{Request: request, Outside: t.Outside, Output: output}
 }
 
 // cannotIsolate returns why this system cannot keep a test's process away from real servers, or nil.

@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
@@ -158,14 +159,17 @@ func (x Explainer) runPlain(
 		return p, err
 	}
 	for began := time.Now(); p.Runs < plainRuns && time.Since(began) < plainFor && ctx.Err() == nil; {
-		var output bytes.Buffer
-		args := []string{"-test.run=^" + source.Name + "$", "-test.timeout=" + plainTimeout.String()}
-		var err error
-		t.SourceTree.RunUnguarded(ctx, t.Package, t.Name, func(view sourcetree.View) {
-			_, err = view.Run(ctx, built.process(t, args, attempt{pauses: pauses}.environment(), &output))
-		})
+		plain := plainOf(t, &bytes.Buffer{})
+		plain.Process = func(view sourcetree.View) group.Test {
+			args := []string{"-test.run=^" + source.Name + "$", "-test.timeout=" + view.Limit(plainTimeout).String()}
+			return built.process(t, args, attempt{pauses: pauses}.environment())
+		}
+		_, output, err := t.Tree().RunPlain(ctx, plain)
+		if sourcetree.Unjudged(err) {
+			return p, err
+		}
 		p.Runs++
-		if err != nil && plaintest.Shows(output.String(), kind) {
+		if err != nil && plaintest.Shows(output, kind) {
 			p.Failed++
 		}
 		if p.Failed == 0 && p.Runs == plainTries {

@@ -46,7 +46,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 			continue
 		}
 		p.Failures = c.Failures
-		test := loop.Test{Package: p, Name: l.target.Test, Tags: c.Tags, Outside: c.Outside}
+		test := loop.Test{Package: p, Name: l.target.Test, Tags: c.Tags, Outside: c.Outside, Tree: c.Tree}
 		for _, race := range races {
 			b := &plainBinary{Test: test, race: race, oneRound: p.Ginkgo} // Ginkgo refuses -count.
 			for _, company := range []company{alone, underLoad, inPackage} {

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 )
 
 // Options are the settings that only --flaky has.
@@ -24,6 +25,8 @@ type Options struct {
 // Search searches each target until it has its failure, and prints the results. The targets share c.For. The error
 // means that some target could not be searched, or has no verdict.
 func Search(ctx context.Context, c search.Config, o Options, targets []Target) (search.Result, error) {
+	c.Tree = cmp.Or(c.Tree, &sourcetree.Tree{Warn: c.Warn}) // The loop and the engines share it.
+	defer c.Tree.Close()
 	built := map[string]*search.Engine{} // by what decides the build
 	defer func() {
 		for _, engine := range built {

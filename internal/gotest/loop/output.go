@@ -26,6 +26,9 @@ func (t *tail) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
+func (t *tail) Reset()         { t.text = nil }
+func (t *tail) String() string { return string(t.text) }
+
 var (
 	framing  = regexp.MustCompile(`^(?:=== (?:RUN|CONT|NAME) +|--- (?:PASS|FAIL|SKIP): )([^/\s]*)`)
 	skipLine = regexp.MustCompile(`--- SKIP: (\S+)`)

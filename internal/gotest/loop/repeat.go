@@ -15,10 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/group"
-	"github.com/windtunnel/windtunnel/internal/process/portable"
-	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -60,29 +59,30 @@ func (e Ended) Account() account.Account {
 //
 // The limit is enforced by a signal. -test.timeout keeps the default of go test, because a test can read its deadline.
 func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, error) {
-	var output tail
 	var abort *time.Timer // On SIGABRT, a Go program prints its goroutines and exits.
-	process := group.Test{
-		Binary: t.Package.Binary, Folder: t.Package.Folder, Output: &output,
-		Sandbox: sandbox.Unless(t.Outside),
-		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s"),
-		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
-		Timeout: limit + 10*time.Second, // The test may catch the signal.
-		Started: func(p *os.Process) {
+	var began time.Time
+	plain := sourcetree.Plain{Outside: t.Outside, Output: &tail{}}
+	plain.Request = sourcetree.Request{Package: t.Package, Test: t.Name, Overlaps: true}
+	if m.WholePackage {
+		plain.Test = ""
+	}
+	plain.Process = func(view sourcetree.View) group.Test {
+		if abort != nil {
+			abort.Stop()
+		}
+		began, abort, limit = time.Now(), nil, view.Limit(limit)
+		process := t.process(m, limit)
+		process.Started = func(p *os.Process) {
 			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // The process may have ended.
-		},
+		}
+		return process
 	}
-	process.Args = append(process.Args, m.Args...)
-	if runtime.GOOS == "windows" { // Windows has no signals.
-		process.Env = append(process.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
-	}
-	began := time.Now()
-	ended, err := process.Run(ctx)
+	ended, text, err := t.Tree.RunPlain(ctx, plain)
 	state, aborted := ended.State, abort != nil && !abort.Stop()
 	const cannotExecute = 126 // the exit code of the sandbox itself
 	var e Ended
-	switch text := string(output.text); {
-	case portable.Refused(err):
+	switch {
+	case sourcetree.Unjudged(err):
 		return e, err
 	case state == nil, ctx.Err() != nil && mayBeKilled(state), state.ExitCode() == cannotExecute && !hasBegun(text):
 		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
@@ -96,6 +96,21 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 	}
 	e.Took, e.CPU = time.Since(began), state.UserTime()+state.SystemTime()
 	return e, nil
+}
+
+// process returns a process of the test, which is killed if it outlasts a time limit by much.
+func (t Test) process(m Mode, limit time.Duration) group.Test {
+	process := group.Test{
+		Binary:  t.Package.Binary,
+		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s"),
+		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
+		Timeout: limit + 10*time.Second, // The test may catch the signal.
+	}
+	process.Args = append(process.Args, m.Args...)
+	if runtime.GOOS == "windows" { // Windows has no signals.
+		process.Env = append(process.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
+	}
+	return process
 }
 
 // mayBeKilled reports whether a process may have been ended from outside. On Windows, that looks like a failure.
@@ -154,6 +169,8 @@ func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func
 	switch {
 	case failed == nil:
 		return nil
+	case sourcetree.Refused(failed):
+		return unfinishedError{failed, account.OfAside(account.RefusedWrite, unfinished)}
 	case ctx.Err() != nil:
 		return unfinishedError{failed, account.OfAside(account.Interrupted, unfinished)}
 	}

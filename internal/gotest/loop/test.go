@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/prepare"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -33,7 +34,8 @@ type Test struct {
 	Package gotest.Package // Build sets its Binary.
 	Name    string         // as go test prints it
 	Tags    string
-	Outside bool // The test's processes are not isolated from real servers.
+	Outside bool             // The test's processes are not isolated from real servers.
+	Tree    *sourcetree.Tree // limits their writes; may be nil
 }
 
 // Plain returns an overlay with only the user's own -overlay from GOFLAGS, so that the go command reuses what go test

@@ -82,7 +82,7 @@ func checkGuard(ctx context.Context, r overlay.Run) error {
 	for _, test := range []string{"TestProcess", "TestSocket"} {
 		r.Test = test
 		_, simulated := r.Start(ctx)
-		plain := sandbox.Run(exec.CommandContext(ctx, r.Binary, "-test.run="+test))
+		plain := sandbox.Sandbox{}.Run(exec.CommandContext(ctx, r.Binary, "-test.run="+test), func() {})
 		if !portable.Refused(simulated) || !portable.Refused(plain) {
 			return fmt.Errorf("the guard against real servers has not stopped %s", test)
 		}

@@ -97,6 +97,8 @@ func (b Baseline) Aside() account.Account {
 	switch b.Obstacle {
 	case Skips:
 		a = a.Plus(account.OfAside(account.Skipped, 1))
+	case Writes:
+		a, failed = a.Plus(account.OfAside(account.RefusedWrite, 1)), account.Unconfirmed
 	case NeedsLinux:
 		a, failed = a.Plus(account.OfAside(account.Refused, 1)), account.Unconfirmed
 	case NoRun, NewerLibrary:

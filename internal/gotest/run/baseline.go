@@ -18,6 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/deadline"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -38,6 +39,7 @@ const (
 	AlwaysFails           // the test fails under every schedule that was tried
 	NewerLibrary          // the test uses a version of the library that needs a later version of the command
 	NeedsLinux            // the test needs something that the portable search lacks
+	Writes                // the test writes a file of the user
 )
 
 // Baseline is what the runs of a test without delays show.
@@ -157,6 +159,11 @@ func (t Test) examine(ctx context.Context) Baseline {
 	b.Inexact = b.Inexact || b.Diverges && t.mayBeInexact(first)
 	t.Inexact = b.Inexact
 	switch {
+	case err != nil && t.IsHalted() && first.Failure != nil: // This run, or one beside it, has not cleaned up.
+		b.Found = t.found(first, explore.Choices{})
+		return b
+	case sourcetree.Refused(err):
+		return b.obstructed(Writes, err.Error())
 	case err != nil:
 		return b.obstructed(NoRun, err.Error())
 	case second.TimedOut:
@@ -199,6 +206,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(NewerLibrary, err.Error())
 	case portable.Refused(err):
 		return b.obstructed(NeedsLinux, err.Error())
+	case sourcetree.Refused(err):
+		return b.obstructed(Writes, err.Error())
 	case r.Refused != nil:
 		return b.obstructed(NoRun, r.Refused.Error()+"; leave it out with --skip")
 	case err != nil:

@@ -9,37 +9,66 @@ import (
 	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
-// startInView runs a process, in a copy of the module if the test writes there. See package sourcetree.
-func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, err error) {
-	start := func(view sourcetree.View) sourcetree.Ending {
-		p.View = view.View
-		r, err = t.harness().Start(ctx, t, p, o)
-		hasEnded := err == nil && !r.TimedOut
-		ending := sourcetree.Ending{
-			Log: r.Records, Passed: hasEnded && r.Passed, Failed: hasEnded && !r.Passed, HasDelays: len(r.Delays) > 0,
-			// A run with nodes cannot be repeated here, because the nodes have already consumed its choices.
-			IsFinal: !hasEnded || r.OwnCluster || t.With != nil,
+// Tree returns the tree that limits the writes of the test. It is nil for a confined test, which can write only below
+// its TMPDIR.
+func (t Test) Tree() *sourcetree.Tree {
+	if t.Traits.Confine != nil {
+		return nil
+	}
+	return t.SourceTree
+}
+
+// startInView runs a process, in a copy of the repository if the test writes there. See package sourcetree. If a write
+// is refused there too, the result ends at that write, and refusal is set.
+func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, refusal, err error) {
+	request := sourcetree.Request{Package: t.Package, Test: t.Name, Once: o.prepare != nil || o.debugger != nil}
+	unjudged := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {
+		own, test := p, t
+		own.View, own.Writes, own.Timeout = view.View, view.Writes, view.Limit(p.Timeout)
+		if view.IsInPlace() {
+			test.Horizon = 0
 		}
+		r, err = t.harness().Start(ctx, test, own, o)
 		if view.Folder != "" {
 			r.useUserPaths(view)
 		}
-		return ending
-	}
+		return sourcetree.Ending{
+			HasCleanedUp: r.hasCleanedUp() || err != nil && !r.Ran && r.Nodes == 0,
+			FailsAgain:   err == nil && !r.TimedOut && !r.Passed && !t.Inexact && r.Nodes == 0,
+		}
+	})
 	switch {
-	case o.task != nil: // Bypass the package's lock: the run that waits for this task may hold it exclusively.
-		start(sourcetree.View{})
-	// These runs are never stopped at a write and repeated: a debugger is interactive, and Confine already refuses
-	// writes.
-	case o.prepare != nil, t.Cluster, t.Traits.Confine != nil:
-		t.SourceTree.RunUnguarded(ctx, t.Package, t.Name, func(view sourcetree.View) { start(view) })
-	default:
-		t.SourceTree.Run(ctx, t.Package, t.Name, start)
+	case sourcetree.Refused(unjudged):
+		if r.Nodes > 0 { // The run would have ended before the write if these had come first.
+			r.Records.Node, r.Assertions = nil, nil
+		}
+		return r, unjudged, err
+	case unjudged != nil:
+		return Result{}, nil, unjudged
 	}
-	if r.Records.Has(records.Stopped) && err == nil { // The search has ended before the run could be repeated.
-		return Result{}, ctx.Err()
-	}
-	return r, err
+	return r, nil, err
 }
+
+// hasCleanedUp reports whether the test and its TestMain have come to their end.
+func (r Result) hasCleanedUp() bool {
+	isCutShort := r.TimedOut || r.Exhausted || r.Spinning || r.Records.Deadlocked || r.Records.Dump != ""
+	return !isCutShort && r.Records.Has(records.Ended, records.EndedFailed) || r.Passed && !r.Ran
+}
+
+// afterRefusal returns a trial whose run ends at a refused write. It has a failure only if that has come before.
+func (t trial) afterRefusal(refusal error) trial {
+	switch {
+	case t.err != nil && (t.ctx.Err() != nil || t.needsRepeat()):
+	case t.err != nil, t.Failure == nil, !t.CheckFailed && len(t.Records.Race) == 0 && !t.Failure.Invariant:
+		t.Result = Result{Result: t.Result.Result, OwnCluster: t.OwnCluster, Refused: refusal}
+		t.err = refusal
+	}
+	return t
+}
+
+// IsHalted reports whether no further run starts, because one in place has ended without its cleanup. A failure can
+// then be neither repeated nor shrunk.
+func (t Test) IsHalted() bool { return t.Tree() != nil && t.Tree().Err() != nil }
 
 // useUserPaths removes the paths of a copy from all that a report or a failure file may show.
 func (r *Result) useUserPaths(view sourcetree.View) {
@@ -53,6 +82,7 @@ func (r *Result) useUserPaths(view sourcetree.View) {
 		r.Notes[i] = view.UserPaths(r.Notes[i])
 	}
 	for i := range r.Assertions {
-		r.Assertions[i].Details = view.UserPaths(r.Assertions[i].Details)
+		a := &r.Assertions[i]
+		a.File, a.Details = view.UserPaths(a.File), view.UserPaths(a.Details)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // fails in the livelock. A repetition can take a minute, so a test gets no further one once a livelock is confirmed.
 func (t Test) startEndingLivelock(ctx context.Context, run nodes.Run) (overlay.Result, error) {
 	var inLivelock bool
-	run.EndsLivelock, run.InLivelock = true, &inLivelock
+	run.EndsLivelock, run.InLivelock = run.Test.View.Temporary == "", &inLivelock // A run in place must clean up.
 	ended, err := run.Start(ctx)
 	isDebugged := run.Debugger != nil || run.Test.Prepare != nil // A debugger starts only once.
 	if err != nil || !inLivelock || isDebugged || t.hasLivelock != nil && t.hasLivelock.Load() {

@@ -33,7 +33,8 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 	})
 	p.Outcome = body(choice.NewSeeded(p.Seed), false)
 	// Record repeats a new failure anyway, and the failing runs of a cluster are its most expensive ones.
-	if r.TimedOut || p.Index%twinEvery != 0 || p.Test.Inexact || p.Test.Cluster && p.Outcome.Failure != nil {
+	if r.TimedOut || p.Index%twinEvery != 0 || p.Test.Inexact || p.Test.Cluster && p.Outcome.Failure != nil ||
+		p.Test.IsHalted() {
 		return r, nil
 	}
 	calls := 0
@@ -52,7 +53,7 @@ func (p Planned) Record(ctx context.Context) explore.Found {
 	body := p.Test.body(ctx, &p, func(Result) {})
 	var repeated *explore.Outcome
 	found := p.explore(func(chooser choice.Chooser, keep bool) explore.Outcome {
-		if !keep { // The campaign's first run is the one that Make has already made.
+		if !keep || p.Test.IsHalted() { // The campaign's first run is the one that Make has already made.
 			return p.Outcome
 		}
 		// The campaign repeats a run to explain a difference, which is pointless for an inexact test.

@@ -99,7 +99,16 @@ func (u usedTime) outlasts(ended usedTime) bool {
 
 // runProcess runs the process, and adds its verdict.
 func (t trial) runProcess() trial {
-	t.Result, t.err = t.test.startInView(t.ctx, t.process, t.options)
+	var refusal error
+	t.Result, refusal, t.err = t.test.startInView(t.ctx, t.process, t.options)
+	t = t.withVerdict()
+	if refusal != nil {
+		return t.afterRefusal(refusal)
+	}
+	return t
+}
+
+func (t trial) withVerdict() trial {
 	if portable.Refused(t.err) {
 		t.Refused = t.err
 	}

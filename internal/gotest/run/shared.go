@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/overlay"
 )
 
 // SharedResults keeps the results that the runs of a test share, such as its serial runs: see control.GetShared. They
@@ -56,8 +57,9 @@ func (s *SharedResults) get(key sharedKey, compute func() ([]byte, error)) ([]by
 	return result()
 }
 
-// computeShared runs the test with the default choices, and returns the result that it leaves, or nil.
-func (t Test) computeShared(ctx context.Context, shared control.Shared) ([]byte, error) {
+// computeShared runs the test with the default choices, and returns the result that it leaves, or nil. It has
+// the files of the run that waits for it.
+func (t Test) computeShared(ctx context.Context, shared control.Shared, waiting overlay.Run) ([]byte, error) {
 	folder, err := group.TempFolder("shared")
 	if err != nil {
 		return nil, err
@@ -66,7 +68,9 @@ func (t Test) computeShared(ctx context.Context, shared control.Shared) ([]byte,
 	t.Profile = Profile{Timeout: maxReplay, Cluster: true, servers: true, model: t.model}
 	task := &control.SharedTask{Shared: shared, File: filepath.Join(folder, "result")}
 	o := Options{Chooser: choice.NewReplayer(nil, nil), task: task}
-	r, err := t.harness().Start(ctx, t, t.process(o), o)
+	p := t.process(o)
+	p.View, p.Writes = waiting.View, waiting.Writes
+	r, err := t.harness().Start(ctx, t, p, o)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -22,6 +23,8 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	case o.Failure != nil:
 	case len(o.Unknown) > 0 && interrupted:
 		a.SetAside(account.Interrupted, 1)
+	case sourcetree.Refused(r.Refused):
+		a.SetAside(account.RefusedWrite, 1)
 	case r.Refused != nil: // The test is listed as not searched.
 		a.SetAside(account.Refused, 1)
 	case len(o.Unknown) > 0:

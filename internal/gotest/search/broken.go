@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -77,6 +78,10 @@ func (r *roster) tryPlainly(
 		return judged, ", but passes with plain go test, so it needs something that is not simulated", plain
 	case plain.Failed == 0:
 		return b, likelyCause(test, b), plain
+	}
+	if test.Tree().UsesCopy(test.Package, test.Name) { // The control has run in a copy, too.
+		return b, ", perhaps because it writes files, and so runs in a private copy of the repository, at " +
+			"another path; if go test passes, " + sourcetree.InPlaceAdvice, plain
 	}
 	remark = ", and also with plain go test"
 	if plain.Runs > plain.Failed {

@@ -28,7 +28,7 @@ func (t Config) VerifyCommand(path string) string {
 
 // recheckFlags returns the flags that verify and bisect need for a failure file of the search.
 func (t Config) recheckFlags() string {
-	return Config{Tags: t.Tags, BuildFlags: t.BuildFlags}.withFlags("") + t.replayFlags()
+	return Config{Tags: t.Tags, BuildFlags: t.BuildFlags, Tree: t.Tree}.withFlags("") + t.replayFlags()
 }
 
 // Selection returns the arguments that decide which tests are searched, and how they are built.
@@ -56,6 +56,7 @@ func (t Config) withFlags(command string) string {
 	add(t.Race, "race")
 	add(t.Short, "short")
 	add(t.Outside, "outside")
+	add(t.Tree != nil && t.Tree.InPlace, "in-place")
 	add(t.LongDelays, "long-delays")
 	for _, flag := range t.BuildFlags {
 		add(true, "build-flag="+textfmt.ShellQuote(flag))

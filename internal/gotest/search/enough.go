@@ -18,7 +18,7 @@ func (s *scheduler) adviseTime(r Result) string {
 		return t.Reason == noTime || strings.HasSuffix(t.Reason, tooSlowAdvice) || isFew
 	}
 	if !s.env.traits.AreGoTests || s.env.Wanted != nil || s.round.For != 0 || s.env.ctx.Err() != nil ||
-		!slices.ContainsFunc(r.Tests, lacksTime) {
+		s.build.tree.Err() != nil || !slices.ContainsFunc(r.Tests, lacksTime) {
 		return ""
 	}
 	var needs []time.Duration

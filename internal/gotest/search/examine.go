@@ -139,12 +139,6 @@ func (s *scheduler) examineSlow(tests []*candidate, share, grace time.Duration) 
 // examine makes the baselines of tests, and repeats those that were too slow for as long as limitOf gives them a time
 // limit above 0. It returns the tests whose baselines are final.
 func (s *scheduler) examine(tests []*candidate, limitOf func(*candidate) time.Duration) []*candidate {
-	before := map[string]gotest.Files{}
-	for _, c := range tests {
-		if p := c.test.Package; before[p.Path] == nil {
-			before[p.Path] = p.Files()
-		}
-	}
 	order := shuffle(tests, s.env.Base)
 	if s.env.traits.Ordered {
 		slices.Sort(order)
@@ -161,7 +155,7 @@ func (s *scheduler) examine(tests []*candidate, limitOf func(*candidate) time.Du
 	}
 	tests = only(tests, func(c *candidate) bool { return c.baseline != nil })
 	for _, p := range s.build.Packages {
-		s.examineAlone(p, before[p.Path], tests)
+		s.examineAlone(p, tests)
 	}
 	return slices.DeleteFunc(tests, (*candidate).waits)
 }
@@ -195,8 +189,8 @@ func shuffle(tests []*candidate, seed uint64) []int {
 }
 
 // examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
-// or if a test has written a file in the folder of the package, the tests run one at a time from now on.
-func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*candidate) {
+// the tests run one at a time from now on.
+func (s *scheduler) examineAlone(p gotest.Package, tests []*candidate) {
 	all := tests
 	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
 	if len(tests) == 0 || s.build.tree.IsSerialized(p) {
@@ -204,9 +198,6 @@ func (s *scheduler) examineAlone(p gotest.Package, files gotest.Files, tests []*
 	}
 	memory := s.memory[p.Path]
 	reason := memory.Alone
-	if written := p.Written(files); written != "" {
-		reason = fmt.Sprintf("%s has changed while its tests ran", written)
-	}
 	for _, c := range tests {
 		if c.waits() || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
 			continue

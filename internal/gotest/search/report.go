@@ -21,6 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/gotest/subtests"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -197,7 +198,10 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 	test, cause := r.testFor(found), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
-	if cause.Blocked { // The run was ended from outside: there is no file to replay.
+	if test.IsHalted() {
+		f.Remark = "neither repeated nor shrunk: " + sourcetree.ErrHalted.Error()
+	}
+	if cause.Blocked || test.IsHalted() { // The run was ended from outside, or not recorded: there is no file.
 		f.Replay = r.learning.repeatCommand(test, found.Found)
 		r.env.weigh(test, &f)
 		return f

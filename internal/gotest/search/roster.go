@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -65,7 +66,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 			r.skip(Searchable{Package: p.Path}, err.Error())
 		} else if err != nil {
 			excluded := Searchable{Package: p.Path, Reason: err.Error(), NeedsLinux: portable.Refused(err)}
-			if !excluded.NeedsLinux && r.env.ctx.Err() == nil { // The package may fail under go test, too.
+			if !sourcetree.Unjudged(err) && r.env.ctx.Err() == nil { // The package may fail under go test, too.
 				excluded.Account = account.OfAside(account.BrokenPackage, 1)
 			}
 			r.exclude(excluded)

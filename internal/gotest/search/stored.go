@@ -59,6 +59,7 @@ func (p *replayer) replayInOwnBuild(kept findings.Kept, accepted string) {
 	e := newEngine(p.env.ctx, Config{
 		Suite: c.SuiteOf(kept.File), Pattern: ".", Parallel: c.Parallel, For: c.For, Failures: c.Failures,
 		Folder: c.Folder, Recorder: c.Recorder, Out: c.Out, Err: c.Err, Warn: c.Warn, Verbose: c.Verbose,
+		Tree: c.Tree,
 	}, Build{Programs: &nodes.Programs{}, pool: &runserver.Pool{}})
 	defer e.Close()
 	test, err := e.testOf(kept.File)

@@ -54,17 +54,10 @@ func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 	return ""
 }
 
-// reportFiles says what has become of the files that runs have written into the module.
+// reportFiles says what has become of the files that runs have written into the repository.
 func (b *Build) reportFiles() {
-	w := b.tree.TakeWrites()
-	if w.NoCopy != nil {
-		b.env.printf("warning: tests that write files get no private copy of the module: %v\n", w.NoCopy)
-	}
-	if w.Kept != "" {
-		b.env.printf("some writes of tests, such as to %s, went to your module, as under go test\n", ShortPath(w.Kept))
-	}
-	if w.Discarded != "" && w.Discarded != w.Kept {
+	if path := b.tree.TakeDiscarded(); path != "" {
 		b.env.printf("writes of tests, such as to %s, went to a private copy; to update golden files, run go test\n",
-			ShortPath(w.Discarded))
+			ShortPath(path))
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -99,25 +97,6 @@ func TestFirstFailureComesBeforeMostBaselines(t *testing.T) {
 		}}
 		_, progress := s.search(t, 20*time.Second, testsOf(300, 20*time.Millisecond))
 		require.Regexp(t, `^new failure after [12]s: example.com/a.Test`, progress)
-	}
-}
-
-func TestAWrittenFileAlsoSerializesEarlierBatches(t *testing.T) {
-	begun, unlocked := map[string]bool{}, 0
-	s := timedSuite{each: func(test run.Test, p overlay.Run, _ *run.Result) {
-		if len(begun) == 2*minBatch && p.DelaySeed != 0 && !test.SourceTree.IsSerialized(test.Package) {
-			unlocked++
-		}
-		if !begun[test.Name] && len(begun) == 2*minBatch-1 {
-			require.NoError(t, os.WriteFile(filepath.Join(p.Folder, "written"), nil, 0o600))
-		}
-		begun[test.Name] = true
-	}}
-	e, _ := s.search(t, 20*time.Second, testsOf(2*minBatch, 20*time.Millisecond))
-	require.Equal(t, 2*minBatch, countWithRuns(e, 1))
-	require.Zero(t, unlocked)
-	for _, test := range e.roster.tests {
-		require.True(t, test.SourceTree.IsSerialized(test.Package), "shrinking uses this copy")
 	}
 }
 

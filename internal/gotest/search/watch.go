@@ -115,7 +115,9 @@ func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	}
 	w.settle(owner, findingOf(test, cause, nil))
 	repeat := w.learning.repeatCommand(test, found)
-	w.recorder.recordEarly(test, found, repeat)
+	if !test.IsHalted() { // Otherwise the choices of the run are not known.
+		w.recorder.recordEarly(test, found, repeat)
+	}
 	w.announce(test, cause, repeat)
 }
 

@@ -1,12 +1,14 @@
-// Package sourcetree gives the tests that write into their module a private copy of it. So no run sees the files of
-// another, and a run that is killed leaves nothing half done. A property test, for example, saves its failing input in
-// testdata, and the next run would begin with that input.
+// Package sourcetree keeps the runs of a search from changing the user's files. A run may change only its private copy
+// of the repository, and the folders for temporary files and caches; see zones.go. Package writes has the record of
+// what it tries.
 //
-// The package only reads the user's files. Each test begins in the user's module, where the overlay stops it before its
-// first change. The run is then repeated in a copy, as are all later runs of that test. After each run, the copy is
-// made equal to the module again. A test for which a copy does not work runs in place, one run at a time. See mode.go.
+// Each test begins in the user's repository, because most tests write nothing there. If a change of the repository is
+// refused, the run is repeated in a copy, as are all later runs of that test. After each run, the copy is made equal to
+// the repository again. So no run sees the files of another, and a run that is killed leaves nothing half done. Any
+// other refusal ends in a [RefusedError]. See mode.go.
 //
-// Not promised: a change that the overlay does not see, such as one by a child process, stays as go test leaves it.
+// With [Tree.InPlace], or if nothing can enforce the rule, tests that write run in place. These runs never overlap with
+// another run and are never cut short, and after one that has skipped its cleanup, no run starts.
 //
 //simvet:outside it reads and writes real files
 package sourcetree

@@ -4,43 +4,37 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
-	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-func TestWhereTheProcessesOfARunTakePlace(t *testing.T) {
-	passes, fails := Ending{Passed: true}, Ending{Failed: true}
-	stops, escapes := Ending{Log: logOf(records.Stopped, ""), Failed: true}, Ending{Log: logOf(records.Escaped, "")}
-	saves := Ending{Log: logOf(records.Changed, ""), Failed: true}
-	mixes, absolute := saves, escapes
-	mixes.Log.Uses, absolute.Log.Uses = shm.UsesOriginal, shm.UsesOriginal
-	races := mixes
-	races.HasDelays = true
-	for name, c := range map[string]struct {
-		endings   []Ending
-		processes []mode
-		after     mode
-	}{
-		"no write":                 {[]Ending{fails}, []mode{guarded}, guarded},
-		"a write":                  {[]Ending{stops, passes}, []mode{guarded, untried}, private},
-		"a saved input":            {[]Ending{stops, saves}, []mode{guarded, untried}, untried},
-		"a write after a child":    {[]Ending{escapes, passes}, []mode{guarded, untried}, private},
-		"the same by a whole path": {[]Ending{absolute}, []mode{guarded}, inPlace},
-		"a write by the source":    {[]Ending{stops, stops, passes}, []mode{guarded, untried, inPlace}, inPlace},
-		"the copy is the cause":    {[]Ending{mixes, passes}, []mode{untried, inPlace}, inPlace},
-		"the copy is not":          {[]Ending{mixes, fails}, []mode{untried, inPlace}, private},
-		"a race stays in the copy": {[]Ending{races}, []mode{untried}, untried},
-		"as its replay":            {[]Ending{fails, fails}, []mode{private, guarded}, private},
-		"no endless repetition":    {[]Ending{fails, stops, fails}, []mode{private, guarded, private}, private},
-	} {
-		state := placement{test: c.processes[0], process: c.processes[0]}
-		for i, e := range c.endings {
-			require.Equal(t, c.processes[i], state.process, name)
-			next, again := state.next(e)
-			require.Equal(t, i+1 < len(c.endings), again, name)
-			state = next
+func TestARunEndsAndWritesInPlaceOnlyIfItMay(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		known := mode(rapid.IntRange(int(guarded), int(private)).Draw(t, "known"))
+		p := placement{test: known, process: known, writing: private}
+		for processes, again := 1, true; again; processes++ {
+			require.LessOrEqual(t, processes, 3)
+			o := outcome{Ending: Ending{FailsAgain: rapid.Bool().Draw(t, "fails")}}
+			if rapid.Bool().Draw(t, "refused") {
+				o.Record = writes.Record{IsRefused: true, Refused: "/a"}
+				o.isInRepository = rapid.Bool().Draw(t, "in the repository")
+			}
+			before := p
+			p, again = p.next(o)
+			require.GreaterOrEqual(t, p.test, before.test)
+			require.NotEqual(t, inPlace, p.process)
 		}
-		require.Equal(t, c.after, state.test, name)
-	}
+	})
+}
+
+func TestAFailureWithoutWritesIsConfirmedInTheRepository(t *testing.T) {
+	p, failed := placement{test: private, process: private}, outcome{Ending: Ending{FailsAgain: true}}
+	next, again := p.next(failed)
+	require.True(t, again)
+	require.Equal(t, placement{test: private, process: guarded}, next)
+
+	failed.Changed = []string{"/a"}
+	_, again = p.next(failed)
+	require.False(t, again)
 }

@@ -18,9 +18,9 @@ const maxRecopied = 1 << 20
 // copied has the attributes of a file and of its copy, from the moment at which it was copied.
 type copied struct{ original, own fs.FileInfo }
 
-// A syncer makes a copy equal to its module.
+// A syncer makes a copy equal to its repository.
 type syncer struct {
-	*moduleCopy
+	*privateCopy
 	ctx     context.Context
 	changed map[string]bool     // the paths that a run has reported
 	routes  map[string][]string // for each folder, the entries that lead to these paths
@@ -31,7 +31,7 @@ type syncer struct {
 
 // run compares all paths, or only the changed ones.
 func (s *syncer) run(all bool) error {
-	if err := s.sync(s.module.root, all); err != nil || !s.hasNewLinks {
+	if err := s.sync(s.repository.root, all); err != nil || !s.hasNewLinks {
 		return err
 	}
 	return s.findExits()
@@ -42,7 +42,7 @@ func (s *syncer) sync(path string, all bool) error {
 		return err
 	}
 	original, own, before := lstat(path), lstat(s.pathOf(path)), s.files[path]
-	if s.module.omits(path) {
+	if s.repository.omits(path) {
 		original = nil
 	}
 	if original != nil && own != nil && original.IsDir() && own.IsDir() {
@@ -125,7 +125,7 @@ func (s *syncer) copyFile(path string, original fs.FileInfo) error {
 	return errors.Join(err, to.Close(), s.setAttributes(path, original))
 }
 
-// copyLink makes a link that leads into the copy if the original leads into the module.
+// copyLink makes a link that leads into the copy if the original leads into the repository.
 func (s *syncer) copyLink(path string) error {
 	target, err := os.Readlink(path)
 	if err != nil {
@@ -136,8 +136,8 @@ func (s *syncer) copyLink(path string) error {
 		direct = filepath.Join(filepath.Dir(path), target)
 	}
 	resolved := withoutLinks(direct)
-	_, staysInside := below(direct, s.module.root)
-	if _, endsInside := below(resolved, s.module.root); endsInside && (filepath.IsAbs(target) || !staysInside) {
+	_, staysInside := below(direct, s.repository.root)
+	if _, endsInside := below(resolved, s.repository.root); endsInside && (filepath.IsAbs(target) || !staysInside) {
 		target = s.pathOf(resolved)
 	}
 	s.links[path], s.hasNewLinks = resolved, true

@@ -3,146 +3,189 @@ package sourcetree
 import (
 	"cmp"
 	"context"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 
-	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
-// A Tree decides where the runs of a search take place. The zero value is ready, and safe for concurrent use. Close it.
+// A Tree decides where the runs of a command take place. The zero value is ready, and safe for concurrent use. Close
+// it after use.
 type Tree struct {
-	mu       sync.Mutex // guards the fields below, and the fields of each suite that say so
-	packages map[string]*suite
-	modules  map[string]*module
-	writes   Writes
-	taken    Writes // the value of writes at the latest TakeWrites
+	InPlace bool        // Tests that write may change the user's files.
+	Warn    func(error) // called once if the rule cannot be enforced; may be nil
+
+	running sync.RWMutex // A run in place holds it for writing, and all others for reading.
+	warning sync.Once
+
+	mu           sync.Mutex // guards the fields below, and the fields of each suite that say so
+	shared       []string   // see sharedFolders
+	packages     map[string]*suite
+	repositories map[string]*repository
+	halted       error
+	discarded    string // see TakeDiscarded
+	isTaken      bool
 }
 
 // A suite is the state of the tests of one package.
 type suite struct {
-	module  *module
-	folder  string       // of the package, without links
-	running sync.RWMutex // A run that must be alone holds it for writing, and all others for reading.
+	repository *repository
+	folder     string     // of the package, without links
+	zones      shm.Zones  // the closed and the shared folders
+	serial     sync.Mutex // held by each run once the suite is serialized
 
 	// Tree.mu guards the fields below.
 	modes        map[string]mode // by top-level test
 	isSerialized bool
 }
 
-// Writes has examples of what runs have written. Its paths are the user's.
-type Writes struct {
-	Discarded string // a file that a run has left changed in a copy
-	Kept      string // a file of the user that a run has tried to change
-	NoCopy    error  // why a module could not be copied
+// A Request asks for one run of a test.
+type Request struct {
+	Package gotest.Package
+	Test    string // may name subtests; empty for a run that selects no single test
+	// Once allows only one process, as for a debugger. It runs where the earlier runs of the test have.
+	Once bool
+	// Overlaps lets the run ignore Serialize, because the caller finds out by itself whether runs disturb each other.
+	Overlaps bool
+
+	isUnguarded bool // nothing can enforce the rule for the process
+}
+
+func (r Request) top() string {
+	top, _, _ := strings.Cut(r.Test, "/")
+	return top
 }
 
 // Run makes one run of a test by calling process. It calls process again if the run must be repeated elsewhere, such as
-// in a copy of the module. Only the last call's result counts. A nil Tree makes one call, in the user's module.
-func (t *Tree) Run(ctx context.Context, p gotest.Package, test string, process func(View) Ending) {
-	if t == nil || p.Folder == "" {
-		process(View{})
-		return
+// in a copy of the repository. Only the last call's result counts. A nil Tree makes one call, with no limit on writes.
+//
+// With a *RefusedError, the last process has had a refusal. Any other error means that there was no run.
+func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context, View) Ending) error {
+	if t == nil || r.Package.Folder == "" {
+		process(ctx, View{})
+		return nil
 	}
-	s := t.open(p)
-	test, _, _ = strings.Cut(test, "/")
-	known := t.advance(s, test, guarded)
-	for state, again := (placement{test: known, process: known}), true; again; {
-		e, actual := t.runIn(ctx, s, state.process, process)
-		if ctx.Err() != nil {
-			return
-		}
-		if actual != state.process {
-			state.test, state.process = actual, actual
-		}
-		state, again = state.next(e)
-		known = t.advance(s, test, state.test)
-		if state.test == guarded && known != guarded && e.Failed && !e.IsFinal {
-			// The process may have seen what another run of the test has just written.
-			state.test, state.process, again = known, known, true
-		}
+	s := t.open(r.Package)
+	known := t.advance(s, r.top(), guarded)
+	state, refusal := placement{test: known, process: known, writing: private}, &RefusedError{}
+	if t.InPlace {
+		state.writing = inPlace
 	}
+	if r.isUnguarded {
+		state.process = inPlace
+	}
+	for again := true; again; {
+		var c *privateCopy
+		if state.process == private {
+			var noCopy error
+			if c, noCopy = s.repository.take(ctx); noCopy != nil && (state.hasBeenGuarded || ctx.Err() != nil) {
+				refusal.noCopy = noCopy
+				return cmp.Or[error](ctx.Err(), refusal)
+			} else if noCopy != nil { // This run may write nothing, and then needs no copy.
+				state.process = guarded
+			}
+		}
+		o, err := t.runIn(ctx, s, r, state.process, c, process)
+		if err != nil {
+			return err
+		}
+		state, again = state.next(o)
+		t.advance(s, r.top(), state.test)
+		refusal.path, refusal.isInRepository = o.Refused, o.isInRepository
+		if o.IsRefused && (!again || r.Once) {
+			return refusal
+		}
+		again = again && !r.Once
+	}
+	return nil
 }
 
-// RunUnguarded makes one run that the overlay does not stop, such as one of plain go test or in a debugger. It takes
-// place where the other runs of the test do. Unknown tests, such as a group, follow the other tests of the package.
-func (t *Tree) RunUnguarded(ctx context.Context, p gotest.Package, test string, process func(View)) {
-	if t == nil || p.Folder == "" {
-		process(View{})
-		return
-	}
-	s := t.open(p)
-	test, _, _ = strings.Cut(test, "/")
-	t.mu.Lock()
-	where, isKnown := s.modes[test]
-	if !isKnown || test == "" {
-		for _, m := range s.modes {
-			where = max(where, m)
-		}
-	}
-	t.mu.Unlock()
-	t.runIn(ctx, s, where, func(v View) Ending {
-		v.Zones = ""
-		process(v)
-		return Ending{Log: records.Log{Uses: unseen}}
-	})
-}
-
-// runIn makes one process, and returns the mode that it has had: inPlace if there is no copy for it.
-func (t *Tree) runIn(ctx context.Context, s *suite, where mode, process func(View) Ending) (e Ending, actual mode) {
-	var c *moduleCopy
-	var seen Writes
-	if where.usesCopy() {
-		c, seen.NoCopy = s.module.take(ctx)
-		if c == nil && ctx.Err() == nil {
-			where = inPlace
-		}
-	}
-	lock := s.running.RLocker()
-	if where == inPlace || t.isSerialized(s) {
-		lock = &s.running
-	}
-	lock.Lock()
-	switch {
-	case c != nil:
-		e = process(c.view(s.folder))
-	case where != inPlace:
-		e = process(s.module.view(s.folder, shm.ZoneGuarded))
-	default:
-		e = process(s.module.view(s.folder, shm.ZoneOpen))
-	}
-	lock.Unlock()
-	escaped, hasEscaped := e.Log.First(records.Escaped)
+// runIn makes one process, and gives back its copy, which is nil unless the mode is private.
+func (t *Tree) runIn(
+	ctx context.Context, s *suite, r Request, where mode, c *privateCopy, process func(context.Context, View) Ending,
+) (o outcome, _ error) {
+	v := s.view(c)
 	if c != nil {
-		seen.Discarded = s.module.put(context.WithoutCancel(ctx), c, e.Log)
-	} else if hasEscaped || e.Log.Uses.Has(unseen) {
-		seen.Kept = filepath.FromSlash(escaped.Name)
-		s.module.outdate(e.Log.All(records.Created))
+		defer func() { t.noteDiscarded(s.repository.put(context.WithoutCancel(ctx), c, o.Record)) }()
 	}
-	if ctx.Err() == nil {
-		t.note(seen)
+	if t.isSerialized(s) && !r.Overlaps {
+		s.serial.Lock()
+		defer s.serial.Unlock()
 	}
-	return e, where
+	running := t.running.RLocker()
+	if where == inPlace {
+		running = &t.running
+	}
+	running.Lock()
+	defer running.Unlock()
+	if err := cmp.Or(ctx.Err(), t.Err()); err != nil {
+		return o, err
+	} else if where == inPlace {
+		return o, t.runInPlace(ctx, r, v, process)
+	}
+	o.Ending = process(ctx, v)
+	o.Record = v.Writes.Record()
+	if o.Refused != "" {
+		o.Refused = v.UserPaths(filepath.FromSlash(o.Refused))
+		_, o.isInRepository = below(withoutLinks(o.Refused), s.repository.whole)
+	}
+	return o, nil
+}
+
+// runInPlace makes a process that may change any file. It is not ended with ctx.
+func (t *Tree) runInPlace(ctx context.Context, r Request, v View, process func(context.Context, View) Ending) error {
+	if !t.InPlace && t.Warn != nil {
+		t.warning.Do(func() { t.Warn(errUnenforced) })
+	}
+	// The test may move a file of the user into its TMPDIR for a while, so that must outlast a crash.
+	v.Writes, v.Temporary = nil, group.KeptName()
+	if err := os.Mkdir(v.Temporary, 0o700); err != nil {
+		return err
+	}
+	if process(context.WithoutCancel(ctx), v).HasCleanedUp {
+		_ = os.RemoveAll(v.Temporary)
+		return nil
+	}
+	if os.Remove(v.Temporary) == nil {
+		v.Temporary = ""
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.halted = haltedBy(strings.TrimSuffix(r.Package.Path+"."+r.top(), "."), v.Temporary)
+	return nil
+}
+
+// Err returns an ErrHalted once no further run starts, and otherwise nil.
+func (t *Tree) Err() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.halted
 }
 
 func (t *Tree) open(p gotest.Package) *suite {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.packages == nil {
-		t.packages, t.modules = map[string]*suite{}, map[string]*module{}
+		t.packages, t.repositories, t.shared = map[string]*suite{}, map[string]*repository{}, sharedFolders(p)
 		removeAbandoned()
 	}
 	if t.packages[p.Folder] == nil {
-		root, folder := cmp.Or(p.Module, p.Folder), withoutLinks(p.Folder)
-		if _, ok := below(folder, withoutLinks(root)); !ok { // The folder of the package is a link.
-			root = p.Folder
+		module, folder := cmp.Or(p.Module, p.Folder), withoutLinks(p.Folder)
+		if _, ok := below(folder, withoutLinks(module)); !ok { // The folder of the package is a link.
+			module = p.Folder
 		}
-		if t.modules[root] == nil {
-			t.modules[root] = newModule(root)
+		if t.repositories[module] == nil {
+			t.repositories[module] = newRepository(module, p.Cached, t.shared)
 		}
-		t.packages[p.Folder] = &suite{module: t.modules[root], folder: folder, modes: map[string]mode{}}
+		r := t.repositories[module]
+		t.packages[p.Folder] = &suite{
+			repository: r, folder: folder, modes: map[string]mode{},
+			zones: zonesOf(shm.ZoneClosed, closedFolders(p, module)) + zonesOf(shm.ZoneShared, t.shared),
+		}
 	}
 	return t.packages[p.Folder]
 }
@@ -155,22 +198,26 @@ func (t *Tree) advance(s *suite, test string, m mode) mode {
 	return s.modes[test]
 }
 
-func (t *Tree) note(seen Writes) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	w := t.writes
-	t.writes = Writes{cmp.Or(w.Discarded, seen.Discarded), cmp.Or(w.Kept, seen.Kept), cmp.Or(w.NoCopy, seen.NoCopy)}
+// UsesCopy reports whether the runs of a test take place in a copy. It is false for a nil Tree.
+func (t *Tree) UsesCopy(p gotest.Package, test string) bool {
+	return t != nil && p.Folder != "" && t.advance(t.open(p), Request{Test: test}.top(), guarded) == private
 }
 
-// TakeWrites returns what the runs have written, or nothing if the previous call has returned the same.
-func (t *Tree) TakeWrites() Writes {
+func (t *Tree) noteDiscarded(path string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.taken == t.writes {
-		return Writes{}
+	t.discarded = cmp.Or(t.discarded, path)
+}
+
+// TakeDiscarded returns the user's path of a file that a run has left changed in a copy, or "". It does so only once.
+func (t *Tree) TakeDiscarded() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.isTaken {
+		return ""
 	}
-	t.taken = t.writes
-	return t.writes
+	t.isTaken = t.discarded != ""
+	return t.discarded
 }
 
 // Serialize lets the runs of a package run one at a time.
@@ -190,14 +237,14 @@ func (t *Tree) isSerialized(s *suite) bool {
 	return s.isSerialized
 }
 
-// Refresh shows later runs of a package what has changed in the user's module.
-func (t *Tree) Refresh(p gotest.Package) { t.open(p).module.outdate(nil) }
+// Refresh shows later runs of a package what has changed in the user's repository.
+func (t *Tree) Refresh(p gotest.Package) { t.open(p).repository.version.Add(1) }
 
-// Close removes the copies. No run may be active.
+// Close removes the copies that no run uses. A later run makes a new one.
 func (t *Tree) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, m := range t.modules {
-		m.close()
+	for _, r := range t.repositories {
+		r.close()
 	}
 }

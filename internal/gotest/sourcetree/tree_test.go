@@ -1,6 +1,8 @@
 package sourcetree
 
 import (
+	"context"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,14 +12,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 )
 
-// fixture is a module beside another folder, with a temporary folder of its own.
+// fixture is a repository beside another folder, with a temporary folder of its own.
 type fixture struct {
 	*Tree
 	t    *testing.T
@@ -29,30 +30,42 @@ func newFixture(t *testing.T) fixture {
 	need.Unix(t)
 	home := withoutLinks(t.TempDir())
 	t.Setenv("TMPDIR", t.TempDir())
-	for _, name := range []string{"shared/s", "m/.env", "m/p/a", "m/p/data/b"} {
+	for _, name := range []string{"shared/s", "m/.git/HEAD", "m/.env", "m/p/a", "m/p/data/b"} {
 		path := filepath.Join(home, name)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o750))
 		require.NoError(t, os.WriteFile(path, []byte(name), 0o600))
 		require.NoError(t, os.Chtimes(path, time.Time{}, time.Unix(1e9, 0)))
 	}
 	require.NoError(t, os.Symlink(home+"/m/p/data", home+"/m/p/link"))
-	f := fixture{&Tree{}, t, gotest.Package{Module: home + "/m", Folder: home + "/m/p"}, home}
+	f := fixture{&Tree{}, t, gotest.Package{Path: "p", Module: home + "/m/p", Folder: home + "/m/p"}, home}
 	t.Cleanup(f.Close)
 	return f
 }
 
-func logOf(kind records.Kind, path string) records.Log {
-	return records.Log{Entries: []records.Entry{{Kind: kind, Name: path}}}
+// run makes a run of a test.
+func (f fixture) run(test string, process func(View) Ending) error {
+	return f.Run(f.t.Context(), Request{Package: f.p, Test: test}, func(_ context.Context, v View) Ending {
+		return process(v)
+	})
 }
 
-// inCopy makes a run of a test that writes.
-func (f fixture) inCopy(run func(View) records.Log) {
-	f.Run(f.t.Context(), f.p, "TestA", func(v View) Ending {
-		if v.Zones.Of(f.p.Folder, true) == shm.ZoneGuarded && v.Folder == "" {
-			return Ending{Log: logOf(records.Stopped, ""), Failed: true}
+// writing makes a run of a test that writes the file a of its package, and then calls run.
+func (f fixture) writing(run func(View) Ending) error {
+	return f.run("TestA", func(v View) Ending {
+		if v.Folder == "" && !v.IsInPlace() {
+			v.Writes.Refuse(f.p.Folder + "/a")
+			return Ending{FailsAgain: true}
 		}
-		return Ending{Log: run(v), Passed: true}
+		return run(v)
 	})
+}
+
+func (f fixture) inCopy(run func(View)) {
+	require.NoError(f.t, f.writing(func(v View) Ending {
+		require.NotEmpty(f.t, v.Folder)
+		run(v)
+		return Ending{}
+	}))
 }
 
 // state describes the files below a folder.
@@ -69,15 +82,20 @@ func state(t require.TestingT, folder string) map[string]string {
 	return files
 }
 
-func TestEachRunBeginsWithTheFilesOfTheModule(t *testing.T) {
+func TestEachRunBeginsWithTheFilesOfTheRepository(t *testing.T) {
 	f := newFixture(t)
 	before := state(t, f.home)
 	names := rapid.SampledFrom([]string{".", "../.env", "a", "new", "data", "data/b", "data/new", "link", "link/b"})
 	rapid.Check(t, func(t *rapid.T) {
-		f.inCopy(func(v View) (log records.Log) {
+		f.inCopy(func(v View) {
+			isListed := rapid.Bool().Draw(t, "listed")
 			draw := func() string {
 				path := filepath.Join(v.Folder, names.Draw(t, "name"))
-				log.Entries = append(log.Entries, records.Entry{Kind: records.Changed, Name: path})
+				if isListed {
+					v.Writes.Change(path)
+				} else {
+					v.Writes.LoseTrack()
+				}
 				return path
 			}
 			for _, operation := range rapid.SliceOfN(rapid.IntRange(0, 4), 1, 5).Draw(t, "operations") {
@@ -89,99 +107,173 @@ func TestEachRunBeginsWithTheFilesOfTheModule(t *testing.T) {
 					func() error { return os.Chmod(draw(), 0) },
 				}[operation]()
 			}
-			if rapid.Bool().Draw(t, "by a child") {
-				return records.Log{Uses: shm.UsesProcess}
-			}
-			return log
 		})
 		var copied map[string]string
-		f.inCopy(func(v View) records.Log {
-			copied = state(t, filepath.Dir(v.Folder))
-			return records.Log{}
-		})
-		require.Equal(t, state(t, f.p.Module), copied)
+		f.inCopy(func(v View) { copied = state(t, filepath.Dir(v.Folder)) })
+		require.Equal(t, state(t, f.home+"/m"), copied)
 	})
 	require.Equal(t, before, state(t, f.home))
+}
+
+func TestARestoreLooksOnlyAtWhatTheRunHasChanged(t *testing.T) {
+	f := newFixture(t)
+	f.inCopy(func(v View) {
+		v.Writes.Change(v.Folder + "/a")
+		require.NoError(t, errors.Join(os.Remove(v.Folder+"/a"), os.Remove(v.Folder+"/data/b")))
+	})
+	f.inCopy(func(v View) {
+		require.FileExists(t, v.Folder+"/a")
+		require.NoFileExists(t, v.Folder+"/data/b")
+	})
 }
 
 func TestACopyIsPrivateAndNoLinkLeadsItsRemovalElsewhere(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, os.Symlink("../../../shared", f.p.Folder+"/data/out"))
 	before := state(t, f.home)
-	f.inCopy(func(v View) records.Log {
+	f.inCopy(func(v View) {
 		require.Equal(t, fs.ModeDir|0o700, lstat(v.Zones.Folder(shm.ZoneAround)).Mode())
 		require.False(t, os.SameFile(lstat(v.Folder+"/a"), lstat(f.p.Folder+"/a")))
 		require.FileExists(t, v.Folder+"/../../shared/s")
-		require.Equal(t, "in "+f.p.Folder, v.UserPaths("in "+v.Folder))
 		for _, exit := range []string{"/data/out/s", "/link/out/s"} {
-			require.Equal(t, shm.ZoneLink, v.Zones.Of(v.Folder+exit, false))
+			isOpen := v.Zones.Of(v.Folder+exit, shm.ChangeEntry).IsOpen()
+			require.Equal(t, hasFirewall(), isOpen, "only the firewall follows links by itself")
 		}
 		require.NoError(t, os.Remove(v.Folder+"/a"))
 		require.NoError(t, os.Link(f.home+"/shared/s", v.Folder+"/a"))
 		require.NoError(t, os.RemoveAll(v.Folder+"/data"))
 		require.NoError(t, os.Symlink(f.home+"/shared", v.Folder+"/data"))
-		return records.Log{Uses: shm.UsesProcess}
+		v.Writes.LoseTrack()
 	})
-	require.Equal(t, Writes{Discarded: f.p.Folder + "/a"}, f.TakeWrites())
+	require.Equal(t, f.p.Folder+"/a", f.TakeDiscarded())
 	f.Close()
 	require.Empty(t, entriesOf(os.TempDir()))
 	require.Equal(t, before, state(t, f.home))
 }
 
+func TestMessagesHaveTheUsersPathsUnlessThatHidesADifference(t *testing.T) {
+	f := newFixture(t)
+	f.inCopy(func(v View) {
+		own := f.p.Folder
+		require.Equal(t, own+"/a_test.go:3: no "+own+"/a", v.UserPaths(own+"/a_test.go:3: no "+v.Folder+"/a"))
+		require.Equal(t, own+"/a is not in [private copy]"+own, v.UserPaths(own+"/a is not in "+v.Folder))
+	})
+}
+
+func TestTheRepositoryAndTheHomeFolderStayClosedBelowATemporaryFolder(t *testing.T) {
+	f := newFixture(t)
+	t.Setenv("TMPDIR", f.home)
+	t.Setenv("HOME", f.home+"/shared")
+	require.NoError(t, f.run("TestA", func(v View) Ending {
+		for path, want := range map[string]bool{"/new": true, "/m/.env": false, "/shared/s": false, "": false} {
+			require.Equal(t, want, v.Zones.Of(f.home+path, shm.ChangeContent).IsOpen(), path)
+		}
+		return Ending{}
+	}))
+}
+
 func TestConcurrentRunsHaveTheirOwnCopies(t *testing.T) {
 	f := newFixture(t)
 	t.Setenv("TMPDIR", f.p.Folder+"/data") // A copy must not contain the copies.
-	f.inCopy(func(first View) records.Log {
+	f.inCopy(func(first View) {
 		require.NoError(t, os.Remove(first.Folder+"/a"))
-		f.inCopy(func(second View) records.Log {
+		f.inCopy(func(second View) {
 			require.FileExists(t, second.Folder+"/a")
 			require.Empty(t, entriesOf(second.Folder+"/data"))
-			return records.Log{}
 		})
-		return records.Log{}
 	})
 }
 
-func TestAWriteThatEscapesStaysButReachesNoLaterRun(t *testing.T) {
+func TestARefusalInTheCopyNamesThePathAndTheFlag(t *testing.T) {
 	f := newFixture(t)
-	saved, inCopy := f.p.Folder+"/saved", false
-	f.Run(t.Context(), f.p, "TestA", func(v View) Ending {
-		if v.Folder != "" {
-			inCopy = true
-			require.NoFileExists(t, v.Folder+"/saved")
-			return Ending{Passed: true}
-		}
-		require.NoError(t, os.WriteFile(saved, nil, 0o600))
-		entries := []records.Entry{{Kind: records.Escaped, Name: saved}, {Kind: records.Created, Name: saved}}
-		return Ending{Log: records.Log{Entries: entries}}
-	})
-	require.True(t, inCopy)
-	require.FileExists(t, saved)
-	require.Equal(t, Writes{Kept: saved}, f.TakeWrites())
+	for path, want := range map[string]string{"/m/p/a": "such as an absolute one", "/shared/s": "outside of its"} {
+		err := f.writing(func(v View) Ending {
+			v.Writes.Refuse(f.home + path)
+			return Ending{}
+		})
+		require.True(t, Refused(err))
+		require.Regexp(t, "it writes "+f.home+path+", .*"+want+".*--in-place", err.Error())
+	}
 }
 
-func TestAModuleThatIsTooLargeIsUsedInPlace(t *testing.T) {
+func TestARepositoryThatIsTooLargeLeavesTheModuleOrNothing(t *testing.T) {
 	f := newFixture(t)
+	require.NoError(t, os.Truncate(f.home+"/m/.env", maxBytes+1))
+	f.inCopy(func(v View) {
+		require.Equal(t, shm.ZoneAround, v.Zones.Of(filepath.Dir(v.Folder)+"/.env", shm.ChangeEntry))
+	})
+
+	f = newFixture(t)
 	require.NoError(t, os.Truncate(f.p.Folder+"/a", maxBytes+1))
-	f.inCopy(func(v View) records.Log {
-		require.Equal(t, shm.ZoneOpen, v.Zones.Of(f.p.Folder, true))
-		return records.Log{}
-	})
-	require.ErrorContains(t, f.TakeWrites().NoCopy, "more than 4 GiB")
+	for range 2 {
+		err := f.writing(func(View) Ending { panic("there is no copy") })
+		require.True(t, Refused(err))
+		require.ErrorContains(t, err, "more than 4 GiB")
+	}
+}
+
+func TestARunInPlaceIsAloneAndIsNotCutShort(t *testing.T) {
+	f := newFixture(t)
+	f.InPlace = true
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	require.NoError(t, f.Run(ctx, Request{Package: f.p}, func(ctx context.Context, v View) Ending {
+		if !v.IsInPlace() {
+			require.Equal(t, time.Second, v.Limit(time.Second))
+			v.Writes.Refuse(f.home + "/shared/s")
+			return Ending{}
+		}
+		cancel()
+		require.NoError(t, ctx.Err())
+		require.False(t, f.running.TryRLock())
+		require.Equal(t, 10*time.Minute, v.Limit(time.Second))
+		return Ending{HasCleanedUp: true}
+	}))
+	require.NoError(t, f.Err())
+	require.Empty(t, entriesOf(os.TempDir()))
+}
+
+func TestNoRunFollowsOneInPlaceThatHasNotCleanedUp(t *testing.T) {
+	f, aside := newFixture(t), ""
+	f.InPlace = true
+	require.NoError(t, f.writing(func(v View) Ending {
+		aside = v.Temporary + "/a"
+		require.NoError(t, os.Rename(f.p.Folder+"/a", aside))
+		return Ending{}
+	}))
+	err := f.run("TestB", func(View) Ending { panic("a further run") })
+	require.ErrorIs(t, err, ErrHalted)
+	require.Regexp(t, "p.TestA .*"+filepath.Dir(aside), err.Error())
+	f.Close()
+	require.FileExists(t, aside)
+}
+
+func TestWhatTheGuardCannotSeeRunsInPlaceWithOneWarning(t *testing.T) {
+	f, warnings := newFixture(t), 0
+	f.Warn = func(error) { warnings++ }
+	for range 2 {
+		require.NoError(t, f.run("TestA", func(v View) Ending {
+			if !v.IsInPlace() {
+				v.Writes.Refuse("")
+			}
+			return Ending{HasCleanedUp: true}
+		}))
+	}
+	require.Equal(t, 1, warnings)
 }
 
 func TestASearchRemovesOnlyTheCopiesOfKilledSearches(t *testing.T) {
 	f := newFixture(t)
-	living, err := newCopy(newModule(f.p.Module))
+	living, err := newCopy(newRepository(f.p.Module, false, nil))
 	require.NoError(t, err)
 	defer living.remove()
-	killed, err := newCopy(newModule(f.p.Module))
+	killed, err := newCopy(newRepository(f.p.Module, false, nil))
 	require.NoError(t, err)
 	require.NoError(t, killed.folder.lock.Close())
 	foreign := filepath.Join(os.TempDir(), "windtunnel-copy-of-a-user")
 	require.NoError(t, os.Mkdir(foreign, 0o700))
 
-	f.Run(t.Context(), f.p, "TestA", func(View) Ending { return Ending{Passed: true} })
+	require.NoError(t, f.run("TestA", func(View) Ending { return Ending{} }))
 	require.ElementsMatch(t, []string{filepath.Base(living.folder.path), filepath.Base(foreign)},
 		entriesOf(os.TempDir()), "and a test that writes nothing gets no copy")
 	require.FileExists(t, f.home+"/shared/s")

@@ -1,68 +1,71 @@
 package sourcetree
 
 import (
-	"cmp"
-	"context"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// A View is where one process takes place.
+// A View has the folder in which a test's process runs, and the paths that it may change.
 type View struct {
 	shm.View
-	paths *strings.Replacer // nil without a copy
+	Writes *writes.Monitor // nil if the process may change any file
 
-	isInPlace bool // the test changes the user's files
+	copy *privateCopy // nil without a copy
 }
 
-// Run runs a process of plain go test in the view. A test that changes the user's files may move one into its TMPDIR
-// and never move it back, so its TMPDIR is removed only if it is empty.
-func (v View) Run(ctx context.Context, process group.Test) (group.Ended, error) {
-	process.Folder, process.KeepsFiles = cmp.Or(v.Folder, process.Folder), v.isInPlace
-	return process.Run(ctx)
+// IsInPlace reports whether the process may be changing the user's files, so that it must be left to clean up.
+func (v View) IsInPlace() bool { return v.Temporary != "" }
+
+// Limit returns the time limit for a process that would otherwise have the limit usual. One that writes in place gets
+// at least the time that go test allows.
+func (v View) Limit(usual time.Duration) time.Duration {
+	const goTestTimeout = 10 * time.Minute
+	if v.IsInPlace() {
+		return max(usual, goTestTimeout)
+	}
+	return usual
 }
 
-// UserPaths returns a text of the process with the user's paths in place of the paths of the copy.
+// copyMark stands for the folder of a copy in a text that must tell it from the repository.
+const copyMark = "[private copy]"
+
+// sourcePosition matches the rest of a path to a source file, in a position or in JSON.
+var sourcePosition = regexp.MustCompile(`^[^\n:]*\.go[:"]`)
+
+// UserPaths returns a text of the process with the user's paths in place of the paths of the copy. If the text also has
+// a path of the repository itself, other than a position in its source, the paths of the copy begin with copyMark.
+// Otherwise a message that compares two such paths would show equal ones.
 func (v View) UserPaths(text string) string {
-	if v.paths == nil {
+	if v.copy == nil || !strings.Contains(text, filepath.Base(v.copy.folder.path)) {
 		return text
 	}
-	return v.paths.Replace(text)
-}
-
-// zoneOf returns the entry of shm.Zones for an absolute path.
-func zoneOf(zone shm.Zone, path string) shm.Zones {
-	clean := strings.TrimSuffix(strings.Replace(filepath.ToSlash(path), "//", "/", 1), "/")
-	return shm.Zones(string(rune(zone)) + clean + "\x00")
-}
-
-// view returns the view of a run in the user's module. The run starts in a folder.
-func (m *module) view(folder string, zone shm.Zone) View {
-	zones := zoneOf(shm.ZoneStart, folder) + zoneOf(zone, m.root) + zoneOf(zone, m.name)
-	return View{View: shm.View{Zones: zones}, isInPlace: zone == shm.ZoneOpen}
-}
-
-// view returns the view of a run in the copy. The run starts in the counterpart of a folder of the user.
-func (c *moduleCopy) view(folder string) View {
-	folder = c.pathOf(folder)
-	zones := zoneOf(shm.ZoneCopy, c.pathOf(c.module.root)) + c.module.view(folder, shm.ZoneGuarded).Zones +
-		zoneOf(shm.ZoneAround, c.folder.path) + c.exits
-	return View{View: shm.View{Folder: folder, Zones: zones}, paths: c.paths}
-}
-
-// below returns a path relative to a folder. It is not ok unless the path is the folder, or lies below it.
-func below(path, folder string) (relative string, ok bool) {
-	relative, err := filepath.Rel(folder, path)
-	return relative, err == nil && filepath.IsLocal(relative)
-}
-
-// withoutLinks resolves the symbolic links in a path, if it exists.
-func withoutLinks(path string) string {
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
-		return resolved
+	root, name := v.copy.repository.root, v.copy.repository.name
+	replacer := func(mark, name string) *strings.Replacer {
+		inCopy, volume := v.copy.pathOf(root), filepath.VolumeName(root)
+		return strings.NewReplacer(inCopy, mark+name, filepath.ToSlash(inCopy), mark+filepath.ToSlash(name),
+			v.copy.pathOf(volume), mark+volume)
 	}
-	return path
+	for _, rest := range strings.Split(filepath.ToSlash(replacer("", "").Replace(text)), filepath.ToSlash(name))[1:] {
+		if !sourcePosition.MatchString(rest) {
+			return replacer(copyMark, name).Replace(text)
+		}
+	}
+	return replacer("", name).Replace(text)
+}
+
+// view returns the view of a run of the suite in a copy, or in the user's repository if c is nil.
+func (s *suite) view(c *privateCopy) View {
+	v := View{View: shm.View{Zones: zoneOf(shm.ZoneStart, s.folder) + s.zones}, copy: c}
+	if c != nil {
+		v.Folder = c.pathOf(s.folder)
+		v.Zones = zoneOf(shm.ZoneStart, v.Folder) + zoneOf(shm.ZoneCopy, c.pathOf(c.repository.root)) +
+			zoneOf(shm.ZoneSource, c.repository.name) + zoneOf(shm.ZoneAround, c.folder.path) + s.zones + c.exits
+	}
+	v.Writes = &writes.Monitor{Zones: v.Zones}
+	return v
 }

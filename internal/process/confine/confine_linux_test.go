@@ -54,7 +54,7 @@ func TestAConfinedProgramChangesOnlyItsFolder(t *testing.T) {
 		}
 		if !repeats {
 			want = append(want, "refused write "+file, "refused write "+file+"2", "refused write "+file+"4",
-				"refused mkdir "+file+"3", "refused remove "+file)
+				"refused mkdir "+file+"3", "refused remove "+file, "refused rename "+file, "refused link "+file)
 		}
 		if refused := wall.Close(); isSupervised {
 			require.ElementsMatch(t, want, refused)

@@ -4,12 +4,13 @@
 // asks this process, which lets the call continue or fails it; see seccomp_unotify(2). That needs neither privileges
 // nor namespaces, and unlike a network namespace it also covers Unix sockets with a path.
 //
-// For a command of package confine, it also allows changes of metadata below its TMPDIR, and names what is refused.
+// With a [writes.Monitor], it judges each system call that changes a file in the same way. For a command of package
+// confine, it allows changes of metadata below its TMPDIR, and names what is refused.
 //
-// It prevents accidents, and is no defence against a hostile program: another thread can change an address after it was
-// checked, and io_uring and 32-bit programs are not filtered.
+// It prevents accidents, and is no defence against a hostile program: another thread can change an address or a path
+// after it was checked, and 32-bit programs are not filtered.
 //
-// The package needs Linux 5.9 on amd64 or arm64. It imports only the standard library, because sim/overlay uses it.
+// The package needs Linux 5.9 on amd64 or arm64. It imports no other module, because sim/overlay uses it.
 //
 //simvet:outside it runs other processes
 package firewall

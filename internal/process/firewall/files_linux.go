@@ -1,197 +1,174 @@
 package firewall
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
-	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// A fileCall is a system call that changes a file. Its int fields are positions of arguments, counted from 1, or 0 if
-// the call has no such argument.
-type fileCall struct {
-	what             string
-	descriptor, path int  // If both are set, the descriptor refers to a folder.
-	flags            int  // If it is set, only a call with one of writeFlags changes the file.
-	isMetadata       bool // Landlock does not cover the call.
-}
-
-const writeFlags = syscall.O_WRONLY | syscall.O_RDWR | syscall.O_CREAT | syscall.O_TRUNC
-
-// fileCalls has the calls that Go makes, by their numbers. The launcher refuses the older forms of metadata calls.
-var fileCalls = func() map[uint32]fileCall {
-	const fchmodat2 = 452
-	if abi.arch == 0 {
-		return nil
+// supervise returns which system calls to suspend for a command with the environment env. If env has Confined and a
+// TMPDIR, it replaces Confined by supervised.
+func (f *Firewall) supervise(env []string) (s scope) {
+	if !f.Outside {
+		s = socketCalls
 	}
-	calls := map[uint32]fileCall{
-		syscall.SYS_FCHMOD:    {"chmod", 1, 0, 0, true},
-		syscall.SYS_FCHMODAT:  {"chmod", 1, 2, 0, true},
-		fchmodat2:             {"chmod", 1, 2, 0, true},
-		syscall.SYS_FCHOWN:    {"chown", 1, 0, 0, true},
-		syscall.SYS_FCHOWNAT:  {"chown", 1, 2, 0, true},
-		syscall.SYS_UTIMENSAT: {"chtimes", 1, 2, 0, true},
-
-		syscall.SYS_OPENAT:    {"write", 1, 2, 3, false},
-		syscall.SYS_TRUNCATE:  {"write", 0, 1, 0, false},
-		syscall.SYS_MKDIRAT:   {"mkdir", 1, 2, 0, false},
-		syscall.SYS_UNLINKAT:  {"remove", 1, 2, 0, false},
-		syscall.SYS_SYMLINKAT: {"link", 2, 3, 0, false},
-		syscall.SYS_LINKAT:    {"link", 3, 4, 0, false},
-		map[string]uint32{"amd64": 264, "arm64": 38}[runtime.GOARCH]: {"rename", 3, 4, 0, false},
-	}
-	for _, number := range []uint32{syscall.SYS_SETXATTR, syscall.SYS_LSETXATTR, syscall.SYS_REMOVEXATTR} {
-		calls[number] = fileCall{"setxattr", 0, 1, 0, true}
-	}
-	for _, number := range []uint32{syscall.SYS_FSETXATTR, syscall.SYS_FREMOVEXATTR} {
-		calls[number] = fileCall{"setxattr", 1, 0, 0, true}
-	}
-	return calls
-}()
-
-// A scope says which calls a filter suspends. Each scope includes the scopes before it.
-type scope int
-
-const (
-	socketCalls    scope = iota
-	unguardedCalls       // signals, and the fileCalls that Landlock does not cover
-	allFileCalls
-)
-
-// confinedProgram returns the BPF instructions that suspend kill, tgkill and the fileCalls of a scope. Other calls
-// continue after them.
-func confinedProgram(s scope) []syscall.SockFilter {
-	const (
-		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
-		ifEqual      = syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K
-		ifSet        = syscall.BPF_JMP | syscall.BPF_JSET | syscall.BPF_K
-		archAt       = 4
-		argumentsAt  = 8 // Argument n, counted from 1, is at offset argumentsAt+8*n of struct seccomp_data.
-	)
-	notify := syscall.SockFilter{Code: finish, K: seccompRetUserNotif}
-	allow := syscall.SockFilter{Code: finish, K: seccompRetAllow}
-	program := []syscall.SockFilter{
-		{Code: load, K: archAt}, {Code: ifEqual, K: abi.arch, Jt: 1}, allow,
-		{Code: load}, {Code: ifEqual, K: syscall.SYS_KILL, Jf: 1}, notify,
-		{Code: ifEqual, K: syscall.SYS_TGKILL, Jf: 1}, notify,
-	}
-	for number, c := range fileCalls {
-		if !c.isMetadata && s < allFileCalls {
-			continue
-		}
-		if c.flags == 0 {
-			program = append(program, syscall.SockFilter{Code: ifEqual, K: number, Jf: 1}, notify)
-			continue
-		}
-		program = append(program, []syscall.SockFilter{
-			{Code: ifEqual, K: number, Jf: 4}, {Code: load, K: uint32(argumentsAt + 8*c.flags)},
-			{Code: ifSet, K: writeFlags, Jf: 1}, notify, allow,
-		}...)
-	}
-	return program
-}
-
-// supervise returns which system calls to intercept for a command with the environment env. If env has Confined and a
-// TMPDIR, it replaces Confined by supervised, and the firewall also checks the command's changes to files.
-func (f *Firewall) supervise(env []string) scope {
 	at := slices.Index(env, Confined)
-	for _, variable := range env {
-		if folder, ok := strings.CutPrefix(variable, "TMPDIR="); ok && at >= 0 {
-			// If this fails, folder stays empty, and the launcher's own filter refuses the calls.
-			f.folder, _ = filepath.EvalSymlinks(folder)
+	if at < 0 && f.monitor == nil {
+		return s
+	}
+	for _, variable := range slices.Backward(env) {
+		if folder, ok := strings.CutPrefix(variable, "TMPDIR="); ok {
+			// If this fails, no change there is allowed.
+			folder, _ = filepath.Abs(folder)
+			f.temporary, _ = filepath.EvalSymlinks(folder)
+			break
 		}
 	}
-	if f.folder == "" {
-		return socketCalls
+	if at < 0 {
+		return s | metadataCalls | contentCalls
+	} else if f.temporary == "" { // The launcher's own filter refuses the calls.
+		return s
 	}
-	env[at] = supervised
+	env[at], f.isConfined = supervised, true
 	if slices.Contains(env, Repeats) {
-		return unguardedCalls
+		return s | signalCalls | metadataCalls
 	}
-	return allFileCalls
+	return s | signalCalls | metadataCalls | contentCalls
 }
 
-// handleChange replies to one of the fileCalls. It refuses a change of metadata outside of the command's TMPDIR. It
-// only records the other changes outside of TMPDIR, because Landlock refuses them.
-func (f *Firewall) handleChange(c call, change fileCall) {
-	isOwn := func(path string) bool { return f.folder != "" && strings.HasPrefix(path+"/", f.folder+"/") }
-	path, hasLinks, err := c.changed(change)
-	f.hasLinks = f.hasLinks || c.number == syscall.SYS_SYMLINKAT
-	// Resolving a path is slower than the call itself, so skip it for ordinary writes within the folder. Landlock still
-	// refuses a write that this shortcut misjudges.
-	if err == nil && hasLinks && (change.isMetadata || f.hasLinks || !isOwn(path) || strings.Contains(path, "..")) {
-		path, err = resolve(path, change)
+// checkCall returns the error with which one of the fileCalls fails, or 0 if it may proceed.
+func (f *Firewall) checkCall(c call, change fileCall) syscall.Errno {
+	targets, err := c.targets(change)
+	return f.checkTargets(c, change.what, targets, err)
+}
+
+// checkBind is checkCall for a bind to an address with a path, which may be empty.
+func (f *Firewall) checkBind(c call, name string) syscall.Errno {
+	if name == "" || f.monitor == nil {
+		return 0
 	}
+	file, exists, err := c.resolve("root", "cwd", name, false)
+	if exists {
+		return syscall.EADDRINUSE
+	}
+	return f.checkTargets(c, "bind", []target{{path: file, use: creates}}, err)
+}
+
+// checkTargets decides on a change of some files, and records it. err is why the files are not known.
+func (f *Firewall) checkTargets(c call, what string, targets []target, err error) syscall.Errno {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno
+	} else if err != nil {
+		return f.refuse(c, what, err.Error())
+	}
+	closed := slices.IndexFunc(targets, func(t target) bool { return !f.zoneOf(t).IsOpen() && !t.isStream() })
+	if closed < 0 {
+		for _, t := range targets {
+			if f.zoneOf(t) == shm.ZoneCopy && (t.use != creates || !t.exists) {
+				f.monitor.Change(t.path)
+			}
+		}
+		return 0
+	}
+	for _, t := range targets {
+		if errno := t.failure(); errno != 0 {
+			return errno
+		}
+	}
+	if isDispensable(targets[closed].path, c.command()) {
+		return syscall.EACCES
+	}
+	return f.refuse(c, what, targets[closed].path)
+}
+
+func (f *Firewall) zoneOf(t target) shm.Zone {
 	switch {
-	case err == nil && isOwn(path):
-	case change.isMetadata && errors.Is(err, fs.ErrNotExist):
-		c.finish(syscall.ENOENT)
-		return
-	case change.isMetadata:
-		f.note(change.what + " " + path)
-		c.finish(syscall.EPERM)
-		return
-	// Starting a command writes to /dev/null and /proc, so these are not reported.
-	case err == nil && path != os.DevNull && !strings.HasPrefix(path, "/proc/"):
-		if _, missing := os.Lstat(path); change.what != "mkdir" || missing != nil {
-			f.note(change.what + " " + path)
-		}
+	case t.path == "", shm.IsBelow(t.path, f.temporary):
+		return shm.ZoneTemporary
+	case f.isConfined && shm.IsBelow(t.path, "/proc") && t.use == opens: // as when the command is started
+		return shm.ZoneShared
+	case f.isConfined, f.monitor == nil:
+		return shm.ZoneClosed
 	}
-	c.proceed()
+	return f.monitor.Zones.Of(t.path, shm.ChangeEntry) // The path has no links left.
 }
 
-// changed returns the absolute path of the file that a call changes, and whether that may have symbolic links.
-func (c call) changed(change fileCall) (path string, hasLinks bool, _ error) {
-	const workingFolder = -100
-	base, name := c.proc("cwd"), ""
-	if change.descriptor > 0 && int32(c.args[change.descriptor-1]) != workingFolder {
-		base = c.proc("fd/" + strconv.Itoa(int(int32(c.args[change.descriptor-1]))))
+// refuse records a refusal, and returns its error.
+func (f *Firewall) refuse(c call, what, file string) syscall.Errno {
+	switch {
+	case !c.isPending():
+	case f.isConfined:
+		f.note(what + " " + file)
+	case f.monitor != nil:
+		f.monitor.Refuse(file)
 	}
-	if change.path > 0 && c.args[change.path-1] != 0 {
-		var err error
-		if name, err = c.readString(c.args[change.path-1]); err != nil {
-			return "", false, err
-		}
-	}
-	if name == "" {
-		path, err := os.Readlink(base)
-		return path, false, err
-	} else if !filepath.IsAbs(name) {
-		name = base + "/" + name
-	}
-	return name, true, nil
+	return syscall.EACCES
 }
 
-// readString reads a path from the caller's memory.
-func (c call) readString(address uint64) (string, error) {
-	memory, err := syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five calls.
-	if err != nil {
-		return "", err
+// isStream reports whether the call opens a terminal, a pipe or the like, which keep no content.
+func (t target) isStream() bool {
+	if t.use != opens || !t.exists {
+		return false
 	}
-	defer func() { _ = syscall.Close(memory) }() // The file was only read, so Close cannot lose data.
-	var raw [syscall.PathMax]byte
-	n, err := syscall.Pread(memory, raw[:], int64(address)) // The mapping may end after the path.
-	text, _, isWhole := bytes.Cut(raw[:max(n, 0)], []byte{0})
-	if !isWhole {
-		return "", errors.Join(err, syscall.ENAMETOOLONG)
-	}
-	return string(text), nil
+	info, err := os.Lstat(t.path)
+	return err == nil && info.Mode()&(fs.ModeCharDevice|fs.ModeNamedPipe|fs.ModeSocket) != 0
 }
 
-// resolve returns the path of a change without the symbolic links that it follows.
-func resolve(path string, change fileCall) (string, error) {
-	if change.isMetadata || change.what == "write" {
-		if whole, err := filepath.EvalSymlinks(path); err == nil {
-			return whole, nil
+// failure returns the error that the call would also get without the firewall, or 0. Such a call changes nothing, and
+// tests make it on purpose, so it is no refusal.
+func (t target) failure() syscall.Errno {
+	const exclusive, writable = syscall.O_CREAT | syscall.O_EXCL, 2
+	needsFile := t.use != creates && t.use != replaces && (t.use != opens || t.flags&syscall.O_CREAT == 0)
+	info, _ := os.Lstat(t.path) // It is nil for a file that does not exist.
+	changed := path.Dir(t.path)
+	switch {
+	case t.path == "":
+		return 0
+	case needsFile && !t.exists:
+		return syscall.ENOENT
+	case t.exists && (t.use == creates || t.use == opens && t.flags&exclusive == exclusive):
+		return syscall.EEXIST
+	case t.use == alters, t.use == altersLink, t.use == links:
+		return 0
+	case (t.use == opens || t.use == truncates) && info != nil && info.IsDir():
+		return syscall.EISDIR
+	case (t.use == opens || t.use == truncates) && t.exists:
+		changed = t.path
+	}
+	errno, _ := errors.AsType[syscall.Errno](syscall.Access(changed, writable))
+	return errno
+}
+
+// isDispensable reports whether a common tool changes a path only for its own sake, and works as well without that.
+// command has the arguments of the tool's process.
+func isDispensable(file string, command []string) bool {
+	switch tool := path.Base(command[0]); {
+	case tool == "git": // These commands refresh the index if they get its lock. The go command runs git status.
+		return path.Base(file) == "index.lock" &&
+			slices.Contains([]string{"status", "diff", "describe"}, gitSubcommand(command[1:]))
+	case tool == "dlv": // It keeps its settings and its history.
+		return true
+	case tool == "go", tool == "gofmt", strings.Contains(command[0], "/pkg/tool/"): // They count their uses.
+		return strings.Contains(file, "/go/telemetry") || strings.HasSuffix(strings.TrimSuffix(file, "/go"), "/.config")
+	}
+	return strings.Contains(file+"/", "/__pycache__/")
+}
+
+// gitSubcommand returns the first argument of git that is no option.
+func gitSubcommand(args []string) string {
+	for i := 0; i < len(args); i++ {
+		if args[i] == "-c" || args[i] == "-C" {
+			i++
+		} else if !strings.HasPrefix(args[i], "-") {
+			return args[i]
 		}
 	}
-	folder, last := filepath.Split(strings.TrimRight(path, "/"))
-	folder, err := filepath.EvalSymlinks(folder)
-	return filepath.Join(folder, last), err
+	return ""
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
 // A Firewall confines one command. The zero value is ready to use.
@@ -15,15 +17,17 @@ type Firewall struct {
 	// Sockets has the Unix sockets that this process serves, by the last element of their path. When the command
 	// connects to that name in any folder, the function receives the other end of the connection. It must not block.
 	Sockets map[string]func(conn *os.File)
+	Outside bool // The command may reach any server.
 
-	thread *thread
-	folder string // the TMPDIR of a confined command, without symbolic links
+	thread     *thread
+	temporary  string // the TMPDIR of the command, without symbolic links
+	isConfined bool   // The command is one of package confine.
 
 	mu       sync.Mutex // guards the fields below
-	inodes   set        // The command has used the sockets with these inodes.
-	standIns set        // The sockets with these inodes are bound to standInAddress.
-	paths    set        // the paths of the Unix sockets that the command has created
-	hasLinks bool       // A confined command has made a symbolic link.
+	monitor  *writes.Monitor
+	inodes   set // The command has used the sockets with these inodes.
+	standIns set // The sockets with these inodes are bound to standInAddress.
+	paths    set // the paths of the Unix sockets that the command has created
 	refused  []string
 }
 
@@ -38,9 +42,21 @@ var check = sync.OnceValue(func() error {
 	return err
 })
 
+// Watch makes the firewall enforce the zones of a monitor, and report to it. Call it before Start, and again to replace
+// the monitor. If it is nil at the Start, the command may change any file.
+func (f *Firewall) Watch(monitor *writes.Monitor) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.monitor = monitor
+}
+
 // Start is command.Start behind the firewall. Call Close when the command has ended, or has failed to start.
 func (f *Firewall) Start(command *exec.Cmd) (err error) {
-	if f.thread, err = takeThread(f.supervise(command.Env)); err != nil {
+	s := f.supervise(command.Env)
+	if s == 0 {
+		return command.Start()
+	}
+	if f.thread, err = takeThread(s); err != nil {
 		return err
 	}
 	f.thread.firewall.Store(f)
@@ -49,7 +65,7 @@ func (f *Firewall) Start(command *exec.Cmd) (err error) {
 }
 
 // Close returns what the firewall has refused, such as "refused tcp 192.0.2.1:80". Processes that the command has left
-// behind still reach no real server.
+// behind still reach no real server, and change no closed file.
 func (f *Firewall) Close() (refused []string) {
 	if f.thread != nil {
 		f.thread.release()

@@ -19,7 +19,10 @@ import (
 // TestMain makes the binary a client if its name is "client". Its arguments are steps such as "dial tcp ADDRESS", in
 // which "own" stands for the address of the latest listener. It prints the result of each.
 func TestMain(m *testing.M) {
-	if os.Args[0] != "client" {
+	if os.Args[0] == "writer" {
+		changeFiles(os.Args[1:])
+		return
+	} else if os.Args[0] != "client" {
 		m.Run()
 		return
 	}

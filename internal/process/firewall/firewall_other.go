@@ -5,10 +5,15 @@ package firewall
 import (
 	"errors"
 	"os/exec"
+
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
 // Firewall starts no command on this system.
-type Firewall struct{}
+type Firewall struct{ Outside bool }
+
+// Watch does nothing.
+func (*Firewall) Watch(*writes.Monitor) {}
 
 // Check returns why this system has no firewall.
 func Check() error { return errors.New("blocking connections to real servers needs Linux") }

@@ -27,7 +27,7 @@ func (f *Firewall) handle(c call) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if change, ok := fileCalls[c.number]; ok {
-		f.handleChange(c, change)
+		c.reply(f.checkCall(c, change))
 		return
 	} else if c.number == syscall.SYS_KILL || c.number == syscall.SYS_TGKILL {
 		f.handleSignal(c)
@@ -42,6 +42,10 @@ func (f *Firewall) handle(c call) {
 	f.inodes.add(c.inode()) // Any of these calls may give the socket an address.
 	for _, to := range addresses {
 		if c.number == abi.bind {
+			if errno := f.checkBind(c, to.path); errno != 0 {
+				c.finish(errno)
+				return
+			}
 			f.recordBind(c, to)
 			continue
 		}

@@ -27,9 +27,11 @@ const (
 
 	seccompRetAllow     = 0x7fff0000
 	seccompRetUserNotif = 0x7fc00000
+	seccompRetErrno     = 0x00050000
 
 	seccompIoctlNotifRecv     = 0xc0502100
 	seccompIoctlNotifSend     = 0xc0182101
+	seccompIoctlNotifIDValid  = 0x40082102
 	seccompIoctlNotifAddFD    = 0x40182103
 	seccompIoctlNotifSetFlags = 0x40082104
 
@@ -39,36 +41,6 @@ const (
 
 	prSetNoNewPrivs = 38
 )
-
-// filterProgram returns the BPF program that suspends the calls which bind a socket or may name a destination.
-func filterProgram() []syscall.SockFilter {
-	const number, arch, sendtoAddressLength = 0, 4, 16 + 5*8 // offsets in struct seccomp_data
-	const allow, notify = 11, 12                             // indexes of the last two instructions
-	var program []syscall.SockFilter
-	load := func(offset uint32) {
-		program = append(program, syscall.SockFilter{Code: syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, K: offset})
-	}
-	// jump continues at one of two indexes. Zero stands for the next instruction.
-	jump := func(value uint32, ifEqual, otherwise int) {
-		next := len(program) + 1
-		program = append(program, syscall.SockFilter{
-			Code: syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K, K: value,
-			Jt: uint8(max(ifEqual-next, 0)), Jf: uint8(max(otherwise-next, 0)),
-		})
-	}
-	load(arch)
-	jump(abi.arch, 0, allow)
-	load(number)
-	for _, call := range []uint32{abi.bind, abi.listen, abi.connect, abi.sendmsg, abi.sendmmsg} {
-		jump(call, notify, 0)
-	}
-	jump(abi.sendto, 0, allow)
-	load(sendtoAddressLength)
-	jump(0, allow, notify)
-	return append(program,
-		syscall.SockFilter{Code: syscall.BPF_RET | syscall.BPF_K, K: seccompRetAllow},
-		syscall.SockFilter{Code: syscall.BPF_RET | syscall.BPF_K, K: seccompRetUserNotif})
-}
 
 // A listener is the descriptor on which the kernel reports the calls that a filter has suspended.
 type listener uintptr
@@ -82,10 +54,7 @@ func installFilter(s scope) (listener, error) {
 	if s := strings.TrimSpace(string(scope)); s == "3" || s == "2" && os.Geteuid() != 0 {
 		return 0, fmt.Errorf("kernel.yama.ptrace_scope is %s, and must be at most 1", s)
 	}
-	program := filterProgram()
-	if s > socketCalls {
-		program = append(confinedProgram(s), program...)
-	}
+	program := filterProgram(s)
 	filter := &syscall.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	flags := uintptr(seccompFilterFlagNewListener | seccompFilterFlagSpecAllow | seccompFilterFlagWaitKillableRecv)
 	install := func() (uintptr, syscall.Errno) {
@@ -111,8 +80,8 @@ func installFilter(s scope) (listener, error) {
 	if err := (call{listener: listener(fd)}).replaceDescriptor(int(fd)); !errors.Is(err, syscall.ENOENT) {
 		return 0, errors.Join(fmt.Errorf("SECCOMP_IOCTL_NOTIF_ADDFD: %w", err), syscall.Close(int(fd)))
 	}
-	// A confined command has many suspended calls. Since Linux 6.6, this flag wakes the listener on the caller's core.
-	if s > socketCalls {
+	// Calls on files are frequent. Since Linux 6.6, this flag wakes the listener on the caller's core.
+	if s != socketCalls {
 		_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, seccompIoctlNotifSetFlags, seccompUserNotifSyncWakeUp)
 	}
 	return listener(fd), nil
@@ -159,11 +128,25 @@ func (l listener) serve(handle func(call)) {
 	}
 }
 
+// isPending reports whether the caller still waits for the reply. If it was killed, what was read of it means nothing.
+func (c call) isPending() bool {
+	return c.listener.ioctl(seccompIoctlNotifIDValid, unsafe.Pointer(&c.id)) == nil
+}
+
 // proceed lets the kernel make the call.
 func (c call) proceed() { c.respond(0, seccompUserNotifFlagContinue) }
 
 // finish ends the call without making it. If errno is 0, the call succeeds.
 func (c call) finish(errno syscall.Errno) { c.respond(errno, 0) }
+
+// reply fails the call with an error, or lets it proceed if errno is 0.
+func (c call) reply(errno syscall.Errno) {
+	if errno != 0 {
+		c.finish(errno)
+	} else {
+		c.proceed()
+	}
+}
 
 func (c call) respond(errno syscall.Errno, flags uint32) {
 	response := struct { // struct seccomp_notif_resp

@@ -30,6 +30,12 @@ func RunName() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("wt%s%05s", runOwner, base36(uint64(tempCount.Add(1)%(1<<25)))))
 }
 
+// KeptName is RunName for a folder that GuardTempFolders does not remove.
+func KeptName() string {
+	folder, name := filepath.Split(RunName())
+	return folder + "go" + name[len("wt"):]
+}
+
 // TempVariables returns the environment by which a process has a folder as its os.TempDir.
 func TempVariables(folder string) []string {
 	variables := []string{"TMPDIR=" + folder}

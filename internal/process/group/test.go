@@ -16,7 +16,7 @@ type Test struct {
 	Env            []string      // added to the environment of this process
 	Output         io.Writer     // gets the standard output and error
 	Timeout        time.Duration // the process is killed after computing or sleeping this long; 0: never
-	KeepsFiles     bool          // the process's TMPDIR is removed only if it is empty
+	Temporary      string        // a TMPDIR that the caller makes and removes; empty: Run does
 
 	Sandbox Runner            // if nil, the process may reach real servers
 	Prepare func(*exec.Cmd)   // may change the command; may be nil
@@ -34,16 +34,14 @@ type Ended struct {
 
 // Run runs the process with a TMPDIR of its own. It then removes that folder, and kills the processes that are left.
 // The error is nil only if the test has passed.
-func (t Test) Run(ctx context.Context) (Ended, error) {
-	create, remove := RunFolder, os.RemoveAll
-	if t.KeepsFiles { // Use a name that GuardTempFolders does not remove.
-		create, remove = func() (string, error) { return os.MkdirTemp("", "go-") }, os.Remove
+func (t Test) Run(ctx context.Context) (_ Ended, err error) {
+	folder := t.Temporary
+	if folder == "" {
+		if folder, err = RunFolder(); err != nil {
+			return Ended{}, err
+		}
+		defer os.RemoveAll(folder)
 	}
-	folder, err := create()
-	if err != nil {
-		return Ended{}, err
-	}
-	defer func() { _ = remove(folder) }()
 	limited, stop := context.WithCancel(ctx)
 	defer stop()
 	command := exec.CommandContext(limited, t.Binary, t.Args...)

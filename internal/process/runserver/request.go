@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
 // Options say how a run shares its start. With the zero value, the run is a new process whose start follows its seed.
@@ -55,6 +56,8 @@ type Request struct {
 	ClockShift time.Duration
 	Timeout    time.Duration // applies separately to the start and to the rest of the run
 	Blocks     int           // the bytes of shm.Run.Covered that are in use
+	// Writes limits and records the changes of files. It must be nil for all requests with one Start, or for none.
+	Writes *writes.Monitor
 
 	// Command returns a process for the run, with a shm.Run as its only extra file, and a temporary folder.
 	Command func(memory *os.File, folder string) *exec.Cmd

@@ -58,6 +58,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 	shared := s.memory.Value
 	shared.Given, shared.DelaySeed, shared.Server.Enabled = 0, 0, 1
 	copy(shared.Server.Marker[:], rand.Text())
+	s.wall.Watch(r.Writes)
 	if err := s.spawn(r.Command(s.memory.File, s.folder)); err != nil {
 		return err
 	}
@@ -140,6 +141,7 @@ func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Respo
 	if err := errors.Join(s.reset(), r.Write(s.memory.File)); err != nil {
 		return Response{}, err
 	}
+	s.wall.Watch(r.Writes)
 	if _, err := s.requests.Write([]byte{0}); err != nil {
 		return Response{}, fmt.Errorf("the run server has ended: %w", err)
 	}

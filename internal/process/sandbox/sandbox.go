@@ -17,9 +17,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// Check returns why Run starts no command on this system, or nil if it does.
+// Check returns why a Sandbox without Outside starts no command on this system, or nil if it does.
 func Check() error {
 	if portable.On {
 		return nil
@@ -27,26 +28,28 @@ func Check() error {
 	return firewall.Check()
 }
 
-// Run is [group.Run] in a sandbox. The sockets that the command and its descendants create work as usual. If the error
-// is no *exec.ExitError, the command may not have run.
-func Run(command *exec.Cmd) error { return run(command, func() {}) }
-
-// Unless returns the sandbox for group.Test.Sandbox, or nil if outside allows the test to reach real servers.
-func Unless(outside bool) group.Runner {
-	if outside {
-		return nil
-	}
-	return run
+// A Sandbox says what a command may reach and change.
+type Sandbox struct {
+	Outside bool            // The command may reach real servers.
+	Writes  *writes.Monitor // may be nil; only the firewall enforces its zones
 }
 
-func run(command *exec.Cmd, started func()) error {
-	var wall firewall.Firewall
+// Run is a [group.Runner]. The sockets that the command and its descendants create work as usual. If the error is no
+// *exec.ExitError, the command may not have run.
+func (s Sandbox) Run(command *exec.Cmd, started func()) error {
+	wall := firewall.Firewall{Outside: s.Outside}
+	wall.Watch(s.Writes)
 	defer wall.Close()
 	err := group.RunWith(command, func(command *exec.Cmd) (err error) {
-		if portable.On {
+		switch {
+		case s.Outside && (portable.On || firewall.Check() != nil):
+			err = command.Start()
+		case s.Outside:
+			err = wall.Start(command)
+		case portable.On:
 			command.Env = append(command.Environ(), shm.GuardVariable+"=1")
 			err = command.Start()
-		} else {
+		default:
 			Unshare(command)
 			err = wall.Start(command)
 		}

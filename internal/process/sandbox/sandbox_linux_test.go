@@ -56,7 +56,7 @@ func checkIsolation(t *testing.T) {
 
 	command := exec.CommandContext(t.Context(), self, tcp.Addr().String(), unix.Addr().String())
 	command.Args[0], command.Stdout, command.Stderr = "client", output, output
-	require.EqualError(t, Run(command), "exit status 7")
+	require.EqualError(t, Sandbox{}.Run(command, func() {}), "exit status 7")
 	printed, err := os.ReadFile(output.Name())
 	require.NoError(t, err)
 	require.Equal(t, fmt.Sprint("real false false, own true true, the real server's port ", namespaces() != nil),

@@ -104,6 +104,7 @@ func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate
 // replayAll sets the Replay of each candidate.
 func replayAll(c *console.Console, flags accept.Flags, all []acceptCandidate) error {
 	config := search.Config{Race: flags.Race, Outside: flags.Outside, Without: flags.Skip}
+	config.Tree = inPlaceFlag{flags.InPlace}.tree(c)
 	replayer := accept.Replayer{Config: withOutput(config, c)}
 	defer replayer.Close()
 	err := buildFlags{flags.Build}.export(c.Ctx)

@@ -17,6 +17,7 @@ import (
 type recheckFlags struct {
 	Tags     string `help:"Build tags, as for go test." placeholder:"TAGS"`
 	Parallel int    `help:"Number of runs at a time; 0 for one per core." default:"0"`
+	inPlaceFlag
 	buildFlags
 	testServers
 }
@@ -29,7 +30,7 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 		return recheck.Question{}, fmt.Errorf("--parallel is %d, must not be negative", f.Parallel)
 	}
 	failure, err := resolve(path)
-	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.with(), Parallel: f.Parallel}
+	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.with(), Parallel: f.Parallel, InPlace: f.InPlace}
 	switch err := cmp.Or(err, f.validateServers(false), f.export(ctx)); {
 	case err != nil:
 		return q, err

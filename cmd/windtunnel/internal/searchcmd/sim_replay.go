@@ -21,6 +21,7 @@ type ReplayCommand struct {
 	Explain bool   `help:"Also show the closest run that passes, and when the failure became likely."`
 	Until   uint64 `help:"Stop after this step and print the state of every node." placeholder:"STEP"`
 	Break   string `help:"The same after the first event with this text: 'g1 pushed'." placeholder:"TEXT"`
+	inPlaceFlag
 	pictures
 }
 

@@ -55,7 +55,7 @@ func (r *ReplayCommand) replaySimtest(c *console.Console, failure resolved) erro
 
 // replayTest replays a failure of an ordinary test, which may generate programs or start a cluster.
 func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
-	engine := search.New(c.Ctx, withOutput(search.Config{Suite: failure.suite}, c))
+	engine := search.New(c.Ctx, withOutput(search.Config{Suite: failure.suite, Tree: r.tree(c)}, c))
 	defer engine.Close()
 	test, file, err := engine.Recorded(failure.File)
 	if err != nil {

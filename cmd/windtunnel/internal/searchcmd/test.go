@@ -51,6 +51,7 @@ type TestCommand struct {
 	Node     string        `name:"debug-node" help:"Like --debug, for a node, with dlv attach." placeholder:"NAME"`
 	Verbose  bool          `short:"v" help:"Print each failure with its stack, all steps and the passing order."`
 	JSON     bool          `name:"json" help:"Print lines of JSON; other messages go to standard error."`
+	inPlaceFlag
 	testGoFlags
 	testServers
 	testGuidance
@@ -150,7 +151,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 		Failures: t.Failures, Overtime: t.overtime, MinSearched: t.MinDone, SuiteOf: typesearch.SuiteOf,
-		Verbose: t.Verbose,
+		Verbose: t.Verbose, Tree: t.tree(c),
 	}, c)
 	if t.JSON {
 		config.Out = config.Err
@@ -185,7 +186,7 @@ func (t *TestCommand) finish(c *console.Console, result search.Result, failed, u
 		unwritten = errors.Join(unwritten, test2json.Write(c.Data, result, t.Verbose, time.Now()))
 	}
 	if t.Replay == "" && !interrupted {
-		flags := accept.Flags{Race: t.Race, Outside: t.Outside, Skip: t.Without, Build: t.Build}
+		flags := accept.Flags{Race: t.Race, Outside: t.Outside, InPlace: t.InPlace, Skip: t.Without, Build: t.Build}
 		if err := accept.Remember(t.Failures, flags, result); err != nil {
 			c.Problem(fmt.Errorf("accept --all will not know the failures of this search: %w", err))
 		}

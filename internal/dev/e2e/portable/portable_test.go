@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -96,8 +97,32 @@ func TestWritesGoToACopy(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, r.Passed, "%s", r.Output)
 	}
-	require.Contains(t, tree.TakeWrites().Discarded, "left")
+	require.Contains(t, tree.TakeDiscarded(), "left")
 	require.NoDirExists(t, module+"/writes/left")
+}
+
+func TestNoTestChangesAFileOfTheUser(t *testing.T) {
+	p, tests := build(t, "escapes")
+	home := t.TempDir()
+	for _, name := range []string{"HOME", "USERPROFILE"} {
+		t.Setenv(name, home)
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(home, "kept"), []byte("kept"), 0o600))
+	var tree sourcetree.Tree
+	defer tree.Close()
+	for _, name := range tests {
+		_, simulated := run.Test{Package: p, Name: name, SourceTree: &tree}.Run(t.Context(), run.Options{})
+		_, plain := runPlainly(t, loop.Test{Package: p, Name: name, Tree: &tree}, patience)
+		for _, err := range []error{simulated, plain} {
+			assert.Equal(t, name != "TestMissingFolder", sourcetree.Refused(err), "%s: %v", name, err)
+		}
+	}
+	entries, err := os.ReadDir(home)
+	require.NoError(t, err)
+	require.Len(t, entries, 1)
+	text, err := os.ReadFile(filepath.Join(home, "kept"))
+	require.NoError(t, err)
+	require.Equal(t, "kept", string(text))
 }
 
 func TestNoTestReachesARealServer(t *testing.T) {

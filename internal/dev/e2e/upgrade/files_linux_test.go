@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"fmt"
+	"go/build"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
@@ -20,21 +21,29 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// The paths of a generated test, relative to its package.
+// The paths of a generated test, relative to its package. The module is the folder backend of a repository.
 var (
-	userFiles  = []string{"../.env", "notes.txt", "testdata/a.csv", "testdata/deep/b.csv", "../other/c.txt"}
+	userFiles = []string{
+		"../.env", "notes.txt", "testdata/a.csv", "testdata/deep/b.csv", "../other/c.txt", "../../top.txt", "key",
+		"../../../home/settings",
+	}
 	newFiles   = []string{"../.env.bak", "draft/d.txt", "testdata/e.csv"}
-	otherPaths = []string{"testdata", "testdata/deep", "../other", "link", "link/c.txt", "$TEMP/f"}
+	otherPaths = []string{"testdata", "testdata/deep", "../other", "link", "link/c.txt", "$TEMP/f", "../../top.bak"}
+	// These paths lead out of a private copy, the first only with plain go test.
+	escapingPaths = []string{
+		"$SOURCE/key", "$FIXED/key", "$FIXED/key.bak", "$FIXED/../..", "$HOME/settings", "$HOME/new", "$HOME",
+	}
 )
 
-// drawScript returns a script for testdata/writer. Its paths are relative, so it must not change the user's module.
-func drawScript(random *rand.Rand) string {
+const shop = "repository/backend/shop/"
+
+// drawScript returns a script for testdata/writer.
+func drawScript(random *rand.Rand, paths []string) string {
+	const operations = "write open rename aside link symlink chmod remove child-write child-rename c-write c-rename"
 	var script strings.Builder
 	pick := func(all []string) string { return all[random.IntN(len(all))] }
-	paths := slices.Concat(userFiles, newFiles, otherPaths)
 	for range 1 + random.IntN(8) {
-		operation := pick(strings.Fields("write open rename aside link symlink chmod remove"))
-		fmt.Fprintln(&script, operation, pick(paths), pick(paths))
+		fmt.Fprintln(&script, pick(strings.Fields(operations)), pick(paths), pick(paths))
 	}
 	return script.String()
 }
@@ -58,27 +67,51 @@ func (p project) contents() map[string]string {
 	return files
 }
 
+// newWriter returns a folder with a repository and a home folder. Every file that a script can name is in it.
 func newWriter(t *testing.T, version string) project {
+	need.CC(t)
 	p := project{t, t.TempDir(), commandOf(t, version)}
-	p.copy(filepath.Join("testdata", "writer"), ".")
-	for _, name := range append(slices.Clip(userFiles), "key") {
-		p.write("shop/"+name, "the only copy of "+name)
-		require.NoError(t, os.Chtimes(p.path("shop/"+name), time.Time{}, time.Now().Add(-time.Hour)))
+	p.copy(filepath.Join("testdata", "writer"), shop+"..")
+	p.write("repository/.git/HEAD", "ref: refs/heads/main\n")
+	for _, name := range userFiles {
+		p.write(shop+name, "the only copy of "+name)
+		require.NoError(t, os.Chtimes(p.path(shop+name), time.Time{}, time.Now().Add(-time.Hour)))
 	}
-	require.NoError(t, os.Symlink(p.path("other"), p.path("shop/link")))
+	require.NoError(t, os.Symlink(p.path(shop+"../other"), p.path(shop+"link")))
 	return p
 }
 
+// homeOf returns the environment in which a writer has its own home folder, and the go command its usual caches.
+func homeOf(p project) []string {
+	cache, err := os.UserCacheDir()
+	require.NoError(p.t, err)
+	config, err := os.UserConfigDir()
+	require.NoError(p.t, err)
+	return []string{
+		"HOME=" + p.path("home"), "XDG_CACHE_HOME=" + cache, "XDG_CONFIG_HOME=" + config,
+		"GOPATH=" + build.Default.GOPATH, "FIXED=" + p.path(shop),
+	}
+}
+
+// inModule returns the writer with its module as the working directory of commands. The test gets its environment.
+func inModule(p project, variables ...string) project {
+	for _, variable := range slices.Concat(homeOf(p), variables, []string{"STEPS=" + os.DevNull}) {
+		name, value, _ := strings.Cut(variable, "=")
+		p.t.Setenv(name, value)
+	}
+	return project{p.t, p.path(shop + ".."), p.command}
+}
+
 // searchAndKill calls edit whenever a test has made a step, and sends a signal to the search after some steps.
-func (p project) searchAndKill(env []string, steps int, signal os.Signal, edit func(step int)) {
+func (p project) searchAndKill(flags string, env []string, steps int, signal os.Signal, edit func(step int)) {
 	path := filepath.Join(p.t.TempDir(), "steps")
 	require.NoError(p.t, syscall.Mkfifo(path, 0o600))
 	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
 	require.NoError(p.t, err)
 	var printed strings.Builder
-	search := exec.Command(p.command, strings.Fields("test ./shop --parallel 2 --failures .failures"+bounds)...)
-	search.Dir, search.Stdout, search.Stderr = p.folder, &printed, &printed
-	search.Env = slices.Concat(search.Environ(), env, []string{"STEPS=" + path})
+	search := exec.Command(p.command, strings.Fields("test ./shop --parallel 2 --failures .failures"+bounds+flags)...)
+	search.Dir, search.Stdout, search.Stderr = p.path(shop+".."), &printed, &printed
+	search.Env = slices.Concat(search.Environ(), homeOf(p), env, []string{"STEPS=" + path})
 	require.NoError(p.t, search.Start())
 	go func() {
 		_ = search.Wait() // The test kills the search, so an error is expected.
@@ -90,7 +123,7 @@ func (p project) searchAndKill(env []string, steps int, signal os.Signal, edit f
 		require.NoError(p.t, err)
 		switch {
 		case mark[0] == '!':
-			require.Greater(p.t, step, 1, "no test has run: %s", &printed)
+			require.True(p.t, step > 1 || strings.Contains(printed.String(), "it writes "), "no run: %s", &printed)
 			return
 		case step < steps:
 			edit(step)
@@ -104,28 +137,25 @@ func (p project) searchAndKill(env []string, steps int, signal os.Signal, edit f
 func editDuringSearch(t *testing.T, version string, seed uint64) (got, want map[string]string) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	p, twin := newWriter(t, version), newWriter(t, version)
-	env := []string{"FIRST=" + drawScript(random), "SECOND=" + drawScript(random)}
-	if seed%3 == 0 { // This move escapes the copy.
-		env[1] = "SECOND=aside $SOURCE/key " + []string{"key.bak", "$SOURCE/key.bak", "$TEMP/key"}[seed/3%3]
+	paths := slices.Concat(userFiles[:len(userFiles)-1], newFiles, otherPaths)
+	escaping := slices.Concat(escapingPaths, escapingPaths, userFiles, newFiles)
+	env, flags := []string{"FIRST=" + drawScript(random, paths), "SECOND=" + drawScript(random, escaping)}, ""
+	if seed%4 == 3 {
+		flags = " --flaky " + []string{"TestFirst", "TestSecond"}[seed/4%2]
 	}
-	t.Log(seed, env)
+	t.Log(seed, flags, env)
 	edited, signal := slices.Concat(userFiles, newFiles), []os.Signal{os.Kill, os.Interrupt}[random.IntN(2)]
-	p.searchAndKill(env, 1+random.IntN(200), signal, func(step int) {
-		if name := "shop/" + edited[random.IntN(len(edited))]; random.IntN(8) == 0 {
+	p.searchAndKill(flags, env, 1+random.IntN(200), signal, func(step int) {
+		if name := shop + edited[random.IntN(len(edited))]; random.IntN(8) == 0 {
 			twin.write(name, fmt.Sprint("edit ", step))
 			_ = os.MkdirAll(filepath.Dir(p.path(name)), 0o750) // The comparison shows what has failed.
 			_ = os.WriteFile(p.path(name), fmt.Append(nil, "edit ", step), 0o600)
 		}
 	})
-	got = p.contents()
-	if moved, ok := got["shop/key.bak"]; ok && got["shop/key"] == "" { // as after a killed go test
-		got["shop/key"] = moved
-		delete(got, "shop/key.bak")
-	}
-	return got, twin.contents()
+	return p.contents(), twin.contents()
 }
 
-func TestAKilledSearchLosesNoFileAndNoEdit(t *testing.T) {
+func TestAKilledSearchChangesNoFileAndLosesNoEdit(t *testing.T) {
 	need.Compiler(t)
 	for seed := range need.AtFull[uint64](12, 150) {
 		got, want := editDuringSearch(t, present, seed)
@@ -133,12 +163,12 @@ func TestAKilledSearchLosesNoFileAndNoEdit(t *testing.T) {
 	}
 }
 
-// That release undid the writes of runs, so it shows that the property can fail.
-func TestAKilledSearchOf40cd897cLosesContent(t *testing.T) {
+// That release let some tests write in place, so it shows that the property can fail.
+func TestAKilledSearchOfce261851LosesContent(t *testing.T) {
 	need.Full(t)
 	losses := 0
 	for seed := range uint64(12) {
-		got, want := editDuringSearch(t, "40cd897c", seed)
+		got, want := editDuringSearch(t, "ce261851", seed)
 		kept := strings.Join(slices.Collect(maps.Values(got)), "\n") + "\n"
 		isLost := func(file string) bool { return !strings.Contains(kept, file[len("-rw-------"):]+"\n") }
 		if slices.ContainsFunc(slices.Collect(maps.Values(want)), isLost) {
@@ -149,16 +179,30 @@ func TestAKilledSearchOf40cd897cLosesContent(t *testing.T) {
 	require.Positive(t, losses)
 }
 
-// Plain go test confirms the deadlock, and so never moves the file back.
-func TestAFileThatATestMovesToItsTemporaryFolderIsNotDeleted(t *testing.T) {
+func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	need.Compiler(t)
-	p, temporary := newWriter(t, present), project{t: t, folder: t.TempDir()}
-	t.Setenv("TMPDIR", temporary.folder)
-	t.Setenv("STEPS", os.DevNull)
-	t.Setenv("FIRST", "aside $SOURCE/key $TEMP/key")
-	out := p.expect(exitcode.Failed, "test ./shop -v --run First --seed 1 --seeds 40 --for 1h --shrink 10m")
-	require.Contains(t, out, "moving a file of yours")
-	require.Contains(t, fmt.Sprint(p.contents(), temporary.contents()), "the only copy of key")
+	p := inModule(newWriter(t, present), "CORRECT=1", "FIRST=need $HOME/settings -", "SECOND=write $HOME/new -")
+	out := p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds)
+	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings, .*--in-place`, out)
+	require.Regexp(t, `not searched: \S+TestSecond: it writes \S+/home/new`, out, "although it passes")
+	require.NotContains(t, out, "after the write")
+
+	t.Setenv("FIRST", "fail - -\nneed $HOME/settings -")
+	require.Contains(t, p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds), "before the write")
+}
+
+func TestInPlaceNoRunFollowsADeadlockAndWhatItHasMovedIsKept(t *testing.T) {
+	need.Compiler(t)
+	temporary := project{t: t, folder: t.TempDir()}
+	p := inModule(newWriter(t, present), "FIRST=aside $SOURCE/key $TEMP/key", "CORRECT=1", "TMPDIR="+temporary.folder)
+	const search = "test ./shop --in-place --run First --parallel 2 --seeds 200 --failures .failures" + bounds
+	before := p.contents()
+	require.Contains(t, p.expect(exitcode.OK, search), "searched 1 of 1")
+	require.Equal(t, before, p.contents())
+
+	t.Setenv("CORRECT", "")
+	require.Contains(t, p.expect(exitcode.Failed, search), "deadlock")
+	require.Contains(t, fmt.Sprint(temporary.contents()), "the only copy of key")
 }
 
 func TestWritesGoToACopyAndReportsNameTheModule(t *testing.T) {
@@ -174,6 +218,7 @@ func TestWritesGoToACopyAndReportsNameTheModule(t *testing.T) {
 	require.NotContains(t, out, "one at a time")
 
 	out = p.expect(exitcode.Failed, search+" ./files ./aside ./children ./sourcepath -v --min-searched 100")
+	require.NotContains(t, out, "not searched:")
 	file := p.only("aside/.failures/*NamesItsFile*.json")
 	for _, text := range []string{out, p.read(file), p.expect(exitcode.Failed, "test --replay", file)} {
 		require.Contains(t, text, "aside/count.txt is lost")

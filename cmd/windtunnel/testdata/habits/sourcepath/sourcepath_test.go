@@ -25,3 +25,10 @@ func writeAndFind(t *testing.T, written, sought string) {
 
 func TestWritesByItsSource(t *testing.T) { writeAndFind(t, beside("first"), "first") }
 func TestReadsByItsSource(t *testing.T)  { writeAndFind(t, "second", beside("second")) }
+
+func TestFindsItsSourceInItsFolder(t *testing.T) {
+	writeAndFind(t, "third", "third")
+	if folder, _ := os.Getwd(); folder != beside("") {
+		t.Fatalf("it runs in %s, and its source is in %s", folder, beside(""))
+	}
+}

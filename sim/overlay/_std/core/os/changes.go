@@ -1,27 +1,31 @@
-// Added to package os by windtunnel: the paths that a run changes. See changes.go of package runtime.
+// Added to package os by windtunnel: the paths that a run changes. See changes.go and view.go of package runtime.
 
 package os
 
 import (
+	"internal/filepathlite"
 	shm "internal/goos"
 	_ "unsafe"
 )
 
-//go:linkname seededChangesPath runtime.seededChangesPath
-//go:noescape
-func seededChangesPath(name string, how shm.Change) (escapes bool)
+//go:linkname seededGuardsFiles runtime.seededGuardsFiles
+func seededGuardsFiles() bool
 
-//go:linkname seededCreatesPath runtime.seededCreatesPath
+//go:linkname seededMayChange runtime.seededMayChange
 //go:noescape
-func seededCreatesPath(name string)
+func seededMayChange(name string, how shm.Change) bool
 
-//go:linkname seededReadsPath runtime.seededReadsPath
+//go:linkname seededRefuse runtime.seededRefuse
 //go:noescape
-func seededReadsPath(name string) (isStandIn bool)
+func seededRefuse(name string)
 
-//go:linkname seededMovesIn runtime.seededMovesIn
+//go:linkname seededLinksTo runtime.seededLinksTo
 //go:noescape
-func seededMovesIn(from, to string) (movesIn bool, began int64)
+func seededLinksTo(link, target string)
+
+//go:linkname seededIsAboveCopy runtime.seededIsAboveCopy
+//go:noescape
+func seededIsAboveCopy(name, joined string) bool
 
 //go:linkname seededEnters runtime.seededEnters
 //go:noescape
@@ -30,14 +34,19 @@ func seededEnters(folder string)
 //go:linkname seededUses runtime.seededUses
 func seededUses(uses shm.Uses)
 
-//go:linkname seededNote runtime.seededNote
-func seededNote(line string)
-
+// seededChanges ends the process before it changes a closed path. A change in a folder that does not exist goes ahead:
+// it fails anyway, and tests make it on purpose.
 func seededChanges(name string, how shm.Change) {
-	if seededChangesPath(name, how) {
-		if _, err := lstatNolog(name); IsNotExist(err) {
-			seededCreatesPath(name)
-		}
+	if seededMayChange(name, how) {
+		return
+	}
+	folder := name
+	for len(folder) > 1 && IsPathSeparator(folder[len(folder)-1]) {
+		folder = folder[:len(folder)-1]
+	}
+	folder, _ = filepathlite.Split(folder)
+	if _, err := statNolog(folder); folder == "" || !IsNotExist(err) {
+		seededRefuse(name)
 	}
 }
 
@@ -46,18 +55,20 @@ func seededChangesEntry(name string)   { seededChanges(name, shm.ChangeEntry) }
 
 func seededIsForWriting(flag int) bool { return flag&(O_WRONLY|O_RDWR|O_CREATE|O_TRUNC) != 0 }
 
-func seededOpensFile(name string, flag int) {
-	if flag&(O_APPEND|O_TRUNC) == O_APPEND {
-		seededChanges(name, shm.ChangeEnd)
-	} else if seededIsForWriting(flag) {
-		seededChangesContent(name)
-	}
+func seededRenames(from, to string) {
+	seededChanges(from, shm.ChangeName)
+	seededChangesEntry(to)
 }
 
-// seededLinks is called before a link is made. From then on, a file may change under another name.
-func seededLinks(name string) {
-	seededChangesEntry(name)
+// seededLinks is called before a hard link is made. From then on, a file may change under another name.
+func seededLinks(from, to string) {
+	seededRenames(from, to)
 	seededUses(shm.UsesUnlistedFiles)
+}
+
+func seededSymlinks(target, link string) {
+	seededChangesEntry(link)
+	seededLinksTo(link, target)
 }
 
 // seededChanges is called before something below the root is changed.
@@ -66,17 +77,26 @@ func (r *Root) seededChanges() {
 	seededUses(shm.UsesUnlistedFiles)
 }
 
-// seededMayRename refuses to move a file that is older than the run into a folder that the host will remove. If the
-// run were stopped, the only copy of the file would be lost.
-func seededMayRename(from, to string) bool {
-	seededChangesEntry(from)
-	seededChangesEntry(to)
-	if movesIn, began := seededMovesIn(from, to); movesIn {
-		if info, err := lstatNolog(from); err == nil && info.ModTime().UnixNano() < began {
-			seededUses(shm.UsesRefusedMove)
-			seededNote(shm.NotSimulated + "moving a file of yours into a temporary folder; copy it instead")
-			return false
-		}
+// seededSymlinks is called before a symbolic link is made below the root.
+func (r *Root) seededSymlinks(target, link string) {
+	r.seededChanges()
+	if seededGuardsFiles() {
+		seededLinksTo(joinPath(r.Name(), link), target)
 	}
-	return true
+}
+
+// seededChanges is called before the attributes of an open file are changed.
+func (f *File) seededChanges() {
+	if f != nil && f.file != nil {
+		seededChangesContent(f.name)
+	}
+}
+
+// seededEnters is called before an open folder becomes the working directory.
+func (f *File) seededEnters() {
+	if f != nil && f.file != nil && filepathlite.IsAbs(f.name) {
+		seededEnters(f.name)
+	} else {
+		seededEnters("")
+	}
 }

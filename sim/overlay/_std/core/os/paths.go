@@ -112,6 +112,9 @@ type seededEntry struct {
 // seededReaddir is readdir in the order of names. File systems have orders of their own, on which the points of a
 // goroutine that handles the entries would depend.
 func (f *File) seededReaddir(n int, mode readdirMode) (names []string, entries []DirEntry, infos []FileInfo, _ error) {
+	if f.file != nil && f.seededHandle == nil && seededIsAboveCopy(f.name, ".") {
+		f.seededHandle = new(seededHandle)
+	}
 	if f.file == nil || f.seededHandle == nil {
 		return f.readdir(n, mode)
 	}
@@ -172,6 +175,13 @@ func (f *File) seededAllEntries(mode readdirMode) (all []seededEntry, _ error) {
 	}
 	for _, info := range infos {
 		all = append(all, seededEntry{name: info.Name(), info: info})
+	}
+	if seededIsAboveCopy(f.name, ".") { // A walk must enter the folders for which the links stand in.
+		for i, e := range all {
+			if info, err := statNolog(joinPath(f.name, e.name)); err == nil {
+				all[i] = seededEntry{name: e.name, info: info}
+			}
+		}
 	}
 	slices.SortFunc(all, func(a, b seededEntry) int { return bytealg.CompareString(a.name, b.name) })
 	return all, err

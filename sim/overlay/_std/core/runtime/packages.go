@@ -47,7 +47,6 @@ func seededInitPackages() {
 //
 //go:linkname seededOpens
 func seededOpens(path string) {
-	seededReadsPath(path)
 	if seededIsTestdata(path) {
 		seededUses(shm.UsesTestdata)
 	}

@@ -18,10 +18,7 @@ func seededHasFilePoints() bool {
 //
 //go:linkname seededIsTemporary
 func seededIsTemporary(name string) (is bool) {
-	systemstack(func() {
-		_, zone := seededLocate(name, false)
-		is = zone == shm.ZoneTemporary
-	})
+	systemstack(func() { _, is = seededLocate(name) })
 	return is
 }
 
@@ -74,8 +71,8 @@ func seededPathObjects(name string, changesFolder bool) (file, folder uint64) {
 // seededPortablePath returns the clean path of a name, which is valid until the next call. If the path lies in a folder
 // whose name differs between runs, start replaces that folder.
 func seededPortablePath(name string) (start, path string) {
-	path, zone := seededLocate(name, false)
-	if zone == shm.ZoneTemporary {
+	path, isTemporary := seededLocate(name)
+	if isTemporary {
 		return "$TMPDIR", path[len(seededResolveIn(&seededView.temporary, gogetenv("TMPDIR"))):]
 	}
 	if first := seededZones().Folder(shm.ZoneStart); shm.IsBelow(path, first) {

@@ -30,15 +30,22 @@ var seededSocketFunctions = [...]string{"libc_connect", "libc_sendto_", "libc_se
 // seededGuardLibc is called before a call of the C library that may block, with the address of its trampoline.
 //
 //go:nosplit
-func seededGuardLibc(trampoline uintptr) {
-	if !seededIsIsolated() {
+func seededGuardLibc(trampoline uintptr, args ...uintptr) {
+	if !seededIsIsolated() && !seededGuardsFiles() {
 		return
 	}
 	systemstack(func() {
+		name := funcname(findfunc(trampoline))
 		for _, function := range &seededSocketFunctions {
-			if stringslite.Index(funcname(findfunc(trampoline)), function) >= 0 {
+			if stringslite.Index(name, function) >= 0 {
 				seededGuard(seededOwnSockets)
 			}
+		}
+		if _, name, ok := stringslite.Cut(name, ".libc_"); ok && seededGuardsFiles() {
+			var first [4]uintptr
+			copy(first[:], args)
+			name, _, _ = stringslite.Cut(name, "_trampoline")
+			seededGuardFileFunction(name, first)
 		}
 	})
 }

@@ -35,8 +35,16 @@ func seededObstruct(obstacle shm.Obstacle) {
 //go:nosplit
 func seededNoteC() {
 	seededObstruct(shm.ObstacleC)
-	if seededHasView() && seeded.run.Records.Uses&shm.UsesC == 0 {
-		systemstack(seededNoteUseOfC)
+	if seededGuardsFiles() {
+		systemstack(seededRefuseC)
+	}
+}
+
+// seededRefuseC ends a process whose C code the guard of files would not see. The C code of the standard library
+// changes no files.
+func seededRefuseC() {
+	if caller := seededCallerOutside("runtime."); caller != "" && !seededHasPrefix(caller, "net.", "os/user.") {
+		seededRefuse("")
 	}
 }
 
@@ -49,7 +57,6 @@ func seededNoteThread() { seededObstruct(shm.ObstacleThread) }
 //go:linkname seededNoteCall
 //go:nosplit
 func seededNoteCall(trap, a1, a2, a3, a4 uintptr) {
-	seededGuardFileCall(trap, a1, a2, a3, a4)
 	if goarch.IsAmd64 == 0 || seeded.bubble == nil {
 		return
 	}

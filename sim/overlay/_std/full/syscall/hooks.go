@@ -23,6 +23,12 @@ func seededSleepCall(trap, a1, a2, a3, a5 uintptr) bool
 //go:nosplit
 func seededTimeCall(trap, a1, a2 uintptr) bool
 
+//go:linkname seededGuardsFiles runtime.seededGuardsFiles
+func seededGuardsFiles() bool
+
+//go:linkname seededRefuse runtime.seededRefuse
+func seededRefuse(name string)
+
 //go:linkname seededRefusesChildren runtime.seededRefusesChildren
 func seededRefusesChildren() bool
 
@@ -36,6 +42,8 @@ func seededMayStart(program string) bool {
 	}
 	if seededRefusesChildren() {
 		seededNote("refused to start " + program + ", which could reach a real server")
+	} else if seededGuardsFiles() { // The guard would not see what the process changes.
+		seededRefuse("")
 	}
 	return !seededRefusesChildren()
 }

@@ -4,6 +4,7 @@ package runtime
 
 import (
 	"internal/goarch"
+	"internal/stringslite"
 	"unsafe"
 )
 
@@ -31,9 +32,23 @@ func seededCPUTime() int64 {
 var seededThreadText [64]byte
 
 // seededSleeps reports whether a thread of this process waits for an event, which another goroutine may have to cause.
-// One that computes, waits for a processor or a disk, or is stopped, continues by itself, however slow the machine is.
-// If the system does not tell, the thread counts as one that waits.
+// One that computes, waits for a processor, a disk or the firewall, or is stopped, continues by itself, however slow
+// the machine is. If the system does not tell, the thread counts as one that waits.
 func seededSleeps(thread uint64) bool {
+	if stringslite.HasPrefix(seededReadThread(thread, "/wchan\x00"), "seccomp") {
+		return false
+	}
+	text := seededReadThread(thread, "/stat\x00")
+	for at := len(text) - 3; at >= 0; at-- { // "12 (name) S 11 ...", where the name may have any character
+		if text[at] == ')' {
+			return text[at+2] == 'S'
+		}
+	}
+	return true
+}
+
+// seededReadThread returns the beginning of a file of a thread in /proc, or "". It is valid until the next call.
+func seededReadThread(thread uint64, file string) string {
 	text := seededThreadText[:]
 	end := copy(text, "/proc/self/task/")
 	for rest := thread; rest > 0; rest /= 10 {
@@ -42,17 +57,12 @@ func seededSleeps(thread uint64) bool {
 	for at, rest := end-1, thread; rest > 0; at, rest = at-1, rest/10 {
 		text[at] = byte('0' + rest%10)
 	}
-	copy(text[end:], "/stat\x00")
+	copy(text[end:], file)
 	fd := open(&text[0], _O_RDONLY|_O_CLOEXEC, 0)
 	if fd < 0 {
-		return true
+		return ""
 	}
 	n := read(fd, unsafe.Pointer(&text[0]), int32(len(text)))
 	closefd(fd)
-	for at := n - 3; at >= 0; at-- { // "12 (name) S 11 ...", where the name may have any character
-		if text[at] == ')' {
-			return text[at+2] == 'S'
-		}
-	}
-	return true
+	return slicebytetostringtmp(&text[0], int(max(n, 0)))
 }

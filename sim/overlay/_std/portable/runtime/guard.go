@@ -18,7 +18,12 @@ const (
 // seededIsolatesPlainRun is set in a process that has the guard, and otherwise runs as usual.
 var seededIsolatesPlainRun bool
 
-func init() { seededIsolatesPlainRun = gogetenv(shm.GuardVariable) != "" }
+func init() {
+	seededIsolatesPlainRun = gogetenv(shm.GuardVariable) != ""
+	if !seeded.on {
+		seededPlainZones = shm.Zones(gogetenv(shm.ZonesVariable))
+	}
+}
 
 // seededNeedsLinux ends the process, whose test has then neither passed nor failed.
 //
@@ -43,7 +48,7 @@ func seededGuardProcess() {
 //
 //go:nosplit
 func seededGuardCall(why string) {
-	if seededIsIsolated() {
+	if seededIsIsolated() || seededGuardsFiles() {
 		systemstack(func() { seededGuard(why) })
 	}
 }
@@ -58,7 +63,11 @@ func seededGuard(why string) {
 	caller := seededCallerOutside("runtime.", "syscall.", "internal/", "os.", "os/exec.")
 	// An empty caller means the runtime only for calls of C: "go command.Run()" has an empty caller, too.
 	isOwn := caller == "" && why == seededCallsC
-	if !isOwn && !seededHasPrefix(caller, "net.", "os/user.", "github.com/windtunnel/windtunnel/sim/ops.") {
+	switch {
+	case isOwn, seededHasPrefix(caller, "net.", "os/user.", "github.com/windtunnel/windtunnel/sim/ops."):
+	case seededIsIsolated():
 		seededNeedsLinux(why)
+	case why == seededStartsProcess, why == seededCallsC: // The guard of files would not see what they change.
+		seededRefuse("")
 	}
 }

@@ -28,7 +28,8 @@ var seededGuarded = [...]struct {
 
 // This init runs after the init of the portable guard, whose file name sorts earlier in the overlay.
 func init() {
-	if seededIsIsolated() {
+	if seededIsIsolated() || seeded.on || seededPlainZones != "" {
+		seededFindFileFunctions()
 		for i := range seededGuarded {
 			f := &seededGuarded[i]
 			f.address = seededFunction(f.library, f.name)
@@ -74,7 +75,7 @@ func seededNarrow(buffer []byte, wide uintptr) string {
 //go:yeswritebarrierrec
 //go:nosplit
 func seededGuardDLL(call *seededCall) {
-	if !seededIsIsolated() {
+	if !seededIsIsolated() && !seededGuardsFiles() {
 		return
 	}
 	systemstack(func() {
@@ -85,6 +86,9 @@ func seededGuardDLL(call *seededCall) {
 					seededGuard(f.why)
 				}
 			}
+		}
+		if seededGuardsFiles() {
+			seededGuardFileDLL(call)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package shop
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -13,7 +14,8 @@ import (
 func TestFirst(t *testing.T)  { play(t, os.Getenv("FIRST")) }
 func TestSecond(t *testing.T) { play(t, os.Getenv("SECOND")) }
 
-// play runs lines such as "rename a $TEMP/b", and reports each to the pipe STEPS. It then deadlocks in some schedules.
+// play runs lines such as "rename a $TEMP/b", and reports each to the pipe STEPS. Unless CORRECT is set, it then
+// deadlocks in some schedules.
 func play(t *testing.T, script string) {
 	steps, err := os.OpenFile(os.Getenv("STEPS"), os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
@@ -21,7 +23,8 @@ func play(t *testing.T, script string) {
 	}
 	defer steps.Close()
 	_, source, _, _ := runtime.Caller(0)
-	expand := strings.NewReplacer("$SOURCE", filepath.Dir(source), "$TEMP", t.TempDir()).Replace
+	expand := strings.NewReplacer("$SOURCE", filepath.Dir(source), "$TEMP", t.TempDir(), "$HOME", os.Getenv("HOME"),
+		"$FIXED", os.Getenv("FIXED")).Replace
 	for line := range strings.Lines(script) {
 		words := strings.Fields(line)
 		path, other := expand(words[1]), expand(words[2])
@@ -47,8 +50,25 @@ func play(t *testing.T, script string) {
 			os.Chmod(path, 0o500)
 		case "remove":
 			os.RemoveAll(path)
+		case "child-write":
+			exec.Command("sh", "-c", `echo of a child >"$0"`, path).Run()
+		case "child-rename":
+			exec.Command("mv", path, other).Run()
+		case "c-write":
+			overwriteInC(path)
+		case "c-rename":
+			renameInC(path, other)
+		case "fail":
+			t.Error("before the write")
+		case "need":
+			if err := os.WriteFile(path, nil, 0o644); err != nil {
+				t.Fatal("after the write")
+			}
 		}
 		steps.WriteString(".")
+	}
+	if os.Getenv("CORRECT") != "" {
+		return
 	}
 	var a, b sync.Mutex
 	var both sync.WaitGroup

@@ -1,0 +1,16 @@
+package searchcmd
+
+import (
+	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
+)
+
+// inPlaceFlag is the flag of each command that runs the user's tests.
+type inPlaceFlag struct {
+	InPlace bool `help:"Let tests write anywhere. A crash can then destroy files: use a throwaway checkout."`
+}
+
+// tree returns what limits the writes of the command's tests.
+func (f inPlaceFlag) tree(c *console.Console) *sourcetree.Tree {
+	return &sourcetree.Tree{InPlace: f.InPlace, Warn: c.Problem}
+}

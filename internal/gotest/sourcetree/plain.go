@@ -1,0 +1,78 @@
+package sourcetree
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+)
+
+// Plain is a run of a test binary without the seeded scheduler.
+type Plain struct {
+	Request
+	Outside bool // The process may reach real servers.
+	// LacksOverlay says that the binary was built without the overlay, also for the portable search.
+	LacksOverlay bool
+	Output       Output
+	// Process returns each process of the run, without its Folder, Output and Sandbox. Its time limits must have passed
+	// through View.Limit.
+	Process func(View) group.Test
+}
+
+// Output keeps what a process prints, or the end of it. A bytes.Buffer is one.
+type Output interface {
+	io.Writer
+	Reset()
+	String() string
+}
+
+// lastWord matches the line that package testing prints when all tests have ended, and one of them has failed.
+var lastWord = regexp.MustCompile(`(?m)^FAIL\r?$`)
+
+// RunPlain is Run for a Plain. It returns the end and the output of the last process, with the user's paths. The error
+// is nil only if the test has passed.
+func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output string, err error) {
+	p.isUnguarded = !hasFirewall() && (!portable.On || p.LacksOverlay)
+	unjudged := t.Run(ctx, p.Request, func(ctx context.Context, v View) Ending {
+		process := p.Process(v)
+		process.Folder, process.Temporary, process.Output = cmp.Or(v.Folder, p.Package.Folder), v.Temporary, p.Output
+		process.Sandbox = sandbox.Sandbox{Outside: p.Outside, Writes: v.Writes}.Run
+		usesGuard := portable.On && v.Writes != nil
+		if usesGuard {
+			process.Env = append(slices.Clip(process.Env), shm.ZonesVariable+"="+string(v.Zones))
+			v.Writes.LoseTrack() // A plain process has no records.
+		}
+		p.Output.Reset()
+		ended, err = process.Run(ctx)
+		output = p.Output.String()
+		_, path, isRefused := strings.Cut(output, shm.RefusedLine)
+		if usesGuard && isRefused {
+			path, _, _ = strings.Cut(path, "\n")
+			v.Writes.Refuse(path)
+		}
+		output = v.UserPaths(output)
+		exit, hasFailed := errors.AsType[*exec.ExitError](err)
+		if hasFailed {
+			return Ending{HasCleanedUp: exit.Exited() && lastWord.MatchString(output)}
+		}
+		return Ending{HasCleanedUp: !ended.TimedOut}
+	})
+	if unjudged != nil {
+		return group.Ended{}, "", unjudged
+	}
+	return ended, output, err
+}
+
+// Unjudged reports whether an error of RunPlain means that the run says nothing about the test.
+func Unjudged(err error) bool {
+	return Refused(err) || errors.Is(err, ErrHalted) || portable.Refused(err)
+}

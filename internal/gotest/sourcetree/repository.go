@@ -1,0 +1,166 @@
+package sourcetree
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/internal/process/writes"
+)
+
+// The limits of all copies of a repository together. Runs take turns if there is no room for another copy.
+const (
+	maxBytes   = 4 << 30
+	maxEntries = 500_000
+)
+
+// A repository lends each of its copies to one run at a time.
+type repository struct {
+	whole  string   // the folder of the repository, without links
+	module string   // the folder of the module, as the go command names it
+	shared []string // see sharedFolders; without links
+	// name and root are the folder that is copied, as the user names it and without links. That is the module alone if
+	// the repository is too large. They do not change once there is a copy.
+	name, root string
+
+	version atomic.Uint64 // counts the known changes of the user's files
+
+	mu       sync.Mutex // guards the fields below
+	returned sync.Cond
+	idle     []*privateCopy
+	lent     int
+	room     int   // the number of copies that may exist; -1: not measured yet
+	err      error // why room has become smaller
+}
+
+// newRepository returns the repository of a module. A module in the module cache is a repository by itself.
+func newRepository(module string, isCached bool, shared []string) *repository {
+	r := &repository{module: module, name: module, root: withoutLinks(module), room: -1}
+	if around := repositoriesOf(r.root); len(around) > 0 && !isCached {
+		up, _ := filepath.Rel(r.root, around[0]) // Both are absolute.
+		r.name, r.root = filepath.Join(module, up), around[0]
+		if withoutLinks(r.name) != r.root {
+			r.name = r.root
+		}
+	}
+	for _, folder := range shared {
+		r.shared = append(r.shared, withoutLinks(folder))
+	}
+	r.whole, r.returned.L = r.root, &r.mu
+	return r
+}
+
+// omits reports whether copies lack a path of the repository: a cache, or the content of TMPDIR, which has the copies.
+func (r *repository) omits(path string) bool {
+	folder := filepath.Dir(path)
+	if path == r.root || !slices.Contains(r.shared, folder) {
+		return false
+	}
+	return folder != r.root || strings.HasPrefix(filepath.Base(path), "windtunnel-")
+}
+
+// measure returns how many copies fit into the limits.
+func (r *repository) measure() (copies int, _ error) {
+	bytes, entries := int64(1), int64(1)
+	err := filepath.WalkDir(r.root, func(path string, entry fs.DirEntry, _ error) error {
+		if entry == nil || entry.IsDir() && r.omits(path) {
+			return fs.SkipDir
+		}
+		if info, err := entry.Info(); err == nil {
+			bytes, entries = bytes+info.Size(), entries+1
+		}
+		if bytes > maxBytes || entries > maxEntries {
+			return fmt.Errorf("it has more than %d GiB or %d files", maxBytes>>30, maxEntries)
+		}
+		return nil
+	})
+	return int(min(maxBytes/bytes, maxEntries/entries)), err
+}
+
+// take returns a copy that equals the repository, or why none can be made. Return it by put.
+func (r *repository) take(ctx context.Context) (*privateCopy, error) {
+	for {
+		c, err := r.reserve()
+		if err != nil {
+			return nil, err
+		}
+		if c == nil {
+			c, err = newCopy(r)
+		}
+		if err == nil {
+			err = c.update(ctx)
+		}
+		if err == nil {
+			return c, nil
+		}
+		c.remove()
+		if ctx.Err() != nil {
+			r.release(nil, nil)
+			return nil, ctx.Err()
+		}
+		r.release(nil, err)
+	}
+}
+
+// reserve waits for an idle copy, or for the room to make one, in which case it returns nil.
+func (r *repository) reserve() (c *privateCopy, _ error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.room < 0 {
+		r.room, r.err = r.measure()
+		if r.err != nil && r.name != r.module {
+			r.name, r.root = r.module, withoutLinks(r.module)
+			r.room, r.err = r.measure()
+		}
+	}
+	for r.room > 0 && r.lent >= r.room {
+		r.returned.Wait()
+	}
+	if r.room == 0 {
+		return nil, r.err
+	}
+	r.lent++
+	if last := len(r.idle) - 1; last >= 0 {
+		c, r.idle = r.idle[last], r.idle[:last]
+	}
+	return c, nil
+}
+
+// release ends a reservation. The copy may be nil. After an error, such as a full disk, no further copy is made.
+func (r *repository) release(c *privateCopy, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lent--
+	if c != nil {
+		r.idle = append(r.idle, c)
+	}
+	if err != nil {
+		r.room, r.err = min(r.room-1, r.lent+len(r.idle)), err
+	}
+	r.returned.Broadcast()
+}
+
+// put resets a copy after a run. It returns the user's path of a file that the run had left changed, or "".
+func (r *repository) put(ctx context.Context, c *privateCopy, record writes.Record) (discarded string) {
+	discarded, err := c.reset(ctx, record)
+	if err != nil { // The next run gets a new copy.
+		c.remove()
+		c = nil
+	}
+	r.release(c, nil)
+	return discarded
+}
+
+func (r *repository) close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.idle {
+		c.remove()
+	}
+	r.idle = nil
+}

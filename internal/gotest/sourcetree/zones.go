@@ -1,0 +1,106 @@
+package sourcetree
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/process/firewall"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+)
+
+// hasFirewall reports whether the kernel enforces the zones. Otherwise the guard in the overlay does.
+func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
+
+// usualTemporary has the folders that programs use whatever TMPDIR is.
+var usualTemporary = []string{"/tmp", "/var/tmp"}
+
+// sharedFolders returns the folders for temporary files and caches, which every run may change.
+func sharedFolders(p gotest.Package) []string {
+	// Without the go command, no test needs its cache.
+	buildCache, _ := gotool.Run(context.Background(), ".", "env", "GOCACHE")
+	folders := []string{os.TempDir(), strings.TrimSpace(buildCache), p.ModuleCache}
+	if runtime.GOOS != "windows" { // There, the folder for caches also has the data of programs.
+		cache, _ := os.UserCacheDir() // It is empty without a home folder.
+		folders = slices.Concat(folders, usualTemporary, []string{cache, "/dev/shm", "/dev/mqueue", "/proc"})
+		if !hasFirewall() { // The firewall knows devices by their type.
+			folders = append(folders, "/dev")
+		}
+	}
+	return slices.DeleteFunc(folders, func(folder string) bool { return folder == "" || folder == "off" })
+}
+
+// closedFolders returns the folders that stay closed even if they lie below a shared one.
+func closedFolders(p gotest.Package, module string) []string {
+	folders := []string{module, "/proc/sys"}
+	if home, err := os.UserHomeDir(); err == nil && !slices.Contains(usualTemporary, filepath.Clean(home)) {
+		folders = append(folders, home)
+	}
+	if p.Main != "" {
+		folders = append(folders, p.Main)
+	}
+	return slices.Concat(folders, repositoriesOf(module), repositoriesOf(withoutLinks(module)), repositoriesOf(p.Main))
+}
+
+// repositoriesOf returns the folders under version control that contain a folder, the innermost first, and then those
+// of Go workspaces. A home folder or a temporary folder is no repository, even if it is under version control.
+func repositoriesOf(folder string) []string {
+	home, _ := os.UserHomeDir() // It is empty without a home folder.
+	ends := append([]string{home, os.TempDir()}, usualTemporary...)
+	var repositories, workspaces []string
+	for ; folder != filepath.Dir(folder) && folder != ""; folder = filepath.Dir(folder) {
+		has := func(name string) bool { return lstat(filepath.Join(folder, name)) != nil }
+		switch {
+		case slices.ContainsFunc(ends, func(end string) bool { return withoutLinks(end) == withoutLinks(folder) }):
+			return append(repositories, workspaces...)
+		case slices.ContainsFunc([]string{".git", ".hg", ".jj", ".svn", ".bzr", ".fslckout"}, has):
+			repositories = append(repositories, folder)
+		case has("go.work"):
+			workspaces = append(workspaces, folder)
+		}
+	}
+	return append(repositories, workspaces...)
+}
+
+// zonesOf returns the entries for some folders, by their names and with their links resolved.
+func zonesOf(zone shm.Zone, folders []string) (zones shm.Zones) {
+	var all []string
+	for _, folder := range folders {
+		folder, _ = filepath.Abs(folder) // It fails only without a working directory.
+		all = append(all, folder, withoutLinks(folder))
+	}
+	slices.Sort(all)
+	for _, folder := range slices.Compact(all) {
+		zones += zoneOf(zone, folder)
+	}
+	return zones
+}
+
+// zoneOf returns the entry of shm.Zones for an absolute path.
+func zoneOf(zone shm.Zone, path string) shm.Zones {
+	const end = string(shm.ZoneEnd)
+	clean := strings.TrimSuffix(strings.Replace(filepath.ToSlash(path), "//", "/", 1), "/")
+	return shm.Zones(string(rune(zone)) + strings.ReplaceAll(clean, end, "") + end)
+}
+
+// below returns a path relative to a folder. It is not ok unless the path is the folder, or lies below it.
+func below(path, folder string) (relative string, ok bool) {
+	relative, err := filepath.Rel(folder, path)
+	return relative, err == nil && filepath.IsLocal(relative)
+}
+
+// withoutLinks resolves the symbolic links in the part of a path that exists.
+func withoutLinks(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	} else if parent := filepath.Dir(path); parent != path && path != "" {
+		return filepath.Join(withoutLinks(parent), filepath.Base(path))
+	}
+	return path
+}

@@ -1,0 +1,295 @@
+package firewall
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"maps"
+	"os"
+	"path"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// A fileCall is a system call that changes files. Its int fields, and those of an operand, are positions of arguments,
+// counted from 1, or 0 if the call has no such argument.
+type fileCall struct {
+	what      string
+	operands  []operand
+	openFlags int // If it is set, only a call with one of writeFlags changes the file.
+}
+
+// An operand is the arguments that name one file.
+type operand struct {
+	use              use
+	descriptor, path int // If both are set, the descriptor refers to a folder.
+	atFlags          int // AT_SYMLINK_NOFOLLOW and the like
+}
+
+// A use is what a call does to a file.
+type use int
+
+const (
+	opens      use = iota // for writing, and may create it
+	truncates             // follows a link
+	alters                // changes its metadata, and follows a link
+	altersLink            // the same, but does not follow
+	creates               // fails if the file exists
+	removes               // fails unless the file exists
+	renames               // gives it another name
+	links                 // gives it a further name, by which it could be changed
+	replaces              // is the destination of a renaming
+)
+
+const (
+	writeFlags = syscall.O_WRONLY | syscall.O_RDWR | syscall.O_CREAT | syscall.O_TRUNC
+	openat2    = 437
+)
+
+// fileCalls has the calls by their numbers. The others that change a file need a descriptor that is open for writing.
+var fileCalls = func() map[uint32]fileCall {
+	const fchmodat2, setxattrat, removexattrat, fileSetattr = 452, 463, 466, 469
+	if abi.arch == 0 {
+		return nil
+	}
+	byPath := func(u use, path int) []operand { return []operand{{use: u, path: path}} }
+	at := func(u use, flags int) []operand { return []operand{{u, 1, 2, flags}} }
+	byDescriptor := []operand{{use: alters, descriptor: 1}}
+	renameat := fileCall{what: "rename", operands: []operand{{renames, 1, 2, 0}, {replaces, 3, 4, 0}}}
+	calls := map[uint32]fileCall{
+		syscall.SYS_OPENAT:    {"write", at(opens, 0), 3},
+		openat2:               {"write", at(opens, 0), 0},
+		syscall.SYS_TRUNCATE:  {"write", byPath(truncates, 1), 0},
+		syscall.SYS_MKDIRAT:   {"mkdir", at(creates, 0), 0},
+		syscall.SYS_MKNODAT:   {"write", at(creates, 0), 0},
+		syscall.SYS_UNLINKAT:  {"remove", at(removes, 0), 0},
+		syscall.SYS_SYMLINKAT: {"link", []operand{{creates, 2, 3, 0}}, 0},
+		syscall.SYS_LINKAT:    {"link", []operand{{links, 1, 2, 5}, {creates, 3, 4, 0}}, 0},
+
+		syscall.SYS_FCHMOD:       {"chmod", byDescriptor, 0},
+		syscall.SYS_FCHMODAT:     {"chmod", at(alters, 0), 0},
+		fchmodat2:                {"chmod", at(alters, 4), 0},
+		syscall.SYS_FCHOWN:       {"chown", byDescriptor, 0},
+		syscall.SYS_FCHOWNAT:     {"chown", at(alters, 5), 0},
+		syscall.SYS_UTIMENSAT:    {"chtimes", at(alters, 4), 0},
+		syscall.SYS_SETXATTR:     {"setxattr", byPath(alters, 1), 0},
+		syscall.SYS_LSETXATTR:    {"setxattr", byPath(altersLink, 1), 0},
+		syscall.SYS_FSETXATTR:    {"setxattr", byDescriptor, 0},
+		syscall.SYS_REMOVEXATTR:  {"setxattr", byPath(alters, 1), 0},
+		syscall.SYS_LREMOVEXATTR: {"setxattr", byPath(altersLink, 1), 0},
+		syscall.SYS_FREMOVEXATTR: {"setxattr", byDescriptor, 0},
+		setxattrat:               {"setxattr", at(alters, 3), 0},
+		removexattrat:            {"setxattr", at(alters, 3), 0},
+		fileSetattr:              {"setxattr", at(alters, 5), 0},
+	}
+	if runtime.GOARCH == "arm64" {
+		const renameat1, renameat2 = 38, 276
+		calls[renameat1], calls[renameat2] = renameat, renameat
+		return calls
+	}
+	const ( // The C library makes these older calls, which only amd64 has.
+		open, rename, mkdir, rmdir, creat, link, unlink, symlink = 2, 82, 83, 84, 85, 86, 87, 88
+		chmod, chown, lchown, utime, mknod, utimes, futimesat    = 90, 92, 94, 132, 133, 235, 261
+		renameat1, renameat2                                     = 264, 316
+	)
+	maps.Copy(calls, map[uint32]fileCall{
+		renameat1: renameat, renameat2: renameat,
+		open: {"write", byPath(opens, 1), 2}, creat: {"write", byPath(opens, 1), 0},
+		mkdir: {"mkdir", byPath(creates, 1), 0}, mknod: {"write", byPath(creates, 1), 0},
+		rmdir: {"remove", byPath(removes, 1), 0}, unlink: {"remove", byPath(removes, 1), 0},
+		rename:  {"rename", append(byPath(renames, 1), byPath(replaces, 2)...), 0},
+		link:    {"link", append(byPath(links, 1), byPath(creates, 2)...), 0},
+		symlink: {"link", byPath(creates, 2), 0},
+		chmod:   {"chmod", byPath(alters, 1), 0},
+		chown:   {"chown", byPath(alters, 1), 0}, lchown: {"chown", byPath(altersLink, 1), 0},
+		utime: {"chtimes", byPath(alters, 1), 0}, utimes: {"chtimes", byPath(alters, 1), 0},
+		futimesat: {"chtimes", at(alters, 0), 0},
+	})
+	return calls
+}()
+
+// A target is a file that a call is about to change.
+type target struct {
+	path   string // absolute, and without the symbolic links that the call follows; empty if the file has no name
+	use    use
+	exists bool
+	flags  uint64 // of open
+}
+
+// errUnreadable is the error for a caller whose memory or descriptors this process may not read.
+var errUnreadable = errors.New("a file whose name cannot be read")
+
+// targets returns the files that a call changes. An error of type syscall.Errno is the one with which the call fails.
+func (c call) targets(change fileCall) (all []target, _ error) {
+	const resolveInRoot = 0x10
+	flags, isRooted := uint64(syscall.O_CREAT), false
+	if change.openFlags > 0 {
+		flags = c.args[change.openFlags-1]
+	} else if c.number == openat2 {
+		var how [24]byte // struct open_how
+		if _, err := c.read(c.args[2], how[:]); err != nil {
+			return nil, err
+		}
+		flags, isRooted = binary.NativeEndian.Uint64(how[:]), binary.NativeEndian.Uint64(how[16:])&resolveInRoot != 0
+		if flags&writeFlags == 0 {
+			return nil, nil
+		}
+	}
+	for _, o := range change.operands {
+		t, err := c.target(o, flags, isRooted)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, t)
+	}
+	return all, nil
+}
+
+// target returns the file of an operand. With isRooted, the operand's folder stands for the root.
+func (c call) target(o operand, openFlags uint64, isRooted bool) (t target, err error) {
+	const workingFolder, noFollow, follow, emptyPath, temporaryFile = -100, 0x100, 0x400, 0x1000, 0o20000000
+	t = target{use: o.use, flags: openFlags}
+	base, name, at := "cwd", "", uint64(0)
+	if o.descriptor > 0 && int32(c.args[o.descriptor-1]) != workingFolder {
+		base = "fd/" + strconv.Itoa(int(int32(c.args[o.descriptor-1])))
+	}
+	if o.atFlags > 0 {
+		at = c.args[o.atFlags-1]
+	}
+	hasPath := o.path > 0 && c.args[o.path-1] != 0
+	if hasPath {
+		if name, err = c.readString(c.args[o.path-1]); err != nil {
+			return t, err
+		}
+	}
+	if hasPath && name == "" && at&emptyPath == 0 {
+		return t, syscall.ENOENT
+	} else if name == "" {
+		t.path, err = c.link(base)
+		t.exists = true
+		if isNameless(t.path) {
+			t.path = ""
+		}
+		return t, err
+	}
+	const exclusive = syscall.O_CREAT | syscall.O_EXCL
+	follows := at&follow != 0
+	switch o.use {
+	case opens:
+		follows = openFlags&syscall.O_NOFOLLOW == 0 && openFlags&exclusive != exclusive
+		if openFlags&temporaryFile != 0 { // The call creates a file without a name in the folder.
+			name, t.flags = name+"/#unnamed", syscall.O_CREAT
+		}
+	case truncates, alters, altersLink:
+		follows = o.use != altersLink && at&noFollow == 0 || strings.HasSuffix(name, "/")
+	default:
+	}
+	root := "root"
+	if isRooted {
+		root = base
+	}
+	t.path, t.exists, err = c.resolve(root, base, name, follows)
+	return t, err
+}
+
+// isNameless reports whether a link in /proc leads to a pipe, a socket, or a file that is in no folder.
+func isNameless(link string) bool {
+	return strings.HasSuffix(link, " (deleted)") || !path.IsAbs(link) && strings.Contains(link, ":")
+}
+
+// link reads one of the caller's links in /proc, such as "cwd".
+func (c call) link(name string) (string, error) {
+	text, err := readLink(c.proc(name))
+	if errors.Is(err, syscall.ENOENT) {
+		return "", syscall.EBADF
+	} else if err != nil {
+		return "", errUnreadable
+	}
+	return text, nil
+}
+
+// readLink is os.Readlink with a bare syscall.Errno.
+func readLink(name string) (string, error) {
+	var text [syscall.PathMax]byte
+	n, err := syscall.Readlink(name, text[:])
+	return string(text[:max(n, 0)]), err
+}
+
+// resolve follows a name as the kernel does for the caller; see path_resolution(7). root and base are the caller's
+// links to the folders at which absolute and relative names begin.
+func (c call) resolve(root, base, name string, followsLast bool) (resolved string, exists bool, err error) {
+	const maxLinks = 40
+	if path.IsAbs(name) {
+		base = root
+	}
+	if resolved, err = c.link(base); err != nil {
+		return "", false, err
+	} else if !path.IsAbs(resolved) {
+		return "", false, syscall.ENOTDIR
+	}
+	for followed := 0; ; {
+		var element string
+		element, name, _ = strings.Cut(strings.TrimLeft(name, "/"), "/")
+		next, isLast := path.Join(resolved, element), strings.Trim(name, "/") == ""
+		if next == "/proc/self" || next == "/proc/thread-self" {
+			next = path.Clean(c.proc(""))
+		}
+		text, err := readLink(next)
+		switch isInProc := strings.HasPrefix(next, "/proc/"); {
+		case isLast && errors.Is(err, syscall.ENOENT):
+			return next, false, nil
+		case err != nil && !errors.Is(err, syscall.EINVAL):
+			return "", false, err
+		case isLast && (err != nil || !followsLast):
+			return next, true, nil
+		case err != nil: // The element is no link.
+			resolved = next
+			continue
+		case followed == maxLinks:
+			return "", false, syscall.ELOOP
+		case isInProc && isLast && isNameless(text):
+			return "", true, nil
+		case isInProc && path.IsAbs(text): // The kernel has written the path as this process sees it.
+			resolved = "/"
+		case path.IsAbs(text):
+			if resolved, err = c.link(root); err != nil {
+				return "", false, err
+			}
+		}
+		name, followed = text+"/"+name, followed+1
+	}
+}
+
+// read fills the beginning of a buffer from the caller's memory, whose mapping may end earlier.
+func (c call) read(address uint64, buffer []byte) (int, error) {
+	memory, err := syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five calls.
+	if err != nil {
+		return 0, errUnreadable
+	}
+	defer func() { _ = syscall.Close(memory) }() // The file was only read, so Close cannot lose data.
+	n, err := syscall.Pread(memory, buffer, int64(address))
+	if err != nil {
+		return 0, syscall.EFAULT
+	}
+	return n, nil
+}
+
+// readString reads a path from the caller's memory.
+func (c call) readString(address uint64) (string, error) {
+	var raw [syscall.PathMax]byte
+	for _, size := range []int{256, len(raw)} { // Most paths are short.
+		n, err := c.read(address, raw[:size])
+		if text, _, isWhole := bytes.Cut(raw[:n], []byte{0}); isWhole || err != nil {
+			return string(text), err
+		}
+	}
+	return "", syscall.ENAMETOOLONG
+}
+
+// command returns the arguments of the caller's process.
+func (c call) command() []string {
+	text, _ := os.ReadFile(c.proc("cmdline")) // The caller may have been killed.
+	return strings.Split(string(text), "\x00")
+}

@@ -1,0 +1,64 @@
+package firewall
+
+import "syscall"
+
+// A scope is the set of calls that a filter suspends.
+type scope int
+
+const (
+	socketCalls   scope = 1 << iota // the calls that bind a socket, or may name a destination
+	signalCalls                     // kill and tgkill
+	metadataCalls                   // the fileCalls that Landlock does not cover
+	contentCalls                    // the other fileCalls, and bind, which creates the file of a Unix socket
+)
+
+// filterProgram returns the BPF program that suspends the calls of a scope.
+func filterProgram(s scope) []syscall.SockFilter {
+	const (
+		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
+		ifEqual      = syscall.BPF_JMP | syscall.BPF_JEQ | syscall.BPF_K
+		ifSet        = syscall.BPF_JMP | syscall.BPF_JSET | syscall.BPF_K
+		archAt       = 4
+		argumentsAt  = 8 // Argument n, counted from 1, is at offset argumentsAt+8*n of struct seccomp_data.
+
+		sendtoAddressLength, ioUringSetup = 6, 425
+	)
+	notify := syscall.SockFilter{Code: finish, K: seccompRetUserNotif}
+	allow := syscall.SockFilter{Code: finish, K: seccompRetAllow}
+	program := []syscall.SockFilter{{Code: load, K: archAt}, {Code: ifEqual, K: abi.arch, Jt: 1}, allow, {Code: load}}
+	always := func(in scope, action syscall.SockFilter, numbers ...uint32) {
+		for _, number := range numbers {
+			if s&in != 0 {
+				program = append(program, syscall.SockFilter{Code: ifEqual, K: number, Jf: 1}, action)
+			}
+		}
+	}
+	withBits := func(in scope, number uint32, argument int, bits uint32) {
+		if s&in != 0 {
+			program = append(program, []syscall.SockFilter{
+				{Code: ifEqual, K: number, Jf: 4}, {Code: load, K: uint32(argumentsAt + 8*argument)},
+				{Code: ifSet, K: bits, Jf: 1}, notify, allow,
+			}...)
+		}
+	}
+	// The kernel skips the program for a call that it allows whatever its arguments. Of the others, openat is frequent.
+	withBits(contentCalls, syscall.SYS_OPENAT, fileCalls[syscall.SYS_OPENAT].openFlags, writeFlags)
+	withBits(socketCalls, abi.sendto, sendtoAddressLength, ^uint32(0))
+	always(socketCalls|contentCalls, notify, abi.bind)
+	always(socketCalls, notify, abi.listen, abi.connect, abi.sendmsg, abi.sendmmsg)
+	always(signalCalls, notify, syscall.SYS_KILL, syscall.SYS_TGKILL)
+	// The operations of a ring pass no filter. With this error, programs fall back to system calls.
+	always(contentCalls, syscall.SockFilter{Code: finish, K: seccompRetErrno | uint32(syscall.ENOSYS)}, ioUringSetup)
+	for number, c := range fileCalls {
+		switch {
+		case number == syscall.SYS_OPENAT:
+		case c.openFlags > 0:
+			withBits(contentCalls, number, c.openFlags, writeFlags)
+		case c.operands[0].use == alters || c.operands[0].use == altersLink:
+			always(metadataCalls, notify, number)
+		default:
+			always(contentCalls, notify, number)
+		}
+	}
+	return append(program, allow)
+}

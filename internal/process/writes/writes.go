@@ -1,0 +1,107 @@
+// Package writes has the rule for the files that the processes of one run may change, and the record of what they have
+// tried. On Linux, package firewall enforces the rule. Elsewhere the guard in the overlay does.
+//
+// The rule is a list of zones, which package sourcetree chooses. The record decides what becomes of a run, and not the
+// result of its test: a test may ignore the error of a refused write, or may fail only because of it.
+//
+//simvet:outside it describes real processes
+package writes
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+)
+
+// maxChanged is the number of changed paths that a monitor lists.
+const maxChanged = 100_000
+
+// A Monitor collects the Record of a run. It is safe for concurrent use. A nil Monitor allows every change.
+type Monitor struct {
+	Zones shm.Zones // The run may also change its own TMPDIR.
+
+	mu        sync.Mutex // guards the fields below
+	changed   map[string]bool
+	record    Record // without Changed
+	atRefusal []func()
+}
+
+// A Record says what the processes of a run have tried to change. Its paths are absolute, and have slashes.
+type Record struct {
+	Changed      []string // the paths in the private copy
+	IsIncomplete bool     // other paths of the copy may have changed, too
+
+	IsRefused bool
+	// Refused is the first path whose change was refused. It is empty if the guard has ended the run before something
+	// whose changes it cannot see, such as a child process.
+	Refused string
+}
+
+// Change notes that a path of the private copy is about to change.
+func (m *Monitor) Change(path string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.changed == nil {
+		m.changed = map[string]bool{}
+	}
+	if len(m.changed) < maxChanged {
+		m.changed[path] = true
+	} else {
+		m.record.IsIncomplete = true
+	}
+}
+
+// LoseTrack notes that any path of the private copy may have changed.
+func (m *Monitor) LoseTrack() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.record.IsIncomplete = true
+}
+
+// Refuse notes a refusal. Call it before the process learns of the refusal.
+func (m *Monitor) Refuse(path string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.record.IsRefused {
+		return
+	}
+	m.record.IsRefused, m.record.Refused = true, path
+	for _, f := range m.atRefusal {
+		f()
+	}
+}
+
+// AtRefusal has f called at the first refusal, while the call waits. What the run has reported by then cannot follow
+// from the refusal. f must not use the monitor, and has returned once IsRefused is true.
+func (m *Monitor) AtRefusal(f func()) {
+	if m == nil {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.atRefusal = append(m.atRefusal, f)
+}
+
+// IsRefused reports whether a change was refused.
+func (m *Monitor) IsRefused() bool {
+	if m == nil {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.record.IsRefused
+}
+
+// Record returns what has been noted.
+func (m *Monitor) Record() Record {
+	if m == nil {
+		return Record{}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := m.record
+	r.Changed = slices.Sorted(maps.Keys(m.changed))
+	return r
+}

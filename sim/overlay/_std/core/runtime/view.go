@@ -1,0 +1,101 @@
+// Added to package runtime by windtunnel: where the names of files lead. See shm.View.
+//
+// Nothing here is a point of the schedule, or allocates outside of a copy.
+// Paths are resolved by their names, on the system stack.
+
+package runtime
+
+import (
+	shm "internal/goos"
+	"unsafe"
+)
+
+const seededSeparator = '/' + shm.IsWindows*('\\'-'/')
+
+var seededView struct {
+	mu        mutex // guards the fields in a process that is not seeded, whose goroutines run in parallel
+	hasMoved  bool  // the working directory is folder, and no longer the first one
+	folderLen int
+
+	folder, path, temporary [shm.MaxPath]byte
+}
+
+// seededPlainZones has the zones of a process that has the guard of files, and otherwise runs as usual.
+var seededPlainZones shm.Zones
+
+//go:nosplit
+func seededHasView() bool {
+	return seeded.on && seeded.bubble != nil && seeded.run.ZonesLen != 0 || seededPlainZones != ""
+}
+
+func seededZones() shm.Zones {
+	if !seeded.on {
+		return seededPlainZones
+	}
+	return shm.Zones(unsafe.String(&seeded.run.Zones[0], seeded.run.ZonesLen))
+}
+
+func seededResolveIn(buffer *[shm.MaxPath]byte, name string) string {
+	folder := unsafe.String(&seededView.folder[0], seededView.folderLen)
+	if !seededView.hasMoved {
+		folder = seededZones().Folder(shm.ZoneStart)
+	}
+	return unsafe.String(&buffer[0], len(shm.ResolvePath(buffer, folder, name, seededSeparator)))
+}
+
+// seededLocate returns the absolute path of a name, which is valid until the next call, and whether that is in TMPDIR.
+func seededLocate(name string) (path string, isTemporary bool) {
+	path = seededResolveIn(&seededView.path, name)
+	own := gogetenv("TMPDIR")
+	return path, own != "" && shm.IsBelow(path, seededResolveIn(&seededView.temporary, own))
+}
+
+// seededIsAboveCopy reports whether a name, joined with another, is a folder above the copy of the repository. The
+// other entries of such a folder are links, which stand in for the files and folders beside the repository.
+//
+//go:linkname seededIsAboveCopy
+func seededIsAboveCopy(name, joined string) (is bool) {
+	if !seeded.on || !seededHasView() {
+		return false
+	}
+	systemstack(func() {
+		if root := seededZones().Folder(shm.ZoneCopy); root != "" {
+			path := seededResolveIn(&seededView.path, name)
+			path = path[:len(shm.ResolvePath(&seededView.temporary, path, joined, seededSeparator))]
+			is = path != root && shm.IsBelow(root, path) && shm.IsBelow(path, seededZones().Folder(shm.ZoneAround))
+		}
+	})
+	return is
+}
+
+// seededSourceInCopy returns the path of a source file in the copy of the repository, if the run has one with the file.
+func seededSourceInCopy(file string) string {
+	if !seededHasView() {
+		return file
+	}
+	zones := seededZones()
+	if source := zones.Folder(shm.ZoneSource); shm.IsBelow(file, source) && !zones.Of(file, shm.ChangeEntry).IsOpen() {
+		return zones.Folder(shm.ZoneCopy) + file[len(source):]
+	}
+	return file
+}
+
+// seededEnters is called when the working directory changes. folder is empty if its name is not known, as when
+// testing.T.Chdir changes back through a descriptor. The initial working directory is assumed then.
+//
+//go:linkname seededEnters
+func seededEnters(folder string) {
+	if !seededHasView() {
+		return
+	}
+	systemstack(func() {
+		v := &seededView
+		lock(&v.mu)
+		v.folderLen = copy(v.folder[:], seededResolveIn(&v.path, folder))
+		v.hasMoved = folder != ""
+		unlock(&v.mu)
+		if folder == "" {
+			seededUses(shm.UsesUnlistedFiles)
+		}
+	})
+}

@@ -1,0 +1,9 @@
+// Added to package syscall by windtunnel: the guard of files.
+
+package syscall
+
+import _ "unsafe"
+
+//go:linkname seededGuardFileCall runtime.seededGuardFileCall
+//go:nosplit
+func seededGuardFileCall(trap, a1, a2, a3, a4 uintptr)

@@ -1,0 +1,44 @@
+package overlay
+
+import (
+	"os"
+	"unsafe"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+)
+
+func readRecords(memory *os.File) (records.Log, error) {
+	var run *shm.Run
+	return records.Read(memory, int64(unsafe.Offsetof(run.Records)))
+}
+
+// reportGuarded passes on to r.Writes what the guard of files has recorded.
+func (r Run) reportGuarded(log records.Log) {
+	if r.flags()&shm.FlagGuardsFiles == 0 {
+		return
+	}
+	for _, entry := range log.Entries {
+		if entry.Kind == records.Changed {
+			r.Writes.Change(entry.Name)
+		} else if entry.Kind == records.Refused {
+			r.Writes.Refuse(entry.Name)
+		}
+	}
+	if log.Uses.Has(shm.UsesUnlistedFiles) {
+		r.Writes.LoseTrack()
+	}
+}
+
+// watchRefusal returns a function that makes a result end at the run's first refused write, if it has had one. What the
+// test has done afterwards may follow from the refusal.
+func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
+	var before records.Log
+	r.Writes.AtRefusal(func() { before, _ = readRecords(memory) }) // Without records, no failure has come before.
+	return func(result *Result) {
+		if r.Writes.IsRefused() {
+			result.Records, result.Left = before, 0
+			result.Passed, result.TimedOut, result.Exhausted, result.Spinning = false, false, false, false
+		}
+	}
+}
