@@ -135,3 +135,13 @@ func TestLateResultsDoNotExcuseRequestsThatStillHang(t *testing.T) {
 		require.Equal(t, want, judgedBy(t, e, "p95 < 1s or abort").ExitCode(), hanging)
 	}
 }
+
+func TestTheSummaryNamesAWorkflowThatHadNoWarmUp(t *testing.T) {
+	e := divided(func(workflow string, s *load.Sample) {
+		if workflow == "wf" { // as if it had waited for a workflow that sets things up
+			s.Planned, s.Sent, s.End = s.Planned.Add(time.Minute), s.Sent.Add(time.Minute), s.End.Add(time.Minute)
+		}
+	})
+	require.Contains(t, e.Summary(false), "Workflow wf had no warm-up")
+	require.NotContains(t, e.Summary(false), "Workflow pay had")
+}
