@@ -1,6 +1,8 @@
 package explore_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -10,9 +12,9 @@ import (
 )
 
 // crashInAWindow fails if a crash meets one of 32 states. Each delay changes which state that is.
-func crashInAWindow(label string) explore.Body {
+func crashInAWindow() explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
-		at := choice.NewStream(choice.Fault, label).Ask(chooser, 1000, nil)
+		at := choice.NewStream(choice.Fault, "nemesis/crash/when").Ask(chooser, 1000, nil)
 		o, delays := explore.Outcome{Hash: choice.Mix(0, uint64(at))}, choice.NewStream(choice.Delay, "a>b")
 		for step := range uint64(1000) {
 			if answer := delays.Ask(chooser, 100, nil); answer != 0 {
@@ -27,7 +29,7 @@ func crashInAWindow(label string) explore.Body {
 }
 
 func TestAFailureWithFaultsIsLookedForInRunsWithoutDelays(t *testing.T) {
-	body := crashInAWindow("nemesis/crash/when")
+	body := crashInAWindow()
 	search := explore.Campaign{Scenarios: []explore.Scenario{{Name: "window", Body: body}}, Seeds: 1000}
 	found := campaign(t, search)[0].Found[0]
 	require.Greater(t, len(found.File.Choices), 900)
@@ -35,4 +37,27 @@ func TestAFailureWithFaultsIsLookedForInRunsWithoutDelays(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, shrunk.File.Choices, 1)
 	require.True(t, shrunk.Complete())
+}
+
+func TestAFailureThatNeedsManyFaultsIsReplacedByASmallerOne(t *testing.T) {
+	const many = 20
+	// The run fails if all episodes have one certain time, or if the first one alone has any of some others.
+	body := func(chooser choice.Chooser, _ bool) (o explore.Outcome) {
+		stream, times := choice.NewStream(choice.Fault, "nemesis/crash/when"), make([]int, many)
+		for i := range times {
+			times[i] = stream.Ask(chooser, 100, nil)
+		}
+		if times[0] >= 90 || slices.Equal(times, slices.Repeat([]int{1}, many)) {
+			o.Failure = &explore.Failure{Key: "lost", Invariant: true}
+		}
+		return o
+	}
+	choices := explore.Choices{"config irrelevant 0": 1}
+	for i := range many {
+		choices[fmt.Sprint("fault nemesis/crash/when ", i)] = 1
+	}
+	file := explore.NewFile("many", "random", 1, body(choice.NewReplayer(choices, nil), false), choices)
+	shrunk, err := explore.Shrinking{Runs: 1000}.Shrink(t.Context(), body, file)
+	require.NoError(t, err)
+	require.Len(t, shrunk.File.Choices, 1)
 }

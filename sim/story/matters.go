@@ -37,7 +37,7 @@ func (s Story) matters(b *strings.Builder) {
 		left -= len(line)
 	}
 	if left > 0 {
-		table.row("...", "", fmt.Sprintf("besides these faults and last choices: %d more, in the file", left))
+		table.row("...", "", fmt.Sprintf("and %d more, in the file", left))
 	}
 	table.write(b)
 }

@@ -7,50 +7,100 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// Limits of failCalmly. It applies only to failures with more than calmAbove delays and ranks.
+// This file searches for the same failure in calm runs, in which no task and no message is delayed. If a fault has to
+// meet a certain state of the program, the failure hardly shrinks, because each removed delay shifts what follows. But
+// the delays are not its cause: other random numbers bring about the same coincidence.
+
 const (
-	calmRuns  = 400
-	calmAbove = 12
+	maxCalmRuns = 400
+	calmAbove   = 12 // failCalmly applies to failures with more delays and ranks than this
+	retryAbove  = 16 // retryCalmly applies to failures with more choices than this
 )
 
-// failCalmly searches for the same failure in runs in which no task and no message is delayed. If a fault has to meet a
-// certain state of the program, the failure hardly shrinks, because each removed delay shifts what follows. But the
-// delays are not its cause: other random numbers bring about the same coincidence.
-//
-// All runs keep the configuration, and every second one keeps the faults. Other failures do need their delays, so the
-// search leaves half of the time to the later stages.
+// failCalmly replaces a failure with many delays by a calm one. Some failures do need their delays, so it leaves half
+// of the time to the later stages. A failure that has lost its faults is replaced only if it is very large.
 func (s *search) failCalmly() bool {
-	environment := s.best.where(entry.isEnvironment)
-	seeds := s.best.where(func(e entry) bool { return e.stream.kind == seed })
-	if len(s.best)-len(environment)-len(seeds) <= calmAbove || !slices.ContainsFunc(environment, entry.isOfNemesis) {
+	timing := len(s.best.where(func(e entry) bool { return e.stream.kind > seed }))
+	if timing <= calmAbove || !s.best.hasNemesis() && (!s.hadNemesis || timing <= lateAbove) {
 		return false
 	}
-	for first := 1; first <= calmRuns && !s.HalfSpent(s.runs); first += s.Parallel {
-		var choosers []choice.Chooser
-		for n := first; n < first+s.Parallel && n <= calmRuns; n++ {
-			choosers = append(choosers, calm{newPlayer(environment), s.Fresh(n), n%2 == 0 || len(seeds) == 0})
+	found, ok := s.findCalm(len(s.best), s.HalfSpent)
+	if ok {
+		s.accept(found)
+	}
+	return ok
+}
+
+// retryCalmly shrinks other calm failures, and keeps the smallest. Faults that merely put the program into the right
+// state at the right time cannot be removed from a run, but another run may not need them.
+func (s *search) retryCalmly() {
+	for len(s.best) > retryAbove && s.best.hasNemesis() {
+		found, ok := s.findCalm(len(s.Choices), s.Spent)
+		if !ok {
+			return
 		}
-		if s.firstSmaller(choosers) {
-			return true
+		other := *s
+		other.best, other.Progress = found, func(int, int) {}
+		other.removeFinely()
+		s.runs = other.runs
+		if len(other.best) < len(s.best) {
+			s.accept(other.best)
 		}
 	}
-	return false
 }
 
-// isOfNemesis reports whether the choice is about a fault that World.Inject has drawn.
-func (e entry) isOfNemesis() bool {
-	return e.stream.kind == fault && strings.Contains(e.stream.name, "nemesis")
+// findCalm returns a calm schedule that fails like the original, and has fewer choices than a limit.
+func (s *search) findCalm(limit int, spent func(runs int) bool) (schedule, bool) {
+	environment := s.best.where(entry.isEnvironment)
+	variants := []redrawn{faultsRedrawn, kindsRedrawn}
+	if !environment.hasNemesis() {
+		variants = variants[1:]
+	} else if slices.ContainsFunc(s.best, func(e entry) bool { return e.stream.kind == seed }) {
+		variants = append(variants, seedsRedrawn, faultsRedrawn)
+	}
+	for s.calmRuns < maxCalmRuns && !spent(s.runs) {
+		choosers := make([]choice.Chooser, min(s.Parallel, maxCalmRuns-s.calmRuns))
+		for i := range choosers {
+			n := s.calmRuns + i
+			choosers[i] = calm{newPlayer(environment), s.Fresh(n + 1), variants[n%len(variants)]}
+		}
+		before := s.runs
+		found, ok := s.firstSmaller(choosers, limit)
+		s.calmRuns += s.runs - before
+		if ok {
+			return found, true
+		}
+	}
+	return nil, false
 }
 
-// calm draws seeds, and perhaps faults. It answers all other questions from a schedule.
+// hasNemesis reports whether the schedule has a fault that World.Inject has drawn.
+func (s schedule) hasNemesis() bool {
+	return slices.ContainsFunc(s, func(e entry) bool { return e.stream.kind == fault && isOfNemesis(e.stream.name) })
+}
+
+func isOfNemesis(stream string) bool { return strings.Contains(stream, "nemesis") }
+
+// redrawn says how much a calm run draws anew. Each value includes those before it.
+type redrawn int
+
+const (
+	seedsRedrawn  redrawn = iota
+	faultsRedrawn         // when and where they happen
+	kindsRedrawn          // which kinds of faults are enabled
+)
+
+// calm draws some choices anew, and answers all other questions from a schedule.
 type calm struct {
 	kept, random choice.Chooser
-	drawsFaults  bool
+	redrawn      redrawn
 }
 
 // Choose implements choice.Chooser.
 func (c calm) Choose(question choice.Choice) int {
-	if question.Kind == choice.Seed || question.Kind == choice.Fault && c.drawsFaults {
+	switch kind := question.Kind; {
+	case kind == choice.Seed, kind == choice.Fault && c.redrawn >= faultsRedrawn,
+		kind == choice.Config && c.redrawn == kindsRedrawn && isOfNemesis(question.Stream.Label()):
 		return c.random.Choose(question)
 	}
 	return c.kept.Choose(question)

@@ -38,5 +38,9 @@ func (s *search) randomAfter(step uint64, environment schedule, first int) bool 
 	for i := range choosers {
 		choosers[i] = steps.NewSwitch(choice.NewReplayer(fixed, nil), step, choice.NewReplayer(fixed, s.Fresh(first+i)))
 	}
-	return s.firstSmaller(choosers)
+	found, ok := s.firstSmaller(choosers, len(s.best))
+	if ok {
+		s.accept(found)
+	}
+	return ok
 }

@@ -46,6 +46,7 @@ type Minimum struct {
 func Minimize(p Problem) Minimum {
 	s := &search{Problem: p, streams: streams{}, others: map[uint64]Result{}}
 	s.best = s.streams.schedule(p.Choices)
+	s.hadNemesis = s.best.hasNemesis()
 	s.minimize()
 	m := Minimum{Choices: s.best.byKey(), Without: map[string]Result{}, Runs: s.runs}
 	all := s.best.identity()
@@ -64,6 +65,9 @@ type search struct {
 	best    schedule
 	runs    int
 	others  map[uint64]Result // results of schedules that do not fail like the original, by identity
+
+	hadNemesis bool // the original has faults of World.Inject
+	calmRuns   int  // number of runs that findCalm has made
 }
 
 // minimize makes the best schedule smaller until nothing helps or a limit is reached. The coarse stages come
@@ -82,6 +86,7 @@ func (s *search) minimize() {
 	for s.simplify() {
 		s.removeFinely()
 	}
+	s.retryCalmly()
 }
 
 func (s *search) spent() bool { return s.Spent(s.runs) }
@@ -130,8 +135,8 @@ func (s *search) firstFailing(candidates []schedule) int {
 	return -1
 }
 
-// firstSmaller runs choosers concurrently. It accepts the first run that fails with fewer choices than the best so far.
-func (s *search) firstSmaller(choosers []choice.Chooser) bool {
+// firstSmaller runs choosers concurrently. It returns the first run that fails with fewer choices than a limit.
+func (s *search) firstSmaller(choosers []choice.Chooser, limit int) (schedule, bool) {
 	recorders := make([]*choice.Recorder, len(choosers))
 	results := make([]Result, len(choosers))
 	var running sync.WaitGroup
@@ -146,12 +151,11 @@ func (s *search) firstSmaller(choosers []choice.Chooser) bool {
 		if !result.Same {
 			continue
 		}
-		if found := s.streams.schedule(recorders[i].Answers()); len(found) < len(s.best) {
-			s.accept(found)
-			return true
+		if found := s.streams.schedule(recorders[i].Answers()); len(found) < limit {
+			return found, true
 		}
 	}
-	return false
+	return nil, false
 }
 
 // accept makes a schedule the best so far and reports the progress.
