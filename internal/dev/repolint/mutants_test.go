@@ -41,6 +41,17 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 }
 
+func TestMutantsOfTheReplicatedStoreStillApply(t *testing.T) {
+	const root = "examples/raftstore"
+	mutants, err := mutate.Load(root + "/testdata/mutants")
+	require.NoError(t, err)
+	require.NotEmpty(t, mutants)
+	for _, m := range mutants {
+		_, err := m.Apply(root, t.TempDir())
+		require.NoError(t, err)
+	}
+}
+
 // CI compares a mutant of a scenario with its row, so without one it would not notice that it is found later.
 func TestTheScoreHasEachMutantOfAScenario(t *testing.T) {
 	mutants, err := mutate.Load("testdata/mutants")
