@@ -20,11 +20,12 @@ import (
 
 // Causes that this package sets itself.
 const (
-	causeCompleted = "completed"
-	causePanic     = "the function panicked"
-	causeTimeout   = "timeout of the function, outside of user.HTTP"
-	causeNoRow     = "no row of the data file is left"
-	causeAbandoned = "the function ended before the answer"
+	causeCompleted   = "completed"
+	causePanic       = "the function panicked"
+	causeTimeout     = "timeout of the function, outside of user.HTTP"
+	causeStepTimeout = "timeout of the step, outside of user.HTTP"
+	causeNoRow       = "no row of the data file is left"
+	causeAbandoned   = "the function ended before the answer"
 )
 
 // engine is a load.Engine that runs a function for each arrival.
@@ -57,6 +58,7 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 	flying, abandon := context.WithCancel(context.Background())
 	defer abandon()
 	var sessions []session
+	var usual pace
 	if a.Plan.Closed {
 		sessions = make([]session, a.Plan.Users())
 	}
@@ -96,6 +98,9 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 		sample := e.iterate(running, &user, a.Target.Timeout)
 		own.state, sample.Planned = user.State, arrival.Planned
 		user.requests.done(to, sample)
+		if a.Plan.Closed {
+			arrival.PauseAfter(usual.pauseAfter(sample.Outcome, sample.End.Sub(sample.Sent)))
+		}
 	}, abandon)
 }
 
@@ -109,7 +114,7 @@ func (e engine) iterate(ctx context.Context, user *User, timeout time.Duration) 
 	sample := load.Sample{Sent: user.env.Now()}
 	err := e.call(limited, user)
 	sample.End = user.env.Now()
-	judge(limited, err, &sample)
+	judge(limited.expiring, err, &sample)
 	return sample
 }
 

@@ -42,14 +42,7 @@ func onVirtualTime(t *testing.T, checks []load.Check, f Function) (counted stats
 	return counted
 }
 
-func think(ctx context.Context) error {
-	select {
-	case <-time.After(time.Minute):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
+func think(ctx context.Context) error { return call(ctx, time.Minute) }
 
 func TestThinkTimeIsNoPartOfARequest(t *testing.T) {
 	got := onVirtualTime(t, nil, func(ctx context.Context, user *User) error {
@@ -88,16 +81,102 @@ func TestEachStepOfAnotherProtocolHasTheTimeout(t *testing.T) {
 			return nil
 		}))
 	})
-	require.Equal(t, map[string]uint64{causeCompleted: 1, load.CauseTimeout: 1}, causes(got.InRequests().Causes))
+	require.Equal(t, map[string]uint64{causeCompleted: 1, causeStepTimeout: 1}, causes(got.InRequests().Causes))
 	require.Equal(t, 70*time.Second, got.Measures.Service.Max())
 }
 
-func TestThinkTimeBeforeTheFirstRequestIsTheFunctionsTimeout(t *testing.T) {
-	got := onVirtualTime(t, nil, func(ctx context.Context, user *User) error {
-		time.Sleep(time.Minute)
-		return inStep("/")(ctx, user)
-	})
-	require.Equal(t, map[string]uint64{causeTimeout: 1}, causes(got.InRequests().Causes))
+// call is a request of another protocol that takes d.
+func call(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// inOrder returns a function that runs its parts until one fails.
+func inOrder(parts ...Function) Function {
+	return func(ctx context.Context, user *User) error {
+		for _, part := range parts {
+			if err := part(ctx, user); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+func asStep(parts ...Function) Function {
+	return func(ctx context.Context, user *User) error {
+		return user.Step(ctx, "step", func(ctx context.Context) error { return inOrder(parts...)(ctx, user) })
+	}
+}
+
+func TestOnlyACallThatHangsIsATimeout(t *testing.T) {
+	sleep := func(context.Context, *User) error { time.Sleep(time.Minute); return nil }
+	pause := func(ctx context.Context, user *User) error { return user.Pause(ctx, time.Hour) }
+	rpc := func(ctx context.Context, _ *User) error { return call(ctx, 4*time.Second) }
+	hang := func(ctx context.Context, _ *User) error { return call(ctx, 24*time.Hour) }
+	get := func(ctx context.Context, user *User) error {
+		_, err := fetch(ctx, user, user.URL("/"))
+		return err
+	}
+	hangOnKept := func(ctx context.Context, user *User) error {
+		kept, cancel := context.WithCancel(ctx)
+		defer cancel()
+		return inOrder(asStep(rpc), asStep(hang))(kept, user)
+	}
+	hangAfterShortPause := func(ctx context.Context, user *User) error {
+		short, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_ = user.Pause(short, time.Hour)
+		return hang(ctx, user)
+	}
+	for name, c := range map[string]struct {
+		function Function
+		ok       uint64
+		timeout  string // the cause of the one request that times out
+		slowest  int    // the longest response time in seconds
+	}{
+		"sleep before the first request": {inOrder(sleep, get), 1, "", 4},
+		"sleep before the first step":    {inOrder(sleep, asStep(rpc)), 1, "", 4},
+		"sleep at the start of steps":    {inOrder(asStep(sleep, get), asStep(sleep, get)), 2, "", 4},
+		"a step that only sleeps":        {inOrder(asStep(sleep), get), 2, "", 60},
+		"a function that only pauses":    {pause, 1, "", 0},
+		"a step that only pauses":        {inOrder(asStep(rpc), asStep(pause), get), 3, "", 4},
+		"pauses around calls":            {inOrder(pause, rpc, pause, rpc, pause), 1, "", 8},
+		"pauses in and between steps":    {inOrder(asStep(rpc), pause, asStep(pause, rpc), asStep(pause, get)), 3, "", 4},
+
+		"a function hangs":               {hang, 0, causeTimeout, 10},
+		"a function hangs after a pause": {inOrder(rpc, pause, hang), 0, causeTimeout, 10},
+		"a pause ends early":             {hangAfterShortPause, 0, causeTimeout, 10},
+		"a step hangs":                   {asStep(hang), 0, causeStepTimeout, 10},
+		"a step hangs after a request":   {inOrder(get, asStep(pause, hang)), 1, causeStepTimeout, 10},
+		"a step hangs on a kept context": {hangOnKept, 1, causeStepTimeout, 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tally := onVirtualTime(t, nil, c.function)
+			got := tally.InRequests()
+			require.Equal(t, c.ok, got.Counts.OK, "%v", causes(got.Causes))
+			require.Equal(t, time.Duration(c.slowest)*time.Second, got.Measures.Service.Max())
+			if c.timeout == "" {
+				require.Equal(t, c.ok, got.Counts.Sent())
+				return
+			}
+			require.Equal(t, c.ok+1, got.Counts.Sent())
+			require.EqualValues(t, 1, got.Counts.Unknown)
+			require.Contains(t, causes(got.Causes), c.timeout)
+		})
+	}
+}
+
+func TestAPauseEndsWithTheLoad(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	require.ErrorIs(t, Try(ctx, "http://127.0.0.1", func(ctx context.Context, user *User) error {
+		stop()
+		return user.Pause(ctx, time.Hour)
+	}), context.Canceled)
 }
 
 func TestASlowResponseFailsItsCheck(t *testing.T) {

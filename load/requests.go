@@ -32,8 +32,8 @@ type requests struct {
 	failed bool
 	ended  bool // the iteration has ended: what still runs is not counted
 
-	usesHTTP    bool      // the function has called User.HTTP
-	lastFailure *exchange // the latest of the recorded requests of User.HTTP that have failed
+	paused      time.Duration // the time in User.Pause so far
+	lastFailure *exchange     // the latest of the recorded requests of User.HTTP that have failed
 }
 
 // exchange is one request of User.HTTP, with the redirects that it follows.
@@ -52,8 +52,7 @@ func (r *requests) start(request *http.Request) (*exchange, time.Duration) {
 	now := r.env.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.usesHTTP = true
-	if r.hasExpired() && request.Context().Err() != nil {
+	if r.limit.hasExpired() && request.Context().Err() != nil {
 		return nil, 0
 	}
 	r.limit.suspend()
@@ -75,9 +74,6 @@ func (r *requests) start(request *http.Request) (*exchange, time.Duration) {
 	}
 	return e, r.limit.timeout
 }
-
-// hasExpired reports whether the function has used up its own time.
-func (r *requests) hasExpired() bool { return errors.Is(r.limit.Err(), context.DeadlineExceeded) }
 
 // wait adds to the time of a request, and returns what is left of its timeout. Called under the lock.
 func (r *requests) wait(e *exchange, d time.Duration) (left time.Duration) {
@@ -146,11 +142,24 @@ func (r *requests) record(s load.Sample) {
 	r.to.Request(s)
 }
 
-// soFar returns how many requests of User.HTTP were sent.
-func (r *requests) soFar() int {
+// soFar returns how many requests of User.HTTP were sent, and how long the user has paused.
+func (r *requests) soFar() (sent int, paused time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.sent
+	return r.sent, r.paused
+}
+
+// beginPause keeps a pause of up to d out of the timeout and of response times. Call end when the pause is over.
+func (r *requests) beginPause(d time.Duration) (end func()) {
+	began := r.env.Now()
+	r.limit.extend(d)
+	return func() {
+		took := r.env.Now().Sub(began)
+		r.limit.extend(took - d)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.paused += took
+	}
 }
 
 // step records the end of a step. before is the number of requests that User.HTTP had sent when the step began. A step
@@ -162,9 +171,6 @@ func (r *requests) step(name string, before int, s load.Sample) {
 		return
 	}
 	if r.sent == before {
-		if s.Cause == causeTimeout && !r.usesHTTP {
-			s.Cause = load.CauseTimeout
-		}
 		r.to.Step(name, s)
 		r.record(s)
 		return
@@ -227,6 +233,7 @@ func (r *requests) end(whole load.Sample) {
 		r.record(r.explain(e))
 	}
 	if r.counts == 0 || whole.Outcome != stats.OK && whole.Outcome != stats.Interrupted && !r.failed {
+		whole.End = max(whole.End.Add(-r.paused), whole.Sent)
 		r.record(whole)
 	}
 	r.ended, r.open = true, nil

@@ -28,7 +28,7 @@ type bound struct {
 
 // RoundTrip implements http.RoundTripper.
 func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
-	ctx, cancel := context.WithCancelCause(original.Context())
+	ctx, cancel := context.WithCancelCause(withoutConsulting(original.Context()))
 	context.AfterFunc(b.iteration, func() { cancel(nil) }) // the iteration's context always ends
 	r := original.WithContext(ctx)
 	b.settings.addHeaders(r, b.headers)

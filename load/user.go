@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -12,9 +13,12 @@ import (
 
 // Function is what one user does in one iteration. Many iterations run at once, each with a user of its own.
 //
-// ctx ends when the load is stopped. It also ends if the function or one of its steps runs for the workflow's timeout
-// before it uses User.HTTP or another step. Each request of User.HTTP has that timeout, too, and the time between
-// requests and steps is not limited by it.
+// ctx ends when the load is stopped. It also ends a call of another protocol: a wait on ctx that lasts for the
+// workflow's timeout before the function or step uses User.HTTP or another step. Each request of User.HTTP has that
+// timeout, too. User.Pause and the time between requests and steps are not limited by it.
+//
+// With a fixed number of users, an error does not make a user faster. The user then waits until the iteration has
+// lasted as long as the successful ones on average, or for one second while none has succeeded.
 type Function func(ctx context.Context, user *User) error
 
 // User is the user of an iteration. Only the goroutine of the iteration may use it. With a rate, each iteration has a
@@ -56,14 +60,34 @@ func (u *User) Step(ctx context.Context, name string, do func(ctx context.Contex
 	if u.requests == nil {
 		return do(ctx)
 	}
-	start, before := u.env.Now(), u.requests.soFar()
+	start, wasExpired := u.env.Now(), u.requests.limit.hasExpired()
+	before, pausedBefore := u.requests.soFar()
 	u.requests.limit.restart()
 	err := do(ctx)
 	u.requests.limit.suspend()
-	sample := load.Sample{Planned: start, Sent: start, End: u.env.Now()}
-	judge(ctx, err, &sample)
+	_, paused := u.requests.soFar()
+	sample := load.Sample{Planned: start, Sent: start, End: max(u.env.Now().Add(pausedBefore-paused), start)}
+	judge(withoutConsulting(ctx), err, &sample)
+	if sample.Cause == causeTimeout && !wasExpired {
+		sample.Cause = causeStepTimeout
+	}
 	u.requests.step(name, before, sample)
 	return err
+}
+
+// Pause lets the user think for d. The pause counts in the time of the iteration, but in no timeout and no response
+// time, also inside a step. If ctx ends earlier, Pause returns its error.
+func (u *User) Pause(ctx context.Context, d time.Duration) error {
+	if u.requests != nil {
+		defer u.requests.beginPause(max(d, 0))()
+	}
+	ctx = withoutConsulting(ctx)
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // Try runs one iteration of a function against a target, like "http://127.0.0.1:8080", without a cluster and without
