@@ -146,7 +146,9 @@ func TestOnlyACallThatHangsIsATimeout(t *testing.T) {
 		"a function that only pauses":    {pause, 1, "", 0},
 		"a step that only pauses":        {inOrder(asStep(rpc), asStep(pause), get), 3, "", 4},
 		"pauses around calls":            {inOrder(pause, rpc, pause, rpc, pause), 1, "", 8},
-		"pauses in and between steps":    {inOrder(asStep(rpc), pause, asStep(pause, rpc), asStep(pause, get)), 3, "", 4},
+		"pauses in and between steps": {
+			inOrder(asStep(rpc), pause, asStep(pause, rpc), asStep(pause, get)), 3, "", 4,
+		},
 
 		"a function hangs":               {hang, 0, causeTimeout, 10},
 		"a function hangs after a pause": {inOrder(rpc, pause, hang), 0, causeTimeout, 10},
