@@ -63,8 +63,10 @@ func (e *Ending) verdict() (code int, reason string) {
 		return exitcode.Failed, why
 	}
 	if isCancelled && e.Aborted != nil {
-		if why := e.first(isUndecided); why != "" {
-			return exitcode.Unreliable, why
+		for i := range e.Thresholds {
+			if t := &e.Thresholds[i]; t.Undecided && t.Condition() == e.Aborted.Condition() {
+				return codeOf(t.Cause), explain(t)
+			}
 		}
 		return exitcode.Failed, explain(e.Aborted)
 	}

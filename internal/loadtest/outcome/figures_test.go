@@ -180,6 +180,17 @@ func TestAnAbortIsNotRefutedByAResultThatMayBeOlder(t *testing.T) {
 	}
 }
 
+// The result has an error rate of 12.5 % in 80 requests. The rest of the lost worker's plan was never sent.
+func TestAnAbortWithoutASilentWorkersRequestsNeedsConfirmation(t *testing.T) {
+	for unknown, want := range map[uint64]int{0: exitcode.Failed, 10: exitcode.Failed, 74: exitcode.Incomplete} {
+		e, thresholds := withHole(true), conditions(t, 2*time.Second, "error_rate < 10% or abort")
+		e.Result.State, e.Aborted = protocol.JobCancelled, new(abortedByErrors(thresholds))
+		e.Result.Books.Lines[0].Unknown, e.Result.Books.Lines[0].WorkerLost = unknown, 5000
+		e.Judge(thresholds)
+		require.Equal(t, want, e.ExitCode(), e.printed(false))
+	}
+}
+
 func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	e := withHole(true)
 	e.Result.State, e.Result.Incident = protocol.JobTimeout, &incident.Record{}

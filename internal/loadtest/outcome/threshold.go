@@ -51,8 +51,8 @@ func (e *Ending) Judge(t threshold.Set) {
 	}
 }
 
-// abortOf returns the threshold that aborted the job, with its figure at the abort. If results were late or the load
-// generator stalled, that figure may lack requests, so the result must confirm it.
+// abortOf returns the threshold that aborted the job, with its figure at the abort. If results were late or missing,
+// or the load generator stalled, that figure may lack requests, so the result must confirm it.
 func (e *Ending) abortOf(p *part) results.Threshold {
 	aborted, wereLate := *e.Aborted, e.Result.LateEntries > 0 || e.ByInterim
 	if aborted.InFlight { // The abort has interrupted the hanging requests, so the final response times lack them.
@@ -60,9 +60,19 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 		times.Merge(p.Times)
 		p.Times = times
 	}
-	final := p.judge(causeLate, causeStall)
+	for i, l := range p.lines { // Load that was never sent is not missing in the figure.
+		p.lines[i] = stats.Line{
+			Workflow: l.Workflow, Planned: l.Planned, Refused: l.Refused, Unknown: l.Unknown, Missing: l.Missing,
+			Uncounted: l.Uncounted, UserTimeStalled: l.UserTimeStalled,
+		}
+	}
+	isLacking := e.Result.State.Terminal() && slices.ContainsFunc(p.lines, func(l stats.Line) bool {
+		return l.Refused.Sent()+l.Unknown+l.Missing > 0 || l.Uncounted
+	})
+	final := p.judge("refused_results", causeLost, causeLate, causeStall)
 	switch {
-	case final.Crossed && !final.Undecided && e.Result.State.Terminal(), !wereLate && final.Cause != causeStall:
+	case final.Crossed && !final.Undecided && e.Result.State.Terminal(),
+		!wereLate && !isLacking && final.Cause != causeStall:
 	case !e.Result.State.Terminal():
 		aborted.Undecided, aborted.Cause = true, causeEnded
 		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be older"
@@ -71,7 +81,10 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 	default:
 		aborted.Undecided, aborted.Cause, aborted.Range = true, causeLate, aborted.Range.With(final.Range)
 		aborted.Seen, aborted.Margin = aborted.Seen+" at the abort, "+final.Seen+" in the result", ""
-		aborted.Meaning = "results were late at the abort, and the result does not confirm it"
+		aborted.Meaning = "results were late or missing at the abort, and the result does not confirm it"
+		if isLacking {
+			aborted.Cause = causeLost
+		}
 	}
 	return aborted
 }
