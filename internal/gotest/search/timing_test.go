@@ -108,3 +108,27 @@ func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
 	require.Zero(t, e.roster.triedPlainly)
 	require.Len(t, e.roster.broken, 1)
 }
+
+func TestFailedAndSequentialTestsWaitUntilAllHaveHadARun(t *testing.T) {
+	for _, isSequential := range []bool{true, false} {
+		seeds, begunBefore := map[string][]uint64{}, 0 // of each test's baseline and runs
+		s := timedSuite{each: func(test run.Test, p overlay.Run, r *run.Result) {
+			if !slices.Contains(seeds[test.Name], p.DelaySeed) {
+				seeds[test.Name] = append(seeds[test.Name], p.DelaySeed)
+			}
+			if len(test.Name) > len("Test9") {
+				return
+			}
+			if isSequential {
+				r.Records.Uses = 0
+			} else if p.DelaySeed != 0 {
+				r.Passed, r.Records.Dump = false, "panic: no"
+			}
+			if len(seeds[test.Name]) > 2 && begunBefore == 0 {
+				begunBefore = len(seeds)
+			}
+		}}
+		s.search(t, 30*time.Second, testsOf(10, time.Millisecond), testsOf(100, 50*time.Millisecond))
+		require.Equal(t, 110, begunBefore, "sequential: %t", isSequential)
+	}
+}
