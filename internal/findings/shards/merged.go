@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/triage"
 )
@@ -299,6 +300,10 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 			where[scenario] = append(where[scenario], one.call.Shard)
 		}
 	}
+	if f.Accepted != "" && slices.ContainsFunc(same, func(one candidate) bool { return one.Summary != f.Summary }) {
+		f.Summary = describeEach(same)
+		f.Report = f.Summary
+	}
 	for _, scenario := range slices.Sorted(maps.Keys(where)) {
 		slices.SortFunc(where[scenario], func(a, b Shard) int { return cmp.Or(a.others-b.others, a.index-b.index) })
 		seen := Sighting{Scenario: scenario}
@@ -385,4 +390,16 @@ func withoutSearchedGroup(calls []Call) (searches []Search) {
 		}
 	}
 	return searches
+}
+
+// describeEach returns the summaries of an accepted failure in several shards, each with its own number of runs. The
+// messages differ in their values, so the sum of the runs belongs to none of them.
+func describeEach(same []candidate) string {
+	const maxSummaries = 4
+	var texts []string
+	for _, one := range same {
+		texts = append(texts, fmt.Sprintf("shard %v, %s: %s", one.call.Shard, textfmt.Plural(one.Runs, "run"),
+			strings.TrimSpace(one.Summary)))
+	}
+	return strings.Join(first(texts, maxSummaries), "\n") + "\n"
 }

@@ -1,0 +1,23 @@
+package shards
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAMergeCountsTheMessagesOfAnAcceptedFailureByShard(t *testing.T) {
+	sales := func(summary string, runs int) candidate {
+		return candidate{Failure: Failure{Accepted: "known", Summary: summary, Report: summary, Runs: runs}}
+	}
+	var m Merged
+	m.addSeen("a", []candidate{sales("1 sales", 5), sales("3 sales", 2)}, nil)
+	require.Regexp(t, `5 runs: 1 sales\n.* 2 runs: 3 sales\n`, m.Findings[0].Report)
+}
+
+func TestAVariantContinuesTheShorterOneOfAnEarlierVersion(t *testing.T) {
+	cause := func(variant string) Cause { return Cause{Key: "a_test.go:7", Variant: variant} }
+	now := []candidate{{Failure: Failure{Cause: cause("1111aaaa")}}, {Failure: Failure{Cause: cause("2222aaaa")}}}
+	ids := earlierIDs(now, []Finding{{ID: "old", Failure: Failure{Cause: cause("2222")}}})
+	require.Equal(t, map[Cause]string{cause("2222aaaa"): "old"}, ids)
+}
