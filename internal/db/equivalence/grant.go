@@ -44,9 +44,9 @@ func (c *Check) GrantedTwice(run Run, newClient func() Client) (source string, _
 		}
 		var count int
 		count, source = g.count(run)
-		// A login may be refused with a redirect or with a page, so that only the missing credential shows it.
-		isRefused := g.LogsIn || serial.countSuccesses() < run.countSuccesses()
-		if inSerial, _ := g.count(*serial); count < 2 || inSerial >= count || !isRefused {
+		// A login may be refused with a page, so that only the missing credential shows it.
+		isRefused := g.LogsIn || serial.countSuccesses() < run.countSuccesses() || serial.redirectsElsewhere(run)
+		if count < 2 || g.countSerial(*serial, source) >= count || !isRefused {
 			return "", c.err
 		}
 	}
@@ -57,6 +57,21 @@ func (r Response) succeeds() bool { return r.Outcome == Responded && !r.refuses(
 
 func (r Run) countSuccesses() int {
 	return len(slices.DeleteFunc(slices.Clone(r.Responses), func(r Response) bool { return !r.succeeds() }))
+}
+
+// redirectsElsewhere reports whether a response leads to a path to which no response of another run leads.
+func (r Run) redirectsElsewhere(other Run) bool {
+	pathOf := func(r Response) string {
+		_, location, _ := strings.Cut("\n"+r.Header, "\nLocation: ")
+		if end := strings.IndexAny(location, "?\n"); end >= 0 {
+			return location[:end]
+		}
+		return location
+	}
+	return slices.ContainsFunc(r.Responses, func(own Response) bool {
+		return own.Status/100 == 3 &&
+			!slices.ContainsFunc(other.Responses, func(o Response) bool { return pathOf(o) == pathOf(own) })
+	})
 }
 
 // grantCounter counts the responses that grant something.
@@ -102,6 +117,22 @@ func (g *grantCounter) count(run Run) (count int, source string) {
 	return count, source
 }
 
+// countSerial is count for a serial run. Its credentials need not differ, because a service may sign the present
+// second. A value from the source that the judged run has had may even lack the look of a token.
+func (g *grantCounter) countSerial(run Run, source string) (count int) {
+	const minLength = len("deleted") + 1 // PHP removes a cookie with that value.
+	grants := func(c credential) bool {
+		return !slices.Contains(g.ignored, c.source) &&
+			(isToken(c.value) || isJWT(c.value) || c.source == source && len(c.value) >= minLength)
+	}
+	for _, r := range run.Responses {
+		if r.succeeds() && slices.ContainsFunc(g.finder.find(r, g.LogsIn), grants) {
+			count++
+		}
+	}
+	return count
+}
+
 func isJWT(text string) bool { return strings.HasPrefix(text, "eyJ") && strings.Count(text, ".") == 2 }
 
 // credentialFinder knows the names of credentials. Its patterns are compiled when they are needed, because the work of
@@ -124,7 +155,8 @@ func newCredentialFinder() credentialFinder {
 // A page of HTML has none: its tokens are those of its forms.
 func (f credentialFinder) find(r Response, isLogin bool) (found []credential) {
 	add := func(kind, name, value string, isNamed bool) {
-		if value = strings.TrimPrefix(value, "Bearer "); (isNamed || isJWT(value)) && !f.harmless.MatchString(name) {
+		value = strings.TrimPrefix(value, "Bearer ")
+		if (isNamed || isJWT(value)) && !f.harmless.MatchString(name) {
 			found = append(found, credential{strings.TrimSpace("the " + kind + " " + name), value})
 		}
 	}

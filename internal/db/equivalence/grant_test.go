@@ -1,6 +1,7 @@
 package equivalence
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -14,6 +15,7 @@ func TestOnlyACredentialOfItsOwnMakesASecondSuccessAFinding(t *testing.T) {
 	const (
 		jwt     = "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJhbm4ifQ.c2lnbmF0dXJl"
 		session = "302|Set-Cookie: session=NEW; Path=/"
+		signed  = "302|Set-Cookie: session=1773224316-0123456789abcdef"
 	)
 	random := rand.New(rand.NewPCG(1, 1))
 	parse := func(text string) Response { // The form is STATUS BODY|HEADER, and NEW stands for a random value.
@@ -24,6 +26,7 @@ func TestOnlyACredentialOfItsOwnMakesASecondSuccessAFinding(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		first, second, earlier string // second is the response to the second request of a serial order
+		concurrent             string // replaces first in the concurrent run
 		logsIn                 bool
 		want                   string
 	}{
@@ -34,6 +37,7 @@ func TestOnlyACredentialOfItsOwnMakesASecondSuccessAFinding(t *testing.T) {
 		"a header":         {first: "204|Authorization: Bearer NEW", second: "403", want: "the header Authorization"},
 		"a cookie":         {first: session, second: "403", want: "the cookie session"},
 		"a redirect":       {first: session, second: "302", logsIn: true, want: "the cookie session"},
+		"a link":           {first: session, second: "302|Location: /login", want: "the cookie session"},
 		"a second login":   {first: session, second: "403", earlier: session, logsIn: true, want: "the cookie session"},
 		"a plain body":     {first: "200 NEW", second: "403", logsIn: true, want: "the body"},
 		"a status":         {first: "204", second: "404"},
@@ -46,6 +50,7 @@ func TestOnlyACredentialOfItsOwnMakesASecondSuccessAFinding(t *testing.T) {
 		"a renewed cookie": {first: session, second: "404", earlier: session},
 		"a guest's cookie": {first: session, second: "404|Set-Cookie: session=NEW"},
 		"two logins":       {first: session, second: session, logsIn: true},
+		"a signed second":  {first: signed, second: signed, concurrent: session, logsIn: true},
 		"no refusal":       {first: session, second: "200"},
 		"a rate limiter":   {first: session, second: "429", logsIn: true},
 	} {
@@ -59,7 +64,8 @@ func TestOnlyACredentialOfItsOwnMakesASecondSuccessAFinding(t *testing.T) {
 			earlier := parse(test.earlier)
 			client.Received, client.Headers = []string{earlier.Text}, []string{earlier.Header}
 		}
-		run := runOf(0, "code|hash", "", parse(test.first), parse(test.first))
+		concurrent := cmp.Or(test.concurrent, test.first)
+		run := runOf(0, "code|hash", "", parse(concurrent), parse(concurrent))
 		source, err := check.GrantedTwice(run, func() Client { return client })
 		assert.NoError(t, err)
 		assert.Equal(t, test.want, source, name)

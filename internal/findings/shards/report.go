@@ -187,7 +187,8 @@ func (m *Merged) Report() findings.Report {
 	}
 	for _, scenario := range slices.Sorted(maps.Keys(m.Tally.Scenarios)) {
 		counts := m.Tally.Scenarios[scenario]
-		c := findings.Case{Class: class, Name: scenario, Title: scenario, Text: describeRuns(counts.Runs, counts.Orders)}
+		c := findings.Case{Class: class, Name: scenario, Title: scenario}
+		c.Text = describeRuns(counts.Runs, counts.Orders)
 		if !counts.hasRun() {
 			c.Verdict, c.Message = findings.Skipped, cmp.Or(counts.NotSearched, "it had no run")
 		}

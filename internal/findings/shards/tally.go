@@ -24,7 +24,7 @@ type Tally struct {
 // Counts is what the runs of one scenario or test have covered.
 type Counts struct {
 	Runs        int               `json:"runs"`
-	Orders      int               `json:"orders,omitempty"` // of a group of windtunnel races; Runs does not include them
+	Orders      int               `json:"orders,omitempty"` // of windtunnel races; Runs does not include them
 	States      map[string]uint64 `json:"states,omitempty"` // how often each was reached
 	Faults      map[string]Fault  `json:"faults,omitempty"` // by kind
 	NotSearched string            `json:"not_searched,omitempty"`

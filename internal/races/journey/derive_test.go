@@ -124,7 +124,8 @@ func TestAValueThatIsStoredEncodedIsVariedToo(t *testing.T) {
 
 func TestALimitThatRepetitionsDoNotReachIsAGap(t *testing.T) {
 	withdrawal := sent("SELECT balance FROM accounts", "UPDATE accounts SET balance = balance - 25")
-	d := journeysOf(t, step("take", "/take"))[0].Plan([]Effect{withdrawal}, Settings{Copies: 2}, everything).Derivations[0]
+	d := journeysOf(t, step("take", "/take"))[0].
+		Plan([]Effect{withdrawal}, Settings{Copies: 2}, everything).Derivations[0]
 	unreached := []Gap{{"take,take", `"take" near a limit`, approachLimit}}
 	for accepted, want := range map[int][]Gap{0: unreached, 1: nil, 4: nil, maxUncounted: unreached} {
 		groups, gaps := d.Resolve([]Probe{{Candidate: d.Candidates[0], Accepted: accepted}})
@@ -139,7 +140,8 @@ func TestAChoiceAmongProvidedIDsIsVariedOrIsAGap(t *testing.T) {
 	steps := []load.Step{step("list", "/options"), withBody(step("vote", "/votes"), `{"option":"${a}"}`)}
 	steps[0].Target.Provide = []load.Provide{{Name: "a", Pointer: "/0/id"}, {Name: "title", Pointer: "/1/title"}}
 	vote := sent("DELETE FROM votes WHERE voter = 'ann'", "INSERT INTO votes VALUES (1, 'ann')")
-	_, gaps := journeysOf(t, steps...)[0].Plan([]Effect{{}, vote}, Settings{Copies: 2}, everything).Derivations[0].Resolve(nil)
+	_, gaps := journeysOf(t, steps...)[0].
+		Plan([]Effect{{}, vote}, Settings{Copies: 2}, everything).Derivations[0].Resolve(nil)
 	require.Equal(t, []Gap{{"vote,vote", `"vote" with another value`, addVariant}}, gaps)
 
 	steps[0].Target.Provide[1] = load.Provide{Name: "b", Pointer: "/1/id"}

@@ -62,8 +62,8 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 func (p Plan) mayList(earlier int, ids []string) bool {
 	a := p.footprints[earlier].ofAnyRows()
 	return slices.ContainsFunc(ids, func(id string) bool {
-		b := p.footprints[p.positions[id]]
-		return len(p.journey.Steps[p.positions[id]].Request.Provide) > 0 && !b.writes && (a.opaque || a.createsRowsOf(b))
+		step, b := p.journey.Steps[p.positions[id]], p.footprints[p.positions[id]]
+		return len(step.Request.Provide) > 0 && !b.writes && (a.opaque || a.createsRowsOf(b))
 	})
 }
 

@@ -39,8 +39,10 @@ func TestRacesPassesCorrectIdioms(t *testing.T) {
 				flags += " --env=WORKER=1"
 			}
 			printed := searchIdiom(t, 0, steps, flags)
-			t.Log(printed)
 			assert.Contains(t, printed, "no failures")
+			if steps == "back_off" || steps == "enqueue" {
+				assert.Regexp(t, `not checked: .*times in \S+ that are seconds apart`, printed)
+			}
 		})
 	}
 }
