@@ -146,11 +146,11 @@ func (s *Serial) ReportUncompared() (random []string) {
 	return random
 }
 
-// DecideForTest is Decide for a test that may depend on its random numbers, which differ in the shared runs. It fails
-// only after a comparison with serial runs of its own.
+// DecideForTest is Decide for a test that may depend on its random numbers, which differ in the shared runs. It fails,
+// or finds that its writes are random, only after a comparison with serial runs of its own.
 func (c *Check) DecideForTest(run *equivalence.Run) (equivalence.Verdict, error) {
 	v, err := c.Decide(run)
-	if err == nil && v.Finding != equivalence.Equivalent && !c.Replaced {
+	if err == nil && (v.Finding != equivalence.Equivalent || len(v.Uncompared) > 0) && !c.Replaced {
 		return c.Serial(own).Compare(*run)
 	}
 	return v, err
