@@ -68,7 +68,7 @@ func (w *writer) compare(found [][]byte) {
 func TestWhatWasSyncedIsFoundAgain(t *testing.T) {
 	faults := []sim.FaultKind{sim.FaultCrash, sim.FaultSlowDisk, sim.FaultFullDisk, sim.FaultFailingDisk}
 	options := simtest.Options{
-		Seeds: 200, Faults: faults, Sometimes: []string{"records were lost that nobody had synced"},
+		Seeds: 500, Faults: faults, Sometimes: []string{"records were lost that nobody had synced"},
 	}
 	simtest.CheckWith(t, options, func(r *check.Run) {
 		world := r.World(sim.Config{})
