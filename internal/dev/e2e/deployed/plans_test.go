@@ -45,6 +45,9 @@ func judgePlan(t *testing.T, f *fleet, p plan.Plan) {
 	defer func() {
 		if t.Failed() {
 			t.Logf("the plan:\n%v\nthe command has printed:\n%s", &p, output)
+			for _, name := range p.Nodes()[:len(p.Nodes())-1] {
+				t.Logf("%s has printed:\n%s", name, f.nodes[name].Output())
+			}
 		}
 	}()
 	for _, finding := range oracle.Judge(e) {
