@@ -135,6 +135,9 @@ func (m *Manager) openShare(j *job, in *protocol.Open) {
 		m.change(s, in.Changes)
 	}
 	if s != nil && !s.opened {
+		if in.Ended {
+			m.end(j)
+		}
 		s.opened = true // also when the job has ended: the gate waits until its streams are closed
 		s.measure = in.Measure
 		m.runAll(s, in.Attempts)

@@ -77,10 +77,13 @@ func TestAShareThatIsOpenedAfterTheEndIsClosed(t *testing.T) {
 	playAll(t, stage{}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("j", 1, 5)
 		require.NoError(r, err)
-		_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
-		require.NoError(r, err)
+		overtakes := check.Draw(r, "the opening overtakes the end", false, true)
+		if !overtakes {
+			_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
+			require.NoError(r, err)
+		}
 		_, err = call[protocol.Taken](s, protocol.MethodOpen, &protocol.Open{
-			Job: "j", Token: 5, GateBoot: 3, Workflow: "wf",
+			Job: "j", Token: 5, GateBoot: 3, Workflow: "wf", Ended: overtakes,
 			Attempts: []protocol.Attempt{{Attempt: 1, Worker: "w", Incarnation: 1}},
 		})
 		require.NoError(r, err)

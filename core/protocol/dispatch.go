@@ -87,6 +87,7 @@ type Open struct {
 	Attempts []Attempt
 	Changes  []load.Change  // all so far: the longer of two lists is the newer one
 	Measure  *measured.Rule // nil if the job keeps no measured totals, and from older nodes
+	Ended    bool           // the job has ended since, so no load may start; false from older nodes
 }
 
 // Fields implements wire.Message.
@@ -98,6 +99,7 @@ func (m *Open) Fields(c *wire.Coder) {
 	wire.List(c, 5, &m.Attempts)
 	wire.List(c, 6, &m.Changes)
 	wire.Optional(c, 7, &m.Measure)
+	c.Bool(8, &m.Ended)
 }
 
 // Attempt is one opened attempt of a shard and the one worker whose entries count for it.

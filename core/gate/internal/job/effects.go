@@ -47,8 +47,8 @@ type Message struct {
 	Made   stats.Time // the time from which the durations in Body count; 0: they need no adjustment
 }
 
-// At returns the message with its durations adjusted for sending at now. If stopped is true, an adoption request also
-// says that the job has ended.
+// At returns the message with its durations adjusted for sending at now. If stopped is true, an adoption or an opening
+// also says that the job has ended.
 func (m Message) At(now stats.Time, stopped bool) wire.Message {
 	if m.Made == 0 {
 		return m.Body
@@ -61,6 +61,10 @@ func (m Message) At(now stats.Time, stopped bool) wire.Message {
 		return &later
 	case *protocol.Extend:
 		return &protocol.Extend{Job: body.Job, Token: body.Token, Left: body.Left - passed}
+	case *protocol.Open:
+		later := *body
+		later.Ended = stopped // after an outage, this request may be repeated sooner than the notice of the end
+		return &later
 	case *protocol.NextOpened:
 		later := *body
 		later.Elapsed += passed

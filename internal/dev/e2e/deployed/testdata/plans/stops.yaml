@@ -145,3 +145,15 @@
   thresholds: [{figure: error_rate, limit: 1}]
   actions: [{do: interrupt, at: 8}]
   faults: [{kind: power, node: gate, at: 6, lasts: 20}]
+
+- name: stop-while-the-opening-is-repeated
+  workflows: [{rate: 4, lasts: 25, steps: [2, 0]}]
+  actions: [{do: interrupt, at: 20.58}]
+  faults: [{kind: deaf, node: x-m1, at: 0.012, lasts: 70}]
+
+- name: abort-while-a-worker-is-being-lost
+  degrade: true
+  workflows: [{rate: 4, lasts: 40}, {rate: 8, lasts: 40, cores: 2}]
+  thresholds: [{figure: error_rate, limit: 10, abort: true}]
+  episodes: [{target: fails, from: 10, lasts: 4, workflow: a}]
+  faults: [{kind: mute, node: x-w2, at: 3.18, lasts: 20}]
