@@ -62,9 +62,9 @@ func (m Message) At(now stats.Time, stopped bool) wire.Message {
 	case *protocol.Extend:
 		return &protocol.Extend{Job: body.Job, Token: body.Token, Left: body.Left - passed}
 	case *protocol.Open:
-		later := *body
-		later.Ended = stopped // after an outage, this request may be repeated sooner than the notice of the end
-		return &later
+		open := *body
+		open.Ended = stopped // after an outage, this request may be repeated sooner than the notice of the end
+		return &open
 	case *protocol.NextOpened:
 		later := *body
 		later.Elapsed += passed
