@@ -57,7 +57,7 @@ func (p *part) arrivals() (lost, sent, planned uint64) {
 // whole job. It replaces ofJob if only the part has crossed the limit.
 func (p *part) weighLoss(ofJob *results.Threshold) {
 	lost, _, planned := p.arrivals()
-	ofPart := lostShare(p.limits.WorkerLost, lost, planned, absenceIn(p.result, p.lines),
+	ofPart := lostShare(p.limits.WorkerLost, lost, planned, p.absence(),
 		"the part of the job that "+p.condition.Name+" is about has lost too much of its load")
 	isPart := p.condition.Selector != "" || p.warmUp > 0
 	if ofPart.Crossed && !ofJob.Crossed && isPart && (!p.result.AcceptLost || !ofJob.Default) {

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -118,10 +119,16 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 		n, unreported = math.Inf(1), math.Inf(1)
 	}
 	lost, _, planned := p.arrivals()
-	absent := absenceIn(p.result, p.lines)
+	absent := p.absence()
 	unplanned := absent.requests(p.Counts.Sent())
 	g = threshold.Unknown(n + unplanned)
 	g.Planned = unplanned
+	// Iterations of an attempt without a successor may have sent until the job's end, and the span assumes that.
+	if p.result.HasIterations() && slices.ContainsFunc(p.result.Lost, func(l protocol.LostStream) bool {
+		return l.Next == "" && cmp.Or(p.condition.Of.Workflow, l.Stream.Workflow) == l.Stream.Workflow
+	}) {
+		g.Shorter = p.Span
+	}
 	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost
 	return g, isWithin || p.result.AcceptLost
 }

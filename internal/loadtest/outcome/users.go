@@ -27,6 +27,17 @@ func absenceIn(r *protocol.JobResult, lines []stats.Line) (a absence) {
 	return a
 }
 
+// absence returns the absence of a part's users after the warm-up. Like lost arrivals, all lost time counts there.
+func (p *part) absence() absence {
+	a := absenceIn(p.result, p.lines)
+	for i := range p.lines {
+		l := &p.lines[i]
+		a.planned = less(a.planned, uint64(float64(l.UserTime)*p.course.WarmUpShare(l.Workflow, p.warmUp)))
+	}
+	a.planned = max(a.planned, a.lost)
+	return a
+}
+
 func (a absence) share() float64 { return float64(a.lost) / float64(max(a.planned, 1)) }
 
 // String returns the lost and the planned time.

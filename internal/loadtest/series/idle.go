@@ -45,7 +45,8 @@ func (r *Recorder) StartDelay(workflow string) time.Duration {
 		for other := range r.started {
 			_, to, _ := r.dueIn(other, true)
 			to = max(to, r.endOf(other)-r.config.Window)
-			if r.started[other] < first && to <= r.since(first) {
+			// The end of a workflow is an estimate, and may lie a little after the start of the next one.
+			if r.started[other] < first && to <= r.since(first)+startTolerance+r.config.Window {
 				wait = min(wait, r.since(first)-to)
 			}
 		}

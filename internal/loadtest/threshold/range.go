@@ -136,7 +136,11 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 		}
 		return between(float64(sent/(planned+g.Planned)*k.OnTime), float64(min((sent+g.Sent)/planned, 1)*onTime))
 	case PerSecond:
-		if k.Span+g.Longer <= 0 {
+		switch {
+		case k.Span+g.Longer > 0:
+		case g.Sent > 0: // no window tells for how long they were due
+			return Range{0, math.Inf(1)}
+		default:
 			return Range{math.NaN(), math.NaN()}
 		}
 		sent = cmp.Or(float64(k.Started), sent)
