@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 )
 
 // Most steps of a job take a few milliseconds, which a fault at a random time hardly ever hits. An aimed fault follows
-// a fact that a node has noted.
+// a fact that a node has noted. This file chooses only the moment: faultKinds has what each fault does.
 
 // moment is a kind of fact.
 type moment struct {
@@ -51,37 +50,9 @@ func laterMoments() []moment {
 		momentOf[fact.Assigned]("a worker is chosen"), momentOf[fact.Opened]("an attempt is opened"))
 }
 
-// aimedKind is what an aimed fault does.
-type aimedKind string
-
-const (
-	crashGate      aimedKind = "the gate crashes"
-	stopGate       aimedKind = "the gate leaves"
-	gateAway       aimedKind = "no gate can be reached"
-	diskFull       aimedKind = "the ledger fails"
-	crashManager   aimedKind = "the manager crashes"
-	stopManager    aimedKind = "the manager leaves"
-	cutLink        aimedKind = "a connection breaks"
-	holdLink       aimedKind = "a link stalls"
-	delayClass     aimedKind = "messages overtake each other"
-	rejectAll      aimedKind = "the manager is overloaded"
-	crashWorker    aimedKind = "the worker crashes"
-	stopWorker     aimedKind = "the worker leaves"
-	isolateWorker  aimedKind = "the worker is cut off"
-	crashSender    aimedKind = "the sender crashes"
-	crashReceiver  aimedKind = "the receiver crashes"
-	isolateManager aimedKind = "the manager is cut off from the gate"
-	loseMethod     aimedKind = "all such messages are lost"
-	userReturns    aimedKind = "a client follows the job anew"
-	userActs       aimedKind = "a client acts"
-	userCancels    aimedKind = "a client cancels"
-	userChanges    aimedKind = "a client changes the load"
-	userSubmits    aimedKind = "a client submits a job"
-)
-
 // aimedFault is a fault, and for how long it lasts.
 type aimedFault struct {
-	kind  aimedKind
+	kind  faultName
 	lasts time.Duration
 }
 
@@ -196,74 +167,9 @@ func (a *aimer) workerNear(o sim.Observation) place {
 
 // inject begins a fault near a worker.
 func (a *aimer) inject(f aimedFault, near place) {
-	if a.audit.Settling {
-		return
-	}
-	gate, manager, worker := topo.Gate, topo.Manager(near.dc), topo.Worker(near.dc, near.worker)
-	if a.Shape.Gates > 0 && a.audit.Leader().Node != "" {
-		gate = a.audit.Leader().Node
-	}
-	switch f.kind {
-	case crashGate, stopGate:
-		a.restart(gate, f.kind == stopGate, f.lasts, a.begin(""))
-	case gateAway:
-		a.mayLose = true
-		for _, name := range a.audit.Shape.GateNames() {
-			a.restart(name, false, f.lasts, a.begin(""))
-		}
-	case diskFull:
-		a.fillDisk(f.lasts, a.begin(""))
-	case crashManager, stopManager:
-		a.restart(manager, f.kind == stopManager, f.lasts, a.begin(""))
-	case crashWorker, stopWorker:
-		a.restart(worker, f.kind == stopWorker, f.lasts, a.begin(worker))
-	case isolateWorker:
-		a.hold(f.lasts, a.begin(worker), sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker})
-	case crashSender:
-		a.crashPeer(f, a.link.From)
-	case crashReceiver:
-		a.crashPeer(f, a.link.To)
-	case loseMethod:
-		a.lose(a.link, a.method, f.lasts, a.begin(worker))
-	case isolateManager:
-		a.hold(f.lasts, a.begin(worker), sim.Link{From: gate, To: manager}, sim.Link{From: manager, To: gate})
-	case rejectAll:
-		healed := a.begin("")
-		a.World.TraceFault(fmt.Sprint("the managers reject entries for ", f.lasts))
-		a.generated.overloads++
-		a.World.After(f.lasts, "relief", func() {
-			a.generated.overloads--
-			healed()
-		})
-	case delayClass:
-		a.delay(f.lasts, a.begin(""))
-	case cutLink, holdLink:
-		link := check.Draw(a.Run, a.label()+" affects", sim.Link{From: gate, To: manager},
-			sim.Link{From: manager, To: gate}, sim.Link{From: manager, To: worker}, sim.Link{From: worker, To: manager},
-			sim.Link{From: gate, To: topo.Client(0)})
-		if f.kind == cutLink {
-			a.World.Cut(link.From, link.To)
-			f.lasts = 0
-		}
-		a.hold(f.lasts, a.begin(""), link)
-	case userActs:
-		a.generated.actNow(a.label(), cancelNow, setRate, pauseLoad)
-	case userCancels:
-		a.generated.actNow(a.label(), cancelNow)
-	case userChanges:
-		a.generated.actNow(a.label(), changeNow)
-	case userSubmits:
-		a.generated.actNow(a.label(), submitJob)
-	default:
-		panic(fmt.Sprintf("scenarios: no fault %q", f.kind))
-	}
-}
-
-// crashPeer crashes a node, unless it is a client, which runs a script.
-func (a *aimer) crashPeer(f aimedFault, name string) {
-	if !topo.IsClient(name) {
-		a.mayLose = a.mayLose || topo.IsWorker(name)
-		a.restart(name, false, f.lasts, a.begin(""))
+	if !a.audit.Settling {
+		kind := faultNamed(f.kind)
+		kind.inject(a.newInjection(fault{faultKind: kind, lasts: f.lasts, near: near}, a))
 	}
 }
 
@@ -288,70 +194,4 @@ func (a *aimer) begin(worker string) (healed func()) {
 			a.mayLose = a.mayLose && a.unsettled > 0
 		})
 	}
-}
-
-// forGood is how long a fault lasts that is never healed.
-const forGood = -1
-
-// restart crashes a node or has it leave, and boots it again after it has been down for a time.
-func (a *aimer) restart(name string, leaves bool, down time.Duration, healed func()) {
-	node := a.World.Node(name)
-	incarnation := node.Incarnation()
-	if leaves {
-		node.Stop()
-	} else {
-		node.Crash()
-	}
-	var poll func()
-	poll = func() {
-		if node.Up() && node.HasTasks() && node.Incarnation() == incarnation {
-			a.World.After(100*time.Millisecond, "leaving", poll)
-			return
-		}
-		a.World.After(max(down, 0), "down", func() {
-			if down != forGood && node.Incarnation() == incarnation {
-				node.Restart()
-			}
-			healed()
-		})
-	}
-	poll()
-}
-
-// delay has all messages of one class take longer than the others, for a time.
-func (a *aimer) delay(lasts time.Duration, healed func()) {
-	const by = 400 * time.Millisecond
-	class := check.Draw(a.Run, a.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
-	a.World.TraceFault(fmt.Sprintf("messages of the class %v are late for %v", class, lasts))
-	rule := a.World.AddRule("late class", func(p sim.Packet) sim.Verdict {
-		if p.Class == class && !isOfLedger(p) {
-			return sim.DeliverAfter(by / 2)
-		}
-		return sim.NextRule()
-	})
-	a.World.After(lasts+by, "release", func() {
-		rule.Remove()
-		healed()
-	})
-}
-
-// fillDisk has the ledger fail for a time, or hang if it is shared.
-func (a *aimer) fillDisk(lasts time.Duration, healed func()) {
-	a.Host.Workload(topo.Client(0), a.label(), func(env core.Env) {
-		a.failLedger(env, lasts)
-		healed()
-	})
-}
-
-// hold stalls links for a time.
-func (a *aimer) hold(lasts time.Duration, healed func(), links ...sim.Link) {
-	for _, link := range links {
-		a.World.Hold(link)
-	}
-	a.World.After(lasts, "release", func() {
-		for _, link := range links {
-			a.World.Release(link)
-		}
-		healed()
-	})
 }

@@ -76,23 +76,6 @@ func methodOf(kind string) string {
 	return method
 }
 
-// lose drops the messages of a method to the receiver of a link, for a time. Messages of other methods thus overtake
-// all retries of the dropped ones.
-func (a *aimer) lose(link sim.Link, method string, lasts time.Duration, healed func()) {
-	a.World.TraceFault("each " + method + " to " + link.To + " is lost for " + lasts.String())
-	kinds := invariant.MessageKinds{}
-	rule := a.World.AddRule("lost method", func(p sim.Packet) sim.Verdict {
-		if !isOfLedger(p) && methodOf(kinds.Of(p.Body)) == method && p.Link.To == link.To {
-			return sim.DropPacket()
-		}
-		return sim.NextRule()
-	})
-	a.World.After(lasts, "release", func() {
-		rule.Remove()
-		healed()
-	})
-}
-
 func isOfLedger(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.Link.To == topo.Ledger }
 
 // hinder loses or delays a packet.

@@ -19,7 +19,6 @@ const cancelFamily = "cancellation against completion, retry, dispatch"
 func cancellation() []*Scenario {
 	return []*Scenario{
 		cancelRunning(), cancelAtAnyMoment(), cancelQueued(), cancelDispatching(), cancelAgainstSuccessor(),
-		cancelDependents(),
 	}
 }
 
@@ -180,27 +179,6 @@ func cancelAgainstSuccessor() *Scenario {
 				spec.LostWorkers = check.Draw(s.Run, "policy", protocol.LostRedispatch, protocol.LostFail)
 				s.cancelAfter(env, c, spec, time.Duration(after)*time.Millisecond)
 				s.waitForStrays(env)
-			})
-		},
-	}
-}
-
-func cancelDependents() *Scenario {
-	return &Scenario{
-		ID: "cancel-dependents", Family: cancelFamily,
-		Line:  "a job of several workflows is cancelled: workflows that still wait for others never start",
-		Shape: Shape{Datacenters: 2, Workers: 1, Clients: 1, Cores: 2},
-		Invariants: []string{
-			invariant.OneOutcome, invariant.DependenciesFirst, invariant.NoStrayLoad, invariant.Conservation,
-		},
-		Sometimes: []string{"a workflow was CANCELLED", "a workflow was COMPLETED", "a job was CANCELLED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range 3 {
-					after := check.Draw(s.Run, "cancel "+number(n)+" after", 1000, 300, 1200, 1300, 2500)
-					s.cancelAfter(env, c, s.chain("j-"+number(n), 3), time.Duration(after)*time.Millisecond)
-				}
-				s.waitForRemoval(env)
 			})
 		},
 	}

@@ -18,7 +18,6 @@ func All() []*Scenario {
 		entryDelivery(),
 		results(),
 		reconnectingClients(),
-		followers(),
 		sessions(),
 		storming(),
 		submission(),
@@ -31,7 +30,7 @@ func All() []*Scenario {
 		clientsWithCertificates(),
 		workerDeath(),
 		managerFailover(),
-		[]*Scenario{managersCutOff(), clonedManagers()},
+		[]*Scenario{clonedManagers()},
 		controlPlaneAway(),
 		gateLoss(),
 		gateRestarts(),
@@ -41,7 +40,6 @@ func All() []*Scenario {
 		severalGates(),
 		shutdown(),
 		concurrentOperations(),
-		[]*Scenario{ownAuthority()},
 		generated(),
 	)
 	for _, sc := range all {

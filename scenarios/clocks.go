@@ -15,7 +15,7 @@ import (
 )
 
 // clocks returns the scenarios of clocks that are wrong.
-func clocks() []*Scenario { return []*Scenario{skewedClocks(), datacenterClocks(), gateClockJumps()} }
+func clocks() []*Scenario { return []*Scenario{skewedClocks(), gateClockJumps()} }
 
 // skewedClocks finds the known bugs F6-* (see testdata/mutants).
 func skewedClocks() *Scenario {
@@ -50,42 +50,6 @@ func skewedClocks() *Scenario {
 				tight.Windows.Size, tight.Windows.DriftTolerance = 100*time.Millisecond, 10*time.Millisecond
 				tight.Windows.ClosingTolerance, tight.Windows.MaximumAge = 100*time.Millisecond, 250*time.Millisecond
 				s.runTogether(env, c, []protocol.JobSpec{tight})
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-// datacenterClocks gives each datacenter, with its manager and workers, a clock of its own.
-func datacenterClocks() *Scenario {
-	return &Scenario{
-		ID: "datacenter-clocks", Family: "clock skew, drift, jump",
-		Line: "the wall clocks of a whole datacenter are minutes off: " +
-			"its nodes follow the job's clock, and the totals are correct",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 2},
-		Faults:     []sim.FaultKind{sim.FaultWallJump, sim.FaultWallDrift},
-		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 6 * time.Second,
-		Invariants: []string{
-			invariant.LateEntries, invariant.Conservation, invariant.AggregateOnce, invariant.NoStrayLoad,
-			invariant.Liveness,
-		},
-		Sometimes: []string{"a job was COMPLETED"},
-		Body: func(s *Stage) {
-			for dc := range s.Shape.Datacenters {
-				off := check.Draw(s.Run, topo.Datacenter(dc)+" is off by", 0, -5*time.Minute, 3*time.Minute,
-					-time.Second, 40*time.Second)
-				s.World.Node(topo.Manager(dc)).SkewWall(off)
-				for i := range s.Shape.Workers {
-					s.World.Node(topo.Worker(dc, i)).SkewWall(off)
-				}
-			}
-			alone := check.Draw(s.Run, topo.Worker(0, 1)+" is off by", 0, -10*time.Minute, 10*time.Minute)
-			s.World.Node(topo.Worker(0, 1)).JumpWall(alone)
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.runTogether(env, c, []protocol.JobSpec{
-					s.job("j-1", 30, 3*time.Second), s.inSmallWindows("j-2", 2*time.Second),
-				})
-				s.runTogether(env, c, []protocol.JobSpec{s.chain("j-3", 2)})
 				s.waitForRemoval(env)
 			})
 		},

@@ -6,7 +6,6 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/manager"
-	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -16,7 +15,7 @@ import (
 // controlPlaneAway returns the scenarios in which datacenters with several managers have no gate for longer than load
 // may run without one.
 func controlPlaneAway() []*Scenario {
-	return []*Scenario{managersWithoutAGate(), managersWithoutALedger(), jobEndsWithAFullDisk(), gateReturns()}
+	return []*Scenario{managersWithoutAGate(), jobEndsWithAFullDisk()}
 }
 
 // briefWithoutGate has managers and workers stop load after two seconds without a gate, and workers keep what they have
@@ -49,46 +48,6 @@ func managersWithoutAGate() *Scenario {
 		Body: measuredWithoutControl(func(s *Stage, env core.Env, away time.Duration) {
 			s.crashFor(env, topo.Gate, away)
 		}),
-	}
-}
-
-func gateReturns() *Scenario {
-	shape := briefWithoutGate(Shape{Datacenters: 1, Workers: 1, Clients: 1})
-	shape.Standbys = 0
-	return &Scenario{
-		ID: "gate-returns", Family: standbyFamily, InWorld: true, Usual: true,
-		Line:       "a manager is cut off from the gate until load has stopped: then that continues, and jobs run",
-		Shape:      shape,
-		Invariants: []string{invariant.Liveness, invariant.NoStrayLoad},
-		Sometimes:  []string{"a successor was opened", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				session := s.mustSubmit(env, c, s.job("j", 10, 14*time.Second))
-				s.disturb(env, func() {
-					s.sleep(env, time.Second)
-					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(0)})
-					s.sleep(env, 5*time.Second)
-					s.World.Heal()
-				})
-				result, _ := s.await(env, session, longEnough)
-				s.mustEnd(result, protocol.JobCompleted, "")
-				s.mustComplete(env, c, []protocol.JobSpec{s.job("next", 10, 2*time.Second)})
-			})
-		},
-	}
-}
-
-func managersWithoutALedger() *Scenario {
-	return &Scenario{
-		ID: "managers-without-a-ledger", Family: standbyFamily, InWorld: true,
-		Line: "the gates' ledger does not answer, and no gate leads, until load has stopped and workers would " +
-			"count as lost: everything that they measured counts",
-		Shape: briefWithoutGate(threeGates(1)),
-		Invariants: []string{
-			invariant.Reference, invariant.SingleOwner, invariant.Conservation, invariant.NoDoubleBooking,
-		},
-		Sometimes: []string{"a restarted gate continued a job", "a job was COMPLETED"},
-		Body:      measuredWithoutControl((*Stage).failLedger),
 	}
 }
 

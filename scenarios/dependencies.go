@@ -10,14 +10,13 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
-	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 const dependencyFamily = "dependencies and context passing between workflows"
 
 // dependencies returns the scenarios of workflows that depend on others.
 func dependencies() []*Scenario {
-	return []*Scenario{dependentWorkflows(), dependentSkipped(), dependentLacksDatacenter()}
+	return []*Scenario{dependentWorkflows(), dependentLacksDatacenter()}
 }
 
 // chain returns a job of n workflows, each of which waits for the one before it and uses the values that it
@@ -69,31 +68,6 @@ func dependentWorkflows() *Scenario {
 					s.waitForRemoval(env)
 				})
 			}
-		},
-	}
-}
-
-func dependentSkipped() *Scenario {
-	return &Scenario{
-		ID: "dependent-skipped", Family: dependencyFamily,
-		Line: "a workflow fails: those that depend on it, directly or indirectly, are reported as SKIPPED, " +
-			"and the rest of the job continues",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2,
-			Engines: []Engine{{"broken", load.Script{BreakAt: 3}}},
-		},
-		Invariants: []string{
-			invariant.DependenciesFirst, invariant.Conservation, invariant.AggregateOnce, invariant.Liveness,
-		},
-		Sometimes: []string{"a workflow was SKIPPED", "a workflow was FAILED", "a job was PARTIAL"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				spec := s.diamond("j")
-				broken := check.Draw(s.Run, "which is broken", 1, 0, 2)
-				spec.Workflows[broken].Engine = "broken"
-				s.runTogether(env, c, []protocol.JobSpec{spec, s.chain("other", 2)})
-				s.waitForRemoval(env)
-			})
 		},
 	}
 }

@@ -12,8 +12,8 @@
 //	internal/invariant  what must hold, one file each, and the coverage states; SCENARIOS.md defines them
 //	internal/model      the reference model: what a user must observe; every run is compared with it
 //	internal/settle     says why a cluster has not recovered yet; every run ends with that and a probe job (ending.go)
-//	internal/generate   draws jobs and policies from all features, for the generated scenarios
-//	internal/harness    boots gates, managers, workers and clients
+//	internal/generate   draws jobs, job files and policies from all features, for the generated scenarios
+//	internal/harness    boots gates, managers, workers and clients, and has the target of job files
 //	internal/intercept  shows a scenario each blocking call of a role, so that it can aim a fault there
 //	internal/topo       the names of the nodes
 //	internal/player     the program that cmd/demo builds with a mutant

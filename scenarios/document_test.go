@@ -19,10 +19,11 @@ const document = "../SCENARIOS.md"
 func TestScenariosDocumentIsFresh(t *testing.T) {
 	mutants, err := mutate.Load(filepath.Join("..", "testdata", "mutants"))
 	require.NoError(t, err)
+	listed := 0 // names of mutants
 	want := scenarios.Document(scenarios.All(), func(id string) (names []string) {
 		for _, m := range mutants {
 			if m.Scenario == id {
-				names = append(names, m.ID)
+				names, listed = append(names, m.ID), listed+1
 			}
 		}
 		return names
@@ -33,8 +34,8 @@ func TestScenariosDocumentIsFresh(t *testing.T) {
 	}
 	const checks = 1200 // words that explain the checks
 	const example = 260 // words of the first scenario and its failure
-	assert.LessOrEqual(t, len(strings.Fields(want)), example+checks+33*len(scenarios.All()),
-		"words; a scenario may take 33")
+	assert.LessOrEqual(t, len(strings.Fields(want)), example+checks+listed+33*len(scenarios.All()),
+		"words; a scenario may take 33, and one for each mutant")
 	have, err := os.ReadFile(document)
 	require.NoError(t, err)
 	was, is := strings.Split(string(have), "\n"), strings.Split(want, "\n")

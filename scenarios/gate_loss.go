@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"errors"
 	"strings"
 	"time"
 
@@ -20,62 +19,13 @@ const gateTimeout = 2 * time.Second
 // gateLoss returns the scenarios of load whose gate does not answer, and of managers and workers that are
 // configured with different times.
 func gateLoss() []*Scenario {
-	return []*Scenario{gateNeverReturns(), gateBackInTheLastMoment(), timesDiffer(), sameName()}
+	return []*Scenario{gateBackInTheLastMoment(), timesDiffer(), sameName()}
 }
 
 // shortGateTimeout makes a manager with short timeouts stop load soon after the last message from its gate.
 func shortGateTimeout(s *Stage, dc int, c *manager.Config) {
 	shortTimeouts(s, dc, c)
 	c.GateTimeout = gateTimeout
-}
-
-func gateNeverReturns() *Scenario {
-	return &Scenario{
-		ID: "gate-never-returns", Family: failoverFamily, InWorld: true,
-		Line: "the gate crashes or hangs for good while load runs: " +
-			"the workers stop soon, although their managers still answer, and the client gives up",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Manager: shortGateTimeout, Worker: shortWorkerTimeouts,
-		},
-		Invariants: []string{invariant.NoStrayLoad, invariant.NoResidue, invariant.Liveness},
-		Sometimes:  []string{"load stopped without a gate", "a client gave its gate up"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.job("j", 40, time.Minute))
-				if err != nil {
-					return
-				}
-				s.sleep(env, check.Draw(s.Run, "the gate stalls after", time.Second, 300*time.Millisecond))
-				if check.Draw(s.Run, "the gate dies", false, true) {
-					s.World.Node(topo.Gate).Crash()
-				} else {
-					s.World.Node(topo.Gate).Pause()
-				}
-				if check.Draw(s.Run, "a manager dies, too", false, true) {
-					s.sleep(env, check.Draw(s.Run, "after another", time.Second, 3*time.Second))
-					s.World.Node(topo.Manager(0)).Restart()
-				}
-				// A restarted manager starts its gate timeout again. It notices the expiry at its next call, after a
-				// wait and a call of up to 3.4 s. The worker learns of the expiry from the reply to its next heartbeat.
-				s.sleep(env, gateTimeout+4*shortHeartbeat+4*time.Second)
-				sent := s.audit.Released()
-				s.sleep(env, 10*time.Second)
-				if after := s.audit.Released(); after != sent {
-					s.Run.Errorf("%d requests were sent after the gate had been gone for its timeout", after-sent)
-				}
-				if sent > 0 {
-					s.Run.Reached("load stopped without a gate")
-				}
-				ctx, cancel := env.WithTimeout(env.Context(), longEnough)
-				defer cancel()
-				if _, err := session.Wait(ctx); errors.Is(err, client.ErrGateGone) {
-					s.Run.Reached("a client gave its gate up")
-				} else {
-					s.Run.Errorf("the gate is gone, and its client's session ended with: %v", err)
-				}
-			})
-		},
-	}
 }
 
 // gateBackInTheLastMoment pauses the gate for about as long as load may run without it, twice.

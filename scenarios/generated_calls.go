@@ -115,7 +115,7 @@ func (r *callsRun) startFaults() {
 		r.Run.Reached(kind + " " + fate)
 		return verdict
 	})
-	if kind := check.Draw(r.Run, "the recovery follows", "", isolateWorker, isolateWorker, crashManager); kind != "" {
+	if kind := check.Draw(r.Run, "the recovery follows", "", isolateWorker, isolateWorker, managerRestart); kind != "" {
 		f := aimedFault{kind: kind}
 		if kind == isolateWorker {
 			f.lasts = quickGateTimeout
@@ -191,7 +191,7 @@ func (d director) Aim(site *intercept.Site) (stalls bool) {
 		for _, other := range d.World.Nodes() {
 			links = append(links, sim.Link{From: other.Name(), To: d.node})
 		}
-		d.hold(stall, d.begin(""), links...)
+		d.holdFor(stall, d.begin(""), links...)
 	}
 	if fault != timeout {
 		down := time.Duration(0)

@@ -79,7 +79,7 @@ func generatedSmallBuffers() *Scenario {
 			s.audit.Model.MeasurePhases()
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
-					kind:  check.Draw(s.Run, label, rejectAll, rejectAll, crashGate, crashManager, holdLink),
+					kind:  check.Draw(s.Run, label, rejectAll, rejectAll, gateRestart, managerRestart, holdLink),
 					lasts: check.Draw(s.Run, label+" lasts", 5*second, 3*second, 8*second),
 				}
 			}, 1, 2)
@@ -117,7 +117,7 @@ func generatedFailovers() *Scenario {
 			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 6*second)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
-					kind:  check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager),
+					kind:  check.Draw(s.Run, label, gateRestart, gateRestart, stopGate, managerRestart),
 					lasts: check.Draw(s.Run, label+" lasts", 0, second),
 				}
 			}, 1, 2)
@@ -147,9 +147,9 @@ func generatedLongOutages() *Scenario {
 				c.ExtraFill = s.pressure("pressure on "+topo.Manager(dc), 6)
 			}
 			g.moments = slices.Repeat([]moment{momentOf[fact.Level]("a level changes")}, 10)
-			kinds := []aimedKind{crashManager, crashManager, crashManager, stopManager, crashWorker}
+			kinds := []faultName{managerRestart, managerRestart, managerRestart, stopManager, workerRestart}
 			if gates == threeOfThem {
-				kinds = append(kinds, crashGate)
+				kinds = append(kinds, gateRestart)
 			}
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{kind: check.Draw(s.Run, label, kinds...), lasts: forGood}

@@ -110,14 +110,14 @@ func (r *settlingRun) observe(o sim.Observation) {
 
 func (r *settlingRun) play(env core.Env, c *client.Client) {
 	r.client, r.total = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
-	kinds := check.Swarm(r.Run, "faults", crashGate, crashManager, crashManager, stopManager, crashWorker, stopWorker,
-		isolateWorker, gateAway, diskFull, rejectAll, userCancels, userCancels, userChanges, userSubmits,
+	kinds := check.Swarm(r.Run, "faults", gateRestart, managerRestart, managerRestart, stopManager, workerRestart,
+		stopWorker, isolateWorker, gateAway, ledgerFails, rejectAll, userCancels, userCancels, userChanges, userSubmits,
 		crashSender, crashSender, crashReceiver, crashReceiver, isolateManager, loseMethod, loseMethod, userReturns)
 	r.longDelays = []time.Duration{2 * time.Second, quickGateTimeout + time.Second}
 	r.draw = func(label string) aimedFault { return r.drawFault(label, append(slices.Clip(kinds), "")) }
 	if check.Draw(r.Run, "messages outlive their senders", false, false, false, false, true) {
 		r.outlive, r.draw = true, func(label string) aimedFault {
-			r.drawFault(label, []aimedKind{"", "", "", userChanges, userChanges, userCancels})
+			r.drawFault(label, []faultName{"", "", "", userChanges, userChanges, userCancels})
 			return aimedFault{kind: crashSender}
 		}
 	}
@@ -130,7 +130,7 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 	}
 }
 
-func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
+func (r *settlingRun) drawFault(label string, kinds []faultName) aimedFault {
 	if g := r.World.Node(topo.Gate); !g.Up() && check.Draw(r.Run, label+" brings the gate back", false, true) {
 		g.Restart()
 		return aimedFault{}
@@ -142,11 +142,11 @@ func (r *settlingRun) drawFault(label string, kinds []aimedKind) aimedFault {
 		f.kind = ""
 	case gateAway, isolateWorker, isolateManager:
 		f.lasts = quickGateTimeout + check.Draw(r.Run, label+" outlasts the timeout by", 3*time.Second, time.Second/3)
-	case diskFull, rejectAll:
+	case ledgerFails, rejectAll:
 		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, 5*time.Second)
 	case loseMethod:
 		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, quickGateTimeout)
-	case crashWorker:
+	case workerRestart:
 		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second, quickGateTimeout)
 	case "":
 	default:
@@ -184,7 +184,7 @@ func (r *settlingRun) start(env core.Env, spec protocol.JobSpec) {
 }
 
 // act has the client do something beside its first job.
-func (r *settlingRun) act(kind aimedKind) {
+func (r *settlingRun) act(kind faultName) {
 	r.acting++
 	r.Host.Workload(topo.Client(0), string(kind), func(env core.Env) {
 		for len(r.jobs) == 0 {

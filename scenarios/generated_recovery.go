@@ -36,7 +36,7 @@ func generatedInterruptions() *Scenario {
 			g.aimsAtMessages = check.Draw(s.Run, "faults are aimed at messages", false, false, true)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
-					kind: check.Draw(s.Run, label, crashGate, crashGate, stopGate, crashManager, crashManager,
+					kind: check.Draw(s.Run, label, gateRestart, gateRestart, stopGate, managerRestart, managerRestart,
 						stopManager, cutLink, holdLink, delayClass, rejectAll, userActs),
 					lasts: check.Draw(s.Run, label+" lasts", 0, 0, second, 4*second),
 				}
@@ -63,14 +63,16 @@ func generatedRecovery() *Scenario {
 			g.durations, g.pause = []time.Duration{12 * second, 12 * second, 2 * second}, second
 			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
-			kinds := []aimedKind{crashWorker, stopWorker, isolateWorker}
+			kinds := []faultName{workerRestart, stopWorker, isolateWorker}
 			s.aimFaults(func(label string) aimedFault {
 				f := aimedFault{kind: check.Draw(s.Run, label, kinds...)}
-				kinds = []aimedKind{userActs, userActs, crashWorker, stopWorker, crashManager, crashManager, crashGate}
+				kinds = []faultName{
+					userActs, userActs, workerRestart, stopWorker, managerRestart, managerRestart, gateRestart,
+				}
 				switch f.kind {
 				case isolateWorker:
 					f.lasts = check.Draw(s.Run, label+" lasts", 4*second, silence)
-				case stopWorker, crashWorker:
+				case stopWorker, workerRestart:
 					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood, forGood)
 				default:
 					kinds = kinds[:4] // no second manager or gate crash, after which all workers might stop
@@ -96,13 +98,13 @@ func generatedSuccessors() *Scenario {
 			g.durations, g.pause, g.counts = []time.Duration{9 * second, 9 * second, 2 * second}, second, []int{1}
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = 1, 2, 1
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
-			kinds := []aimedKind{crashWorker, crashWorker, stopWorker}
+			kinds := []faultName{workerRestart, workerRestart, stopWorker}
 			s.aimFaults(func(label string) aimedFault {
 				f := aimedFault{kind: check.Draw(s.Run, label, kinds...)}
-				if f.kind == crashWorker || f.kind == stopWorker {
+				if f.kind == workerRestart || f.kind == stopWorker {
 					f.lasts = check.Draw(s.Run, label+" lasts", forGood, 0, second)
 				}
-				kinds = []aimedKind{crashManager, crashManager, crashGate, userActs, userActs}
+				kinds = []faultName{managerRestart, managerRestart, gateRestart, userActs, userActs}
 				g.moments = slices.Repeat([]moment{momentOf[fact.StreamClosed]("an attempt is closed")}, 40)
 				return f
 			}, 2)
@@ -129,7 +131,7 @@ func generatedQueue() *Scenario {
 			g.narrow, g.counts, g.idle, g.pause = (*generate.Jobs).Compete, []int{4}, 3*second, second
 			g.durations, g.margins = []time.Duration{second, 2 * second}, []time.Duration{4 * second}
 			s.aimFaults(func(label string) aimedFault {
-				return aimedFault{kind: check.Draw(s.Run, label, crashGate, crashManager)}
+				return aimedFault{kind: check.Draw(s.Run, label, gateRestart, managerRestart)}
 			}, 0, 1)
 		},
 		Body: playGenerated,

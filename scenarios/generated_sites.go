@@ -51,7 +51,7 @@ func generatedSites() *Scenario {
 				s.generated.durations = []time.Duration{9 * time.Second, 9 * time.Second, 2 * time.Second}
 				b.begin(check.Draw(s.Run, "the change comes at", 1200*ms, 1200*ms, 540*ms), 0,
 					check.Draw(s.Run, "the change",
-						crashManager, crashManager, crashManager, stopManager, crashGate,
+						managerRestart, managerRestart, managerRestart, stopManager, gateRestart,
 						userCancels, userChanges, userSubmits))
 			}
 		},
@@ -72,13 +72,13 @@ func generatedSitesRecovery() *Scenario {
 			s.Shape.Datacenters, s.Shape.Workers = 1, 2
 			s.generated.durations = []time.Duration{12 * time.Second, 12 * time.Second, 2 * time.Second}
 			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2000 * ms })
-			b.changes = append(b.changes, change{crashWorker, momentOf[fact.WorkerHealth]("a worker restarts")},
+			b.changes = append(b.changes, change{workerRestart, momentOf[fact.WorkerHealth]("a worker restarts")},
 				change{stopWorker, momentOf[fact.Leaving]("a worker leaves")})
-			kind := check.Draw(s.Run, "the change", crashWorker, stopWorker, isolateWorker, isolateWorker, "")
+			kind := check.Draw(s.Run, "the change", workerRestart, stopWorker, isolateWorker, isolateWorker, "")
 			switch {
 			case check.Draw(s.Run, "the load is about to end", false, false, true):
 				s.generated.durations, s.Shape.Script.Latency = []time.Duration{time.Second}, 0
-				b.begin(1450*ms, 0, check.Draw(s.Run, "the change at the end", "", stopWorker, crashGate, rejectAll))
+				b.begin(1450*ms, 0, check.Draw(s.Run, "the change at the end", "", stopWorker, gateRestart, rejectAll))
 				b.World.After(s.generated.idle+1650*ms, "the last entries", func() { b.cause(kind, "") })
 			case kind == "":
 				b.begin(500*ms, 0, kind)
@@ -94,7 +94,7 @@ func generatedSitesRecovery() *Scenario {
 
 // change is an aimed fault, and the fact that shows that the cluster has reacted to the fault.
 type change struct {
-	kind  aimedKind
+	kind  faultName
 	shown moment
 }
 
@@ -128,8 +128,8 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 	s.keepFor(asNewRetention)
 	s.expectAsNew()
 	return &burst{aimer: &aimer{Stage: s}, silence: silence, changes: check.Swarm(s.Run, "changes",
-		change{crashManager, momentOf[fact.Leads]("the manager is replaced")},
-		change{crashGate, momentOf[fact.Restored]("the gate is replaced")},
+		change{managerRestart, momentOf[fact.Leads]("the manager is replaced")},
+		change{gateRestart, momentOf[fact.Restored]("the gate is replaced")},
 		change{userCancels, momentOf[fact.EndReached]("the job is cancelled")},
 		change{userChanges, momentOf[fact.PlanChanged]("the plan is changed")},
 		change{userSubmits, momentOf[fact.Planned]("another job is accepted")},
@@ -141,7 +141,7 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 func (c change) String() string { return c.shown.name }
 
 // begin causes a first change at a time, unless its kind is empty. The faults at sites begin some time after it.
-func (b *burst) begin(at, after time.Duration, first aimedKind) {
+func (b *burst) begin(at, after time.Duration, first faultName) {
 	at += b.generated.idle
 	b.until = at + after + siteWindow
 	b.generated.acting++
@@ -192,7 +192,7 @@ func (b *burst) slowDisk() {
 }
 
 // cause causes a change near a node.
-func (b *burst) cause(kind aimedKind, node string) {
+func (b *burst) cause(kind faultName, node string) {
 	if b.number == maxChanges || kind == "" {
 		return
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/incidents"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -111,7 +110,7 @@ func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter 
 	}
 }
 
-// takeDown is aimer.restart, but a node that has shut down for good also closes its connections, as a process does.
+// takeDown is Stage.restart, but a node that has shut down for good also closes its connections, as a process does.
 func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, healed func()) {
 	r.restart(name, leaves, down, func() {
 		if node := r.World.Node(name); down == forGood && !node.HasTasks() {
@@ -160,15 +159,6 @@ func (r *incidentRun) takeDownStandbys(f incidents.Fault, leader string, nodes [
 			r.takeDown(node, false, lasts, r.begin(""))
 		}
 	}
-}
-
-// separate stalls the links between a node and its peers for a time.
-func (r *incidentRun) separate(node string, peers []string, lasts time.Duration, healed func()) {
-	var links []sim.Link
-	for _, peer := range peers {
-		links = append(links, sim.Link{From: node, To: peer}, sim.Link{From: peer, To: node})
-	}
-	r.hold(lasts, healed, links...)
 }
 
 // raiseLevel puts pressure on the first datacenter, whose manager reads the pressure once a heartbeat.

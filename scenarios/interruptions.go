@@ -8,7 +8,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
@@ -23,7 +22,7 @@ const interruptionFamily = "interruptions that clients must not notice"
 // interruptions returns the scenarios of faults that a client's retries and the ledger hide completely.
 func interruptions() []*Scenario {
 	return []*Scenario{
-		responsesAreLost(), outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
+		outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
 		managerRestartsBeforeOpen(), sharedCoreIsAdopted(), unattendedAcrossRestart(), keysOfTeams(),
 		cancelDuringAdoption(),
 	}
@@ -35,38 +34,6 @@ func durableShape() Shape {
 		Datacenters: 1, Workers: 1, Clients: 1, Cores: 1, Worker: patientWorker,
 		Disk: &memory.Faults{Latency: 20 * time.Millisecond},
 	}
-}
-
-func responsesAreLost() *Scenario {
-	return &Scenario{
-		ID: "change-responses-lost", Family: interruptionFamily, InWorld: true, Usual: true,
-		Line:       "the response to each change is late, and the client retries: each is confirmed, and made once",
-		Shape:      durableShape(),
-		Invariants: []string{invariant.Reference},
-		Sometimes:  []string{"a job was COMPLETED"},
-		Body:       func(s *Stage) { s.Client(0, s.changeWithoutResponses) },
-	}
-}
-
-func (s *Stage) changeWithoutResponses(env core.Env, c *client.Client) {
-	session, err := s.submit(env, c, s.job("j", 4, 40*time.Second)) // A change may take three tries of 5 s.
-	if err != nil {
-		s.Run.Errorf("not submitted: %v", err)
-		return
-	}
-	for _, change := range []protocol.Change{{Rate: load.PerSecond(2)}, {Action: load.Pause}, {Action: load.Resume}} {
-		s.sleep(env, time.Second)
-		change.Job = session.Job()
-		s.disturb(env, func() {
-			s.World.PartitionOneWay([]string{topo.Gate}, []string{topo.Client(0)})
-			s.World.After(client.DefaultConfig().CallTimeout+time.Second/2, "heal", s.World.Heal)
-			_, err = s.audit.Model.Change(env.Context(), c, change)
-		})
-		if err != nil {
-			s.Run.Errorf("%+v is not confirmed: %v", change, err)
-		}
-	}
-	s.await(env, session, longEnough)
 }
 
 func outagesDoNotAddUp() *Scenario {

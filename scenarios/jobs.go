@@ -71,3 +71,17 @@ func smallWindows() stats.Config {
 	c.DriftTolerance, c.ClosingTolerance = 10*time.Millisecond, 100*time.Millisecond
 	return c
 }
+
+// waitForJobID waits for the id of a job that another client submits. It returns "" if there is none in time.
+func (s *Stage) waitForJobID(env core.Env) string {
+	for env.Now() < core.Instant(longEnough) {
+		if id := s.sharedJob.Load(); id != nil {
+			return *id
+		}
+		s.sleep(env, 50*time.Millisecond)
+	}
+	return ""
+}
+
+// shareJobID lets waitForJobID return an id.
+func (s *Stage) shareJobID(id string) { s.sharedJob.Store(&id) }

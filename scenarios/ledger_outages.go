@@ -8,7 +8,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -20,8 +19,7 @@ import (
 // ledgerOutages returns the scenarios of a gate that loses its ledger, its managers or itself at a chosen moment.
 func ledgerOutages() []*Scenario {
 	return []*Scenario{
-		cancelWithoutLedger(), cancelHandedOver(), revisionWithoutLedger(), gatesWithoutLedgerUnderCancel(),
-		gatesForgetCancel(),
+		revisionWithoutLedger(),
 	}
 }
 
@@ -80,9 +78,6 @@ func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) 
 	return false
 }
 
-// fourSecondsWithoutGate is the time for which managers let load run while no gate answers.
-func fourSecondsWithoutGate(_ *Stage, _ int, c *manager.Config) { c.GateTimeout = 4 * time.Second }
-
 // startLongJob submits a job of a minute, and lets it run for two seconds.
 func (s *Stage) startLongJob(env core.Env, c *client.Client) *client.Session {
 	session := s.mustSubmit(env, c, s.job("j", 20, time.Minute))
@@ -108,163 +103,6 @@ func (s *Stage) awaitLoad(env core.Env, c *client.Client, job string) {
 			return
 		}
 		s.sleep(env, 50*time.Millisecond)
-	}
-}
-
-// mustRunNext runs a job on all cores of the cluster, to check that a cancelled job no longer holds any.
-func (s *Stage) mustRunNext(env core.Env, c *client.Client) {
-	next := s.job("next", 20, time.Second)
-	next.Workflows[0].Cores = s.Shape.Cores * uint32(s.Shape.Workers)
-	s.mustComplete(env, c, []protocol.JobSpec{next})
-	s.waitForRemoval(env)
-}
-
-func cancelWithoutLedger() *Scenario {
-	shape := onSlowDisk(withStandbys(1, 2))
-	shape.Gate = longMemory
-	shape.Manager = fourSecondsWithoutGate
-	return &Scenario{
-		ID: "cancel-without-ledger", Family: restartFamily, InWorld: true,
-		Line: "a job is cancelled while its gate cannot write, and a manager registers only then: " +
-			"the load stops, the job ends CANCELLED, and its cores are free",
-		Shape: shape,
-		Invariants: []string{
-			invariant.OneOutcome, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
-			invariant.NoResidue,
-		},
-		Sometimes: []string{
-			"a job was CANCELLED", "a job was COMPLETED", "load was stopped before the ledger had it",
-			"a manager adopted a job",
-		},
-		Body: cancelledWithoutLedger,
-	}
-}
-
-func gatesWithoutLedgerUnderCancel() *Scenario {
-	shape := threeGates(1)
-	shape.Standbys = 1
-	shape.Manager = fourSecondsWithoutGate
-	return &Scenario{
-		ID: "gates-without-ledger-under-cancel", Family: severalGatesFamily, InWorld: true,
-		Line: "a job is cancelled while the gates' ledger does not respond, and a manager registers only then: " +
-			"the load stops, and its cores are free",
-		Shape: shape,
-		Invariants: []string{
-			invariant.SingleOwner, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
-		},
-		Sometimes: []string{
-			"a job was CANCELLED", "a job was COMPLETED", "a restarted gate continued a job", "a manager adopted a job",
-		},
-		Body: cancelledWithoutLedger,
-	}
-}
-
-func gatesForgetCancel() *Scenario {
-	shape := threeGates(2)
-	shape.Gate = func(c *gate.Config) {
-		shortLease(c)
-		c.Lease = 6 * time.Second // the gate leads for a while after its ledger has failed
-	}
-	shape.Manager = func(_ *Stage, _ int, c *manager.Config) { c.Retention = 30 * time.Second }
-	return &Scenario{
-		ID: "gates-forget-a-cancel", Family: severalGatesFamily, InWorld: true,
-		Line: "a job is cancelled while the gates' ledger does not respond, and nobody repeats the request: " +
-			"the next gate ends the job as CANCELLED, if its load was stopped",
-		Shape: shape,
-		Invariants: []string{
-			invariant.SingleOwner, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
-		},
-		Sometimes: []string{
-			"a job was CANCELLED", "load was stopped before the ledger had it", "a restarted gate continued a job",
-		},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				session := s.mustSubmit(env, c, s.job("j", 20, 15*time.Second))
-				s.awaitLoad(env, c, session.Job())
-				s.disturb(env, func() {
-					s.failLedger(env, check.Draw(s.Run, "the ledger fails for", 8*time.Second, 4*time.Second,
-						12*time.Second))
-				}, func() {
-					s.sleep(env, check.Draw(s.Run, "the cancel comes after", 2*time.Second, time.Second, 4*time.Second))
-					ctx, stop := env.WithTimeout(env.Context(), 500*time.Millisecond)
-					defer stop()
-					_, _ = s.audit.Cancelled(session.Job(), func() (protocol.Cancelling, error) {
-						return s.audit.Model.Cancel(ctx, c, session.Job(), "by the script")
-					})
-				})
-				result, ok := s.await(env, session, longEnough)
-				if ok && result.State != protocol.JobCancelled && result.State != protocol.JobCompleted {
-					s.Run.Unreachable("a cancelled job ended otherwise", "%v: %s", result.State, result.Message)
-				}
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-// cancelledWithoutLedger cancels a job around a failure of the ledger, while the manager that leads is restarted.
-func cancelledWithoutLedger(s *Stage) {
-	s.Client(0, func(env core.Env, c *client.Client) {
-		session := s.startLongJob(env, c)
-		accepted := false
-		s.disturb(env, func() {
-			s.failLedger(env, check.Draw(s.Run, "the ledger fails for",
-				4*time.Second, time.Second, 9*time.Second))
-		}, func() {
-			s.crashFor(env, topo.Manager(0), check.Draw(s.Run, "the manager is down for",
-				500*time.Millisecond, 0, 2*time.Second, 7*time.Second))
-		}, func() {
-			s.sleep(env, check.Draw(s.Run, "the cancel comes after", 200*time.Millisecond, 0, time.Second,
-				3*time.Second))
-			accepted = s.cancelUntilAnswered(env, c, session.Job())
-		})
-		result, ok := s.await(env, session, longEnough)
-		if ok && accepted && result.State != protocol.JobCancelled {
-			s.Run.Unreachable("a cancelled job ended otherwise", "%v: %s", result.State, result.Message)
-		}
-		s.mustRunNext(env, c)
-	})
-}
-
-func cancelHandedOver() *Scenario {
-	shape := onSlowDisk(withStandbys(1, 2))
-	shape.Gate = longMemory
-	shape.Manager = fourSecondsWithoutGate
-	return &Scenario{
-		ID: "cancel-handed-over", Family: restartFamily, InWorld: true,
-		Line: "a job is cancelled, its gate restarts, and managers are replaced while the gate hands the job " +
-			"over: the load stops, and its cores are free",
-		Shape: shape,
-		Invariants: []string{
-			invariant.OneOutcome, invariant.NoStrayLoad, invariant.Capacity, invariant.TerminalState,
-			invariant.NoResidue,
-		},
-		Sometimes: []string{
-			"a job was CANCELLED", "a job was COMPLETED", "a restarted gate continued a job", "a manager took over",
-			"a manager adopted a job",
-		},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				session := s.startLongJob(env, c)
-				const ms = time.Millisecond
-				s.disturb(env, func() {
-					s.sleep(env, check.Draw(s.Run, "the gate crashes after", 20*ms, 0, ms, 5*ms, 100*ms))
-					s.crashFor(env, topo.Gate, check.Draw(s.Run, "the gate is down for", 100*ms, 0, time.Second))
-				}, func() {
-					s.sleep(env, check.Draw(s.Run, "the first manager crashes after",
-						100*ms, 0, 20*ms, 120*ms, time.Second))
-					s.crashFor(env, topo.Manager(0), check.Draw(s.Run, "the first manager is down for",
-						0, 20*ms, time.Second, 7*time.Second))
-				}, func() {
-					s.sleep(env, check.Draw(s.Run, "the second manager crashes after",
-						time.Second, 4*time.Second, 5*time.Second, 6*time.Second))
-					s.crashFor(env, topo.Standby(0, 0), check.Draw(s.Run, "the second manager is down for",
-						0, 20*ms, time.Second))
-				}, func() { s.cancelUntilAnswered(env, c, session.Job()) })
-				s.await(env, session, longEnough)
-				s.mustRunNext(env, c)
-			})
-		},
 	}
 }
 

@@ -22,7 +22,7 @@ func (o opening) String() string { return o.name }
 type move struct {
 	method string
 	delay  time.Duration
-	fault  aimedKind
+	fault  faultName
 }
 
 func (r *settlingRun) drawOpening() []move {
@@ -36,15 +36,15 @@ func (r *settlingRun) drawOpening() []move {
 			{protocol.MethodManagerRegister, 0, isolateManager},
 		}},
 		opening{"the parts of an adoption are far apart", []move{
-			{protocol.MethodReport, usual, crashManager}, {replyTo + protocol.MethodAdopt, late, ""},
+			{protocol.MethodReport, usual, managerRestart}, {replyTo + protocol.MethodAdopt, late, ""},
 			{protocol.MethodAdopt, late, ""},
 		}},
 		opening{"decisions overtake an adoption", []move{
-			{protocol.MethodDispatch, late, ""}, {replyTo + protocol.MethodDispatch, usual, crashManager},
+			{protocol.MethodDispatch, late, ""}, {replyTo + protocol.MethodDispatch, usual, managerRestart},
 			{protocol.MethodAdopt, 0, loseMethod}, {protocol.MethodOpen, usual, userCancels},
 		}},
 		opening{"a worker does not find its new manager", []move{
-			{protocol.MethodReport, 0, loseMethod}, {protocol.MethodAttemptEnded, 0, crashManager},
+			{protocol.MethodReport, 0, loseMethod}, {protocol.MethodAttemptEnded, 0, managerRestart},
 			{protocol.MethodWorkerRegister, 0, loseMethod},
 		}},
 	).moves
@@ -63,7 +63,7 @@ func (r *settlingRun) open(moves []move) {
 		}
 		m, label, near := moves[0], "move "+number(len(moves)), r.aimAt(p, moves[0].method)
 		r.World.After(2*m.delay, "aim", func() {
-			if f := r.drawFault(label, []aimedKind{m.fault}); f.kind != "" {
+			if f := r.drawFault(label, []faultName{m.fault}); f.kind != "" {
 				r.inject(f, near)
 			}
 		})

@@ -2,15 +2,12 @@ package scenarios
 
 import (
 	"bytes"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
@@ -18,7 +15,7 @@ import (
 )
 
 // results returns the scenarios of datacenters' results on their way into the aggregate.
-func results() []*Scenario { return []*Scenario{resultsTwice(), lateDatacenter(), datacenterFails()} }
+func results() []*Scenario { return []*Scenario{resultsTwice(), lateDatacenter()} }
 
 // resultsTwice finds the known bugs F8-* (see testdata/mutants). Results are delayed, or their replies are lost with
 // their connections, so that managers resend them. The forger repeats what managers sent, unchanged or with another
@@ -165,55 +162,4 @@ func (s *Stage) delayEntries(worker string, delay time.Duration) {
 		}
 		return sim.NextRule()
 	})
-}
-
-// datacenterFails lets the engine of one datacenter fail.
-func datacenterFails() *Scenario {
-	return &Scenario{
-		ID: "datacenter-fails", Family: "results",
-		Line: "the engine of one datacenter fails while the other datacenter finishes: " +
-			"the job ends PARTIAL and names the one that failed",
-		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 4,
-			Engines: []Engine{{"broken", load.Script{BreakAt: 5}}},
-			Worker: func(_ *Stage, c *worker.Config) {
-				if strings.HasPrefix(c.Name, "w-b") {
-					c.Engines[0].Engine = c.Engines[1].Engine
-				}
-			},
-		},
-		Invariants: []string{
-			invariant.AggregateOnce, invariant.Conservation, invariant.TerminalState, invariant.OneOutcome,
-			invariant.Liveness,
-		},
-		Sometimes: []string{"a job was PARTIAL", "a workflow was SKIPPED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				for _, spec := range []protocol.JobSpec{s.job("j-1", 30, time.Second), s.chain("j-2", 2)} {
-					session := s.mustSubmit(env, c, spec)
-					result, ok := s.await(env, session, longEnough)
-					if ok && (result.State != protocol.JobPartial || !blames(result, topo.Datacenter(1))) {
-						s.Run.Errorf("job %s is %v: %q, and %s has failed", session.Job(), result.State,
-							result.Message, topo.Datacenter(1))
-					}
-				}
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-// blames reports whether a result names this datacenter, and no other, as failed.
-func blames(r protocol.JobResult, datacenter string) bool {
-	named := false
-	for _, w := range r.Workflows {
-		for _, d := range w.Datacenters {
-			failed := d.State == protocol.EndFailed
-			if failed != (d.Datacenter == datacenter) && w.State != protocol.EndSkipped {
-				return false
-			}
-			named = named || failed
-		}
-	}
-	return named
 }

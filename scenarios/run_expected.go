@@ -57,11 +57,13 @@ func (h *history) expected() invariant.Expected {
 		LateChange: h.interrupts(workerLink|gateLink, h.changes, recovery+h.transfer) ||
 			slices.ContainsFunc(h.cancels, meetsChange),
 		Stalls:        h.exceeds(limit{reachedBy: standstill, value: h.file.MaxDelay.Seconds(), margin: 0.2}),
+		Pauses:        slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&standstill != 0 }),
+		Waits:         len(h.outages) > 0 || h.has[otherJob] || h.has[largeData],
 		MayMissResult: h.interrupts(clientLink, h.cancels, recovery),
 		Stops:         h.stops, Blocked: h.blocked(), Ahead: h.clocksAhead(),
 	}
-	x.MisjudgesTime = h.mayMisjudgeSuspension()
-	x.Stalls = x.Stalls || x.MisjudgesTime
+	misjudgesTime := h.mayMisjudgeSuspension()
+	x.Stalls = x.Stalls || misjudgesTime
 	for _, p := range h.starts {
 		x.LateStart = max(x.LateStart, p.Until-p.From)
 	}
@@ -72,7 +74,7 @@ func (h *history) expected() invariant.Expected {
 			x.Holes, x.MayLose = true, x.MayLose || !l.costsOnlySeries()
 		}
 	}
-	if all := h.episodes(0); !x.MayLose && len(all) > 0 && !x.MisjudgesTime {
+	if all := h.episodes(0); !x.MayLose && len(all) > 0 && !misjudgesTime {
 		x.WholeAfter = all[len(all)-1].until + recovery
 	}
 	// The gate waits only briefly for the last measurements of a cancelled job.

@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -35,25 +34,45 @@ func faultClasses() []faultName {
 	}
 }
 
-// The kinds of faults that presets name.
+// The kinds of faults that scenarios name.
 const (
 	workerPartition           faultName = "a partition between manager and worker"
 	workerPause               faultName = "the worker pauses"
-	managerRestart            faultName = "the manager restarts"
 	gateRestart               faultName = "the gate restarts"
+	managerRestart            faultName = "the manager restarts"
+	workerRestart             faultName = "the worker restarts"
+	stopGate                  faultName = "the gate shuts down"
+	stopManager               faultName = "the manager shuts down"
+	stopWorker                faultName = "the worker shuts down"
 	gateRestartWithOtherClock faultName = "the gate restarts with another clock"
 	ledgerFails               faultName = "the ledger fails"
+	rejectAll                 faultName = "the manager rejects entries"
 	workerSuspended           faultName = "the host of the worker is suspended"
 	gateSuspended             faultName = "the host of the gate is suspended"
 	workerAndManagerSuspended faultName = "the host of the worker and manager is suspended"
+
+	gateAway       faultName = "no gate can be reached"
+	cutLink        faultName = "a connection breaks"
+	holdLink       faultName = "a link stalls"
+	delayClass     faultName = "messages overtake each other"
+	isolateWorker  faultName = "the worker is cut off"
+	isolateManager faultName = "the manager is cut off from the gate"
+	crashSender    faultName = "the sender crashes"
+	crashReceiver  faultName = "the receiver crashes"
+	loseMethod     faultName = "all such messages are lost"
+	userReturns    faultName = "a client follows the job anew"
+	userActs       faultName = "a client acts"
+	userCancels    faultName = "a client cancels"
+	userChanges    faultName = "a client changes the load"
+	userSubmits    faultName = "a client submits a job"
 )
 
 // faultKind is a row of the table of faults. It says what the fault interrupts, but not what that may cost: see
 // history.expected.
 type faultKind struct {
-	name, class faultName
+	name, class faultName // a kind without a class is only aimed, and in no plan
 	interrupts  interruption
-	inject      func(*injection) // returns when the fault is over
+	inject      func(*injection) // begins the fault, and schedules its end
 
 	needsLedger, needsGates bool
 	movesClock              bool // the fault needs fault.clock
@@ -94,21 +113,6 @@ func (f fault) outage(from time.Duration, shape topo.Shape) interval {
 	return interval{invariant.Period{From: from, Until: from + lasts}, f.class, interrupts}
 }
 
-// injection is a fault, or a piece of it, that is being injected.
-type injection struct {
-	*userRun
-	fault
-	env                   core.Env
-	gate, manager, worker string
-}
-
-// lasting calls begin, and end when the fault is over.
-func (i *injection) lasting(begin, end func()) {
-	begin()
-	i.sleep(i.env, i.lasts)
-	end()
-}
-
 // The nodes on the path of a fault, and what they interrupt if they stand still.
 type pathNode struct {
 	role       string
@@ -122,15 +126,22 @@ func pathNodes() (gate, manager, worker pathNode) {
 		pathNode{"worker", workerLink | oneWorker | standstill, func(i *injection) string { return i.worker }}
 }
 
+// faultKinds returns the table of all faults.
 func faultKinds() []faultKind {
-	return slices.Concat(linkFaults(), hostFaults(), processFaults(), restartFaults(), []faultKind{{
+	return slices.Concat(linkFaults(), hostFaults(), processFaults(), restartFaults(), aimedOnlyFaults(), []faultKind{{
 		name: ledgerFails, class: ledgerFaults, interrupts: ledgerOutage, needsLedger: true,
-		inject: func(i *injection) { i.failLedger(i.env, i.lasts) },
+		inject: func(i *injection) {
+			healed := i.begin("")
+			i.Host.Workload(topo.Client(0), i.label(), func(env core.Env) {
+				i.failLedger(env, i.lasts)
+				healed()
+			})
+		},
 	}, {
 		name: "the ledger hangs for the leading gate", class: ledgerFaults, interrupts: ledgerOutage, needsGates: true,
 		inject: func(i *injection) { i.holdLink(i.directed(i.gate, topo.Ledger)) },
 	}, {
-		name: "the manager rejects entries", class: overload, interrupts: rejection, inject: fillManager(1),
+		name: rejectAll, class: overload, interrupts: rejection, inject: fillManager(1),
 	}, {
 		name: "the manager is almost full", class: overload, interrupts: rejection, inject: fillManager(0.9),
 	}, {
@@ -143,6 +154,41 @@ func faultKinds() []faultKind {
 		faultsAtCalls("rpc", "/core/rpc.", workerLink|gateLink|clientLink|oneWorker),
 		faultsAtCalls("ledger", "/core/ledger", gateLink|clientLink|leadership),
 	})
+}
+
+func faultNamed(name faultName) faultKind {
+	kinds := faultKinds()
+	return kinds[slices.IndexFunc(kinds, func(k faultKind) bool { return k.name == name })]
+}
+
+// aimedOnlyFaults returns the faults that need a message or a generated client, or whose cost history.expected does not
+// know.
+func aimedOnlyFaults() []faultKind {
+	acts := func(actions ...action) func(*injection) {
+		return func(i *injection) { i.generated.actNow(i.label(), actions...) }
+	}
+	isolate := func(i *injection, node string) { i.separate(node, []string{i.manager}, i.lasts, i.begin(i.worker)) }
+	return []faultKind{
+		{name: gateAway, inject: func(i *injection) {
+			i.aimer.mayLose = true
+			for _, name := range i.audit.Shape.GateNames() {
+				i.restart(name, false, i.lasts, i.begin(""))
+			}
+		}},
+		{name: isolateWorker, inject: func(i *injection) { isolate(i, i.worker) }},
+		{name: isolateManager, inject: func(i *injection) { isolate(i, i.gate) }},
+		{name: crashSender, inject: func(i *injection) { i.crashPeer(i.aimer.link.From) }},
+		{name: crashReceiver, inject: func(i *injection) { i.crashPeer(i.aimer.link.To) }},
+		{name: cutLink, inject: func(i *injection) {
+			link := i.drawLink()
+			i.World.Cut(link.From, link.To)
+			i.holdFor(0, i.begin(""), link)
+		}},
+		{name: holdLink, inject: func(i *injection) { i.holdLink(i.drawLink()) }},
+		{name: loseMethod, inject: (*injection).loseMethod}, {name: delayClass, inject: (*injection).delayClass},
+		{name: userActs, inject: acts(cancelNow, setRate, pauseLoad)}, {name: userCancels, inject: acts(cancelNow)},
+		{name: userChanges, inject: acts(changeNow)}, {name: userSubmits, inject: acts(submitJob)},
+	}
 }
 
 // processFaults returns the faults in which processes stand still.
@@ -167,7 +213,6 @@ func processFaults() (all []faultKind) {
 			for _, n := range host {
 				i.suspend(n.name(i))
 			}
-			i.sleep(i.env, i.lasts)
 		}
 		all = append(all, k)
 	}
@@ -184,10 +229,20 @@ func restartFaults() (all []faultKind) {
 		}
 		crash, stop := k, k
 		crash.name, stop.name = faultName("the "+n.role+" restarts"), faultName("the "+n.role+" shuts down")
-		crash.inject = func(i *injection) { i.crashFor(i.env, n.name(i), i.lasts) }
+		restart := func(i *injection, leaves bool) {
+			lost := ""
+			if n.role == worker.role {
+				lost = i.worker
+			}
+			i.restart(n.name(i), leaves, i.lasts, i.begin(lost))
+		}
+		crash.inject = func(i *injection) { restart(i, false) }
 		stop.inject = func(i *injection) {
-			node := i.World.Node(n.name(i))
-			i.lasting(node.Stop, node.Restart)
+			if node := i.World.Node(n.name(i)); i.aimer == nil { // The length of a planned outage is fixed.
+				i.lasting(node.Stop, node.Restart)
+			} else {
+				restart(i, true)
+			}
 		}
 		if n.role == manager.role { // A manager that shuts down ends the load that outlasts it.
 			stop.class, stop.interrupts = workerLosses, n.interrupts|workerLoss
@@ -199,14 +254,20 @@ func restartFaults() (all []faultKind) {
 		needsLedger: true, movesClock: true, isWhole: true,
 		inject: func(i *injection) {
 			i.jump(i.gate, i.clock.by)
-			i.crashFor(i.env, i.gate, i.lasts)
+			i.restart(i.gate, false, i.lasts, i.begin(""))
 		},
 	})
 }
 
+// fillManager sets the backpressure of the managers of a datacenter, or of all if the fault is aimed.
 func fillManager(level float64) func(*injection) {
 	return func(i *injection) {
-		i.lasting(func() { i.fill[i.near.dc] = level }, func() { i.fill[i.near.dc] = 0 })
+		if g := i.generated; i.aimer != nil {
+			i.World.TraceFault(fmt.Sprint("the managers reject entries for ", i.lasts))
+			i.lasting(func() { g.overloads++ }, func() { g.overloads-- })
+		} else {
+			i.lasting(func() { i.user.fill[i.near.dc] = level }, func() { i.user.fill[i.near.dc] = 0 })
+		}
 	}
 }
 
@@ -221,56 +282,6 @@ func faultsAtCalls(name, path string, interrupts interruption) faultKind {
 			if err := i.World.InjectAtSites(faults); err != nil {
 				i.Run.Fatalf("%v", err)
 			}
-			i.sleep(i.env, i.lasts)
 		},
-	}
-}
-
-// pause pauses a node. It does not resume a node that another fault has suspended.
-func (i *injection) pause(name string) {
-	node := i.World.Node(name)
-	i.lasting(node.Pause, func() {
-		if i.World.Now() >= i.wakesAt[name] {
-			node.Resume()
-		}
-	})
-}
-
-func (i *injection) suspend(name string) {
-	if node := i.World.Node(name); node.Up() && !node.Paused() {
-		i.wakesAt[name] = i.World.Now() + i.lasts
-		i.audit.Suspend(name, i.lasts)
-	}
-}
-
-func (i *injection) jump(node string, by time.Duration) {
-	i.history.jumps = append(i.history.jumps, node)
-	i.derive()
-	i.World.Node(node).JumpWall(by)
-}
-
-// inject records a fault's outage, and injects the fault piece by piece.
-func (u *userRun) inject(env core.Env, f fault) {
-	const poll = 10 * time.Millisecond
-	i := &injection{
-		userRun: u, fault: f, env: env, gate: cmp.Or(u.audit.Leader().Node, topo.Gate),
-		manager: topo.Manager(f.near.dc), worker: topo.Worker(f.near.dc, f.near.worker),
-	}
-	began := u.World.Now()
-	u.World.TraceFault(fmt.Sprintf("%s, for %v, near %s", f.name, f.lasts, i.worker))
-	u.recordOutage(f.outage(began, u.plan.shape))
-	if f.isWhole {
-		f.pieces = nil
-	}
-	for n, end := range append(slices.Clip(f.pieces), 1) {
-		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.World.Now(), 0) }
-		if n > 0 {
-			u.sleep(env, min(f.gap, left()))
-			for before := u.entries; f.gap == 0 && u.entries == before && left() > poll; {
-				u.sleep(env, poll)
-			}
-		}
-		i.lasts = left()
-		f.inject(i)
 	}
 }

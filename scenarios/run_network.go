@@ -62,15 +62,13 @@ func linkFaults() (all []faultKind) {
 		}
 		add(stalls, "a stall", (*injection).holdLink)
 		add(stalls, "a stall that ends in a reset", func(i *injection, l sim.Link) {
-			i.lasting(func() { i.hold(l) }, func() {
-				i.World.Cut(l.To, l.From)
-				i.release(l)
-			})
+			i.World.After(i.lasts, "reset", func() { i.World.Cut(l.To, l.From) })
+			i.holdLink(l)
 		})
 		add(drops, "a partition", func(i *injection, l sim.Link) { i.partition(i.World.Partition, l) })
 		add(drops, "a one-way partition", func(i *injection, l sim.Link) { i.partition(i.World.PartitionOneWay, l) })
 		add(drops, "10 % loss", func(i *injection, l sim.Link) {
-			i.lasting(func() { i.setLoss(l, 100) }, func() { i.setLoss(l, 0) })
+			i.lasting(func() { i.user.setLoss(l, 100) }, func() { i.user.setLoss(l, 0) })
 		})
 		add(drops, "a black hole", func(i *injection, l sim.Link) {
 			i.leaveDeadConnections(func() { i.World.BlackHole(l.From, l.To) })
@@ -122,15 +120,14 @@ func (i *injection) leaveDeadConnections(begin func()) {
 	if i.lasts >= deadConnection {
 		begin()
 	}
-	i.sleep(i.env, i.lasts)
 }
 
 // partition ends all partitions together, because a World cannot end one alone.
 func (i *injection) partition(begin func(from, to []string), l sim.Link) {
-	i.partitions++
+	i.user.partitions++
 	i.lasting(func() { begin([]string{l.From}, []string{l.To}) }, func() {
-		i.partitions--
-		if i.partitions == 0 {
+		i.user.partitions--
+		if i.user.partitions == 0 {
 			i.World.Heal()
 		}
 	})
@@ -138,32 +135,12 @@ func (i *injection) partition(begin func(from, to []string), l sim.Link) {
 
 // returnLast keeps all entries of a datacenter from the gates, and one worker's for a second longer.
 func (i *injection) returnLast() {
-	holdFor := func(l sim.Link, d time.Duration) {
-		i.hold(l)
-		i.World.After(d, "release", func() { i.release(l) })
-	}
 	if i.lasts > i.audit.Gate.Windows.LiveWithin {
-		holdFor(sim.Link{From: i.worker, To: i.manager}, i.lasts+time.Second)
+		i.holdFor(i.lasts+time.Second, func() {}, sim.Link{From: i.worker, To: i.manager})
 	}
 	for _, gate := range i.audit.Shape.GateNames() {
 		for _, manager := range i.audit.Shape.ManagersOf(topo.Datacenter(i.near.dc)) {
-			holdFor(sim.Link{From: manager, To: gate}, i.lasts)
+			i.holdLink(sim.Link{From: manager, To: gate})
 		}
-	}
-	i.sleep(i.env, i.lasts)
-}
-
-func (i *injection) holdLink(l sim.Link) { i.lasting(func() { i.hold(l) }, func() { i.release(l) }) }
-
-func (u *userRun) hold(l sim.Link) {
-	u.World.Hold(l)
-	u.holds[l]++
-}
-
-// release ends one hold of a link. World.Release would end those of other faults, too.
-func (u *userRun) release(l sim.Link) {
-	u.holds[l]--
-	if u.holds[l] == 0 {
-		u.World.Release(l)
 	}
 }

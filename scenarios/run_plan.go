@@ -1,11 +1,13 @@
 package scenarios
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/harness"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -19,8 +21,7 @@ type runPlan struct {
 	clocks []wrongClock  // the clocks that are wrong from the start
 
 	file    *generate.JobFile
-	target  load.Script
-	isDown  bool          // the target stalls for all workers, and not only for the first one
+	target  *harness.Service
 	otherAt time.Duration // when the other job is submitted, after the user's; may be negative
 
 	near   limit   // the limit that the first fault approaches, if any
@@ -50,6 +51,7 @@ const (
 	largeData      feature = "large data"
 	otherJob       feature = "another job"
 	blockedOutput  feature = "blocked output"
+	firstLogin     feature = "a workflow that logs in" // only with any keys
 )
 
 func features() []feature {
@@ -67,6 +69,9 @@ const (
 	coldStart   target = "a cold start"                    // its last requests time out after the warm-up has ended
 	deadStep    target = "a step that stops being reached" // from some time on, all logins fail
 	strictDelay target = "a strict limit on generator delay"
+	troubled    target = "a target that fails quickly"
+	overloaded  target = "a target with a queue"
+	fewInFlight target = "a target that is too slow for the workers"
 )
 
 // anchor is a moment of the user's job.
@@ -92,7 +97,7 @@ type planner struct {
 }
 
 func drawPlan(run *check.Run, from preset) *runPlan {
-	p := planner{&runPlan{has: map[feature]bool{}, anchor: atLoad}, run, from}
+	p := planner{&runPlan{has: map[feature]bool{}, anchor: cmp.Or(from.anchor, atLoad)}, run, from}
 	for _, f := range features() {
 		odds, isSet := from.odds[f]
 		switch {
@@ -186,34 +191,65 @@ func (p planner) drawJob() {
 	duration := seconds(check.Draw(p.run, "the load lasts", p.preset.durations...))
 	f := generate.NewJobFile(p.run, datacenters, p.shape.Workers, duration)
 	f.HasSequel, f.HasTwin = p.has[sequel], p.has[twin]
-	p.file, p.target = f, load.Script{Latency: 10 * ms}
+	p.file, p.target = f, &harness.Service{Latency: 10 * ms, StallsOnly: topo.Worker(0, 0)}
+	if p.oneIn("the job file has any keys", p.preset.wideOdds) {
+		f.HasLogin = p.oneIn(string(firstLogin), cmp.Or(p.preset.odds[firstLogin], usualOdds))
+		f.Widen(p.run, p.preset.models, !p.has[largeData])
+		p.target.Latency = check.Draw(p.run, "responses take", 10*ms, 300*ms)
+	}
 	stall := check.Draw(p.run, "the target stalls", load.Stall{}, load.Stall{For: 1500 * ms},
 		load.Stall{From: 5 * second, For: 2 * second}, load.Stall{From: duration - 4*second, For: 2 * second})
-	switch kind := drawOr(p, "the target", p.preset.targets, usualTarget); kind {
+	if p.preset.wideOdds == 1 && p.oneIn("the target does not stall", 2) {
+		stall = load.Stall{}
+	}
+	kind := drawOr(p, "the target", p.preset.targets, usualTarget)
+	p.has[feature(kind)] = true
+	switch kind {
 	case coldStart:
 		if check.Draw(p.run, "an error aborts the job", false, true) {
 			f.Thresholds = []generate.Threshold{{Figure: generate.Errors, Limit: 1, Aborts: true}}
 			f.WarmUp, f.Window = 2*second, second/4
 		}
-		stall, p.isDown = load.Stall{For: max(f.WarmUp-600*ms, 0), Drops: true}, true
-		p.has[feature(kind)] = true
+		stall, p.target.StallsOnly = load.Stall{For: max(f.WarmUp-600*ms, 0), Drops: true}, ""
 	case deadStep:
 		t := check.Draw(p.run, "the threshold of the last step", generate.Threshold{Figure: generate.P95, Limit: 500},
 			generate.Threshold{Figure: generate.Errors, Limit: 1},
 			generate.Threshold{Figure: generate.Requests, Limit: 5})
-		t.OfLastStep = true
-		f.HasSteps, f.Thresholds, p.has[largeData] = true, []generate.Threshold{t}, false
+		t.Step, f.Steps = "pay", []load.Step{{Name: "enter"}, {Name: "pay"}}
+		f.Thresholds, p.has[largeData] = []generate.Threshold{t}, false
 		stall = load.Stall{From: check.Draw(p.run, "logins fail after", 1500*ms, 7*second), For: time.Hour, Drops: true}
-		p.isDown, p.has[feature(kind)] = true, true
+		p.target.StallsOnly = ""
 	case strictDelay:
 		f.MaxDelay, f.Thresholds = 480*ms, []generate.Threshold{{Figure: generate.Slowest, Limit: 500}}
-		stall, p.has[feature(kind)] = load.Stall{}, true
+		stall = load.Stall{}
+	case troubled:
+		p.drawTrouble()
+	case overloaded:
+		p.target.Interval = seconds(check.Draw(p.run, "the load factor", 1.5, 0.8) / float64(f.Rate))
+	case fewInFlight:
+		p.target.Latency = 700 * ms
 	case usualTarget:
 	}
 	p.target.Stalls = []load.Stall{stall}
 	if p.has[otherJob] {
 		p.otherAt = seconds(check.Draw(p.run, "the other job comes after", 1., 1, -1, 5))
 	}
+}
+
+// drawTrouble draws which requests the target fails quickly, and when.
+func (p planner) drawTrouble() {
+	t := check.Draw(p.run, "the trouble is of", harness.Trouble{}, harness.Trouble{}, harness.Trouble{Step: "enter"},
+		harness.Trouble{Step: "browse"}, harness.Trouble{OfOneUser: true}, harness.Trouble{Workflow: "sequel"})
+	t.Kind = check.Draw(p.run, "the troubled target", harness.FailsFast, harness.Refuses, harness.Crashes)
+	t.From = seconds(check.Draw(p.run, "the trouble begins after", 0, 0, 2.1, p.file.Duration.Seconds()*0.6))
+	t.For = check.Draw(p.run, "the trouble lasts", time.Hour, 2*time.Second)
+	p.target.Trouble = t
+}
+
+// mayFailLogin reports whether the target may fail the workflow "login", so that no other one can start.
+func (p *runPlan) mayFailLogin() bool {
+	isStalled := slices.ContainsFunc(p.target.Stalls, func(s load.Stall) bool { return s.From == 0 && s.For > 0 })
+	return p.file.HasLogin && (isStalled || p.has[feature(troubled)] || p.has[feature(overloaded)])
 }
 
 // drawLimits lists the limits in force. A plan that approaches a limit also has a light job, which is cheap to run.

@@ -49,9 +49,11 @@ func (p planner) drawTime(label string, aims []aim) (aim, time.Duration) {
 // drawFaults draws the sequence of faults.
 func (p planner) drawFaults() {
 	isHarsh := p.oneIn("outages may exceed their limits", p.preset.harshOdds)
-	if p.near.fields == "" {
+	switch {
+	case p.preset.isCalm:
+	case p.near.fields == "":
 		p.drawFirstFault(isHarsh)
-	} else {
+	default:
 		p.approachLimit(isHarsh)
 	}
 	for n := range drawOr(p, "further faults", p.preset.further, 0, 0, 1, 2) {
@@ -243,12 +245,10 @@ func (p planner) drawActions() {
 	}
 	_, stop.at = p.drawTime("the stop", p.preset.actionAims)
 	switch {
-	case stop.what == aborts && p.file.HasSteps: // The target's log has the figures of the last step only.
-		stop.what = interrupts
 	case stop.what == cancels && p.has[otherJob] && check.Draw(p.run, "the other job is cancelled", false, true):
 		stop.what = cancelsOtherJob
 	case stop.what == aborts:
-		p.target.Stalls, p.isDown = []load.Stall{{From: stop.at, For: time.Hour}}, true
+		p.target.Stalls, p.target.StallsOnly = []load.Stall{{From: stop.at, For: time.Hour}}, ""
 		p.file.WarmUp = min(p.file.WarmUp, 4*time.Second)
 		p.file.Thresholds = []generate.Threshold{check.Draw(p.run, "the aborting threshold",
 			generate.Threshold{Figure: generate.Errors, Limit: 5, Aborts: true},

@@ -10,7 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -44,7 +43,6 @@ type userRun struct {
 
 	fill       [2]float64               // by datacenter: the backpressure fill that its managers read
 	partitions int                      // the number of partitions that have not ended
-	holds      map[sim.Link]int         // the number of active holds of each link
 	wakesAt    map[string]time.Duration // by node: when its last suspension ends
 }
 
@@ -54,13 +52,12 @@ func (s *Stage) prepareRun(p *runPlan) {
 	set.gate.PushInterval = s.audit.Gate.PushInterval // see savings
 	u := &userRun{
 		Stage: s, plan: p, settings: set, history: p.newHistory(),
-		holds: map[sim.Link]int{}, wakesAt: map[string]time.Duration{},
+		wakesAt:    map[string]time.Duration{},
 		anchorJobs: map[string]bool{}, waitOf: map[string]int{}, openedAt: map[stats.Stream]time.Duration{},
 	}
 	s.user, s.Shape = u, Shape{
 		Datacenters: p.shape.Datacenters, Workers: p.shape.Workers, Standbys: p.shape.Standbys, Gates: p.shape.Gates,
 		Clients: 1, Cores: p.shape.Cores, Certificates: p.shape.Certificates,
-		Script: load.Script{Latency: p.target.Latency}, Engines: []Engine{{"stalling", p.target}},
 		Gate:   func(c *gate.Config) { *c = set.gate },
 		Client: func(c *client.Config) { c.CancelUnattended = set.client.CancelUnattended },
 		Manager: func(_ *Stage, dc int, c *manager.Config) {
@@ -69,8 +66,8 @@ func (s *Stage) prepareRun(p *runPlan) {
 		Worker: func(_ *Stage, c *worker.Config) {
 			c.Resend, c.Retention, c.Buffer = set.worker.Resend, set.worker.Retention, set.worker.Buffer
 			c.Heartbeat -= c.Heartbeat / 7 // so that it drifts against the manager's heartbeat
-			if p.isDown || c.Name == topo.Worker(0, 0) {
-				c.Engines[0].Engine = c.Engines[1].Engine
+			if p.has[feature(fewInFlight)] {
+				c.MaxInFlight = 2
 			}
 		},
 	}
@@ -137,7 +134,8 @@ func (u *userRun) reachAnchor(moment anchor, job string) {
 // are never stricter than the final ones.
 func (u *userRun) derive() {
 	u.expected = u.history.expected()
-	u.audit.Mild, u.audit.LateChange = !u.expected.Holes, u.expected.LateChange
+	u.audit.Mild = !u.expected.Holes && !u.plan.mayFailLogin()
+	u.audit.LateChange = u.expected.LateChange
 }
 
 func (u *userRun) recordOutage(o interval) {
@@ -206,7 +204,7 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 	followed.Session.Close()
 	switch {
 	case err == nil:
-		u.audit.Exited(u.plan.file, u.job, end.Document(), end.Aborted != nil, &u.expected)
+		u.audit.Exited(u.plan.file, u.job, &end, &u.expected)
 		u.exitCode = end.ExitCode()
 		u.reachEnding(&end)
 	case !u.expected.MayLose:
@@ -246,9 +244,11 @@ func (u *userRun) startSteps(running context.Context, env core.Env) *core.Group 
 // playOtherJob is another user, whose job for the same target is short.
 func (u *userRun) playOtherJob(env core.Env, c *client.Client) {
 	u.awaitSubmission(env, u.plan.otherAt)
-	spec, _ := u.plan.file.Job()
-	spec.Name, spec.ShareTarget, spec.Workflows = "other", u.plan.has[spareCores], spec.Workflows[:1]
-	spec.Workflows[0].Plan.Duration = 4 * time.Second
+	f := u.plan.file
+	spec, _ := (&generate.JobFile{
+		Rate: f.Rate, Duration: 4 * time.Second, Window: f.Window, Datacenters: f.Datacenters, Cores: f.Cores,
+	}).Job()
+	spec.Name, spec.ShareTarget = "other", u.plan.has[spareCores]
 	session, err := u.submit(env, c, spec)
 	for ; err != nil; session, err = u.submit(env, c, spec) {
 		if u.World.Now() > u.audit.Disturbed+longEnough {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -18,11 +19,15 @@ type preset struct {
 	name      string
 	durations []float64 // of the load
 	// odds has a feature in one run of so many, or in none if it is 0. Other features have the odds usualOdds.
-	odds    map[feature]int
-	targets []target
-	first   []faultName // of the first fault
-	begins  []float64   // when the first fault begins, after the load; by default also near the start or the end
-	lengths []float64   // of the first fault
+	odds     map[feature]int
+	wideOdds int              // in one run of so many, the job file has any keys and thresholds; 0: in no run
+	models   []generate.Model // of such a job file
+	targets  []target
+	isCalm   bool        // there is no fault
+	first    []faultName // of the first fault
+	begins   []float64   // when the first fault begins, after the load; by default also near the start or the end
+	anchor   anchor      // of the faults; by default the start of the load, or any if the first fault begins at 0
+	lengths  []float64   // of the first fault
 	// near has the limits that the first fault may approach. All other limits are then widened. If near is empty, the
 	// cluster has its default limits.
 	near       []limit
@@ -63,12 +68,43 @@ func generatedRuns() *Scenario {
 		}
 		odds[largeData], odds[noLedger] = 6, usualOdds
 		return []preset{{
-			name: "everything", durations: []float64{16, 10, 30}, odds: odds, harshOdds: 4,
+			name: "everything", durations: []float64{16, 10, 30}, odds: odds, harshOdds: 4, wideOdds: 2,
 			further: []int{1, 2, 3, 3, 4, 5},
-			targets: []target{usualTarget, usualTarget, usualTarget, coldStart, deadStep, strictDelay},
+			targets: []target{usualTarget, usualTarget, troubled, coldStart, deadStep, strictDelay},
 			changes: []userAction{noAction, noAction, setsRate, pausesBriefly, pausesForGood},
 			stops:   []userAction{noAction, noAction, noAction, interrupts, cancels, aborts, aborts},
 		}}
+	})
+}
+
+func generatedJobFiles() *Scenario {
+	return (&Scenario{
+		ID:         "generated-job-files",
+		Line:       "a job file with any keys meets a target that queues, fails or crashes: each threshold is true",
+		Invariants: []string{invariant.TrueVerdict},
+		Sometimes:  []string{"a run passed", "a run failed", "a run had no verdict"},
+	}).drawnFrom(func() []preset {
+		calm := preset{
+			name: "no outage", durations: []float64{8}, wideOdds: 1, isCalm: true,
+			odds:    map[feature]int{sequel: 3, twin: 3, largeData: 0, otherJob: 0, idleTime: 0, standbyGates: 0},
+			targets: []target{usualTarget, troubled, troubled, troubled, troubled, overloaded, fewInFlight},
+		}
+		login := calm
+		login.name, login.odds = "a login", map[feature]int{firstLogin: 1, largeData: 0, otherJob: 0}
+		outage := func(name string, fault faultName, models []generate.Model, begins ...float64) preset {
+			p := calm
+			p.name, p.isCalm, p.targets, p.models, p.begins = name, false, nil, models, begins
+			p.first, p.lengths, p.further, p.harshOdds = []faultName{fault}, []float64{5}, []int{0}, 1
+			return p
+		}
+		users := []generate.Model{generate.Users, generate.Spike}
+		late := outage("a late worker", workerPause, nil, 0)
+		late.anchor, late.odds = atOpening, map[feature]int{sequel: 1, oneWorkerEach: 0, largeData: 0, otherJob: 0}
+		return []preset{
+			calm, calm, calm, login, late, outage("a worker stands still", workerPause, nil, 3, 5),
+			outage("users stand still", workerPause, users, 1, 2), outage("a lost worker", workerLosses, nil, 1, 5),
+			outage("lost users", workerLosses, users, 1, 4),
+		}
 	})
 }
 

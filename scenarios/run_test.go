@@ -22,9 +22,7 @@ import (
 
 // faultAt returns a fault of a kind, with its times in seconds.
 func faultAt(name faultName, at, lasts float64) fault {
-	kinds := faultKinds()
-	kind := kinds[slices.IndexFunc(kinds, func(k faultKind) bool { return k.name == name })]
-	return fault{faultKind: kind, at: seconds(at), lasts: seconds(lasts)}
+	return fault{faultKind: faultNamed(name), at: seconds(at), lasts: seconds(lasts)}
 }
 
 const (

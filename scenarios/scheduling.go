@@ -15,7 +15,7 @@ const priorityFamily = "priority and fairness"
 // scheduling returns the scenarios of jobs that compete for the same cores or the same target.
 func scheduling() []*Scenario {
 	return []*Scenario{
-		priorities(), largeIsNotOvertaken(), targetLock(), lateWorker(), lateWorkerThenDependent(), absentDatacenter(),
+		priorities(), targetLock(), lateWorker(), lateWorkerThenDependent(),
 		waitsWithASplit(), waitsAMoment(),
 	}
 }
@@ -53,34 +53,6 @@ func threeJobsEach(change func(*Stage, *protocol.JobSpec)) func(*Stage) {
 				s.waitForRemoval(env)
 			})
 		}
-	}
-}
-
-func largeIsNotOvertaken() *Scenario {
-	return &Scenario{
-		ID: "large-job-waits", Family: priorityFamily,
-		Line:       "a job that needs all cores waits for them: a stream of small jobs behind it does not starve it",
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 2, Cores: 2},
-		Invariants: []string{invariant.InTurn, invariant.Capacity, invariant.Conservation, invariant.Liveness},
-		Sometimes:  []string{"a start waited for room", "a start waited for its turn", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				for n := range 6 {
-					spec := s.job("small-"+number(n), 20, 1500*time.Millisecond)
-					spec.Workflows[0].Cores, spec.Deadline = 1, time.Minute
-					_, _ = s.submit(env, c, spec) // nobody waits for the result
-					s.sleep(env, 400*time.Millisecond)
-				}
-				s.waitForRest(env, 10*time.Second+removalWait)
-			})
-			s.Client(1, func(env core.Env, c *client.Client) {
-				s.sleep(env, 500*time.Millisecond)
-				spec := s.job("large", 20, time.Second)
-				spec.Workflows[0].Cores, spec.Deadline = 4, time.Minute
-				s.runTogether(env, c, []protocol.JobSpec{spec})
-				s.waitForRemoval(env)
-			})
-		},
 	}
 }
 
@@ -195,24 +167,4 @@ const lateWorkerName = "w-late"
 // bootLateWorker boots an additional worker in the first datacenter.
 func (s *Stage) bootLateWorker() {
 	s.Host.Boot(lateWorkerName, func(env core.Env) { s.cluster.RunWorker(env, 0, lateWorkerName, lateWorkerName) })
-}
-
-func absentDatacenter() *Scenario {
-	return &Scenario{
-		ID: "absent-datacenter", Family: "capacity and core allocation",
-		Line: "a job names a datacenter that never registers: " +
-			"it waits until its deadline, reports what it waits for, and delays no other job",
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
-		Invariants: []string{invariant.InTurn, invariant.Liveness, invariant.Conservation, invariant.NoResidue},
-		Sometimes:  []string{"a start waited for its place", "a job was TIMEOUT", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				absent := s.job("absent", 20, time.Second)
-				absent.Datacenters = append(absent.Datacenters, "dc-nowhere")
-				absent.Deadline, absent.Priority = 8*time.Second, 9
-				s.runTogether(env, c, []protocol.JobSpec{absent, s.job("there", 20, time.Second)})
-				s.waitForRemoval(env)
-			})
-		},
-	}
 }

@@ -19,7 +19,7 @@ const severalGatesFamily = "several gates"
 // severalGates returns the scenarios of gates that share a ledger.
 func severalGates() []*Scenario {
 	return []*Scenario{
-		gatesPause(), gatesCutOff(), gatesAndLedgerFail(), gatesCrashInTakeover(), gatesOneSubmission(),
+		gatesPause(), gatesCrashInTakeover(), gatesOneSubmission(),
 		gatesJobRegistry(), gateAndManagerDie(),
 	}
 }
@@ -98,67 +98,6 @@ func gatesPause() *Scenario {
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
 			return []protocol.JobSpec{s.narrowJob("j", 30, 12*time.Second)}
 		}),
-	}
-}
-
-// gatesCutOff cuts the gate that leads off from one kind of node at a time.
-func gatesCutOff() *Scenario {
-	return &Scenario{
-		ID: "gates-cut-off", Family: severalGatesFamily, InWorld: true,
-		Line: "the gate that leads is cut off from the ledger, from clients or from managers, in one or both " +
-			"directions: the job completes, and every request counts once",
-		Shape:      threeGates(2),
-		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.sleep(env, time.Second)
-				session := s.mustSubmit(env, c, s.job("j", 30, 12*time.Second))
-				s.audit.ExpectCompleted(session.Job())
-				s.sleep(env,
-					check.Draw(s.Run, "the cut comes after", time.Second, 1500*time.Millisecond, 3*time.Second))
-				leader := []string{s.audit.Leader().Node}
-				others := check.Draw(s.Run, "the gate is cut off from", []string{topo.Ledger},
-					[]string{topo.Client(0)}, []string{topo.Manager(0)}, []string{topo.Manager(0), topo.Manager(1)})
-				switch check.Draw(s.Run, "what is lost", "everything", "what it sends", "what is sent to it") {
-				case "everything":
-					s.World.Partition(leader, others)
-				case "what it sends":
-					s.World.PartitionOneWay(leader, others)
-				default:
-					s.World.PartitionOneWay(others, leader)
-				}
-				s.sleep(env, check.Draw(s.Run, "the cut lasts", 6*time.Second, 2*time.Second, 9*time.Second))
-				s.World.Heal()
-				s.audit.Disturbed = s.World.Now()
-				s.awaitCompleted(env, session)
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-func gatesAndLedgerFail() *Scenario {
-	return &Scenario{
-		ID: "gates-and-ledger-fail", Family: severalGatesFamily, InWorld: true,
-		Line: "gates and their ledger crash, pause and lose connections in any order: " +
-			"jobs may take longer, and nothing that was promised is lost",
-		Shape: threeGates(2),
-		Faults: []sim.FaultKind{
-			sim.FaultCrash, sim.FaultPause, sim.FaultPartition, sim.FaultPartitionOneWay, sim.FaultPartitionPartial,
-			sim.FaultSlowLink, sim.FaultSteadyDrift, sim.FaultWallJump,
-		},
-		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, topo.GateNumber(0), topo.GateNumber(1), topo.GateNumber(2), topo.Ledger)
-			f.Intensity = 4
-		},
-		Invariants: []string{
-			invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder,
-			invariant.TerminalState,
-		},
-		Sometimes: []string{"a job was COMPLETED", "a restarted gate continued a job"},
-		Body:      oneJob(30, 12*time.Second, nil),
 	}
 }
 

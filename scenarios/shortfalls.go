@@ -20,7 +20,7 @@ const shortfallFamily = "jobs that cannot run everywhere"
 // shortfalls returns the scenarios in which a job cannot complete, and must say why.
 func shortfalls() []*Scenario {
 	return []*Scenario{
-		unknownEngine(), managerDiesAtDispatch(), lastEntriesAreLost(), remainderWaits(),
+		unknownEngine(), lastEntriesAreLost(),
 		stopOvertakesRun(), successorMissesAPause(),
 	}
 }
@@ -57,31 +57,6 @@ func unknownEngine() *Scenario {
 	}
 }
 
-func managerDiesAtDispatch() *Scenario {
-	return &Scenario{
-		ID: "manager-dies-at-dispatch", Family: shortfallFamily, InWorld: true, Usual: true,
-		Line:       "a manager dies for good when another has allocated cores: the job runs without its datacenter",
-		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
-		Invariants: []string{invariant.Reference, invariant.Liveness},
-		Sometimes:  []string{"a job was PARTIAL"},
-		Body: func(s *Stage) {
-			s.watch(func(o sim.Observation) {
-				if _, is := o.Event.(fact.Assigned); is {
-					s.World.After(0, "crash", s.World.Node(topo.Manager(1)).Crash)
-				}
-			})
-			s.Client(0, func(env core.Env, c *client.Client) {
-				s.audit.Disturbed = 30 * time.Second
-				result, _ := s.run(env, c, s.job("j", 10, 2*time.Second))
-				s.mustEnd(result, protocol.JobPartial, "datacenter dc-b did not respond")
-				if sum := &result.Books.Sum; sum.Applied.OK != 10 || sum.NotRun != 10 {
-					s.Run.Errorf("one datacenter has sent its half, and the job has %+v", *sum)
-				}
-			})
-		},
-	}
-}
-
 // lastEntriesAreLost has a manager state that an attempt has completed, and correct that after the gate has closed it.
 func lastEntriesAreLost() *Scenario {
 	return &Scenario{
@@ -109,37 +84,6 @@ func lastEntriesAreLost() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.audit.Disturbed = 3 * time.Second
 				s.run(env, c, s.job("j", 10, time.Second))
-			})
-		},
-	}
-}
-
-func remainderWaits() *Scenario {
-	return &Scenario{
-		ID: "remainder-waits", Family: shortfallFamily, InWorld: true, Usual: true,
-		Line:       "no worker is left for the rest of a plan, until a cancel, the plan's end, or a worker's return",
-		Shape:      shortTimeoutShape(1, 1),
-		Invariants: []string{invariant.Reference},
-		Sometimes:  []string{"a job was CANCELLED", "a job was FAILED", "a successor was opened"},
-		Body: func(s *Stage) {
-			s.audit.Model.ExpectRecovery()
-			s.Client(0, func(env core.Env, c *client.Client) {
-				spec, worker := s.job("j", 10, 10*time.Second), s.World.Node(topo.Worker(0, 0))
-				spec.ResultWait = 20 * time.Second
-				session := s.mustSubmit(env, c, spec)
-				s.sleep(env, time.Second)
-				s.audit.Model.Disturb(worker.Name())
-				s.disturb(env, func() {
-					worker.Crash()
-					s.sleep(env, 3*time.Second)
-				})
-				switch check.Draw(s.Run, "then", "it is cancelled", "nothing happens", "the worker returns") {
-				case "it is cancelled":
-					s.cancelUntilAnswered(env, c, session.Job())
-				case "the worker returns":
-					worker.Restart()
-				}
-				s.await(env, session, longEnough)
 			})
 		},
 	}

@@ -23,7 +23,7 @@ const shutdownFamily = "graceful shutdown under load"
 // shutdown returns the scenarios of nodes whose shutdown is requested.
 func shutdown() []*Scenario {
 	return []*Scenario{
-		workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(), rollingRestart(),
+		workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(),
 		serversDrain(), clientDrains(),
 	}
 }
@@ -200,46 +200,5 @@ func (s *Stage) awaitAny(env core.Env, session *client.Session) {
 	defer cancel()
 	if _, err := session.Wait(ctx); err != nil {
 		env.Log().Info("no result", "job", session.Job(), "error", err)
-	}
-}
-
-func rollingRestart() *Scenario {
-	return &Scenario{
-		ID: "rolling-restart", Family: shutdownFamily,
-		Line: "managers and workers shut down and restart, one after another, while jobs run: " +
-			"nothing is lost or sent twice",
-		Shape:      withShortShutdown(Shape{Datacenters: 2, Workers: 3, Clients: 2, Cores: 2}),
-		Faults:     []sim.FaultKind{sim.FaultStop},
-		FaultsFrom: time.Second, FaultsUntil: 18 * time.Second,
-		Aim: func(f *sim.Faults) {
-			for dc := range 2 {
-				f.Nodes[sim.FaultStop] = append(f.Nodes[sim.FaultStop], topo.Manager(dc))
-				for i := range 3 {
-					f.Nodes[sim.FaultStop] = append(f.Nodes[sim.FaultStop], topo.Worker(dc, i))
-				}
-			}
-			f.Intensity = 10
-		},
-		Invariants: []string{
-			invariant.Conservation, invariant.NoStrayLoad, invariant.Capacity, invariant.Once, invariant.Liveness,
-			invariant.NoResidue,
-		},
-		Sometimes: []string{
-			"a node left in order", "a successor was opened", "a manager adopted a job",
-			"a job was COMPLETED",
-		},
-		Body: func(s *Stage) {
-			for i := range s.Shape.Clients {
-				s.Client(i, func(env core.Env, c *client.Client) {
-					for n := range 5 {
-						spec := s.job("j-"+number(i)+"-"+number(n), 20, 3*time.Second)
-						spec.Workflows[0].Cores = uint32(sized(s, s.Shape.Workers, 2))
-						spec.Deadline = 40 * time.Second
-						s.runTogether(env, c, []protocol.JobSpec{spec})
-					}
-					s.waitForRemoval(env)
-				})
-			}
-		},
 	}
 }

@@ -31,6 +31,7 @@ type Stage struct {
 	audit   *invariant.Audit
 	cluster *harness.Cluster
 
+	holds      map[sim.Link]int       // the number of active holds of each link
 	sharedJob  atomic.Pointer[string] // the id of a job that one client submits and others follow
 	mayHang    bool                   // a disk that fails may hang, and not only be full
 	saved      savings                // what this run leaves out
@@ -60,7 +61,7 @@ type Executed = invariant.Executed
 func newStage(r *check.Run, shape Shape, host Host) *Stage {
 	shape.Cores = cmp.Or(shape.Cores, 2)
 	audit := invariant.NewAudit(r)
-	return &Stage{Run: r, Shape: shape, Host: host, Truth: audit.Truth, audit: audit}
+	return &Stage{Run: r, Shape: shape, Host: host, Truth: audit.Truth, audit: audit, holds: map[sim.Link]int{}}
 }
 
 // newSimulatedStage returns the Stage of a scenario in a World.
@@ -102,6 +103,9 @@ func (s *Stage) configure() {
 				shape.Client(c)
 			}
 		},
+	}
+	if s.user != nil {
+		s.cluster.Service = s.user.plan.target
 	}
 	for _, e := range shape.Engines {
 		s.cluster.Engines = append(s.cluster.Engines, harness.Engine(e))

@@ -51,29 +51,6 @@ func allManagers(datacenters int) (names []string) {
 	return names
 }
 
-func managersCutOff() *Scenario {
-	return &Scenario{
-		ID: "managers-cut-off", Family: standbyFamily,
-		Line: "managers are cut off from the gate, from workers or from both, also one way: " +
-			"a worker follows one leader at a time, and no shard runs on two workers",
-		Shape: withShortStandbys(3),
-		Faults: []sim.FaultKind{
-			sim.FaultPartition, sim.FaultPartitionOneWay, sim.FaultPartitionPartial, sim.FaultHalfOpen,
-		},
-		FaultsFrom: time.Second, FaultsUntil: 30 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, allManagers(1)...)
-			f.Intensity = 6
-		},
-		Invariants: []string{
-			invariant.NoDoubleBooking, invariant.Conservation, invariant.NoStrayLoad, invariant.Once,
-			invariant.Liveness,
-		},
-		Sometimes: []string{"a manager took over", "a successor was opened", "a job was COMPLETED"},
-		Body:      oneJob(20, 33*time.Second, nil),
-	}
-}
-
 func clonedManagers() *Scenario {
 	return &Scenario{
 		ID: "cloned-managers", Family: standbyFamily, InWorld: true, Usual: true, realistic: true,

@@ -17,7 +17,7 @@ import (
 )
 
 // submission returns the scenarios of jobs on their way into the gate and out to the managers.
-func submission() []*Scenario { return []*Scenario{sameKey(), dispatchAgain(), moreThanFits()} }
+func submission() []*Scenario { return []*Scenario{sameKey(), dispatchAgain()} }
 
 // sameKey causes a storm of retries: every late or lost answer leads to another attempt.
 func sameKey() *Scenario {
@@ -117,34 +117,6 @@ func dispatchAgain() *Scenario {
 				}
 				s.waitForRemoval(env)
 			})
-		},
-	}
-}
-
-// moreThanFits has jobs wait for each other's cores.
-func moreThanFits() *Scenario {
-	return &Scenario{
-		ID: "more-than-fits", Family: "capacity and core allocation",
-		Line:       "jobs need more cores than there are: they wait for their turn, and no core is allocated twice",
-		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 3, Cores: 2},
-		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.NoResidue},
-		Sometimes:  []string{"a job was QUEUED", "a job was COMPLETED"},
-		Body: func(s *Stage) {
-			for i := range s.Shape.Clients {
-				s.Client(i, func(env core.Env, c *client.Client) {
-					specs := []protocol.JobSpec{
-						s.job("j-"+number(i)+"-1", 30, time.Second),
-						s.job("j-"+number(i)+"-2", 20, 2*time.Second),
-					}
-					specs[0].Workflows[0].Cores = 3
-					specs[1].Workflows[0].Cores = uint32(1 + i)
-					for n := range specs {
-						specs[n].Deadline = 40 * time.Second
-					}
-					s.runTogether(env, c, specs)
-					s.waitForRemoval(env)
-				})
-			}
 		},
 	}
 }

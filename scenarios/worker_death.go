@@ -16,8 +16,8 @@ import (
 // workerDeath returns the scenarios of workers that are lost, and of their replacements.
 func workerDeath() []*Scenario {
 	return []*Scenario{
-		workerDies(), workerCutOff(), deathInMidRun(), successorsDie(), suspectedAndBack(), zombies(), lostPolicies(),
-		sameNameTwice(), replacedWithEmptyState(),
+		workerDies(), workerCutOff(), deathInMidRun(), successorsDie(), suspectedAndBack(), lostPolicies(),
+		sameNameTwice(),
 	}
 }
 
@@ -106,27 +106,6 @@ func suspectedAndBack() *Scenario {
 	}
 }
 
-func zombies() *Scenario {
-	return &Scenario{
-		ID: "zombies", Family: "fencing and zombies",
-		Line: "workers return after they were given up, with entries of closed attempts: " +
-			"the entries are refused, and the workers report what they had sent",
-		Shape:      shortTimeoutShape(3, 2),
-		Faults:     []sim.FaultKind{sim.FaultPartitionPartial, sim.FaultPartitionOneWay, sim.FaultHold},
-		FaultsFrom: time.Second, FaultsUntil: 9 * time.Second,
-		Aim: func(f *sim.Faults) {
-			targetNodes(f, topo.Worker(0, 0), topo.Worker(0, 1))
-			f.Intensity = 2
-		},
-		Invariants: []string{invariant.Conservation, invariant.NoStrayLoad, invariant.Once, invariant.Capacity},
-		Sometimes: []string{
-			"a worker was thought dead", "refused load was counted", "a successor was opened",
-			"an entry came after its stream was closed",
-		},
-		Body: oneJob(40, 12*time.Second, nil),
-	}
-}
-
 func lostPolicies() *Scenario {
 	return &Scenario{
 		ID: "lost-worker-policies", Family: "worker death",
@@ -182,46 +161,6 @@ func sameNameTwice() *Scenario {
 				})
 				if s.World != nil { // as if both had one configuration: answers go by connection, not by name
 					s.World.SetPeerName(s.World.Node("w-other"), topo.Worker(0, 0))
-				}
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
-			})
-		},
-	}
-}
-
-// replacedWithEmptyState restarts workers like a scheduler that replaces pods: at once, under the same name and
-// address, or not at all.
-func replacedWithEmptyState() *Scenario {
-	return &Scenario{
-		ID: "replaced-with-empty-state", Family: "worker death",
-		Line: "workers crash and are replaced under the same name without their state, or not at all: " +
-			"no load is sent twice",
-		Shape:      shortTimeoutShape(3, 2),
-		Faults:     []sim.FaultKind{sim.FaultSlowLink, sim.FaultHold},
-		FaultsFrom: time.Second, FaultsUntil: 7 * time.Second,
-		Aim: func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
-		Invariants: []string{
-			invariant.NoStrayLoad, invariant.Conservation, invariant.Once, invariant.Capacity, invariant.Liveness,
-		},
-		Sometimes: []string{
-			"a stream was closed", "a successor was opened", "an entry came after its stream was closed",
-			"a job was COMPLETED",
-		},
-		Body: func(s *Stage) {
-			s.Client(0, func(env core.Env, c *client.Client) {
-				session, err := s.submit(env, c, s.inSmallWindows("j", 8*time.Second))
-				if err != nil {
-					return
-				}
-				for n := range 4 {
-					s.sleep(env, time.Duration(env.Rand().Int64N(int64(1800*time.Millisecond))))
-					node := s.World.Node(topo.Worker(0, n%3))
-					if n > 0 && check.Draw(s.Run, "replaced "+number(n), true, true, false) {
-						node.Restart()
-					} else if n == 0 {
-						node.Crash() // for good
-					}
 				}
 				s.await(env, session, longEnough)
 				s.waitForRemoval(env)

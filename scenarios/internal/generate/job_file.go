@@ -1,7 +1,8 @@
 package generate
 
 import (
-	"fmt"
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
@@ -11,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// JobFile is a job as a user writes it.
+// JobFile is a job as a user writes it. Its main workflow is "wf", and the others are like that one.
 type JobFile struct {
-	Rate             int // requests a second
+	Rate             int // arrivals a second, in an open model
 	Duration, WarmUp time.Duration
 	Window           time.Duration
 	Datacenters      []string
@@ -22,40 +23,40 @@ type JobFile struct {
 	// AllowsHoles says that any share of the requests may be missing in the time series.
 	AllowsHoles bool
 	MaxDelay    time.Duration // send_lag_p99
-	HasSteps    bool          // each user logs in, and pays if that has succeeded
-	HasSequel   bool          // a short, similar workflow runs after the first
-	HasTwin     bool          // another one runs beside the first, on as many cores
+	HasSequel   bool          // the short workflow "sequel" runs after "wf"
+	HasTwin     bool          // the short workflow "twin" runs beside "wf", on as many cores
+	HasLogin    bool          // the workflow "login" runs first, and provides a token to the others
+
+	// Widen draws the fields below.
+	Model    Model
+	Pause    time.Duration      // of each user, between two iterations
+	Spread   load.Spread        // of Pause
+	Steps    []load.Step        // without their requests
+	IsShared bool               // "wf" and "twin" share one load, by the weights 3 and 1
+	Limits   map[string]float64 // the built-in thresholds that the file states, as shares of 1
+	Settings protocol.JobSpec   // without workflows
 }
 
-// Threshold is a condition of a job file.
-type Threshold struct {
-	Figure     Figure
-	Datacenter string  // empty for all datacenters
-	Limit      float64 // a maximum, but a minimum for Requests
-	Aborts     bool    // crossing the threshold aborts the job, from AbortAfter on
-	OfLastStep bool    // the threshold applies only to the last step of a job with steps
-}
+// Model is the shape of a workflow's load.
+type Model string
 
-// Figure is what a threshold limits. Shares are in percent, and times in milliseconds.
-type Figure string
-
-// The figures, by their names in a job file.
+// The open models, and the closed ones.
 const (
-	Errors    Figure = "errors"
-	ErrorRate Figure = "error_rate"
-	Requests  Figure = "requests"
-	Slowest   Figure = "max"
-	Mean      Figure = "mean"
-	P95       Figure = "p95"
+	ConstantRate Model = ""
+	Ramp         Model = "a ramp"
+	Poisson      Model = "random arrivals"
+	Users        Model = "users"
+	Spike        Model = "a spike of users"
+	Iterations   Model = "users with iterations"
 )
 
-// AbortAfter is how long the load runs after the warm-up before a threshold aborts it.
-const AbortAfter = 2 * time.Second
+// IsClosed reports whether the load has users, and no rate.
+func (m Model) IsClosed() bool { return m == Users || m == Spike || m == Iterations }
 
 // RequestTimeout is how long a request of a JobFile waits for its response.
 const RequestTimeout = time.Second
 
-// NewJobFile draws a job with one to three thresholds, of which none aborts.
+// NewJobFile draws a job with a constant rate and one to three thresholds, of which none aborts.
 func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.Duration) *JobFile {
 	const ms = time.Millisecond
 	f := &JobFile{
@@ -69,60 +70,45 @@ func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.D
 	if duration > 24*time.Second { // Many small windows would only cost CPU time.
 		f.Window = max(f.Window, 250*ms)
 	}
-	most := float64(0.8 * float64(f.Rate) * (duration - f.WarmUp).Seconds())
-	for n := range check.Draw(run, "thresholds", 1, 2, 3) {
-		label := fmt.Sprintf("threshold %d", n+1)
-		t := check.Draw(run, label, Threshold{Figure: Errors, Limit: 1}, Threshold{Figure: Errors, Limit: 20},
-			Threshold{Figure: ErrorRate, Limit: 1}, Threshold{Figure: Requests, Limit: float64(int(most))},
-			Threshold{Figure: Slowest, Limit: 500}, Threshold{Figure: Mean, Limit: 25},
-			Threshold{Figure: P95, Limit: 500})
-		if t.Figure != Requests && check.Draw(run, label+" is of one datacenter", false, false, true) {
-			t.Datacenter = datacenters[0]
-		}
-		f.Thresholds = append(f.Thresholds, t)
-	}
+	f.drawUsualThresholds(run)
 	return f
 }
 
-func (t Threshold) condition() threshold.Condition {
-	c := threshold.Condition{
-		Name: string(t.Figure), Operator: "<", Selector: t.Datacenter, Of: threshold.Part{Datacenter: t.Datacenter},
+// Widen draws the rest of the grammar of job files. A test fails if a key or a figure is never drawn. Only models
+// limits it, unless it is empty. Set HasSequel, HasTwin and HasLogin first.
+func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
+	const ms, s = time.Millisecond, time.Second
+	if len(models) == 0 {
+		models = []Model{ConstantRate, ConstantRate, Ramp, Poisson, Users, Users, Spike, Iterations}
 	}
-	unit, scale := "ms", float64(time.Millisecond)
-	switch t.Figure {
-	case Errors:
-		c.Figure, unit, scale = threshold.Errors, "", 1
-	case Requests:
-		c.Figure, c.Operator, unit, scale = threshold.Requests, ">", "", 1
-	case ErrorRate:
-		c.Figure, unit, scale = threshold.ErrorRate, "%", 0.01
-	case Mean:
-		c.Figure = threshold.Mean
-	case Slowest:
-		c.Quantile = 1
-	case P95:
-		c.Quantile = 0.95
+	f.Model = check.Draw(run, "the load has", models...)
+	if f.Model.IsClosed() {
+		f.Pause = check.Draw(run, "users pause for", 500*ms, 200*ms, 2*s)
+		f.Spread.Width = check.Draw(run, "their pauses vary by", 0, f.Pause/2)
 	}
-	if t.Datacenter != "" {
-		c.Name += "{" + t.Datacenter + "}"
+	if mayHaveSteps && check.Draw(run, "the workflows have steps", false, true) {
+		think := check.Draw(run, "steps pause for", s, 0, 300*ms)
+		f.Steps = []load.Step{
+			{Name: "enter", Once: f.Model.IsClosed() && check.Draw(run, "users enter once", false, true)},
+			{Name: "browse", Pause: think, Spread: load.Spread{Width: check.Draw(run, "steps vary by", 0, think/2)}},
+			{Name: "pay", Pause: think / 2, Tags: []load.Tag{{Name: "team", Value: "billing"}}},
+		}
+		if f.Steps[0].Once {
+			f.Steps[0].Every = check.Draw(run, "they enter again every", 0, 3*s)
+		}
 	}
-	if t.OfLastStep {
-		c.Name, c.Selector, c.Of.Step = c.Name+"{step:pay}", "step:pay", "pay"
+	f.IsShared = f.HasTwin && f.Model != Iterations && check.Draw(run, "workflows share their load", false, true)
+	// The target cannot tell how much of a warm-up is left for a workflow that starts during it.
+	if f.HasLogin || f.Model == Iterations && f.HasSequel {
+		f.WarmUp = 0
 	}
-	if t.Aborts {
-		c.Abort, c.After = true, AbortAfter
-	}
-	c.Bound, c.Limit = fmt.Sprintf("%s %v%s", c.Operator, t.Limit, unit), float64(t.Limit*scale)
-	return c
-}
-
-// String returns the threshold as a job file has it.
-func (t Threshold) String() string {
-	c := t.condition()
-	if t.Aborts {
-		return fmt.Sprintf("%s %s or abort after %v", c.Name, c.Bound, c.After)
-	}
-	return c.Name + " " + c.Bound
+	f.MaxDelay = check.Draw(run, "the generator may be late by", 10*s, 2*s, 2*s)
+	f.Limits = check.Draw(run, "the file states", nil, nil, nil, map[string]float64{"failed": 0.05},
+		map[string]float64{"worker_lost": 0}, map[string]float64{"worker_lost": 0.2, "not_started": 0.5})
+	f.Settings = check.Draw(run, "the settings", protocol.JobSpec{}, protocol.JobSpec{}, protocol.JobSpec{},
+		protocol.JobSpec{AcceptLost: true}, protocol.JobSpec{LostWorkers: protocol.LostFail, Priority: 5},
+		protocol.JobSpec{LostWorkers: protocol.LostDegrade, ShareTarget: true})
+	f.drawAnyThresholds(run)
 }
 
 // shortDuration is how long a sequel or a twin lasts.
@@ -138,40 +124,100 @@ func (f *JobFile) LoadDuration() time.Duration {
 
 // Job returns what the command reads from the file, without the library that parses it.
 func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {
-	spec := protocol.JobSpec{
-		Name: "j", Datacenters: f.Datacenters, Windows: stats.DefaultConfig(),
-		Workflows: []protocol.WorkflowSpec{{
-			Name: "wf", Engine: "scripted", Cores: uint32(f.Cores),
-			Plan:   load.Plan{Rate: load.PerSecond(uint64(f.Rate)), Duration: f.Duration},
-			Target: load.Target{Method: "GET", URL: "http://shop/", Timeout: RequestTimeout},
-		}},
-	}
+	spec := f.Settings
+	spec.Name, spec.Datacenters, spec.Workflows = "j", f.Datacenters, f.workflows()
+	spec.Windows = stats.DefaultConfig()
 	spec.Windows.Size = f.Window
-	if first := &spec.Workflows[0]; f.HasSteps {
-		first.Target.Iteration = &load.Iteration{
-			Steps: []load.Step{{Name: "login", Target: first.Target}, {Name: "pay", Target: first.Target}},
-		}
-	}
-	short := spec.Workflows[0]
-	short.Plan.Duration = shortDuration
-	if f.HasTwin {
-		short.Name = "twin"
-		spec.Workflows = append(spec.Workflows, short)
-	}
-	if f.HasSequel {
-		short.Name, short.After = "sequel", []string{spec.Workflows[0].Name}
-		spec.Workflows = append(spec.Workflows, short)
-	}
 	set := threshold.Set{
-		Unwindowed: 0.01, WorkerLost: 0.01, NoResources: 0.01, NotStarted: 0.01, Failed: 1,
-		SendLagP99: f.MaxDelay, WarmUp: f.WarmUp,
+		Unwindowed: 0.01, NoResources: 0.01, WorkerLost: f.Limit("worker_lost"), NotStarted: f.Limit("not_started"),
+		Failed: f.Limit("failed"), SendLagP99: f.MaxDelay, WarmUp: f.WarmUp,
 		Stated: map[string]bool{"send_lag_p99": true, "require": true},
+	}
+	for name := range f.Limits { //simvet:allow a set does not depend on the order
+		set.Stated[name] = true
 	}
 	if f.AllowsHoles {
 		set.Unwindowed, set.Stated["unwindowed"] = 1, true
 	}
 	for _, t := range f.Thresholds {
-		set.Conditions = append(set.Conditions, t.condition())
+		set.Conditions = append(set.Conditions, t.condition(spec.Workflows))
 	}
 	return spec, set
+}
+
+// Limit returns the share that a built-in threshold allows.
+func (f *JobFile) Limit(name string) float64 {
+	if limit, isStated := f.Limits[name]; isStated {
+		return limit
+	}
+	return cmp.Or(map[string]float64{"failed": 1}[name], 0.01)
+}
+
+func (f *JobFile) workflows() []protocol.WorkflowSpec {
+	request := load.Target{Method: "GET", URL: "http://shop/", Timeout: RequestTimeout}
+	login := protocol.WorkflowSpec{Name: "login", Engine: "scripted", Cores: 1, Target: request}
+	login.Plan = load.WithUsers(load.Stage{From: 1, To: 1, For: shortDuration})
+	login.Plan.Iterations, login.Target.Provide = 1, []load.Provide{{Name: "token", Header: "X-Token"}}
+	var first []string
+	if f.HasLogin {
+		first, request.URL = []string{login.Name}, request.URL+"${login.token}"
+	}
+	workflow := func(name, team string, duration time.Duration, after []string) protocol.WorkflowSpec {
+		return protocol.WorkflowSpec{
+			Name: name, Engine: "scripted", Cores: uint32(f.Cores), Plan: f.plan(duration), After: after,
+			Target: f.journey(request), Tags: []load.Tag{{Name: "team", Value: team}},
+		}
+	}
+	all := []protocol.WorkflowSpec{workflow("wf", "shop", f.Duration, first)}
+	if f.HasTwin {
+		all = append(all, workflow("twin", "ads", shortDuration, first))
+	}
+	if f.IsShared {
+		parts, _ := all[0].Plan.Mix([]uint32{3, 1}) // the weights are valid
+		all[0].Plan, all[1].Plan = parts[0], parts[1]
+	}
+	if f.HasSequel {
+		all = append(all, workflow("sequel", "shop", shortDuration, []string{"wf"}))
+	}
+	if f.HasLogin {
+		all = append(all, login)
+	}
+	return all
+}
+
+func (f *JobFile) plan(d time.Duration) load.Plan {
+	rate, users := uint64(f.Rate), uint64(2*f.Cores*len(f.Datacenters))
+	plan := load.Plan{Rate: load.PerSecond(rate), Duration: d}
+	switch f.Model {
+	case ConstantRate:
+	case Ramp:
+		plan = load.WithStages(time.Second, load.Stage{To: rate, For: d / 2},
+			load.Stage{From: rate, To: rate, For: d / 2})
+	case Poisson:
+		plan.Seed = 7
+	case Spike:
+		low := load.Stage{From: users / 2, To: users / 2, For: d / 4}
+		plan = load.WithUsers(low, load.Stage{From: 2 * users, To: 2 * users, For: d / 2}, low)
+	case Users, Iterations:
+		plan = load.WithUsers(load.Stage{From: users, To: users, For: d})
+	}
+	if f.Model == Iterations {
+		plan.Iterations = 6
+	}
+	plan.Pause, plan.Spread = f.Pause, f.Spread
+	return plan
+}
+
+// journey returns the target of a workflow whose steps, if it has any, all send one request.
+func (f *JobFile) journey(request load.Target) load.Target {
+	if len(f.Steps) == 0 {
+		return request
+	}
+	whole := request
+	whole.Timeout, whole.Iteration = 0, &load.Iteration{Steps: slices.Clone(f.Steps)}
+	for i, s := range f.Steps {
+		whole.Iteration.Steps[i].Target = request
+		whole.Timeout += request.Timeout + s.Pause + s.Spread.Width
+	}
+	return whole
 }

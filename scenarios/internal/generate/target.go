@@ -77,6 +77,9 @@ func (g *Jobs) iterate(w *protocol.WorkflowSpec) {
 			{Name: "login", Target: first, Once: w.Plan.Closed, Tags: []load.Tag{{Name: "page", Value: "login"}}},
 			{Name: "buy", Target: second, Pause: 200 * time.Millisecond, Spread: load.Spread{Width: time.Millisecond}},
 		}
+		if w.Plan.Closed {
+			i.Steps[0].Every = with(g, iterations, "logs in every", 0, time.Second)
+		}
 	}
 	w.Target.Iteration = i
 }

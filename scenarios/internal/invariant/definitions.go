@@ -80,7 +80,7 @@ func Definitions() []Definition {
 		{SameResult, storedFacts, "in mild runs",
 			"A job that nobody cancels completes. No worker is lost, and each request counts once, in its own window."},
 		{TrueVerdict, allFacts, fromJobFile,
-			"Exit code 0 means that each threshold holds for what the target has received, and 1 that one is crossed."},
+			"The range and the verdict of each threshold, the load and the exit code agree with the target's log."},
 		{LoadStops, allFacts, fromJobFile,
 			"Load ends in time after a cancel, an interrupt or a crossed `or abort`, whatever ledger and clocks do."},
 	}

@@ -124,16 +124,13 @@ var violations = map[string]func(*plot){
 	LoadStops:   exits(&Expected{Stops: []Stop{{Job: "j1", At: time.Second}}}),
 }
 
-// exits has the target fail a request after a minute, and the command pass a job that allows no error.
+// exits has the target fail a request after a minute, which is its only one, and the command pass.
 func exits(expected *Expected) func(*plot) {
 	return func(p *plot) {
 		p.wait()
-		now := p.World.Now()
-		p.Record(aStream, "w-a1", 0, func(e *Executed) {
-			e.Released, e.FirstAt, e.LastAt, e.Requests = 1, now, now, []Request{{Ended: now, Outcome: stats.Failed}}
-		})
-		file := &generate.JobFile{Thresholds: []generate.Threshold{{Figure: generate.Errors, Limit: 1}}}
-		p.Exited(file, "j1", &results.Document{}, false, expected)
+		p.NewTap("w-a1").Sent(&Request{Stream: aStream, Outcome: stats.Failed})
+		p.exits = append(p.exits, exit{Expected: expected, file: &generate.JobFile{}, job: "j1",
+			document: &results.Document{}})
 	}
 }
 

@@ -29,21 +29,21 @@ func (c *loadStops) Observe(check.Observation) error { return nil }
 // End implements check.Invariant.
 func (c *loadStops) End() error {
 	for _, x := range c.audit.exits {
-		seen := c.audit.logOf(&x)
+		seen := c.audit.logOf(x.job, x.file)
 		for _, s := range x.Stops {
 			what, bound := "its user has stopped it", stopsWithin
 			if s.IsPause {
 				what, bound = "its pause was confirmed", pausesWithin+x.LateStart
 			}
-			if err := x.checkStop(c.audit.Truth.logOf(s.Job).last, s.At, bound); err != nil {
+			if err := x.checkStop(c.audit.logOf(s.Job, nil).last, s.At, bound); err != nil {
 				return fmt.Errorf("job %s, after %s, %w", s.Job, what, err)
 			}
 		}
 		for _, t := range x.file.Thresholds {
-			if !t.Aborts {
+			if !t.Aborts || x.Stalls { // A stall of the generator may explain the figure.
 				continue
 			}
-			if crossed := seen.crossedAt(x.file, t, true); crossed > 0 {
+			if crossed := seen.crossedAt(t, true); crossed > 0 {
 				if err := x.checkStop(seen.last, crossed, stopsWithin); err != nil {
 					return fmt.Errorf("job %s, after %q was crossed at the target, %w", x.job, t, err)
 				}

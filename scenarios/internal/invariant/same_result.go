@@ -63,16 +63,19 @@ func (c *sameResult) End() error {
 func (c *sameResult) checkResult(w *witness) error {
 	var planned, sent, windowed uint64
 	books := w.session.Books()
-	for _, workflow := range w.spec.Workflows {
-		for _, made := range books.Status.Changes { // The reference model compares these with the requests.
-			if made.Workflow == workflow.Name {
-				workflow.Plan.Changes = append(slices.Clip(workflow.Plan.Changes), made.Change)
+	for _, workflow := range w.changedWorkflows() {
+		var released, skipped uint64
+		for _, attempt := range c.audit.Truth.ofJob(w.session.Job()) {
+			if attempt.Stream.Workflow == workflow.Name {
+				released, skipped = released+attempt.Released, skipped+attempt.Counts.NotSent[stats.NotStarted]
 			}
 		}
-		planned += workflow.Plan.Arrivals()
-	}
-	for _, attempt := range c.audit.Truth.ofJob(w.session.Job()) {
-		sent += attempt.Released
+		sent += released
+		if workflow.Plan.Closed { // The target decides how many iterations users have time for.
+			planned += released
+		} else {
+			planned += workflow.Plan.Arrivals() - skipped
+		}
 	}
 	for _, window := range w.windows { //simvet:allow a sum does not depend on the order
 		windowed += window.Counts().Sent()

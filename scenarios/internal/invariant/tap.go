@@ -45,12 +45,6 @@ func (a *Audit) NewTap(worker string) *Tap {
 // Released implements load.Tap.
 func (t *Tap) Released(s stats.Stream, n int, now core.Instant) {
 	t.change(s, func(e *Executed) {
-		if w := t.audit.World; w != nil {
-			e.LastAt = w.Now()
-		}
-		if e.Released == 0 {
-			e.FirstAt = e.LastAt
-		}
 		e.Released, e.Last, e.Counts.Started = e.Released+uint64(n), now, e.Counts.Started+uint64(n)
 	})
 	o := check.Observation{
@@ -63,6 +57,28 @@ func (t *Tap) Released(s stats.Stream, n int, now core.Instant) {
 	t.audit.Run.Observe(o)
 }
 
+// Sent adds a request to the target's log, and returns it.
+func (t *Tap) Sent(r *Request) *Request {
+	r.Worker, r.Received = t.worker, t.audit.World.Now()
+	t.change(r.Stream, func(e *Executed) {
+		e.Requests = append(e.Requests, r)
+		if !r.IsFirst {
+			e.Counts.Started++
+		}
+	})
+	return r
+}
+
+// Iterated records an iteration of several steps that has ended, as if it were one request.
+func (t *Tap) Iterated(r *Request) {
+	t.change(r.Stream, func(e *Executed) { e.Iterations = append(e.Iterations, r) })
+}
+
+// Ran records until which time of its plan an engine has run.
+func (t *Tap) Ran(a *load.Assignment, until time.Duration) {
+	t.change(a.Stream, func(e *Executed) { e.Plan, e.From, e.Until = a.Plan, a.From, until })
+}
+
 // NotStarted implements load.Tap.
 func (t *Tap) NotStarted(s stats.Stream, n int) {
 	t.change(s, func(e *Executed) { e.Counts.NotSent[stats.NotStarted] += uint64(n) })
@@ -73,12 +89,6 @@ func (t *Tap) Executed(s stats.Stream, sample load.Sample) {
 	t.change(s, func(e *Executed) {
 		measured := sample.Measured()
 		e.count(measured)
-		if w := t.audit.World; w != nil && measured.Outcome != stats.NotSent {
-			e.Requests = append(e.Requests, Request{
-				s.Datacenter, e.LastAt + sample.Planned.Sub(e.Last), w.Now(), measured.Latency, measured.SendLag,
-				measured.Outcome,
-			})
-		}
 		switch measured.Outcome {
 		case stats.OK:
 			e.Counts.OK++

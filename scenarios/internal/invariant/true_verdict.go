@@ -1,10 +1,11 @@
 package invariant
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
@@ -17,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// trueVerdict compares the exit code of a run with what the target has received. A pass means that each threshold holds
-// there, and a failure that one is crossed. Any other code needs a fault that can cost measurements, or a user's stop.
+// trueVerdict compares each threshold of a run, and its exit code, with the target's log. That holds under any faults.
+// A run without a verdict needs a fault that can cost measurements, or a user's stop.
 type trueVerdict struct {
 	audit       *Audit
 	firstWindow map[string]int64 // by job, including the entries that came too late for the series
@@ -42,10 +43,10 @@ func (c *trueVerdict) Observe(o check.Observation) error {
 // End implements check.Invariant.
 func (c *trueVerdict) End() error {
 	for _, x := range c.audit.exits {
-		seen := c.audit.logOf(&x)
-		err := errors.Join(x.checkCode(&seen), x.checkLoad(&seen), x.checkCompared(&seen))
+		seen := c.audit.logOf(x.job, x.file)
+		err := errors.Join(x.checkThresholds(seen), x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
-			err = errors.Join(x.checkDecided(), x.checkSeries(&seen, c.firstWindow[x.job]), x.checkClocks(seen.workers))
+			err = errors.Join(x.checkDecided(), x.checkSeries(seen, c.firstWindow[x.job]), x.checkClocks(seen))
 		}
 		if err != nil {
 			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
@@ -58,75 +59,129 @@ func (a *Audit) tookRareBranches() bool {
 	return a.World != nil && slices.ContainsFunc(a.World.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
 }
 
+// checkThresholds compares the line of each condition with the target's log.
+func (x *exit) checkThresholds(seen *targetLog) (err error) {
+	for i, line := range x.conditions() {
+		t := x.file.Thresholds[i]
+		switch {
+		case x.abort != nil && line.Condition() == x.abort.Condition(): // This line has the figure at the abort.
+			if seen.crossedAt(t, false) == 0 {
+				return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
+			}
+		// Without a final result, a line has only what was reported so far, and must not decide the run.
+		case x.isFinal, x.abort == nil && x.document.ExitCode <= exitcode.Failed:
+			err = cmp.Or(err, x.checkLine(seen, t, &line))
+		}
+	}
+	return err
+}
+
+// conditions returns the lines of the thresholds of the job file, which follow the built-in ones.
+func (x *exit) conditions() []results.Threshold {
+	return x.document.Thresholds[len(x.document.Thresholds)-len(x.file.Thresholds):]
+}
+
+// checkLine requires that the range of a threshold has the true value, and that its verdict is true of that value.
+func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Threshold) error {
+	requests := seen.measured(t)
+	truth := seen.figure(t, requests)
+	mayHold, mayCross := truth.judge(t)
+	unknown := float64(len(seen.requests)) - float64(x.document.Requests)
+	for _, r := range seen.requests {
+		if r.IsInterrupted {
+			unknown++
+		}
+	}
+	isAccepted := x.file.Settings.AcceptLost && (unknown > 0 || seen.sentShare(t, false).low < 1)
+	isTolerated := unknown > 0 && unknown <= x.file.Limit("worker_lost")*float64(len(seen.requests))
+	switch r := line.Range; {
+	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
+		return fmt.Errorf("%q has the range %.4g to %.4g, and the target has had %v", t, r.Low, r.Top(), truth)
+	case line.Undecided, isAccepted, line.Unmeasured && len(requests) == 0:
+	case line.Crossed && !mayCross:
+		return fmt.Errorf("%q is crossed with %s, and the target has had %v", t, line.Seen, truth)
+	case !line.Crossed && !mayHold && !isTolerated:
+		return fmt.Errorf("%q holds with %s, and the target has had %v", t, line.Seen, truth)
+	}
+	return nil
+}
+
+// checkCode requires that the exit code follows from the lines of the thresholds and from the target's log. A pass
+// needs the planned load in the job, and in each part that a threshold names.
 func (x *exit) checkCode(seen *targetLog) error {
-	isFailure := !slices.ContainsFunc(seen.requests, func(r Request) bool {
-		isMeasured := x.file.WarmUp == 0 || r.Planned > seen.first+x.file.WarmUp+boundarySlack+seen.lag
-		return isMeasured && r.Outcome == stats.OK
-	})
-	own, mayAbort := seen.withoutStalls(x.file.MaxDelay), false
-	for _, t := range x.file.Thresholds {
-		mayHold, _ := seen.compare(x.file, t, math.MaxInt64)
-		_, mayCross := own.compare(x.file, t, math.MaxInt64)
-		if !mayHold && x.document.ExitCode == exitcode.OK {
-			return fmt.Errorf("%q is crossed at the target", t)
+	var whole generate.Threshold
+	isOK := func(r *Request) bool { return r.Outcome == stats.OK && !r.IsInterrupted }
+	isCrossed := func(line results.Threshold) bool { return line.Crossed && !line.Undecided }
+	measured := seen.measured(whole)
+	isFailure := len(measured) > 0 && !slices.ContainsFunc(measured, isOK) ||
+		slices.ContainsFunc(x.conditions(), isCrossed)
+	var counts stats.Counts
+	for _, e := range seen.attempts {
+		counts, _ = counts.Add(e.Counts)
+	}
+	notStarted, errors := float64(counts.NotSent[stats.NotStarted]), float64(counts.Errors())
+	switch d := x.document; d.ExitCode {
+	case exitcode.OK:
+		if isFailure || errors > x.file.Limit("failed")*(float64(len(seen.requests))+notStarted+1) {
+			return fmt.Errorf("a threshold is crossed, or too few requests have succeeded (%v)", counts)
 		}
-		mayAbort = mayAbort || t.Aborts && seen.withInterrupted().crossedAt(x.file, t, false) > 0
-		isFailure = isFailure || mayCross || mayAbort
-	}
-	if x.aborted && !mayAbort {
-		return fmt.Errorf("none of %q was ever crossed at the target; it is %s", x.file.Thresholds, x.document.Message)
-	}
-	if !isFailure && x.document.ExitCode == exitcode.Failed {
-		return fmt.Errorf("all thresholds hold at the target; it is %s %s", x.document.State, x.document.Message)
+		least := 0.999 - x.file.Limit("worker_lost")
+		for _, t := range append(slices.Clip(x.file.Thresholds), whole) {
+			// Users who were there all the time may have had no time for all their iterations.
+			sent := max(seen.sentShare(t, false).high, seen.sentShare(t, x.file.Model.IsClosed()).high)
+			if sent < least && !x.file.Settings.AcceptLost && notStarted == 0 {
+				return fmt.Errorf("the target has had %.0f%% of the load of %q", 100*sent, t)
+			}
+		}
+	case exitcode.Failed:
+		planned := float64(counts.Planned())
+		// With accept_lost, code 1 replaces 4 if the job states worker_lost, or has lost all its workers.
+		_, limitsLoss := x.file.Limits["worker_lost"]
+		isFailure = isFailure || len(measured) == 0 ||
+			x.file.Settings.AcceptLost && x.MayLose && (limitsLoss || !seen.isCompleted)
+		if !isFailure && errors <= x.file.Limit("failed")*planned && notStarted <= x.file.Limit("not_started")*planned {
+			return fmt.Errorf("all thresholds hold at the target; it is %s %s", d.State, d.Message)
+		}
 	}
 	return nil
 }
 
-// checkLoad requires that the target of a passed run has had the planned load. Three default thresholds each allow
-// 1 % less.
-func (x *exit) checkLoad(seen *targetLog) error {
-	if lines := x.document.Reconciliation; x.document.ExitCode == exitcode.OK && len(lines) > 0 {
-		if planned := lines[len(lines)-1].Planned; float64(len(seen.requests)) < 0.97*float64(planned) {
-			return fmt.Errorf("the target has had %d of %d planned requests", len(seen.requests), planned)
+// checkPauses requires that a user begins iterations no faster than its pauses allow, whichever step has failed.
+func (x *exit) checkPauses(seen *targetLog) error {
+	if !x.file.Model.IsClosed() {
+		return nil
+	}
+	least := x.file.Pause - x.file.Spread.Width
+	for _, step := range x.file.Steps {
+		if !step.Once {
+			least += step.Pause - step.Spread.Width
+		}
+	}
+	for _, e := range seen.attempts {
+		latest := map[uint32]*Request{} // by user
+		for _, r := range e.Requests {
+			if before := latest[r.User]; r.IsFirst && before != nil && r.Planned-before.Planned < least {
+				return fmt.Errorf("user %d of %v begins again after %v, and its pauses take at least %v", r.User,
+					r.Stream, r.Planned-before.Planned, least)
+			}
+			if r.IsFirst {
+				latest[r.User] = r
+			}
 		}
 	}
 	return nil
-}
-
-// withoutStalls returns the log with the target's own times for the requests that were sent more than maxDelay late.
-func (r *targetLog) withoutStalls(maxDelay time.Duration) *targetLog {
-	own := new(*r)
-	own.requests = slices.Clone(r.requests)
-	for i, x := range own.requests {
-		if x.Delay > maxDelay {
-			own.requests[i].Ended, own.requests[i].Latency = x.Ended-x.Delay, x.Latency-x.Delay
-		}
-	}
-	return own
-}
-
-// withInterrupted returns the log with the requests that an abort has interrupted: it may have counted how long they
-// had waited.
-func (r *targetLog) withInterrupted() *targetLog {
-	all := new(*r)
-	all.requests = slices.Clone(r.requests)
-	for i, x := range all.requests {
-		if x.Outcome == stats.Interrupted {
-			all.requests[i].Outcome = stats.OK
-		}
-	}
-	return all
 }
 
 // checkCompared requires that, for a passed run, the maximum latency which `windtunnel compare` shows is no higher than
-// the target's slowest response after the warm-up.
+// the slowest response after the warm-up.
 func (x *exit) checkCompared(seen *targetLog) error {
+	var slowest time.Duration
+	for _, r := range seen.measured(generate.Threshold{}) {
+		slowest = max(slowest, r.Late+r.Takes+r.Unread)
+	}
 	for _, line := range compare.Of(x.document, x.document).Lines {
-		if line.Figure != "max" || line.A == nil || x.document.ExitCode != exitcode.OK {
-			continue
-		}
-		slowest := generate.Threshold{Figure: generate.Slowest, Limit: *line.A}
-		if _, isReached := seen.compare(x.file, slowest, math.MaxInt64); !isReached {
+		if line.Figure == "max" && line.A != nil && x.document.ExitCode == exitcode.OK &&
+			*line.A > slowest.Seconds()*1020 {
 			return fmt.Errorf("compare sees a response of %.0f ms, and all after the warm-up were faster", *line.A)
 		}
 	}
@@ -134,17 +189,16 @@ func (x *exit) checkCompared(seen *targetLog) error {
 }
 
 // crossedAt returns when an aborting threshold was first crossed at the target, certainly or possibly; 0: never.
-func (r *targetLog) crossedAt(f *generate.JobFile, t generate.Threshold, certainly bool) time.Duration {
-	from := r.first + f.WarmUp + generate.AbortAfter
+func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) time.Duration {
+	const step = 500 * time.Millisecond
+	from, all := l.first+l.file.WarmUp+generate.AbortAfter, l.measured(t)
 	if !certainly {
-		from -= f.Window + boundarySlack
+		from -= l.file.Window + step
 	}
-	until := max(from, r.last+generate.RequestTimeout)
-	if n := len(r.requests); n > 0 {
-		until = max(until, r.requests[n-1].Ended)
-	}
-	for at := from; at < until+boundarySlack; at += boundarySlack {
-		if mayHold, mayCross := r.compare(f, t, at); !mayHold || mayCross && !certainly {
+	for at := from; at < max(from, l.last)+generate.RequestTimeout+step; at += step {
+		ended := slices.DeleteFunc(slices.Clone(all), func(r *Request) bool { return r.Received+r.Takes > at })
+		truth := l.figure(t, ended)
+		if mayHold, mayCross := truth.judge(t); truth != unmeasured && (!mayHold || mayCross && !certainly) {
 			return at
 		}
 	}
@@ -154,18 +208,19 @@ func (r *targetLog) crossedAt(f *generate.JobFile, t generate.Threshold, certain
 // checkDecided requires a verdict unless the script has given a reason for none.
 func (x *exit) checkDecided() error {
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
+	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.
+		return line.Cause == "stall" && (x.Pauses || strings.Contains(line.Name, "min")) ||
+			line.Cause == "late_start" && x.Waits
+	}
 	switch code := x.document.ExitCode; {
+	case code == exitcode.Unreliable && slices.ContainsFunc(x.conditions(), isExplained):
 	case code == exitcode.OK, code == exitcode.Failed, x.MayLose:
 	case isStopped && code == exitcode.Cancelled:
 	case code == exitcode.Unreliable && x.Holes && !x.file.AllowsHoles, code == exitcode.Unreliable && x.Stalls:
 	case code == exitcode.Incomplete && x.LateChange && x.document.State == "COMPLETED":
 	case code == exitcode.Incomplete && x.MayMissResult && x.document.State == "RUNNING":
 	default:
-		crossed := slices.DeleteFunc(slices.Clone(x.document.Thresholds), func(t results.Threshold) bool {
-			return !t.Crossed
-		})
-		return fmt.Errorf("no fault has cost a measurement; it is %s %s, and has crossed %+v", x.document.State,
-			x.document.Message, crossed)
+		return fmt.Errorf("no fault has cost a measurement; it is %s, and %s", x.document.State, x.document.Reason)
 	}
 	return nil
 }
@@ -182,7 +237,7 @@ func (x *exit) checkSeries(seen *targetLog, firstWindow int64) error {
 			}
 		}
 		for _, r := range seen.requests {
-			if r.Ended > x.WholeAfter {
+			if r.Received+r.Takes > x.WholeAfter && !r.IsInterrupted {
 				atTarget++
 			}
 		}
@@ -199,54 +254,40 @@ func (x *exit) checkSeries(seen *targetLog, firstWindow int64) error {
 	return x.checkThroughput(seen)
 }
 
-// checkThroughput compares the result's throughput with the target's. It counts the responses while load was due, which
-// pauses and late starts make uncertain. So it must lie between the lowest and the highest reading of that.
+// checkThroughput compares the result's throughput with the target's responses while load was due.
 func (x *exit) checkThroughput(seen *targetLog) error {
-	const longestInterval, tolerance = 1100 * time.Millisecond, 1.125
-	var starts []time.Duration
+	var whole generate.Threshold
+	all := *seen
+	all.file = new(*x.file)
+	all.file.WarmUp = 0
+	var responses bounds
 	for _, r := range seen.requests {
-		starts = append(starts, r.Planned)
-	}
-	slices.Sort(starts)
-	var busy time.Duration
-	for i := 1; i < len(starts); i++ {
-		if interval := starts[i] - starts[i-1]; interval < longestInterval {
-			busy += interval
-		}
-	}
-	if busy < 2*longestInterval { // So few requests have no rate.
-		return nil
-	}
-	var answered, inTime float64
-	for _, r := range seen.requests {
-		if r.Outcome != stats.OK && r.Outcome != stats.Failed {
+		if r.Status == 0 {
 			continue
 		}
-		answered++
-		if r.Ended < starts[0]+x.file.LoadDuration() {
-			inTime++
+		responses.high++
+		if !r.IsInterrupted && r.Received+r.Takes+r.Unread < seen.last-x.file.Window {
+			responses.low++
 		}
 	}
-	least := inTime / (x.at - starts[0] + longestInterval).Seconds()
-	most := answered / min(busy, x.file.LoadDuration()).Seconds()
-	if x.file.HasSteps { // The log has an iteration as one request, which fails only if its login does.
-		most *= 2
-	}
-	if found := x.document.Throughput; found < least/tolerance || found > most*tolerance {
+	span := all.span(whole)
+	least, most := responses.low/max(span.high, (x.at-seen.first).Seconds()), responses.high/max(span.low, 1e-9)
+	if found := x.document.Throughput; span.low > 2 && (found < least || found > most) {
 		return fmt.Errorf("its throughput is %.3g/s, and the target has had %.3g to %.3g/s", found, least, most)
 	}
 	return nil
 }
 
 // checkClocks requires that a whole result names the workers whose clocks differ from the gate's, and no others.
-func (x *exit) checkClocks(workers []string) error {
-	tolerance := boundarySlack
+func (x *exit) checkClocks(seen *targetLog) error {
+	tolerance := 500 * time.Millisecond
 	if len(x.Blocked) > 0 { // A clock is read by a heartbeat, whose round trip may then take as long as a call.
 		tolerance = 3 * time.Second
 	}
-	for _, name := range workers {
+	for _, e := range seen.attempts {
+		name := e.Worker
 		ahead, isConstant := x.Ahead[name]
-		if x.Holes || !isConstant {
+		if x.Holes || !isConstant || e.Released == 0 {
 			continue
 		}
 		var named time.Duration

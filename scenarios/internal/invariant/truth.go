@@ -6,6 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/sim"
@@ -22,17 +23,21 @@ type Truth struct {
 
 // Executed is what one attempt really did.
 type Executed struct {
-	Stream          stats.Stream
-	Worker          string
-	Process         int             // how often the worker was restarted before
-	Counts          stats.Counts    // of the requests that ended or were not started
-	Released        uint64          // requests that reached the target, ended or not
-	Causes          stats.Causes    // of the requests that ended
-	Latencies       []time.Duration // from the planned start, in the order in which the requests ended
-	Last            core.Instant    // the last release, on the worker's clock
-	FirstAt, LastAt time.Duration   // the first and the last release, on the World's clock
-	Requests        []Request       // the requests that have ended; only in a World
-	Died            bool            // whether its process has died by the end of the run
+	Stream    stats.Stream
+	Worker    string
+	Process   int             // how often the worker was restarted before
+	Counts    stats.Counts    // of the requests that ended or were not started
+	Released  uint64          // requests that reached the target, ended or not
+	Causes    stats.Causes    // of the requests that ended
+	Latencies []time.Duration // from the planned start, in the order in which the requests ended
+	Last      core.Instant    // the last release, on the worker's clock
+	Died      bool            // whether its process has died by the end of the run
+
+	// The fields below are set only in a run of a job file.
+	Requests    []*Request    // in the order in which the target has received them
+	Iterations  []*Request    // of several steps
+	Plan        load.Plan     // the attempt's part
+	From, Until time.Duration // the times of Plan in which the engine has run
 }
 
 func newTruth() *Truth { return &Truth{terminal: map[string]bool{}} }

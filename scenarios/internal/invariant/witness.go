@@ -3,6 +3,7 @@ package invariant
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -76,6 +77,17 @@ func (a *Audit) allWitnesses() []*witness {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.witnesses[:len(a.witnesses):len(a.witnesses)]
+}
+
+// changedWorkflows returns the workflows of the job, with the changes that the client knows of. The reference model
+// compares those with the requests.
+func (w *witness) changedWorkflows() []protocol.WorkflowSpec {
+	all := slices.Clone(w.spec.Workflows)
+	for _, made := range w.session.Books().Status.Changes {
+		plan := &all[slices.IndexFunc(all, func(w protocol.WorkflowSpec) bool { return w.Name == made.Workflow })].Plan
+		plan.Changes = append(slices.Clip(plan.Changes), made.Change)
+	}
+	return all
 }
 
 func (w *witness) take(windows []stats.Window) {

@@ -88,9 +88,8 @@ type plainSum struct {
 	longest                 time.Duration // the highest latency
 }
 
-// add counts a sample, of which some steps were sent.
-func (p *plainSum) add(s *load.Sample, steps int) {
-	p.steps += uint64(steps)
+// add counts the sample of an arrival.
+func (p *plainSum) add(s *load.Sample) {
 	if s.Outcome == stats.Failed {
 		p.failed++
 	}

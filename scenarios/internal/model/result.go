@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -133,9 +134,10 @@ func (j *job) checkBooks(r *protocol.JobResult) error {
 	return cmp.Or(err, between("what it plans", r.Planned, want, math.MaxUint64)) // a worker may have missed a pause
 }
 
-// planned returns how many arrivals a job has with some changes, and how many requests if all succeed. Both are 0 if
-// that depends on the target.
+// planned returns how many arrivals a job has with some changes, and how many requests if all succeed. Each is 0 if
+// it depends on the target.
 func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uint64) {
+	repeats := false // Some users take a step again after a time.
 	for _, w := range j.spec.Workflows {
 		w.Plan.Changes = changesOf(changes, w.Name)
 		if w.Plan.Closed && w.Plan.Iterations == 0 {
@@ -143,6 +145,10 @@ func (j *job) planned(changes []protocol.WorkflowChange) (arrivals, requests uin
 		}
 		n := w.Plan.Arrivals()
 		arrivals, requests = arrivals+n, requests+plannedRequests(&w, n)
+		repeats = repeats || slices.ContainsFunc(stepsOf(&w.Target), func(s load.Step) bool { return s.Every > 0 })
+	}
+	if repeats {
+		return arrivals, 0
 	}
 	return arrivals, requests
 }
@@ -196,7 +202,7 @@ func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 		received := sum(j.of(r.Workflow, d.Datacenter))
 		requests, _ := r.RequestsIn(d.Datacenter)
 		err := cmp.Or(atMost("it", d.Totals, received.Counts), explained(r.CausesIn(d.Datacenter), d.Totals))
-		if err == nil && seen(d.Totals) == seen(received.Counts) {
+		if err == nil && hasAll(d.Totals, j.of(r.Workflow, d.Datacenter)) {
 			err = cmp.Or(sameCauses(r.CausesIn(d.Datacenter), received.Causes),
 				equal("what it counts in requests", seen(requests), seen(received.InRequests().Counts)))
 		}
@@ -210,7 +216,7 @@ func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 		err = cmp.Or(err, sameList("the list of datacenters", names, want))
 	}
 	received := sum(j.of(r.Workflow, ""))
-	countsAll := j.isObserved() && seen(r.Totals) == seen(received.Counts)
+	countsAll := j.isObserved() && hasAll(r.Totals, j.of(r.Workflow, ""))
 	if err = cmp.Or(err, j.checkExamples(r, countsAll)); err != nil || !countsAll {
 		return err
 	}

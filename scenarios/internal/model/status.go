@@ -123,7 +123,7 @@ func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
 	if j.isObserved() {
 		err = cmp.Or(err, atMost("it", s.Totals, received.Counts))
 	}
-	if requests, _, _ := s.InRequests(); j.isObserved() && seen(s.Totals) == seen(received.Counts) {
+	if requests, _, _ := s.InRequests(); j.isObserved() && hasAll(s.Totals, j.attempts) {
 		var want stats.Counts
 		for _, w := range j.spec.Workflows {
 			want, _ = want.Add(sum(j.of(w.Name, "")).InRequests().Counts)

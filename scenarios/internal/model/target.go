@@ -22,6 +22,7 @@ type attempt struct {
 	load.Assignment
 	node, worker, engine     string
 	reliable                 bool // the engine sends what is due, unless it returns an error
+	hasSteps                 bool // the engine records the steps of iterations itself
 	began, ended             time.Duration
 	beganIn, endedIn, lastIn event
 	err                      error
@@ -57,7 +58,7 @@ type Engine struct {
 	Reliable bool // it never hangs, and ends early only with an error
 }
 
-// Observed wraps an engine, and records its requests in the model. A scripted engine ignores the steps of iterations,
+// Observed wraps an engine, and records its requests in the model. A load.Scripted ignores the steps of iterations,
 // so the wrapper counts them: each step gets the latency of its iteration, and an iteration ends at its first failed
 // step.
 func (m *Model) Observed(e Engine) load.Engine { return &observed{m, e} }
@@ -150,6 +151,22 @@ type recorder struct {
 	attempt *attempt
 }
 
+// Sending implements load.RequestRecorder.
+func (r *recorder) Sending(step string) {
+	r.model.locked(func() { r.attempt.hasSteps = r.attempt.hasSteps || step != "" })
+	r.RequestRecorder.Sending(step)
+}
+
+// Step implements load.StepRecorder.
+func (r *recorder) Step(name string, s load.Sample) {
+	r.model.locked(func() {
+		r.attempt.tally.Step(name, s.Measured())
+		r.attempt.tally.Request(s.Measured())
+		r.attempt.plain.steps++
+	})
+	r.RequestRecorder.Step(name, s)
+}
+
 // Released implements load.Recorder.
 func (r *recorder) Released(n int) {
 	r.model.locked(func() { r.attempt.last, r.attempt.lastIn = r.model.faults.now(), r.model.here(r.attempt.node) })
@@ -169,19 +186,15 @@ func (r *recorder) Done(s load.Sample) {
 		s.Phases.Transfer = took / 32
 	}
 	var steps []load.Step
-	if i := r.attempt.Target.Iteration; i != nil && s.Outcome != stats.NotSent {
+	if i := r.attempt.Target.Iteration; i != nil && s.Outcome != stats.NotSent && !r.attempt.hasSteps {
 		steps = i.Steps
 	}
 	if s.Outcome != stats.OK {
 		steps = steps[:min(len(steps), 1)]
 	}
 	r.model.locked(func() {
-		for i := range steps {
-			r.attempt.tally.Step(steps[i].Name, s.Measured())
-			r.attempt.tally.Request(s.Measured())
-		}
 		r.attempt.tally.Sent(s.Measured())
-		r.attempt.plain.add(&s, len(steps))
+		r.attempt.plain.add(&s)
 		r.attempt.explain(&s)
 	})
 	for i := range steps {
@@ -224,6 +237,19 @@ func span(attempts []*attempt) (origin, ended time.Duration) {
 func seen(c stats.Counts) stats.Counts {
 	c.NotSent, c.Started = [stats.Reasons]uint64{stats.NotStarted: c.NotSent[stats.NotStarted]}, 0
 	return c
+}
+
+// hasAll reports whether counts have all arrivals of some attempts, and so all their requests. A worker that has died
+// in an iteration has sent further requests.
+func hasAll(counts stats.Counts, attempts []*attempt) bool {
+	var all stats.Counts
+	for _, a := range attempts {
+		if a.hasSteps && a.ended == never {
+			return false
+		}
+		all, _ = all.Add(a.tally.Counts)
+	}
+	return seen(counts) == seen(all)
 }
 
 // atMost returns an error if something is counted that the target has not received.

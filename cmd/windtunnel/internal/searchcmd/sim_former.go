@@ -11,7 +11,8 @@ var formerScenarios = map[string][]string{
 	"everything": {
 		"stalled-control-plane", "cancel-storm", "cancel-cut-off", "cancel-then-again", "dependent-disturbed",
 		"send-fails-after-the-cut", "windows-over-slow-links", "queue-disturbed", "datacenter-cut-off",
-		"deadline-extended-late", "resumes-after-the-last",
+		"deadline-extended-late", "resumes-after-the-last", "reconnect-flood", "rolling-restart", "own-authority",
+		"managers-cut-off", "gates-cut-off", "gates-and-ledger-fail",
 	},
 	"generated-interruptions": {
 		"gate-and-others-restart", "gate-restarts-at-the-ends", "gate-restarts-between-workflows",
@@ -24,10 +25,22 @@ var formerScenarios = map[string][]string{
 	},
 	"generated-recovery": {
 		"dependent-after-loss", "stages-resumed", "users-resumed", "managers-and-workers-die",
-		"death-before-the-answer", "death-after-the-last-entry", "shares-with-a-rest",
+		"death-before-the-answer", "death-after-the-last-entry", "shares-with-a-rest", "zombies",
+		"replaced-with-empty-state", "remainder-waits",
 	},
 	"generated-long-outages": {
-		"manager-never-returns", "never-replaced",
+		"manager-never-returns", "never-replaced", "gate-never-returns", "manager-dies-at-dispatch",
+	},
+	"generated-calm":         {
+		"dependent-skipped", "cancel-dependents", "datacenter-fails", "absent-datacenter", "joins-in-the-middle",
+		"two-places", "submits-and-leaves",
+	},
+	"generated-queue":        {"more-than-fits", "large-job-waits"},
+	"generated-messages":     {"marks-lost", "last-window-races", "change-responses-lost", "gate-returns"},
+	"generated-wrong-clocks": {"datacenter-clocks"},
+	"generated-runs":         {"managers-without-a-ledger"},
+	"generated-kept-stops": {
+		"cancel-without-ledger", "gates-without-ledger-under-cancel", "gates-forget-a-cancel", "cancel-handed-over",
 	},
 }
 

@@ -1,0 +1,205 @@
+package scenarios
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+)
+
+// injection is a fault, or a piece of it, that is being injected.
+type injection struct {
+	*Stage
+	fault
+	aimer                 *aimer // nil for the fault of a plan
+	gate, manager, worker string
+}
+
+func (s *Stage) newInjection(f fault, a *aimer) *injection {
+	return &injection{
+		Stage: s, fault: f, aimer: a, gate: cmp.Or(s.audit.Leader().Node, topo.Gate),
+		manager: topo.Manager(f.near.dc), worker: topo.Worker(f.near.dc, f.near.worker),
+	}
+}
+
+// inject records a fault's outage, and injects the fault piece by piece.
+func (u *userRun) inject(env core.Env, f fault) {
+	const poll = 10 * time.Millisecond
+	i := u.newInjection(f, nil)
+	began := u.World.Now()
+	u.World.TraceFault(fmt.Sprintf("%s, for %v, near %s", f.name, f.lasts, i.worker))
+	u.recordOutage(f.outage(began, u.plan.shape))
+	if f.isWhole {
+		f.pieces = nil
+	}
+	for n, end := range append(slices.Clip(f.pieces), 1) {
+		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.World.Now(), 0) }
+		if n > 0 {
+			u.sleep(env, min(f.gap, left()))
+			for before := u.entries; f.gap == 0 && u.entries == before && left() > poll; {
+				u.sleep(env, poll)
+			}
+		}
+		piece := *i
+		piece.lasts = left()
+		f.inject(&piece)
+		u.sleep(env, piece.lasts)
+	}
+}
+
+func (i *injection) label() string {
+	if i.aimer == nil {
+		return string(i.name)
+	}
+	return i.aimer.label()
+}
+
+// begin is aimer.begin. The outages of a plan are in its history instead.
+func (i *injection) begin(worker string) (healed func()) {
+	if i.aimer == nil {
+		return func() {}
+	}
+	return i.aimer.begin(worker)
+}
+
+// lasting calls begin, and end when the fault is over.
+func (i *injection) lasting(begin, end func()) {
+	healed := i.begin("")
+	begin()
+	i.World.After(i.lasts, "release", func() {
+		end()
+		healed()
+	})
+}
+
+// pause pauses a node. It does not resume a node that another fault has suspended.
+func (i *injection) pause(name string) {
+	node := i.World.Node(name)
+	i.lasting(node.Pause, func() {
+		if i.World.Now() >= i.user.wakesAt[name] {
+			node.Resume()
+		}
+	})
+}
+
+func (i *injection) suspend(name string) {
+	if node := i.World.Node(name); node.Up() && !node.Paused() {
+		i.user.wakesAt[name] = i.World.Now() + i.lasts
+		i.audit.Suspend(name, i.lasts)
+	}
+}
+
+func (i *injection) jump(node string, by time.Duration) {
+	i.user.history.jumps = append(i.user.history.jumps, node)
+	i.user.derive()
+	i.World.Node(node).JumpWall(by)
+}
+
+// forGood is how long a fault lasts that is never healed.
+const forGood = -1
+
+// restart crashes a node or has it leave, and boots it again after it has been down for a time.
+func (s *Stage) restart(name string, leaves bool, down time.Duration, healed func()) {
+	node := s.World.Node(name)
+	incarnation := node.Incarnation()
+	if leaves {
+		node.Stop()
+	} else {
+		node.Crash()
+	}
+	var poll func()
+	poll = func() {
+		if node.Up() && node.HasTasks() && node.Incarnation() == incarnation {
+			s.World.After(100*time.Millisecond, "leaving", poll)
+			return
+		}
+		s.World.After(max(down, 0), "down", func() {
+			if down != forGood && node.Incarnation() == incarnation {
+				node.Restart()
+			}
+			healed()
+		})
+	}
+	poll()
+}
+
+// crashPeer crashes a node, unless it is a client, which runs a script.
+func (i *injection) crashPeer(name string) {
+	if !topo.IsClient(name) {
+		i.aimer.mayLose = i.aimer.mayLose || topo.IsWorker(name)
+		i.restart(name, false, i.lasts, i.begin(""))
+	}
+}
+
+// holdFor stalls links for a time. World.Release would end the holds of other faults, too, so it counts them.
+func (s *Stage) holdFor(lasts time.Duration, healed func(), links ...sim.Link) {
+	for _, link := range links {
+		s.World.Hold(link)
+		s.holds[link]++
+	}
+	s.World.After(lasts, "release", func() {
+		for _, link := range links {
+			s.holds[link]--
+			if s.holds[link] == 0 {
+				s.World.Release(link)
+			}
+		}
+		healed()
+	})
+}
+
+func (i *injection) holdLink(l sim.Link) { i.holdFor(i.lasts, i.begin(""), l) }
+
+// separate stalls the links between a node and its peers for a time.
+func (s *Stage) separate(node string, peers []string, lasts time.Duration, healed func()) {
+	var links []sim.Link
+	for _, peer := range peers {
+		links = append(links, sim.Link{From: node, To: peer}, sim.Link{From: peer, To: node})
+	}
+	s.holdFor(lasts, healed, links...)
+}
+
+func (i *injection) drawLink() sim.Link {
+	return check.Draw(i.Run, i.label()+" affects", sim.Link{From: i.gate, To: i.manager},
+		sim.Link{From: i.manager, To: i.gate}, sim.Link{From: i.manager, To: i.worker},
+		sim.Link{From: i.worker, To: i.manager}, sim.Link{From: i.gate, To: topo.Client(0)})
+}
+
+// delayClass has all messages of one class take longer than the others.
+func (i *injection) delayClass() {
+	const by = 400 * time.Millisecond
+	class := check.Draw(i.Run, i.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
+	i.World.TraceFault(fmt.Sprintf("messages of the class %v are late for %v", class, i.lasts))
+	i.addRule("late class", i.lasts+by, "", sim.DeliverAfter(by/2), func(p sim.Packet) bool { return p.Class == class })
+}
+
+// loseMethod drops the messages that are like the one that was hit. Messages of other methods thus overtake all their
+// retries.
+func (i *injection) loseMethod() {
+	kinds, method, to := invariant.MessageKinds{}, i.aimer.method, i.aimer.link.To
+	i.World.TraceFault("each " + method + " to " + to + " is lost for " + i.lasts.String())
+	i.addRule("lost method", i.lasts, i.worker, sim.DropPacket(), func(p sim.Packet) bool {
+		return methodOf(kinds.Of(p.Body)) == method && p.Link.To == to
+	})
+}
+
+// addRule gives some packets a verdict for a time. worker is as for aimer.begin.
+func (i *injection) addRule(name string, lasts time.Duration, worker string, v sim.Verdict, is func(sim.Packet) bool) {
+	healed := i.begin(worker)
+	rule := i.World.AddRule(name, func(p sim.Packet) sim.Verdict {
+		if !isOfLedger(p) && is(p) {
+			return v
+		}
+		return sim.NextRule()
+	})
+	i.World.After(lasts, "release", func() {
+		rule.Remove()
+		healed()
+	})
+}

@@ -1,0 +1,260 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
+	gen "github.com/windtunnel/windtunnel/core/load/generate"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/itinerary"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+)
+
+// serviceEngine sends requests to a Service. Unlike load.Scripted, it measures as the HTTP engines do: each step is a
+// request of its own, and a request ends when the engine gets to read its response.
+type serviceEngine struct {
+	service *Service
+	tap     *invariant.Tap
+}
+
+// serviceRun is one run of a serviceEngine.
+type serviceRun struct {
+	serviceEngine
+	load.Assignment
+	env   core.Env
+	to    load.RequestRecorder
+	steps []load.Step
+	pacer *load.Pacer // nil in a closed plan
+	crowd *load.Crowd // nil in an open plan
+	draws *gen.Source
+
+	visits              []*visit
+	users               map[uint32]*itinerary.User // of a closed plan
+	provided, isChanged bool
+}
+
+// visit is an iteration in progress.
+type visit struct {
+	whole, sample load.Sample
+	user          *itinerary.User
+	step          int
+	due           core.Instant       // of the next request, or of the response to request
+	request       *invariant.Request // nil unless a request is in flight
+	isFirst       bool               // no request has ended yet
+	takes         time.Duration      // the target's times and the pauses so far
+	draws         gen.Iteration
+}
+
+// Run implements load.Engine.
+func (e serviceEngine) Run(ctx context.Context, env core.Env, a load.Assignment, to load.Recorder) (stopped error) {
+	r := &serviceRun{
+		serviceEngine: e, Assignment: a, env: env, steps: generate.Steps(&a.Target), draws: a.Source(),
+		users: map[uint32]*itinerary.User{},
+	}
+	r.to, _ = to.(load.RequestRecorder) // the model has checked that
+	r.Changes = func(next uint64) []load.Change {
+		changes := a.Changes(next)
+		r.isChanged = len(changes) > 0
+		return changes
+	}
+	if a.Plan.Closed {
+		r.crowd = r.Crowd()
+	} else {
+		r.pacer = r.Pacer()
+	}
+	for ctx.Err() == nil && stopped == nil {
+		now := env.Now()
+		r.advance(now)
+		stopped = r.release(ctx, now)
+		e.tap.Ran(&r.Assignment, r.elapsed(now))
+		next, hasMore := r.nextArrival(now)
+		if !hasMore && len(r.visits) == 0 {
+			e.tap.Ran(&r.Assignment, a.Plan.Duration)
+			return nil
+		}
+		if stopped == nil {
+			_ = env.Sleep(ctx, r.earliest(next).Sub(now)) // the loop checks whether the context has ended
+		}
+	}
+	if r.crowd != nil || !r.pacer.Finished() {
+		stopped = cmp.Or(stopped, context.Cause(ctx))
+	}
+	r.drain()
+	return stopped
+}
+
+func (r *serviceRun) elapsed(at core.Instant) time.Duration { return r.From + at.Sub(r.Start) }
+
+// nextArrival returns when to look for arrivals again. To save steps, it polls for changes only after the first one.
+func (r *serviceRun) nextArrival(now core.Instant) (at core.Instant, hasMore bool) {
+	switch {
+	case r.crowd != nil:
+		if turn, isWaiting := r.crowd.Next(); isWaiting {
+			return turn.Planned, true
+		}
+	case r.pacer.Finished():
+	case r.isChanged:
+		return now.Add(r.pacer.Wait(now)), true
+	default:
+		return r.pacer.At(), true
+	}
+	return now.Add(time.Hour), false
+}
+
+// earliest returns when a visit is due, or else at.
+func (r *serviceRun) earliest(at core.Instant) core.Instant {
+	for _, v := range r.visits {
+		at = min(at, v.due)
+	}
+	return at
+}
+
+// release begins the iterations that are due, or returns why it must not.
+func (r *serviceRun) release(ctx context.Context, now core.Instant) error {
+	if r.crowd != nil {
+		r.crowd.Update(now)
+		for turn, ok := r.crowd.Next(); ok && turn.Planned <= now; turn, ok = r.crowd.Next() {
+			if err := r.MayRelease(ctx); err != nil {
+				return err //nolint:wrapcheck // as load.Engine requires
+			}
+			r.begin(r.crowd.Take(), now)
+		}
+		return nil
+	}
+	due := r.pacer.Due(now)
+	if err := r.MayRelease(ctx); err != nil && !r.pacer.Finished() {
+		return err //nolint:wrapcheck // as load.Engine requires
+	}
+	for range due {
+		number := r.pacer.Number()
+		r.tap.Taken(r.Stream, number)
+		turn := load.Turn{Planned: r.pacer.Take(), Number: number}
+		if len(r.visits) < r.InFlight() {
+			r.begin(turn, now)
+			continue
+		}
+		r.tap.NotStarted(r.Stream, 1)
+		r.to.NotStarted(1)
+	}
+	return nil
+}
+
+func (r *serviceRun) begin(turn load.Turn, now core.Instant) {
+	r.tap.Released(r.Stream, 1, now)
+	r.to.Released(1)
+	if r.crowd == nil || r.users[turn.User] == nil {
+		r.users[turn.User] = new(itinerary.New(r.steps))
+	}
+	v := &visit{user: r.users[turn.User], isFirst: true, draws: r.draws.Iteration(turn.Number)}
+	v.whole = load.Sample{Planned: turn.Planned, Sent: now, User: turn.User}
+	for !v.user.Takes(v.step, now) { // Only the first steps of a JobFile may be left out.
+		v.step++
+	}
+	r.send(v, turn.Planned, now)
+	r.visits = append(r.visits, v)
+}
+
+// advance reads the responses and sends the requests that are due.
+func (r *serviceRun) advance(now core.Instant) {
+	r.visits = slices.DeleteFunc(r.visits, func(v *visit) (hasEnded bool) {
+		if v.request != nil && v.due <= now {
+			hasEnded = r.receive(v, now)
+		}
+		if !hasEnded && v.request == nil && v.due <= now {
+			r.send(v, now, now)
+		}
+		return hasEnded
+	})
+}
+
+func (r *serviceRun) send(v *visit, planned, now core.Instant) {
+	step := &r.steps[v.step]
+	r.to.Sending(step.Name)
+	v.request = r.tap.Sent(&invariant.Request{
+		Stream: r.Stream, Step: step.Name, User: v.whole.User, IsFirst: v.isFirst,
+		Planned: r.elapsed(planned), Late: now.Sub(planned),
+	})
+	cause := r.service.respond(v.request, r.elapsed(now), step.Target.Timeout)
+	v.due, v.takes = now.Add(v.request.Takes), v.takes+v.request.Takes
+	v.sample = load.Sample{
+		Planned: planned, Sent: now, Outcome: v.request.Outcome, Status: v.request.Status, Cause: cause, Counted: true,
+		Phases: stats.Phases{Connect: v.request.Takes},
+	}
+	if v.sample.Status != 0 {
+		v.sample.Phases = stats.Phases{FirstByte: v.request.Takes / 2, Transfer: v.request.Takes / 2}
+	}
+}
+
+// receive records the response to a visit's request, and reports whether the visit has ended with it.
+func (r *serviceRun) receive(v *visit, now core.Instant) (hasEnded bool) {
+	v.request.Unread = now.Sub(v.due)
+	r.record(v, now)
+	var pause time.Duration
+	isOK := v.sample.Outcome == stats.OK
+	if isOK {
+		pause = v.user.Succeeded(v.step, v.sample.Sent, &v.draws)
+	} else {
+		pause = v.user.Failed(v.step, now, &v.draws)
+	}
+	v.step++
+	if isOK && v.step < len(r.steps) {
+		v.due, v.takes = now.Add(pause), v.takes+pause
+		return false
+	}
+	r.end(v, now)
+	if isOK && !r.provided {
+		r.provided = true
+		for _, p := range r.Target.Provide {
+			r.Provided(load.Value{Name: p.Name, Value: r.Stream.Datacenter})
+		}
+	}
+	if r.crowd != nil {
+		r.crowd.Ended(v.whole.User, now.Add(pause))
+	}
+	return true
+}
+
+func (r *serviceRun) record(v *visit, now core.Instant) {
+	v.sample.End, v.request, v.isFirst = now, nil, false
+	if name := r.steps[v.step].Name; name != "" {
+		r.to.Step(name, v.sample)
+		r.to.Request(v.sample)
+		v.sample.Phases = stats.Phases{}
+	}
+}
+
+// end records an iteration, which ends like its last request.
+func (r *serviceRun) end(v *visit, now core.Instant) {
+	s := v.sample
+	s.Planned, s.Sent, s.End = v.whole.Planned, v.whole.Sent, now
+	if len(r.steps) > 1 && s.Outcome != stats.Interrupted {
+		r.tap.Iterated(&invariant.Request{
+			Stream: r.Stream, Planned: r.elapsed(s.Planned), Outcome: s.Outcome, Status: s.Status, Takes: v.takes,
+			Late: s.Sent.Sub(s.Planned), Unread: now.Sub(s.Sent) - v.takes,
+		})
+	}
+	r.tap.Executed(r.Stream, s)
+	r.to.Done(s)
+}
+
+// drain lets the visits continue for the drain time, and then interrupts them.
+func (r *serviceRun) drain() {
+	until := r.env.Now().Add(r.Drain)
+	for now := r.env.Now(); len(r.visits) > 0 && now < until; now = r.env.Now() {
+		_ = r.env.Sleep(context.Background(), r.earliest(until).Sub(now))
+		r.advance(r.env.Now())
+	}
+	for _, v := range r.visits {
+		v.sample.Outcome, v.sample.Status, v.sample.Cause = stats.Interrupted, 0, load.CauseStopped
+		if v.request != nil {
+			v.request.IsInterrupted = true
+			r.record(v, r.env.Now())
+		}
+		r.end(v, r.env.Now())
+	}
+}

@@ -1,0 +1,306 @@
+package invariant
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+)
+
+// This file computes the figures of a job from the target's log, as docs/reference/job-file.md defines them. It knows
+// nothing of outages.
+
+// Request is a request that the target has received, whether or not its worker has lived to see the response.
+type Request struct {
+	Stream       stats.Stream
+	Worker, Step string
+	User         uint32
+	IsFirst      bool          // of its iteration
+	Planned      time.Duration // since the start of its workflow's plan
+	Received     time.Duration // by the World's clock
+	Outcome      stats.Outcome
+	Status       int
+	// The worker's response time is the sum of these. Takes is the target's time. Late and Unread are the worker's own
+	// delays, before it has sent the request and after the response has arrived.
+	Takes, Late, Unread time.Duration
+	IsInterrupted       bool // the worker has not waited for the Outcome
+}
+
+// targetLog is what the target has seen of a job.
+type targetLog struct {
+	file                 *generate.JobFile
+	workflows            []protocol.WorkflowSpec // with the changes of their plans
+	attempts             []Executed
+	requests, iterations []*Request
+	isCompleted          bool
+	first, last          time.Duration // when the first and the last request were received
+}
+
+// logOf returns what the target has seen of a job.
+func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
+	l := &targetLog{file: file, attempts: a.Truth.ofJob(job)}
+	for _, w := range a.allWitnesses() {
+		if w.session.Job() == job {
+			l.workflows, l.isCompleted = w.changedWorkflows(), w.session.Books().Status.State == protocol.JobCompleted
+		}
+	}
+	for _, e := range l.attempts {
+		for _, r := range e.Requests {
+			l.first, l.last = min(cmp.Or(l.first, r.Received), r.Received), max(l.last, r.Received)
+		}
+		l.requests, l.iterations = append(l.requests, e.Requests...), append(l.iterations, e.Iterations...)
+	}
+	return l
+}
+
+// bounds are the values that a figure may have, in the unit of results.Range. They differ where the manual leaves a
+// choice, such as the exact end of a load, or whether a delay of the worker counts.
+type bounds struct{ low, high float64 }
+
+// unmeasured are the bounds of a figure without requests.
+var unmeasured = bounds{math.Inf(1), math.Inf(-1)}
+
+func (b bounds) String() string {
+	if b == unmeasured {
+		return "no such requests"
+	}
+	return fmt.Sprintf("%.4g to %.4g", b.low, b.high)
+}
+
+func (b bounds) join(c bounds) bounds { return bounds{min(b.low, c.low), max(b.high, c.high)} }
+
+// judge reports whether some value holds a threshold, and whether some value crosses it.
+func (b bounds) judge(t generate.Threshold) (mayHold, mayCross bool) {
+	operator, limit := t.Bound()
+	holds := func(v float64) bool {
+		return v == limit && len(operator) == 2 || v < limit && operator[0] == '<' || v > limit && operator[0] == '>'
+	}
+	if b == unmeasured {
+		return false, true
+	}
+	return holds(b.low) || holds(b.high), !holds(b.low) || !holds(b.high)
+}
+
+// warmUp returns the part of a workflow's plan that is not measured.
+func (l *targetLog) warmUp(w *protocol.WorkflowSpec) time.Duration {
+	if len(w.After) > 0 {
+		return 0
+	}
+	return l.file.WarmUp
+}
+
+// measured returns the requests that a threshold is about.
+func (l *targetLog) measured(t generate.Threshold) (all []*Request) {
+	for i := range l.workflows {
+		w := &l.workflows[i]
+		steps, logged := generate.Steps(&w.Target), l.requests
+		if t.Figure.OfIterations() {
+			steps, logged = []load.Step{{}}, l.iterations
+		}
+		for _, step := range steps {
+			for _, r := range logged {
+				if r.Stream.Workflow == w.Name && r.Step == step.Name && r.Planned >= l.warmUp(w) &&
+					t.Covers(w, step) && cmp.Or(t.Datacenter, r.Stream.Datacenter) == r.Stream.Datacenter {
+					all = append(all, r)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// covered returns the workflows that have requests of a threshold.
+func (l *targetLog) covered(t generate.Threshold) []protocol.WorkflowSpec {
+	return slices.DeleteFunc(slices.Clone(l.workflows), func(w protocol.WorkflowSpec) bool {
+		return !slices.ContainsFunc(generate.Steps(&w.Target), func(s load.Step) bool { return t.Covers(&w, s) })
+	})
+}
+
+// figure returns the true figure of a threshold for some of its requests.
+func (l *targetLog) figure(t generate.Threshold, requests []*Request) bounds {
+	n := float64(len(requests))
+	switch t.Figure.Kind {
+	case threshold.Requests:
+		return bounds{n, n}
+	case threshold.PerSecond:
+		span := l.span(t)
+		return bounds{n / span.high, n / max(span.low, 1e-9)}
+	case threshold.SentRate:
+		sent := l.sentShare(t, false)
+		if len(l.file.Steps) > 0 { // An iteration that is missing counts as one request.
+			sent.high = 1 - (1-sent.high)/float64(len(l.file.Steps))
+		}
+		if l.file.Model.IsClosed() && !l.isCompleted { // The plan of users ends with their job.
+			sent.high = 1
+		}
+		return sent
+	default:
+		finished := slices.DeleteFunc(slices.Clone(requests), func(r *Request) bool { return r.IsInterrupted })
+		return l.ofResponses(t, requests).join(l.ofResponses(t, finished))
+	}
+}
+
+// ofResponses returns a figure of the outcomes or the response times of some requests.
+func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bounds {
+	var shortest, longest []float64
+	n, errors := float64(len(requests)), 0.0
+	for _, r := range requests {
+		if r.Outcome != stats.OK {
+			errors++
+		}
+		if r.Status == 0 && r.Takes < time.Second { // A quick failure without a response has no response time.
+			continue
+		}
+		// A delay of the worker beyond send_lag_p99 must not cross a maximum, but it may help to reach a minimum.
+		own, seen := r.Takes, r.Takes+r.Late+r.Unread
+		if operator, _ := t.Bound(); operator[0] == '<' {
+			seen = min(seen, r.Takes+l.file.MaxDelay)
+		}
+		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" { // The time of a step counts from its send.
+			own += r.Late
+		}
+		shortest, longest = append(shortest, own.Seconds()*1000), append(longest, seen.Seconds()*1000)
+	}
+	switch kind := t.Figure.Kind; {
+	case n == 0:
+		return unmeasured
+	case kind == threshold.Errors:
+		return bounds{errors, errors}
+	case kind == threshold.ErrorRate:
+		return bounds{errors / n, errors / n}
+	case kind == threshold.SuccessRate:
+		return bounds{(n - errors) / n, (n - errors) / n}
+	case len(longest) == 0:
+		return unmeasured
+	}
+	return bounds{
+		float64(timeOf(t.Figure, shortest) * (1 - 2*stats.RelativeError)),
+		float64(timeOf(t.Figure, longest) * (1 + 2*stats.RelativeError)),
+	}
+}
+
+// timeOf returns the mean of some times, or their quantile by the nearest rank.
+func timeOf(figure generate.Figure, times []float64) (mean float64) {
+	if figure.Kind == threshold.Quantile {
+		slices.Sort(times)
+		return times[max(int(math.Ceil(figure.Quantile*float64(len(times)))), 1)-1]
+	}
+	for _, took := range times {
+		mean += took / float64(len(times))
+	}
+	return mean
+}
+
+// span returns for how many seconds the load of a threshold was due after the warm-up. A plan that is cut short ends
+// at some time after its last request, and iterations may last beyond their plan.
+func (l *targetLog) span(t generate.Threshold) (sum bounds) {
+	const onTime = time.Second     // A worker that starts this much after the others is not late.
+	byStart := map[string]bounds{} // Workflows that wait for the same one run at the same time.
+	for _, w := range l.covered(t) {
+		var lastBegun, lastEnded time.Duration
+		for _, r := range l.requests {
+			if r.Stream.Workflow == w.Name {
+				lastEnded = max(lastEnded, r.Planned+r.Late+r.Takes+r.Unread)
+				if r.IsFirst {
+					lastBegun = max(lastBegun, r.Planned)
+				}
+			}
+		}
+		if t.Step == "" && t.Team == "" && !w.Plan.Closed && !w.Plan.Changed() && l.sentShare(t, false).low >= 1 {
+			lastBegun, lastEnded = w.Plan.Duration, lastEnded*time.Duration(min(len(l.file.Steps), 1))
+		}
+		slack, after := l.file.Window+l.iterationSlack(t, &w), cmp.Or(append(w.After, "")...)
+		before := byStart[after]
+		b := bounds{
+			max((lastBegun - l.warmUp(&w) - slack).Seconds(), before.low),
+			max((max(w.Plan.Duration, lastEnded) - l.warmUp(&w) + slack + onTime).Seconds(), before.high),
+		}
+		byStart[after] = b
+		sum = bounds{sum.low + b.low - before.low, sum.high + b.high - before.high}
+	}
+	return sum
+}
+
+// iterationSlack returns by how much the period of a threshold's requests may differ from that of their iterations.
+func (l *targetLog) iterationSlack(t generate.Threshold, w *protocol.WorkflowSpec) time.Duration {
+	if len(l.file.Steps) == 0 || t.Step == "" && t.Team == "" && !w.Plan.Closed {
+		return 0
+	}
+	return w.Target.Timeout
+}
+
+// sentShare returns which share of the load of a threshold was sent after the warm-up: of the arrivals, or of the time
+// of users who have no number of iterations. With byTime, it takes the time of all users.
+func (l *targetLog) sentShare(t generate.Threshold, byTime bool) bounds {
+	var planned float64
+	var sent bounds
+	for _, w := range l.covered(t) {
+		if byTime {
+			w.Plan.Iterations = 0
+		}
+		parts, _ := w.Plan.Split(slices.Repeat([]uint32{1}, len(l.file.Datacenters))) // the weights are valid
+		for i, dc := range l.file.Datacenters {
+			if cmp.Or(t.Datacenter, dc) == dc {
+				due, ran := l.loadOf(&w, parts[i], dc)
+				planned, sent = planned+due, bounds{sent.low + min(ran.low, due), sent.high + min(ran.high, due)}
+			}
+		}
+	}
+	if planned == 0 {
+		return bounds{0, 1}
+	}
+	return bounds{sent.low / planned, sent.high / planned}
+}
+
+// loadOf returns the load that a datacenter's part of a plan has after the warm-up, and how much of it has run.
+func (l *targetLog) loadOf(w *protocol.WorkflowSpec, part load.Plan, dc string) (planned float64, ran bounds) {
+	const unnoticed = 2 * time.Second // for which a crashed worker's users may have paused
+	warmUp := l.warmUp(w)
+	switch {
+	case part.Uncounted():
+		planned = userSeconds(part, warmUp, part.Duration)
+	case part.Closed:
+		planned = float64(part.Arrivals())
+	default:
+		planned = float64(part.Rest(warmUp))
+	}
+	for _, e := range l.attempts {
+		if e.Stream.Workflow != w.Name || e.Stream.Datacenter != dc {
+			continue
+		}
+		if from := max(e.From, warmUp); part.Uncounted() {
+			ran.low += userSeconds(e.Plan, from, e.Until)
+			ran.high += userSeconds(e.Plan, max(e.From-unnoticed, warmUp), e.Until+unnoticed)
+			continue
+		}
+		for _, r := range e.Requests {
+			switch {
+			case !r.IsFirst:
+			case r.Planned >= warmUp:
+				ran = bounds{ran.low + 1, ran.high + 1}
+			case part.Closed:
+				planned--
+			}
+		}
+	}
+	return planned, ran
+}
+
+// userSeconds returns the time of the users of a plan, or of a part of it, between two of its times.
+func userSeconds(plan load.Plan, from, until time.Duration) (sum float64) {
+	var begins time.Duration
+	for _, s := range plan.Stages { // The stages of a JobFile have no ramps.
+		stage := plan
+		stage.Stages = []load.Stage{s}
+		sum += float64(float64(stage.Users()) * max(min(until, begins+s.For)-max(from, begins), 0).Seconds())
+		begins += s.For
+	}
+	return sum
+}
