@@ -196,6 +196,9 @@ func (p planner) drawJob() {
 		f.HasLogin = p.oneIn(string(firstLogin), cmp.Or(p.preset.odds[firstLogin], usualOdds))
 		f.Widen(p.run, p.preset.models, !p.has[largeData])
 		p.target.Latency = check.Draw(p.run, "responses take", 10*ms, 300*ms)
+		if f.Model == generate.BusyUsers {
+			p.target.Latency = 300 * ms
+		}
 	}
 	stall := check.Draw(p.run, "the target stalls", load.Stall{}, load.Stall{For: 1500 * ms},
 		load.Stall{From: 5 * second, For: 2 * second}, load.Stall{From: duration - 4*second, For: 2 * second})

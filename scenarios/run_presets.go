@@ -102,8 +102,8 @@ func generatedJobFiles() *Scenario {
 		late.anchor, late.odds = atOpening, map[feature]int{sequel: 1, oneWorkerEach: 0, largeData: 0, otherJob: 0}
 		return []preset{
 			calm, calm, calm, login, late, outage("a worker stands still", workerPause, nil, 3, 5),
-			outage("users stand still", workerPause, users, 1, 2), outage("a lost worker", workerLosses, nil, 1, 5),
-			outage("lost users", workerLosses, users, 1, 4),
+			outage("users stand still", workerPause, []generate.Model{generate.BusyUsers}, 1, 2),
+			outage("a lost worker", workerLosses, nil, 1, 5), outage("lost users", workerLosses, users, 1, 4),
 		}
 	})
 }

@@ -46,12 +46,13 @@ const (
 	Ramp         Model = "a ramp"
 	Poisson      Model = "random arrivals"
 	Users        Model = "users"
+	BusyUsers    Model = "users without pauses" // only for a target that takes its time
 	Spike        Model = "a spike of users"
 	Iterations   Model = "users with iterations"
 )
 
 // IsClosed reports whether the load has users, and no rate.
-func (m Model) IsClosed() bool { return m == Users || m == Spike || m == Iterations }
+func (m Model) IsClosed() bool { return m != ConstantRate && m != Ramp && m != Poisson }
 
 // RequestTimeout is how long a request of a JobFile waits for its response.
 const RequestTimeout = time.Second
@@ -82,11 +83,11 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 		models = []Model{ConstantRate, ConstantRate, Ramp, Poisson, Users, Users, Spike, Iterations}
 	}
 	f.Model = check.Draw(run, "the load has", models...)
-	if f.Model.IsClosed() {
+	if f.Model.IsClosed() && f.Model != BusyUsers {
 		f.Pause = check.Draw(run, "users pause for", 500*ms, 200*ms, 2*s)
 		f.Spread.Width = check.Draw(run, "their pauses vary by", 0, f.Pause/2)
 	}
-	if mayHaveSteps && check.Draw(run, "the workflows have steps", false, true) {
+	if mayHaveSteps && f.Model != BusyUsers && check.Draw(run, "the workflows have steps", false, true) {
 		think := check.Draw(run, "steps pause for", s, 0, 300*ms)
 		f.Steps = []load.Step{
 			{Name: "enter", Once: f.Model.IsClosed() && check.Draw(run, "users enter once", false, true)},
@@ -198,7 +199,7 @@ func (f *JobFile) plan(d time.Duration) load.Plan {
 	case Spike:
 		low := load.Stage{From: users / 2, To: users / 2, For: d / 4}
 		plan = load.WithUsers(low, load.Stage{From: 2 * users, To: 2 * users, For: d / 2}, low)
-	case Users, Iterations:
+	case Users, BusyUsers, Iterations:
 		plan = load.WithUsers(load.Stage{From: users, To: users, For: d})
 	}
 	if f.Model == Iterations {
