@@ -131,6 +131,9 @@ func (l *targetLog) figure(t generate.Threshold, requests []*Request) bounds {
 		return bounds{n, n}
 	case threshold.PerSecond:
 		span := l.span(t)
+		if operator, _ := t.Bound(); operator[0] == '<' { // A late worker may help to keep a maximum.
+			span.high = max(span.high, (l.last - l.first + 2*l.file.Window + time.Second).Seconds())
+		}
 		return bounds{n / span.high, n / max(span.low, 1e-9)}
 	case threshold.SentRate:
 		sent := l.sentShare(t, false)

@@ -1,0 +1,20 @@
+package series
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
+
+func TestTheWarmUpHasItsShareOfTheTimeOfUsers(t *testing.T) {
+	const s = time.Second
+	plan := load.WithUsers(load.Stage{To: 10, For: 10 * s}, load.Stage{From: 10, To: 10, For: 15 * s})
+	r := &Recorder{config: Config{Plans: map[string]load.Plan{"first": plan, "later": plan}, Later: []string{"later"}}}
+	require.InDelta(t, 12.5/200, r.WarmUpShare("first", 5*s), 1e-9)
+	require.InDelta(t, 100.0/200, r.WarmUpShare("first", 15*s), 1e-9)
+	require.Zero(t, r.WarmUpShare("later", 15*s))
+	require.Zero(t, r.WarmUpShare("unknown", 15*s))
+}
