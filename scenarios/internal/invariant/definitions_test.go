@@ -124,13 +124,14 @@ var violations = map[string]func(*plot){
 	LoadStops:   exits(&Expected{Stops: []Stop{{Job: "j1", At: time.Second}}}),
 }
 
-// exits has the target fail a request after a minute, which is its only one, and the command pass.
+// exits has the target get a request after a minute, and the command pass a threshold on a step without requests.
 func exits(expected *Expected) func(*plot) {
 	return func(p *plot) {
 		p.wait()
 		p.NewTap("w-a1").Sent(&Request{Stream: aStream, Outcome: stats.Failed})
-		p.exits = append(p.exits, exit{Expected: expected, file: &generate.JobFile{}, job: "j1",
-			document: &results.Document{}})
+		file := &generate.JobFile{Thresholds: []generate.Threshold{{Figure: generate.Errors, Limit: 1, Step: "pay"}}}
+		passed := &results.Document{Requests: 1, Thresholds: []results.Threshold{{}}}
+		p.exits = append(p.exits, exit{Expected: expected, file: file, job: "j1", document: passed})
 	}
 }
 

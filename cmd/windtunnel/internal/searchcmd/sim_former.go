@@ -31,7 +31,7 @@ var formerScenarios = map[string][]string{
 	"generated-long-outages": {
 		"manager-never-returns", "never-replaced", "gate-never-returns", "manager-dies-at-dispatch",
 	},
-	"generated-calm":         {
+	"generated-calm": {
 		"dependent-skipped", "cancel-dependents", "datacenter-fails", "absent-datacenter", "joins-in-the-middle",
 		"two-places", "submits-and-leaves",
 	},
