@@ -210,20 +210,21 @@ func (p planner) drawJob() {
 	switch kind {
 	case coldStart:
 		if check.Draw(p.run, "an error aborts the job", false, true) {
-			f.Thresholds = []generate.Threshold{{Figure: generate.Errors, Limit: 1, Aborts: true}}
+			f.Thresholds = []generate.Threshold{{Figure: generate.Named("errors"), Limit: 1, Aborts: true}}
 			f.WarmUp, f.Window = 2*second, second/4
 		}
 		stall, p.target.StallsOnly = load.Stall{For: max(f.WarmUp-600*ms, 0), Drops: true}, ""
 	case deadStep:
-		t := check.Draw(p.run, "the threshold of the last step", generate.Threshold{Figure: generate.P95, Limit: 500},
-			generate.Threshold{Figure: generate.Errors, Limit: 1},
-			generate.Threshold{Figure: generate.Requests, Limit: 5})
+		t := check.Draw(p.run, "the threshold of the last step",
+			generate.Threshold{Figure: generate.Named("p95"), Limit: 500},
+			generate.Threshold{Figure: generate.Named("errors"), Limit: 1},
+			generate.Threshold{Figure: generate.Named("requests"), Limit: 5})
 		t.Step, f.Steps = "pay", []load.Step{{Name: "enter"}, {Name: "pay"}}
 		f.Thresholds, p.has[largeData] = []generate.Threshold{t}, false
 		stall = load.Stall{From: check.Draw(p.run, "logins fail after", 1500*ms, 7*second), For: time.Hour, Drops: true}
 		p.target.StallsOnly = ""
 	case strictDelay:
-		f.MaxDelay, f.Thresholds = 480*ms, []generate.Threshold{{Figure: generate.Slowest, Limit: 500}}
+		f.MaxDelay, f.Thresholds = 480*ms, []generate.Threshold{{Figure: generate.Named("max"), Limit: 500}}
 		stall = load.Stall{}
 	case troubled:
 		p.drawTrouble()

@@ -251,9 +251,9 @@ func (p planner) drawActions() {
 		p.target.Stalls, p.target.StallsOnly = []load.Stall{{From: stop.at, For: time.Hour}}, ""
 		p.file.WarmUp = min(p.file.WarmUp, 4*time.Second)
 		p.file.Thresholds = []generate.Threshold{check.Draw(p.run, "the aborting threshold",
-			generate.Threshold{Figure: generate.Errors, Limit: 5, Aborts: true},
-			generate.Threshold{Figure: generate.ErrorRate, Limit: 10, Aborts: true},
-			generate.Threshold{Figure: generate.P95, Limit: 500, Aborts: true})}
+			generate.Threshold{Figure: generate.Named("errors"), Limit: 5, Aborts: true},
+			generate.Threshold{Figure: generate.Named("error_rate"), Limit: 10, Aborts: true},
+			generate.Threshold{Figure: generate.Named("p95"), Limit: 500, Aborts: true})}
 	}
 	p.actions = append(p.actions, stop)
 }

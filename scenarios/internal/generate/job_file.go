@@ -134,7 +134,7 @@ func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {
 		Failed: f.Limit("failed"), SendLagP99: f.MaxDelay, WarmUp: f.WarmUp,
 		Stated: map[string]bool{"send_lag_p99": true, "require": true},
 	}
-	for name := range f.Limits { //simvet:allow a set does not depend on the order
+	for name := range f.Limits {
 		set.Stated[name] = true
 	}
 	if f.AllowsHoles {

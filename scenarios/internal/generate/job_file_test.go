@@ -40,7 +40,7 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 			file.HasTwin, file.HasSequel, file.HasLogin = seed%2 == 0, seed%3 == 0, seed%5 == 0
 			file.Widen(r, nil, true)
 		})
-		file.Thresholds[0].Aborts = file.Thresholds[0].Figure == Errors && file.Thresholds[0].Operator == ""
+		file.Thresholds[0].Aborts = file.Thresholds[0].Figure == errorCount && file.Thresholds[0].Operator == ""
 		text := w.file(file)
 		read, err := jobfile.Parse("job.yaml", []byte(text))
 		require.NoError(t, err, text)

@@ -36,26 +36,31 @@ type Figure struct {
 	operator string
 }
 
-// The figures that presets name.
 var (
-	Errors    = Figure{"errors", threshold.Errors, 0, "", "<"}
-	ErrorRate = Figure{"error_rate", threshold.ErrorRate, 0, "%", "<"}
-	Requests  = Figure{"requests", threshold.Requests, 0, "", ">"}
-	Slowest   = Figure{"max", threshold.Quantile, 1, "ms", "<"}
-	P95       = Figure{"p95", threshold.Quantile, 0.95, "ms", "<"}
-	mean      = Figure{"avg", threshold.Mean, 0, "ms", "<"}
-	perSecond = Figure{"rate", threshold.PerSecond, 0, "/s", ">"}
+	errorCount = Figure{"errors", threshold.Errors, 0, "", "<"}
+	errorRate  = Figure{"error_rate", threshold.ErrorRate, 0, "%", "<"}
+	requests   = Figure{"requests", threshold.Requests, 0, "", ">"}
+	slowest    = Figure{"max", threshold.Quantile, 1, "ms", "<"}
+	p95        = Figure{"p95", threshold.Quantile, 0.95, "ms", "<"}
+	mean       = Figure{"avg", threshold.Mean, 0, "ms", "<"}
+	perSecond  = Figure{"rate", threshold.PerSecond, 0, "/s", ">"}
 )
+
+// Named returns one of the figures that presets name.
+func Named(name string) Figure {
+	all := []Figure{errorCount, errorRate, requests, slowest, p95}
+	return all[slices.IndexFunc(all, func(f Figure) bool { return f.Name == name })]
+}
 
 func (f *JobFile) drawUsualThresholds(run *check.Run) {
 	most := float64(0.8 * float64(f.Rate) * (f.Duration - f.WarmUp).Seconds())
 	for n := range check.Draw(run, "thresholds", 1, 2, 3) {
 		label := fmt.Sprintf("threshold %d", n+1)
-		t := check.Draw(run, label, Threshold{Figure: Errors, Limit: 1}, Threshold{Figure: Errors, Limit: 20},
-			Threshold{Figure: ErrorRate, Limit: 1}, Threshold{Figure: Requests, Limit: float64(int(most))},
-			Threshold{Figure: Slowest, Limit: 500}, Threshold{Figure: mean, Limit: 25},
-			Threshold{Figure: P95, Limit: 500})
-		if t.Figure != Requests && check.Draw(run, label+" is of one datacenter", false, false, true) {
+		t := check.Draw(run, label, Threshold{Figure: errorCount, Limit: 1}, Threshold{Figure: errorCount, Limit: 20},
+			Threshold{Figure: errorRate, Limit: 1}, Threshold{Figure: requests, Limit: float64(int(most))},
+			Threshold{Figure: slowest, Limit: 500}, Threshold{Figure: mean, Limit: 25},
+			Threshold{Figure: p95, Limit: 500})
+		if t.Figure != requests && check.Draw(run, label+" is of one datacenter", false, false, true) {
 			t.Datacenter = f.Datacenters[0]
 		}
 		f.Thresholds = append(f.Thresholds, t)
@@ -65,11 +70,11 @@ func (f *JobFile) drawUsualThresholds(run *check.Run) {
 // drawAnyThresholds draws any figures of any parts. Each threshold is checked by itself, so many find more than a few.
 func (f *JobFile) drawAnyThresholds(run *check.Run) {
 	figures := []Threshold{
-		{Figure: ErrorRate, Limit: 1}, {Figure: Errors, Limit: 20}, {Figure: Requests, Limit: 5},
+		{Figure: errorRate, Limit: 1}, {Figure: errorCount, Limit: 20}, {Figure: requests, Limit: 5},
 		{Figure: Figure{"success_rate", threshold.SuccessRate, 0, "%", ">"}, Limit: 90},
 		{Figure: Figure{"rate", threshold.SentRate, 0, "%", ">"}, Limit: 95},
 		{Figure: perSecond, Limit: 1}, {Figure: perSecond, Limit: float64(f.Rate*9) / 10},
-		{Figure: Slowest, Limit: 1500}, {Figure: P95, Limit: 500}, {Figure: mean, Limit: 400},
+		{Figure: slowest, Limit: 1500}, {Figure: p95, Limit: 500}, {Figure: mean, Limit: 400},
 		{Figure: Figure{"med", threshold.Quantile, 0.5, "ms", "<"}, Limit: 400},
 		{Figure: Figure{"min", threshold.Quantile, 0, "ms", "<"}, Limit: 100},
 	}

@@ -129,7 +129,7 @@ func exits(expected *Expected) func(*plot) {
 	return func(p *plot) {
 		p.wait()
 		p.NewTap("w-a1").Sent(&Request{Stream: aStream, Outcome: stats.Failed})
-		file := &generate.JobFile{Thresholds: []generate.Threshold{{Figure: generate.Errors, Limit: 1, Step: "pay"}}}
+		file := &generate.JobFile{Thresholds: []generate.Threshold{{Figure: generate.Named("p95"), Step: "pay"}}}
 		passed := &results.Document{Requests: 1, Thresholds: []results.Threshold{{}}}
 		p.exits = append(p.exits, exit{Expected: expected, file: file, job: "j1", document: passed})
 	}
