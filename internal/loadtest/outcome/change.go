@@ -67,21 +67,11 @@ func (e *Ending) changedPlan() []results.Plan {
 		if more := len(changes) - maxStages; more > 0 {
 			p.Load += fmt.Sprintf("; and %d more changes", more)
 		}
-		if all, known := e.plannedOf(p.Workflow); known && len(changes) > 0 && !p.Closed {
+		if all, known := plannedOf(e.Result, p.Workflow); known && len(changes) > 0 && !p.Closed {
 			p.Planned = all
 		}
 	}
 	return plans
-}
-
-// plannedOf returns how many arrivals of a workflow its result accounts for. known is false until the job has ended.
-func (e *Ending) plannedOf(workflow string) (n uint64, known bool) {
-	for i := range e.Result.Books.Lines {
-		if line := &e.Result.Books.Lines[i]; line.Workflow == workflow {
-			n, known = n+line.Planned, true
-		}
-	}
-	return n, known
 }
 
 // changes shows how the load was changed while it ran.

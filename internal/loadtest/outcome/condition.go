@@ -18,7 +18,7 @@ import (
 // Violated returns the first aborting condition that is crossed, or nil. It is called while the job runs. totals are
 // the newest that the gate has reported, or nil; unlike the course, they need neither windows nor a ledger.
 func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals) *results.Threshold {
-	return firstViolated(t, figuresSoFar(t, course, totals))
+	return ViolatedByInterim(t, course, totals, false)
 }
 
 // interimSpread is how far apart the interim totals of two workers may end.
@@ -29,31 +29,23 @@ const interimSpread = 2 * time.Second
 func ViolatedByInterim(
 	t threshold.Set, course *series.Recorder, totals *measured.Totals, whole bool,
 ) *results.Threshold {
-	all, counted := figuresSoFar(t, course, totals), series.MeasuredBy(totals)
-	for i := range t.Conditions {
+	for i, f := range figuresSoFar(t, course, totals) {
 		c := &t.Conditions[i]
-		if !whole || c.Figure != threshold.PerSecond {
-			continue
+		if whole && c.Figure == threshold.PerSecond {
+			spread := max(interimSpread, totals.Window)
+			if strings.HasPrefix(c.Operator, ">") {
+				spread = -spread
+			}
+			counted := series.MeasuredBy(totals)
+			newer := figuresOf(c, course, counted, func(of threshold.Part) figures {
+				return recent(of, counted, totals.Span(of.Workflow)+spread)
+			})
+			if newer.Span > max(spread, 0) {
+				newer.Started, f = newer.Counts.Started, &newer
+			}
 		}
-		spread := max(interimSpread, totals.Window)
-		if strings.HasPrefix(c.Operator, ">") {
-			spread = -spread
-		}
-		f := figuresOf(c, course, counted, func(of threshold.Part) figures {
-			return recent(of, counted, totals.Span(of.Workflow)+spread)
-		})
-		f.Started = f.Counts.Started
-		if f.Span > max(spread, 0) {
-			all[i] = &f
-		}
-	}
-	return firstViolated(t, all)
-}
-
-func firstViolated(t threshold.Set, all []*figures) *results.Threshold {
-	for i, f := range all {
-		if c := &t.Conditions[i]; c.Abort && f.Span >= c.After {
-			if judged := f.judgeSoFar(c, &t); judged.Crossed && !judged.Undecided {
+		if c.Abort && f.Span >= c.After {
+			if judged := f.judgeSoFar(c, &t); isCertain(&judged) {
 				return &judged
 			}
 		}
@@ -67,6 +59,13 @@ func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (a
 		all = append(all, f.judgeSoFar(&t.Conditions[i], &t))
 	}
 	return all
+}
+
+// JudgeStep judges a step of a search for the highest rate by the range of a figure. A request that was sent more than
+// tolerance late shows a stall of the load generator.
+func JudgeStep(c *threshold.Condition, measured *series.Measured, tolerance time.Duration) results.Threshold {
+	f := recent(c.Of, measured, 0)
+	return f.judgeSoFar(c, &threshold.Set{SendLagP99: tolerance})
 }
 
 // figuresSoFar returns the figures of each condition of a job that runs.
@@ -101,11 +100,11 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 // condition is undecided until a request is counted. The time that requests in flight have waited so far can break a
 // response time limit, but never helps to meet it.
 func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) results.Threshold {
-	if c.LimitsTime() && f.waiting.Count() > 0 {
-		with := part{figures: *f, condition: c, limits: limits}
+	p := part{figures: *f, condition: c, limits: limits}
+	if with := p; c.LimitsTime() && f.waiting.Count() > 0 {
 		with.Times = new(f.waiting.Clone())
 		with.Times.Merge(f.Times)
-		if judged := with.judge(causeStall); judged.Crossed && !judged.Undecided {
+		if judged := with.judge(causeStall); isCertain(&judged) {
 			judged.Seen, judged.InFlight, judged.Range.High = "at least "+judged.Seen, true, nil
 			return judged
 		}
@@ -115,7 +114,7 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 			Name: c.Name, Limit: c.Bound, Crossed: true, Undecided: true, Seen: "nothing was measured yet",
 		}
 	}
-	judged := (&part{figures: *f, condition: c, limits: limits}).judge(causeStall)
+	judged := p.judge(causeStall)
 	judged.Undecided = judged.Undecided || f.pooled
 	return judged
 }
@@ -208,18 +207,15 @@ func margin(figure threshold.Figure, seen, limit float64) string {
 	case difference == 0:
 		return "at the limit"
 	case figure == threshold.ErrorRate, figure == threshold.SuccessRate, figure == threshold.SentRate:
-		points := fmt.Sprintf("%.3g points ", 100*difference)
-		if points == "1 points " {
-			points = "1 point "
+		if points := fmt.Sprintf("%.3g", 100*difference); points != "1" {
+			return points + " points " + side
 		}
-		return points + side
+		return "1 point " + side
 	case limit == 0:
 		return ""
-	}
-	if seen >= 3*limit {
+	case seen >= 3*limit:
 		return fmt.Sprintf("%.3g times the limit", seen/limit)
-	}
-	if difference < limit/100 {
+	case difference < limit/100:
 		return "less than 1% " + side
 	}
 	return fmt.Sprintf("%.0f%% %s", 100*difference/limit, side)

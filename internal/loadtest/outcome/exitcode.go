@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -59,7 +60,7 @@ func (e *Ending) verdict() (code int, reason string) {
 	case isCancelled && e.Aborted == nil && !e.Unguarded && !isUnattended, e.Interrupted && !r.State.Terminal():
 		return exitcode.Cancelled, "the run was cancelled"
 	}
-	if why := cmp.Or(e.allFailed(), e.first(blamesTarget), e.starved()); why != "" {
+	if why := e.targetFailure(); why != "" {
 		return exitcode.Failed, why
 	}
 	if isCancelled && e.Aborted != nil {
@@ -79,7 +80,7 @@ func (e *Ending) verdict() (code int, reason string) {
 	if why := e.first(byGenerator); why != "" {
 		return exitcode.Unreliable, why
 	}
-	if why := cmp.Or(e.noSuccess(), e.first(isFailed)); why != "" {
+	if why := cmp.Or(e.noSuccess(), e.first(isCertain)); why != "" {
 		return exitcode.Failed, why
 	}
 	if why := e.first(isUndecided); why != "" {
@@ -88,7 +89,24 @@ func (e *Ending) verdict() (code int, reason string) {
 	if rate, text := e.uncheckedErrors(); rate > 0 {
 		return exitcode.OK, text + ", but no threshold limits the job's errors"
 	}
-	return exitcode.OK, cmp.Or(e.first(func(t *results.Threshold) bool { return t.Accepted }), e.held())
+	reason = "no measured request failed"
+	if slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
+		reason = "all thresholds hold"
+	}
+	return exitcode.OK, cmp.Or(e.first(func(t *results.Threshold) bool { return t.Accepted }), reason)
+}
+
+// targetFailure returns the evidence against the target, or "". That no request has succeeded is evidence only if
+// requests have failed, and no lost worker has reported a success.
+func (e *Ending) targetFailure() string {
+	r, why := e.Result, e.first(blamesTarget)
+	if sumOf(r).Applied.Errors() > 0 && r.Books.Sum.Refused.OK == 0 {
+		why = cmp.Or(e.noSuccess(), why)
+	}
+	if names := starvedWorkflows(r); why == "" && len(names) > 0 {
+		return "workflow " + names[0] + " did not start: the responses to an earlier workflow lacked a value for it"
+	}
+	return why
 }
 
 // missingLoad returns why the result lacks too much for a verdict, or "".
@@ -137,34 +155,28 @@ func explain(t *results.Threshold) string {
 
 // The kinds of crossed thresholds.
 func isUndecided(t *results.Threshold) bool { return t.Undecided }
-func isFailed(t *results.Threshold) bool    { return !t.Undecided && !t.Accepted }
+func isCertain(t *results.Threshold) bool   { return t.Crossed && !t.Undecided && !t.Accepted }
 func byGenerator(t *results.Threshold) bool { return t.Name == sendLag || t.Name == noResources }
 func isWorkerLost(t results.Threshold) bool { return t.Name == workerLost }
 
 // blamesTarget reports whether a crossed threshold is evidence against the target, whatever else has happened.
 func blamesTarget(t *results.Threshold) bool {
-	return isFailed(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
+	return isCertain(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
 }
 
-// held describes a pass.
-func (e *Ending) held() string {
-	if slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
-		return "all thresholds hold"
+// judged returns the counts and the generator delay of the requests after the warm-up, or of all if those are not
+// known.
+func (e *Ending) judged(warmUp time.Duration) (stats.Counts, *stats.Sketch) {
+	if m := e.Result.Measured; m != nil && m.WarmUp == warmUp && !m.Inexact {
+		sum := series.MeasuredBy(m).Of("", "")
+		return sum.Counts, &sum.Measures.SendLag
 	}
-	return "no measured request failed"
-}
-
-// judged returns the counts of the requests after the warm-up, or of all if those are not known.
-func (e *Ending) judged() stats.Counts {
-	if m := e.Result.Measured; m != nil && m.WarmUp == e.WarmUp && !m.Inexact {
-		return series.MeasuredBy(m).Of("", "").Counts
-	}
-	return sumOf(e.Result).Applied
+	return sumOf(e.Result).Applied, &e.Result.Measures.SendLag
 }
 
 // uncheckedErrors returns the error rate, also as text, if no threshold limits it.
 func (e *Ending) uncheckedErrors() (rate float64, text string) {
-	n := e.judged()
+	n, _ := e.judged(e.WarmUp)
 	if e.limitsErrors || n.Errors() == 0 {
 		return 0, ""
 	}
@@ -177,24 +189,8 @@ func (e *Ending) noSuccess() string {
 	if e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0 {
 		return "no request succeeded"
 	}
-	if n := e.judged(); n.OK == 0 && n.Errors() > 0 {
+	if n, _ := e.judged(e.WarmUp); n.OK == 0 && n.Errors() > 0 {
 		return "no request succeeded after the warm-up"
-	}
-	return ""
-}
-
-// allFailed is like noSuccess, but only if requests have failed, and no lost worker has reported a success.
-func (e *Ending) allFailed() string {
-	if sumOf(e.Result).Applied.Errors() == 0 || e.Result.Books.Sum.Refused.OK > 0 {
-		return ""
-	}
-	return e.noSuccess()
-}
-
-// starved says so if the target has kept a workflow from starting. Otherwise it returns "".
-func (e *Ending) starved() string {
-	if names := starvedWorkflows(e.Result); len(names) > 0 {
-		return "workflow " + names[0] + " did not start: the responses to an earlier workflow lacked a value for it"
 	}
 	return ""
 }

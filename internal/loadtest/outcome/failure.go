@@ -29,14 +29,12 @@ func failuresOf(workflow string, failures stats.Failures) (out []results.Failure
 
 // Exchange returns a request and its answer as results have them.
 func Exchange(e *stats.Exchange) results.Exchange {
-	out := results.Exchange{Request: results.Request{Method: e.Method, URL: e.URL, Content: contentOf(&e.Request)}}
+	out := results.Exchange{Request: results.Request{Method: e.Method, URL: e.URL, Content: results.Content(e.Request)}}
 	if e.Status != 0 {
-		out.Answer = &results.Answer{Status: e.Status, Content: contentOf(&e.Answer)}
+		out.Answer = &results.Answer{Status: e.Status, Content: results.Content(e.Answer)}
 	}
 	return out
 }
-
-func contentOf(c *stats.Content) results.Content { return results.Content(*c) }
 
 // Failures returns failed requests with their answers as text, or that there are none.
 func Failures(d *results.Document, failures []results.Failure) string {
@@ -44,7 +42,7 @@ func Failures(d *results.Document, failures []results.Failure) string {
 	for i := range failures {
 		f := &failures[i]
 		fmt.Fprintf(&b, "\n%s, after %s, at %s\n%s", results.OneLine(f.Title()),
-			Duration(time.Duration(f.TookMS*float64(time.Millisecond))), f.At.Format("15:04:05.000"), f.Text())
+			milliseconds(&f.TookMS), f.At.Format("15:04:05.000"), f.Text())
 		switch {
 		case f.Answer == nil:
 			fmt.Fprintf(&b, "  no response%s\n", because(f.Error))

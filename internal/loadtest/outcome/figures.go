@@ -51,9 +51,7 @@ func figuresOf(
 	for _, t := range c.Tagged {
 		switch {
 		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
-			sum = noFigures(0)
-			sum.pooled = true
-			return sum
+			return figures{Known: noFigures(0).Known, pooled: true}
 		case !t.AllBut:
 			for _, step := range t.Steps {
 				add(t.Workflow, step)
@@ -94,12 +92,9 @@ func recent(of threshold.Part, measured *series.Measured, span time.Duration) fi
 		}
 		return f
 	}
-	return figures{
-		Known: threshold.Known{
-			Counts: sum.Counts, Planned: sum.Counts.Planned(), Times: &sum.Measures.Latency, Span: span, OnTime: 1,
-		},
-		generator: sum.Measures,
-	}
+	f := noFigures(span)
+	f.Counts, f.Planned, f.Times, f.generator = sum.Counts, sum.Counts.Planned(), &sum.Measures.Latency, sum.Measures
+	return f
 }
 
 // evidence is what is known of a job that has ended.
@@ -142,13 +137,15 @@ func (e *evidence) figures(of threshold.Part) figures {
 	if !e.exact {
 		known := e.measured.Of(of.Datacenter, of.Workflow)
 		f.unplaced = beyond(counts, known.Counts)
-		f.untimed = counts.Measured() - min(counts.Measured(), known.Measures.Latency.Count())
+		f.untimed = less(counts.Measured(), known.Measures.Latency.Count())
 	}
 	if of.Step != "" {
-		if of.Datacenter == "" && e.warmUp == 0 && !e.ofGate {
-			whole := e.ofWholeStep(of)
-			whole.generator = f.generator
-			return whole
+		if of.Datacenter == "" && e.warmUp == 0 && !e.ofGate { // the result has the steps of whole workflows
+			var steps stats.Steps
+			for _, w := range workflowsOf(e.result, of.Workflow) {
+				steps = append(steps, w.Steps...)
+			}
+			return figures{Known: ofStep(of.Step, spanOf(of, e.course, 0), steps).Known, generator: f.generator}
 		}
 		return f
 	}
@@ -157,7 +154,7 @@ func (e *evidence) figures(of threshold.Part) figures {
 	}
 	if e.warmUp > 0 {
 		// Requests lost with a worker have no timestamp, so all count as planned after the warm-up.
-		f.Planned += planned - min(planned, counts.Planned())
+		f.Planned += less(planned, counts.Planned())
 		return f
 	}
 	f.Counts, f.Planned, f.unplaced = counts, planned, stats.Counts{}
@@ -167,29 +164,15 @@ func (e *evidence) figures(of threshold.Part) figures {
 	return f
 }
 
-// ofWholeStep returns the figures of a step from the result, for a job without a warm-up.
-func (e *evidence) ofWholeStep(of threshold.Part) figures {
-	var steps []stats.Steps
-	for i := range e.result.Workflows {
-		if w := &e.result.Workflows[i]; of.Workflow == "" || of.Workflow == w.Workflow {
-			steps = append(steps, w.Steps)
-		}
-	}
-	return ofStep(of.Step, spanOf(of, e.course, 0), steps...)
-}
-
 // wholeLatency returns the response times of a workflow with the warm-up; "" stands for all.
 func (e *evidence) wholeLatency(workflow string) *stats.Sketch {
-	var requests stats.Requests
 	if workflow == "" {
-		requests = e.result.InRequests()
+		return new(e.result.InRequests().Measures.Latency)
 	}
-	for i := range e.result.Workflows {
-		if w := &e.result.Workflows[i]; w.Workflow == workflow {
-			requests = w.InRequests()
-		}
+	if all := workflowsOf(e.result, workflow); len(all) > 0 {
+		return new(all[0].InRequests().Measures.Latency)
 	}
-	return &requests.Measures.Latency
+	return &stats.Sketch{}
 }
 
 // beyond returns the requests in all that are not in known, by their outcomes.
@@ -239,9 +222,8 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 		return sum.Applied, sum.Planned
 	}
 	iterate := map[string]bool{}
-	for i := range r.Workflows {
-		w := &r.Workflows[i]
-		if of.Workflow != "" && w.Workflow != of.Workflow || hasShards(r) && !w.HasIterations() {
+	for _, w := range workflowsOf(r, of.Workflow) {
+		if hasShards(r) && !w.HasIterations() {
 			continue
 		}
 		requests := w.InRequests().Counts
@@ -255,9 +237,9 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 	for i := range r.Books.Lines {
 		l := &r.Books.Lines[i]
 		switch {
-		case of.Workflow != "" && l.Workflow != of.Workflow, of.Datacenter != "" && l.Datacenter != of.Datacenter:
+		case !of.Includes(l.Datacenter, l.Workflow):
 		case iterate[l.Workflow]: // each iteration that is missing is at least one request
-			planned += l.Planned - min(l.Planned, l.Applied.Planned())
+			planned += less(l.Planned, l.Applied.Planned())
 		default:
 			counts, _ = counts.Add(l.Applied)
 			planned += l.Planned
@@ -281,14 +263,12 @@ func ofIterations(of threshold.Part, measured *series.Measured, span time.Durati
 }
 
 // ofStep returns the figures of the steps that have a name.
-func ofStep(name string, span time.Duration, all ...stats.Steps) figures {
+func ofStep(name string, span time.Duration, steps stats.Steps) figures {
 	f := noFigures(span)
-	for _, steps := range all {
-		for i := range steps {
-			if steps[i].Name == name {
-				f.Counts, _ = f.Counts.Add(steps[i].Counts)
-				f.Times.Merge(&steps[i].Service)
-			}
+	for i := range steps {
+		if steps[i].Name == name {
+			f.Counts, _ = f.Counts.Add(steps[i].Counts)
+			f.Times.Merge(&steps[i].Service)
 		}
 	}
 	f.Planned = f.Counts.Planned()

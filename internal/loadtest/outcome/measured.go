@@ -6,13 +6,12 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
 // cut is how the result of an Ending was reduced to its measured requests.
 type cut struct {
-	*evidence
+	evidence
 	whole *Ending
 }
 
@@ -27,7 +26,7 @@ func (e *Ending) measuredPart() *Ending {
 		return nil
 	}
 	part := *e
-	part.Result, part.cut = recount(e.Result, known.measured.Totals()), &cut{known, e}
+	part.Result, part.cut = recount(e.Result, known.measured.Totals()), cut{*known, e}
 	return &part
 }
 
@@ -84,18 +83,10 @@ func less(a, b uint64) uint64 { return a - min(a, b) }
 
 // span returns for how long the requests of the result were due.
 func (e *Ending) span() time.Duration {
-	if e.cut != nil {
-		return e.Course.Span("", e.cut.from)
+	if e.Course == nil {
+		return 0
 	}
-	return e.Course.Span("", 0)
-}
-
-// iterationSpan returns for how long the iterations of the result were due.
-func (e *Ending) iterationSpan() time.Duration {
-	if e.cut != nil {
-		return e.Course.IterationSpan(e.WarmUp)
-	}
-	return e.Course.IterationSpan(0)
+	return e.Course.Span("", e.cut.from)
 }
 
 // settled returns from when on the series has no response to a request of the warm-up.
@@ -104,15 +95,4 @@ func (c *cut) settled() time.Duration {
 		return max(c.from, time.Duration(m.Settled-m.Begin)*m.Window)
 	}
 	return c.from
-}
-
-// measuredDocument returns the measured totals for results.json, or nil if they are not known.
-func (e *Ending) measuredDocument() *results.Measured {
-	part := e.measuredPart()
-	if part == nil {
-		return nil
-	}
-	m := results.MeasuredOf(part.totals())
-	m.ByEnd, m.SettledMS = e.WarmUp > 0 && !part.cut.byPlan, ms(part.cut.settled())
-	return m
 }

@@ -16,12 +16,15 @@ func (e *Ending) problems(b *strings.Builder) {
 		add("the deadline was extended by %v", e.Result.Extended)
 	}
 	for _, l := range e.Result.Lost {
-		worker := l.Worker
+		worker, next := l.Worker, l.Next+" took over"
+		if l.Next == "" {
+			next = "no other worker took over: what was left of its load was not sent"
+		}
 		if l.Stream.Datacenter != LocalDatacenter {
 			worker += " in " + l.Stream.Datacenter
 		}
 		add("worker %s was lost at %s%s; %s; %s", worker,
-			clock(l.At).Format("15:04:05"), because(l.Why), e.uncounted(l), successor(l.Next))
+			clock(l.At).Format("15:04:05"), because(l.Why), e.uncounted(l), next)
 	}
 	for _, o := range e.Result.Clocks {
 		add("%v; the measurements are corrected for that", o)
@@ -60,26 +63,18 @@ func because(why string) string {
 	return ": " + results.OneLine(why)
 }
 
-func successor(next string) string {
-	if next == "" {
-		return "no other worker took over: what was left of its load was not sent"
-	}
-	return next + " took over"
-}
-
 // uncounted describes what a lost worker sent without being counted. The gate knows that in arrivals.
 func (e *Ending) uncounted(l protocol.LostStream) string {
 	unit := "requests"
 	if _, has := iterationsOf(e.Result, l.Stream.Workflow); has {
 		unit = "iterations"
 	}
-	if l.Answered && l.Refused.Sent() == 0 {
+	switch {
+	case l.Answered && l.Refused.Sent() == 0:
 		return "all that it sent is counted"
-	}
-	if l.Answered {
+	case l.Answered:
 		return fmt.Sprintf("it sent %d more %s than are counted", l.Refused.Sent(), unit)
-	}
-	if l.Uncounted {
+	case l.Uncounted:
 		return "it may have sent more requests than are counted, without a limit: users have no rate"
 	}
 	return fmt.Sprintf("it may have sent up to %d more %s than are counted", l.AtMost, unit)

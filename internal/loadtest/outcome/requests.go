@@ -1,6 +1,8 @@
 package outcome
 
 import (
+	"cmp"
+
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -16,6 +18,31 @@ func sumOf(r *protocol.JobResult) stats.Line {
 	return sum
 }
 
+// workflowsOf returns the result of a workflow, if it has one; "" stands for all workflows.
+func workflowsOf(r *protocol.JobResult, workflow string) (all []*protocol.WorkflowResult) {
+	for i := range r.Workflows {
+		if workflow == "" || r.Workflows[i].Workflow == workflow {
+			all = append(all, &r.Workflows[i])
+		}
+	}
+	return all
+}
+
+// resultOf returns the result of the workflow with a name, or nil.
+func (e *Ending) resultOf(name string) *protocol.WorkflowResult {
+	return cmp.Or(workflowsOf(e.Result, name)...)
+}
+
+// plannedOf returns how many arrivals of a workflow a result accounts for. known is false until the job has ended.
+func plannedOf(r *protocol.JobResult, workflow string) (n uint64, known bool) {
+	for i := range r.Books.Lines {
+		if line := &r.Books.Lines[i]; line.Workflow == workflow {
+			n, known = n+line.Planned, true
+		}
+	}
+	return n, known
+}
+
 // iterations is what is known of the arrivals that are iterations.
 type iterations struct {
 	counts  stats.Counts
@@ -26,9 +53,8 @@ type iterations struct {
 
 // iterationsOf returns the iterations of a workflow, or of all; ok is false if there are none.
 func iterationsOf(r *protocol.JobResult, workflow string) (sum iterations, ok bool) {
-	for i := range r.Workflows {
-		w := &r.Workflows[i]
-		if workflow != "" && w.Workflow != workflow || !w.HasIterations() {
+	for _, w := range workflowsOf(r, workflow) {
+		if !w.HasIterations() {
 			continue
 		}
 		ok = true
@@ -37,18 +63,8 @@ func iterationsOf(r *protocol.JobResult, workflow string) (sum iterations, ok bo
 		if w.Requests != nil {
 			sum.active.Merge(&w.Requests.Active)
 		}
-		planned := uint64(0)
-		for j := range r.Books.Lines {
-			if l := &r.Books.Lines[j]; l.Workflow == w.Workflow {
-				planned += l.Planned
-			}
-		}
+		planned, _ := plannedOf(r, w.Workflow)
 		sum.planned += max(planned, w.Totals.Planned())
 	}
 	return sum, ok
-}
-
-// hasPauses reports whether the iterations were active for less than 90 % of their duration.
-func (i *iterations) hasPauses() bool {
-	return i.active.Count() > 0 && i.active.Mean() < i.takes.Mean()*9/10
 }

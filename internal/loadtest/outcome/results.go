@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"math"
@@ -24,7 +25,10 @@ func (e *Ending) JSON() ([]byte, error) { return results.Encode(e.Document()) }
 func (e *Ending) Document() *results.Document {
 	d := e.totals()
 	d.ExitCode, d.Reason = e.verdict()
-	d.Measured = e.measuredDocument()
+	if part := e.measuredPart(); part != nil {
+		d.Measured = results.MeasuredOf(part.totals())
+		d.Measured.ByEnd, d.Measured.SettledMS = e.WarmUp > 0 && !part.cut.byPlan, ms(part.cut.settled())
+	}
 	if d.ExitCode == exitcode.OK {
 		d.UncheckedErrors, _ = e.uncheckedErrors()
 	}
@@ -49,14 +53,13 @@ func (e *Ending) totals() *results.Document {
 		Coverage:   r.Books.Share.Fraction(),
 		Unwindowed: e.unwindowed(), Late: r.LateEntries,
 		Lost: []results.Lost{}, Workflows: []results.Workflow{},
-		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest, Clocks: clocksOf(r),
+		Thresholds: append([]results.Threshold{}, e.Thresholds...), HighestRate: e.Highest,
 	}
 	if r.HasIterations() {
 		d.Planned = sum.Planned
 	}
 	if !e.Started.IsZero() {
-		started := e.Started.UTC().Truncate(time.Millisecond)
-		d.Started = &started
+		d.Started = new(e.Started.UTC().Truncate(time.Millisecond))
 	}
 	if e.Course != nil {
 		d.Series = e.Course.Series()
@@ -70,6 +73,9 @@ func (e *Ending) totals() *results.Document {
 		d.Reconciliation = append(d.Reconciliation, lineOf(&r.Books.Lines[i]))
 	}
 	d.Reconciliation = append(d.Reconciliation, lineOf(&r.Books.Sum))
+	for _, o := range r.Clocks {
+		d.Clocks = append(d.Clocks, results.Clock{Worker: o.Worker, Datacenter: o.Datacenter, AheadMS: ms(o.Ahead)})
+	}
 	for _, l := range r.Lost {
 		d.Lost = append(d.Lost, results.Lost{
 			Worker: l.Worker, At: clock(l.At).Format(time.RFC3339Nano), Why: l.Why, Next: l.Next,
@@ -85,31 +91,23 @@ func (e *Ending) totals() *results.Document {
 
 func (e *Ending) addWorkflows(d *results.Document) {
 	var soFar []series.Total
-	if e.Course != nil && !e.Result.State.Terminal() && e.cut == nil {
+	if e.Course != nil && !e.Result.State.Terminal() && e.cut.whole == nil {
 		soFar = e.Course.Totals()
 	}
 	for _, end := range e.ends() {
-		w := workflowOf(end, e.resultOf(end.name))
+		result := cmp.Or(e.resultOf(end.Name), &protocol.WorkflowResult{})
+		w := workflowOf(end, result)
 		if len(w.Steps) == 0 {
-			w.Steps = stepsSoFar(end.name, soFar)
+			w.Steps = stepsSoFar(end.Name, soFar)
 		}
-		w.Iterations, w.Tags = e.iterations(end.name), results.TagsOf(e.Plan, end.name, "")
+		w.Iterations, w.Tags = e.iterations(end.Name), results.TagsOf(e.Plan, end.Name, "")
 		for i := range w.Steps {
-			w.Steps[i].Tags = results.TagsOf(e.Plan, end.name, w.Steps[i].Name)
+			w.Steps[i].Tags = results.TagsOf(e.Plan, end.Name, w.Steps[i].Name)
 		}
-		w.Latency.Intervals = e.intervals(end.name)
+		w.Latency.Intervals = e.intervals(end.Name)
 		d.Workflows = append(d.Workflows, w)
-		if result := e.resultOf(end.name); result != nil {
-			d.Failures = append(d.Failures, failuresOf(end.name, result.Failures)...)
-		}
+		d.Failures = append(d.Failures, failuresOf(end.Name, result.Failures)...)
 	}
-}
-
-func clocksOf(r *protocol.JobResult) (all []results.Clock) {
-	for _, o := range r.Clocks {
-		all = append(all, results.Clock{Worker: o.Worker, Datacenter: o.Datacenter, AheadMS: ms(o.Ahead)})
-	}
-	return all
 }
 
 // throughput returns the responses per second while load was due, including unwindowed responses.
@@ -117,8 +115,7 @@ func (e *Ending) throughput() float64 {
 	if !e.Result.State.Terminal() {
 		return e.Course.Throughput()
 	}
-	if e.cut != nil {
-		whole := e.cut.whole
+	if whole := e.cut.whole; whole != nil {
 		inTime := uint64(math.Round(whole.throughput() * whole.span().Seconds()))
 		measured := e.Result.InRequests() // It has no phases if all connections were refused, but also no times.
 		responses := min(series.Responses(&measured), measured.Measures.Latency.Count())
@@ -138,8 +135,7 @@ func (e *Ending) unwindowed() uint64 {
 	if e.Course == nil || !r.State.Terminal() {
 		return r.Unwindowed.Measured()
 	}
-	sent := r.InRequests().Counts.Sent()
-	return sent - min(sent, e.Course.Windowed().Counts.Sent())
+	return less(r.InRequests().Counts.Sent(), e.Course.Windowed().Counts.Sent())
 }
 
 // iterations returns the iterations of a workflow, or of all; nil if each arrival is one request.
@@ -160,23 +156,21 @@ func (e *Ending) intervals(workflow string) map[string][]float64 {
 	if e.Course == nil || !e.Result.State.Terminal() {
 		return nil
 	}
-	out := map[string][]float64{}
-	for _, of := range []struct {
-		name     string
-		quantile float64
-	}{{"p50", 0.5}, {"p90", 0.9}, {"p95", 0.95}, {"p99", 0.99}, {"p99.9", 0.999}} {
-		if low, high, ok := e.interval(workflow, of.quantile); ok {
-			out[of.name] = []float64{ms(low), ms(high)}
+	out, interval := map[string][]float64{}, e.Course.Interval
+	if e.cut.whole != nil {
+		interval = func(workflow string, q float64) (low, high time.Duration, ok bool) {
+			return e.Course.IntervalOf(&e.cut.measured.Of("", workflow).Measures.Latency, workflow, e.cut.settled(), q)
+		}
+	}
+	for _, f := range results.TimeFigures() {
+		if f.Figure == threshold.Mean || f.Quantile == 1 {
+			continue
+		}
+		if low, high, ok := interval(workflow, f.Quantile); ok {
+			out[f.Name] = []float64{ms(low), ms(high)}
 		}
 	}
 	return out
-}
-
-func (e *Ending) interval(workflow string, q float64) (low, high time.Duration, ok bool) {
-	if e.cut == nil {
-		return e.Course.Interval(workflow, q)
-	}
-	return e.Course.IntervalOf(&e.cut.measured.Of("", workflow).Measures.Latency, workflow, e.cut.settled(), q)
 }
 
 func perSecond(n uint64, span time.Duration) float64 {
@@ -242,12 +236,9 @@ func loadText(p load.Plan) string {
 	return text
 }
 
-// workflowOf returns a workflow's part of the result; w is nil if it has none.
-func workflowOf(end workflowEnd, w *protocol.WorkflowResult) results.Workflow {
-	out := results.Workflow{Name: end.name, State: end.state, Message: end.message, Datacenters: []results.Datacenter{}}
-	if w == nil {
-		w = &protocol.WorkflowResult{}
-	}
+// workflowOf returns a workflow's part of the result.
+func workflowOf(end workflowState, w *protocol.WorkflowResult) results.Workflow {
+	out := results.Workflow{Name: end.Name, State: end.State, Message: end.Message, Datacenters: []results.Datacenter{}}
 	requests := w.InRequests()
 	out.Revision, out.Counts = w.Revision, countsOf(requests.Counts, requests.Causes)
 	out.Latency = latencyOf(&requests)
@@ -347,10 +338,7 @@ func quantilesOf(s *stats.Sketch) results.Quantiles {
 	if s.Count() == 0 {
 		return out
 	}
-	of := func(d time.Duration) *float64 {
-		value := ms(d)
-		return &value
-	}
+	of := func(d time.Duration) *float64 { return new(ms(d)) }
 	out.Min, out.Mean, out.Max = of(s.Min()), of(s.Mean()), of(s.Max())
 	out.P50, out.P90, out.P95 = of(s.Quantile(0.5)), of(s.Quantile(0.9)), of(s.Quantile(0.95))
 	out.P99, out.P999 = of(s.Quantile(0.99)), of(s.Quantile(0.999))

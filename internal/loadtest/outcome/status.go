@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -75,7 +74,7 @@ func Problems(s protocol.JobStatus) string {
 	if n := counts.NotSentTotal(); n > 0 {
 		text += fmt.Sprintf(", %d not sent", n)
 	}
-	if causes := causesText(causes.Explain(counts), stats.Failed, stats.Unknown, stats.NotSent); causes != "" {
+	if causes := causesText(causes, counts); causes != "" {
 		text += ": " + causes
 	}
 	return text
@@ -89,57 +88,57 @@ func StatusJSON(s protocol.JobStatus) ([]byte, error) {
 		Requests: counts.Sent(), OK: counts.OK, Failed: counts.Failed, Unknown: counts.Unknown,
 		Interrupted: counts.Interrupted, NotSent: reasons(counts.NotSentByReason()), Causes: causesOf(causes, counts),
 		ElapsedMS: ms(s.Elapsed), DeadlineMS: ms(s.Deadline), WaitedMS: ms(s.Waited), MaxWaitMS: ms(s.MaxWait),
-		Level:     s.Level.String(),
-		Workflows: []workflowDocument{}, Lost: append([]string{}, s.Degraded...), Changes: changesOf(s.Changes),
-	}
-	for _, w := range s.Workflows {
-		d.Workflows = append(d.Workflows, workflowDocument{w.Name, w.State.String(), w.Message})
+		Level: s.Level.String(), Workflows: statesOf(s), Lost: append([]string{}, s.Degraded...),
+		Changes: changesOf(s.Changes),
 	}
 	text, err := json.MarshalIndent(d, "", "  ")
 	return append(text, '\n'), err
 }
 
 type statusDocument struct {
-	Job         string             `json:"job"`
-	State       string             `json:"state"`
-	Message     string             `json:"message,omitempty"`
-	Place       uint32             `json:"place"` // in the queue, 1 is next; 0 if it does not wait
-	Planned     uint64             `json:"planned"`
-	Requests    uint64             `json:"requests"`
-	OK          uint64             `json:"ok"`
-	Failed      uint64             `json:"failed"`
-	Unknown     uint64             `json:"unknown"`
-	Interrupted uint64             `json:"interrupted,omitempty"`
-	NotSent     map[string]uint64  `json:"not_sent"`
-	Causes      []results.Cause    `json:"causes"`
-	ElapsedMS   float64            `json:"elapsed_ms"`
-	DeadlineMS  float64            `json:"deadline_ms"` // how long the load may run
-	WaitedMS    float64            `json:"waited_ms"`   // in the queue: a part of elapsed_ms
-	MaxWaitMS   float64            `json:"max_wait_ms"`
-	Level       string             `json:"level"`
-	Workflows   []workflowDocument `json:"workflows"`
-	Lost        []string           `json:"lost"` // descriptions
-	Changes     []results.Change   `json:"changes,omitempty"`
+	Job         string            `json:"job"`
+	State       string            `json:"state"`
+	Message     string            `json:"message,omitempty"`
+	Place       uint32            `json:"place"` // in the queue, 1 is next; 0 if it does not wait
+	Planned     uint64            `json:"planned"`
+	Requests    uint64            `json:"requests"`
+	OK          uint64            `json:"ok"`
+	Failed      uint64            `json:"failed"`
+	Unknown     uint64            `json:"unknown"`
+	Interrupted uint64            `json:"interrupted,omitempty"`
+	NotSent     map[string]uint64 `json:"not_sent"`
+	Causes      []results.Cause   `json:"causes"`
+	ElapsedMS   float64           `json:"elapsed_ms"`
+	DeadlineMS  float64           `json:"deadline_ms"` // how long the load may run
+	WaitedMS    float64           `json:"waited_ms"`   // in the queue: a part of elapsed_ms
+	MaxWaitMS   float64           `json:"max_wait_ms"`
+	Level       string            `json:"level"`
+	Workflows   []workflowState   `json:"workflows"`
+	Lost        []string          `json:"lost"` // descriptions
+	Changes     []results.Change  `json:"changes,omitempty"`
 }
 
-type workflowDocument struct {
+// workflowState is the state of a workflow, and its reason.
+type workflowState struct {
 	Name    string `json:"name"`
 	State   string `json:"state"`
 	Message string `json:"message,omitempty"`
 }
 
-// workflowEnd is how a workflow ended, and why.
-type workflowEnd struct{ name, state, message string }
+func statesOf(s protocol.JobStatus) []workflowState {
+	all := []workflowState{}
+	for _, w := range s.Workflows {
+		all = append(all, workflowState{w.Name, w.State.String(), w.Message})
+	}
+	return all
+}
 
 // ends returns the ends of all workflows: from the status or, for those that it lacks, from the result.
-func (e *Ending) ends() (out []workflowEnd) {
-	for _, w := range e.Status.Workflows {
-		out = append(out, workflowEnd{w.Name, w.State.String(), w.Message})
-	}
-	for i := range e.Result.Workflows {
-		w := &e.Result.Workflows[i]
-		if !slices.ContainsFunc(out, func(end workflowEnd) bool { return end.name == w.Workflow }) {
-			out = append(out, workflowEnd{w.Workflow, w.State.String(), ""})
+func (e *Ending) ends() []workflowState {
+	out := statesOf(e.Status)
+	for _, w := range workflowsOf(e.Result, "") {
+		if !slices.ContainsFunc(out, func(end workflowState) bool { return end.Name == w.Workflow }) {
+			out = append(out, workflowState{w.Workflow, w.State.String(), ""})
 		}
 	}
 	return out

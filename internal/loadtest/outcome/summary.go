@@ -36,7 +36,7 @@ type Ending struct {
 	Highest *results.HighestRate
 
 	limitsErrors bool // a threshold limits the errors of the whole job; set by Judge
-	cut          *cut // nil unless Result has only the measured requests: see measuredPart
+	cut          cut  // zero unless Result has only the measured requests: see measuredPart
 }
 
 // Summary returns the result as text, without VerdictLine. It is short if everything went well; verbose adds the
@@ -82,18 +82,14 @@ func (e *Ending) Summary(verbose bool) string {
 func (e *Ending) requests(b *strings.Builder) {
 	sum, requests := sumOf(e.Result), e.Result.InRequests()
 	n := &sum.Applied
-	planned, rate, throughput := fmt.Sprintf(" of %d planned", sum.Planned), "", 0.0
+	planned := fmt.Sprintf(" of %d planned", sum.Planned)
 	absent := absenceIn(e.Result, []stats.Line{e.Result.Books.Sum})
 	if e.Result.HasIterations() || absent.lost > 0 {
 		planned = "" // an iteration sends as many as its steps allow, and absent users had no planned requests
 	}
-	if e.Course != nil && e.span() > 0 {
-		rate = ", " + results.RateText(perSecond(n.Sent(), e.span()))
-		throughput = e.throughput()
-	}
-	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", n.Sent(), planned, rate)
-	if throughput > 0 {
-		fmt.Fprintf(b, "  %-16s %s with a response\n", "throughput", results.RateText(throughput))
+	fmt.Fprintf(b, "  %-16s %d%s%s\n", "requests sent", n.Sent(), planned, rateOf(n.Sent(), e.span()))
+	if e.span() > 0 && e.throughput() > 0 {
+		fmt.Fprintf(b, "  %-16s %s with a response\n", "throughput", results.RateText(e.throughput()))
 	}
 	e.changes(b)
 	for _, plan := range e.Plan {
@@ -165,10 +161,9 @@ func (e *Ending) iterationLines(b *strings.Builder) {
 	if !any {
 		return
 	}
-	n := &all.counts
-	rate := ""
-	if e.Course != nil && e.iterationSpan() > 0 {
-		rate = ", " + results.RateText(perSecond(n.Sent(), e.iterationSpan()))
+	n, rate := &all.counts, ""
+	if e.Course != nil {
+		rate = rateOf(n.Sent(), e.Course.IterationSpan(e.cut.warmUp))
 	}
 	fmt.Fprintf(b, "  %-16s %d of %d planned%s: %d ok, %d failed", "iterations", n.Sent(), all.planned, rate, n.OK,
 		n.Errors())
@@ -176,7 +171,7 @@ func (e *Ending) iterationLines(b *strings.Builder) {
 		fmt.Fprintf(b, ", %d interrupted", n.Interrupted)
 	}
 	b.WriteString("\n")
-	if all.hasPauses() {
+	if all.active.Count() > 0 && all.active.Mean() < all.takes.Mean()*9/10 { // pauses took more than 10 %
 		timesLine(b, "  with pauses", &all.takes)
 		timesLine(b, "  without pauses", &all.active)
 	} else {
@@ -212,7 +207,7 @@ const maxCauses = 8
 
 // causeLines shows the causes of an outcome, the most frequent first.
 func causeLines(b *strings.Builder, causes stats.Causes, outcome stats.Outcome) {
-	causes = withOutcome(causes, outcome)
+	causes = slices.DeleteFunc(slices.Clone(causes), func(c stats.Cause) bool { return c.Outcome != outcome })
 	if len(causes) == 1 && outcome == stats.OK && (causes[0].Status == 200 || causes[0].Status == 0) {
 		return // the normal case
 	}
@@ -221,28 +216,20 @@ func causeLines(b *strings.Builder, causes stats.Causes, outcome stats.Outcome) 
 			fmt.Fprintf(b, "    and %d more causes\n", len(causes)-i)
 			break
 		}
-		fmt.Fprintf(b, "    %d x %s\n", cause.Count, results.OneLine(cause.String()+example(cause)))
+		text := cause.String()
+		if cause.Example != "" && cause.Example != text {
+			text += " (" + cause.Example + ")"
+		}
+		fmt.Fprintf(b, "    %d x %s\n", cause.Count, results.OneLine(text))
 	}
 }
 
-// example returns an error's text if it adds something to the cause.
-func example(c stats.Cause) string {
-	if c.Example == "" || c.Example == c.String() {
-		return ""
-	}
-	return " (" + c.Example + ")"
-}
-
-func withOutcome(causes stats.Causes, outcome stats.Outcome) stats.Causes {
-	return slices.DeleteFunc(slices.Clone(causes), func(c stats.Cause) bool { return c.Outcome != outcome })
-}
-
-// causesText returns the causes of the given outcomes in one line.
-func causesText(causes stats.Causes, outcomes ...stats.Outcome) string {
+// causesText returns in one line why requests have failed, have no response or were not sent.
+func causesText(causes stats.Causes, of stats.Counts) string {
 	var parts []string
-	for _, cause := range causes {
-		if slices.Contains(outcomes, cause.Outcome) {
-			parts = append(parts, fmt.Sprintf("%d x %s", cause.Count, cause))
+	for _, c := range causes.Explain(of) {
+		if c.Outcome == stats.Failed || c.Outcome == stats.Unknown || c.Outcome == stats.NotSent {
+			parts = append(parts, fmt.Sprintf("%d x %s", c.Count, c))
 		}
 	}
 	if len(parts) > maxCauses {
@@ -302,53 +289,39 @@ func (e *Ending) workflows(b *strings.Builder, verbose bool) {
 	if !show {
 		return
 	}
-	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "  workflow\tstate\tsent\tok\tfailed\tno response\tp50\tp99\t")
+	rows := []string{"  workflow\tstate\tsent\tok\tfailed\tno response\tp50\tp99\t"}
+	add := func(name, state string, n stats.Counts, times *stats.Sketch, causes stats.Causes, message string) {
+		notes, quantiles := causesText(causes, n), "\t"
+		if message != "" {
+			notes = strings.TrimPrefix(notes+"; "+message, "; ")
+		}
+		if times.Count() > 0 {
+			quantiles = Duration(times.Quantile(0.5)) + "\t" + Duration(times.Quantile(0.99))
+		}
+		rows = append(rows, fmt.Sprintf("  %s\t%s\t%d\t%d\t%d\t%d\t%s\t%s", results.OneLine(name), state, n.Sent(),
+			n.OK, n.Failed, n.Unknown, quantiles, results.OneLine(notes)))
+	}
 	for _, end := range ends {
-		w := e.resultOf(end.name)
+		w := e.resultOf(end.Name)
 		if w == nil {
-			fmt.Fprintf(table, "  %s\t%s\t\t\t\t\t\t\t%s\n", results.OneLine(end.name), end.state,
-				results.OneLine(end.message))
+			rows = append(rows, fmt.Sprintf("  %s\t%s\t\t\t\t\t\t\t%s", results.OneLine(end.Name), end.State,
+				results.OneLine(end.Message)))
 			continue
 		}
 		requests := w.InRequests()
-		p50, p99 := quantilesText(&requests.Measures.Latency)
-		tableRow(table, end.name, end.state, requests.Counts, p50, p99, requests.Causes, end.message)
+		add(end.Name, end.State, requests.Counts, &requests.Measures.Latency, requests.Causes, end.Message)
 		for i := range w.Steps {
 			s := &w.Steps[i]
-			p50, p99 := quantilesText(&s.Service)
-			tableRow(table, "  "+s.Name, "", s.Counts, p50, p99, s.Causes, "")
+			add("  "+s.Name, "", s.Counts, &s.Service, s.Causes, "")
 		}
 		for _, dc := range w.Datacenters {
 			if verbose && dc.Datacenter != LocalDatacenter || showDatacenters(w) {
 				counts, causes := w.RequestsIn(dc.Datacenter)
-				tableRow(table, "  in "+dc.Datacenter, dc.State.String(), counts, "", "", causes, dc.Error)
+				add("  in "+dc.Datacenter, dc.State.String(), counts, &stats.Sketch{}, causes, dc.Error)
 			}
 		}
 	}
-	_ = table.Flush() // writing to memory cannot fail
-	for line := range strings.Lines("\n" + text.String()) {
-		b.WriteString(strings.TrimRight(line, " \n") + "\n")
-	}
-}
-
-func quantilesText(s *stats.Sketch) (p50, p99 string) {
-	if s.Count() == 0 {
-		return "", ""
-	}
-	return Duration(s.Quantile(0.5)), Duration(s.Quantile(0.99))
-}
-
-func tableRow(
-	table *tabwriter.Writer, name, state string, n stats.Counts, p50, p99 string, causes stats.Causes, message string,
-) {
-	notes := causesText(causes.Explain(n), stats.Failed, stats.Unknown, stats.NotSent)
-	if message != "" {
-		notes = strings.TrimPrefix(notes+"; "+message, "; ")
-	}
-	fmt.Fprintf(table, "  %s\t%s\t%d\t%d\t%d\t%d\t%s\t%s\t%s\n", results.OneLine(name), state, n.Sent(), n.OK,
-		n.Failed, n.Unknown, p50, p99, results.OneLine(notes))
+	writeTable(b, "\n", rows)
 }
 
 // showDatacenters reports whether something went wrong in one of several datacenters.
@@ -359,19 +332,9 @@ func showDatacenters(w *protocol.WorkflowResult) bool {
 	})
 }
 
-func (e *Ending) resultOf(workflow string) *protocol.WorkflowResult {
-	for i := range e.Result.Workflows {
-		if e.Result.Workflows[i].Workflow == workflow {
-			return &e.Result.Workflows[i]
-		}
-	}
-	return nil
-}
-
 // thresholds shows the thresholds that the user has stated; verbose adds the defaults.
 func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
-	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	var rows []string
 	for _, t := range e.Thresholds {
 		if t.Default && !verbose {
 			continue
@@ -388,12 +351,20 @@ func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 		if note := t.Note(); note != "" {
 			margin = "(" + note + ")"
 		}
-		fmt.Fprintf(table, "    %s %s\t%s\t%s\n", mark, results.OneLine(t.Condition()), t.Seen, margin)
+		rows = append(rows, fmt.Sprintf("    %s %s\t%s\t%s", mark, results.OneLine(t.Condition()), t.Seen, margin))
 	}
+	if len(rows) > 0 {
+		writeTable(b, "\n  thresholds\n", rows)
+	}
+}
+
+// writeTable writes a heading, and then rows whose tab-separated cells it aligns.
+func writeTable(b *strings.Builder, heading string, rows []string) {
+	var text strings.Builder
+	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, strings.Join(rows, "\n"))
 	_ = table.Flush() // writing to memory cannot fail
-	if text.Len() > 0 {
-		b.WriteString("\n  thresholds\n")
-	}
+	b.WriteString(heading)
 	for line := range strings.Lines(text.String()) {
 		b.WriteString(strings.TrimRight(line, " \n") + "\n")
 	}
@@ -401,6 +372,14 @@ func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 
 // clock converts a time of a job's clock.
 func clock(unixNano int64) time.Time { return time.Unix(0, unixNano).UTC() }
+
+// rateOf returns n as a rate, after a comma. It is empty without a span.
+func rateOf(n uint64, span time.Duration) string {
+	if span <= 0 {
+		return ""
+	}
+	return ", " + results.RateText(perSecond(n, span))
+}
 
 // shareOf returns n as a percentage of all, in parentheses.
 func shareOf(n, all uint64) string {

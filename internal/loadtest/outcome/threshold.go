@@ -25,10 +25,7 @@ const (
 // Judge compares the result with the job's thresholds.
 func (e *Ending) Judge(t threshold.Set) {
 	r := e.Result
-	delay := &r.Measures.SendLag
-	if m := r.Measured; m != nil && m.WarmUp == t.WarmUp && !m.Inexact {
-		delay = &series.MeasuredBy(m).Of("", "").Measures.SendLag
-	}
+	_, delay := e.judged(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	if len(t.Conditions) == 0 {
 		return
@@ -71,8 +68,7 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 	})
 	final := p.judge("refused_results", causeLost, causeLate, causeStall)
 	switch {
-	case final.Crossed && !final.Undecided && e.Result.State.Terminal(),
-		!wereLate && !isLacking && final.Cause != causeStall:
+	case isCertain(&final) && e.Result.State.Terminal(), !wereLate && !isLacking && final.Cause != causeStall:
 	case !e.Result.State.Terminal():
 		aborted.Undecided, aborted.Cause = true, causeEnded
 		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be older"
@@ -106,12 +102,14 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	if r.State == protocol.JobTimeout {
 		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
 	}
+	failures := func(n uint64) results.Threshold {
+		return share(failed, t.Failed, n, max(r.Planned, requests.Planned), "too many requests failed")
+	}
 	all := []results.Threshold{
 		share(unwindowed, t.Unwindowed, r.Unwindowed.Measured(), r.Planned, late),
 		share(notStarted, t.NotStarted, sum.Applied.NotSent[stats.NotStarted], r.Planned,
 			"too many requests were waiting for a response: others were not sent"),
-		share(failed, t.Failed, requests.Applied.Errors(), max(r.Planned, requests.Planned),
-			"too many requests failed"),
+		failures(requests.Applied.Errors()),
 		{
 			Name: sendLag, Limit: t.SendLagP99.String(), Crossed: delay > t.SendLagP99,
 			Seen:    delay.Round(10 * time.Microsecond).String(),
@@ -122,7 +120,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
 	excused := uint64(stallOf(&r.Measures, requests.Applied.Unknown, t.SendLagP99, 0, 1).Excused)
-	isCertain := share(failed, t.Failed, less(requests.Applied.Errors(), excused), max(r.Planned, requests.Planned), "")
+	fewest := failures(less(requests.Applied.Errors(), excused))
 	for i := range all {
 		l := &all[i]
 		l.Default = !t.Stated[l.Name]
@@ -131,7 +129,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		case !l.Crossed:
 		case l.Name == unwindowed:
 			l.Undecided, l.Cause = true, causeLate
-		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !isCertain.Crossed):
+		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !fewest.Crossed):
 			l.Undecided, l.Cause = true, causeStall // After a stall, all requests that were due leave at once.
 		}
 	}
