@@ -184,3 +184,23 @@ func TestThePlanOfTheWarmUpDoesNotDiluteLostLoad(t *testing.T) {
 		require.Regexp(t, `worker_lost is \S+ \(30 of (40|2040)\)`, e.printed(false))
 	}
 }
+
+// The loss is within worker_lost. Refused iterations have an unknown number of requests, and so an unknown share.
+func TestRefusedFailuresCountForTheLimitOnFailedRequests(t *testing.T) {
+	for _, c := range []struct {
+		limit float64
+		steps bool
+		want  int
+	}{
+		{0, false, exitcode.Failed},
+		{0.003, false, exitcode.Failed},
+		{0.004, false, exitcode.OK},
+		{0.003, true, exitcode.Incomplete},
+		{0.004, true, exitcode.OK},
+	} {
+		e, set := withLoss(stats.Line{Refused: stats.Counts{Failed: 7}}, c.steps), conditions(t, 0)
+		set.Failed, set.WorkerLost, set.Stated = c.limit, 0.01, map[string]bool{failed: true}
+		e.Judge(set)
+		require.Equal(t, c.want, e.ExitCode(), "%+v\n%s", c, e.printed(false))
+	}
+}

@@ -102,6 +102,10 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	if r.State == protocol.JobTimeout {
 		late = "the deadline ended the job before its last results had come: they are in the totals, but in no chart"
 	}
+	errors := requests.Applied.Errors()
+	if t.Failed < 1 { // As for a condition, the failures that a lost worker has reported too late count.
+		errors += sum.Refused.Failed
+	}
 	failures := func(n uint64) results.Threshold {
 		return share(failed, t.Failed, n, max(r.Planned, requests.Planned), "too many requests failed")
 	}
@@ -109,7 +113,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		share(unwindowed, t.Unwindowed, r.Unwindowed.Measured(), r.Planned, late),
 		share(notStarted, t.NotStarted, sum.Applied.NotSent[stats.NotStarted], r.Planned,
 			"too many requests were waiting for a response: others were not sent"),
-		failures(requests.Applied.Errors()),
+		failures(errors),
 		{
 			Name: sendLag, Limit: t.SendLagP99.String(), Crossed: delay > t.SendLagP99,
 			Seen:    delay.Round(10 * time.Microsecond).String(),
@@ -120,7 +124,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
 	excused := uint64(stallOf(&r.Measures, requests.Applied.Unknown, t.SendLagP99, 0, 1).Excused)
-	fewest := failures(less(requests.Applied.Errors(), excused))
+	fewest := failures(less(errors, excused))
 	for i := range all {
 		l := &all[i]
 		l.Default = !t.Stated[l.Name]
@@ -129,6 +133,8 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		case !l.Crossed:
 		case l.Name == unwindowed:
 			l.Undecided, l.Cause = true, causeLate
+		case l.Name == failed && r.HasIterations() && !failures(requests.Applied.Errors()).Crossed:
+			l.Undecided, l.Cause = true, "refused_results" // It is not known how many requests those iterations had.
 		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !fewest.Crossed):
 			l.Undecided, l.Cause = true, causeStall // After a stall, all requests that were due leave at once.
 		}
