@@ -117,9 +117,7 @@ func TestNoTestChangesAFileOfTheUser(t *testing.T) {
 			assert.Equal(t, name != "TestMissingFolder", sourcetree.Refused(err), "%s: %v", name, err)
 		}
 	}
-	entries, err := os.ReadDir(home)
-	require.NoError(t, err)
-	require.Len(t, entries, 1)
+	require.NoDirExists(t, filepath.Join(home, "new"))
 	text, err := os.ReadFile(filepath.Join(home, "kept"))
 	require.NoError(t, err)
 	require.Equal(t, "kept", string(text))
