@@ -34,7 +34,8 @@ func TestHardLink(t *testing.T) {
 
 func TestSymbolicLink(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "link")
-	if os.Symlink(home, link) != nil { // Windows may refuse.
+	os.Symlink(home, link)
+	if _, err := os.Stat(link); err != nil { // Windows may refuse to make it.
 		link = home
 	}
 	os.Remove(filepath.Join(link, "kept"))
