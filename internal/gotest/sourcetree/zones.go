@@ -27,7 +27,7 @@ func sharedFolders(p gotest.Package) []string {
 	buildCache, _ := gotool.Run(context.Background(), ".", "env", "GOCACHE")
 	folders := []string{os.TempDir(), strings.TrimSpace(buildCache), p.ModuleCache}
 	if runtime.GOOS != "windows" { // There, the folder for caches also has the data of programs.
-		cache, _ := os.UserCacheDir() // It is empty without a home folder.
+		cache, _ := os.UserCacheDir() // empty without a home folder
 		folders = slices.Concat(folders, usualTemporary, []string{cache, "/dev/shm", "/dev/mqueue", "/proc"})
 		if !hasFirewall() { // The firewall knows devices by their type.
 			folders = append(folders, "/dev")
@@ -51,7 +51,7 @@ func closedFolders(p gotest.Package, module string) []string {
 // repositoriesOf returns the folders under version control that contain a folder, the innermost first, and then those
 // of Go workspaces. A home folder or a temporary folder is no repository, even if it is under version control.
 func repositoriesOf(folder string) []string {
-	home, _ := os.UserHomeDir() // It is empty without a home folder.
+	home, _ := os.UserHomeDir() // empty without a home folder
 	ends := append([]string{home, os.TempDir()}, usualTemporary...)
 	var repositories, workspaces []string
 	for ; folder != filepath.Dir(folder) && folder != ""; folder = filepath.Dir(folder) {
@@ -72,7 +72,7 @@ func repositoriesOf(folder string) []string {
 func zonesOf(zone shm.Zone, folders []string) (zones shm.Zones) {
 	var all []string
 	for _, folder := range folders {
-		folder, _ = filepath.Abs(folder) // It fails only without a working directory.
+		folder, _ = filepath.Abs(folder) // Abs fails only without a working directory.
 		all = append(all, folder, withoutLinks(folder))
 	}
 	slices.Sort(all)

@@ -109,7 +109,7 @@ func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
 	return g.WithTimes(n), p.result.AcceptLost || p.limits.Stated[workerLost]
 }
 
-// lostLoad has the requests that no worker has sent or reported. Those of absent users are in no plan, either.
+// lostLoad has the requests that no worker has sent or reported. Absent users have no planned requests.
 func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	unreported, _ := p.sum(func(l *stats.Line) uint64 { return l.Unknown + l.Missing })
 	_, n := p.sum(func(l *stats.Line) uint64 {

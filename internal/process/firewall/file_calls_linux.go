@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// A fileCall is a system call that changes files. Its int fields, and those of an operand, are positions of arguments,
+// A fileCall is a system call that changes files. The int fields here and in operand are positions of arguments,
 // counted from 1, or 0 if the call has no such argument.
 type fileCall struct {
 	what      string

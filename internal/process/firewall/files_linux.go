@@ -126,7 +126,7 @@ func (t target) isStream() bool {
 func (t target) failure() syscall.Errno {
 	const exclusive, writable = syscall.O_CREAT | syscall.O_EXCL, 2
 	needsFile := t.use != creates && t.use != replaces && (t.use != opens || t.flags&syscall.O_CREAT == 0)
-	info, _ := os.Lstat(t.path) // It is nil for a file that does not exist.
+	info, _ := os.Lstat(t.path) // nil for a file that does not exist
 	changed := path.Dir(t.path)
 	switch {
 	case t.path == "":
@@ -153,9 +153,9 @@ func isDispensable(file string, command []string) bool {
 	case tool == "git": // These commands refresh the index if they get its lock. The go command runs git status.
 		return path.Base(file) == "index.lock" &&
 			slices.Contains([]string{"status", "diff", "describe"}, gitSubcommand(command[1:]))
-	case tool == "dlv": // It keeps its settings and its history.
+	case tool == "dlv": // for its settings and its history
 		return true
-	case tool == "go", tool == "gofmt", strings.Contains(command[0], "/pkg/tool/"): // They count their uses.
+	case tool == "go", tool == "gofmt", strings.Contains(command[0], "/pkg/tool/"): // for their telemetry
 		return strings.Contains(file, "/go/telemetry") || strings.HasSuffix(strings.TrimSuffix(file, "/go"), "/.config")
 	}
 	return strings.Contains(file+"/", "/__pycache__/")
