@@ -12,6 +12,7 @@ import (
 //go:embed internal/base/eventtext/*.go internal/base/peers/*.go internal/base/textfmt/*.go internal/base/urlroute/*.go
 //go:embed internal/base/tcptime/*.go internal/base/strictmath/*.go internal/base/detector/* core/internal/leaf/*.go
 //go:embed core/*.go core/internal/bounds/*.go core/load/*.go core/load/*/*.go core/stats/*.go core/wire/*.go
+//go:embed core/internal/progress/*.go core/internal/stall/*.go
 //go:embed sim/*.go sim/assert/*.go sim/check/*.go sim/check/model/*.go sim/choice/*.go sim/cluster/*.go
 //go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/frames/*.go sim/internal/goroutines/*.go
 //go:embed sim/internal/inspect/*.go sim/linear/*.go sim/internal/excerpt/*.go sim/internal/source/*.go

@@ -129,7 +129,7 @@ func (t Threshold) condition(workflows []protocol.WorkflowSpec) threshold.Condit
 	}
 	c.Operator, c.Limit = t.Bound()
 	if t.Figure.unit == "ms" {
-		c.Limit *= float64(time.Millisecond)
+		c.Limit = float64(c.Limit * float64(time.Millisecond))
 	}
 	c.Bound = fmt.Sprintf("%s %v%s", c.Operator, t.Limit, t.Figure.unit)
 	parts := []string{"workflow:" + t.Workflow, "datacenter:" + t.Datacenter, "step:" + t.Step, "team:" + t.Team}

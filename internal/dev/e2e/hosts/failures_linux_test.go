@@ -29,10 +29,14 @@ var rows = []row{
 		},
 	},
 	{
-		"a worker stalls for up to 13 s", "its results arrive late",
+		"a worker stalls for up to 13 s", "its results arrive late, and the exit code may be 6",
 		[]trial{{"worker stalls", shape{}, costsNothing(stall, worker, 13*time.Second)}},
 	},
-	{"a worker gets SIGTERM", "it hands its load over", []trial{{"worker terminated", shape{}, workerHandsOver}}},
+	{
+		"a worker gets SIGTERM", "it hands its load over. Users keep the count of their `iterations`, but log in " +
+			"again. Requests that still wait after 1 s are interrupted",
+		[]trial{{"worker terminated", shape{}, workerHandsOver}},
+	},
 	{
 		"all workers of a datacenter", "the job is PARTIAL",
 		[]trial{
