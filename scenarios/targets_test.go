@@ -34,11 +34,14 @@ var impossible = map[string][]intercept.Event{
 	"client.awaitSilence Wait":  {intercept.Cancellation},
 	"client.run Wait":           {intercept.Cancellation},
 	// These use the connection of a caller, and never wait for another one.
-	"gate.Reply Notify":        {intercept.Cancellation, intercept.Timeout},
-	"manager.sendMarks Notify": {intercept.Cancellation, intercept.Timeout},
-	"manager.sendStops Notify": {intercept.Cancellation, intercept.Timeout},
+	"gate.Reply Notify":              {intercept.Cancellation, intercept.Timeout},
+	"manager.sendMarks Notify":       {intercept.Cancellation, intercept.Timeout},
+	"manager.findUnreachable Notify": {intercept.Cancellation, intercept.Timeout},
+	"manager.sendStops Notify":       {intercept.Cancellation, intercept.Timeout},
 	// This only reads a value of its context.
 	"client.StatusWithIncident WantsInterim": {intercept.Stop, intercept.Cancellation, intercept.Timeout},
+	// This needs managers with one name for all gates, which only the generated runs have.
+	"manager.leaveStandby Wait": {intercept.Stop, intercept.Cancellation, intercept.Timeout},
 	// This needs a ledger that a later version has written. The tests of package gate have one.
 	"gate.stopUnreadable Go": {intercept.Stop},
 }
