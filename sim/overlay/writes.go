@@ -19,10 +19,12 @@ func (r Run) reportGuarded(log records.Log) {
 		return
 	}
 	for _, entry := range log.Entries {
-		if entry.Kind == records.Changed {
+		switch entry.Kind {
+		case records.Changed:
 			r.Writes.Change(entry.Name)
-		} else if entry.Kind == records.Refused {
+		case records.Refused:
 			r.Writes.Refuse(entry.Name)
+		default:
 		}
 	}
 	if log.Uses.Has(shm.UsesUnlistedFiles) {

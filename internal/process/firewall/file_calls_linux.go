@@ -237,14 +237,15 @@ func (c call) resolve(root, base, name string, followsLast bool) (resolved strin
 			next = path.Clean(c.proc(""))
 		}
 		text, err := readLink(next)
-		switch isInProc := strings.HasPrefix(next, "/proc/"); {
+		isInProc, isNoLink := strings.HasPrefix(next, "/proc/"), errors.Is(err, syscall.EINVAL)
+		switch {
 		case isLast && errors.Is(err, syscall.ENOENT):
 			return next, false, nil
-		case err != nil && !errors.Is(err, syscall.EINVAL):
+		case err != nil && !isNoLink:
 			return "", false, err
-		case isLast && (err != nil || !followsLast):
+		case isLast && (isNoLink || !followsLast):
 			return next, true, nil
-		case err != nil: // The element is no link.
+		case isNoLink:
 			resolved = next
 			continue
 		case followed == maxLinks:
