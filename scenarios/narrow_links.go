@@ -50,9 +50,9 @@ func playNarrowLinks(s *Stage) {
 	}
 	spec := s.job("j", 2, lasts)
 	spec.Workflows = generate.WithLargeData(s.Run, spec.Workflows[0])
-	// The time for transferring the job must not count toward its deadline.
+	// Transfers count toward the wait in the queue, and not toward the deadline. Two links can take over a minute.
 	tight := jobspec.LoadDuration(spec.Workflows) + 10*time.Second
-	spec.Deadline = check.Draw(s.Run, "the deadline", 0, tight)
+	spec.Deadline, spec.QueueWait = check.Draw(s.Run, "the deadline", 0, tight), longEnough
 	links := []sim.Link{
 		{From: topo.Client(0), To: topo.Gate}, {From: topo.Gate, To: topo.Manager(0)},
 		{From: topo.Manager(0), To: topo.Worker(0, 0)},
