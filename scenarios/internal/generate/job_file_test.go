@@ -2,6 +2,8 @@ package generate
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"path"
 	"slices"
 	"strings"
@@ -10,9 +12,11 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -21,18 +25,18 @@ import (
 // notDrawn has the keys that no generated job file has, by the reason. TestEveryFieldIsDrawn still covers their fields.
 var notDrawn = map[string]string{
 	"they only change the content of a request, or how it travels": "http.method http.headers http.body* http.json " +
-		"http.form http.multipart http.basic http.bearer http.compressed http.resolve http.proxy http.ca " +
-		"http.insecure http.certificate http.key http.version http.keep_alive http.max_answer values seed",
-	"real engines turn them into the outcome and the time of a request, which the simulated target decides": "data.* " +
-		"checks.* http.redirect* http.retries http.connections",
-	"the reference model checks these time limits, and run_limits.go sets them for outages": "deadline extension* " +
+		"http.form http.multipart http.basic http.bearer http.compressed http.resolve http.proxy http.ca data.* seed " +
+		"http.insecure http.certificate http.key http.version http.keep_alive http.max_answer http.redirect_* values",
+	"run_limits.go draws these time limits together with the outages that approach them": "deadline extension* " +
 		"queue_wait result_wait stuck windows.drift_tolerance windows.maximum_age",
-	"simulated workers run no Go functions, and never lack sockets": "function thresholds.no_resources",
 }
 
-// A key or a figure that is never drawn is never compared with the target's log.
+// A key or a figure that is never drawn is never compared with the target's log. The keys that only a real engine
+// understands are drawn by the plans for the shipped command.
 func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
-	w := &writer{drawn: map[string]bool{}}
+	plans, err := plan.Read("../../../internal/dev/e2e/deployed/testdata/plans/*.yaml")
+	require.NoError(t, err)
+	drawn := map[string]bool{}
 	for seed := range uint64(200) {
 		var file *JobFile
 		check.Execute(check.Settings{Name: "draw", Chooser: choice.NewSeeded(seed)}, func(r *check.Run) {
@@ -41,7 +45,7 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 			file.Widen(r, nil, true)
 		})
 		file.Thresholds[0].Aborts = file.Thresholds[0].Figure == errorCount && file.Thresholds[0].Operator == ""
-		text := w.file(file)
+		text := fileText(file)
 		read, err := jobfile.Parse("job.yaml", []byte(text))
 		require.NoError(t, err, text)
 		spec, thresholds := file.Job()
@@ -51,33 +55,45 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 		}
 		require.Equal(t, read.Thresholds, thresholds, text)
 		require.Equal(t, read.Spec, spec, text)
+		for _, threshold := range file.Thresholds {
+			drawn[threshold.Figure.Name] = true
+		}
+		varied := plans[int(seed)%len(plans)].Vary(rand.New(rand.NewPCG(seed, 0)))
+		var both yaml.Node
+		require.NoError(t, yaml.Load([]byte(varied.Job("http://shop")+"x-drawn: ["+text+"]"), &both))
+		addKeys(drawn, "", &both)
 	}
-	var excused []string
-	for _, patterns := range notDrawn {
-		excused = append(excused, strings.Fields(patterns)...)
-	}
+	excused := strings.Fields(strings.Join(slices.Collect(maps.Values(notDrawn)), " "))
 	for _, name := range slices.Concat(jobfile.Keys(), jobfile.Figures()) {
 		isExcused := slices.ContainsFunc(excused, func(pattern string) bool {
 			matches, _ := path.Match(pattern, name)
 			return matches
 		})
-		assert.NotEqual(t, isExcused, w.drawn[name], "%s must be either drawn, or listed in notDrawn", name)
+		assert.NotEqual(t, isExcused, drawn[name], "%s must be either drawn, or listed in notDrawn", name)
 	}
 }
 
-// writer writes job files, and records their keys and figures.
-type writer struct{ drawn map[string]bool }
+// addKeys adds the keys of a document, each after the key above it, as in "http.url".
+func addKeys(to map[string]bool, above string, n *yaml.Node) {
+	for i, child := range n.Content {
+		if n.Kind != yaml.MappingNode {
+			addKeys(to, "", child)
+		} else if i%2 == 0 {
+			to[above+child.Value] = true
+			addKeys(to, child.Value+".", n.Content[i+1])
+		}
+	}
+}
 
-// keys returns keys of a group with their values, as in a flow mapping. It leaves out those with a zero value.
-func (w *writer) keys(group string, pairs ...any) string {
+// mapping returns keys with their values in the flow style. It leaves out those with a zero value.
+func mapping(pairs ...any) string {
 	var all []string
 	for pair := range slices.Chunk(pairs, 2) {
 		if text := fmt.Sprint(pair[1]); !slices.Contains([]string{"", "0", "0s", "false", "[]", "0s..0s"}, text) {
-			w.drawn[group+fmt.Sprint(pair[0])] = true
 			all = append(all, fmt.Sprint(pair[0], ": ", text))
 		}
 	}
-	return strings.Join(all, ", ")
+	return "{" + strings.Join(all, ", ") + "}"
 }
 
 func list[T any](items []T, text func(T) string) string {
@@ -90,42 +106,37 @@ func list[T any](items []T, text func(T) string) string {
 
 func only(is bool, text string) string { return map[bool]string{true: text}[is] }
 
-func (w *writer) file(f *JobFile) string {
+func fileText(f *JobFile) string {
 	spec, _ := f.Job()
 	limits := []any{"send_lag_p99", f.MaxDelay, "unwindowed", only(f.AllowsHoles, "100%"),
-		"require", list(f.Thresholds, func(t Threshold) string {
-			w.drawn[t.Figure.Name] = true
-			return "'" + t.String() + "'"
-		})}
+		"require", list(f.Thresholds, func(t Threshold) string { return "'" + t.String() + "'" })}
 	for name, share := range f.Limits {
 		limits = append(limits, name, fmt.Sprint(100*share, "%"))
 	}
 	job := []any{"name", "j", "target", "http://shop", "datacenters", list(f.Datacenters, strings.TrimSpace),
-		"warm_up", f.WarmUp, "windows", "{" + w.keys("windows.", "size", f.Window) + "}",
-		"thresholds", "{" + w.keys("thresholds.", limits...) + "}", "accept_lost", spec.AcceptLost,
-		"lost_workers", spec.LostWorkers, "priority", spec.Priority, "share_target", spec.ShareTarget,
-		"workflows", list(spec.Workflows, w.workflow)}
+		"warm_up", f.WarmUp, "windows", mapping("size", f.Window), "thresholds", mapping(limits...),
+		"accept_lost", spec.AcceptLost, "lost_workers", spec.LostWorkers, "priority", spec.Priority,
+		"share_target", spec.ShareTarget, "workflows", list(spec.Workflows, workflowText)}
 	if f.IsShared {
 		job = append(job, planKeys(spec.Workflows[0].Plan)...)
 	}
-	return "{" + w.keys("", job...) + "}"
+	return mapping(job...)
 }
 
-func (w *writer) workflow(s protocol.WorkflowSpec) string {
-	request, plan, steps := Steps(&s.Target)[0].Target, planKeys(s.Plan), ""
+func workflowText(s protocol.WorkflowSpec) string {
+	request, keys, steps := Steps(&s.Target)[0].Target, planKeys(s.Plan), ""
 	if len(s.Plan.Shares) > 0 {
-		plan = []any{"weight", s.Plan.Shares[0].Width}
+		keys = []any{"weight", s.Plan.Shares[0].Width}
 	}
 	if s.Target.Iteration != nil {
 		steps = list(s.Target.Iteration.Steps, func(s load.Step) string {
-			return "{" + w.keys("", "name", s.Name, "pause", pause(s.Pause, s.Spread), "once", s.Once && s.Every == 0,
-				"every", s.Every, "tags", tags(s.Tags)) + "}"
+			return mapping("name", s.Name, "pause", pause(s.Pause, s.Spread), "once", s.Once && s.Every == 0,
+				"every", s.Every, "tags", tags(s.Tags))
 		})
 	}
-	http := w.keys("http.", "url", "'"+request.URL+"'", "timeout", request.Timeout)
-	return "{" + w.keys("", append(plan, "name", s.Name, "cores", s.Cores, "after", s.After, "tags", tags(s.Tags),
-		"http", "{"+http+"}", "steps", steps,
-		"provide", only(s.Name == "login", "{token: {header: X-Token}}"))...) + "}"
+	return mapping(append(keys, "name", s.Name, "cores", s.Cores, "after", s.After, "tags", tags(s.Tags),
+		"http", mapping("url", "'"+request.URL+"'", "timeout", request.Timeout), "steps", steps,
+		"provide", only(s.Name == "login", "{token: {header: X-Token}}"))...)
 }
 
 func planKeys(p load.Plan) []any {

@@ -64,7 +64,7 @@ func (t *planTarget) requests() []oracle.Request {
 }
 
 // decide decides what happens to a request, and logs it.
-func (t *planTarget) decide(r oracle.Request) oracle.Request {
+func (t *planTarget) decide(r oracle.Request, hasMoved bool) oracle.Request {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r.At, r.Took = t.now(), plan.QuickTime
@@ -73,7 +73,7 @@ func (t *planTarget) decide(r oracle.Request) oracle.Request {
 		first = t.log[0].At
 	}
 	for _, e := range t.plan.Episodes {
-		if e.Covers(r.Workflow, r.Step, r.At-first) {
+		if e.Covers(r.Workflow, r.Step, r.At-first) && (e.Target != plan.Moves || !hasMoved) {
 			r.Target = e.Target
 		}
 	}
@@ -96,20 +96,24 @@ func (t *planTarget) decide(r oracle.Request) oracle.Request {
 func (t *planTarget) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	path := strings.Split(in.URL.Path, "/")
 	host, _, _ := net.SplitHostPort(in.RemoteAddr)
-	r := t.decide(oracle.Request{Workflow: path[1], Step: path[2], Iteration: path[3], Node: t.nodes[host]})
+	r := oracle.Request{Workflow: path[1], Step: path[2], Iteration: path[3], Node: t.nodes[host]}
+	r = t.decide(r, len(path) > 4)
 	if r.Target == plan.Hangs {
 		<-in.Context().Done()
 		return
 	}
 	time.Sleep(seconds(r.Took))
 	switch r.Target {
-	case plan.Fails:
-		w.WriteHeader(http.StatusInternalServerError)
+	case plan.Healthy, plan.Slow:
+		w.Header().Set("X-Page", "shop")
+		_, _ = io.WriteString(w, `{"token": "t0k", "page": "Welcome"}`)
 	case plan.Drops:
 		panic(http.ErrAbortHandler)
 	case plan.Crashes:
 		_ = t.server.Close()
 	default:
-		_, _ = io.WriteString(w, `{"token": "t0k"}`)
+		w.Header().Set("Location", in.URL.Path+"/moved")
+		w.WriteHeader(map[plan.Behavior]int{plan.Fails: 500, plan.Busy: 503, plan.Garbles: 203, plan.Moves: 302}[r.Target])
+		_, _ = io.WriteString(w, `{"token": "t0k", "errors": ["Exception"]}`)
 	}
 }

@@ -21,6 +21,7 @@ func TestPlansOfOutages(t *testing.T)   { playWritten(t, "outages") }
 func TestPlansOfStops(t *testing.T)     { playWritten(t, "stops") }
 func TestPlansOfUsers(t *testing.T)     { playWritten(t, "users") }
 func TestPlansOfTargets(t *testing.T)   { playWritten(t, "targets") }
+func TestPlansOfRequests(t *testing.T)  { playWritten(t, "requests") }
 func TestPlansOfCommands(t *testing.T)  { playWritten(t, "commands") }
 
 func playWritten(t *testing.T, file string) {

@@ -15,12 +15,12 @@ const abortDelay = 10
 
 // checkSilence requires that no request is sent after a time, except by a worker that resumes after a stall.
 func (j *judge) checkSilence(rule string, after float64) {
-	for _, r := range j.Log {
+	for _, r := range j.lines {
 		resumes := func(f plan.Fault) bool {
 			return f.Node == r.Node && f.Kind == plan.Stall && r.At >= f.End()-0.1 && r.At < f.End()+1
 		}
 		j.check(rule, r.At <= after || slices.ContainsFunc(j.Faults, resumes),
-			"the limit is %.1f s, and requests come from %.1f to %.1f s", after, r.At, j.Log[len(j.Log)-1].At)
+			"the limit is %.1f s, and requests come from %.1f to %.1f s", after, r.At, j.lines[len(j.lines)-1].At)
 	}
 }
 

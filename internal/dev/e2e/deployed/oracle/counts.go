@@ -11,13 +11,6 @@ import (
 // amount of load.
 
 func (j *judge) checkCounts() {
-	seen := map[[2]string]Request{}
-	for _, r := range j.Log {
-		key := [2]string{r.Step, r.Iteration}
-		first, isRepeated := seen[key]
-		j.check("no request is sent twice", !isRepeated, "%+v, and before it %+v", r, first)
-		seen[key] = r
-	}
 	if !j.hasEnded() {
 		return
 	}
@@ -47,7 +40,7 @@ func (j *judge) checkThroughput() {
 	if len(j.Plan.Workflows) > 1 || j.result.State != "COMPLETED" || len(j.outages()) > 0 {
 		return
 	}
-	responses := j.count(func(r Request) bool { return r.succeeded() || r.Target == plan.Fails })
+	responses := j.count(Request.hasResponse)
 	lasts := j.Plan.Workflows[0].Lasts
 	j.check("the throughput counts only responses", j.result.Throughput*(lasts-1) <= float64(responses),
 		"it is %.1f a second, and the target has responded %d times in %v s", j.result.Throughput, responses, lasts)

@@ -24,18 +24,15 @@ type Evidence struct {
 	CompareCode int    // with Plan.Compare
 }
 
-// Request is a line of the target's log.
+// Request is a line of the target's log. The judge joins the lines of one request, which has retries or redirects.
 type Request struct {
 	At, Took                  float64
 	Workflow, Step, Iteration string
 	Node                      string // that has sent it
 	Target                    plan.Behavior
+
+	check plan.Check // of its workflow
 }
-
-func (r Request) succeeded() bool { return r.Target == plan.Healthy || r.Target == plan.Slow }
-
-// hasTime reports whether the request has a response time. A timeout counts with its length.
-func (r Request) hasTime() bool { return r.Target != plan.Drops && r.Target != plan.Crashes }
 
 // Done is an action of the user with its outcome.
 type Done struct {
@@ -75,14 +72,15 @@ type line struct {
 }
 
 type judge struct {
-	Evidence
+	Evidence           // its Log has one line for each request
+	lines    []Request // the log as the target has written it
 	result   result
 	findings []Finding
 }
 
 // Judge returns the rules that a run has broken.
 func Judge(e Evidence) []Finding {
-	j := &judge{Evidence: e}
+	j := &judge{Evidence: e, lines: e.Log}
 	if e.Result != nil {
 		err := json.Unmarshal(e.Result, &j.result)
 		j.check("results.json is JSON", err == nil, "%v", err)
@@ -93,6 +91,7 @@ func Judge(e Evidence) []Finding {
 		return j.findings
 	}
 	j.addRefused()
+	j.joinTries()
 	for _, check := range []func(){
 		j.checkCounts, j.checkThroughput, j.checkPass, j.checkFailure, j.checkLines, j.checkComparison,
 		j.checkPace, j.checkOutage, j.checkRecovery, j.checkStop, j.checkAbort, j.checkChanges, j.checkOrder,

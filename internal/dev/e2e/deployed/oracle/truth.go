@@ -52,7 +52,7 @@ func (j *judge) warmUpEnd() (from, until float64) {
 	from, until = end-precision, end+precision
 	for _, w := range j.Plan.Workflows {
 		if w.Requests() > 1 { // An iteration may belong to the warm-up as a whole.
-			until = max(until, end+precision+w.Pauses()+plan.Timeout)
+			until = max(until, end+precision+w.Pauses()+w.LongestRequest())
 		}
 	}
 	for _, f := range j.outages() {

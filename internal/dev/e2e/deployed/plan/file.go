@@ -62,8 +62,16 @@ func (p *Plan) Validate() error {
 	if n := len(p.Workflows); n < 1 || n > 2 {
 		return fmt.Errorf("it has %d workflows, must have 1 or 2", n)
 	}
+	for _, w := range p.Workflows {
+		if w.Check != "" && checks()[w.Check] == "" {
+			return fmt.Errorf("there is no check %q", w.Check)
+		}
+		if w.Function && (w.Retries > 0 || !slices.Contains([]Check{"", CheckStatus, CheckTime, "headers"}, w.Check)) {
+			return errors.New("a function has no retries, and no checks of a body")
+		}
+	}
 	for _, e := range p.Episodes {
-		if !slices.Contains([]Behavior{Slow, Fails, Hangs, Drops, Crashes}, e.Target) {
+		if !slices.Contains([]Behavior{Slow, Fails, Busy, Garbles, Moves, Hangs, Drops, Crashes}, e.Target) {
 			return fmt.Errorf("the target has no behavior %q", e.Target)
 		}
 	}
@@ -116,14 +124,18 @@ func (p *Plan) validateCombination() error {
 	_, crashes := p.Crash()
 	isDisturbed := len(p.Faults)+len(p.Actions) > 0
 	aborts := slices.ContainsFunc(p.Thresholds, func(t Threshold) bool { return t.Abort })
-	isPlain := len(p.Workflows) == 1 && p.Workflows[0].Rate > 0 && p.Workflows[0].Requests() == 1
+	first := p.Workflows[0]
+	isPlain := len(p.Workflows) == 1 && first.Rate > 0 && first.Requests() == 1 && first.Retries+first.Redirects == 0
 	switch {
 	case crashes && (isDisturbed || aborts || !isPlain || p.TwoDatacenters):
 		return errors.New("refused requests are in no log, so only an undisturbed rate may meet a crash")
-	case p.FindRate && (p.Capacity == 0 || len(p.Episodes) > 0 || isDisturbed || len(p.Workflows) > 1):
+	case p.FindRate && (p.Capacity == 0 || len(p.Episodes) > 0 || isDisturbed || len(p.Workflows) > 1),
+		p.FindRate && first.Check != "":
 		return errors.New("a search for the highest rate needs one workflow, a capacity, and nothing else")
 	case p.Compare && (isDisturbed || p.Capacity > 0):
 		return errors.New("a comparison may differ from its baseline only by episodes")
+	case p.Has(func(w Workflow) bool { return w.Check == CheckTime && w.Connections > 0 }):
+		return errors.New("the wait for a connection is in no log, so no check may limit the time")
 	case p.Local && p.Has(func(w Workflow) bool { return w.Function }):
 		return errors.New("a function needs a cluster")
 	}

@@ -35,6 +35,7 @@ func (p *Plan) Job(target string) string {
 		line(w.Pause > 0, "    pause: %vs", w.Pause)
 		line(w.After, "    after: [a]")
 		line(w.Function, "    function: %s", NameOf(i))
+		line(w.Check != "", "    checks: {%s: %s}", w.Check, checks()[w.Check])
 		line(i == 0 && p.Has(func(w Workflow) bool { return w.NeedsValue }), "    provide: {token: {json: /token}}")
 		line(!w.Function && len(w.Steps) == 0, "    http: %s", w.request(NameOf(i), 0))
 		line(len(w.Steps) > 0, "    steps:")
@@ -46,13 +47,24 @@ func (p *Plan) Job(target string) string {
 	return b.String()
 }
 
+// checks returns the value of each check in a job file.
+func checks() map[Check]string {
+	return map[Check]string{
+		CheckStatus: "[200, 500]", CheckTime: fmt.Sprint(MaxTime, "s"), "headers": "{X-Page: shop}",
+		"body": "Welcome", "matches": "'Wel+come'", "json": "{/page: Welcome}",
+		"without_body": "Exception", "without_json": "/errors",
+	}
+}
+
 func (w Workflow) request(name string, step int) string {
 	query, more := "", ""
 	if w.NeedsValue {
 		query = "?token=${a.token}"
 	}
-	if w.Connections > 0 {
-		more = fmt.Sprintf(", connections: %d", w.Connections)
+	for i, n := range []int{w.Connections, w.Retries, w.Redirects} {
+		if n > 0 {
+			more += fmt.Sprintf(", %s: %d", []string{"connections", "retries", "redirects"}[i], n)
+		}
 	}
 	return fmt.Sprintf(`{url: "/%[1]s/%[1]s%d/${counter}%s", timeout: %vs%s}`, name, step+1, query, Timeout, more)
 }

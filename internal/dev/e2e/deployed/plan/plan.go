@@ -45,6 +45,9 @@ type Workflow struct {
 	Iterations  int     `yaml:",omitempty"` // in all, in place of Lasts
 	Cores       int     `yaml:",omitempty"` // 0: one
 	Connections int     `yaml:",omitempty"`
+	Retries     int     `yaml:",omitempty"`
+	Redirects   int     `yaml:",omitempty"`
+	Check       Check   `yaml:",omitempty"`
 	Pause       float64 `yaml:",omitempty"` // after an iteration
 	// Steps has the pause after each step. The steps of workflow "a" are "a1", "a2" and so on.
 	Steps []float64 `yaml:",omitempty,flow"`
@@ -54,6 +57,18 @@ type Workflow struct {
 	// NeedsValue makes a workflow with After use a value from the response to "a".
 	NeedsValue bool `yaml:",omitempty"`
 }
+
+// Check is a key under `checks`. A healthy response meets each.
+type Check string
+
+// These checks have another outcome than all others, which reject the content of a response that is not the usual one.
+const (
+	CheckStatus Check = "status" // it also accepts the status 500
+	CheckTime   Check = "time"   // it rejects a response that takes MaxTime or longer
+)
+
+// MaxTime is the limit of CheckTime.
+const MaxTime = 0.5
 
 // Threshold is "Figure{part} < Limit", or ">" for rate and requests. The unit of Limit is milliseconds, percent,
 // requests, or requests a second.
@@ -72,6 +87,9 @@ const (
 	Healthy Behavior = ""
 	Slow    Behavior = "slow"
 	Fails   Behavior = "fails"   // with status 500
+	Busy    Behavior = "busy"    // it responds with status 503, which invites a retry
+	Garbles Behavior = "garbles" // it responds with status 203, and a body that reports an error
+	Moves   Behavior = "moves"   // it redirects to an address at which it does not move again
 	Hangs   Behavior = "hangs"   // until the client gives up
 	Drops   Behavior = "drops"   // it closes the connection
 	Crashes Behavior = "crashes" // it refuses all connections from then on
@@ -241,6 +259,9 @@ func (w Workflow) Requests() int {
 	}
 	return max(len(w.Steps), 1)
 }
+
+// LongestRequest returns how long a request may take, with its retries and the waits between them.
+func (w Workflow) LongestRequest() float64 { return Timeout + float64(w.Retries)*(Timeout+1) }
 
 // Pauses returns the length of all pauses of an iteration.
 func (w Workflow) Pauses() float64 {

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -11,7 +12,7 @@ import (
 func (p *Plan) Vary(r *rand.Rand) Plan {
 	changes := []func(*Plan, *rand.Rand){
 		moveFault, moveFault, replaceFault, addFault, addFault, addEpisode, addEpisode, addThreshold, addAction,
-		changeLoad, changeSetting,
+		changeLoad, changeRequests, changeRequests, changeSetting,
 	}
 	original := *p
 	original.Name, original.Expect = p.Name+", varied", nil
@@ -82,7 +83,7 @@ func (p *Plan) drawFault(node string, r *rand.Rand) Fault {
 
 func addEpisode(p *Plan, r *rand.Rand) {
 	p.Episodes = append(p.Episodes, Episode{
-		Target: pick(r, Slow, Slow, Fails, Fails, Hangs, Drops), From: pick(r, 0, p.moment(r)),
+		Target: pick(r, Slow, Slow, Fails, Busy, Garbles, Moves, Hangs, Drops), From: pick(r, 0, p.moment(r)),
 		Lasts: pick(r, 0, 1, 4, 10.0), Workflow: pick(r, "", NameOf(r.IntN(len(p.Workflows)))),
 	})
 }
@@ -129,6 +130,19 @@ func changeLoad(p *Plan, r *rand.Rand) {
 	default:
 		w.Rate, w.Users, w.Pause = 4, 0, 0
 	}
+}
+
+// changeRequests sets a key of a workflow's requests. It also adds an episode, in which that key may matter.
+func changeRequests(p *Plan, r *rand.Rand) {
+	switch w := &p.Workflows[r.IntN(len(p.Workflows))]; r.IntN(4) {
+	case 0:
+		w.Retries = pick(r, 1, 2)
+	case 1:
+		w.Redirects = 1
+	default:
+		w.Check = pick(r, slices.Sorted(maps.Keys(checks()))...)
+	}
+	addEpisode(p, r)
 }
 
 func changeSetting(p *Plan, r *rand.Rand) {

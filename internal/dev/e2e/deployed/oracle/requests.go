@@ -1,0 +1,77 @@
+package oracle
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/dev/e2e/deployed/plan"
+)
+
+// This file has the rules of "Checks" and "Connections" in docs/load/writing-jobs.md: what one request is, and when it
+// has succeeded.
+
+func (r Request) succeeded() bool {
+	switch r.Target {
+	case plan.Healthy, plan.Slow:
+		return r.check != plan.CheckTime || r.Took < plan.MaxTime
+	case plan.Garbles, plan.Moves:
+		return r.check == "" || r.check == plan.CheckTime && r.Took < plan.MaxTime
+	default:
+		return r.Target == plan.Fails && r.check == plan.CheckStatus
+	}
+}
+
+func (r Request) hasResponse() bool {
+	return !slices.Contains([]plan.Behavior{plan.Hangs, plan.Drops, plan.Crashes}, r.Target)
+}
+
+// hasTime reports whether the request has a response time. A timeout counts with its length.
+func (r Request) hasTime() bool { return r.hasResponse() || r.Took >= 1 }
+
+// tries is what the target has seen of one request so far.
+type tries struct {
+	at      int // the index of the request in the joined log
+	retries int
+}
+
+// joinTries gives each request one line, with its last outcome and its total time. It requires that a request is sent
+// again exactly if its workflow asks for that.
+func (j *judge) joinTries() {
+	var joined []Request
+	all := map[[2]string]*tries{}
+	for _, r := range j.Log {
+		w, key := j.workflowOf(r), [2]string{r.Step, r.Iteration}
+		t := all[key]
+		if t == nil {
+			r.check = w.Check
+			all[key], joined = &tries{at: len(joined)}, append(joined, r)
+			continue
+		}
+		whole := &joined[t.at]
+		mayRetry := t.retries < w.Retries && j.hasStalled() // A response may have come after the worker's timeout.
+		j.check("no request is sent twice", t.continues(w, *whole) || mayRetry, "%+v, and before it %+v", r, *whole)
+		if !follows(w, *whole) {
+			t.retries++
+		}
+		whole.Target, whole.Took = r.Target, r.At+r.Took-whole.At
+	}
+	j.Log = joined
+	if j.result.State != "COMPLETED" || len(j.result.Lost) > 0 || j.hasStalled() || j.hasPool() {
+		return
+	}
+	for _, r := range j.Log {
+		j.check("retries and redirects are sent", !all[[2]string{r.Step, r.Iteration}].continues(j.workflowOf(r), r),
+			"nothing has followed %+v", r)
+	}
+}
+
+// continues reports whether a request must be sent again after its latest outcome.
+func (t *tries) continues(w plan.Workflow, r Request) bool {
+	return follows(w, r) || t.retries < w.Retries && (r.Target == plan.Busy || !r.hasResponse())
+}
+
+// follows reports whether the latest outcome of a request is a redirect that its workflow follows.
+func follows(w plan.Workflow, r Request) bool {
+	return r.Target == plan.Moves && (w.Redirects > 0 || w.Function)
+}
+
+func (j *judge) workflowOf(r Request) plan.Workflow { return j.Plan.Workflows[r.Workflow[0]-'a'] }
