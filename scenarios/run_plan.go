@@ -245,6 +245,9 @@ func (p planner) drawTrouble() {
 	t := check.Draw(p.run, "the trouble is of", harness.Trouble{}, harness.Trouble{}, harness.Trouble{Step: "enter"},
 		harness.Trouble{Step: "browse"}, harness.Trouble{OfOneUser: true}, harness.Trouble{Workflow: "sequel"})
 	t.Kind = check.Draw(p.run, "the troubled target", harness.FailsFast, harness.Refuses, harness.Crashes)
+	if f := p.file; len(f.Steps) == 0 && !f.HasLogin && !f.Model.IsClosed() && p.oneIn("workers lack sockets", 3) {
+		t.Kind = harness.NoSockets
+	}
 	t.From = seconds(check.Draw(p.run, "the trouble begins after", 0, 0, 2.1, float64(p.file.Duration.Seconds()*0.6)))
 	t.For = check.Draw(p.run, "the trouble lasts", time.Hour, 2*time.Second)
 	p.target.Trouble = t

@@ -62,8 +62,8 @@ type Target struct {
 	Certificate []byte
 	Version     HTTPVersion
 	NoKeepAlive bool // a new connection for every request
-	// Connections is the maximum of open connections of each worker core to one host and port. A request that has to
-	// wait for one is sent late; after Timeout it is not sent (stats.NoResources). 0: as many as are in flight.
+	// Connections is the maximum of open connections of each worker core to one host and port. The wait for one is
+	// response time, and a request fails if it has waited for Timeout. 0: as many as are in flight.
 	Connections uint32
 	// MaxAnswer is how many bytes of a response's body are read; the connection of a longer one is closed. 0: 64 MiB,
 	// which is also the maximum.

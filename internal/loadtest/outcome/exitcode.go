@@ -97,10 +97,10 @@ func (e *Ending) verdict() (code int, reason string) {
 }
 
 // targetFailure returns the evidence against the target, or "". That no request has succeeded is evidence only if
-// requests have failed, and no lost worker has reported a success.
+// requests have failed, and no lost worker has reported a success. After successes in the warm-up, none may be missing.
 func (e *Ending) targetFailure() string {
 	r, why := e.Result, e.first(blamesTarget)
-	if sumOf(r).Applied.Errors() > 0 && r.Books.Sum.Refused.OK == 0 {
+	if n := sumOf(r).Applied; n.Errors() > 0 && r.Books.Sum.Refused.OK == 0 && (n.OK == 0 || r.Books.Balanced()) {
 		why = cmp.Or(e.noSuccess(), why)
 	}
 	if names := starvedWorkflows(r); why == "" && len(names) > 0 {

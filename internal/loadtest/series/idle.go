@@ -60,10 +60,11 @@ func (r *Recorder) StartDelay(workflow string) time.Duration {
 // lateWorker returns for how long arrivals of a workflow were still sent after the end of its plan, because one of its
 // workers has started later than the others. That is 0 within startTolerance. A slow target delays no arrival.
 func (r *Recorder) lateWorker(workflow string) time.Duration {
-	last := r.sending[workflow]
-	for at, a := range r.steps { // Iterations begin with the step that stops sending first.
-		if at.workflow == workflow && a.exact && a.first <= r.started[workflow]+1 {
-			last = min(last, a.last)
+	// Iterations begin with the step that sends most, and stops first. A step that users take only once sends less.
+	last, most := r.sending[workflow], uint64(1)
+	for at, a := range r.steps {
+		if at.workflow == workflow && (a.sent > most || a.sent == most && a.last < last) {
+			last, most = a.last, a.sent
 		}
 	}
 	plan, known := r.config.Plans[workflow]
@@ -110,9 +111,13 @@ func (r *Recorder) idle(begin, end time.Duration) (sum time.Duration) {
 }
 
 // endOf returns when the last window of a workflow ends, since the begin of the first. Windows of which only the counts
-// are left may be of any workflow.
+// are left may be of any workflow, until the gate's totals tell the last window of each.
 func (r *Recorder) endOf(workflow string) time.Duration {
-	return min(r.since(max(r.last[workflow], r.last[""])+1), r.newest())
+	last := r.last[workflow]
+	if !r.hasAllEnds {
+		last = max(last, r.last[""])
+	}
+	return min(r.since(last+1), r.newest())
 }
 
 // noteMissing records when workflows ran although no window shows it, so that this is not taken for idle time.
@@ -128,6 +133,7 @@ func (r *Recorder) noteMissing(result *protocol.JobResult) {
 	if result.Measured == nil {
 		return
 	}
+	r.hasAllEnds = result.State.Terminal() && result.Measured.ByPlan()
 	for i := range result.Measured.Parts { // They include the entries that came too late for their windows.
 		p := &result.Measured.Parts[i]
 		r.last[p.Workflow] = max(r.last[p.Workflow], p.Last)

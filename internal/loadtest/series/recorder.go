@@ -41,9 +41,10 @@ type Recorder struct {
 	delays  delays              // by workflow: how far into its first window its load started
 	causes  map[string]uint64   // failures by cause that the table has counted so far
 
-	completed bool     // the job has sent all of its load
-	stopped   delays   // see stoppedAfter; nil until the job has ended
-	startLost []string // workflows that have lost a worker before its first report: they may have started earlier
+	completed  bool     // the job has sent all of its load
+	stopped    delays   // see stoppedAfter; nil until the job has ended
+	startLost  []string // workflows that have lost a worker before its first report: they may have started earlier
+	hasAllEnds bool     // last has the last window of each workflow, also if only its counts are left
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent

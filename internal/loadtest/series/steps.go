@@ -10,18 +10,18 @@ import (
 // activity is the first and the last window in which a step of a workflow has sent.
 type activity struct {
 	first, last int64
-	exact       bool // the workers report sends; otherwise first and last are windows in which requests ended
+	sent        uint64 // 0 if the workers report no sends; first and last are then windows in which requests ended
 }
 
 // noteSteps records in which window the steps of a part were active.
 func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 	for i := range p.Tally.Steps {
-		at, sends := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started > 0
+		at, sent := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started
 		switch a, known := r.steps[at]; {
 		case !known:
-			r.steps[at] = activity{k, k, sends}
-		case sends || !a.exact:
-			r.steps[at] = activity{min(a.first, k), max(a.last, k), sends}
+			r.steps[at] = activity{k, k, sent}
+		case sent > 0 || a.sent == 0:
+			r.steps[at] = activity{min(a.first, k), max(a.last, k), a.sent + sent}
 		}
 	}
 }

@@ -105,7 +105,8 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 	}
 	f.MaxDelay = check.Draw(run, "the generator may be late by", 10*s, 2*s, 2*s)
 	f.Limits = check.Draw(run, "the file states", nil, nil, nil, map[string]float64{"failed": 0.05},
-		map[string]float64{"worker_lost": 0}, map[string]float64{"worker_lost": 0.2, "not_started": 0.5})
+		map[string]float64{"worker_lost": 0}, map[string]float64{"worker_lost": 0.2, "not_started": 0.5},
+		map[string]float64{"no_resources": 0.2})
 	f.Settings = check.Draw(run, "the settings", protocol.JobSpec{}, protocol.JobSpec{}, protocol.JobSpec{},
 		protocol.JobSpec{AcceptLost: true}, protocol.JobSpec{LostWorkers: protocol.LostFail, Priority: 5},
 		protocol.JobSpec{LostWorkers: protocol.LostDegrade, ShareTarget: true})
@@ -130,8 +131,8 @@ func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {
 	spec.Windows = stats.DefaultConfig()
 	spec.Windows.Size = f.Window
 	set := threshold.Set{
-		Unwindowed: 0.01, NoResources: 0.01, WorkerLost: f.Limit("worker_lost"), NotStarted: f.Limit("not_started"),
-		Failed: f.Limit("failed"), SendLagP99: f.MaxDelay, WarmUp: f.WarmUp,
+		NoResources: f.Limit("no_resources"), WorkerLost: f.Limit("worker_lost"), NotStarted: f.Limit("not_started"),
+		Unwindowed: 0.01, Failed: f.Limit("failed"), SendLagP99: f.MaxDelay, WarmUp: f.WarmUp,
 		Stated: map[string]bool{"send_lag_p99": true, "require": true},
 	}
 	for name := range f.Limits {

@@ -145,7 +145,6 @@ func (r *serviceRun) release(ctx context.Context, now core.Instant) error {
 }
 
 func (r *serviceRun) begin(turn load.Turn, now core.Instant) {
-	r.tap.Released(r.Stream, 1, now)
 	r.to.Released(1)
 	if r.crowd == nil || r.users[turn.User] == nil {
 		r.users[turn.User] = new(itinerary.New(r.steps))
@@ -156,6 +155,9 @@ func (r *serviceRun) begin(turn load.Turn, now core.Instant) {
 		v.step++
 	}
 	r.send(v, turn.Planned, now)
+	if v.sample.Counted {
+		r.tap.Released(r.Stream, 1, now)
+	}
 	r.visits = append(r.visits, v)
 }
 
@@ -174,7 +176,6 @@ func (r *serviceRun) advance(now core.Instant) {
 
 func (r *serviceRun) send(v *visit, planned, now core.Instant) {
 	step := &r.steps[v.step]
-	r.to.Sending(step.Name)
 	v.request = r.tap.Sent(&invariant.Request{
 		Stream: r.Stream, Step: step.Name, User: v.whole.User, IsFirst: v.isFirst,
 		Planned: r.elapsed(planned), Late: now.Sub(planned),
@@ -182,8 +183,11 @@ func (r *serviceRun) send(v *visit, planned, now core.Instant) {
 	cause := r.service.respond(v.request, r.elapsed(now), step.Target.Timeout)
 	v.due, v.takes = now.Add(v.request.Takes), v.takes+v.request.Takes
 	v.sample = load.Sample{
-		Planned: planned, Sent: now, Outcome: v.request.Outcome, Status: v.request.Status, Cause: cause, Counted: true,
-		Phases: stats.Phases{Connect: v.request.Takes},
+		Planned: planned, Sent: now, Outcome: v.request.Outcome, Status: v.request.Status, Cause: cause,
+		Counted: v.request.Outcome != stats.NotSent, Phases: stats.Phases{Connect: v.request.Takes},
+	}
+	if v.sample.Counted {
+		r.to.Sending(step.Name)
 	}
 	if v.sample.Status != 0 {
 		v.sample.Phases = stats.Phases{FirstByte: v.request.Takes / 2, Transfer: v.request.Takes / 2}
@@ -232,10 +236,11 @@ func (r *serviceRun) record(v *visit, now core.Instant) {
 func (r *serviceRun) end(v *visit, now core.Instant) {
 	s := v.sample
 	s.Planned, s.Sent, s.End = v.whole.Planned, v.whole.Sent, now
-	if len(r.steps) > 1 && s.Outcome != stats.Interrupted {
+	if len(r.steps) > 1 {
 		r.tap.Iterated(&invariant.Request{
 			Stream: r.Stream, Planned: r.elapsed(s.Planned), Outcome: s.Outcome, Status: s.Status, Takes: v.takes,
-			Late: s.Sent.Sub(s.Planned), Unread: now.Sub(s.Sent) - v.takes,
+			Late: s.Sent.Sub(s.Planned), Unread: max(now.Sub(s.Sent)-v.takes, 0),
+			IsInterrupted: s.Outcome == stats.Interrupted,
 		})
 	}
 	r.tap.Executed(r.Stream, s)
@@ -250,7 +255,9 @@ func (r *serviceRun) drain() {
 		r.advance(r.env.Now())
 	}
 	for _, v := range r.visits {
-		v.sample.Outcome, v.sample.Status, v.sample.Cause = stats.Interrupted, 0, load.CauseStopped
+		if v.sample.Counted {
+			v.sample.Outcome, v.sample.Status, v.sample.Cause = stats.Interrupted, 0, load.CauseStopped
+		}
 		if v.request != nil {
 			v.request.IsInterrupted = true
 			r.record(v, r.env.Now())

@@ -41,6 +41,7 @@ const (
 	FailsFast TroubleKind = "responds with 500"
 	Refuses   TroubleKind = "refuses connections"
 	Crashes   TroubleKind = "crashes" // it also resets the connections of the requests that it was working on
+	NoSockets TroubleKind = "is out of reach for lack of sockets"
 )
 
 // respond decides the Outcome, the Status and the duration of a request that is sent at a time of its plan.
@@ -51,11 +52,16 @@ func (s *Service) respond(r *invariant.Request, at, timeout time.Duration) (caus
 		cmp.Or(t.Step, r.Step) == r.Step && (!t.OfOneUser || r.User == 0)
 	if isMeant && t.From <= at && at < t.From+t.For {
 		r.Outcome, r.Takes = stats.Failed, quickly
-		if t.Kind == FailsFast {
+		switch t.Kind {
+		case FailsFast:
 			r.Status = 500
 			return ""
+		case NoSockets:
+			r.Outcome = stats.NotSent
+			return load.CauseNoFiles
+		default:
+			return "connection refused"
 		}
-		return "connection refused"
 	}
 	takes := s.Latency + s.queue(r.Received)
 	for _, stall := range s.Stalls {

@@ -67,7 +67,7 @@ func (c *sameResult) checkResult(w *witness) error {
 		var released, skipped uint64
 		for _, attempt := range c.audit.Truth.ofJob(w.session.Job()) {
 			if attempt.Stream.Workflow == workflow.Name {
-				released, skipped = released+attempt.Released, skipped+attempt.Counts.NotSent[stats.NotStarted]
+				released, skipped = released+attempt.Released, skipped+attempt.Counts.NotSentTotal()
 			}
 		}
 		sent += released

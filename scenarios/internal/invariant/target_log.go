@@ -39,6 +39,7 @@ type targetLog struct {
 	workflows            []protocol.WorkflowSpec // with the changes of their plans
 	attempts             []Executed
 	requests, iterations []*Request
+	counts               stats.Counts // of the arrivals that have ended
 	isCompleted          bool
 	first, last          time.Duration // when the first and the last request were received
 }
@@ -56,7 +57,9 @@ func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
 			l.first, l.last = min(cmp.Or(l.first, r.Received), r.Received), max(l.last, r.Received)
 		}
 		l.requests, l.iterations = append(l.requests, e.Requests...), append(l.iterations, e.Iterations...)
+		l.counts, _ = l.counts.Add(e.Counts)
 	}
+	l.requests = slices.DeleteFunc(l.requests, func(r *Request) bool { return r.Outcome == stats.NotSent })
 	return l
 }
 
@@ -158,8 +161,8 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		if r.Outcome != stats.OK {
 			errors++
 		}
-		if r.Status == 0 && r.Takes < time.Second { // A quick failure without a response has no response time.
-			continue
+		if r.Status == 0 && r.Takes < time.Second && r.Outcome != stats.Interrupted {
+			continue // A quick failure without a response has no response time.
 		}
 		// A delay of the worker beyond send_lag_p99 must not cross a maximum, but it may help to reach a minimum.
 		own, seen := r.Takes, r.Takes+r.Late+r.Unread
@@ -285,7 +288,7 @@ func (l *targetLog) loadOf(w *protocol.WorkflowSpec, part load.Plan, dc string) 
 		}
 		for _, r := range e.Requests {
 			switch {
-			case !r.IsFirst:
+			case !r.IsFirst, r.Outcome == stats.NotSent:
 			case r.Planned >= warmUp:
 				ran = bounds{ran.low + 1, ran.high + 1}
 			case part.Closed:

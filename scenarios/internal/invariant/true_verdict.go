@@ -46,7 +46,7 @@ func (c *trueVerdict) End() error {
 		seen := c.audit.logOf(x.job, x.file)
 		err := errors.Join(x.checkThresholds(seen), x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
-			err = errors.Join(x.checkDecided(), x.checkSeries(seen, c.firstWindow[x.job]), x.checkClocks(seen))
+			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen, c.firstWindow[x.job]), x.checkClocks(seen))
 		}
 		if err != nil {
 			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
@@ -115,17 +115,14 @@ func (x *exit) checkCode(seen *targetLog) error {
 	measured := seen.measured(whole)
 	isFailure := len(measured) > 0 && !slices.ContainsFunc(measured, isOK) ||
 		slices.ContainsFunc(x.conditions(), isCrossed)
-	var counts stats.Counts
-	for _, e := range seen.attempts {
-		counts, _ = counts.Add(e.Counts)
-	}
+	counts := seen.counts
 	notStarted, errors := float64(counts.NotSent[stats.NotStarted]), float64(counts.Errors())
 	switch d := x.document; d.ExitCode {
 	case exitcode.OK:
-		if isFailure || errors > x.file.Limit("failed")*(float64(len(seen.requests))+notStarted+1) {
+		if isFailure || errors > x.file.Limit("failed")*max(float64(len(seen.requests)+1), float64(d.Planned)) {
 			return fmt.Errorf("a threshold is crossed, or too few requests have succeeded (%v)", counts)
 		}
-		least := 0.999 - x.file.Limit("worker_lost")
+		least := 0.999 - x.file.Limit("worker_lost") - min(x.file.Limit("no_resources"), float64(counts.NoResources))
 		for _, t := range append(slices.Clip(x.file.Thresholds), whole) {
 			// Users who were there all the time may have had no time for all their iterations.
 			sent := max(seen.sentShare(t, false).high, seen.sentShare(t, x.file.Model.IsClosed()).high)
@@ -137,7 +134,7 @@ func (x *exit) checkCode(seen *targetLog) error {
 		planned := float64(counts.Planned())
 		// With accept_lost, code 1 replaces 4 if the job states worker_lost, or has lost all its workers.
 		_, limitsLoss := x.file.Limits["worker_lost"]
-		isFailure = isFailure || len(measured) == 0 ||
+		isFailure = isFailure || len(measured) == 0 || d.OK == 0 && d.Failed+d.Unknown > 0 && x.MayLose ||
 			x.file.Settings.AcceptLost && x.MayLose && (limitsLoss || !seen.isCompleted)
 		if !isFailure && errors <= x.file.Limit("failed")*planned && notStarted <= x.file.Limit("not_started")*planned {
 			return fmt.Errorf("all thresholds hold at the target; it is %s %s", d.State, d.Message)
@@ -206,7 +203,7 @@ func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) time.Duratio
 }
 
 // checkDecided requires a verdict unless the script has given a reason for none.
-func (x *exit) checkDecided() error {
+func (x *exit) checkDecided(seen *targetLog) error {
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
 	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.
 		return line.Cause == "stall" && (x.Pauses || strings.Contains(line.Name, "min")) ||
@@ -216,7 +213,7 @@ func (x *exit) checkDecided() error {
 	case code == exitcode.Unreliable && slices.ContainsFunc(x.conditions(), isExplained):
 	case code == exitcode.OK, code == exitcode.Failed, x.MayLose:
 	case isStopped && code == exitcode.Cancelled:
-	case code == exitcode.Unreliable && x.Holes && !x.file.AllowsHoles, code == exitcode.Unreliable && x.Stalls:
+	case code == exitcode.Unreliable && (x.Holes && !x.file.AllowsHoles || x.Stalls || seen.counts.NoResources > 0):
 	case code == exitcode.Incomplete && x.LateChange && x.document.State == "COMPLETED":
 	case code == exitcode.Incomplete && x.MayMissResult && x.document.State == "RUNNING":
 	default:

@@ -103,6 +103,9 @@ func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 	whole, own := a.Plan, len(w.Plan.Shares)
 	share, shard := whole.Shares[own], whole.Shares[own+1]
 	whole.Shares, whole.Changes = whole.Shares[:own], nil
+	if a.Stream.Attempt > 1 {
+		whole.Done = "" // the iterations that the users have had before a handover
+	}
 	if !bytes.Equal(wire.Marshal(&whole), wire.Marshal(&w.Plan)) {
 		return fmt.Errorf("its plan is %+v, must be %+v", whole, w.Plan)
 	}
