@@ -96,7 +96,7 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 	return all
 }
 
-// judgeSoFar judges a running job, for which only the stalls of the load generator are known as uncertainties. The
+// judgeSoFar judges a running job, for which only the faults of the load generator are known as uncertainties. The
 // condition is undecided until a request is counted. The time that requests in flight have waited so far can break a
 // response time limit, but never helps to meet it.
 func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) results.Threshold {
@@ -104,17 +104,17 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 	if with := p; c.LimitsTime() && f.waiting.Count() > 0 {
 		with.Times = new(f.waiting.Clone())
 		with.Times.Merge(f.Times)
-		if judged := with.judge(causeStall); isCertain(&judged) {
+		if judged := with.judge(noResources, causeStall); isCertain(&judged) {
 			judged.Seen, judged.InFlight, judged.Range.High = "at least "+judged.Seen, true, nil
 			return judged
 		}
 	}
-	if f.Counts.Planned() == 0 && !f.pooled {
+	if f.Counts.Sent()+f.Counts.NotSent[stats.NotStarted] == 0 && !f.pooled {
 		return results.Threshold{
 			Name: c.Name, Limit: c.Bound, Crossed: true, Undecided: true, Seen: "nothing was measured yet",
 		}
 	}
-	judged := p.judge(causeStall)
+	judged := p.judge(noResources, causeStall)
 	judged.Undecided = judged.Undecided || f.pooled
 	return judged
 }

@@ -93,7 +93,8 @@ func recent(of threshold.Part, measured *series.Measured, span time.Duration) fi
 		return f
 	}
 	f := noFigures(span)
-	f.Counts, f.Planned, f.Times, f.generator = sum.Counts, sum.Counts.Planned(), &sum.Measures.Latency, sum.Measures
+	f.Counts, f.Times, f.generator = sum.Counts, &sum.Measures.Latency, sum.Measures
+	f.Planned = float64(f.Counts.Planned())
 	return f
 }
 
@@ -154,10 +155,10 @@ func (e *evidence) figures(of threshold.Part) figures {
 	}
 	if e.warmUp > 0 {
 		// Requests lost with a worker have no timestamp, so all count as planned after the warm-up.
-		f.Planned += less(planned, counts.Planned())
+		f.Planned += float64(less(planned, counts.Planned()))
 		return f
 	}
-	f.Counts, f.Planned, f.unplaced = counts, planned, stats.Counts{}
+	f.Counts, f.Planned, f.unplaced = counts, float64(planned), stats.Counts{}
 	if of.Datacenter == "" && !e.ofGate { // the result has the response times of workflows, but not of datacenters
 		f.Times, f.untimed = e.wholeLatency(of.Workflow), 0
 	}
@@ -258,7 +259,7 @@ func ofIterations(of threshold.Part, measured *series.Measured, span time.Durati
 			f.generator.Merge(&t.Tally.Measures)
 		}
 	}
-	f.Planned = f.Counts.Planned()
+	f.Planned = float64(f.Counts.Planned())
 	return f
 }
 
@@ -271,6 +272,6 @@ func ofStep(name string, span time.Duration, steps stats.Steps) figures {
 			f.Times.Merge(&steps[i].Service)
 		}
 	}
-	f.Planned = f.Counts.Planned()
+	f.Planned = float64(f.Counts.Planned())
 	return f
 }

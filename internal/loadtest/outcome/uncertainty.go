@@ -40,7 +40,7 @@ func uncertainties() []uncertainty {
 		{causeEnded, lacks, "the load ended before its plan", endedEarly},
 		{causeLate, unreliable, "requests are counted, but it is not known when they were sent", lateResults},
 		{"late_start", unreliable, "some load has started late, which may explain the low rate", lateStart},
-		{"no_resources", unreliable, "the load generator had too few files, ports or memory", lackedResources},
+		{noResources, unreliable, "the load generator had too few files, ports or memory", lackedResources},
 		{causeStall, unreliable, "the load generator has stalled during some of these requests", stalled},
 	}
 }
@@ -72,10 +72,11 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
 		p.untimed = less(uint64(ended), p.Times.Count())
 	}
-	if (c.Of.Step != "" || len(c.Tagged) > 0) && c.Figure == threshold.SentRate {
+	if c.Of.Step != "" || len(c.Tagged) > 0 {
 		_, sent, planned := p.arrivals() // A step has no plan of its own, and gets the share of its workflow.
-		p.Planned = max(p.Planned, uint64(float64(p.Counts.Sent())*float64(planned)/float64(max(sent, 1))))
+		p.Planned = max(p.Planned, float64(p.Counts.Sent())*float64(planned)/float64(max(sent, 1)))
 	}
+	p.Planned += min(p.absence().requests(p.Counts.Sent()), math.MaxUint64)
 	return p
 }
 
@@ -109,7 +110,7 @@ func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
 	return g.WithTimes(n), p.result.AcceptLost || p.limits.Stated[workerLost]
 }
 
-// lostLoad has the requests that no worker has sent or reported. Absent users have no planned requests.
+// lostLoad has the requests that no worker has sent or reported.
 func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	unreported, _ := p.sum(func(l *stats.Line) uint64 { return l.Unknown + l.Missing })
 	_, n := p.sum(func(l *stats.Line) uint64 {
@@ -120,9 +121,7 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	}
 	lost, _, planned := p.arrivals()
 	absent := p.absence()
-	unplanned := absent.requests(p.Counts.Sent())
-	g = threshold.Unknown(n + unplanned)
-	g.Planned = unplanned
+	g = threshold.Unknown(n + absent.requests(p.Counts.Sent()))
 	// Iterations of an attempt without a successor may have sent until the job's end, and the span assumes that.
 	if p.result.HasIterations() && slices.ContainsFunc(p.result.Lost, func(l protocol.LostStream) bool {
 		return l.Next == "" && cmp.Or(p.condition.Of.Workflow, l.Stream.Workflow) == l.Stream.Workflow
@@ -185,7 +184,7 @@ func lateStart(p *part) (g threshold.Gap, isTolerated bool) {
 // lackedResources takes no pass away, since the threshold no_resources does that.
 func lackedResources(p *part) (g threshold.Gap, isTolerated bool) {
 	_, n := p.sum(func(l *stats.Line) uint64 { return l.Applied.NoResources })
-	return threshold.Unknown(n), true
+	return threshold.Unknown(max(n, float64(p.Counts.NoResources))), true
 }
 
 // stalled takes no pass away, since the threshold send_lag_p99 does that. It looks only at the part: a stall of one

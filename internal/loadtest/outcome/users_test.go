@@ -38,6 +38,7 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 	}{
 		"all run":       {text: "rate > 99%", want: exitcode.OK},
 		"tolerated":     {wf: stats.Line{UserTimeLost: 9_000}, text: "max < 1s", want: exitcode.OK},
+		"a low rate":    {wf: stats.Line{UserTimeLost: 9_000}, text: "rate > 99.5%", want: exitcode.Incomplete},
 		"too many":      {wf: stats.Line{UserTimeLost: 11_000}, text: "p50 < 1s", want: exitcode.Incomplete},
 		"of one part":   {pay: stats.Line{UserTimeLost: 5_000}, text: "p50{pay} < 1s", want: exitcode.Incomplete},
 		"a slow target": {wf: stats.Line{UserTimeLost: 200_000}, text: "p95 < 1ms", want: exitcode.Failed},

@@ -44,7 +44,9 @@ func (r *Recorder) StartDelay(workflow string) time.Duration {
 		wait := r.since(first)
 		for other := range r.started {
 			_, to, _ := r.dueIn(other, true)
-			to = max(to, r.endOf(other)-r.config.Window)
+			if ended := r.endOf(other) - r.config.Window; ended > to || r.config.Plans[other].Closed {
+				to = ended // Users end before their plan if their last pause would outlast it.
+			}
 			// The end of a workflow is an estimate, and may lie a little after the start of the next one.
 			if r.started[other] < first && to <= r.since(first)+startTolerance+r.config.Window {
 				wait = min(wait, r.since(first)-to)

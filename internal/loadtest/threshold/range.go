@@ -11,7 +11,7 @@ import (
 // Known is what was measured of the part of a job that a Condition is about.
 type Known struct {
 	Counts  stats.Counts
-	Planned uint64
+	Planned float64       // requests; an estimate for a step, and for users who did not run
 	Started uint64        // requests that were sent, ended or not; only for the rate of a job that runs
 	Times   *stats.Sketch // response times; never nil
 	Span    time.Duration // for how long load was due
@@ -130,7 +130,7 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 		}
 		return Range{fewestErrors, mostErrors}
 	case SentRate:
-		planned, onTime := max(float64(k.Planned), sent), k.OnTime
+		planned, onTime := max(k.Planned, sent), k.OnTime
 		if g.Punctual {
 			onTime = 1
 		}

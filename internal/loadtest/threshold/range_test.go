@@ -60,7 +60,7 @@ func drawCondition(t *rapid.T) *Condition {
 
 // observe returns what the judge learns of some requests.
 func observe(all []request) (k *Known, g Gap) {
-	k = &Known{Times: &stats.Sketch{}, Planned: uint64(len(all)), Span: span, OnTime: 1}
+	k = &Known{Times: &stats.Sketch{}, Planned: float64(len(all)), Span: span, OnTime: 1}
 	count := func(to *stats.Counts, failed bool) {
 		if failed {
 			to.Failed++

@@ -219,7 +219,8 @@ func (l *targetLog) span(t generate.Threshold) (sum bounds) {
 				}
 			}
 		}
-		if t.Step == "" && t.Team == "" && !w.Plan.Closed && !w.Plan.Changed() && l.sentShare(t, false).low >= 1 {
+		isWhole := !w.Plan.Closed && !w.Plan.Changed() && l.sentShare(t, false).low >= 1
+		if t.Step == "" && t.Team == "" && isWhole && !l.file.HasSequel { // A sequel starts with the last response.
 			lastBegun, lastEnded = w.Plan.Duration, lastEnded*time.Duration(min(len(l.file.Steps), 1))
 		}
 		slack, after := l.file.Window+l.iterationSlack(t, &w), cmp.Or(append(w.After, "")...)

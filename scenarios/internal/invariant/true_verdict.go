@@ -119,6 +119,9 @@ func (x *exit) checkCode(seen *targetLog) error {
 	notStarted, errors := float64(counts.NotSent[stats.NotStarted]), float64(counts.Errors())
 	switch d := x.document; d.ExitCode {
 	case exitcode.OK:
+		if x.file.Settings.AcceptLost {
+			errors = float64(d.Failed + d.Unknown)
+		}
 		if isFailure || errors > x.file.Limit("failed")*max(float64(len(seen.requests)+1), float64(d.Planned)) {
 			return fmt.Errorf("a threshold is crossed, or too few requests have succeeded (%v)", counts)
 		}
@@ -135,7 +138,7 @@ func (x *exit) checkCode(seen *targetLog) error {
 		// With accept_lost, code 1 replaces 4 if the job states worker_lost, or has lost all its workers.
 		_, limitsLoss := x.file.Limits["worker_lost"]
 		isFailure = isFailure || len(measured) == 0 || d.OK == 0 && d.Failed+d.Unknown > 0 && x.MayLose ||
-			x.file.Settings.AcceptLost && x.MayLose && (limitsLoss || !seen.isCompleted)
+			x.file.Settings.AcceptLost && (x.MayLose || x.LateChange) && (limitsLoss || !seen.isCompleted)
 		if !isFailure && errors <= x.file.Limit("failed")*planned && notStarted <= x.file.Limit("not_started")*planned {
 			return fmt.Errorf("all thresholds hold at the target; it is %s %s", d.State, d.Message)
 		}
@@ -214,7 +217,7 @@ func (x *exit) checkDecided(seen *targetLog) error {
 	case code == exitcode.OK, code == exitcode.Failed, x.MayLose:
 	case isStopped && code == exitcode.Cancelled:
 	case code == exitcode.Unreliable && (x.Holes && !x.file.AllowsHoles || x.Stalls || seen.counts.NoResources > 0):
-	case code == exitcode.Incomplete && x.LateChange && x.document.State == "COMPLETED":
+	case x.LateChange && x.document.State == "COMPLETED" && (code == exitcode.Incomplete || x.file.Model.IsClosed()):
 	case code == exitcode.Incomplete && x.MayMissResult && x.document.State == "RUNNING":
 	default:
 		return fmt.Errorf("no fault has cost a measurement; it is %s, and %s", x.document.State, x.document.Reason)
