@@ -67,6 +67,9 @@ func (h *history) expected() invariant.Expected {
 	for _, p := range h.starts {
 		x.LateStart = max(x.LateStart, p.Until-p.From)
 	}
+	if misjudgesTime { // The plan may then be behind by the time of the suspensions.
+		x.LateStart += h.outages[len(h.outages)-1].Until - h.outages[0].From
+	}
 	// The wait of a job that has not started goes by the wall clocks of the gates that have had it.
 	x.MayLose = x.MayLose || h.gateClocksDiffer() && h.interrupts(leadership, h.waits, 0)
 	for _, l := range h.limits {

@@ -122,8 +122,10 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	lost, _, planned := p.arrivals()
 	absent := p.absence()
 	g = threshold.Unknown(n + absent.requests(p.Counts.Sent()))
-	// Iterations of an attempt without a successor may have sent until the job's end, and the span assumes that.
-	if p.result.HasIterations() && slices.ContainsFunc(p.result.Lost, func(l protocol.LostStream) bool {
+	// An attempt without a successor may have sent until the job's end. The span of iterations assumes that, and so
+	// does the span of several workflows, which then has the waits between them.
+	isOfSeveral := p.condition.Of.Workflow == "" && len(p.result.Workflows) > 1
+	if (p.result.HasIterations() || isOfSeveral) && slices.ContainsFunc(p.result.Lost, func(l protocol.LostStream) bool {
 		return l.Next == "" && cmp.Or(p.condition.Of.Workflow, l.Stream.Workflow) == l.Stream.Workflow
 	}) {
 		g.Shorter = p.Span
@@ -218,7 +220,7 @@ func stallOf(
 	late := float64(max(delay.Count()-delay.AtMost(tolerance), 1))
 	inFlight := math.Ceil(late * float64(m.Service.Quantile(0.5)) / float64(delay.Max()))
 	g.Touched = math.Ceil(float64(2*late*perArrival) + max(inFlight, counted))
-	g.Inflation = max(g.Inflation, 2*delay.Max()+interval)
+	g.Inflation = delay.Max() + max(g.Inflation, delay.Max()+interval) // A late request may meet another stall.
 	if delay.Quantile(0.99) > tolerance { // A burst can cause errors, and users send nothing during a stall.
 		g.Excused, g.Sent = g.Touched, math.Inf(1)
 	}

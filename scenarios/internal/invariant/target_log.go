@@ -164,10 +164,10 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		if r.Status == 0 && r.Takes < time.Second && r.Outcome != stats.Interrupted {
 			continue // A quick failure without a response has no response time.
 		}
-		// A delay of the worker beyond send_lag_p99 must not cross a maximum, but it may help to reach a minimum.
+		// A delay beyond send_lag_p99 and a stall beyond a window must not cross a maximum, but may reach a minimum.
 		own, seen := r.Takes, r.Takes+r.Late+r.Unread
 		if operator, _ := t.Bound(); operator[0] == '<' {
-			seen = min(seen, r.Takes+l.file.MaxDelay)
+			seen = min(seen, r.Takes+l.file.MaxDelay+min(r.Unread, l.file.Window+100*time.Millisecond))
 		}
 		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" { // The time of a step counts from its send.
 			own += r.Late

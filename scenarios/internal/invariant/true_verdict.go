@@ -198,7 +198,8 @@ func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) time.Duratio
 	for at := from; at < max(from, l.last)+generate.RequestTimeout+step; at += step {
 		ended := slices.DeleteFunc(slices.Clone(all), func(r *Request) bool { return r.Received+r.Takes > at })
 		truth := l.figure(t, ended)
-		if mayHold, mayCross := truth.judge(t); truth != unmeasured && (!mayHold || mayCross && !certainly) {
+		mayHold, mayCross := truth.judge(t)
+		if truth != unmeasured && !mayHold || len(ended) > 0 && mayCross && !certainly {
 			return at
 		}
 	}
@@ -272,7 +273,8 @@ func (x *exit) checkThroughput(seen *targetLog) error {
 	}
 	span := all.span(whole)
 	least, most := responses.low/max(span.high, (x.at-seen.first).Seconds()), responses.high/max(span.low, 1e-9)
-	if found := x.document.Throughput; span.low > 2 && (found < least || found > most) {
+	// A worker that stands still reports its latest responses in a later window.
+	if found := x.document.Throughput; span.low > 2 && (found < least && !x.Pauses || found > most) {
 		return fmt.Errorf("its throughput is %.3g/s, and the target has had %.3g to %.3g/s", found, least, most)
 	}
 	return nil
