@@ -85,7 +85,7 @@ func (r *requests) wait(e *exchange, d time.Duration) (left time.Duration) {
 // answered records the header of a response, or why there is none, after a wait. It returns what is left of the
 // timeout.
 func (r *requests) answered(
-	ctx context.Context, e *exchange, waited time.Duration, answer *http.Response, err error,
+	ctx context.Context, e *exchange, waited stats.Phases, answer *http.Response, err error,
 ) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -95,8 +95,10 @@ func (r *requests) answered(
 		judge(ctx, err, &e.Sample)
 	} else {
 		r.checks.judgeHeader(&e.Sample, answer)
+		e.Phases.Transfer++ // A transfer shows that there was a response, also if the function then rejects it.
 	}
-	return r.wait(e, waited)
+	e.Phases.Connect, e.Phases.FirstByte = e.Phases.Connect+waited.Connect, e.Phases.FirstByte+waited.FirstByte
+	return r.wait(e, waited.Connect+waited.FirstByte)
 }
 
 // read records a wait for the body of a response, and returns what is left of the timeout. err is io.EOF if the body
@@ -107,7 +109,7 @@ func (r *requests) read(ctx context.Context, e *exchange, waited time.Duration, 
 	if e.finished {
 		return r.limit.timeout
 	}
-	e.finished = err != nil
+	e.finished, e.Phases.Transfer = err != nil, e.Phases.Transfer+waited
 	// A function may cancel a response that it does not need to its end, such as a stream of events.
 	isDropped := errors.Is(err, context.Canceled) && ctx.Err() == nil
 	if err != nil && !errors.Is(err, io.EOF) && !isDropped && e.Outcome == stats.OK {

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // timeoutError ends a request of User.HTTP that has used up the workflow's timeout.
@@ -40,11 +43,10 @@ func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
 		return b.settings.connections.RoundTrip(r)
 	}
 	w := &waiter{bound: b, ctx: ctx, exchange: e, timer: time.AfterFunc(left, func() { cancel(timeoutError{}) })}
-	began := b.requests.env.Now()
-	answer, err := b.settings.connections.RoundTrip(r)
+	answer, waited, err := b.send(r)
 	w.timer.Stop()
 	err = w.explain(err)
-	w.left = b.requests.answered(b.iteration, e, b.requests.env.Now().Sub(began), answer, err)
+	w.left = b.requests.answered(b.iteration, e, waited, answer, err)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +58,27 @@ func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
 	b.requests.keepBody(e, answer)
 	w.body, answer.Body = answer.Body, w
 	return answer, nil
+}
+
+// send sends a request, and returns the phases until the header of its response. Connect includes the lookup and TLS.
+func (b *bound) send(r *http.Request) (*http.Response, stats.Phases, error) {
+	env := b.requests.env
+	began := env.Now()
+	var connect atomic.Int64 // negative until there is a connection
+	connect.Store(-1)
+	trace := &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		if c.Reused {
+			connect.Store(0)
+		} else {
+			connect.Store(int64(env.Now().Sub(began)))
+		}
+	}}
+	answer, err := b.settings.connections.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
+	took, connecting := env.Now().Sub(began), time.Duration(connect.Load())
+	if connecting < 0 {
+		connecting = took
+	}
+	return answer, stats.Phases{Connect: connecting, FirstByte: took - connecting}, err
 }
 
 // waiter is the body of a response. The request's time and its timeout run only while the function waits for the

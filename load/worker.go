@@ -31,7 +31,7 @@ import (
 // Worker is a worker that runs functions, and the requests and steps of job files.
 type Worker struct {
 	Name      string              // unique in the cluster
-	Manager   string              // address of its manager, host:port
+	Manager   string              // host:port of its manager; with standby managers, all of them, as "A,B"
 	Listen    string              // address that the manager can reach; "": a free port of 127.0.0.1
 	Cores     uint32              // cores that it offers; 0: those of the machine
 	Functions map[string]Function // by the name that jobs use
@@ -51,7 +51,11 @@ type Worker struct {
 // Run runs the worker until ctx ends. Then it finishes or hands over its load, within 30 seconds.
 func (w Worker) Run(ctx context.Context) error {
 	config := worker.DefaultConfig()
-	config.Name, config.Manager, config.Cores = w.Name, core.Address(w.Manager), w.Cores
+	managers := strings.Split(w.Manager, ",")
+	config.Name, config.Manager, config.Cores = w.Name, core.Address(managers[0]), w.Cores
+	for _, address := range managers[1:] {
+		config.Standbys = append(config.Standbys, core.Address(address))
+	}
 	if w.Listen != "" {
 		config.Listen = w.Listen
 	}
@@ -131,7 +135,7 @@ func Main(functions map[string]Function) {
 	w := Worker{Functions: functions}
 	host, _ := os.Hostname()
 	cores := flag.Uint("cores", 0, "cores that the worker offers; 0: those of the machine")
-	flag.StringVar(&w.Manager, "manager", "127.0.0.1:7410", "address of the manager")
+	flag.StringVar(&w.Manager, "manager", "127.0.0.1:7410", "addresses of the datacenter's managers, A,B")
 	flag.StringVar(&w.Name, "name", fmt.Sprintf("functions-%s-%d", host, os.Getpid()), "name, unique in the cluster")
 	flag.StringVar(&w.Listen, "listen", "127.0.0.1:0", "address that the manager can reach")
 	flag.Func("allow-targets", "hosts and networks that job files may name, with commas between them",

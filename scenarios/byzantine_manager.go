@@ -158,11 +158,11 @@ func (r *byzantineManager) inOrder(share *byzantineShare, final bool) {
 		e.Delta.OK = 1
 		e.Measures.Add(stats.Sample{Outcome: stats.OK, Latency: took, Service: took})
 		e.Causes = stats.Causes{{Outcome: stats.OK, Status: 200, Count: 1}}
-		r.stage.audit.Record(share.stream, byzantineName, 0, func(t *Executed) {
+		r.stage.audit.Record(share.stream, byzantineName, func(t *Executed) {
 			t.Latencies, t.Released = append(t.Latencies, took), t.Released+1
 		})
 	}
-	r.stage.audit.Record(share.stream, byzantineName, 0, func(t *Executed) {
+	r.stage.audit.Record(share.stream, byzantineName, func(t *Executed) {
 		t.Counts, _ = t.Counts.Add(e.Delta)
 		t.Causes.Merge(e.Causes)
 	})

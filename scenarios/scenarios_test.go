@@ -145,7 +145,7 @@ var moreSeeds = map[string]int{
 	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100, "generated-sites": 160,
 	"generated-long-outages": 80, "generated-successors": 60, "generated-sites-recovery": 160, "generated-mild": 200,
 	"generated-verdicts": 48, "generated-wrong-clocks": 16, "generated-stops": 24, "gate-and-manager-die": 16,
-	"generated-measurements": 32, "generated-kept-stops": 32, "generated-runs": 200,
+	"generated-measurements": 32, "generated-kept-stops": 32, "generated-runs": 200, "generated-job-files": 300,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 100, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64, "idle-worker-leaves": 100,

@@ -186,6 +186,9 @@ func (e *Ending) uncheckedErrors() (rate float64, text string) {
 
 // noSuccess says so if no request has succeeded, or all have failed after the warm-up. Otherwise it returns "".
 func (e *Ending) noSuccess() string {
+	if n := sumOf(e.Result); n.Applied.OK == 0 && n.Applied.Errors() > 0 && !e.Result.Books.Balanced() {
+		return "no request succeeded, of those that were reported"
+	}
 	if e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0 {
 		return "no request succeeded"
 	}

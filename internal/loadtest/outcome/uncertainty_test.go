@@ -72,7 +72,8 @@ func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
 		r.Books.Sum.WorkerLost, r.Books.Sum.Unknown, r.Planned = 1900, 100, 3010
 		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.printed(false))
 		if failing == 1 {
-			require.Equal(t, "\nfailed: no request succeeded\n", judgedBy(t, e).VerdictLine())
+			want := "\nfailed: no request succeeded, of those that were reported\n"
+			require.Equal(t, want, judgedBy(t, e).VerdictLine())
 		}
 	}
 }

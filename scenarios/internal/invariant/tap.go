@@ -44,9 +44,7 @@ func (a *Audit) NewTap(worker string) *Tap {
 
 // Released implements load.Tap.
 func (t *Tap) Released(s stats.Stream, n int, now core.Instant) {
-	t.change(s, func(e *Executed) {
-		e.Released, e.Last, e.Counts.Started = e.Released+uint64(n), now, e.Counts.Started+uint64(n)
-	})
+	t.change(s, func(e *Executed) { e.Released, e.Counts.Started = e.Released+uint64(n), e.Counts.Started+uint64(n) })
 	o := check.Observation{
 		Node: t.worker, Incarnation: t.process,
 		Event: &released{stream: s, n: n, now: now, silence: t.silence},
@@ -119,9 +117,7 @@ func (e *Executed) count(s stats.Sample) {
 	e.Causes = append(e.Causes, stats.Cause{Outcome: s.Outcome, Status: uint16(s.Status), Name: s.Cause, Count: 1})
 }
 
-func (t *Tap) change(s stats.Stream, f func(*Executed)) {
-	t.audit.Record(s, t.worker, t.process, f)
-}
+func (t *Tap) change(s stats.Stream, f func(*Executed)) { t.audit.Record(s, t.worker, f) }
 
 // Configured records the configuration of the tap's worker.
 func (t *Tap) Configured(c *worker.Config) {

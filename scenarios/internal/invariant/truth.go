@@ -1,15 +1,12 @@
 package invariant
 
 import (
-	"math"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -25,13 +22,10 @@ type Truth struct {
 type Executed struct {
 	Stream    stats.Stream
 	Worker    string
-	Process   int             // how often the worker was restarted before
 	Counts    stats.Counts    // of the requests that ended or were not started
 	Released  uint64          // requests that reached the target, ended or not
 	Causes    stats.Causes    // of the requests that ended
 	Latencies []time.Duration // from the planned start, in the order in which the requests ended
-	Last      core.Instant    // the last release, on the worker's clock
-	Died      bool            // whether its process has died by the end of the run
 
 	// The fields below are set only in a run of a job file.
 	Requests    []*Request    // in the order in which the target has received them
@@ -42,27 +36,14 @@ type Executed struct {
 
 func newTruth() *Truth { return &Truth{terminal: map[string]bool{}} }
 
-// watch records, at the end of a simulated run, which processes have died.
-func (t *Truth) watch(world *sim.World) {
-	// Scans run once more at the end, when the nodes are still as the last step left them.
-	world.Every(math.MaxInt64, func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		for _, e := range t.streams.order {
-			node := world.Node(e.Worker)
-			e.Died = !node.Up() || node.Incarnation() != e.Process
-		}
-	})
-}
-
 // Record calls f to update the record of a stream, holding the lock.
-func (a *Audit) Record(s stats.Stream, worker string, process int, f func(*Executed)) {
+func (a *Audit) Record(s stats.Stream, worker string, f func(*Executed)) {
 	t := a.Truth
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := t.streams.get(s)
 	if e.Worker == "" {
-		e.Stream, e.Worker, e.Process = s, worker, process
+		e.Stream, e.Worker = s, worker
 	}
 	f(e)
 }

@@ -43,14 +43,10 @@ func TestAVariedPlan(t *testing.T) {
 
 func judgePlan(t *testing.T, f *fleet, p plan.Plan) {
 	e, output := play(f, p)
-	defer func() {
-		if t.Failed() {
-			t.Logf("the plan:\n%v\nthe command has printed:\n%s", &p, output)
-			for _, name := range p.Nodes()[:len(p.Nodes())-1] {
-				t.Logf("%s has printed:\n%s", name, f.nodes[name].Output())
-			}
-		}
-	}()
+	for _, name := range p.Nodes()[:len(p.Nodes())-1] {
+		t.Logf("%s has printed:\n%s", name, f.nodes[name].Output())
+	}
+	t.Logf("the plan:\n%v\nthe command has printed:\n%s", &p, output) // A search ends a run at its first failure.
 	for _, finding := range oracle.Judge(e) {
 		t.Errorf("broken: %s: %s", finding.Rule, finding.Detail)
 	}

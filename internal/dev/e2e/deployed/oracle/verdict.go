@@ -51,6 +51,7 @@ func (j *judge) checkFailure() {
 	}
 	_, measuredFrom := j.warmUpEnd()
 	isCrossed := len(j.Log) > 0 && j.count(func(r Request) bool { return r.At > measuredFrom && r.succeeded() }) == 0
+	isCrossed = isCrossed || !j.result.Complete && j.result.OK == 0 && j.result.Failed+j.result.Unknown > 0
 	var truths []truth
 	for _, t := range j.Plan.Thresholds {
 		x := j.truthOf(t, wholeRun())

@@ -10,6 +10,16 @@
   thresholds: [{figure: p95, step: a1, limit: 400}, {figure: errors, limit: 1}]
   episodes: [{target: slow, step: a2}]
 
+- name: function-outlives-its-manager
+  standby: true
+  workflows: [{rate: 4, lasts: 20, function: true}]
+  faults: [{kind: kill, node: x-m1, at: 5, lasts: .inf}]
+  expect: {code: 0}
+
+- name: function-with-dropped-connections
+  workflows: [{rate: 6, lasts: 10, function: true}]
+  episodes: [{target: drops}]
+
 - name: find-rate-of-a-journey
   local: true
   findrate: true
