@@ -55,14 +55,13 @@ type incidentRun struct {
 	aimer
 	script *incidents.Script
 
-	client   *client.Client
-	job      string
-	blocker  string // the job behind which the incident's job waits in the queue
-	accepted time.Duration
-	pending  int      // faults that have not begun
-	victims  []string // the workers that a fault has hit
-	armed    []*armedFault
-	fills    []float64 // the fill of each active fault that raises the backpressure level
+	client  *client.Client
+	job     string
+	blocker string   // the job behind which the incident's job waits in the queue
+	pending int      // faults that have not begun
+	victims []string // the workers that a fault has hit
+	armed   []*armedFault
+	fills   []float64 // the fill of each active fault that raises the backpressure level
 
 	leaders  map[string]string // managers, by datacenter
 	attempts []latestAttempt
@@ -186,7 +185,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 	r.client = c
 	r.submitBlocker(env, &spec)
 	session := r.mustSubmit(env, c, spec)
-	r.job, r.accepted, r.pending = session.Job(), r.World.Now(), len(r.script.Faults)
+	r.job, r.pending = session.Job(), len(r.script.Faults)
 	for i, f := range r.script.Faults {
 		r.schedule(f, fmt.Sprintf("fault %d (%s)", i+1, f.Kind))
 	}

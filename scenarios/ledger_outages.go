@@ -66,16 +66,14 @@ func (s *Stage) disturb(env core.Env, faults ...func()) {
 	s.audit.Disturbed = s.World.Now()
 }
 
-// cancelUntilAnswered cancels a job until the gate answers. It returns false if the job ended before: a gate that takes
-// over may not know of a cancellation that its predecessor could not store, if the managers were restarted, too.
-func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) (accepted bool) {
+// cancelUntilAnswered cancels a job until the gate answers.
+func (s *Stage) cancelUntilAnswered(env core.Env, c *client.Client, job string) {
 	for range 5 {
-		if answer, err := s.audit.Cancel(env, c, job, "by the script"); err == nil {
-			return answer.Accepted
+		if _, err := s.audit.Cancel(env, c, job, "by the script"); err == nil {
+			return
 		}
 	}
 	s.Run.Errorf("job %s could not be cancelled", job)
-	return false
 }
 
 // startLongJob submits a job of a minute, and lets it run for two seconds.

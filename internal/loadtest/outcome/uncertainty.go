@@ -154,7 +154,11 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	if r.State == protocol.JobCompleted || r.State == protocol.JobPartial && r.AcceptLost {
 		return g, true
 	}
-	return threshold.Gap{Sent: math.Inf(1)}, false
+	if !r.State.Terminal() && p.condition.Selector != "" { // Only a result tells the plan of a part.
+		g.Planned = math.Inf(1)
+	}
+	g.Sent = math.Inf(1)
+	return g, false
 }
 
 // lateResults has the requests that are in the totals but in no window, where only the windows can tell their part.

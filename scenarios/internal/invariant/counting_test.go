@@ -95,15 +95,13 @@ type historyTests []struct {
 
 func (all historyTests) test(t *testing.T, make func(*Audit) check.Invariant) {
 	for _, c := range all {
-		t.Run(c.name, func(t *testing.T) {
-			objection := checkHistory(t, make, c.story...)
-			if c.broken == "" {
-				require.Empty(t, objection)
-				return
-			}
-			require.Contains(t, objection, c.broken)
-		})
+		t.Run(c.name, func(t *testing.T) { requireObjection(t, c.broken, checkHistory(t, make, c.story...)) })
 	}
+}
+
+func requireObjection(t *testing.T, want, objection string) {
+	require.Equal(t, want == "", objection == "", objection)
+	require.Contains(t, objection, want)
 }
 
 func TestConservationComparesWithTheTap(t *testing.T) {

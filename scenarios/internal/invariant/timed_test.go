@@ -83,7 +83,7 @@ func checkTimed(t *testing.T, make func(*Audit) check.Invariant, moments ...acti
 	return outcome.Failure.Message
 }
 
-// timedTests are like tales, but run in a World.
+// timedTests are like historyTests, but run in a World.
 type timedTests []struct {
 	name    string
 	moments []action
@@ -92,13 +92,6 @@ type timedTests []struct {
 
 func (all timedTests) test(t *testing.T, make func(*Audit) check.Invariant) {
 	for _, c := range all {
-		t.Run(c.name, func(t *testing.T) {
-			objection := checkTimed(t, make, c.moments...)
-			if c.broken == "" {
-				require.Empty(t, objection)
-				return
-			}
-			require.Contains(t, objection, c.broken)
-		})
+		t.Run(c.name, func(t *testing.T) { requireObjection(t, c.broken, checkTimed(t, make, c.moments...)) })
 	}
 }

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
@@ -83,15 +84,7 @@ func (t *Truth) ofJob(job string) (out []Executed) {
 
 // Ran reports whether a worker ran any load.
 func (a *Audit) Ran(worker string) bool {
-	t := a.Truth
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, e := range t.streams.order {
-		if e.Worker == worker && e.Released > 0 {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(a.Truth.Streams(), func(e Executed) bool { return e.Worker == worker && e.Released > 0 })
 }
 
 // Observe records which jobs have ended. It never reports a violation.
@@ -124,10 +117,7 @@ func (a *Audit) Ended(job string) bool {
 
 // Released returns the number of requests sent to the target so far.
 func (a *Audit) Released() (n uint64) {
-	t := a.Truth
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, e := range t.streams.order {
+	for _, e := range a.Truth.Streams() {
 		n += e.Released
 	}
 	return n
