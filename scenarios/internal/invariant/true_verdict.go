@@ -68,8 +68,8 @@ func (x *exit) checkThresholds(seen *targetLog) (err error) {
 			if seen.crossedAt(t, false) == 0 {
 				return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
 			}
-		// Without a final result, a line has only what was reported so far, and must not decide the run.
-		case x.isFinal, x.abort == nil && x.document.ExitCode <= exitcode.Failed:
+		// Without a final result, a line has only the time series so far. It must be true if it decides the run.
+		case x.isFinal, x.abort == nil && (x.document.ExitCode == exitcode.OK || line.Crossed && !line.Undecided):
 			err = cmp.Or(err, x.checkLine(seen, t, &line))
 		}
 	}

@@ -60,26 +60,18 @@ func (t *Truth) Stream(s stats.Stream) Executed {
 }
 
 // Streams returns what all attempts have done so far, in the order in which they began.
-func (t *Truth) Streams() []Executed {
+func (t *Truth) Streams() (out []Executed) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := make([]Executed, len(t.streams.order))
-	for i, e := range t.streams.order {
-		out[i] = *e
+	for _, e := range t.streams.order {
+		out = append(out, *e)
 	}
 	return out
 }
 
 // ofJob is Streams for one job.
-func (t *Truth) ofJob(job string) (out []Executed) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, e := range t.streams.order {
-		if e.Stream.Job == job {
-			out = append(out, *e)
-		}
-	}
-	return out
+func (t *Truth) ofJob(job string) []Executed {
+	return slices.DeleteFunc(t.Streams(), func(e Executed) bool { return e.Stream.Job != job })
 }
 
 // Ran reports whether a worker ran any load.

@@ -24,6 +24,7 @@ type Cluster struct {
 	managers   map[string][]process     // by datacenter: who believes that it leads, the latest first
 	heartbeats map[string]time.Duration // by node: when a manager last responded to its worker
 	work       []work
+	repeatedAt time.Duration // when the gate last got an entry that it did not apply
 }
 
 // process is one incarnation of a node.
@@ -77,6 +78,8 @@ func (c *Cluster) observe(o sim.Observation) {
 		if f.Answered {
 			c.heartbeats[o.Node] = o.At
 		}
+	case fact.NotApplied:
+		c.repeatedAt = o.At
 	case fact.State:
 		set(job, f.Job, !f.To.Terminal() && (c.token == 0 || by == c.gate))
 	case fact.Restored:
@@ -130,6 +133,9 @@ func (c *Cluster) Pending(faultsEnded time.Duration) string {
 				return "no manager responds to the heartbeats of " + name
 			}
 		}
+	}
+	if c.world.Now() < c.repeatedAt+200*time.Millisecond { // Rare branches can leave a long queue of them.
+		return "a manager still relays old entries"
 	}
 	for _, w := range c.work {
 		if c.runs(w.process) {
