@@ -17,6 +17,7 @@ import (
 
 // A name that no longer exists would turn its check off.
 func TestEachReservationIsUsed(t *testing.T) {
+	t.Parallel()
 	used := map[string]int64{}
 	sc := Scenario{Shape: Shape{Datacenters: 1, Workers: 1, Cores: 1, Disk: &memory.Faults{}}, Body: func(s *Stage) {
 		s.World.Every(3, func() { maps.Copy(used, s.footprint()) })

@@ -18,6 +18,7 @@ import (
 
 // TestIncidents makes a regression test of each result in testdata/incidents.
 func TestIncidents(t *testing.T) {
+	t.Parallel()
 	paths, err := filepath.Glob("../testdata/incidents/*.json")
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)

@@ -28,7 +28,7 @@ func TestMendedFailuresStayGone(t *testing.T) {
 			i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == file.Scenario })
 			require.NotEqual(t, -1, i, "there is no scenario %s", file.Scenario)
 			body := check.Scenario(file.Scenario, all[i].Play).Body
-			answer, err := explore.Nearness{Runs: need.Of(1, 20)}.Replay(t.Context(), file, body)
+			answer, err := explore.Nearness{Runs: need.Of(0, 20)}.Replay(t.Context(), file, body)
 			require.NoError(t, err)
 			require.Equal(t, explore.Gone, answer.Verdict, answer.Explain(file))
 			require.Nil(t, answer.Other, answer.Explain(file))

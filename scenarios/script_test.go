@@ -27,6 +27,7 @@ import (
 // command is cluster; the commands are methods in script_*_test.go. Unless cluster has the argument harsh, each job
 // must have the result that it would have without faults.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	datadriven.Walk(t, "../testdata/scripts", func(t *testing.T, path string) {
 		p := &play{verbs: verbs}
 		defer func() {

@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,9 +52,9 @@ func (s *suite) requireDemands(t *testing.T) {
 // for unmet demands.
 const firstRareRound = 1 << 20
 
-// requireRare runs additional schedules of all scenarios until every rare branch was taken, and fails the
-// calling test if one is still missing. It does nothing if a scenario failed, because that ended the search too
-// early.
+// requireRare runs additional schedules until every rare branch was taken, and fails the calling test if one is
+// still missing. It begins with the scenarios that come to such a branch, and then tries all. It does nothing if a
+// scenario failed, because that ended the search too early.
 func (s *suite) requireRare(t *testing.T) {
 	t.Helper()
 	untaken := func() []string {
@@ -63,12 +64,28 @@ func (s *suite) requireRare(t *testing.T) {
 		return explore.UntakenRare(s.reports(), s.options.Rare)
 	}
 	for round, left := firstRareRound, s.options.Further; left > 0 && len(untaken()) > 0; round++ {
-		s.runFurther(t, s.members, round, 1, s.options.TwinEvery)
-		left -= len(s.members)
+		again := s.members
+		if round < firstRareRound+shortRounds {
+			again = s.askersOfUntaken()
+		}
+		s.runFurther(t, again, round, 1, s.options.TwinEvery)
+		left -= len(again)
 	}
 	for _, what := range untaken() {
 		t.Errorf("%s\n", what)
 	}
+}
+
+// askersOfUntaken returns the scenarios that have asked for the first rare branch that no run has taken, or all
+// scenarios if none has.
+func (s *suite) askersOfUntaken() []*member {
+	for _, b := range explore.RareBranches(s.reports(), s.options.Rare) {
+		if b.Taken == 0 && b.Asked > 0 && slices.Contains(s.options.Rare, b.Point) {
+			isIt := func(asked explore.Branch) bool { return asked.Point == b.Point }
+			return s.where(func(m *member) bool { return slices.ContainsFunc(m.report.Rare, isIt) })
+		}
+	}
+	return s.members
 }
 
 // furtherBase returns a base seed whose seeds a campaign with the given base does not reach.

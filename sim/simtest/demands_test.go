@@ -3,6 +3,7 @@ package simtest_test
 import (
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -137,6 +138,15 @@ func TestRareBranchThatDecidesIsInTheStoryAndInTheFile(t *testing.T) {
 	text, err := os.ReadFile(theOnlyFile(t, filepath.Join(folder, "found")))
 	require.NoError(t, err)
 	assert.Contains(t, string(text), `"config rare bug n/small"`)
+}
+
+func TestOnlyScenariosThatAskForARareBranchRunFurther(t *testing.T) {
+	var others atomic.Int64
+	simtest.Budget(t, simtest.Options{Seeds: 1, Base: 2, TwinEvery: -1, Rare: []string{"n/small"}}, []simtest.Scenario{
+		{Name: "asks", Body: func(r *check.Run) { shy(r, "shy") }},
+		{Name: "other", Body: func(r *check.Run) { others.Add(1); paused(r, time.Second) }},
+	})
+	require.EqualValues(t, 1, others.Load())
 }
 
 func TestRareBranchIsLookedForFurther(t *testing.T) {

@@ -38,6 +38,10 @@ func (e *Ending) Judge(t threshold.Set) {
 		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
 			judged.Seen += " after the warm-up"
 		}
+		if t.WarmUp > 0 && !r.State.Terminal() && isCertain(&judged) {
+			judged.Undecided, judged.Cause, judged.Range = true, causeEnded, nil
+			judged.Meaning = "no result has come, and the time series may have requests of the warm-up"
+		}
 		if e.Aborted != nil && judged.Condition() == e.Aborted.Condition() {
 			judged = e.abortOf(p)
 		} else {

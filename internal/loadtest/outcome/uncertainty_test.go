@@ -78,6 +78,18 @@ func TestALostWorkerHidesNoBrokenTarget(t *testing.T) {
 	}
 }
 
+func TestTheSeriesAloneDoesNotFailARunWithAWarmUp(t *testing.T) {
+	for warmUp, want := range map[time.Duration]int{0: exitcode.Failed, time.Second: exitcode.Incomplete} {
+		e := divided(func(workflow string, s *load.Sample) {
+			if workflow == "wf" {
+				s.Outcome, s.Status = stats.Failed, 500
+			}
+		})
+		e.Result.State, e.Result.Measured, e.WarmUp = protocol.JobRunning, nil, warmUp
+		require.Equal(t, want, judgedBy(t, e, "errors < 1").ExitCode(), e.printed(false))
+	}
+}
+
 func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 	for every, want := range map[int]int{25: exitcode.Incomplete, 200: exitcode.OK} {
 		count := 0
