@@ -156,17 +156,16 @@ func (e *Ending) intervals(workflow string) map[string][]float64 {
 	if e.Course == nil || !e.Result.State.Terminal() {
 		return nil
 	}
-	out, interval := map[string][]float64{}, e.Course.Interval
+	out, from, times := map[string][]float64{}, time.Duration(0), (*stats.Sketch)(nil)
 	if e.cut.whole != nil {
-		interval = func(workflow string, q float64) (low, high time.Duration, ok bool) {
-			return e.Course.IntervalOf(&e.cut.measured.Of("", workflow).Measures.Latency, workflow, e.cut.settled(), q)
-		}
+		from, times = e.cut.settled(), &e.cut.measured.Of("", workflow).Measures.Latency
 	}
+	interval := e.Course.Intervals(workflow, from, times)
 	for _, f := range results.TimeFigures() {
 		if f.Figure == threshold.Mean || f.Quantile == 1 {
 			continue
 		}
-		if low, high, ok := interval(workflow, f.Quantile); ok {
+		if low, high, ok := interval(f.Quantile); ok {
 			out[f.Name] = []float64{ms(low), ms(high)}
 		}
 	}

@@ -16,33 +16,29 @@ const (
 // normal is the 97.5 % quantile of the normal distribution.
 const normal = 1.959964
 
-// Interval returns a 95 % confidence interval for a quantile of the response times in a workflow; "" stands for all.
-// ok is false if there is too little data for one.
+// Interval returns a 95 % confidence interval for a quantile. ok is false if there is too little data for one.
 //
 // It first computes an interval for the share of requests that are slower than the quantile, from how that share varies
 // over time. The distribution of response times then maps both bounds to durations (Woodruff, JASA 1952).
-func (r *Recorder) Interval(workflow string, q float64) (low, high time.Duration, ok bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.table == nil {
-		return 0, 0, false
-	}
-	return interval(batches(r.table.combined(place{workflow: workflow}, r.newer(0))), q)
-}
+type Interval func(q float64) (low, high time.Duration, ok bool)
 
-// IntervalOf is Interval for a quantile of the given response times. The series, starting at the offset from, is used
-// only to estimate how much they vary.
-func (r *Recorder) IntervalOf(
-	times *stats.Sketch, workflow string, from time.Duration, q float64,
-) (low, high time.Duration, ok bool) {
+// Intervals returns the intervals of the response times in a workflow, from an offset on; "" stands for all workflows.
+// If times is not nil, the quantiles are of those, and the series only tells how much they vary.
+func (r *Recorder) Intervals(workflow string, from time.Duration, times *stats.Sketch) Interval {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.table == nil {
-		return 0, 0, false
+	var parts []stats.Sketch
+	if r.table != nil {
+		cells := r.table.combined(place{workflow: workflow}, r.newer(0))
+		step := time.Duration(r.table.width) * r.config.Window
+		parts = batches(cells[min(int((from+step-1)/step), len(cells)):])
 	}
-	cells := r.table.combined(place{workflow: workflow}, r.newer(0))
-	step := time.Duration(r.table.width) * r.config.Window
-	return intervalOf(times, batches(cells[min(int((from+step-1)/step), len(cells)):]), q)
+	return func(q float64) (low, high time.Duration, ok bool) {
+		if times == nil {
+			return interval(parts, q)
+		}
+		return intervalOf(times, parts, q)
+	}
 }
 
 // batches merges the response times of neighbouring cells into at most maxBatches sketches, without empty ones.

@@ -93,6 +93,6 @@ func TestThereIsNoIntervalFromTooLittle(t *testing.T) {
 	}
 	_, _, ok = interval(batches(cells), 0.99)
 	require.False(t, ok, "the 99 % quantile of 60 requests is the slowest one")
-	_, _, ok = New(Config{}).Interval("", 0.5)
+	_, _, ok = New(Config{}).Intervals("", 0, nil)(0.5)
 	require.False(t, ok)
 }
