@@ -198,7 +198,8 @@ func (h *history) mayMisjudgeSuspension() bool {
 		confusing := slices.Concat(h.dispatches, h.starts)
 		for k, other := range h.outages {
 			replacesGate := other.interrupts&leadership != 0 && (other.class != pauses || h.shape.Gates > 0)
-			if k != i && (other.class == suspensions || replacesGate && o.interrupts&gateLink != 0) {
+			isSlow := other.class == restarts && h.has[largeData] // A new manager gets the job's time with its data.
+			if k != i && (other.class == suspensions || isSlow || replacesGate && o.interrupts&gateLink != 0) {
 				confusing = append(confusing, invariant.Period{From: other.From, Until: other.Until + recovery})
 			}
 		}

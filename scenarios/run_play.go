@@ -113,7 +113,8 @@ func (u *userRun) observe(o sim.Observation) {
 		u.reachAnchor(atLoad, f.Stream.Job)
 	case fact.Leads: // A standby cannot take over while the ledger fails, so the workers are left without a manager.
 		for _, down := range u.history.outages {
-			if down.class == ledgerFaults && o.At < down.Until && f.Term == 0 && o.Node == topo.ManagerOf(f.Datacenter) {
+			isDown := down.class == ledgerFaults && o.At < down.Until
+			if isDown && f.Term == 0 && o.Node == topo.ManagerOf(f.Datacenter) {
 				down.From, down.class, down.interrupts = o.At, drops, workerLink
 				u.history.outages = append(u.history.outages, down)
 				u.derive()

@@ -110,8 +110,9 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	if t.Failed < 1 { // As for a condition, the failures that a lost worker has reported too late count.
 		errors += sum.Refused.Failed
 	}
+	planned := max(r.Planned, requests.Planned, requests.Applied.Planned()) // Only a result has the plan of users.
 	failures := func(n uint64) results.Threshold {
-		return share(failed, t.Failed, n, max(r.Planned, requests.Planned), "too many requests failed")
+		return share(failed, t.Failed, n, planned, "too many requests failed")
 	}
 	all := []results.Threshold{
 		share(unwindowed, t.Unwindowed, r.Unwindowed.Measured(), r.Planned, late),
@@ -137,6 +138,8 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		case !l.Crossed:
 		case l.Name == unwindowed:
 			l.Undecided, l.Cause = true, causeLate
+		case !r.State.Terminal() && planned > max(r.Planned, requests.Planned):
+			l.Undecided, l.Cause = true, causeEnded
 		case l.Name == failed && r.HasIterations() && !failures(requests.Applied.Errors()).Crossed:
 			l.Undecided, l.Cause = true, "refused_results" // It is not known how many requests those iterations had.
 		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !fewest.Crossed):

@@ -125,9 +125,10 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	// An attempt without a successor may have sent until the job's end. The span of iterations assumes that, and so
 	// does the span of several workflows, which then has the waits between them.
 	isOfSeveral := p.condition.Of.Workflow == "" && len(p.result.Workflows) > 1
-	if (p.result.HasIterations() || isOfSeveral) && slices.ContainsFunc(p.result.Lost, func(l protocol.LostStream) bool {
+	isLast := func(l protocol.LostStream) bool {
 		return l.Next == "" && cmp.Or(p.condition.Of.Workflow, l.Stream.Workflow) == l.Stream.Workflow
-	}) {
+	}
+	if (p.result.HasIterations() || isOfSeveral) && slices.ContainsFunc(p.result.Lost, isLast) {
 		g.Shorter = p.Span
 	}
 	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost

@@ -8,8 +8,10 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // withUsers returns a job of divided whose workflow wf has 1,000 user-seconds, and pay has 10.
@@ -52,6 +54,16 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 	e := judgedBy(t, withUsers(stats.Line{UserTimeLost: 500_000}, stats.Line{}, func(string, *load.Sample) {}))
 	require.Contains(t, e.printed(false), "users not run    500.0 of 1010 user-seconds")
 	require.EqualValues(t, 500, e.Document().Reconciliation[2].UserSecondsLost)
+}
+
+func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
+	r := &protocol.JobResult{State: protocol.JobRunning}
+	r.Books.Sum.Applied, r.Books.Sum.Open = stats.Counts{OK: 14, Failed: 2}, 1
+	for _, limit := range []float64{1, 0.05} {
+		e := &Ending{Result: r}
+		e.Judge(threshold.Set{Failed: limit, SendLagP99: time.Second})
+		require.Equal(t, exitcode.Incomplete, e.ExitCode(), e.printed(false))
+	}
 }
 
 func TestARequestInFlightDuringAStallBlamesNobody(t *testing.T) {

@@ -224,7 +224,7 @@ func (c *noStrayLoad) release(f *released, who process, at time.Duration) error 
 }
 
 // checkBurst checks that a later attempt does not make up for the time before it: in its first second it releases no
-// more than two seconds' worth of its shard's plan + burstAllowed.
+// more than two seconds' worth of its shard's plan + burstAllowed, except after a suspension.
 func (c *noStrayLoad) checkBurst(f *released, s *loadOf, who process, at time.Duration) error {
 	if s.released == 0 {
 		s.first = at
@@ -240,7 +240,7 @@ func (c *noStrayLoad) checkBurst(f *released, s *loadOf, who process, at time.Du
 	if !first.accepted || !known || plan.Closed {
 		return nil // the plan of the whole shard is unknown
 	}
-	worth := 2*burstWithin + c.timing.delayed(who.node) - s.taken.delayed
+	worth := 2*burstWithin + c.timing.delayed(who.node) - s.taken.delayed + c.audit.suspended(who.is, at)
 	highest := float64(plan.Rate.Count) // in plan.Rate.Per
 	for _, stage := range plan.Stages {
 		highest = max(highest, float64(stage.From), float64(stage.To))

@@ -167,7 +167,7 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		// A delay beyond send_lag_p99 and a stall beyond a window must not cross a maximum, but may reach a minimum.
 		own, seen := r.Takes, r.Takes+r.Late+r.Unread
 		if operator, _ := t.Bound(); operator[0] == '<' {
-			seen = min(seen, r.Takes+l.file.MaxDelay+min(r.Unread, l.file.Window+100*time.Millisecond))
+			seen = r.Takes + min(r.Late, l.file.MaxDelay) + min(r.Unread, l.file.Window+100*time.Millisecond)
 		}
 		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" { // The time of a step counts from its send.
 			own += r.Late

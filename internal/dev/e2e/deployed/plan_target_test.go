@@ -113,7 +113,8 @@ func (t *planTarget) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		_ = t.server.Close()
 	default:
 		w.Header().Set("Location", in.URL.Path+"/moved")
-		w.WriteHeader(map[plan.Behavior]int{plan.Fails: 500, plan.Busy: 503, plan.Garbles: 203, plan.Moves: 302}[r.Target])
+		statuses := map[plan.Behavior]int{plan.Fails: 500, plan.Busy: 503, plan.Garbles: 203, plan.Moves: 302}
+		w.WriteHeader(statuses[r.Target])
 		_, _ = io.WriteString(w, `{"token": "t0k", "errors": ["Exception"]}`)
 	}
 }
