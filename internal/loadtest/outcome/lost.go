@@ -14,7 +14,9 @@ import (
 // so a step has the shards of its workflow.
 func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 	if !hasShards(e.Result) {
-		return []stats.Line{e.Result.Books.Sum}
+		sum := e.Result.Books.Sum
+		sum.Uncounted = sum.Uncounted || e.lacksUsers()
+		return []stats.Line{sum}
 	}
 	return slices.DeleteFunc(slices.Clone(e.Result.Books.Lines), func(l stats.Line) bool {
 		isTagged := slices.ContainsFunc(c.Tagged, func(t threshold.Tagged) bool { return t.Workflow == l.Workflow })

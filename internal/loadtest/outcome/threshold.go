@@ -27,6 +27,11 @@ func (e *Ending) Judge(t threshold.Set) {
 	r := e.Result
 	_, delay := e.judged(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
+	for i := range e.Thresholds {
+		if l := &e.Thresholds[i]; l.Name == failed && l.Crossed && e.lacksUsers() {
+			l.Undecided, l.Cause = true, causeEnded
+		}
+	}
 	if len(t.Conditions) == 0 {
 		return
 	}
@@ -110,7 +115,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 	if t.Failed < 1 { // As for a condition, the failures that a lost worker has reported too late count.
 		errors += sum.Refused.Failed
 	}
-	planned := max(r.Planned, requests.Planned, requests.Applied.Planned()) // Only a result has the plan of users.
+	planned := max(r.Planned, requests.Planned, requests.Applied.Sent())
 	failures := func(n uint64) results.Threshold {
 		return share(failed, t.Failed, n, planned, "too many requests failed")
 	}
@@ -138,8 +143,6 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		case !l.Crossed:
 		case l.Name == unwindowed:
 			l.Undecided, l.Cause = true, causeLate
-		case !r.State.Terminal() && planned > max(r.Planned, requests.Planned):
-			l.Undecided, l.Cause = true, causeEnded
 		case l.Name == failed && r.HasIterations() && !failures(requests.Applied.Errors()).Crossed:
 			l.Undecided, l.Cause = true, "refused_results" // It is not known how many requests those iterations had.
 		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !fewest.Crossed):

@@ -56,6 +56,12 @@ func (a absence) requests(sent uint64) float64 {
 	return math.Ceil(float64(sent) * float64(a.lost) / float64(a.planned-a.lost))
 }
 
+// lacksUsers reports whether users may have sent any number of further requests, because no result has come.
+func (e *Ending) lacksUsers() bool {
+	isUncounted := func(p results.Plan) bool { return p.Closed && p.Planned == 0 }
+	return !e.Result.State.Terminal() && slices.ContainsFunc(e.Plan, isUncounted)
+}
+
 // lostShare returns the threshold worker_lost, by the share of lost arrivals or of absent users, whichever is greater.
 func lostShare(limit float64, lost, planned uint64, absent absence, meaning string) results.Threshold {
 	t := share(workerLost, limit, lost, planned, meaning)

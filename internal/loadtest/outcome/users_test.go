@@ -11,7 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
 // withUsers returns a job of divided whose workflow wf has 1,000 user-seconds, and pay has 10.
@@ -60,8 +62,11 @@ func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
 	r := &protocol.JobResult{State: protocol.JobRunning}
 	r.Books.Sum.Applied, r.Books.Sum.Open = stats.Counts{OK: 14, Failed: 2}, 1
 	for _, limit := range []float64{1, 0.05} {
-		e := &Ending{Result: r}
-		e.Judge(threshold.Set{Failed: limit, SendLagP99: time.Second})
+		e := &Ending{Result: r, Plan: []results.Plan{{Closed: true}}, Course: series.New(series.Config{})}
+		set, err := jobfile.ThresholdsOf([]string{"wf"}, nil, []string{"error_rate < 1%"})
+		require.NoError(t, err)
+		set.Failed = limit
+		e.Judge(set)
 		require.Equal(t, exitcode.Incomplete, e.ExitCode(), e.printed(false))
 	}
 }

@@ -65,7 +65,7 @@ func (x *exit) checkThresholds(seen *targetLog) (err error) {
 		t := x.file.Thresholds[i]
 		switch {
 		case x.abort != nil && line.Condition() == x.abort.Condition(): // This line has the figure at the abort.
-			if seen.crossedAt(t, false) == 0 && (!x.file.Settings.AcceptLost || !x.MayLose) {
+			if seen.crossedAt(t, false) == 0 && (!x.MayLose || !line.Undecided && !x.file.Settings.AcceptLost) {
 				return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
 			}
 		// Without a final result, a line has only the time series so far. It must be true if it decides the run.
