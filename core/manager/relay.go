@@ -18,6 +18,7 @@ type buffer struct {
 	sizes   []int // of the reports, in bytes on the wire
 	entries int
 	bytes   int
+	since   core.Instant // no report has arrived earlier
 	dueAt   core.Instant // when the reports have waited long enough
 	urgent  bool         // a report has a final entry
 	sending bool         // the relay task has a relay
@@ -73,6 +74,7 @@ func (b *buffer) untilFlush(now core.Instant) time.Duration {
 // report buffers a worker's report, or drops it whole: the worker sends it again, because none of it was marked
 // durable.
 func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
+	arrived := m.env.Now()
 	m.commands.Offer(func() {
 		if len(in.Interim) > 0 {
 			m.keepInterim(in)
@@ -94,7 +96,7 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 			return
 		}
 		if len(m.relay.reports) == 0 {
-			m.relay.dueAt = m.env.Now().Add(m.relayAfter())
+			m.relay.since, m.relay.dueAt = arrived, m.env.Now().Add(m.relayAfter())
 		}
 		m.relay.add(in, size)
 		for i := range in.Entries {

@@ -31,11 +31,11 @@ func (m *Manager) setTiming(j *job, reading jobclock.Reading, warmUp time.Durati
 }
 
 // correctTiming sets back the clock of a job if the time that a worker has reported shows that the gate's wall clock
-// is ahead. A report is not much older than the manager's reading of that clock.
+// is ahead. A report is not much older than the manager's reading of that clock, or than the reports in the buffer.
 func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
 	t, now := j.timing.Load(), m.env.Now()
 	ahead := t.clock.TimeOf(j.id, now).Earliest.Sub(ofWorker)
-	if t.doubted && ahead > now.Sub(t.stamp)+jobclock.MaxReadingError {
+	if t.doubted && ahead > now.Sub(min(t.stamp, m.relay.since))+jobclock.MaxReadingError {
 		j.timing.CompareAndSwap(t, &timing{t.clock.Add(-ahead), t.warmUp, t.stamp, t.lead, false})
 	}
 }

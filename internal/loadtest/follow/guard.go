@@ -54,9 +54,16 @@ func (g *guard) start(ctx context.Context, abort func()) {
 	j.env.Go("guard/"+id+"/ask", func() {
 		var known knowledge
 		var since core.Instant // of the first response of a standby after the last one of a leader
+		// The session closes its connection to a standby, which loses the response to a poll. So a poll waits only
+		// twice as long as the last one took.
+		var took time.Duration
 		for j.env.Sleep(ctx, checkInterval) == nil {
-			// After an error, the last totals stay. The session deals with a gate that is gone.
-			switch status, err := j.gate.StatusWithIncident(measured.WantingInterim(ctx), id); {
+			began := j.env.Now()
+			poll, cancel := j.env.WithTimeout(ctx, max(checkInterval, 2*took))
+			status, err := j.gate.StatusWithIncident(measured.WantingInterim(poll), id)
+			cancel()
+			took = j.env.Now().Sub(began)
+			switch { // After an error, the last totals stay. The session deals with a gate that is gone.
 			case err == nil:
 				known, since = knowledge{status: &status, interim: status.Interim}, 0
 			case errors.Is(err, rpc.StandBy):
