@@ -100,3 +100,41 @@ func TestEachOutageOfTheLeaderCountsFromItsOwnStart(t *testing.T) {
 	require.Nil(t, w.Run())
 	require.InDelta(t, gate.leadsAt+int(maxUnguarded/checkInterval), gate.calls, 2)
 }
+
+// slowGate loses its first response, and takes a while for each other one.
+type slowGate struct {
+	Gate
+	env              core.Env
+	takes            time.Duration
+	calls, responses int
+}
+
+func (g *slowGate) StatusWithIncident(ctx context.Context, _ string) (protocol.JobStatus, error) {
+	g.calls++
+	takes := g.takes
+	if g.calls == 1 {
+		takes = time.Hour
+	}
+	if err := g.env.Sleep(ctx, takes); err != nil {
+		return protocol.JobStatus{}, err
+	}
+	g.responses++
+	return protocol.JobStatus{State: protocol.JobRunning}, nil
+}
+
+func TestAPollIsRepeatedSoonAndWaitsForASlowGate(t *testing.T) {
+	for takes, least := range map[time.Duration]int{0: 17, 3 * time.Second: 3} {
+		w := sim.NewWorld(sim.Config{Stalls: sim.Quiet()})
+		gate := &slowGate{takes: takes}
+		w.Workload(w.AddNode("c", nil), "run", func(env core.Env) {
+			ctx, abort := env.WithCancel(env.Context())
+			gate.env = env
+			j := &Job{Session: new(client.Session), Course: series.New(series.Config{}), env: env, gate: gate}
+			(&guard{job: j}).start(ctx, abort)
+			_ = env.Sleep(ctx, 20*time.Second)
+			abort()
+		})
+		require.Nil(t, w.Run())
+		require.GreaterOrEqual(t, gate.responses, least, "a gate that takes %v", takes)
+	}
+}
