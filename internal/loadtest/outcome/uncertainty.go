@@ -225,7 +225,8 @@ func stallOf(
 	late := float64(max(delay.Count()-delay.AtMost(tolerance), 1))
 	inFlight := math.Ceil(late * float64(m.Service.Quantile(0.5)) / float64(delay.Max()))
 	g.Touched = math.Ceil(float64(2*late*perArrival) + max(inFlight, counted))
-	g.Inflation = delay.Max() + max(g.Inflation, delay.Max()+interval) // A late request may meet another stall.
+	// A late request may meet another stall.
+	g.Inflation = delay.Max() + max(g.Inflation, delay.Max()+interval)
 	if delay.Quantile(0.99) > tolerance { // A burst can cause errors, and users send nothing during a stall.
 		g.Excused, g.Sent = g.Touched, math.Inf(1)
 	}
