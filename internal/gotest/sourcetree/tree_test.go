@@ -164,6 +164,7 @@ func TestTheRepositoryAndTheHomeFolderStayClosedBelowATemporaryFolder(t *testing
 	f := newFixture(t)
 	t.Setenv("TMPDIR", f.home)
 	t.Setenv("HOME", f.home+"/shared")
+	t.Setenv("PATH", "") // In a new home folder, the go command starts a child that writes telemetry after the test.
 	require.NoError(t, f.run("TestA", func(v View) Ending {
 		for path, want := range map[string]bool{"/new": true, "/m/.env": false, "/shared/s": false, "": false} {
 			require.Equal(t, want, v.Zones.Of(f.home+path, shm.ChangeContent).IsOpen(), path)
