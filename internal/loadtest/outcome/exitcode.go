@@ -46,18 +46,21 @@ func (e *Ending) VerdictLine() string {
 	return "\n" + word + ": " + results.OneLine(strings.TrimPrefix(reason, word+": ")) + "\n"
 }
 
-// unattended is how gates of all versions begin the message of a job that they have cancelled for lack of a client.
-const unattended = "cancelled: no client has followed it"
+// isByGate reports whether the gate, and no user, has cancelled a job. Gates of all versions send these messages.
+func isByGate(message string) bool {
+	return strings.HasPrefix(message, "cancelled: no client has followed it") ||
+		strings.HasPrefix(message, "the gate was stopped")
+}
 
 // verdict returns the exit code and its reason. Evidence against the target comes before any doubt about the run.
 func (e *Ending) verdict() (code int, reason string) {
 	r := e.Result
 	isCancelled := r.State == protocol.JobCancelled
-	isUnattended := !e.Interrupted && strings.HasPrefix(r.Message, unattended)
+	isByUser := e.Aborted == nil && !e.Unguarded && (e.Interrupted || !isByGate(r.Message))
 	switch {
 	case e.Highest != nil:
 		return e.highestCode(), HighestAnswer(e.Highest)
-	case isCancelled && e.Aborted == nil && !e.Unguarded && !isUnattended, e.Interrupted && !r.State.Terminal():
+	case isCancelled && isByUser, e.Interrupted && !r.State.Terminal():
 		return exitcode.Cancelled, "the run was cancelled"
 	}
 	if why := e.targetFailure(); why != "" {

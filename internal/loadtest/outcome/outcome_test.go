@@ -81,6 +81,8 @@ func TestExitCodes(t *testing.T) {
 	nothingSucceeded.Books.Sum.Applied = stats.Counts{Failed: 100}
 	forgotten := result(protocol.JobCancelled)
 	forgotten.Message = "cancelled: no client has followed it for 30s"
+	shutDown := result(protocol.JobCancelled)
+	shutDown.Message = "the gate was stopped"
 	accepted := func(r *protocol.JobResult) *protocol.JobResult {
 		r.AcceptLost = true
 		return r
@@ -119,12 +121,14 @@ func TestExitCodes(t *testing.T) {
 		{"cancelled", result(protocol.JobCancelled), held, exitcode.Cancelled},
 		{"cancelled comes before all", unbalanced(protocol.JobCancelled), crossed, exitcode.Cancelled},
 		{"cancelled for lack of a client", forgotten, held, exitcode.Incomplete},
+		{"cancelled by the shutdown of the gate", shutDown, held, exitcode.Incomplete},
+		{"the same, and a threshold crossed", shutDown, crossed, exitcode.Failed},
 		{"the gate is gone", accepted(result(protocol.JobRunning)), held, exitcode.Incomplete},
 	} {
 		e := Ending{Result: c.result, Thresholds: c.thresholds}
 		require.Equal(t, c.want, e.ExitCode(), c.name)
 		e.Interrupted = true
-		if !c.result.State.Terminal() || c.result == forgotten {
+		if !c.result.State.Terminal() || c.result == forgotten || c.result == shutDown {
 			c.want = exitcode.Cancelled
 		}
 		require.Equal(t, c.want, e.ExitCode(), "%s, interrupted", c.name)

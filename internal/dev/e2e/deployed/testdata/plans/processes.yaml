@@ -129,6 +129,12 @@
   faults: [{kind: term, node: gate, at: 2, lasts: .inf}]
   expect: {code: 0, state: COMPLETED}
 
+- name: gate-terminated-before-the-end
+  <<: *processes
+  workflows: [{rate: 4, lasts: 60}]
+  faults: [{kind: term, node: gate, at: 2, lasts: .inf}]
+  expect: {code: 4, state: CANCELLED, prints: [the gate was stopped]}
+
 - name: client-paused-for-long
   <<: *processes
   faults: [{kind: pause, node: user, at: 2, lasts: 20}]
