@@ -46,9 +46,9 @@ func judgePlan(t *testing.T, f *fleet, p plan.Plan) {
 	for _, name := range p.Nodes()[:len(p.Nodes())-1] {
 		t.Logf("%s has printed:\n%s", name, f.nodes[name].Output())
 	}
-	t.Logf("the plan:\n%v\nthe command has printed:\n%s", &p, output) // A search ends a run at its first failure.
-	for _, finding := range oracle.Judge(e) {
-		t.Errorf("broken: %s: %s", finding.Rule, finding.Detail)
+	t.Logf("the command has printed:\n%s", output)
+	for _, finding := range oracle.Judge(e) { // The report of a search has only the message of the first failure.
+		t.Errorf("broken: %s: %s\nthe plan:\n%v", finding.Rule, finding.Detail, &p)
 	}
 	if p.Expect != nil {
 		require.Equal(t, p.Expect.Code, e.Code, "the exit code")

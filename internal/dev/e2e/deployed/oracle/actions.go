@@ -70,7 +70,11 @@ func (j *judge) checkChanges() {
 	if !isChanged || d.Code != 0 {
 		return
 	}
-	j.check("the result lists a confirmed change", len(j.result.Changes) > 0 || !j.hasEnded(), "it has none")
+	// A pause between two workflows changes no plan, unless the second one starts during it.
+	isBetween := len(j.Log) > 0 && d.Ended > j.Log[0].At+j.Plan.Workflows[0].Lasts-2 &&
+		j.count(func(r Request) bool { return r.Workflow != plan.NameOf(0) && r.At < d.At }) == 0
+	j.check("the result lists a confirmed change", len(j.result.Changes) > 0 || !j.hasEnded() || isBetween,
+		"it has none")
 	from := d.Ended + 1.5
 	if len(j.Log) == 0 || j.isDisturbed(d.At, from+0.5) { // A worker follows a change only after an outage.
 		return
