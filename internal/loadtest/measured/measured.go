@@ -25,11 +25,24 @@ type Rule struct {
 // Fields implements wire.Message.
 func (r *Rule) Fields(c *wire.Coder) { c.Duration(1, &r.WarmUp) }
 
+// Applied is the Rule of a workflow.
+type Applied struct {
+	Workflow string
+	Rule
+}
+
+// Fields implements wire.Message.
+func (a *Applied) Fields(c *wire.Coder) {
+	a.Rule.Fields(c)
+	c.String(2, &a.Workflow)
+}
+
 // Totals are the sums of a job's entries after its warm-up. Totals are immutable, so any task may read them.
 type Totals struct {
 	WarmUp, Window time.Duration
 	Parts          []Part
 	Waiting        []Waiting // of the streams that have slow requests in flight
+	Rules          []Applied // of the workflows that have started; only in a result, and not from older gates
 	// Inexact means that Parts may lack requests after the warm-up. Only a worker of an older version causes this: its
 	// entry spans the end of the warm-up, or was left out before the job's first window was known.
 	Inexact bool
@@ -60,6 +73,7 @@ func (t *Totals) Fields(c *wire.Coder) {
 	c.Uint64(8, &t.Divided)
 	c.Int64(9, &t.Settled)
 	wire.List(c, 10, &t.Waiting)
+	wire.List(c, 11, &t.Rules)
 }
 
 // Fields implements wire.Message.

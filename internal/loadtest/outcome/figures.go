@@ -108,14 +108,13 @@ type evidence struct {
 	hasHoles bool             // the time series lacks some requests
 	ofGate   bool             // measured are the gate's totals, and not the sum of the windows
 	byPlan   bool             // the workers have left out the warm-up, by the planned starts
-	from     time.Duration    // when the warm-up ends, since the start of the first window
 }
 
 // evidenceOf takes the gate's totals after the warm-up, or else the sum of the windows: older gates keep none, and a
 // follower may have chosen another warm-up.
 func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Recorder) *evidence {
 	all, windowed := r.InRequests(), course.Windowed()
-	e := &evidence{result: r, course: course, warmUp: warmUp, from: warmUp}
+	e := &evidence{result: r, course: course, warmUp: warmUp}
 	e.hasHoles = windowed.Counts.Sent() < all.Counts.Sent() ||
 		windowed.Measures.Latency.Count() < all.Measures.Latency.Count()
 	if r.Measured != nil && r.Measured.WarmUp == warmUp {
@@ -125,15 +124,20 @@ func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Reco
 		e.measured = course.Measured()
 		e.exact = !e.hasHoles && !e.measured.Partial
 	}
-	if e.byPlan && warmUp > 0 {
-		e.from += course.Begin()
-	}
 	return e
+}
+
+// from returns when the warm-up of a workflow, or of the job for "", ends, since the start of the first window.
+func (e *evidence) from(workflow string) time.Duration {
+	if e.byPlan && e.warmUp > 0 {
+		return e.course.WarmUpEnd(workflow, e.warmUp)
+	}
+	return e.warmUp
 }
 
 // figures returns the figures of a part of the job.
 func (e *evidence) figures(of threshold.Part) figures {
-	f := recent(of, e.measured, spanOf(of, e.course, e.from))
+	f := recent(of, e.measured, spanOf(of, e.course, e.from(of.Workflow)))
 	counts, planned := accounted(of, e.result)
 	if !e.exact {
 		known := e.measured.Of(of.Datacenter, of.Workflow)

@@ -162,6 +162,7 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 		e.Result.LateEntries = uint64(late)
 		e.Judge(thresholds)
 		require.Equal(t, want, e.ExitCode())
+		require.Equal(t, results.RangeOf(0.125, 1), e.Thresholds[len(e.Thresholds)-1].Range, "at the end and the abort")
 	}
 }
 

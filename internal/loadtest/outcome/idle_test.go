@@ -153,3 +153,18 @@ func TestARateThatALateStartHasLoweredHasNoVerdict(t *testing.T) {
 		require.Equal(t, want, e.ExitCode(), "%s\n%s", text, e.printed(false))
 	}
 }
+
+// The series begins with the first report, which is later than the warm-up if the first worker has stood still.
+func TestARateIsOfTheTimeThatTheWorkersHaveMeasured(t *testing.T) {
+	e := sequence{seconds: "wnnnnnnnnnn", untilDone: true}.run()
+	m := e.Result.Measured
+	e.WarmUp, m.WarmUp, m.Divided, m.Parts = 4*time.Second, 4*time.Second, m.Entries, m.Parts[1:]
+	m.Rules = []measured.Applied{{Workflow: "wf", Rule: measured.Rule{WarmUp: e.WarmUp}}, {Workflow: "next"}}
+	e.Course.Callbacks().Final(*e.Result)
+	for _, of := range []threshold.Part{{}, {Workflow: "next"}} {
+		set := conditions(t, e.WarmUp)
+		set.Conditions = append(set.Conditions, conditionOn(t, "rate > 11/s", of))
+		e.Judge(set)
+		require.Equal(t, "10/s", e.Thresholds[len(e.Thresholds)-1].Seen, "%+v", of)
+	}
+}

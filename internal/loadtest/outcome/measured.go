@@ -86,13 +86,13 @@ func (e *Ending) span() time.Duration {
 	if e.Course == nil {
 		return 0
 	}
-	return e.Course.Span("", e.cut.from)
+	return e.Course.Span("", e.cut.from(""))
 }
 
 // settled returns from when on the series has no response to a request of the warm-up.
 func (c *cut) settled() time.Duration {
 	if m := c.result.Measured; c.ofGate && m.Settled != 0 {
-		return max(c.from, time.Duration(m.Settled-m.Begin)*m.Window)
+		return max(c.from(""), time.Duration(m.Settled-m.Begin)*m.Window)
 	}
-	return c.from
+	return c.from("")
 }

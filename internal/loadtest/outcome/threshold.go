@@ -43,12 +43,15 @@ func (e *Ending) Judge(t threshold.Set) {
 		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
 			judged.Seen += " after the warm-up"
 		}
-		if t.WarmUp > 0 && !r.State.Terminal() && isCertain(&judged) {
-			judged.Undecided, judged.Cause, judged.Range = true, causeEnded, nil
-			judged.Meaning = "no result has come, and the time series may have requests of the warm-up"
+		if t.WarmUp > 0 && !r.State.Terminal() {
+			judged = results.Threshold{
+				Name: c.Name, Limit: c.Bound, Seen: "not known", Crossed: true, Undecided: true, Cause: causeEnded,
+				Meaning: "no result has come, and the time series may have requests of the warm-up",
+			}
 		}
-		if e.Aborted != nil && judged.Condition() == e.Aborted.Condition() {
+		if whole := judged.Range; e.Aborted != nil && judged.Condition() == e.Aborted.Condition() {
 			judged = e.abortOf(p)
+			judged.Range = judged.Range.With(whole) // The load has continued for a moment.
 		} else {
 			p.weighLoss(&e.Thresholds[slices.IndexFunc(e.Thresholds, isWorkerLost)])
 		}
@@ -84,7 +87,7 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 	case final.Cause == causeStall:
 		return final
 	default:
-		aborted.Undecided, aborted.Cause, aborted.Range = true, causeLate, aborted.Range.With(final.Range)
+		aborted.Undecided, aborted.Cause = true, causeLate
 		aborted.Seen, aborted.Margin = aborted.Seen+" at the abort, "+final.Seen+" in the result", ""
 		aborted.Meaning = "results were late or missing at the abort, and the result does not confirm it"
 		if isLacking {

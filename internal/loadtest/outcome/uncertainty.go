@@ -38,6 +38,7 @@ func uncertainties() []uncertainty {
 		{causeLost, lacks, "load was lost", lostLoad},
 		{"interrupted", lacks, "requests were interrupted before their responses", interrupted},
 		{causeEnded, lacks, "the load ended before its plan", endedEarly},
+		{causeEnded, lacks, "no result has come, and the time series has the times of quick failures", quickFailures},
 		{causeLate, unreliable, "requests are counted, but it is not known when they were sent", lateResults},
 		{"late_start", unreliable, "some load has started late, which may explain the low rate", lateStart},
 		{noResources, unreliable, "the load generator had too few files, ports or memory", lackedResources},
@@ -162,6 +163,14 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	return g, false
 }
 
+// quickFailures has the errors whose times may not count. Only the totals of a result leave those times out.
+func quickFailures(p *part) (g threshold.Gap, isTolerated bool) {
+	if !p.result.State.Terminal() {
+		g.Quick = float64(min(p.Counts.Errors(), p.Times.AtMost(threshold.MinTimedFailure)))
+	}
+	return g, false
+}
+
 // lateResults has the requests that are in the totals but in no window, where only the windows can tell their part.
 func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 	u := &p.unplaced
@@ -177,7 +186,7 @@ func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 	if p.hasHoles { // The first or the last windows of a workflow may be missing.
 		most := p.result.Elapsed - p.warmUp
 		if p.ofGate && p.exact { // Only the gate's totals tell idle time from missing windows.
-			most -= p.course.Idle(p.from)
+			most -= p.course.Idle(p.from(""))
 		}
 		g.Longer, g.Punctual = max(most-p.Span, 0), true
 	}

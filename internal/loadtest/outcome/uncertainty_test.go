@@ -87,7 +87,20 @@ func TestTheSeriesAloneDoesNotFailARunWithAWarmUp(t *testing.T) {
 		})
 		e.Result.State, e.Result.Measured, e.WarmUp = protocol.JobRunning, nil, warmUp
 		require.Equal(t, want, judgedBy(t, e, "errors < 1").ExitCode(), e.printed(false))
+		holds := judgedBy(t, e, "errors{pay} < 1").Thresholds[len(e.Thresholds)-1]
+		require.Equal(t, warmUp > 0, holds.Undecided && holds.Range == nil, e.printed(false))
 	}
+}
+
+func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
+	e := divided(func(workflow string, s *load.Sample) {
+		if workflow == "pay" {
+			s.Outcome, s.Status, s.End = stats.Failed, 0, s.Sent.Add(900*time.Millisecond)
+		}
+	})
+	e.Result.State, e.Result.Measured, e.WarmUp = protocol.JobRunning, nil, 0
+	require.Equal(t, exitcode.Incomplete, judgedBy(t, e, "max < 500ms").ExitCode(), e.printed(false))
+	require.LessOrEqual(t, e.Thresholds[len(e.Thresholds)-1].Range.Low, 10.1)
 }
 
 func TestInterruptedRequestsMayHaveFailed(t *testing.T) {

@@ -135,7 +135,7 @@ func (r *Recorder) noteMissing(result *protocol.JobResult) {
 	if result.Measured == nil {
 		return
 	}
-	r.hasAllEnds = result.State.Terminal() && result.Measured.ByPlan()
+	r.hasAllEnds, r.rules = result.State.Terminal() && result.Measured.ByPlan(), result.Measured.Rules
 	for i := range result.Measured.Parts { // They include the entries that came too late for their windows.
 		p := &result.Measured.Parts[i]
 		r.last[p.Workflow] = max(r.last[p.Workflow], p.Last)

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // Config describes the job that is recorded. Every field may be missing.
@@ -45,6 +46,8 @@ type Recorder struct {
 	stopped    delays   // see stoppedAfter; nil until the job has ended
 	startLost  []string // workflows that have lost a worker before its first report: they may have started earlier
 	hasAllEnds bool     // last has the last window of each workflow, also if only its counts are left
+
+	rules []measured.Applied // of the result: how much of each workflow is warm-up
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent

@@ -227,10 +227,26 @@ func (r *Recorder) overrun() (planned, over time.Duration) {
 	return planned, 0
 }
 
-// Begin returns how long after the begin of its first window the job's load has started.
-func (r *Recorder) Begin() time.Duration {
+// WarmUpEnd returns from when on the requests of a workflow, or of any for "", are measured, if the workers leave out a
+// warm-up by their plans. A workflow that starts late has all that the gate has left it of the warm-up.
+func (r *Recorder) WarmUpEnd(workflow string, warmUp time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	begin, end := r.due("", false)
-	return min(begin, end)
+	first, earliest := time.Duration(math.MaxInt64), time.Duration(math.MaxInt64)
+	for _, rule := range r.rules {
+		if _, started := r.started[rule.Workflow]; started && cmp.Or(workflow, rule.Workflow) == rule.Workflow {
+			from, to, _ := r.dueIn(rule.Workflow, true)
+			first = min(first, from)
+			if from+rule.WarmUp < to || workflow != "" {
+				earliest = min(earliest, from+rule.WarmUp)
+			}
+		}
+	}
+	if earliest == math.MaxInt64 {
+		workflow = ""
+	} else {
+		warmUp = earliest - first
+	}
+	begin, end := r.due(workflow, false)
+	return min(begin, end) + warmUp
 }

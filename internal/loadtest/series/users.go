@@ -3,14 +3,22 @@ package series
 import (
 	"slices"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // WarmUpShare returns which share of the planned time of a workflow's users lies in the job's warm-up. It is 0 if the
-// plan is not known, or if the workflow waits for others.
+// plan is not known, or if the workflow waits for others and the gate has not reported its rule.
 func (r *Recorder) WarmUpShare(workflow string, warmUp time.Duration) float64 {
-	plan := r.config.Plans[workflow]
-	if !plan.Closed || slices.Contains(r.config.Later, workflow) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	plan, isLater := r.config.Plans[workflow], slices.Contains(r.config.Later, workflow)
+	i := slices.IndexFunc(r.rules, func(a measured.Applied) bool { return a.Workflow == workflow })
+	if !plan.Closed || isLater && i < 0 {
 		return 0
+	}
+	if isLater {
+		warmUp = min(warmUp, r.rules[i].WarmUp)
 	}
 	var within, all float64
 	for _, s := range plan.Stages {

@@ -35,10 +35,14 @@ type Gap struct {
 	Touched   float64       // measured response times that the load generator may have lengthened
 	Inflation time.Duration // by how much each
 	Excused   float64       // measured errors that the load generator may have caused
+	Quick     float64       // measured times that may be of quick failures, and so no response times
 
 	Shorter, Longer time.Duration // by how much the span may differ
 	Punctual        bool          // Known.OnTime may be too low
 }
+
+// MinTimedFailure is how long a request without a response must take to have a response time: see load.Tally.
+const MinTimedFailure = time.Second
 
 // Unknown returns the gap of n requests of which nothing is known, not even whether they were sent.
 func Unknown(n float64) Gap { return Gap{Sent: n, Outcomes: n}.WithTimes(n) }
@@ -58,6 +62,7 @@ func (g Gap) Plus(o Gap) Gap {
 	g.OK, g.Failed = g.OK+o.OK, g.Failed+o.Failed
 	g.Times, g.Slowest, g.AtLeast = g.Times+o.Times, max(g.Slowest, o.Slowest), merged(g.AtLeast, o.AtLeast)
 	g.Touched, g.Inflation, g.Excused = g.Touched+o.Touched, max(g.Inflation, o.Inflation), g.Excused+o.Excused
+	g.Quick += o.Quick
 	g.Shorter, g.Longer, g.Punctual = g.Shorter+o.Shorter, g.Longer+o.Longer, g.Punctual || o.Punctual
 	return g
 }
@@ -179,14 +184,17 @@ func (c *Condition) timeRange(times *stats.Sketch, g Gap) Range {
 	if n+more == 0 {
 		return Range{math.NaN(), math.NaN()}
 	}
+	if g.Quick > 0 { // For the low end, those times count as 0. For the high end, the shortest times are left out.
+		g.Touched, g.Inflation = g.Touched+g.Quick, max(g.Inflation, MinTimedFailure)
+	}
 	if c.Figure == Mean {
-		return Range{lowestMean(least, g), highestMean(times, more, slowest)}
+		return Range{lowestMean(least, g), highestMean(times, g.Quick, more, slowest)}
 	}
 	// The rank is counted from the top for the low end, since the unknown times are at the bottom.
 	rank := float64(least.Count()) - c.ranksAbove(float64(least.Count())+g.Times)
 	low := max(c.atRank(least, rank-g.Touched), c.atRank(least, rank)-float64(g.Inflation))
 	high := max(slowest, float64(times.Max()))
-	if highRank := c.rank(n + more); highRank <= n {
+	if highRank := g.Quick + c.rank(n-g.Quick+more); highRank <= n {
 		high = c.atRank(times, highRank)
 	}
 	return Range{min(low, high), high}
@@ -216,7 +224,7 @@ func (c *Condition) atRank(s *stats.Sketch, rank float64) float64 {
 	switch n := float64(s.Count()); {
 	case rank < 1:
 		return 0
-	case c.Quantile == 0, c.Quantile >= 1 && rank == n:
+	case c.Quantile == 0 && rank == 1, c.Quantile >= 1 && rank == n:
 		return float64(s.Quantile(c.Quantile))
 	default:
 		return float64(s.Quantile((math.Floor(rank) - 0.5) / n))
@@ -238,12 +246,15 @@ func lowestMean(times *stats.Sketch, g Gap) float64 {
 	return float64(max(float64(times.Mean())-added/n, 0) * (n / (n + g.Times)))
 }
 
-func highestMean(times *stats.Sketch, more, slowest float64) float64 {
-	mean := float64(times.Mean())
+func highestMean(times *stats.Sketch, quick, more, slowest float64) float64 {
+	mean, n := float64(times.Mean()), float64(times.Count())
+	if quick > 0 {
+		mean, n = min(mean*n/max(n-quick, 1), float64(times.Max())), n-quick
+	}
 	if more == 0 || slowest <= mean {
 		return mean
 	}
-	return mean + float64((slowest-mean)*share(more, float64(times.Count())))
+	return mean + float64((slowest-mean)*share(more, n))
 }
 
 // CountsErrors reports whether the condition is about failed requests.

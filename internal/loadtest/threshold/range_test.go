@@ -23,6 +23,7 @@ const (
 	interrupted        // it was sent, and has waited for half of its time
 	lost               // nothing is known, not even whether it was sent
 	stalled            // the load generator has added up to maxStall to its time, and may have failed it
+	quick              // it may be a quick failure, whose time is among the response times
 	hidings
 )
 
@@ -34,6 +35,7 @@ const (
 // request is the truth about a planned request, and how it is hidden.
 type request struct {
 	exists, failed bool // only an unplaced or a lost request may not exist
+	untimed        bool // it has no response time
 	took, stall    time.Duration
 	hidden         hiding
 }
@@ -45,6 +47,9 @@ func drawRequest(t *rapid.T) request {
 	}
 	if r.hidden == stalled && rapid.Bool().Draw(t, "is touched") { // The others are only suspected.
 		r.stall = time.Duration(rapid.Int64Range(1, int64(maxStall)).Draw(t, "stall"))
+	}
+	if r.hidden == quick {
+		r.took, r.failed, r.untimed = r.took/5, true, rapid.Bool().Draw(t, "has no response")
 	}
 	r.exists = r.hidden != lost && r.hidden != unplaced || rapid.Bool().Draw(t, "exists")
 	return r
@@ -74,8 +79,14 @@ func observe(all []request) (k *Known, g Gap) {
 		case visible:
 			if r.exists {
 				count(&k.Counts, r.failed)
+			}
+			if r.exists && !r.untimed {
 				k.Times.Add(r.took)
 			}
+		case quick:
+			k.Counts.Failed++
+			k.Times.Add(r.took)
+			more.Quick = 1
 		case refused:
 			more = more.WithTimes(1)
 			count(&more.Ended, r.failed)
@@ -100,25 +111,28 @@ func observe(all []request) (k *Known, g Gap) {
 	return k, g
 }
 
-// trueFigure computes a figure from the requests themselves. It is NaN if there are none.
+// trueFigure computes a figure from the requests themselves. It is NaN if none has a response time.
 func trueFigure(c *Condition, all []request) float64 {
 	var times []float64
-	var failed, sum float64
+	var n, failed, sum float64
 	for _, r := range all {
-		if r.exists {
+		if r.exists && !r.untimed {
 			times, sum = append(times, float64(r.took)), sum+float64(r.took)
+		}
+		if r.exists {
+			n++
 			if r.failed {
 				failed++
 			}
 		}
 	}
-	n := float64(len(times))
-	if n == 0 {
+	timed := float64(len(times))
+	if timed == 0 {
 		return math.NaN()
 	}
 	slices.Sort(times)
 	return map[Figure]float64{
-		Quantile: times[max(int(math.Ceil(c.Quantile*n-1e-9)), 1)-1], Mean: sum / n, ErrorRate: failed / n,
+		Quantile: times[max(int(math.Ceil(c.Quantile*timed-1e-9)), 1)-1], Mean: sum / timed, ErrorRate: failed / n,
 		SuccessRate: (n - failed) / n, SentRate: n / float64(len(all)), PerSecond: n / span.Seconds(), Errors: failed,
 		Requests: n,
 	}[c.Figure]
@@ -143,7 +157,7 @@ func TestTheRangeHasTheTruthAndNarrowsWithKnowledge(t *testing.T) {
 		all, c := rapid.SliceOfN(rapid.Custom(drawRequest), 1, 40).Draw(t, "requests"), drawCondition(t)
 		truth := trueFigure(c, all)
 		if math.IsNaN(truth) {
-			t.Skip("no request exists")
+			t.Skip("no request has a response time")
 		}
 		before := c.Range(observe(all))
 		requireWithin(t, c, Range{truth, truth}, before)

@@ -275,3 +275,20 @@ func (j *Job) measureRule(x *share) *measured.Rule {
 	w, _ := j.shareOf(x.spec.Name, x.datacenter)
 	return &measured.Rule{WarmUp: max(j.spec.WarmUp-w.openedAt.Sub(j.StartedAt())+w.openedBehind, 0)}
 }
+
+// withRules returns the totals of a result with the rule of each workflow, which tells for how long it was measured.
+func (j *Job) withRules(totals *measured.Totals) *measured.Totals {
+	if totals == nil || totals.WarmUp == 0 {
+		return totals
+	}
+	with := *totals
+	for _, w := range j.all() {
+		for _, x := range w.all() {
+			if rule := j.measureRule(x); rule != nil {
+				with.Rules = append(with.Rules, measured.Applied{Workflow: x.spec.Name, Rule: *rule})
+				break
+			}
+		}
+	}
+	return &with
+}

@@ -143,6 +143,7 @@ func (j *Job) pushResult() {
 		r.Workflows = append(r.Workflows, j.workflowResult(w))
 	}
 	j.accounting.CountJob(r, j.plans())
+	r.Measured = j.withRules(r.Measured)
 	r.Incident = j.recordResult(r)
 	sum := &r.Books.Sum
 	j.config.Note(fact.Ended{
