@@ -201,16 +201,18 @@ func (s *script) showStatus(d *datadriven.TestData) (string, error) {
 	return text, nil
 }
 
-// showAccounting shows the accounting in a job's result, as its client has it.
-func (s *script) showAccounting(d *datadriven.TestData) (string, error) {
-	j, err := s.job(d)
-	if err != nil {
-		return "", err
+// ofResult returns a command that shows a part of a job's result, as its client has it.
+func ofResult(show func(*protocol.JobResult) string) func(*script, *datadriven.TestData) (string, error) {
+	return func(s *script, d *datadriven.TestData) (string, error) {
+		j, err := s.job(d)
+		if err != nil || j.session.Books().Final == nil {
+			return "no result yet", err
+		}
+		return show(j.session.Books().Final), nil
 	}
-	final := j.session.Books().Final
-	if final == nil {
-		return "no result yet", nil
-	}
+}
+
+func showAccounting(final *protocol.JobResult) string {
 	sum := final.Books.Sum
 	var terms []string // The invariants check the numbers, which depend on when a heartbeat was due.
 	for name, n := range map[string]uint64{
@@ -223,18 +225,9 @@ func (s *script) showAccounting(d *datadriven.TestData) (string, error) {
 	}
 	slices.Sort(terms)
 	return fmt.Sprintf("revision %d %v\nplanned %d = %s", final.Revision, final.State, final.Planned,
-		strings.Join(terms, " + ")), nil
+		strings.Join(terms, " + "))
 }
 
-// windows shows how many counts of a job's result are in no window.
-func (s *script) windows(d *datadriven.TestData) (string, error) {
-	j, err := s.job(d)
-	if err != nil {
-		return "", err
-	}
-	final := j.session.Books().Final
-	if final == nil {
-		return "no result yet", nil
-	}
-	return fmt.Sprintf("%d of %d in no window", final.Unwindowed.Planned(), final.Planned), nil
+func showUnwindowed(final *protocol.JobResult) string {
+	return fmt.Sprintf("%d of %d in no window", final.Unwindowed.Planned(), final.Planned)
 }

@@ -84,7 +84,7 @@ type verb func(*script, *datadriven.TestData) (string, error)
 // verbs are the commands, by name.
 var verbs = map[string]verb{
 	"submit": (*script).submits, "cancel": (*script).cancelJob, "status": (*script).showStatus,
-	"accounting": (*script).showAccounting, "windows": (*script).windows,
+	"accounting": ofResult(showAccounting), "windows": ofResult(showUnwindowed),
 	"run-for": (*script).runFor, "run-until": (*script).runUntil,
 	"events": (*script).events, "time": (*script).showTime,
 	"partition": (*script).partition, "heal": (*script).heal, "pressure": (*script).press,

@@ -99,10 +99,6 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 		}
 	}
 	f.IsShared = f.HasTwin && f.Model != Iterations && check.Draw(run, "workflows share their load", false, true)
-	// The target cannot tell how much of a warm-up is left for a workflow that starts during it.
-	if f.HasLogin || f.Model == Iterations && f.HasSequel {
-		f.WarmUp = 0
-	}
 	f.MaxDelay = check.Draw(run, "the generator may be late by", 10*s, 2*s, 2*s)
 	f.Limits = check.Draw(run, "the file states", nil, nil, nil, map[string]float64{"failed": 0.05},
 		map[string]float64{"worker_lost": 0}, map[string]float64{"worker_lost": 0.2, "not_started": 0.5},
@@ -115,14 +111,6 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 
 // shortDuration is how long a sequel or a twin lasts.
 const shortDuration = 4 * time.Second
-
-// LoadDuration returns how long the job's workflows last together.
-func (f *JobFile) LoadDuration() time.Duration {
-	if f.HasSequel {
-		return f.Duration + shortDuration
-	}
-	return f.Duration
-}
 
 // Job returns what the command reads from the file, without the library that parses it.
 func (f *JobFile) Job() (protocol.JobSpec, threshold.Set) {

@@ -44,12 +44,10 @@ type exit struct {
 	job      string
 	document *results.Document
 	abort    *results.Threshold // nil unless a threshold has aborted the job
-	isFinal  bool               // the document is of a job that has ended
 	at       time.Duration
 }
 
 // Exited records the end of a run of the command. expected is read at the end of the simulation.
 func (a *Audit) Exited(file *generate.JobFile, job string, end *loadtest.Ending, expected *Expected) {
-	isFinal := end.Result.State.Terminal()
-	a.exits = append(a.exits, exit{expected, file, job, end.Document(), end.Aborted, isFinal, a.World.Now()})
+	a.exits = append(a.exits, exit{expected, file, job, end.Document(), end.Aborted, a.World.Now()})
 }

@@ -38,6 +38,7 @@ type targetLog struct {
 	file                 *generate.JobFile
 	workflows            []protocol.WorkflowSpec // with the changes of their plans
 	attempts             []Executed
+	warmUps              map[string]time.Duration // what is left of the warm-up for each dependent workflow
 	requests, iterations []*Request
 	counts               stats.Counts // of the arrivals that have ended
 	isCompleted          bool
@@ -46,7 +47,7 @@ type targetLog struct {
 
 // logOf returns what the target has seen of a job.
 func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
-	l := &targetLog{file: file, attempts: a.Truth.ofJob(job)}
+	l := &targetLog{file: file, attempts: a.Truth.ofJob(job), warmUps: map[string]time.Duration{}}
 	for _, w := range a.allWitnesses() {
 		if w.session.Job() == job {
 			l.workflows, l.isCompleted = w.changedWorkflows(), w.session.Books().Status.State == protocol.JobCompleted
@@ -58,6 +59,7 @@ func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
 		}
 		l.requests, l.iterations = append(l.requests, e.Requests...), append(l.iterations, e.Iterations...)
 		l.counts, _ = l.counts.Add(e.Counts)
+		l.warmUps[e.Stream.Workflow] = *a.warmUps.get(workflowKey{job, e.Stream.Workflow})
 	}
 	l.requests = slices.DeleteFunc(l.requests, func(r *Request) bool { return r.Outcome == stats.NotSent })
 	return l
@@ -94,7 +96,7 @@ func (b bounds) judge(t generate.Threshold) (mayHold, mayCross bool) {
 // warmUp returns the part of a workflow's plan that is not measured.
 func (l *targetLog) warmUp(w *protocol.WorkflowSpec) time.Duration {
 	if len(w.After) > 0 {
-		return 0
+		return min(l.warmUps[w.Name], l.file.WarmUp)
 	}
 	return l.file.WarmUp
 }

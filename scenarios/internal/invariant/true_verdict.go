@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/compare"
@@ -40,13 +41,28 @@ func (c *trueVerdict) Observe(o check.Observation) error {
 	return nil
 }
 
+// checkFrame records how much of the warm-up the workers are told to leave out. checkWarmUps checks that.
+func (c *trueVerdict) checkFrame(e sim.Exchange, f *frame) error {
+	if !e.Received && string(f.method) == protocol.MethodRun {
+		if run := bodyOf[protocol.Run](f); run.Measure != nil {
+			*c.audit.warmUps.get(workflowKey{run.Stream.Job, run.Stream.Workflow}) = run.Measure.WarmUp
+		}
+	}
+	return nil
+}
+
 // End implements check.Invariant.
 func (c *trueVerdict) End() error {
 	for _, x := range c.audit.exits {
 		seen := c.audit.logOf(x.job, x.file)
-		err := errors.Join(x.checkThresholds(seen), x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
+		var err error
+		for i, line := range x.conditions() {
+			err = cmp.Or(err, x.checkLine(seen, x.file.Thresholds[i], &line))
+		}
+		err = errors.Join(err, x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
-			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen, c.firstWindow[x.job]), x.checkClocks(seen))
+			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen, c.firstWindow[x.job]), x.checkClocks(seen),
+				x.checkWarmUps(seen))
 		}
 		if err != nil {
 			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
@@ -59,21 +75,15 @@ func (a *Audit) tookRareBranches() bool {
 	return a.World != nil && slices.ContainsFunc(a.World.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
 }
 
-// checkThresholds compares the line of each condition with the target's log.
-func (x *exit) checkThresholds(seen *targetLog) (err error) {
-	for i, line := range x.conditions() {
-		t := x.file.Thresholds[i]
-		switch {
-		case x.abort != nil && line.Condition() == x.abort.Condition(): // This line has the figure at the abort.
-			if seen.crossedAt(t, false) == 0 && (!x.MayLose || !line.Undecided && !x.file.Settings.AcceptLost) {
-				return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
-			}
-		// Without a final result, a line has only the time series so far. It must be true if it decides the run.
-		case x.isFinal, x.abort == nil && (x.document.ExitCode == exitcode.OK || line.Crossed && !line.Undecided):
-			err = cmp.Or(err, x.checkLine(seen, t, &line))
+// checkWarmUps requires that a dependent workflow has what the time before its start has left of the warm-up.
+func (x *exit) checkWarmUps(seen *targetLog) error {
+	for _, r := range seen.requests {
+		left := max(x.file.WarmUp-(r.Received-r.Late-r.Planned-seen.first), 0)
+		if has := seen.warmUps[r.Stream.Workflow]; (has-left).Abs() > time.Second && !x.Waits && !x.MayLose {
+			return fmt.Errorf("%v leaves out %v, and %v of the warm-up were left at its start", r.Stream, has, left)
 		}
 	}
-	return err
+	return nil
 }
 
 // conditions returns the lines of the thresholds of the job file, which follow the built-in ones.
@@ -97,6 +107,12 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Th
 	switch r := line.Range; {
 	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
 		return fmt.Errorf("%q has the range %.4g to %.4g, and the target has had %v", t, r.Low, r.Top(), truth)
+	case x.abort != nil && line.Condition() == x.abort.Condition(): // Its verdict is that of the time of the abort.
+		if seen.crossedAt(t, false) == 0 && (!x.MayLose || !line.Undecided && !x.file.Settings.AcceptLost) {
+			return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
+		}
+	case r == nil && !line.Undecided && !line.Unmeasured:
+		return fmt.Errorf("%q is decided by %s, but has no range", t, line.Seen)
 	case line.Undecided, isAccepted, line.Unmeasured && len(requests) == 0:
 	case line.Crossed && !mayCross:
 		return fmt.Errorf("%q is crossed with %s, and the target has had %v", t, line.Seen, truth)
@@ -257,7 +273,6 @@ func (x *exit) checkSeries(seen *targetLog, firstWindow int64) error {
 
 // checkThroughput compares the result's throughput with the target's responses while load was due.
 func (x *exit) checkThroughput(seen *targetLog) error {
-	var whole generate.Threshold
 	all := *seen
 	all.file = new(*x.file)
 	all.file.WarmUp = 0
@@ -271,7 +286,7 @@ func (x *exit) checkThroughput(seen *targetLog) error {
 			responses.low++
 		}
 	}
-	span := all.span(whole)
+	span := all.span(generate.Threshold{})
 	least, most := responses.low/max(span.high, (x.at-seen.first).Seconds()), responses.high/max(span.low, 1e-9)
 	// A worker that stands still reports its latest responses in a later window.
 	if found := x.document.Throughput; span.low > 2 && (found < least && !x.Pauses || found > most) {
