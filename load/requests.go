@@ -82,6 +82,13 @@ func (r *requests) wait(e *exchange, d time.Duration) (left time.Duration) {
 	return r.limit.timeout - e.End.Sub(e.Sent)
 }
 
+// resent counts that a request is sent again.
+func (r *requests) resent(e *exchange) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e.Resent++
+}
+
 // answered records the header of a response, or why there is none, after a wait. It returns what is left of the
 // timeout.
 func (r *requests) answered(

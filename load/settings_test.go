@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -59,6 +60,19 @@ func inStep(paths ...string) Function {
 			return failed
 		})
 	}
+}
+
+func TestARequestThatNetHTTPRepeatsCountsAsResent(t *testing.T) {
+	var received atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		if received.Add(1) == 2 {
+			panic(http.ErrAbortHandler)
+		}
+	}))
+	defer server.Close()
+	counted := runOnce(t, load.Target{URL: server.URL}, inStep("/", "/")).Requests.Counts
+	require.EqualValues(t, received.Load(), counted.Sent()+counted.Resent)
+	require.EqualValues(t, 2, counted.Sent())
 }
 
 func TestAStepHasTheOutcomeOfItsRequests(t *testing.T) {

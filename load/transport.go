@@ -43,7 +43,7 @@ func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
 		return b.settings.connections.RoundTrip(r)
 	}
 	w := &waiter{bound: b, ctx: ctx, exchange: e, timer: time.AfterFunc(left, func() { cancel(timeoutError{}) })}
-	answer, waited, err := b.send(r)
+	answer, waited, err := b.send(r, e)
 	w.timer.Stop()
 	err = w.explain(err)
 	w.left = b.requests.answered(b.iteration, e, waited, answer, err)
@@ -61,12 +61,16 @@ func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
 }
 
 // send sends a request, and returns the phases until the header of its response. Connect includes the lookup and TLS.
-func (b *bound) send(r *http.Request) (*http.Response, stats.Phases, error) {
+// net/http repeats an idempotent request if a reused connection ends without a response. That is counted in e.
+func (b *bound) send(r *http.Request, e *exchange) (*http.Response, stats.Phases, error) {
 	env := b.requests.env
 	began := env.Now()
 	var connect atomic.Int64 // negative until there is a connection
 	connect.Store(-1)
 	trace := &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
+		if connect.Load() >= 0 {
+			b.requests.resent(e)
+		}
 		if c.Reused {
 			connect.Store(0)
 		} else {
