@@ -100,10 +100,17 @@ func (t *Tally) Sending(step string) {
 	s.mu.Unlock()
 }
 
+// maxUsualDelay is the default of the threshold send_lag_p99.
+const maxUsualDelay = 100 * time.Millisecond
+
 // Request implements RequestRecorder.
 func (t *Tally) Request(sample Sample) {
 	measured := sample.Measured()
 	measured.Stalled = t.Stalls.Overlap(sample.Sent, sample.End)
+	// The delay of an iteration is counted only when it ends, long after that of its first request has an effect.
+	if measured.SendLag > maxUsualDelay && measured.Outcome != stats.Interrupted {
+		measured.Stalled += measured.SendLag
+	}
 	s := t.lock()
 	s.tallies[t.classOf(&sample)].Request(measured)
 	s.mu.Unlock()

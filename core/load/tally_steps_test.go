@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
@@ -47,4 +48,15 @@ func TestTheRequestsOfAnIterationAreCountedApartFromIt(t *testing.T) {
 	require.Equal(t, stats.Counts{OK: 1, Failed: 1}, got.Requests.Counts)
 	service := &got.Requests.Measures.Service
 	require.Equal(t, []time.Duration{3, 5, 8}, []time.Duration{service.Min(), service.Max(), got.Requests.Active.Max()})
+}
+
+func TestALateRequestShowsAStallBeforeItsIterationEnds(t *testing.T) {
+	const second = core.Instant(time.Second)
+	var tally load.Tally
+	tally.Request(load.Sample{Sent: second / 100, End: second, Status: 200})
+	tally.Request(load.Sample{Sent: 3 * second, End: 4 * second, Status: 200})
+	var got stats.Tally
+	tally.Drain(&got)
+	require.EqualValues(t, 1, got.Requests.Measures.Stalls.Count())
+	require.Equal(t, 3*time.Second, got.Requests.Measures.Stalls.Max())
 }

@@ -35,7 +35,7 @@ type Sample struct {
 	Latency time.Duration // from the planned start to the end; in a closed model the same as Service
 	Service time.Duration // from the send to the end
 	SendLag time.Duration // from the planned start to the send
-	Stalled time.Duration // the part of Service in which the worker stood still
+	Stalled time.Duration // the part of Latency in which the worker stood still
 
 	Reason   Reason // if NotSent: Cancelled, or anything else for NoResources
 	Status   int    // of the response; 0 if there is none

@@ -5,6 +5,11 @@
   thresholds: [{figure: p95, limit: 400, abort: true}]
   faults: [{kind: pause, node: x-w1, at: 12, lasts: 4}]
 
+- name: abort-by-a-stall-in-long-iterations
+  workflows: [{rate: 4, lasts: 30, steps: [2, 0]}]
+  thresholds: [{figure: p95, limit: 400, abort: true}]
+  faults: [{kind: pause, node: x-w1, at: 12, lasts: 4}]
+
 - name: abort-full-disk-then-restart
   workflows: [{rate: 4, lasts: 120}]
   thresholds: [{figure: error_rate, limit: 10, abort: true}]
