@@ -124,5 +124,5 @@ func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowl
 	if crossed == nil {
 		return nil
 	}
-	return &trip{fmt.Sprintf("%s is %s, must be %s", crossed.Name, crossed.Seen, crossed.Limit), crossed, byInterim}
+	return &trip{crossed.Finding(), crossed, byInterim}
 }

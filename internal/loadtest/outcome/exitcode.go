@@ -151,7 +151,7 @@ func (e *Ending) first(is func(*results.Threshold) bool) string {
 
 func explain(t *results.Threshold) string {
 	if t.Meaning == "" {
-		return fmt.Sprintf("%s is %s, must be %s", t.Name, t.Seen, t.Bound())
+		return t.Finding()
 	}
 	return fmt.Sprintf("%s (%s is %s, limit %s)", t.Meaning, t.Name, t.Seen, t.Limit)
 }

@@ -28,8 +28,12 @@ func (e *Ending) Judge(t threshold.Set) {
 	_, delay := e.judged(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	for i := range e.Thresholds {
-		if l := &e.Thresholds[i]; l.Name == failed && l.Crossed && e.lacksUsers() {
+		switch l := &e.Thresholds[i]; { // Only their reports tell how many requests users have planned.
+		case l.Name != failed || !l.Crossed:
+		case e.lacksUsers():
 			l.Undecided, l.Cause = true, causeEnded
+		case r.Books.Sum.Uncounted && !r.AcceptLost:
+			l.Undecided, l.Cause = true, causeLost
 		}
 	}
 	if len(t.Conditions) == 0 {

@@ -159,6 +159,9 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	if !r.State.Terminal() && p.condition.Selector != "" { // Only a result tells the plan of a part.
 		g.Planned = math.Inf(1)
 	}
+	if !r.Books.Balanced() { // The load was due beyond the last reports of silent workers.
+		g.Longer = max(r.Elapsed-p.warmUp-p.Span, 0)
+	}
 	g.Sent = math.Inf(1)
 	return g, false
 }

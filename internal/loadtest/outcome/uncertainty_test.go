@@ -103,6 +103,14 @@ func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
 	require.LessOrEqual(t, e.Thresholds[len(e.Thresholds)-1].Range.Low, 10.1)
 }
 
+func TestTheLoadOfASilentWorkerWasDueUntilTheCancellation(t *testing.T) {
+	e := sequence{seconds: "wwww...."}.run()
+	e.Result.State, e.Result.Books.Sum.Open = protocol.JobCancelled, 1
+	e.Course.Callbacks().Final(*e.Result)
+	e.Judge(conditions(t, 0, "rate > 9/s"))
+	require.InDelta(t, 40./8, e.Thresholds[len(e.Thresholds)-1].Range.Low, 0.01, e.printed(false))
+}
+
 func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 	for every, want := range map[int]int{25: exitcode.Incomplete, 200: exitcode.OK} {
 		count := 0

@@ -71,6 +71,17 @@ func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
 	}
 }
 
+func TestAShareOfUsersWithALostWorkerDecidesNothing(t *testing.T) {
+	for isLost, want := range map[bool]int{false: exitcode.Failed, true: exitcode.Incomplete} {
+		r := &protocol.JobResult{State: protocol.JobCompleted, Planned: 16}
+		r.Books.Sum = stats.Line{Planned: 16, Applied: stats.Counts{OK: 14, Failed: 2}, Uncounted: isLost}
+		e, set := &Ending{Result: r}, conditions(t, 0)
+		set.Failed = 0.05
+		e.Judge(set)
+		require.Equal(t, want, e.ExitCode(), e.printed(false))
+	}
+}
+
 func TestARequestInFlightDuringAStallBlamesNobody(t *testing.T) {
 	for stalled, want := range map[time.Duration]int{
 		0: exitcode.Failed, time.Second: exitcode.Failed, 6 * time.Second: exitcode.Unreliable,

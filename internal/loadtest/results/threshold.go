@@ -29,6 +29,14 @@ type Threshold struct {
 // Condition returns what must hold: "p95 < 400ms".
 func (t *Threshold) Condition() string { return t.Name + " " + t.Bound() }
 
+// Finding returns what was seen, and what must hold: "p95 is 2s, must be < 400ms".
+func (t *Threshold) Finding() string {
+	if t.Unmeasured {
+		return t.Condition() + " does not hold: " + t.Seen
+	}
+	return t.Name + " is " + t.Seen + ", must be " + t.Bound()
+}
+
 // Bound returns the limit with its operator. The built-in limits are stored without an operator, and are maxima.
 func (t *Threshold) Bound() string {
 	if strings.HasPrefix(t.Limit, "<") || strings.HasPrefix(t.Limit, ">") {

@@ -37,6 +37,7 @@ type Recorder struct {
 	started map[string]int64    // by workflow: its first window
 	last    map[string]int64    // by workflow: its last window
 	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
+	failed  map[string]int64    // by workflow: the first window with an error
 	iterate map[string]bool     // workflows whose arrivals are iterations
 	steps   map[place]activity  // by workflow and step
 	delays  delays              // by workflow: how far into its first window its load started
@@ -73,7 +74,7 @@ func New(config Config) *Recorder {
 	return &Recorder{
 		config: config, plans: plansOf(config), ended: ended, end: sync.OnceFunc(func() { close(ended) }),
 		started: map[string]int64{}, last: map[string]int64{}, sending: map[string]int64{},
-		iterate: map[string]bool{}, steps: map[place]activity{},
+		failed: map[string]int64{}, iterate: map[string]bool{}, steps: map[place]activity{},
 		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{},
 	}
 }

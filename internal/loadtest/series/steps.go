@@ -13,8 +13,11 @@ type activity struct {
 	sent        uint64 // 0 if the workers report no sends; first and last are then windows in which requests ended
 }
 
-// noteSteps records in which window the steps of a part were active.
+// noteSteps records in which window the steps of a part were active, and when the first one has failed.
 func (r *Recorder) noteSteps(k int64, p *stats.Part) {
+	if first, known := r.failed[p.Workflow]; p.Tally.Counts.Errors() > 0 && (!known || k < first) {
+		r.failed[p.Workflow] = k
+	}
 	for i := range p.Tally.Steps {
 		at, sent := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started
 		switch a, known := r.steps[at]; {
@@ -44,7 +47,12 @@ func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.D
 		}
 		from, to := r.due(at.workflow, false)
 		length := max(to-from, r.since(a.last)-r.since(a.first))
-		from += r.since(a.first) - r.since(r.started[at.workflow])
+		offset := r.since(a.first) - r.since(r.started[at.workflow])
+		// If the first iterations may have failed before they reached the step, its last request tells the offset.
+		if failed, hasFailed := r.failed[at.workflow]; hasFailed && failed <= a.first {
+			offset = min(offset, max(r.since(a.last+1)-length-from, 0))
+		}
+		from += offset
 		spans[at.workflow] = span(from, from+length)
 	}
 	if len(spans) == 0 { // no window has the step

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -24,4 +26,23 @@ func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
 	}
 	require.Len(t, counts, stats.MaxSteps*3/2)
 	require.EqualValues(t, 2, counts["0"])
+}
+
+// Iterations begin for 10 s, and reach the step pay at once. Those of the first 4 s have failed before it.
+func TestAStepIsDueWhileItsIterationsFail(t *testing.T) {
+	r := New(Config{
+		Window: time.Second, Plans: map[string]load.Plan{"buy": {Rate: load.PerSecond(1), Duration: 10 * time.Second}},
+	})
+	for k := range int64(10) {
+		p := stats.Part{Workflow: "buy"}
+		if k < 4 {
+			p.Tally.Sent(stats.Sample{Outcome: stats.Failed})
+		} else {
+			p.Tally.Started("pay")
+			p.Tally.Sent(stats.Sample{})
+		}
+		r.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{p}}})
+	}
+	r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted})
+	require.Equal(t, 5*time.Second, r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second)))
 }
