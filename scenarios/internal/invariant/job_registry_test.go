@@ -160,13 +160,15 @@ func TestWhatTheGateNotesResolvesWhatWasNeverAnswered(t *testing.T) {
 	}
 }
 
+// into returns a constructor of the invariant that also stores it, for the actions of a test.
+func into(registry **jobRegistry) func(*Audit) check.Invariant {
+	return func(a *Audit) check.Invariant { *registry = newJobRegistry(a); return *registry }
+}
+
 func TestASubmissionThatTheGateNeverTookMakesNoJob(t *testing.T) {
 	for _, taken := range []bool{true, false} {
 		var registry *jobRegistry
-		objection := checkTimed(t, func(s *Audit) check.Invariant {
-			registry = newJobRegistry(s)
-			return registry
-		},
+		objection := checkTimed(t, into(&registry),
 			action{0, "c1", func(core.Env) { registry.call("k", submit{}) }},
 			action{0, topo.Gate, func(env core.Env) {
 				if taken {
@@ -186,10 +188,7 @@ func TestARetryOfASubmissionMayArriveTooLate(t *testing.T) {
 		var registry *jobRegistry
 		var op *check.Operation
 		ran := []core.Event{fact.State{Job: "j1", To: protocol.JobCompleted}, fact.Forgotten{Job: "j1"}}
-		require.Empty(t, checkTimed(t, func(s *Audit) check.Invariant {
-			registry = newJobRegistry(s)
-			return registry
-		},
+		require.Empty(t, checkTimed(t, into(&registry),
 			action{0, "c1", func(core.Env) { op = registry.call("k", submit{}) }},
 			at(0, topo.Gate, append([]core.Event{fact.Accepted{Job: "j1", Key: "k"}}, ran...)...),
 			action{0, topo.Gate, func(env core.Env) {
@@ -209,10 +208,7 @@ func TestARetryOfASubmissionMayArriveTooLate(t *testing.T) {
 func TestGivenUpCancelBindsTheGateThatTookIt(t *testing.T) {
 	for _, taken := range []bool{true, false} {
 		var registry *jobRegistry
-		objection := checkTimed(t, func(s *Audit) check.Invariant {
-			registry = newJobRegistry(s)
-			return registry
-		},
+		objection := checkTimed(t, into(&registry),
 			action{0, "c1", func(core.Env) { registry.call("k", submit{}) }},
 			at(0, topo.Gate, fact.Accepted{Job: "j1", Key: "k"}),
 			action{0, "c1", func(core.Env) { registry.call("k", cancel{"j1"}) }},

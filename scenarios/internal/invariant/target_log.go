@@ -238,11 +238,13 @@ func (l *targetLog) span(t generate.Threshold) (sum bounds) {
 }
 
 // iterationSlack returns by how much the period of a threshold's requests may differ from that of their iterations.
-func (l *targetLog) iterationSlack(t generate.Threshold, w *protocol.WorkflowSpec) time.Duration {
-	if len(l.file.Steps) == 0 || t.Step == "" && t.Team == "" && !w.Plan.Closed {
-		return 0
+func (l *targetLog) iterationSlack(t generate.Threshold, w *protocol.WorkflowSpec) (longest time.Duration) {
+	for _, r := range l.iterations {
+		if r.Stream.Workflow == w.Name && (t.Step != "" || t.Team != "" || w.Plan.Closed) {
+			longest = max(longest, r.Takes)
+		}
 	}
-	return w.Target.Timeout
+	return longest
 }
 
 // sentShare returns which share of the load of a threshold was sent after the warm-up: of the arrivals, or of the time
@@ -285,6 +287,7 @@ func (l *targetLog) loadOf(w *protocol.WorkflowSpec, part load.Plan, dc string) 
 			continue
 		}
 		if from := max(e.From, warmUp); part.Uncounted() {
+			e.Plan.Changes = part.Changes
 			ran.low += userSeconds(e.Plan, from, e.Until)
 			ran.high += userSeconds(e.Plan, max(e.From-unnoticed, warmUp), e.Until+unnoticed)
 			continue
@@ -308,7 +311,12 @@ func userSeconds(plan load.Plan, from, until time.Duration) (sum float64) {
 	for _, s := range plan.Stages { // The stages of a JobFile have no ramps.
 		stage := plan
 		stage.Stages = []load.Stage{s}
-		sum += float64(float64(stage.Users()) * max(min(until, begins+s.For)-max(from, begins), 0).Seconds())
+		after := func(at time.Duration) time.Duration { return max(min(until, begins+s.For)-max(from, begins, at), 0) }
+		length := after(0)
+		for _, c := range plan.Changes { // A pause takes away the rest of the stage, and its end gives that back.
+			length += map[load.Action]time.Duration{load.Pause: -1, load.Resume: 1}[c.Action] * after(c.At)
+		}
+		sum += float64(float64(stage.Users()) * length.Seconds())
 		begins += s.For
 	}
 	return sum

@@ -96,7 +96,8 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Th
 	requests := seen.measured(t)
 	truth := seen.figure(t, requests)
 	mayHold, mayCross := truth.judge(t)
-	unknown := float64(len(seen.requests)) - float64(x.document.Requests)
+	// Load that a late change has displaced counts as lost, although the target has had it.
+	unknown := float64(len(seen.requests)) - float64(x.document.Requests) + float64(x.document.NotSent["cut_off"])
 	for _, r := range seen.requests {
 		if r.IsInterrupted {
 			unknown++

@@ -231,10 +231,12 @@ func (f *faults) hasSteadyClock() bool {
 	return f.world != nil && !(f.gateRestarted && f.wallMoved)
 }
 
-// MayLoseTime reports whether no node may know for how long a job's load has run: a gate's clock was set back or
-// has stood still, and a manager had to learn of the load from a gate, or was suspended too. The manual has this limit.
+// MayLoseTime reports whether no node may know for how long a job's load has run: a gate that is behind has told a new
+// manager of the load, or a suspended manager could not learn the time from the gate. The manual has this limit.
 func (m *Model) MayLoseTime(job string) bool {
-	return m.faults.gateSetBack && (m.adopted[job] || m.faults.managerSuspended)
+	f := &m.faults
+	return f.gateSetBack && m.adopted[job] ||
+		f.managerSuspended && (f.gateSetBack || f.bootedIn(topo.Gate, time.Second, f.now()))
 }
 
 // Suspended records that the monotonic clock of a node stands still for a while.

@@ -47,7 +47,8 @@ func (j *judge) joinTries() {
 			continue
 		}
 		whole := &joined[t.at]
-		mayRetry := t.retries < w.Retries && j.hasStalled() // A response may have come after the worker's timeout.
+		mayRetry := t.retries < w.Retries && j.hasStalled()             // A response may have come after the worker's timeout.
+		mayRetry = mayRetry || w.Function && whole.Target == plan.Drops // See docs/load/workloads-in-go.md.
 		j.check("no request is sent twice", t.continues(w, *whole) || mayRetry, "%+v, and before it %+v", r, *whole)
 		if !follows(w, *whole) {
 			t.retries++

@@ -86,7 +86,9 @@ func (j *judge) mayHaveEndedEarly(t plan.Threshold) bool {
 		return false
 	}
 	for at := j.Log[0].At + abortDelay - 1; at < j.Ended; at += 0.25 {
-		if x := j.truthOf(t, view{until: at, settled: at - 1}); x.certain > 0 && x.canBeCrossed() {
+		v, sent := view{until: at, settled: at - 1}, t
+		sent.Figure = "requests" // If none of them has a response time, a limit on times does not hold.
+		if j.truthOf(sent, v).certain > 0 && j.truthOf(t, v).canBeCrossed() {
 			return true
 		}
 	}

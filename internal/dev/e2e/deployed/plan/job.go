@@ -42,7 +42,7 @@ func (p *Plan) Job(target string) string {
 		for n, pause := range w.Steps {
 			line(true, "      - {name: %s%d, pause: %vs, http: %s}", NameOf(i), n+1, pause, w.request(NameOf(i), n))
 		}
-		line(w.Function, "    http: {timeout: %vs}", Timeout*float64(w.Requests()))
+		line(w.Function, "    http: {timeout: %vs}", Timeout)
 	}
 	return b.String()
 }
