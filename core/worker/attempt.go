@@ -103,7 +103,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	a.tally.Expect(run.Target)
 	if config.Divided {
 		a.tally.Now, a.tally.WarmUpEnd = a.planClock.Now, now.Add(run.Measure.WarmUp-run.Elapsed)
-		a.inFlight.warmedUp = now >= a.tally.WarmUpEnd
+		a.inFlight.at, a.inFlight.warmedUp = now, now >= a.tally.WarmUpEnd
 	}
 	a.callContext, a.forget = w.env.WithCancel(w.ctx)
 	a.deadline.Store(int64(now.Add(run.Deadline)))

@@ -3,6 +3,7 @@ package worker
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/stats"
@@ -13,8 +14,13 @@ import (
 type inFlight struct {
 	steps    []stepInFlight // the step without a name stands for all requests
 	position uint64         // of the plan, at the last update
+	at       core.Instant   // of the last update
+	caughtUp core.Instant   // when the requests that a stall in the warm-up has delayed have been sent
 	warmedUp bool           // the last update was after the warm-up
 }
+
+// A time of minStall between two updates is taken for a stall, after which the engine needs catchUpTime.
+const minStall, catchUpTime = 1500 * time.Millisecond, 100 * time.Millisecond
 
 // stepInFlight has the requests in flight of one step.
 type stepInFlight struct {
@@ -46,7 +52,10 @@ func (f *inFlight) update(now, warmUpEnd core.Instant, t *stats.Tally, position 
 		}
 		f.count(step.Name, now, step.Counts.Started, step.Counts.Planned(), ended)
 	}
-	f.position, f.warmedUp = position, now >= warmUpEnd
+	if !f.warmedUp && now.Sub(f.at) > minStall { // The engine may be about to send the rest of the warm-up.
+		f.caughtUp = now.Add(catchUpTime)
+	}
+	f.position, f.at, f.warmedUp = position, now, now >= max(warmUpEnd, f.caughtUp)
 	return f.waiting(now)
 }
 

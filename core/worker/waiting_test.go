@@ -32,3 +32,11 @@ func TestRequestsInFlightHaveWaitedAtLeastAsReported(t *testing.T) {
 		require.Equal(t, c.longest, times.Max(), "window %d", i)
 	}
 }
+
+func TestRequestsOfTheWarmUpThatAStallHasDelayedDoNotCount(t *testing.T) {
+	const second = core.Instant(time.Second)
+	var f inFlight
+	for i, position := range []uint64{0, 8, 8} { // The worker stands still until 6 s, and the warm-up ends at 4 s.
+		require.Empty(t, f.update(core.Instant(6+i)*second, 4*second, &stats.Tally{}, position, false))
+	}
+}
