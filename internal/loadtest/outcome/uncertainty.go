@@ -39,6 +39,7 @@ func uncertainties() []uncertainty {
 		{"interrupted", lacks, "requests were interrupted before their responses", interrupted},
 		{causeEnded, lacks, "the load ended before its plan", endedEarly},
 		{causeEnded, lacks, "no result has come, and the time series has the times of quick failures", quickFailures},
+		{causeEnded, lacks, "all iterations of a workflow have failed, perhaps before this step", unreachedStep},
 		{causeLate, unreliable, "requests are counted, but it is not known when they were sent", lateResults},
 		{"late_start", unreliable, "some load has started late, which may explain the low rate", lateStart},
 		{noResources, unreliable, "the load generator had too few files, ports or memory", lackedResources},
@@ -75,7 +76,9 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 	}
 	if c.Of.Step != "" || len(c.Tagged) > 0 {
 		_, sent, planned := p.arrivals() // A step has no plan of its own, and gets the share of its workflow.
-		p.Planned = max(p.Planned, float64(p.Counts.Sent())*float64(planned)/float64(max(sent, 1)))
+		own := float64(p.Counts.Sent())
+		perArrival := min(own/float64(max(sent, 1)), p.requestsPerArrival(c.Of.Workflow))
+		p.Planned = max(p.Planned, own+float64(perArrival*float64(less(planned, sent))))
 	}
 	p.Planned += min(p.absence().requests(p.Counts.Sent()), math.MaxUint64)
 	return p
@@ -170,6 +173,19 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 func quickFailures(p *part) (g threshold.Gap, isTolerated bool) {
 	if !p.result.State.Terminal() {
 		g.Quick = float64(min(p.Counts.Errors(), p.Times.AtMost(threshold.MinTimedFailure)))
+	}
+	return g, false
+}
+
+// unreachedStep has the time of the workflows that may have a step, although none of their iterations has reached it.
+func unreachedStep(p *part) (g threshold.Gap, isTolerated bool) {
+	of := p.condition.Of
+	for i := range p.result.Workflows {
+		w := &p.result.Workflows[i]
+		hasStep := slices.ContainsFunc(w.Steps, func(s stats.Step) bool { return s.Name == of.Step })
+		if of.Step != "" && of.Workflow == "" && w.HasIterations() && w.Totals.OK == 0 && !hasStep && p.Span > 0 {
+			g.Longer += p.course.Span(w.Workflow, p.from(w.Workflow))
+		}
 	}
 	return g, false
 }

@@ -40,14 +40,19 @@ func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.D
 		}
 		return r.dueBetween(max(begin, without), end)
 	}
-	spans := map[string]time.Duration{}
+	spans, begun := map[string]time.Duration{}, map[string]int64{} // A plan may begin without load.
+	for at, a := range r.steps {
+		if first, known := begun[at.workflow]; !known || a.first < first {
+			begun[at.workflow] = a.first
+		}
+	}
 	for at, a := range r.steps {
 		if at.step != step || workflow != "" && at.workflow != workflow {
 			continue
 		}
 		from, to := r.due(at.workflow, false)
 		length := max(to-from, r.since(a.last)-r.since(a.first))
-		offset := r.since(a.first) - r.since(r.started[at.workflow])
+		offset := r.since(a.first) - r.since(begun[at.workflow])
 		// If the first iterations may have failed before they reached the step, its last request tells the offset.
 		if failed, hasFailed := r.failed[at.workflow]; hasFailed && failed <= a.first {
 			offset = min(offset, max(r.since(a.last+1)-length-from, 0))

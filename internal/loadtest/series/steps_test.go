@@ -28,21 +28,30 @@ func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
 	require.EqualValues(t, 2, counts["0"])
 }
 
-// Iterations begin for 10 s, and reach the step pay at once. Those of the first 4 s have failed before it.
-func TestAStepIsDueWhileItsIterationsFail(t *testing.T) {
+func TestAStepIsDueBeforeItsFirstRequest(t *testing.T) {
+	for _, haveFailed := range []bool{true, false} {
+		require.Equal(t, 5*time.Second, spanOfALateStep(haveFailed))
+	}
+}
+
+// spanOfALateStep returns the span of a step after a warm-up of 5 s, in a plan of 10 s. Iterations reach the step at
+// once, but those of the first 4 s have failed before it, or there were none.
+func spanOfALateStep(haveFailed bool) time.Duration {
 	r := New(Config{
 		Window: time.Second, Plans: map[string]load.Plan{"buy": {Rate: load.PerSecond(1), Duration: 10 * time.Second}},
 	})
 	for k := range int64(10) {
 		p := stats.Part{Workflow: "buy"}
-		if k < 4 {
+		if k < 4 && haveFailed {
+			p.Tally.Started("login")
 			p.Tally.Sent(stats.Sample{Outcome: stats.Failed})
-		} else {
+		} else if k >= 4 {
+			p.Tally.Started("login")
 			p.Tally.Started("pay")
 			p.Tally.Sent(stats.Sample{})
 		}
 		r.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{p}}})
 	}
 	r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted})
-	require.Equal(t, 5*time.Second, r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second)))
+	return r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second))
 }
