@@ -35,7 +35,7 @@ type history struct {
 func (p *runPlan) newHistory() history {
 	h := history{runPlan: p}
 	if p.has[largeData] {
-		h.transfer = 30 * time.Second
+		h.transfer = time.Duration(p.shape.Datacenters) * 30 * time.Second // They share the link of the gate.
 	}
 	return h
 }
@@ -72,6 +72,8 @@ func (h *history) expected() invariant.Expected {
 	}
 	// The wait of a job that has not started goes by the wall clocks of the gates that have had it.
 	x.MayLose = x.MayLose || h.gateClocksDiffer() && h.interrupts(leadership, h.waits, 0)
+	// Data that is sent to a worker a second time may arrive after the gate has stopped waiting for that datacenter.
+	x.MayLose = x.MayLose || h.has[largeData] && h.shape.Datacenters > 1 && h.interrupts(workerLink, h.starts, 0)
 	for _, l := range h.limits {
 		if l.margin > 0 && h.exceeds(l) {
 			x.Holes, x.MayLose = true, x.MayLose || !l.costsOnlySeries()

@@ -43,9 +43,9 @@ func (c *trueVerdict) Observe(o check.Observation) error {
 
 // checkFrame records how much of the warm-up the workers are told to leave out. checkWarmUps checks that.
 func (c *trueVerdict) checkFrame(e sim.Exchange, f *frame) error {
-	if !e.Received && string(f.method) == protocol.MethodRun {
-		if run := bodyOf[protocol.Run](f); run.Measure != nil {
-			*c.audit.warmUps.get(workflowKey{run.Stream.Job, run.Stream.Workflow}) = run.Measure.WarmUp
+	if !e.Received && string(f.method) == protocol.MethodOpen {
+		if open := bodyOf[protocol.Open](f); open.Measure != nil {
+			*c.audit.warmUps.get(workflowKey{open.Job, open.Workflow}) = open.Measure.WarmUp
 		}
 	}
 	return nil
@@ -249,6 +249,7 @@ func (x *exit) checkSeries(seen *targetLog, firstWindow int64) error {
 		// The series begins later than the load if an outage has cost its first windows.
 		missing := x.document.Series.Start.Sub(time.Unix(0, firstWindow*int64(x.file.Window)))
 		inSeries, atTarget, from := uint64(0), uint64(0), x.WholeAfter-seen.first-max(missing, 0)
+		from -= x.LateStart // A worker with a wrong wall clock knows the job's time only as well as its start is quick.
 		for i, p := range x.document.Series.Points { // with a margin for the start of the first point
 			if time.Duration(i+2)*time.Duration(x.document.Series.StepMS)*time.Millisecond > from {
 				inSeries += p.Ended()

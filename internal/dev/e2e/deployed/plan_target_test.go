@@ -93,6 +93,18 @@ func (t *planTarget) decide(r oracle.Request, hasMoved bool) oracle.Request {
 	return r
 }
 
+// crash closes the server, which also ends the requests that it is working on.
+func (t *planTarget) crash() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := range t.log {
+		if r := &t.log[i]; r.At+r.Took > t.now() {
+			r.Target, r.Took = plan.Crashes, t.now()-r.At
+		}
+	}
+	_ = t.server.Close()
+}
+
 func (t *planTarget) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	path := strings.Split(in.URL.Path, "/")
 	host, _, _ := net.SplitHostPort(in.RemoteAddr)
@@ -110,7 +122,7 @@ func (t *planTarget) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 	case plan.Drops:
 		panic(http.ErrAbortHandler)
 	case plan.Crashes:
-		_ = t.server.Close()
+		t.crash()
 	default:
 		w.Header().Set("Location", in.URL.Path+"/moved")
 		statuses := map[plan.Behavior]int{plan.Fails: 500, plan.Busy: 503, plan.Garbles: 203, plan.Moves: 302}

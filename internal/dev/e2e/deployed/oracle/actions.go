@@ -76,6 +76,9 @@ func (j *judge) checkChanges() {
 	j.check("the result lists a confirmed change", len(j.result.Changes) > 0 || !j.hasEnded() || isBetween,
 		"it has none")
 	from := d.Ended + 1.5
+	if j.hasPool() { // Requests that wait for a connection have begun before the change.
+		from += plan.Timeout
+	}
 	if len(j.Log) == 0 || j.isDisturbed(d.At, from+0.5) { // A worker follows a change only after an outage.
 		return
 	}

@@ -56,7 +56,7 @@ func (j *judge) joinTries() {
 		whole.Target, whole.Took = r.Target, r.At+r.Took-whole.At
 	}
 	j.Log = joined
-	if j.result.State != "COMPLETED" || len(j.result.Lost) > 0 || j.hasStalled() || j.hasPool() {
+	if j.result.State != "COMPLETED" || len(j.result.Lost)+j.result.Interrupted > 0 || j.hasStalled() || j.hasPool() {
 		return
 	}
 	for _, r := range j.Log {
