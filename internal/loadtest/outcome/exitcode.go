@@ -202,11 +202,13 @@ func (e *Ending) noSuccess() string {
 }
 
 // wasCutShort reports whether a job has failed only because of the cluster: its datacenters have stopped its load
-// before the end of the plan, as a manager does that has given the job up, or have lost all its workers. The latter
-// costs no request if the job is paused.
+// before the end of the plan, as a manager does that has given the job up, or have lost the workers that it needs.
+// The latter costs no request if the job is paused.
 func wasCutShort(r *protocol.JobResult) bool {
 	wasStopped, wasLost := r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0, len(r.Lost) > 0 && !r.AcceptLost
-	hasWorkers := func(dc protocol.DatacenterEnd) bool { return dc.State != protocol.EndLost }
+	hasWorkers := func(dc protocol.DatacenterEnd) bool {
+		return dc.State != protocol.EndLost && dc.State != protocol.EndStopped
+	}
 	return r.State == protocol.JobFailed && !slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
 		isExplained := w.State == protocol.EndSkipped || wasStopped && w.State == protocol.EndLost ||
 			wasLost && len(w.Datacenters) > 0 && !slices.ContainsFunc(w.Datacenters, hasWorkers)

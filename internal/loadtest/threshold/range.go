@@ -139,6 +139,9 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 		if g.Punctual {
 			onTime = 1
 		}
+		if planned == 0 && g.Sent > 0 { // The plan of a step is estimated from its requests.
+			return Range{0, 1}
+		}
 		return between(float64(sent/(planned+g.Planned)*k.OnTime), float64(min((sent+g.Sent)/planned, 1)*onTime))
 	case PerSecond:
 		switch {

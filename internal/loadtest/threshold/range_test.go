@@ -187,4 +187,5 @@ func TestRequestsWithoutABoundLeaveOnlyWhatIsCertain(t *testing.T) {
 		require.Equal(t, want, c.Range(k, Unknown(inf)), "%+v", c)
 	}
 	require.Equal(t, Range{0, inf}, (&Condition{Figure: Mean}).Range(k, Unknown(inf)))
+	require.Equal(t, Range{0, 1}, (&Condition{Figure: SentRate}).Range(&Known{OnTime: 1}, Unknown(9)), "no plan")
 }

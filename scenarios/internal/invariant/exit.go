@@ -3,6 +3,7 @@ package invariant
 import (
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 	loadtest "github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
@@ -44,10 +45,11 @@ type exit struct {
 	job      string
 	document *results.Document
 	abort    *results.Threshold // nil unless a threshold has aborted the job
+	totals   *measured.Totals   // nil without a result
 	at       time.Duration
 }
 
 // Exited records the end of a run of the command. expected is read at the end of the simulation.
 func (a *Audit) Exited(file *generate.JobFile, job string, end *loadtest.Ending, expected *Expected) {
-	a.exits = append(a.exits, exit{expected, file, job, end.Document(), end.Aborted, a.World.Now()})
+	a.exits = append(a.exits, exit{expected, file, job, end.Document(), end.Aborted, end.Result.Measured, a.World.Now()})
 }

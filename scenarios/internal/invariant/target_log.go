@@ -216,7 +216,7 @@ func (l *targetLog) span(t generate.Threshold) (sum bounds) {
 		for _, r := range l.requests {
 			if r.Stream.Workflow == w.Name {
 				lastEnded = max(lastEnded, r.Planned+r.Late+r.Takes+r.Unread)
-				if r.IsFirst {
+				if r.IsFirst && cmp.Or(t.Datacenter, r.Stream.Datacenter) == r.Stream.Datacenter {
 					lastBegun = max(lastBegun, r.Planned)
 				}
 			}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
@@ -21,25 +20,13 @@ import (
 
 // trueVerdict compares each threshold of a run, and its exit code, with the target's log. That holds under any faults.
 // A run without a verdict needs a fault that can cost measurements, or a user's stop.
-type trueVerdict struct {
-	audit       *Audit
-	firstWindow map[string]int64 // by job, including the entries that came too late for the series
-}
+type trueVerdict struct{ audit *Audit }
 
 // Name implements check.Invariant.
 func (c *trueVerdict) Name() string { return TrueVerdict }
 
 // Observe implements check.Invariant.
-func (c *trueVerdict) Observe(o check.Observation) error {
-	f, isApplied := o.Event.(fact.Applied)
-	if !isApplied {
-		return errIgnored
-	}
-	if first, known := c.firstWindow[f.Stream.Job]; !known || f.Window < first {
-		c.firstWindow[f.Stream.Job] = f.Window
-	}
-	return nil
-}
+func (c *trueVerdict) Observe(check.Observation) error { return errIgnored }
 
 // checkFrame records how much of the warm-up the workers are told to leave out. checkWarmUps checks that.
 func (c *trueVerdict) checkFrame(e sim.Exchange, f *frame) error {
@@ -61,8 +48,7 @@ func (c *trueVerdict) End() error {
 		}
 		err = errors.Join(err, x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
-			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen, c.firstWindow[x.job]), x.checkClocks(seen),
-				x.checkWarmUps(seen))
+			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen), x.checkClocks(seen), x.checkWarmUps(seen))
 		}
 		if err != nil {
 			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
@@ -244,12 +230,12 @@ func (x *exit) checkDecided(seen *targetLog) error {
 }
 
 // checkSeries requires that only outages cost windows, and that the series recovers after them.
-func (x *exit) checkSeries(seen *targetLog, firstWindow int64) error {
-	if x.WholeAfter > 0 && x.document.Series != nil {
+func (x *exit) checkSeries(seen *targetLog) error {
+	if x.WholeAfter > 0 && x.document.Series != nil && x.totals != nil {
 		// The series begins later than the load if an outage has cost its first windows.
-		missing := x.document.Series.Start.Sub(time.Unix(0, firstWindow*int64(x.file.Window)))
+		missing := x.document.Series.Start.Sub(time.Unix(0, x.totals.Begin*int64(x.file.Window)))
 		inSeries, atTarget, from := uint64(0), uint64(0), x.WholeAfter-seen.first-max(missing, 0)
-		from -= x.LateStart // A worker with a wrong wall clock knows the job's time only as well as its start is quick.
+		from -= x.LateStart                          // A worker with a wrong wall clock knows the job's time only as well as its start is quick.
 		for i, p := range x.document.Series.Points { // with a margin for the start of the first point
 			if time.Duration(i+2)*time.Duration(x.document.Series.StepMS)*time.Millisecond > from {
 				inSeries += p.Ended()
