@@ -206,12 +206,12 @@ func (e *Ending) noSuccess() string {
 // The latter costs no request if the job is paused.
 func wasCutShort(r *protocol.JobResult) bool {
 	wasStopped, wasLost := r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0, len(r.Lost) > 0 && !r.AcceptLost
-	hasWorkers := func(dc protocol.DatacenterEnd) bool {
-		return dc.State != protocol.EndLost && dc.State != protocol.EndStopped
-	}
 	return r.State == protocol.JobFailed && !slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
+		hasFailed := slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool {
+			return dc.State == protocol.EndFailed
+		})
 		isExplained := w.State == protocol.EndSkipped || wasStopped && w.State == protocol.EndLost ||
-			wasLost && len(w.Datacenters) > 0 && !slices.ContainsFunc(w.Datacenters, hasWorkers)
+			wasLost && len(w.Datacenters) > 0 && !hasFailed
 		return !isExplained
 	}) && (wasStopped || wasLost)
 }

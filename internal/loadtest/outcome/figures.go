@@ -116,7 +116,7 @@ func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Reco
 	all, windowed := r.InRequests(), course.Windowed()
 	e := &evidence{result: r, course: course, warmUp: warmUp}
 	e.hasHoles = windowed.Counts.Sent() < all.Counts.Sent() ||
-		windowed.Measures.Latency.Count() < all.Measures.Latency.Count()
+		windowed.Measures.Latency.Count() < all.Measures.Latency.Count() || course.BeginsLate(r.Measured)
 	if r.Measured != nil && r.Measured.WarmUp == warmUp {
 		e.measured, e.exact = series.MeasuredBy(r.Measured), !r.Measured.Inexact
 		e.ofGate, e.byPlan = true, r.Measured.ByPlan()

@@ -215,7 +215,9 @@ func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
 	require.Equal(t, exitcode.Failed, e.ExitCode())
 
 	e.Result.Books.Sum.Applied.NotSent[stats.Cancelled], e.Result.Lost = 0, []protocol.LostStream{{Worker: "w"}}
-	e.Result.Workflows[0].Datacenters = []protocol.DatacenterEnd{{State: protocol.EndLost}, {State: protocol.EndStopped}}
+	e.Result.Workflows[0].Datacenters = []protocol.DatacenterEnd{
+		{State: protocol.EndLost}, {State: protocol.EndStopped},
+	}
 	require.Equal(t, exitcode.Incomplete, e.ExitCode(), "a paused job has lost a worker that it needs")
 	e.Result.Workflows[0].Datacenters[0].State = protocol.EndFailed
 	require.Equal(t, exitcode.Failed, e.ExitCode())

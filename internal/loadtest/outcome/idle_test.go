@@ -118,6 +118,13 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 	}
 }
 
+func TestARateHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T) {
+	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+	e.Result.Measured.Begin, e.Result.Elapsed = -5, 25*time.Second
+	e.Judge(conditions(t, 0, "rate > 9/s"))
+	require.Equal(t, "8/s to 10/s", e.Thresholds[len(e.Thresholds)-1].Seen)
+}
+
 func TestTheRateOfAPartLeavesOutTheWaitToo(t *testing.T) {
 	for _, of := range []threshold.Part{{Workflow: "wf"}, {Workflow: "next"}, {Datacenter: "dc-a"}, {Step: "login"}} {
 		e := sequence{seconds: withOutage, steps: true, warmUp: time.Second}.run()

@@ -25,10 +25,10 @@ func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 	})
 }
 
-// mayHaveStep reports whether a workflow has a step, or has steps of which none was counted.
+// mayHaveStep reports whether a workflow has a step, or has steps and no iteration that has taken them all.
 func (e *Ending) mayHaveStep(workflow, step string) bool {
 	if w := e.resultOf(workflow); w != nil && len(w.Steps) > 0 {
-		return slices.ContainsFunc(w.Steps, func(s stats.Step) bool { return s.Name == step })
+		return w.Totals.OK == 0 || slices.ContainsFunc(w.Steps, func(s stats.Step) bool { return s.Name == step })
 	}
 	return slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Workflow == workflow && p.Iterations })
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 )
 
 // Idle returns for how long no workflow ran because a dependent one was still to be started, without the first part of
@@ -120,6 +121,13 @@ func (r *Recorder) endOf(workflow string) time.Duration {
 		last = max(last, r.last[""])
 	}
 	return min(r.since(last+1), r.newest())
+}
+
+// BeginsLate reports whether the job's load has begun before the first window, whose entries then cover several.
+func (r *Recorder) BeginsLate(totals *measured.Totals) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return totals != nil && totals.Entries > 0 && r.table != nil && totals.Begin < r.table.first
 }
 
 // noteMissing records when workflows ran although no window shows it, so that this is not taken for idle time.

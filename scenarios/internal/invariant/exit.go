@@ -51,5 +51,6 @@ type exit struct {
 
 // Exited records the end of a run of the command. expected is read at the end of the simulation.
 func (a *Audit) Exited(file *generate.JobFile, job string, end *loadtest.Ending, expected *Expected) {
-	a.exits = append(a.exits, exit{expected, file, job, end.Document(), end.Aborted, end.Result.Measured, a.World.Now()})
+	x := exit{expected, file, job, end.Document(), end.Aborted, end.Result.Measured, a.World.Now()}
+	a.exits = append(a.exits, x)
 }

@@ -225,6 +225,9 @@ func (l *targetLog) span(t generate.Threshold) (sum bounds) {
 		if t.Step == "" && t.Team == "" && isWhole && !l.file.HasSequel { // A sequel starts with the last response.
 			lastBegun, lastEnded = w.Plan.Duration, lastEnded*time.Duration(min(len(l.file.Steps), 1))
 		}
+		if w.Name == "twin" && t.Workflow == "" && l.file.HasSequel { // A sequel may begin before the twin ends.
+			lastBegun = 0
+		}
 		slack, after := l.file.Window+l.iterationSlack(t, &w), cmp.Or(append(w.After, "")...)
 		before := byStart[after]
 		b := bounds{
@@ -260,14 +263,17 @@ func (l *targetLog) sentShare(t generate.Threshold, byTime bool) bounds {
 		for i, dc := range l.file.Datacenters {
 			if cmp.Or(t.Datacenter, dc) == dc {
 				due, ran := l.loadOf(&w, parts[i], dc)
-				planned, sent = planned+due, bounds{sent.low + min(ran.low, due), sent.high + min(ran.high, due)}
+				if !w.Plan.Changed() { // A worker that follows a pause late sends more than the plan has.
+					ran.high = min(ran.high, due)
+				}
+				planned, sent = planned+due, bounds{sent.low + min(ran.low, due), sent.high + ran.high}
 			}
 		}
 	}
 	if planned == 0 {
 		return bounds{0, 1}
 	}
-	return bounds{sent.low / planned, sent.high / planned}
+	return bounds{sent.low / planned, min(sent.high/planned, 1)}
 }
 
 // loadOf returns the load that a datacenter's part of a plan has after the warm-up, and how much of it has run.

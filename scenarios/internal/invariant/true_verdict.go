@@ -221,7 +221,7 @@ func (x *exit) checkDecided(seen *targetLog) error {
 	case code == exitcode.OK, code == exitcode.Failed, x.MayLose:
 	case isStopped && code == exitcode.Cancelled:
 	case code == exitcode.Unreliable && (x.Holes && !x.file.AllowsHoles || x.Stalls || seen.counts.NoResources > 0):
-	case x.LateChange && x.document.State == "COMPLETED" && (code == exitcode.Incomplete || x.file.Model.IsClosed()):
+	case x.LateChange && (x.document.State == "COMPLETED" && code == exitcode.Incomplete || x.file.Model.IsClosed()):
 	case code == exitcode.Incomplete && x.MayMissResult && x.document.State == "RUNNING":
 	default:
 		return fmt.Errorf("no fault has cost a measurement; it is %s, and %s", x.document.State, x.document.Reason)
@@ -235,7 +235,8 @@ func (x *exit) checkSeries(seen *targetLog) error {
 		// The series begins later than the load if an outage has cost its first windows.
 		missing := x.document.Series.Start.Sub(time.Unix(0, x.totals.Begin*int64(x.file.Window)))
 		inSeries, atTarget, from := uint64(0), uint64(0), x.WholeAfter-seen.first-max(missing, 0)
-		from -= x.LateStart                          // A worker with a wrong wall clock knows the job's time only as well as its start is quick.
+		// A worker with a wrong wall clock may misjudge the job's time by as long as its start has taken.
+		from -= x.LateStart
 		for i, p := range x.document.Series.Points { // with a margin for the start of the first point
 			if time.Duration(i+2)*time.Duration(x.document.Series.StepMS)*time.Millisecond > from {
 				inSeries += p.Ended()

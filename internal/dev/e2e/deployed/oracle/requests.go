@@ -47,8 +47,8 @@ func (j *judge) joinTries() {
 			continue
 		}
 		whole := &joined[t.at]
-		mayRetry := t.retries < w.Retries && j.hasStalled()             // A response may have come after the worker's timeout.
-		mayRetry = mayRetry || w.Function && whole.Target == plan.Drops // See docs/load/workloads-in-go.md.
+		// A response may have come after the worker's timeout. For functions, see docs/load/workloads-in-go.md.
+		mayRetry := t.retries < w.Retries && j.hasStalled() || w.Function && whole.Target == plan.Drops
 		j.check("no request is sent twice", t.continues(w, *whole) || mayRetry, "%+v, and before it %+v", r, *whole)
 		if !follows(w, *whole) {
 			t.retries++
@@ -56,7 +56,8 @@ func (j *judge) joinTries() {
 		whole.Target, whole.Took = r.Target, r.At+r.Took-whole.At
 	}
 	j.Log = joined
-	if j.result.State != "COMPLETED" || len(j.result.Lost)+j.result.Interrupted > 0 || j.hasStalled() || j.hasPool() {
+	if j.result.State != "COMPLETED" || len(j.result.Lost)+j.result.Interrupted > 0 ||
+		j.hasStalled() || j.hasPool() {
 		return
 	}
 	for _, r := range j.Log {
