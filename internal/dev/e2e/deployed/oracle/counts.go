@@ -1,6 +1,8 @@
 package oracle
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -67,18 +69,40 @@ func (j *judge) checkLoad() {
 			planned, arrived = planned+float64(w.Rate)*w.Lasts+float64(w.Iterations), arrived+n
 			continue
 		}
-		busy := float64(n) * w.Pauses() // A user pauses, or waits for a response.
-		for _, r := range j.Log {
-			if r.Workflow == plan.NameOf(i) {
-				busy += r.Took + networkTime
-			}
-		}
-		share := busy / (float64(w.Users) * w.Lasts)
+		share := (float64(n)*w.Pauses() + j.timeInIterations(i)) / (float64(w.Users) * w.Lasts)
 		j.check("exit code 0 means that the users have run", share >= 0.9,
 			"those of %s have run for %.0f %% of their time", plan.NameOf(i), 100*share)
 	}
 	j.check("exit code 0 means that the load has arrived",
 		planned-float64(arrived) <= 0.01*max(planned, float64(len(j.Log))), "%d of %v iterations", arrived, planned)
+}
+
+// timeInIterations returns how long the users of a workflow have waited for responses. A function that has failed
+// takes as long as the earlier ones that have succeeded (docs/load/workloads-in-go.md).
+func (j *judge) timeInIterations(workflow int) (sum float64) {
+	type iteration struct {
+		end, took float64
+		failed    bool
+	}
+	all := map[string]iteration{}
+	for _, r := range j.Log {
+		if r.Workflow == plan.NameOf(workflow) {
+			it := all[r.Iteration]
+			all[r.Iteration] = iteration{r.At + r.Took, it.took + r.Took + networkTime, it.failed || !r.succeeded()}
+		}
+	}
+	usual, successes := 1.0, 0.0
+	byEnd := func(a, b iteration) int { return cmp.Compare(a.end, b.end) }
+	for _, it := range slices.SortedFunc(maps.Values(all), byEnd) {
+		if !it.failed {
+			successes++
+			usual += (it.took - usual) / successes
+		} else if j.Plan.Workflows[workflow].Function {
+			it.took = max(it.took, usual)
+		}
+		sum += it.took
+	}
+	return sum
 }
 
 // checkOrder checks the key `after`. A lost worker may still send when the next workflow has begun.

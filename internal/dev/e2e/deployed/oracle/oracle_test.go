@@ -58,6 +58,13 @@ func (r *run) splitFor(lasts float64) {
 	r.Faults = []plan.Fault{{Kind: plan.Split, Node: "x-w1", At: 4, Lasts: lasts}}
 }
 
+// cancel ends the job after 5 s, with a result that is not complete.
+func (r *run) cancel() {
+	r.do(plan.Interrupt)
+	r.Code, r.Ended, r.Log = cancelled, 18, r.Log[:10]
+	r.result = map[string]any{"state": "CANCELLED", "requests": 10, "ok": 10}
+}
+
 func (r *run) findRate(low float64) {
 	r.Plan.FindRate, r.Plan.Capacity = true, 10
 	r.result["highest_rate"] = map[string]any{"rate": low, "low": low, "limit": "target"}
@@ -69,6 +76,7 @@ func TestRightRunsBreakNoRule(t *testing.T) {
 		"a slow target fails":             func(r *run) { r.slowDown(); r.Code = 1 },
 		"a long outage costs the verdict": func(r *run) { r.splitFor(20); r.Code = 4 },
 		"the capacity is found":           func(r *run) { r.findRate(10) },
+		"an outage outlasts a stop":       func(r *run) { r.cancel(); r.splitFor(10) },
 		"the warm-up is slow": func(r *run) {
 			r.Plan.WarmUp = 30
 			for i := range 50 {
@@ -80,6 +88,13 @@ func TestRightRunsBreakNoRule(t *testing.T) {
 		change(r)
 		require.Empty(t, r.broken(t), name)
 	}
+}
+
+func TestABriefOutageLeavesACancelledJobComplete(t *testing.T) {
+	r := goodRun()
+	r.cancel()
+	r.splitFor(5)
+	require.Equal(t, []string{"a short outage costs nothing"}, r.broken(t))
 }
 
 func TestEachRuleFindsItsViolation(t *testing.T) {

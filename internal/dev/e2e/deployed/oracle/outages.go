@@ -47,9 +47,17 @@ func (j *judge) checkOutage() {
 		}
 	}
 	aborts := slices.ContainsFunc(j.Plan.Thresholds, func(t plan.Threshold) bool { return t.Abort })
-	isWhole := r.Complete && (r.State == "COMPLETED" || r.State == "CANCELLED" && (isStopped || aborts))
+	mayLack := slices.ContainsFunc(outages, j.outlastsCancellation)
+	isWhole := r.Complete && r.State == "COMPLETED" ||
+		r.State == "CANCELLED" && (isStopped || aborts) && (r.Complete || mayLack)
 	lacksValue := j.Code == 1 && j.Plan.Has(func(w plan.Workflow) bool { return w.NeedsValue })
 	j.check(rule, hasVerdict && len(r.Lost) == 0 && (isWhole || lacksValue), "the exit code is %d, with %+v", j.Code, r)
+}
+
+// outlastsCancellation reports whether measurements may have come after the gate's wait for those of a cancelled job.
+func (j *judge) outlastsCancellation(f plan.Fault) bool {
+	const settle = 3 // for which the command waits after the job's end
+	return f.Lasts > 5 && plan.RoleOf(f.Node) != plan.User && recovered(f) > j.Ended-settle
 }
 
 // checkRecovery requires that the rest of the first workflow runs when the nodes are back.

@@ -20,6 +20,11 @@
   workflows: [{rate: 6, lasts: 10, function: true}]
   episodes: [{target: drops}]
 
+- name: failed-functions-keep-their-pace
+  workflows: [{users: 4, lasts: 10, pause: 0.7, function: true}]
+  episodes: [{target: drops}, {target: slow, lasts: 4}]
+  expect: {code: 0}
+
 - name: find-rate-of-a-journey
   local: true
   findrate: true

@@ -151,6 +151,11 @@
   actions: [{do: interrupt, at: 8}]
   faults: [{kind: power, node: gate, at: 6, lasts: 20}]
 
+- name: stop-while-a-manager-is-deaf
+  workflows: [{rate: 4, lasts: 25, steps: [2, 0]}]
+  actions: [{do: interrupt, at: 20.58}]
+  faults: [{kind: deaf, node: x-m1, at: 19.97, lasts: 20}]
+
 - name: stop-while-the-opening-is-repeated
   workflows: [{rate: 4, lasts: 25, steps: [2, 0]}]
   actions: [{do: interrupt, at: 20.58}]
