@@ -92,6 +92,7 @@ func (i *injection) suspend(name string) {
 	if node := i.World.Node(name); node.Up() && !node.Paused() {
 		i.user.wakesAt[name] = i.World.Now() + i.lasts
 		i.audit.Suspend(name, i.lasts)
+		i.audit.Disturbed = max(i.audit.Disturbed, i.user.wakesAt[name]+2*time.Second) // until heartbeats reveal it
 	}
 }
 
@@ -110,8 +111,8 @@ func (s *Stage) restart(name string, leaves bool, down time.Duration, healed fun
 	incarnation := node.Incarnation()
 	if leaves {
 		node.Stop()
-	} else {
-		node.Crash()
+	} else if node.Crash(); s.user != nil {
+		delete(s.user.wakesAt, name) // A crash ends a suspension.
 	}
 	var poll func()
 	poll = func() {

@@ -136,7 +136,16 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 		g.Shorter = p.Span
 	}
 	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost
+	if p.condition.Figure == threshold.SentRate && slices.ContainsFunc(p.result.Lost, p.mayLackOnlyWarmUp) {
+		return g, false // The measured share takes all lost load from the time after the warm-up.
+	}
 	return g, isWithin || p.result.AcceptLost
+}
+
+// mayLackOnlyWarmUp reports whether an attempt was lost in the warm-up, and another one has continued its load.
+func (p *part) mayLackOnlyWarmUp(l protocol.LostStream) bool {
+	m := p.result.Measured
+	return p.warmUp > 0 && l.Next != "" && (m == nil || time.Duration(l.Last)*m.Window <= p.warmUp+m.Window)
 }
 
 // interrupted has the requests that a handover or the end of the job has given up. They are lost measurements,

@@ -58,6 +58,15 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 	require.EqualValues(t, 500, e.Document().Reconciliation[2].UserSecondsLost)
 }
 
+func TestAHandoverInTheWarmUpLowersNoShareOfThePlan(t *testing.T) {
+	for lastEntry, want := range map[uint64]int{1: exitcode.Incomplete, 6: exitcode.Failed} {
+		e := withUsers(stats.Line{UserTimeLost: 100_000}, stats.Line{}, func(string, *load.Sample) {})
+		e.Result.AcceptLost = true
+		e.Result.Lost = []protocol.LostStream{{Stream: stats.Stream{Workflow: "wf"}, Last: lastEntry, Next: "w2"}}
+		require.Equal(t, want, judgedBy(t, e, "rate > 95%").ExitCode(), e.printed(false))
+	}
+}
+
 func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
 	r := &protocol.JobResult{State: protocol.JobRunning}
 	r.Books.Sum.Applied, r.Books.Sum.Open = stats.Counts{OK: 14, Failed: 2}, 1

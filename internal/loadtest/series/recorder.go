@@ -44,6 +44,7 @@ type Recorder struct {
 	causes  map[string]uint64   // failures by cause that the table has counted so far
 
 	completed  bool     // the job has sent all of its load
+	whole      []string // see wholeWorkflows
 	stopped    delays   // see stoppedAfter; nil until the job has ended
 	startLost  []string // workflows that have lost a worker before its first report: they may have started earlier
 	hasAllEnds bool     // last has the last window of each workflow, also if only its counts are left
@@ -112,6 +113,7 @@ func (r *Recorder) complete(result *protocol.JobResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.completed, r.stopped = result.State == protocol.JobCompleted, stoppedAfter(result, r.plans)
+	r.whole = wholeWorkflows(result, r.plans)
 	if r.table != nil {
 		r.noteMissing(result)
 		r.changed = r.table.first // now it is known where the plan has ended

@@ -338,6 +338,31 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 	}
 }
 
+// The windows end after a second, because the later ones are missing or would be empty.
+func TestTheSpanOfAnUnfinishedJobOutlastsItsWindows(t *testing.T) {
+	open := load.Plan{Rate: load.PerSecond(40), Duration: 2 * time.Second}
+	users := load.WithUsers(load.Stage{From: 3, To: 3, For: 2 * time.Second})
+	for name, c := range map[string]struct {
+		plan          load.Plan
+		state         protocol.EndState
+		ok, cancelled uint64
+		want          time.Duration
+	}{
+		"it is stopped":           {open, protocol.EndCancelled, 60, 20, 1500 * time.Millisecond},
+		"the stop comes too late": {open, protocol.EndCancelled, 80, 0, 2 * time.Second},
+		"another workflow fails":  {users, protocol.EndCompleted, 40, 0, 2 * time.Second},
+	} {
+		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": c.plan}})
+		for k := range int64(4) {
+			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 10, two[0])})
+		}
+		w := protocol.WorkflowResult{Workflow: "login", State: c.state, Totals: stats.Counts{OK: c.ok}}
+		w.Totals.NotSent[stats.Cancelled] = c.cancelled
+		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCancelled, Workflows: []protocol.WorkflowResult{w}})
+		require.Equal(t, c.want, r.Span("", 0), name)
+	}
+}
+
 func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(40), Duration: time.Minute}
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})

@@ -69,7 +69,10 @@ func (r *Recorder) due(workflow string, requests bool) (begin, end time.Duration
 		}
 		from, to, delay := r.dueIn(name, requests)
 		if !r.completed {
-			from, to, delay = from+delay, min(to+delay, r.newest()), 0
+			from, to, delay = from+delay, to+delay, 0
+			if _, isKnown := r.stoppedAt(name); !isKnown && !r.isWhole(name) {
+				to = min(to, r.newest())
+			}
 		}
 		begin = min(begin, from)
 		if to > end || to == end && delay > shift {
@@ -118,6 +121,23 @@ func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool
 		elapsed = last + r.config.Window/2
 	}
 	return elapsed, true
+}
+
+// isWhole reports whether a workflow has run to the end of its plan, which may be later than its last window.
+func (r *Recorder) isWhole(workflow string) bool {
+	return r.completed || slices.Contains(r.whole, workflow)
+}
+
+// wholeWorkflows returns the workflows that have completed, or have sent all their arrivals before a stop came.
+func wholeWorkflows(result *protocol.JobResult, plans map[place]load.Plan) (names []string) {
+	for i := range result.Workflows {
+		w := &result.Workflows[i]
+		plan, known := plans[place{workflow: w.Workflow}]
+		if w.State == protocol.EndCompleted || known && !plan.Closed && w.Totals.Sent() == plan.Arrivals() {
+			names = append(names, w.Workflow)
+		}
+	}
+	return names
 }
 
 // newest returns when the newest window ends, since the begin of the first.

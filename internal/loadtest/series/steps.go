@@ -34,8 +34,8 @@ func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	span := func(begin, end time.Duration) time.Duration {
-		if !r.completed && r.table != nil {
+	span := func(workflow string, begin, end time.Duration) time.Duration {
+		if !r.isWhole(workflow) && r.table != nil {
 			end = min(end, r.newest())
 		}
 		return r.dueBetween(max(begin, without), end)
@@ -53,15 +53,18 @@ func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.D
 		from, to := r.due(at.workflow, false)
 		length := max(to-from, r.since(a.last)-r.since(a.first))
 		offset := r.since(a.first) - r.since(begun[at.workflow])
-		// If the first iterations may have failed before they reached the step, its last request tells the offset.
-		if failed, hasFailed := r.failed[at.workflow]; hasFailed && failed <= a.first {
+		// The first iterations may have failed before they reached the step, or only the counts of their windows are
+		// left. Then its last request tells the offset.
+		failed, hasFailed := r.failed[at.workflow]
+		if gap, hasGap := r.started[""]; hasFailed && failed <= a.first || hasGap && gap < a.first {
 			offset = min(offset, max(r.since(a.last+1)-length-from, 0))
 		}
 		from += offset
-		spans[at.workflow] = span(from, from+length)
+		spans[at.workflow] = span(at.workflow, from, from+length)
 	}
 	if len(spans) == 0 { // no window has the step
-		return span(r.due(workflow, true))
+		begin, end := r.due(workflow, true)
+		return span(workflow, begin, end)
 	}
 	return r.jointSpan(spans)
 }

@@ -1,6 +1,7 @@
 package series
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -28,30 +29,29 @@ func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
 	require.EqualValues(t, 2, counts["0"])
 }
 
+// A plan of 10 s has a warm-up of 5 s. Iterations reach the step at once, but no window of the first 4 s shows it.
 func TestAStepIsDueBeforeItsFirstRequest(t *testing.T) {
-	for _, haveFailed := range []bool{true, false} {
-		require.Equal(t, 5*time.Second, spanOfALateStep(haveFailed))
-	}
-}
-
-// spanOfALateStep returns the span of a step after a warm-up of 5 s, in a plan of 10 s. Iterations reach the step at
-// once, but those of the first 4 s have failed before it, or there were none.
-func spanOfALateStep(haveFailed bool) time.Duration {
-	r := New(Config{
-		Window: time.Second, Plans: map[string]load.Plan{"buy": {Rate: load.PerSecond(1), Duration: 10 * time.Second}},
-	})
-	for k := range int64(10) {
+	started := func(steps ...string) stats.Part {
 		p := stats.Part{Workflow: "buy"}
-		if k < 4 && haveFailed {
-			p.Tally.Started("login")
-			p.Tally.Sent(stats.Sample{Outcome: stats.Failed})
-		} else if k >= 4 {
-			p.Tally.Started("login")
-			p.Tally.Started("pay")
-			p.Tally.Sent(stats.Sample{})
+		for _, step := range steps {
+			p.Tally.Started(step)
 		}
-		r.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{p}}})
+		return p
 	}
-	r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted})
-	return r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second))
+	failed, whole := started("login"), started("login", "pay")
+	failed.Tally.Sent(stats.Sample{Outcome: stats.Failed})
+	whole.Tally.Sent(stats.Sample{})
+	for name, early := range map[string][]stats.Part{
+		"there are no iterations": slices.Repeat([]stats.Part{started()}, 4),
+		"the iterations fail":     slices.Repeat([]stats.Part{failed}, 4),
+		"only counts are left":    {started("login"), {}, {}, {}},
+	} {
+		plan := load.Plan{Rate: load.PerSecond(1), Duration: 10 * time.Second}
+		r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})
+		for k, p := range slices.Concat(early, slices.Repeat([]stats.Part{whole}, 6)) {
+			r.Callbacks().Windows([]stats.Window{{K: int64(k), Revision: 1, Parts: []stats.Part{p}}})
+		}
+		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted})
+		require.Equal(t, 5*time.Second, r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second)), name)
+	}
 }

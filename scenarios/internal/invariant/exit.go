@@ -49,6 +49,10 @@ type exit struct {
 	at       time.Duration
 }
 
+func (x *exit) isAbortedBy(t *results.Threshold) bool {
+	return x.abort != nil && t.Condition() == x.abort.Condition()
+}
+
 // Exited records the end of a run of the command. expected is read at the end of the simulation.
 func (a *Audit) Exited(file *generate.JobFile, job string, end *loadtest.Ending, expected *Expected) {
 	x := exit{expected, file, job, end.Document(), end.Aborted, end.Result.Measured, a.World.Now()}

@@ -94,7 +94,7 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Th
 	switch r := line.Range; {
 	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
 		return fmt.Errorf("%q has the range %.4g to %.4g, and the target has had %v", t, r.Low, r.Top(), truth)
-	case x.abort != nil && line.Condition() == x.abort.Condition(): // Its verdict is that of the time of the abort.
+	case x.isAbortedBy(line): // Its verdict is that of the time of the abort.
 		if seen.crossedAt(t, false) == 0 && (!x.MayLose || !line.Undecided && !x.file.Settings.AcceptLost) {
 			return fmt.Errorf("%q has aborted it with %s, and was never crossed at the target", t, line.Seen)
 		}
@@ -214,7 +214,7 @@ func (x *exit) checkDecided(seen *targetLog) error {
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
 	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.
 		return line.Cause == "stall" && (x.Pauses || strings.Contains(line.Name, "min")) ||
-			line.Cause == "late_start" && x.Waits
+			x.Waits && (line.Cause == "late_start" || line.Cause == "late_results" && x.isAbortedBy(&line))
 	}
 	switch code := x.document.ExitCode; {
 	case code == exitcode.Unreliable && slices.ContainsFunc(x.conditions(), isExplained):
