@@ -39,7 +39,7 @@ const (
 
 func generatedCalls() *Scenario {
 	return &Scenario{
-		ID: "generated-calls", Family: generatedFamily, InWorld: true, Usual: true, splitsAdoptions: true,
+		ID: "generated-calls", InWorld: true, Usual: true, splitsAdoptions: true,
 		realistic: true,
 		Line: "any blocking call meets a stop, a cancellation or a timeout, and any message, also of the ledger, is " +
 			"lost, late or duplicated: the cluster settles where it would be without faults",

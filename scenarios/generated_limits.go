@@ -23,7 +23,7 @@ import (
 
 func generatedTightDeadlines() *Scenario {
 	return &Scenario{
-		ID: "generated-tight-deadlines", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-tight-deadlines", InWorld: true, Usual: true,
 		Line:       "short jobs compete, with waits and margins of less than a heartbeat: none is cut short for a wait",
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 2},
 		Invariants: []string{invariant.Reference, invariant.Liveness},
@@ -64,7 +64,7 @@ func (s *Stage) monitor() {
 
 func generatedSmallBuffers() *Scenario {
 	return &Scenario{
-		ID: "generated-small-buffers", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-small-buffers", InWorld: true, Usual: true,
 		Line: "all buffers have their smallest sizes, and fill up during interruptions: " +
 			"entries are merged and pushes dropped, but results have every measurement",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2},
@@ -84,7 +84,6 @@ func generatedSmallBuffers() *Scenario {
 				}
 			}, 1, 2)
 		},
-		Body: playGenerated,
 	}
 }
 
@@ -103,7 +102,7 @@ func (s *Stage) shrinkBuffers() {
 
 func generatedFailovers() *Scenario {
 	return &Scenario{
-		ID: "generated-failovers", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-failovers", InWorld: true, Usual: true,
 		Line:       "clients submit jobs at any step of a failover: these run as they would have before it",
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
 		Invariants: []string{invariant.Reference, invariant.RestoredAsStored},
@@ -123,13 +122,12 @@ func generatedFailovers() *Scenario {
 			}, 1, 2)
 			s.submitDuringFailovers()
 		},
-		Body: playGenerated,
 	}
 }
 
 func generatedLongOutages() *Scenario {
 	return &Scenario{
-		ID: "generated-long-outages", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-long-outages", InWorld: true, Usual: true,
 		Line: "managers are overloaded, and managers, workers and gates fail for good at any step of a job: " +
 			"no node that is left waits for them for ever",
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 1},
@@ -155,6 +153,5 @@ func generatedLongOutages() *Scenario {
 				return aimedFault{kind: check.Draw(s.Run, label, kinds...), lasts: forGood}
 			}, 1, 2)
 		},
-		Body: playGenerated,
 	}
 }

@@ -31,7 +31,7 @@ const (
 
 func generatedMessages() *Scenario {
 	return &Scenario{
-		ID: "generated-messages", Family: generatedFamily, InWorld: true, splitsAdoptions: true,
+		ID: "generated-messages", InWorld: true, splitsAdoptions: true,
 		Line: "any kind of message is lost or late while a node fails or a client acts, several times: " +
 			"the cluster settles where it would be without faults",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 1},

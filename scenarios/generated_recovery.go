@@ -17,7 +17,7 @@ import (
 
 func generatedInterruptions() *Scenario {
 	return &Scenario{
-		ID: "generated-interruptions", Family: generatedFamily, InWorld: true, Usual: true, splitsAdoptions: true,
+		ID: "generated-interruptions", InWorld: true, Usual: true, splitsAdoptions: true,
 		Line:       "gates and managers restart and connections fail, at any step of a job: that only costs time",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 2},
 		Invariants: []string{invariant.Reference, invariant.Conservation},
@@ -42,13 +42,12 @@ func generatedInterruptions() *Scenario {
 				}
 			}, 1, 2, 2, 3)
 		},
-		Body: playGenerated,
 	}
 }
 
 func generatedRecovery() *Scenario {
 	return &Scenario{
-		ID: "generated-recovery", Family: generatedFamily, InWorld: true, Usual: true, splitsAdoptions: true,
+		ID: "generated-recovery", InWorld: true, Usual: true, splitsAdoptions: true,
 		Line: "workers crash, leave or are cut off at any step of a job, and other roles restart meanwhile: " +
 			"others run the rest, and all that can be known is counted",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1},
@@ -80,14 +79,13 @@ func generatedRecovery() *Scenario {
 				return f
 			}, 1, 2, 2, 3)
 		},
-		Body: playGenerated,
 	}
 }
 
 // generatedSuccessors is generatedRecovery for the few milliseconds in which an attempt gets its successor.
 func generatedSuccessors() *Scenario {
 	return &Scenario{
-		ID: "generated-successors", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-successors", InWorld: true, Usual: true,
 		Line:       "a manager or the gate crashes, or a client acts, while an attempt is closed and replaced",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
 		Invariants: []string{invariant.Reference, invariant.RestoredAsStored},
@@ -109,13 +107,12 @@ func generatedSuccessors() *Scenario {
 				return f
 			}, 2)
 		},
-		Body: playGenerated,
 	}
 }
 
 func generatedQueue() *Scenario {
 	return &Scenario{
-		ID: "generated-queue", Family: generatedFamily, InWorld: true, Usual: true,
+		ID: "generated-queue", InWorld: true, Usual: true,
 		Line:       "many short jobs compete for cores and targets, also across a restart: each starts in its turn",
 		Shape:      Shape{Datacenters: 2, Workers: 1, Clients: 2},
 		Invariants: []string{invariant.Reference, invariant.InTurn},
@@ -134,7 +131,6 @@ func generatedQueue() *Scenario {
 				return aimedFault{kind: check.Draw(s.Run, label, gateRestart, managerRestart)}
 			}, 0, 1)
 		},
-		Body: playGenerated,
 	}
 }
 

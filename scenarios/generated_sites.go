@@ -27,7 +27,7 @@ const (
 
 func generatedSites() *Scenario {
 	return &Scenario{
-		ID: "generated-sites", Family: generatedFamily, InWorld: true, Usual: true, watchesValues: true,
+		ID: "generated-sites", InWorld: true, Usual: true, watchesValues: true,
 		Line: "any call is refused, or delayed until a leader, a connection or the job has changed: " +
 			"that only costs time, and the cluster is as new afterwards",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
@@ -55,13 +55,12 @@ func generatedSites() *Scenario {
 						userCancels, userChanges, userSubmits))
 			}
 		},
-		Body: playGenerated,
 	}
 }
 
 func generatedSitesRecovery() *Scenario {
 	return &Scenario{
-		ID: "generated-sites-recovery", Family: generatedFamily, InWorld: true, Usual: true, watchesValues: true,
+		ID: "generated-sites-recovery", InWorld: true, Usual: true, watchesValues: true,
 		Line:       "any call is refused or overtaken while a worker is given up, returns or is replaced",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
 		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad},
@@ -88,7 +87,6 @@ func generatedSitesRecovery() *Scenario {
 				b.begin(time.Second, check.Draw(s.Run, "faults come after", silence-300*ms, silence-300*ms, 0), kind)
 			}
 		},
-		Body: playGenerated,
 	}
 }
 

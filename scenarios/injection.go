@@ -82,17 +82,19 @@ func (i *injection) lasting(begin, end func()) {
 func (i *injection) pause(name string) {
 	node := i.World.Node(name)
 	i.lasting(node.Pause, func() {
-		if i.World.Now() >= i.user.wakesAt[name] {
+		if i.World.Now() >= i.user.wakesAt[processOf(node)] {
 			node.Resume()
 		}
 	})
 }
 
+func processOf(node *sim.Node) string { return fmt.Sprint(node.Name(), "#", node.Incarnation()) }
+
 func (i *injection) suspend(name string) {
 	if node := i.World.Node(name); node.Up() && !node.Paused() {
-		i.user.wakesAt[name] = i.World.Now() + i.lasts
+		i.user.wakesAt[processOf(node)] = i.World.Now() + i.lasts
 		i.audit.Suspend(name, i.lasts)
-		i.audit.Disturbed = max(i.audit.Disturbed, i.user.wakesAt[name]+2*time.Second) // until heartbeats reveal it
+		i.audit.Disturbed = max(i.audit.Disturbed, i.World.Now()+i.lasts+2*time.Second) // until heartbeats reveal it
 	}
 }
 
@@ -111,8 +113,8 @@ func (s *Stage) restart(name string, leaves bool, down time.Duration, healed fun
 	incarnation := node.Incarnation()
 	if leaves {
 		node.Stop()
-	} else if node.Crash(); s.user != nil {
-		delete(s.user.wakesAt, name) // A crash ends a suspension.
+	} else {
+		node.Crash()
 	}
 	var poll func()
 	poll = func() {

@@ -86,6 +86,10 @@ func (h *history) expected() invariant.Expected {
 	if h.interrupts(measurements, h.cancels, seconds(redeliver)) {
 		x.Holes, x.WholeAfter = true, 0
 	}
+	isOfManager := func(o interval) bool { return o.class == restarts && o.interrupts&workerLink != 0 }
+	if h.gateClocksDiffer() && len(h.dispatches) > 1 && slices.ContainsFunc(h.outages, isOfManager) {
+		x.Holes, x.WholeAfter = true, 0 // A later workflow may get another time than the job has had.
+	}
 	x.Holes = x.Holes || x.MayLose
 	return x
 }

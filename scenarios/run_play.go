@@ -43,7 +43,7 @@ type userRun struct {
 
 	fill       [2]float64               // by datacenter: the backpressure fill that its managers read
 	partitions int                      // the number of partitions that have not ended
-	wakesAt    map[string]time.Duration // by node: when its last suspension ends
+	wakesAt    map[string]time.Duration // by process: when its last suspension ends
 }
 
 // prepareRun gives the cluster the shape and the settings of a plan.

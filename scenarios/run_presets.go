@@ -46,9 +46,6 @@ const usualOdds = 8
 
 // drawnFrom completes a scenario whose runs are drawn from some presets.
 func (sc *Scenario) drawnFrom(presets func() []preset) *Scenario {
-	if sc.Family == "" {
-		sc.Family = generatedFamily
-	}
 	sc.InWorld, sc.Usual, sc.realistic, sc.splitsAdoptions = true, true, true, true
 	sc.Shape, sc.Body = Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 1}, playUser
 	sc.Vary = func(s *Stage) { s.prepareRun(drawPlan(s.Run, check.Draw(s.Run, "the preset", presets()...))) }

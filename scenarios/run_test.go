@@ -81,7 +81,7 @@ func TestOnlyTheNetworkDelaysAStop(t *testing.T) {
 
 // playPlan plays the plainest plan of a duration after a change, and returns the outcome and the run.
 func playPlan(settings check.Settings, duration float64, change func(*runPlan)) (o explore.Outcome, u *userRun) {
-	sc := new(Scenario).drawnFrom(nil)
+	sc := (&Scenario{Family: generatedFamily}).drawnFrom(nil)
 	sc.Family, sc.Vary = "", func(s *Stage) {
 		var p *runPlan
 		check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, func(r *check.Run) {

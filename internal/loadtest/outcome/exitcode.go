@@ -203,15 +203,18 @@ func (e *Ending) noSuccess() string {
 
 // wasCutShort reports whether a job has failed only because of the cluster: its datacenters have stopped its load
 // before the end of the plan, as a manager does that has given the job up, or have lost the workers that it needs.
-// The latter costs no request if the job is paused.
+// The latter costs no request if the job is paused, or its plan has just ended.
 func wasCutShort(r *protocol.JobResult) bool {
-	wasStopped, wasLost := r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0, len(r.Lost) > 0 && !r.AcceptLost
+	hasEnded := func(state protocol.EndState) func(protocol.WorkflowResult) bool {
+		return func(w protocol.WorkflowResult) bool {
+			return slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.State == state })
+		}
+	}
+	wasStopped := r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0
+	wasLost := !r.AcceptLost && (len(r.Lost) > 0 || slices.ContainsFunc(r.Workflows, hasEnded(protocol.EndLost)))
 	return r.State == protocol.JobFailed && !slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
-		hasFailed := slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool {
-			return dc.State == protocol.EndFailed
-		})
 		isExplained := w.State == protocol.EndSkipped || wasStopped && w.State == protocol.EndLost ||
-			wasLost && len(w.Datacenters) > 0 && !hasFailed
+			wasLost && len(w.Datacenters) > 0 && !hasEnded(protocol.EndFailed)(w)
 		return !isExplained
 	}) && (wasStopped || wasLost)
 }

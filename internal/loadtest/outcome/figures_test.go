@@ -219,6 +219,8 @@ func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
 		{State: protocol.EndLost}, {State: protocol.EndStopped},
 	}
 	require.Equal(t, exitcode.Incomplete, e.ExitCode(), "a paused job has lost a worker that it needs")
+	e.Result.Lost, e.Result.Workflows[0].Datacenters[1].Whole = nil, true
+	require.Equal(t, exitcode.Incomplete, e.ExitCode(), "a worker has left at the end of its plan")
 	e.Result.Workflows[0].Datacenters[0].State = protocol.EndFailed
 	require.Equal(t, exitcode.Failed, e.ExitCode())
 }

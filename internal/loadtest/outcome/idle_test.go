@@ -125,6 +125,19 @@ func TestARateHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T) {
 	require.Equal(t, "8/s to 10/s", e.Thresholds[len(e.Thresholds)-1].Seen)
 }
 
+func TestARateHasTheTimeOfALostWorker(t *testing.T) {
+	for state, line := range map[protocol.JobState]stats.Line{
+		protocol.JobFailed: {Refused: stats.Counts{OK: 1}}, protocol.JobPartial: {Unknown: 1},
+	} {
+		e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+		r := e.Result
+		r.State, r.AcceptLost, r.Elapsed = state, true, 40*time.Second
+		r.Books.Sum.Refused, r.Books.Sum.Unknown = line.Refused, line.Unknown
+		e.Judge(conditions(t, 0, "rate > 1/s"))
+		require.InDelta(t, 5, e.Thresholds[len(e.Thresholds)-1].Range.Low, 0.1, state)
+	}
+}
+
 func TestTheRateOfAPartLeavesOutTheWaitToo(t *testing.T) {
 	for _, of := range []threshold.Part{{Workflow: "wf"}, {Workflow: "next"}, {Datacenter: "dc-a"}, {Step: "login"}} {
 		e := sequence{seconds: withOutage, steps: true, warmUp: time.Second}.run()

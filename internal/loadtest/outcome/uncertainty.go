@@ -165,14 +165,14 @@ func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 // endedEarly has the rest of the plan of a job that was stopped. The responses until then are judged as they are.
 func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	r := p.result
+	if r.State != protocol.JobCompleted && (!r.Books.Balanced() || r.Books.Sum.Refused.Sent() > 0) {
+		g.Longer = max(r.Elapsed-p.warmUp-p.Span, 0) // The load was due beyond the last reports of silent workers.
+	}
 	if r.State == protocol.JobCompleted || r.State == protocol.JobPartial && r.AcceptLost {
 		return g, true
 	}
 	if !r.State.Terminal() && p.condition.Selector != "" { // Only a result tells the plan of a part.
 		g.Planned = math.Inf(1)
-	}
-	if !r.Books.Balanced() { // The load was due beyond the last reports of silent workers.
-		g.Longer = max(r.Elapsed-p.warmUp-p.Span, 0)
 	}
 	g.Sent = math.Inf(1)
 	return g, false

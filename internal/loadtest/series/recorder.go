@@ -177,9 +177,10 @@ func (r *Recorder) take(w stats.Window) {
 	switch {
 	case known && w.Revision > r.recent[i].Revision:
 		r.parts += len(w.Parts) - len(r.recent[i].Parts)
+		r.uncountSteps(&r.recent[i])
 		r.recent[i] = w
-	case known:
-	case w.K < r.storedBefore && w.Revision > 1: // an earlier revision is in the table and cannot be replaced
+	case known, w.K < r.storedBefore && w.Revision > 1: // an earlier revision in the table cannot be replaced
+		r.uncountSteps(&w)
 	case w.K < r.storedBefore:
 		r.store(&w)
 	default:

@@ -29,6 +29,19 @@ func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 	}
 }
 
+// uncountSteps takes back the sends that noteSteps has counted for a window, of which another revision counts.
+func (r *Recorder) uncountSteps(w *stats.Window) {
+	for i := range w.Parts {
+		p := &w.Parts[i]
+		for k := range p.Tally.Steps {
+			at := place{workflow: p.Workflow, step: p.Tally.Steps[k].Name}
+			a := r.steps[at]
+			a.sent -= p.Tally.Steps[k].Counts.Started
+			r.steps[at] = a
+		}
+	}
+}
+
 // StepSpan is like Span for the requests of one step. A step sends for as long as iterations begin, or longer if they
 // are slowed down on their way to it. The time of the steps before and after it does not count.
 func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.Duration {

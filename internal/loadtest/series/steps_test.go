@@ -55,3 +55,21 @@ func TestAStepIsDueBeforeItsFirstRequest(t *testing.T) {
 		require.Equal(t, 5*time.Second, r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second)), name)
 	}
 }
+
+// Iterations begin for 4 s, and send their second step 3 s later. The last window comes again with a late entry.
+func TestARevisedWindowShowsNoLateWorker(t *testing.T) {
+	plan := load.Plan{Rate: load.PerSecond(1), Duration: 4 * time.Second}
+	r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})
+	r.iterate["buy"] = true
+	for n, k := range []int64{0, 1, 2, 3, 4, 5, 6, 6} {
+		p := stats.Part{Workflow: "buy"}
+		if k < 4 {
+			p.Tally.Started("login")
+		}
+		if k >= 3 {
+			p.Tally.Started("pay")
+		}
+		r.Callbacks().Windows([]stats.Window{{K: k, Revision: 1 + uint32(n/7), Parts: []stats.Part{p}}})
+	}
+	require.Zero(t, r.StartDelay("buy"))
+}

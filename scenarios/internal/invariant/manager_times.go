@@ -19,7 +19,8 @@ import (
 // values are unknown, because the manager reads its clock at some time after a message has arrived.
 type managerTimes struct {
 	node       *sim.Node
-	finerSteps bool // time may pass between building a request and sending it
+	finerSteps bool          // time may pass between building a request and sending it
+	suspended  time.Duration // for how long in all; a dispatch that could not be decoded may have given that much more
 	jobs       orderedMap[string, jobAtManager]
 	pending    []pendingRequest
 	successors orderedMap[uint64, stats.Stream] // by the ID of the call that asks for one: the closed attempt
@@ -168,7 +169,7 @@ func (m *managerTimes) checkDeadline(job string, left time.Duration, now core.In
 	if m.finerSteps { // The deadline may also be extended between building a request and sending it.
 		known = interval{0, known.latest.Add(m.node.Delayed())}
 	}
-	if sent := now.Add(left); left > 0 && (sent < known.earliest || sent > known.latest) {
+	if sent := now.Add(left); left > 0 && (sent < known.earliest || sent > known.latest.Add(m.suspended)) {
 		return fmt.Errorf("job %s has %v until its deadline, expected %v to %v", job, left,
 			max(known.earliest.Sub(now), 0), known.latest.Sub(now))
 	}

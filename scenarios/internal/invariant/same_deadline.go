@@ -99,6 +99,7 @@ func (c *sameDeadline) checkGate(e sim.Exchange, f *frame) error {
 
 func (c *sameDeadline) checkManager(e sim.Exchange, f *frame) error {
 	m := c.manager(life{e.Node, e.Incarnation})
+	m.suspended = c.audit.suspended(topo.IsManager, c.audit.World.Now())
 	switch {
 	case e.Received:
 		m.receive(f, e.Now)

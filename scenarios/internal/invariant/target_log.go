@@ -142,9 +142,8 @@ func (l *targetLog) figure(t generate.Threshold, requests []*Request) bounds {
 		return bounds{n / span.high, n / max(span.low, 1e-9)}
 	case threshold.SentRate:
 		sent := l.sentShare(t, false)
-		if len(l.file.Steps) > 0 { // An iteration that is missing counts as one request.
-			sent.high = 1 - (1-sent.high)/float64(len(l.file.Steps))
-		}
+		// A missing iteration counts as one request, and those that began in the warm-up add their last requests.
+		sent.high = 1 - (1-sent.high)/float64(len(l.file.Steps)+1)
 		if l.file.Model.IsClosed() && !l.isCompleted { // The plan of users ends with their job.
 			sent.high = 1
 		}

@@ -226,9 +226,9 @@ func (f *faults) isUndisturbed(c *call) bool {
 }
 
 // hasSteadyClock reports whether the clock of every job has followed virtual time, apart from drift. A restarted gate
-// restores a job's clock from its wall clock, so a restart together with a wall clock fault rules that out.
+// restores a job's clock from its wall clock, and a jump of that clock confirms a suspension that was counted twice.
 func (f *faults) hasSteadyClock() bool {
-	return f.world != nil && !(f.gateRestarted && f.wallMoved)
+	return f.world != nil && (!f.wallMoved || !f.gateRestarted && !f.managerSuspended)
 }
 
 // MayLoseTime reports whether no node may know for how long a job's load has run: a gate that is behind has told a new
