@@ -104,6 +104,6 @@ func mayDiffer() []string {
 		"worker.Worker.encoded",
 		// Bounded lists that outlast jobs.
 		"gate.members.before", "gate.term.nextTries", "queue.Queue.turns", "manager.Manager.former",
-		"worker.tombstones",
+		"manager.Manager.idleJobs", "worker.tombstones",
 	}
 }

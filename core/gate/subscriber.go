@@ -84,14 +84,14 @@ func (s subscriber) run() {
 
 // next returns the next batch, or nil when there is nothing to send.
 func (s subscriber) next() (_ *pushlog.Batch, epoch uint64) {
-	h, limit := s.h, maxBatch
+	h := s.h
 	h.lock.Lock()
 	defer h.lock.Unlock()
-	if h.env.Rare("gate/one-push-a-call") {
-		limit = 1
-	}
 	log := &h.job.Accounting().Pushes
-	limit = min(limit, log.Count(s.sent, h.feed.through))
+	limit := min(maxBatch, log.Count(s.sent, h.feed.through))
+	if h.env.Rare("gate/one-push-a-call") && limit < maxBatch/4 { // A longer backlog would delay the client too much.
+		limit = min(limit, 1)
+	}
 	if limit == 0 {
 		return nil, s.epoch
 	}

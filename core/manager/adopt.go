@@ -38,6 +38,8 @@ func (m *Manager) adopt(_ core.Address, in *protocol.Adopt, r rpc.Responder) {
 				return
 			}
 			m.adoptJob(j, in)
+		} else if j == nil && slices.Contains(m.expected, in.Job) {
+			m.idleJobs = append(m.idleJobs, in.Job)
 		}
 		if !in.More {
 			m.adoptionArrived(in.Job)

@@ -59,6 +59,22 @@ func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
 	})
 }
 
+// A worker that is told to stop a job refuses its later workflows.
+func TestALostWorkerIsNotToldThatAWaitingJobIsOver(t *testing.T) {
+	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		waiting := s.adoption()
+		waiting.Shares = nil
+		s.adoptNow(waiting)
+		streams := []stats.Stream{streamOf("j"), streamOf("gone")}
+		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Streams: streams})
+		s.sleep(2 * time.Second)
+		require.NotEmpty(r, s.stops)
+		for _, stop := range s.stops {
+			require.Equal(r, "gone", stop.Job)
+		}
+	})
+}
+
 // A job whose shares do not fit in one message is adopted in parts.
 func TestAnAdoptionInPartsIsCompleteWithTheLast(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {

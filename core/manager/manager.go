@@ -72,6 +72,7 @@ type Manager struct {
 	waiting     []*attempt // closed attempts that await a successor
 	awaited     []*attempt // adopted attempts, until the time for their workers to register is over
 	expected    []string   // jobs that the gate has named, and that have not arrived yet
+	idleJobs    []string   // those that have arrived without load for this datacenter, and may get some later
 	leaving     role.Shutdown
 	announced   bool // a heartbeat that announces the shutdown has returned
 	relay       buffer

@@ -380,9 +380,8 @@ func (r *rules) oweOpen(j *job, in *protocol.Open) {
 
 // ignores reports whether nothing is done about a stream that a worker runs.
 func (r *rules) ignores(x *member, s stats.Stream) bool {
-	j, of := r.m.job(s.Job), s.Job+"/"+x.name
-	return (j == nil || j.ended()) && !slices.Contains(x.unverified, s) &&
-		!r.Runs("stop/"+of) && !r.Runs("stray/"+of)
+	of := s.Job + "/" + x.name
+	return !r.m.continues(s.Job) && !slices.Contains(x.unverified, s) && !r.Runs("stop/"+of) && !r.Runs("stray/"+of)
 }
 
 // describeStanding says whether the manager leads and knows all jobs.

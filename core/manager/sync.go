@@ -13,6 +13,7 @@ func (m *Manager) awaitAdoptions(jobs []string) {
 		j := m.job(id)
 		return j != nil && !j.partial
 	})
+	m.idleJobs = nil
 	m.adoptionArrived("")
 }
 
@@ -93,7 +94,8 @@ func (m *Manager) checkReceiver(gateBoot, incarnation uint64) error {
 const anyToken = 1<<64 - 1
 
 // stopUnknownLoad stops the streams that a worker reported as running if their jobs have ended or are unknown. A stream
-// of an unknown job is kept while that job may still arrive.
+// of an unknown job is kept while that job may still arrive. The gate's marks end the lost attempts of other jobs: after
+// a stop, the worker would also refuse their later workflows.
 func (m *Manager) stopUnknownLoad(x *member) {
 	var checked []string
 	x.unverified = slices.DeleteFunc(x.unverified, func(s stats.Stream) bool {
@@ -102,7 +104,7 @@ func (m *Manager) stopUnknownLoad(x *member) {
 		switch {
 		case j == nil && !m.synced():
 			return false
-		case again || j != nil && !j.ended():
+		case again || m.continues(s.Job):
 			return true
 		case j != nil:
 			m.stopJob(j.id, j.token, x)
@@ -113,4 +115,12 @@ func (m *Manager) stopUnknownLoad(x *member) {
 		checked = append(checked, s.Job)
 		return true
 	})
+}
+
+// continues reports whether a job is known not to have ended.
+func (m *Manager) continues(job string) bool {
+	if j := m.job(job); j != nil {
+		return !j.ended()
+	}
+	return slices.Contains(m.idleJobs, job)
 }

@@ -171,8 +171,8 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	if r.State == protocol.JobCompleted || r.State == protocol.JobPartial && r.AcceptLost {
 		return g, true
 	}
-	if !r.State.Terminal() && p.condition.Selector != "" { // Only a result tells the plan of a part.
-		g.Planned = math.Inf(1)
+	if !r.State.Terminal() && (p.condition.Selector != "" || p.condition.Figure == threshold.PerSecond) {
+		g.Planned = math.Inf(1) // Only a result tells the plan of a part, and for how long the load has continued.
 	}
 	g.Sent = math.Inf(1)
 	return g, false

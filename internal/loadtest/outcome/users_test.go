@@ -80,6 +80,13 @@ func TestAShareOfUsersWithoutAResultDecidesNothing(t *testing.T) {
 	}
 }
 
+func TestARateWithoutAResultDecidesNothing(t *testing.T) {
+	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+	e.Result.State = protocol.JobRunning
+	e.Judge(conditions(t, 0, "rate > 1/s"))
+	require.True(t, e.Thresholds[len(e.Thresholds)-1].Undecided, e.printed(false))
+}
+
 func TestAShareOfUsersWithALostWorkerDecidesNothing(t *testing.T) {
 	for isLost, want := range map[bool]int{false: exitcode.Failed, true: exitcode.Incomplete} {
 		r := &protocol.JobResult{State: protocol.JobCompleted, Planned: 16}

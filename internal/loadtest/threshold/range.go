@@ -144,11 +144,10 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 		}
 		return between(float64(sent/(planned+g.Planned)*k.OnTime), float64(min((sent+g.Sent)/planned, 1)*onTime))
 	case PerSecond:
-		switch {
-		case k.Span+g.Longer > 0:
-		case g.Sent > 0: // no window tells for how long they were due
+		switch hasSpan := k.Span+g.Longer > 0; {
+		case g.Sent > 0 && (!hasSpan || math.IsInf(g.Planned, 1)): // nothing tells for how long they were due
 			return Range{0, math.Inf(1)}
-		default:
+		case !hasSpan:
 			return Range{math.NaN(), math.NaN()}
 		}
 		sent = cmp.Or(float64(k.Started), sent)

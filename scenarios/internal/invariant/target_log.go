@@ -272,7 +272,9 @@ func (l *targetLog) sentShare(t generate.Threshold, byTime bool) bounds {
 	if planned == 0 {
 		return bounds{0, 1}
 	}
-	return bounds{sent.low / planned, min(sent.high/planned, 1)}
+	// An arrival that is not started counts when its worker notices that, which may be just after the warm-up.
+	noticed := min(l.counts.NotSent[stats.NotStarted], uint64(len(l.attempts)))
+	return bounds{sent.low / (planned + float64(noticed)), min(sent.high/planned, 1)}
 }
 
 // loadOf returns the load that a datacenter's part of a plan has after the warm-up, and how much of it has run.

@@ -128,11 +128,13 @@ func (x *exit) checkCode(seen *targetLog) error {
 		if isFailure || errors > x.file.Limit("failed")*max(float64(len(seen.requests)+1), float64(d.Planned)) {
 			return fmt.Errorf("a threshold is crossed, or too few requests have succeeded (%v)", counts)
 		}
+		// A worker that follows a change late may send load in the warm-up that was planned for later.
+		isEarly := x.LateChange && x.file.WarmUp > 0 && !x.file.Model.IsClosed() && d.Requests == d.Planned
 		least := 0.999 - x.file.Limit("worker_lost") - min(x.file.Limit("no_resources"), float64(counts.NoResources))
 		for _, t := range append(slices.Clip(x.file.Thresholds), whole) {
 			// Users who were there all the time may have had no time for all their iterations.
 			sent := max(seen.sentShare(t, false).high, seen.sentShare(t, x.file.Model.IsClosed()).high)
-			if sent < least && !x.file.Settings.AcceptLost && notStarted == 0 {
+			if sent < least && !x.file.Settings.AcceptLost && notStarted == 0 && !isEarly {
 				return fmt.Errorf("the target has had %.0f%% of the load of %q", 100*sent, t)
 			}
 		}
