@@ -78,21 +78,19 @@ func (i *injection) lasting(begin, end func()) {
 	})
 }
 
-// pause pauses a node. It does not resume a node that another fault has suspended.
+// pause pauses a node. It resumes only the process that it has paused, and none that another fault holds.
 func (i *injection) pause(name string) {
 	node := i.World.Node(name)
+	wasRunning, incarnation := node.Up() && !node.Paused(), node.Incarnation()
 	i.lasting(node.Pause, func() {
-		if i.World.Now() >= i.user.wakesAt[processOf(node)] {
+		if wasRunning && node.Incarnation() == incarnation {
 			node.Resume()
 		}
 	})
 }
 
-func processOf(node *sim.Node) string { return fmt.Sprint(node.Name(), "#", node.Incarnation()) }
-
 func (i *injection) suspend(name string) {
 	if node := i.World.Node(name); node.Up() && !node.Paused() {
-		i.user.wakesAt[processOf(node)] = i.World.Now() + i.lasts
 		i.audit.Suspend(name, i.lasts)
 		i.audit.Disturbed = max(i.audit.Disturbed, i.World.Now()+i.lasts+2*time.Second) // until heartbeats reveal it
 	}

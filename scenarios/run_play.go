@@ -41,9 +41,8 @@ type userRun struct {
 	acted               []plannedAction // with the World's times
 	entries             int             // the number of entries that the gate has applied
 
-	fill       [2]float64               // by datacenter: the backpressure fill that its managers read
-	partitions int                      // the number of partitions that have not ended
-	wakesAt    map[string]time.Duration // by process: when its last suspension ends
+	fill       [2]float64 // by datacenter: the backpressure fill that its managers read
+	partitions int        // the number of partitions that have not ended
 }
 
 // prepareRun gives the cluster the shape and the settings of a plan.
@@ -52,7 +51,6 @@ func (s *Stage) prepareRun(p *runPlan) {
 	set.gate.PushInterval = s.audit.Gate.PushInterval // see savings
 	u := &userRun{
 		Stage: s, plan: p, settings: set, history: p.newHistory(),
-		wakesAt:    map[string]time.Duration{},
 		anchorJobs: map[string]bool{}, waitOf: map[string]int{}, openedAt: map[stats.Stream]time.Duration{},
 	}
 	s.user, s.Shape = u, Shape{
