@@ -59,8 +59,8 @@ func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
 	})
 }
 
-// A worker that is told to stop a job refuses its later workflows.
-func TestALostWorkerIsNotToldThatAWaitingJobIsOver(t *testing.T) {
+// After the stop of a job, a worker refuses its later workflows.
+func TestALostWorkerGetsNoStopOfAWaitingJob(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		waiting := s.adoption()
 		waiting.Shares = nil

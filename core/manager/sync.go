@@ -94,8 +94,8 @@ func (m *Manager) checkReceiver(gateBoot, incarnation uint64) error {
 const anyToken = 1<<64 - 1
 
 // stopUnknownLoad stops the streams that a worker reported as running if their jobs have ended or are unknown. A stream
-// of an unknown job is kept while that job may still arrive. The gate's marks end the lost attempts of other jobs: after
-// a stop, the worker would also refuse their later workflows.
+// of an unknown job is kept while that job may still arrive. The gate's marks end the lost attempts of other jobs:
+// after a stop, the worker would also refuse their later workflows.
 func (m *Manager) stopUnknownLoad(x *member) {
 	var checked []string
 	x.unverified = slices.DeleteFunc(x.unverified, func(s stats.Stream) bool {
