@@ -193,12 +193,13 @@ func (a *attempt) finish(err error) {
 	if plan.Uncounted() || isRepaced {
 		hasRest = plan.HasRest(a.run.Elapsed + core.Instant(now).Sub(a.began))
 	}
+	isCutOff := err == nil || a.remainder // Without an error, only a change that came late leaves arrivals.
 	a.remainder = a.remainder && hasRest
 	if a.remainder {
 		a.leaveRemainder(core.Instant(now))
 	} else {
 		why := stats.Cancelled
-		if err == nil && isRepaced { // The plan has run to its end, so only a change that came late has left arrivals.
+		if isRepaced && isCutOff { // The time of the plan is over, and nobody has cancelled what is left.
 			why, left = stats.CutOff, left+a.changes.displaced(plan)
 		}
 		_ = a.outbox.Skip(now, why, left) // cannot fail: left is part of the plan

@@ -105,7 +105,11 @@ func (r *Recorder) dueIn(workflow string, requests bool) (from, to, delay time.D
 	}
 	// Subtract one window, because the first and the last window are only partly loaded.
 	if requests && r.iterate[workflow] {
-		to = max(to, r.endOf(workflow)-window)
+		last := r.endOf(workflow) - window
+		if sent := max(r.sending[workflow], r.sending[""]); sent > 0 { // A late worker also reports a pause late.
+			last = min(last, r.since(sent))
+		}
+		to = max(to, last)
 	}
 	return from, to, delay
 }

@@ -114,7 +114,7 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 		if !f.Rest && !plan.Closed && !c.audit.Model.MayChange(f.Stream.Job) {
 			return fmt.Errorf("%v is over as %v, and left nothing", f.Stream, f.State)
 		}
-		allowed[stats.Cancelled] = c.audit.Model.MayChange(f.Stream.Job)
+		allowed[stats.CutOff] = c.audit.Model.MayChange(f.Stream.Job)
 		c.audit.Run.Reached("a worker stopped itself")
 	default:
 		allowed[stats.Cancelled] = true

@@ -100,7 +100,7 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Th
 		}
 	case r == nil && !line.Undecided && !line.Unmeasured:
 		return fmt.Errorf("%q is decided by %s, but has no range", t, line.Seen)
-	case line.Undecided, isAccepted, line.Unmeasured && len(requests) == 0:
+	case line.Undecided, isAccepted, line.Unmeasured && (len(requests) == 0 || seen.span(t).low == 0):
 	case line.Crossed && !mayCross:
 		return fmt.Errorf("%q is crossed with %s, and the target has had %v", t, line.Seen, truth)
 	case !line.Crossed && !mayHold && !isTolerated:
@@ -195,12 +195,12 @@ func (x *exit) checkCompared(seen *targetLog) error {
 
 // crossedAt returns when an aborting threshold was first crossed at the target, certainly or possibly; 0: never.
 func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) time.Duration {
-	const step = 500 * time.Millisecond
+	step := 500 * time.Millisecond
 	from, all := l.first+l.file.WarmUp+generate.AbortAfter, l.measured(t)
-	if !certainly {
-		from -= l.file.Window + step
+	if !certainly { // A report may show a crossing of a moment.
+		from, step = from-l.file.Window-step, 5*time.Millisecond
 	}
-	for at := from; at < max(from, l.last)+generate.RequestTimeout+step; at += step {
+	for at := from; at < max(from, l.last)+generate.RequestTimeout+time.Second/2; at += step {
 		ended := slices.DeleteFunc(slices.Clone(all), func(r *Request) bool { return r.Received+r.Takes > at })
 		truth := l.figure(t, ended)
 		mayHold, mayCross := truth.judge(t)
