@@ -91,8 +91,9 @@ func (e *Ending) span() time.Duration {
 
 // settled returns from when on the series has no response to a request of the warm-up.
 func (c *cut) settled() time.Duration {
+	from := max(c.from(""), 0) // The warm-up may have ended before the window that has arrived first.
 	if m := c.result.Measured; c.ofGate && m.Settled != 0 {
-		return max(c.from(""), time.Duration(m.Settled-m.Begin)*m.Window)
+		return max(from, time.Duration(m.Settled-m.Begin)*m.Window)
 	}
-	return c.from("")
+	return from
 }
