@@ -18,22 +18,23 @@ func (s *Sketch) UnmarshalBinary(b []byte) error { return wire.Unmarshal(b, s) }
 // number, the number of bins, and their counts, where a 0 is followed by the number of further zeros. The first and
 // the last count are not 0. The total count is their sum and the zeros.
 func (s *Sketch) Fields(c *wire.Coder) {
+	if !c.Decoding() && s.count == 0 { // as most sketches of an entry are
+		return
+	}
 	c.Uint64(1, &s.zeros)
 	c.Uint64(2, &s.sumHigh)
 	c.Uint64(3, &s.sumLow)
 	c.Duration(4, &s.min)
 	c.Duration(5, &s.max)
-	var room [256]byte
-	var packed []byte
 	if !c.Decoding() {
-		packed = s.appendBins(room[:0])
+		c.Bytes(6, new(s.appendBins(make([]byte, 0, 256))))
+		return
 	}
+	var packed []byte
 	c.Bytes(6, &packed)
-	if c.Decoding() {
-		if reason := s.decodeBins(packed); reason != "" {
-			*s = Sketch{}
-			c.Fail(reason)
-		}
+	if reason := s.decodeBins(packed); reason != "" {
+		*s = Sketch{}
+		c.Fail(reason)
 	}
 }
 

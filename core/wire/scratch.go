@@ -20,6 +20,8 @@ func (s *Scratch) Marshal(m Message) []byte {
 	s.coder = Coder{}
 	if cap(b) <= maxScratch {
 		s.written = b[:0]
+	} else if cap(b)-len(b) <= len(b)/4 { // The buffer is not kept, and a copy would save little memory.
+		return b
 	}
 	return append([]byte(nil), b...)
 }
