@@ -44,9 +44,6 @@ func All() []*Scenario {
 	)
 	for _, sc := range all {
 		sc.saves = sc.possibleSavings()
-		if len(sc.Faults) == 1 {
-			sc.noSwarm = true // without its only kind of fault, a run would miss what the scenario is about
-		}
 	}
 	return all
 }

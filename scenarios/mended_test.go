@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -28,7 +29,8 @@ func TestMendedFailuresStayGone(t *testing.T) {
 			i := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == file.Scenario })
 			require.NotEqual(t, -1, i, "there is no scenario %s", file.Scenario)
 			body := check.Scenario(file.Scenario, all[i].Play).Body
-			answer, err := explore.Nearness{Runs: need.Of(0, 20)}.Replay(t.Context(), file, body)
+			untraced := func(c choice.Chooser, _ bool) explore.Outcome { return body(c, false) } // for speed
+			answer, err := explore.Nearness{Runs: need.Of(0, 20)}.Replay(t.Context(), file, untraced)
 			require.NoError(t, err)
 			require.Equal(t, explore.Gone, answer.Verdict, answer.Explain(file))
 			require.Nil(t, answer.Other, answer.Explain(file))

@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -69,8 +68,7 @@ func TestSomeRunsHaveEachPartInFull(t *testing.T) {
 }
 
 func TestTheOnlyKindOfFaultIsEnabledInEveryRun(t *testing.T) {
-	all := All()
-	sc := all[slices.IndexFunc(all, func(sc *Scenario) bool { return sc.ID == "gate-restarts-in-mid-run" })]
+	sc := gateRestartsInMidRun()
 	require.Len(t, sc.Faults, 1)
 	assert.True(t, sc.faults(newStage(nil, sc.Shape, nil)).NoSwarm)
 }

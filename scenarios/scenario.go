@@ -137,7 +137,9 @@ func (sc *Scenario) start(s *Stage) {
 func (sc *Scenario) faults(s *Stage) sim.Faults {
 	workers := s.audit.Shape.WorkerNames()
 	f := sim.Faults{
-		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil, NoSwarm: sc.noSwarm,
+		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil,
+		// Without its only kind of fault, a run would miss what the scenario is about.
+		NoSwarm: sc.noSwarm || len(sc.Faults) == 1,
 		Nodes: map[sim.FaultKind][]string{
 			sim.FaultCrash: workers, sim.FaultCrashForGood: workers, sim.FaultStop: workers, sim.FaultVanish: workers,
 		},
