@@ -18,6 +18,7 @@ import (
 type gateLink struct {
 	standing
 	registeredAt core.Instant
+	incarnation  uint64       // in the response to the last registration
 	answeredAt   core.Instant // when the last acknowledged call was sent; initially the boot
 	watch        jobclock.Watch
 	failed       int // calls since the last response
@@ -98,14 +99,15 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 	}
 	if gate.registered() {
 		gate.standing = gate.after(heartbeatAnswered)
-		overdue := m.awaitsJobs.Load() && sent.Sub(gate.registeredAt) >= maxAdoptionWait
-		if overdue || m.env.Rare("manager/registers-again") {
+		// Another incarnation comes from a registration whose response was lost, and with it the jobs to expect.
+		isStale := hello.Incarnation != gate.incarnation || sent.Sub(gate.registeredAt) >= maxAdoptionWait
+		if isStale && m.awaitsJobs.Load() || m.env.Rare("manager/registers-again") {
 			gate.standing = gate.after(registrationDue)
 		}
 		m.commands.Do(func() { m.handleHello(hello) }) // If the command queue is full, the next heartbeat tries again.
 		return
 	}
-	gate.standing, gate.registeredAt = gate.after(registrationAnswered), sent
+	gate.standing, gate.registeredAt, gate.incarnation = gate.after(registrationAnswered), sent, hello.Incarnation
 	m.commands.MustDo(func() {
 		m.beginTerm(&hello)
 		m.standing = m.standing.after(registrationAnswered)

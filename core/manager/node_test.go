@@ -146,6 +146,9 @@ func (s *stage) handle() {
 			s.beats, s.beatIn = s.beats+1, *in
 			hello := hello
 			hello.Level, hello.GateBoot, hello.Pulse = s.level, cmp.Or(s.gateBoot, hello.GateBoot), s.pulse
+			if s.leads != nil {
+				hello.Incarnation = s.leads.Incarnation
+			}
 			switch {
 			case s.gateSilent:
 			case s.conflict:

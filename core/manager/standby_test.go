@@ -91,6 +91,18 @@ func TestAManagerDoesNotWaitForeverForAJobThatHasEnded(t *testing.T) {
 	})
 }
 
+// A registration that was delayed on its way can reach the next gate, which then responds to heartbeats.
+func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
+	playAll(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		_, err := s.dispatch("k", 1, 5)
+		require.ErrorIs(r, err, rpc.Busy)
+		s.leads = &protocol.GateHello{GateBoot: 3, Incarnation: 2}
+		s.sleep(5 * time.Second)
+		_, err = s.dispatch("k", 1, 5)
+		require.NoError(r, err)
+	})
+}
+
 // A gate without enough processor time may need longer for each answer than a heartbeat interval.
 func TestAManagerRegistersAtAGateThatIsSlow(t *testing.T) {
 	playAll(t, stage{late: true, slow: 1800 * time.Millisecond}, func(r *check.Run, s *stage) {

@@ -20,7 +20,7 @@ type extensions struct {
 }
 
 // countdown measures how much of a job's deadline has passed: the time in which its load ran. It stands still while all
-// that is left of the job waits in the queue, because others decide how long that takes.
+// that is left of the job waits in the queue, because others decide how long that takes; see countsDown.
 type countdown struct {
 	passed time.Duration // time counted before the countdown was last started
 	runs   bool

@@ -40,3 +40,24 @@ func TestProgressIsWithheldUntilRejectFalls(t *testing.T) {
 	b.wait(time.Second) // the timeout of a request
 	require.Contains(t, b.message, "stuck")
 }
+
+func TestTheDeadlineCountsInTheQueueAfterAWorkflowWasGivenUp(t *testing.T) {
+	b := accepted(t, func(p *Plan) {
+		second(p)
+		stuck := p.Spec.Workflows[0]
+		stuck.Name = "stuck"
+		p.Spec.Workflows, p.Spec.Stuck = append(p.Spec.Workflows, stuck), 10*time.Second
+	})
+	for _, share := range b.starts[0].Shares {
+		b.settle(Turn{share}, b.splitOf(share))
+	}
+	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})
+	b.settle(Queued{Start: b.starts[1], Place: 1, Why: "no room"})
+	b.wait(20 * time.Second)
+	require.Equal(t, protocol.WorkflowFailed, b.workflows[2].state)
+	b.wait(39 * time.Second)
+	require.False(t, b.state.Terminal())
+	b.wait(time.Second)
+	require.True(t, b.state.Terminal())
+	require.Contains(t, b.workflows[1].message, "deadline of 1m0s reached")
+}

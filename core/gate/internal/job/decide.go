@@ -70,7 +70,7 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 // conclude records how a workflow ended, pushes its aggregated result, and moves it to its final state.
 func (j *Job) conclude(w *workflow, end protocol.EndState, why string) {
 	w.end, w.phase, w.place = end, phaseDecided, 0
-	if !j.isRunning() {
+	if !j.countsDown() {
 		j.countdown.stop(j.loadEndedBy(w))
 	}
 	if end == protocol.EndCompleted {

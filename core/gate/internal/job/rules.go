@@ -85,7 +85,7 @@ func (j *Job) CheckTick(r *duty.Rules) (due stats.Time) {
 	if j.state.Terminal() != (j.stage >= Ended) {
 		r.Fail("the stage of a job follows from its state", "job %s is %v, but its stage is %v", j.id, j.state, j.stage)
 	}
-	if j.countdown.runs != j.isRunning() {
+	if j.countdown.runs && !j.countsDown() || !j.countdown.runs && j.isRunning() {
 		r.Fail("the deadline of a job counts while its load runs", "job %s: the deadline counts: %v, load runs: %v",
 			j.id, j.countdown.runs, j.isRunning())
 	}

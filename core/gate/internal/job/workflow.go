@@ -168,6 +168,17 @@ func (j *Job) isRunning() bool {
 	return false
 }
 
+// countsDown reports whether the deadline may count. A workflow that was given up can hold its cores until the job
+// ends, so the other workflows must not wait for cores beyond the deadline.
+func (j *Job) countsDown() bool {
+	hasGivenUp, hasUndecided := false, false
+	for _, w := range j.all() {
+		hasGivenUp = hasGivenUp || w.timedOut && w.isOpened()
+		hasUndecided = hasUndecided || w.phase != phaseDecided
+	}
+	return hasGivenUp && hasUndecided || j.isRunning()
+}
+
 // advance queues the workflows whose dependencies have completed, and skips those with a dependency that ended
 // otherwise.
 func (j *Job) advance() (changed bool) {
