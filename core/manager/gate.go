@@ -99,7 +99,7 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 	}
 	if gate.registered() {
 		gate.standing = gate.after(heartbeatAnswered)
-		// Another incarnation comes from a registration whose response was lost, and with it the jobs to expect.
+		// A new incarnation shows that the response to a registration was lost, with its list of jobs to expect.
 		isStale := hello.Incarnation != gate.incarnation || sent.Sub(gate.registeredAt) >= maxAdoptionWait
 		if isStale && m.awaitsJobs.Load() || m.env.Rare("manager/registers-again") {
 			gate.standing = gate.after(registrationDue)
