@@ -27,6 +27,7 @@ const (
 	ZoneLink      Zone = 'l' // The path is a symbolic link to a closed path. Only the guard needs to be told.
 	ZoneStart     Zone = '.' // This is no zone: the path is the first working directory.
 	ZoneSource    Zone = 'o' // Neither is this: the path is the original of the copy, as the compiler has named it.
+	ZoneHome      Zone = 'h' // Nor is this: the path is the run's private home folder, which also has ZoneCopy.
 )
 
 // A Change is a way to change a path.
@@ -74,7 +75,8 @@ func (z Zones) Of(path string, how Change) Zone {
 		zone, folder, rest := z.Cut()
 		z = rest
 		switch {
-		case zone == ZoneStart, zone == ZoneSource, zone == ZoneLink && how == ChangeEntry && path == folder:
+		case zone == ZoneStart, zone == ZoneSource, zone == ZoneHome:
+		case zone == ZoneLink && how == ChangeEntry && path == folder:
 		case (zone == ZoneClosed || zone == ZoneLink && how == ChangeName) && IsBelow(folder, path):
 			return zone
 		case len(folder) > longest && IsBelow(path, folder):

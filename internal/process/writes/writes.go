@@ -8,6 +8,7 @@
 package writes
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -21,6 +22,12 @@ const maxChanged = 100_000
 // A Monitor collects the Record of a run. It is safe for concurrent use. A nil Monitor allows every change.
 type Monitor struct {
 	Zones shm.Zones // The run may also change its own TMPDIR.
+	// Copyable has the closed folders that another process of the run could get a copy of. A hard link to one of their
+	// files is refused. A hard link to any other closed file fails as if it crossed file systems; see Record.Declined.
+	Copyable []string
+	// RestartsCalls asks the firewall to restart the calls that a signal interrupts while they wait for its decision.
+	// That needs ptrace, so it is only for a test that has failed with Record.WasInterrupted.
+	RestartsCalls bool
 
 	mu        sync.Mutex // guards the fields below
 	changed   map[string]bool
@@ -37,6 +44,11 @@ type Record struct {
 	// Refused is the first path whose change was refused. It is empty if the guard has ended the run before something
 	// whose changes it cannot see, such as a child process.
 	Refused string
+	// Child is the name of the program that has tried that change, unless it was the test's own process.
+	Child string
+
+	Declined       string // the first closed file to which a hard link has failed with EXDEV
+	WasInterrupted bool   // a call may have failed with EINTR, only because it has waited for the firewall
 }
 
 // Change notes that a path of the private copy is about to change.
@@ -60,14 +72,31 @@ func (m *Monitor) LoseTrack() {
 	m.record.IsIncomplete = true
 }
 
+// Decline sets Record.Declined.
+func (m *Monitor) Decline(path string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.record.Declined = cmp.Or(m.record.Declined, path)
+}
+
+// Interrupt sets Record.WasInterrupted.
+func (m *Monitor) Interrupt() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.record.WasInterrupted = true
+}
+
 // Refuse notes a refusal. Call it before the process learns of the refusal.
-func (m *Monitor) Refuse(path string) {
+func (m *Monitor) Refuse(path string) { m.RefuseChild(path, "") }
+
+// RefuseChild is Refuse for a child process of the test, which runs a program with some name.
+func (m *Monitor) RefuseChild(path, child string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.record.IsRefused {
 		return
 	}
-	m.record.IsRefused, m.record.Refused = true, path
+	m.record.IsRefused, m.record.Refused, m.record.Child = true, path, child
 	for _, f := range m.atRefusal {
 		f()
 	}
