@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strconv"
 	"sync"
@@ -35,6 +36,13 @@ func KeptName() string {
 	folder, name := filepath.Split(RunName())
 	return folder + "go" + name[len("wt"):]
 }
+
+// IsTempName reports whether base has the form of the last element of a TempName, a RunName or a KeptName.
+func IsTempName(base string) bool { return tempNames().MatchString(base) }
+
+var tempNames = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(?:windtunnel-[a-z-]+-[0-9a-f]{16}|(?:wt|go)[0-9a-z]{11})$`)
+})
 
 // TempVariables returns the environment by which a process has a folder as its os.TempDir.
 func TempVariables(folder string) []string {
