@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"encoding/binary"
 	"os"
 	"unsafe"
 
@@ -36,7 +37,11 @@ func (r Run) reportGuarded(log records.Log) {
 // test has done afterwards may follow from the refusal.
 func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 	var before records.Log
-	r.Writes.AtRefusal(func() { before, _ = readRecords(memory) }) // Without records, no failure has come before.
+	r.Writes.AtRefusal(func() {
+		before, _ = readRecords(memory) // Without records, no failure has come before.
+		returns := binary.NativeEndian.AppendUint64(nil, shm.RefusedReturns)
+		_, _ = memory.WriteAt(returns, int64(unsafe.Offsetof(shm.Schedule{}.Refused))) // Only the stacks depend on it.
+	})
 	return func(result *Result) {
 		if r.Writes.IsRefused() {
 			result.Records, result.Left = before, 0

@@ -31,6 +31,7 @@ const (
 
 	Changed Kind = shm.EntryChanged // the run was about to change the path in its copy of the repository
 	Refused Kind = shm.EntryRefused // the process has ended instead of changing the path, which is empty if unknown
+	// Under the firewall, a Refused entry has no name, and only gives a stack; see shm.Schedule.Refused.
 
 	NeedsCluster Kind = shm.EntryNeedsCluster // the test has called cluster.New, and its process is no node
 	Broken       Kind = shm.EntryBroken       // the entry names an invariant, and the text says how it is broken
@@ -90,7 +91,7 @@ type Entry struct {
 	At         time.Duration // At is the virtual time since the run began.
 	Goroutine  uint64
 	Name, Text string
-	Stack      []Frame // Failed, Skipped, Exit, Recovered and Panic have one, the innermost frame first.
+	Stack      []Frame // Failed, Skipped, Exit, Recovered, Panic and Refused have one, the innermost frame first.
 }
 
 // Frame is a line of a stack.

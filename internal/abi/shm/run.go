@@ -43,7 +43,7 @@ const (
 )
 
 // RunMagic is "windtun" and the version of Run.
-const RunMagic = 0x77696e6474756e0d
+const RunMagic = 0x77696e6474756e0e
 
 // Run is the memory of one process. The host can read the results even if the process crashes.
 type Run struct {
@@ -81,11 +81,18 @@ type Schedule struct {
 	Given     uint64 // the number of given delays
 	ModuleLen uint64 // bytes of Run.Module; 0: no visits are recorded
 	ZonesLen  uint64 // bytes of Run.Zones
+	// Refused is 0 until the firewall refuses a write. The host then sets it to RefusedReturns, and the process counts
+	// it down: after each system call and each call of C, it records an EntryRefused without a name.
+	Refused uint64
 
 	ClockShift int64              // ns that are added to the wall clock
 	Splits     [SplitGroups]uint8 // see overlay.Run.Splits
 	Targets    [MaxTargets]Target
 }
+
+// RefusedReturns is the number of stacks that a process records after a refusal by the firewall. One is not enough: the
+// write may be a child's, and other goroutines may return from their calls before the one that waits for the child.
+const RefusedReturns = 16
 
 // The flags of a Schedule.
 const (

@@ -78,6 +78,9 @@ func seededPortablePath(name string) (start, path string) {
 	if first := seededZones().Folder(shm.ZoneStart); shm.IsBelow(path, first) {
 		return ".", path[len(first):]
 	}
+	if home := seededZones().Folder(shm.ZoneHome); shm.IsBelow(path, home) {
+		return "$HOME", path[len(home):]
+	}
 	return "", path
 }
 

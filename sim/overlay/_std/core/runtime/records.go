@@ -45,15 +45,24 @@ var seededPCs [64]uintptr
 // stack: if the goroutine's own stack grew, that would move the program's data.
 func seededFrames(visit func(function, file string, line int)) {
 	pcs := seededPCs[:callers(1, seededPCs[:])]
-	systemstack(func() {
-		for _, pc := range pcs {
-			if f := findfunc(pc - 1); f.valid() {
-				inlined, frame := newInlineUnwinder(f, pc-1)
-				file, line := inlined.fileLine(frame)
-				visit(inlined.srcFunc(frame).name(), file, line)
-			}
+	systemstack(func() { seededVisitFrames(pcs, visit) })
+}
+
+// seededSwitchedFrames is seededFrames for the goroutine that has switched to the system stack.
+//
+//go:noinline
+func seededSwitchedFrames(visit func(function, file string, line int)) {
+	seededVisitFrames(seededPCs[:gcallers(getg().m.curg, 0, seededPCs[:])], visit)
+}
+
+func seededVisitFrames(pcs []uintptr, visit func(function, file string, line int)) {
+	for _, pc := range pcs {
+		if f := findfunc(pc - 1); f.valid() {
+			inlined, frame := newInlineUnwinder(f, pc-1)
+			file, line := inlined.fileLine(frame)
+			visit(inlined.srcFunc(frame).name(), file, line)
 		}
-	})
+	}
 }
 
 // seededRecord appends an entry. A test can have any number of skips and recovered panics, so these entries may use
@@ -89,6 +98,8 @@ func seededRecord(kind uint64, name, text string) {
 	switch kind {
 	case shm.EntryFailed, shm.EntrySkipped, shm.EntryExit, shm.EntryRecovered, shm.EntryPanic:
 		seededFrames(b.writeFrame)
+	case shm.EntryRefused: // It is recorded on the system stack.
+		seededSwitchedFrames(b.writeFrame)
 	}
 	entry.StackLen = end - begins - size - entry.NameLen - entry.TextLen
 	memmove(unsafe.Pointer(&records.Entries[begins]), noescape(unsafe.Pointer(&entry)), uintptr(size))

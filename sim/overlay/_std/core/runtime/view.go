@@ -35,6 +35,11 @@ func seededZones() shm.Zones {
 	return shm.Zones(unsafe.String(&seeded.run.Zones[0], seeded.run.ZonesLen))
 }
 
+// seededHome returns the private home folder of the run, with slashes, or "".
+//
+//go:linkname seededHome
+func seededHome() string { return seededZones().Folder(shm.ZoneHome) }
+
 func seededResolveIn(buffer *[shm.MaxPath]byte, name string) string {
 	folder := unsafe.String(&seededView.folder[0], seededView.folderLen)
 	if !seededView.hasMoved {

@@ -15,6 +15,10 @@ func seededStarted(pid int)
 //go:nosplit
 func seededNoteCall(trap, a1, a2, a3, a4 uintptr)
 
+//go:linkname seededNoteReturn runtime.seededNoteReturn
+//go:nosplit
+func seededNoteReturn()
+
 //go:linkname seededSleepCall runtime.seededSleepCall
 //go:nosplit
 func seededSleepCall(trap, a1, a2, a3, a5 uintptr) bool
