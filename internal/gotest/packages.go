@@ -38,6 +38,8 @@ type Package struct {
 	Cached      bool   // the package is in the module cache
 	Ginkgo      bool   // The package's tests import Ginkgo, and so have Ginkgo's flags.
 
+	testFiles []string // the names of its files with tests
+
 	Vocabulary *message.Vocabulary // the words of Binary; nil before Build
 
 	// Main is the folder of the main module of the build. It is set if that module replaces the package's module.
@@ -95,6 +97,7 @@ func Packages(
 			ModuleCache: o.Toolchain.Modules,
 			Cached:      strings.HasPrefix(listed.Dir, o.Toolchain.Modules+string(filepath.Separator)),
 			Replaced:    replaced,
+			testFiles:   slices.Concat(listed.TestGoFiles, listed.XTestGoFiles),
 			Ginkgo:      slices.ContainsFunc(slices.Concat(listed.TestImports, listed.XTestImports), isGinkgo),
 		}
 		if p.Path == "command-line-arguments" {

@@ -33,6 +33,9 @@ func (r Run) reportGuarded(log records.Log) {
 	}
 }
 
+// EndsAtRefusal reports whether the run has had a refused write, at which its result ends.
+func (r Run) EndsAtRefusal() bool { return !r.OutlastsRefusal && r.Writes.IsRefused() }
+
 // watchRefusal returns a function that makes a result end at the run's first refused write, if it has had one. What the
 // test has done afterwards may follow from the refusal.
 func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
@@ -43,7 +46,8 @@ func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 		_, _ = memory.WriteAt(returns, int64(unsafe.Offsetof(shm.Schedule{}.Refused))) // Only the stacks depend on it.
 	})
 	return func(result *Result) {
-		if r.Writes.IsRefused() {
+		if r.EndsAtRefusal() {
+			before.Entries = append(before.Entries, result.Records.All(records.Refused)...) // They name the line.
 			result.Records, result.Left = before, 0
 			result.Passed, result.TimedOut, result.Exhausted, result.Spinning = false, false, false, false
 		}

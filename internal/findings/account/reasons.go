@@ -32,6 +32,7 @@ const (
 	WithSockets   Reason = "failed only with real sockets"
 	Diverged      Reason = "differed when repeated"
 	NearReplay    Reason = "failed beside a replay that passed"
+	MayFail       Reason = "had a refused write that may hide a failure"
 )
 
 // A Cause is why a failure does not affect the verdict. It is a separate type from Reason, so that callers cannot set a
@@ -89,7 +90,7 @@ func table() []row {
 		{BadVariant, Unchecked, "`races` has tried which variants of a request the service accepts."},
 		{Discarded, Unchecked, "The memory of the service may have affected the run, so its group began again."},
 		{Refused, Unchecked, "The output names what was refused, and lists the test as not searched."},
-		{RefusedWrite, Unchecked, "The output names the path, and lists the test as not searched."},
+		{RefusedWrite, Unchecked, "The output names the path and the line, and lists the test as not searched."},
 
 		{Reason(Accepted), Separate, "`verify` or `bisect` has met another failure, which `accepted.yaml` lists."},
 		{Reason(OtherMessage), Separate, "`--flaky` reports this failure if it does not find the failure of the log."},
@@ -124,6 +125,8 @@ func table() []row {
 		{WithSockets, Doubtful, "With sockets in memory, the test or its child process has checked less."},
 		{Diverged, Doubtful, "Two runs with one seed were different."},
 		{NearReplay, Doubtful, "A schedule that is similar to that of a failure file has another failure."},
+		{MayFail, Doubtful, "The test writes a file of the user only under some schedules, or in the replay of a " +
+			"failure. The output names the path and the line."},
 	}
 }
 

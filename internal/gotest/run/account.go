@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/gotest"
+	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -53,7 +54,7 @@ func runsOf(r Result) baselineRuns {
 			runs.stopped = 1
 		}
 		return runs
-	case r.Failure != nil:
+	case r.Failure != nil && !r.failsAfterRefusal:
 		runs.failed, runs.key = 1, r.Failure.Key
 	}
 	runs.ended, runs.endedUse = 1, r.usedTime()
@@ -97,6 +98,8 @@ func (b Baseline) Aside() account.Account {
 	switch b.Obstacle {
 	case Skips:
 		a = a.Plus(account.OfAside(account.Skipped, 1))
+	case SometimesWrites:
+		a, failed = a.Plus(account.OfAside(account.MayFail, 1)), account.Unconfirmed
 	case Writes:
 		a, failed = a.Plus(account.OfAside(account.RefusedWrite, 1)), account.Unconfirmed
 	case NeedsLinux:
@@ -161,6 +164,8 @@ func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explo
 // the replay of the recorded failure passes.
 func (t Test) besideReplay(r Result) account.Account {
 	switch {
+	case r.Failure == nil && sourcetree.Refused(r.Refused):
+		r.Aside = account.MayFail
 	case r.Failure == nil && (r.Aside == "" || r.Aside.Effect() != account.Doubtful):
 		return r.Replaced
 	case r.Failure != nil && t.Accepts != nil && t.Accepts(r.Failure):

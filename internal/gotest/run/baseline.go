@@ -31,15 +31,16 @@ type Obstacle int
 
 // The obstacles.
 const (
-	NoObstacle   Obstacle = iota
-	NoRun                 // the test's process or cluster cannot be started, or the test has no such subtest
-	TooSlow               // a run has not ended within the limit
-	Skips                 // the test skips itself
-	Differs               // two runs with the same choices differ in their verdicts, or in an exact trace
-	AlwaysFails           // the test fails under every schedule that was tried
-	NewerLibrary          // the test uses a version of the library that needs a later version of the command
-	NeedsLinux            // the test needs something that the portable search lacks
-	Writes                // the test writes a file of the user
+	NoObstacle      Obstacle = iota
+	NoRun                    // the test's process or cluster cannot be started, or the test has no such subtest
+	TooSlow                  // a run has not ended within the limit
+	Skips                    // the test skips itself
+	Differs                  // two runs with the same choices differ in their verdicts, or in an exact trace
+	AlwaysFails              // the test fails under every schedule that was tried
+	NewerLibrary             // the test uses a version of the library that needs a later version of the command
+	NeedsLinux               // the test needs something that the portable search lacks
+	Writes                   // the test writes a file of the user
+	SometimesWrites          // the test does so under some schedules only
 )
 
 // Baseline is what the runs of a test without delays show.
@@ -142,6 +143,9 @@ func (t Test) examine(ctx context.Context) Baseline {
 	first, err := t.Run(ctx, Options{visits: t.With == nil}) // Visits show whether a deadline can pass.
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
+	if b.Obstacle == Writes {
+		return t.withOtherSchedules(ctx, b, first)
+	}
 	if b.Found != nil && t.Traits.JudgedAtEnd && first.Failure.Invariant {
 		// The failing run has its full length, so it gives the limits for a search for further findings.
 		return b.measured(first)
@@ -162,8 +166,8 @@ func (t Test) examine(ctx context.Context) Baseline {
 	case err != nil && t.IsHalted() && first.Failure != nil: // This run, or one beside it, has not cleaned up.
 		b.Found = t.found(first, explore.Choices{})
 		return b
-	case sourcetree.Refused(err):
-		return b.obstructed(Writes, err.Error())
+	case sourcetree.Refused(second.Refused):
+		return b.obstructed(SometimesWrites, "in some runs, "+second.Refused.Error())
 	case err != nil:
 		return b.obstructed(NoRun, err.Error())
 	case second.TimedOut:
@@ -179,6 +183,10 @@ func (t Test) examine(ctx context.Context) Baseline {
 		b = b.measured(passed)
 		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
 		return b
+	}
+	if first.declined != "" {
+		return b.obstructed(Writes, "it needs a hard link to "+first.declined+", by which it could change that file; "+
+			"let it copy the file, or "+sourcetree.InPlaceAdvice)
 	}
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)
 }
@@ -206,8 +214,8 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		return b.obstructed(NewerLibrary, err.Error())
 	case portable.Refused(err):
 		return b.obstructed(NeedsLinux, err.Error())
-	case sourcetree.Refused(err):
-		return b.obstructed(Writes, err.Error())
+	case sourcetree.Refused(r.Refused):
+		return b.obstructed(Writes, r.Refused.Error())
 	case r.Refused != nil:
 		return b.obstructed(NoRun, r.Refused.Error()+"; leave it out with --skip")
 	case err != nil:

@@ -18,28 +18,33 @@ func (t Test) Tree() *sourcetree.Tree {
 	return t.SourceTree
 }
 
-// startInView runs a process, in a copy of the repository if the test writes there. See package sourcetree. If a write
-// is refused there too, the result ends at that write, and refusal is set.
+// startInView runs a process, with the private folders that its writes need. See package sourcetree. If a write is
+// refused all the same, the result ends at that write, and refusal is set.
 func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, refusal, err error) {
 	request := sourcetree.Request{Package: t.Package, Test: t.Name, Once: o.prepare != nil || o.debugger != nil}
 	unjudged := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {
 		own, test := p, t
 		own.View, own.Writes, own.Timeout = view.View, view.Writes, view.Limit(p.Timeout)
+		own.Env = slices.Concat(p.Env, view.Env)
 		if view.IsInPlace() {
 			test.Horizon = 0
 		}
 		r, err = t.harness().Start(ctx, test, own, o)
-		if view.Folder != "" {
+		if view.IsPrivate() {
 			r.useUserPaths(view)
+		}
+		if err == nil && !r.Passed {
+			r.declined = view.Writes.Record().Declined
 		}
 		return sourcetree.Ending{
 			HasCleanedUp: r.hasCleanedUp() || err != nil && !r.Ran && r.Nodes == 0,
 			FailsAgain:   err == nil && !r.TimedOut && !r.Passed && !t.Inexact && r.Nodes == 0,
+			HasFailed:    err == nil && !r.Passed, Writer: t.writerIn(r.Records),
 		}
 	})
 	switch {
 	case sourcetree.Refused(unjudged):
-		if r.Nodes > 0 { // The run would have ended before the write if these had come first.
+		if r.Nodes > 0 && !p.OutlastsRefusal { // The run would have ended before the write if these had come first.
 			r.Records.Node, r.Assertions = nil, nil
 		}
 		return r, unjudged, err
@@ -53,17 +58,6 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 func (r Result) hasCleanedUp() bool {
 	isCutShort := r.TimedOut || r.Exhausted || r.Spinning || r.Records.Deadlocked || r.Records.Dump != ""
 	return !isCutShort && r.Records.Has(records.Ended, records.EndedFailed) || r.Passed && !r.Ran
-}
-
-// afterRefusal returns a trial whose run ends at a refused write. It has a failure only if that has come before.
-func (t trial) afterRefusal(refusal error) trial {
-	switch {
-	case t.err != nil && (t.ctx.Err() != nil || t.needsRepeat()):
-	case t.err != nil, t.Failure == nil, !t.CheckFailed && len(t.Records.Race) == 0 && !t.Failure.Invariant:
-		t.Result = Result{Result: t.Result.Result, OwnCluster: t.OwnCluster, Refused: refusal}
-		t.err = refusal
-	}
-	return t
 }
 
 // IsHalted reports whether no further run starts, because one in place has ended without its cleanup. A failure can

@@ -99,13 +99,17 @@ func (u usedTime) outlasts(ended usedTime) bool {
 
 // runProcess runs the process, and adds its verdict.
 func (t trial) runProcess() trial {
-	var refusal error
-	t.Result, refusal, t.err = t.test.startInView(t.ctx, t.process, t.options)
-	t = t.withVerdict()
+	t, refusal := t.start()
 	if refusal != nil {
 		return t.afterRefusal(refusal)
 	}
 	return t
+}
+
+// start is runProcess without the judgment of a refused write.
+func (t trial) start() (_ trial, refusal error) {
+	t.Result, refusal, t.err = t.test.startInView(t.ctx, t.process, t.options)
+	return t.withVerdict(), refusal
 }
 
 func (t trial) withVerdict() trial {

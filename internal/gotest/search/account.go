@@ -24,7 +24,7 @@ func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted b
 	case len(o.Unknown) > 0 && interrupted:
 		a.SetAside(account.Interrupted, 1)
 	case sourcetree.Refused(r.Refused):
-		a.SetAside(account.RefusedWrite, 1)
+		a.SetAside(account.MayFail, 1)
 	case r.Refused != nil: // The test is listed as not searched.
 		a.SetAside(account.Refused, 1)
 	case len(o.Unknown) > 0:

@@ -33,7 +33,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 		remark += "; to get a verdict without it, use --skip"
 	}
 	remark = "it fails when it runs alone, under every schedule that was tried" + remark
-	b.Problem = remark + ": " + b.Problem
+	b.Problem = remark + ": " + b.Problem + b.Configure(test).DescribeLeftover(r.env.ctx)
 	if b.Found != nil {
 		claim := "is not flaky"
 		if plain.Failed < plain.Runs {
@@ -79,9 +79,9 @@ func (r *roster) tryPlainly(
 	case plain.Failed == 0:
 		return b, likelyCause(test, b), plain
 	}
-	if test.Tree().UsesCopy(test.Package, test.Name) { // The control has run in a copy, too.
-		return b, ", perhaps because it writes files, and so runs in a private copy of the repository, at " +
-			"another path; if go test passes, " + sourcetree.InPlaceAdvice, plain
+	if private := test.Tree().DescribePrivate(test.Package, test.Name); private != "" { // So has the control.
+		return b, ", perhaps because it writes files, and so runs " + private + "; if go test passes, " +
+			sourcetree.InPlaceAdvice, plain
 	}
 	remark = ", and also with plain go test"
 	if plain.Runs > plain.Failed {

@@ -29,10 +29,9 @@ func (r Result) Coverage() Coverage {
 			c.Not++
 			c.NoTime++
 		case s.Skipped:
-			c.Not++
-			c.Skipped++
+			c.Not, c.Skipped = c.Not+s.count(), c.Skipped+s.count()
 		case s.Reason != "":
-			c.Not++
+			c.Not += s.count()
 		case s.Orders.neverSuffice(), s.lacksAloneRuns, s.inDoubt():
 			c.addHardly(s)
 		case s.Orders.Suffice():

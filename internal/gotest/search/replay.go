@@ -56,12 +56,18 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
 	}
+	if err != nil && failed.Count(account.MayFail) > 0 {
+		err = refusedReplayError{err}
+	}
 	if test.Inexact && replayed.Verdict == explore.Identical { // Only the verdicts were compared.
 		replayed.Verdict = explore.SameFailure
 	}
 	p.recognize(test, stored, &replayed)
 	return test, replayed, err
 }
+
+// A refusedReplayError says that a replay has no result, because a write of its test was refused.
+type refusedReplayError struct{ error }
 
 // replayAlone replays the only file of a command. It returns the test as it has run, and a function that makes the
 // finding if the replay fails.
@@ -116,7 +122,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	k := newKnown(test.Package, scenario, kept, accepted)
 	test, replayed, err := p.replayFile(p.env.forFailure(test, k.stored.Failure), kept, maxSimilarTests/5)
 	if err != nil {
-		p.cannotReplay(test, kept, err)
+		p.cannotReplay(test, kept, accepted != "", err)
 		return
 	}
 	if filepath.Dir(kept.Path) == p.env.Folder {
@@ -168,10 +174,16 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 }
 
 // cannotReplay handles an error of replayFile. A file that needs Linux is no problem of a search on another system.
-func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, err error) {
-	if test.NeedsLinux != nil {
+func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, isAccepted bool, err error) {
+	switch _, isRefused := errors.AsType[refusedReplayError](err); {
+	case test.NeedsLinux != nil:
 		p.omit(kept, "its test "+test.NeedsLinux.Error())
-	} else if p.env.ctx.Err() == nil {
+	case isRefused:
+		p.omit(kept, "its test now writes a file of the user")
+		if !isAccepted {
+			p.aside = p.aside.Plus(account.OfAside(account.MayFail, 1))
+		}
+	case p.env.ctx.Err() == nil:
 		p.env.problem(err)
 	}
 }

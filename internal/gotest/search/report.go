@@ -198,13 +198,8 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 	test, cause := r.testFor(found), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
-	if test.IsHalted() {
-		f.Remark = "neither repeated nor shrunk: " + sourcetree.ErrHalted.Error()
-	}
-	if cause.Blocked || test.IsHalted() { // The run was ended from outside, or not recorded: there is no file.
-		f.Replay = r.learning.repeatCommand(test, found.Found)
-		r.env.weigh(test, &f)
-		return f
+	if cause.Blocked || test.IsHalted() { // The run was ended from outside, or not recorded.
+		return r.withoutFile(f, test, found.Found)
 	}
 	var e explain.Explanation
 	reduced := r.env.Suite.IsEnumerated(found.File.Choices)
@@ -219,7 +214,11 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 	if !reduced && limit > 0 && r.env.ctx.Err() == nil {
 		var err error
 		e, err = r.shrink(explainer, test, found, limit)
-		if err != nil && r.env.ctx.Err() == nil && !test.Inexact && r.env.traits.Generator == nil {
+		if err != nil && test.IsHalted() {
+			return r.withoutFile(f, test, found.Found)
+		}
+		mayDiffer := test.Inexact || test.Tree().RunsInPlace(test.Package, test.Name)
+		if err != nil && r.env.ctx.Err() == nil && !mayDiffer && r.env.traits.Generator == nil {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f
 		}
@@ -251,6 +250,16 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 	if !test.Cluster {
 		r.env.writePage(&f)
 	}
+	return f
+}
+
+// withoutFile completes the finding of a failure that no further run can repeat.
+func (r *reducer) withoutFile(f explain.Finding, test run.Test, found explore.Found) explain.Finding {
+	if test.IsHalted() {
+		f.Remark = "neither repeated nor shrunk: " + sourcetree.ErrHalted.Error()
+	}
+	f.Replay = r.learning.repeatCommand(test, found)
+	r.env.weigh(test, &f)
 	return f
 }
 

@@ -127,6 +127,8 @@ type Searchable struct {
 	InSuite bool `json:"in_suite,omitempty"`
 	// Unsent is the number of planned groups that the entry stands for, if windtunnel races has not sent them.
 	Unsent int `json:"unsent,omitempty"`
+	// Tests is the number of selected tests in the source of a package that has not listed them.
+	Tests int `json:"tests,omitempty"`
 	// NeedsLinux reports that the portable search cannot run the test.
 	NeedsLinux bool `json:"needs_linux,omitempty"`
 	Missing    bool `json:"-"` // the test has not started, or has no such subtest
@@ -134,6 +136,9 @@ type Searchable struct {
 	skippedRuns    int  // how many of Runs and Earlier the test has skipped, or were not judged
 	lacksAloneRuns bool // the test has one schedule, and the time has ended before enoughAloneRuns
 }
+
+// count returns the number of tests that the entry stands for.
+func (s Searchable) count() int { return max(s.Tests, 1) }
 
 // Name returns the package with the test.
 func (s Searchable) Name() string {
@@ -249,12 +254,12 @@ func (r Result) describeFewSeeds(seeds int) string {
 		seeds, enoughRuns)
 }
 
-// Skipped returns the numbers of tests and subtests that skip themselves. A whole package counts as one test.
+// Skipped returns the numbers of tests and subtests that skip themselves.
 func (r Result) Skipped() (tests, subtests int) {
 	for _, s := range r.Tests {
 		subtests += len(s.SkippedSubtests)
 		if s.Skipped {
-			tests++
+			tests += s.count()
 		}
 	}
 	return tests, subtests

@@ -15,7 +15,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -62,14 +61,8 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		if p.Problem == "" {
 			names, err = r.env.Suite.List(r.env.ctx, r.build.Test(p, ""), r.env.Pattern)
 		}
-		if errors.Is(err, run.ErrSkipsAll) {
-			r.skip(Searchable{Package: p.Path}, err.Error())
-		} else if err != nil {
-			excluded := Searchable{Package: p.Path, Reason: err.Error(), NeedsLinux: portable.Refused(err)}
-			if !sourcetree.Unjudged(err) && r.env.ctx.Err() == nil { // The package may fail under go test, too.
-				excluded.Account = account.OfAside(account.BrokenPackage, 1)
-			}
-			r.exclude(excluded)
+		if err != nil {
+			r.unlisted(p, err)
 		}
 		usable = usable || err == nil
 		if flag, ok := errors.AsType[run.UnknownFlagError](err); ok {
@@ -105,6 +98,23 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		return nil, fmt.Errorf("one of the tests %s no longer exists", r.env.group)
 	}
 	return r.env.asGroup(all), nil
+}
+
+// unlisted accounts for a package whose test binary does not list its tests. It counts with the tests of its source.
+func (r *roster) unlisted(p gotest.Package, err error) {
+	names := slices.DeleteFunc(gotest.Select(r.env.Pattern, p.DeclaredTests()), func(name string) bool {
+		return gotest.Skips(r.env.Without, topOf(name))
+	})
+	whole := Searchable{Package: p.Path, Tests: len(names)}
+	if errors.Is(err, run.ErrSkipsAll) {
+		r.skip(whole, err.Error())
+		return
+	}
+	whole.Reason, whole.NeedsLinux = err.Error(), portable.Refused(err)
+	if r.env.ctx.Err() == nil { // The package may fail under go test, too.
+		whole.Account = account.OfAside(account.BrokenPackage, 1)
+	}
+	r.exclude(whole)
 }
 
 // admit returns the examined tests that can be searched, and accounts for the others.
@@ -216,7 +226,7 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 		excluded.Reason += cmp.Or(likelyCause(test, b), tooSlowAdvice)
 	case run.Differs:
 		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file" +
-			describeKey(excluded.Account)
+			describeKey(excluded.Account) + b.Configure(test).DescribeLeftover(r.env.ctx)
 	case run.NeedsLinux:
 		excluded.NeedsLinux = true
 	case run.NewerLibrary:

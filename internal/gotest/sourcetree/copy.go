@@ -3,12 +3,10 @@ package sourcetree
 import (
 	"context"
 	"errors"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
@@ -21,46 +19,58 @@ const maxNeighbors = 10_000
 // Unless a comment says otherwise, a path refers to the user's tree, not to the copy.
 type privateCopy struct {
 	repository *repository
-	folder     ownFolder
+	// folder stands for the root of the user's file system, and has no links. Its path is short, because tests create
+	// Unix sockets in their package. Every change goes through root, so no link of a test leads it to the user's files.
+	folder string
+	root   *os.Root
 
 	version uint64            // repository.version at the latest update
-	files   map[string]copied // all entries except folders; nil before the first update
-	links   map[string]string // the symbolic links, and where each leads
-	exits   shm.Zones         // the links that lead out of the copy; empty with the firewall, which follows links
+	files   map[string]copied // nil before the first update
 }
 
 func newCopy(r *repository) (*privateCopy, error) {
-	folder, err := newOwnFolder()
+	folder, err := newRunName()
+	if err == nil {
+		err = os.Mkdir(folder, 0o700)
+	}
 	if err != nil {
 		return nil, err
 	}
-	c := &privateCopy{repository: r, folder: folder, links: map[string]string{}}
-	if err := folder.MkdirAll(nameOf(r.root), 0o700); err != nil {
-		return c, err
+	c := &privateCopy{repository: r, folder: folder}
+	if c.root, err = os.OpenRoot(folder); err != nil {
+		return nil, errors.Join(err, os.Remove(folder))
 	}
-	for inner := r.root; inner != filepath.Dir(inner); inner = filepath.Dir(inner) {
-		neighbors := entriesOf(filepath.Dir(inner))
-		for _, name := range neighbors[:min(len(neighbors), maxNeighbors)] {
-			path := filepath.Join(filepath.Dir(inner), name)
-			_ = folder.Symlink(path, nameOf(path)) // Windows may refuse. A test that needs the link then fails.
+	for _, top := range r.tops {
+		if err := c.root.MkdirAll(nameOf(top), 0o700); err != nil {
+			return c, err
+		}
+	}
+	for _, inner := range r.tops {
+		for ; inner != filepath.Dir(inner); inner = filepath.Dir(inner) {
+			neighbors := entriesOf(filepath.Dir(inner))
+			for _, name := range neighbors[:min(len(neighbors), maxNeighbors)] {
+				path := filepath.Join(filepath.Dir(inner), name)
+				_ = c.root.Symlink(path, nameOf(path)) // Windows may refuse. A test that needs the link then fails.
+			}
 		}
 	}
 	return c, nil
 }
 
 // nameOf returns the name that a path has within the folder of a copy.
-func nameOf(path string) string {
-	return filepath.Join(filesName, path[len(filepath.VolumeName(path)):])
-}
+func nameOf(path string) string { return filepath.Join(".", path[len(filepath.VolumeName(path)):]) }
 
 // pathOf returns the counterpart of a path in the copy.
-func (c *privateCopy) pathOf(path string) string { return filepath.Join(c.folder.path, nameOf(path)) }
+func (c *privateCopy) pathOf(path string) string { return filepath.Join(c.folder, nameOf(path)) }
 
 // update compares all files with the repository, if the copy is new or the repository may have changed.
 func (c *privateCopy) update(ctx context.Context) error {
 	version := c.repository.version.Load()
 	if c.files == nil {
 		c.files = map[string]copied{}
+		for _, top := range c.repository.tops {
+			c.files[top] = copied{own: lstat(c.pathOf(top))}
+		}
 	} else if c.version == version {
 		return nil
 	}
@@ -74,56 +84,29 @@ func (c *privateCopy) reset(ctx context.Context, record writes.Record) (discarde
 	s := syncer{privateCopy: c, ctx: ctx, changed: map[string]bool{}, routes: map[string][]string{}}
 	needsAll := record.IsIncomplete
 	for _, changed := range record.Changed {
-		name, ok := below(filepath.FromSlash(changed), c.pathOf(c.repository.root))
+		name, ok := below(filepath.FromSlash(changed), c.folder)
 		if !ok {
-			needsAll = true
 			continue
 		}
-		path := filepath.Join(c.repository.root, name)
+		path := filepath.Join(filepath.VolumeName(c.repository.root)+string(filepath.Separator), name)
 		s.changed[path] = true
-		for ; path != c.repository.root; path = filepath.Dir(path) {
+		if original := c.files[path].original; original != nil && !original.IsDir() {
+			_, hasOtherNames := inodeOf(original)
+			needsAll = needsAll || hasOtherNames
+		}
+		for ; path != filepath.Dir(path); path = filepath.Dir(path) {
 			s.routes[filepath.Dir(path)] = append(s.routes[filepath.Dir(path)], filepath.Base(path))
-			needsAll = needsAll || c.links[path] != ""
 		}
 	}
 	err := s.run(needsAll)
 	return s.discarded, err
 }
 
-// findExits lists the links through which a run could change the user's files: those that lead out of the repository,
-// and those that lead to a folder with such a link.
-func (c *privateCopy) findExits() error {
-	if hasFirewall() {
-		return nil
-	}
-	var exits []string
-	links := slices.Sorted(maps.Keys(c.links))
-	for before := -1; before != len(exits); {
-		before = len(exits)
-		links = slices.DeleteFunc(links, func(link string) bool {
-			target := filepath.ToSlash(c.links[link])
-			isExit := !shm.IsBelow(target, filepath.ToSlash(c.repository.root)) ||
-				slices.ContainsFunc(exits, func(exit string) bool { return shm.IsBelow(exit, target) })
-			if isExit {
-				exits = append(exits, filepath.ToSlash(link))
-			}
-			return isExit
-		})
-	}
-	c.exits = ""
-	for _, exit := range exits {
-		c.exits += zoneOf(shm.ZoneLink, c.pathOf(filepath.FromSlash(exit)))
-		if len(c.exits) > shm.MaxZones/2 {
-			return errors.New("too many of its symbolic links lead out of it")
-		}
-	}
-	return nil
-}
-
 // remove does nothing for nil.
 func (c *privateCopy) remove() {
 	if c != nil {
-		c.folder.remove()
+		_ = c.root.Close()
+		_ = scratch.Remove(c.folder) // The command names what is left when it ends.
 	}
 }
 

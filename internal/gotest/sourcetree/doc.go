@@ -1,11 +1,11 @@
 // Package sourcetree keeps the runs of a search from changing the user's files. A run may change only its private copy
-// of the repository, and the folders for temporary files and caches; see zones.go. Package writes has the record of
-// what it tries.
+// of the repository, its private home folder, and the folders for temporary files and caches; see zones.go. Package
+// writes has the record of what it tries.
 //
-// Each test begins in the user's repository, because most tests write nothing there. If a change of the repository is
-// refused, the run is repeated in a copy, as are all later runs of that test. After each run, the copy is made equal to
-// the repository again. So no run sees the files of another, and a run that is killed leaves nothing half done. Any
-// other refusal ends in a [RefusedError]. See mode.go.
+// Each test begins with the user's repository and home folder, because most tests write to neither. If a change of one
+// is refused, the run is repeated with a private one, as are all later runs of that test. After each run, that folder
+// gets its first content again. So no run sees the files of another, and a run that is killed leaves nothing half done.
+// Any other refusal ends in a [RefusedError]. See mode.go.
 //
 // With [Tree.InPlace], or if nothing can enforce the rule, tests that write run in place. These runs never overlap with
 // another run and are never cut short, and after one that has skipped its cleanup, no run starts.

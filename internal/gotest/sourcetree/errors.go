@@ -8,21 +8,43 @@ import (
 // InPlaceAdvice tells the user how to search a test that cannot run under the rule.
 const InPlaceAdvice = "pass --in-place in a checkout that you can throw away"
 
-// A RefusedError says that a run has tried to change a file of the user, and so is neither a pass nor a failure.
+// A Writer is the code whose write was refused. The zero value says that it is not known.
+type Writer struct {
+	Line      string // such as "config.go:12"
+	IsInStart bool   // the code is called by an init function or by TestMain, and so has no testing.T
+}
+
+// A RefusedError says that a run has tried to change a file of the user, and so is no pass.
 type RefusedError struct {
-	path           string // as the user knows it
-	isInRepository bool
-	noCopy         error // why the run has had no copy, if it should have had one
+	Writer
+	path   string // as the user knows it
+	child  string // see writes.Record
+	isOf   mode   // the private folder that stands for the path, if there is one
+	noCopy error  // why the run has not had that folder
 }
 
 func (e *RefusedError) Error() string {
-	where := "outside of its repository and the temporary folders"
-	if e.noCopy != nil {
-		where = fmt.Sprintf("and the repository cannot be copied: %v", e.noCopy)
-	} else if e.isInRepository {
-		where = "by a path that leads out of its private copy, such as an absolute one"
+	who, at := "it", " at "
+	if e.child != "" {
+		who, at = "its child process "+e.child, " while the test is at "
 	}
-	return fmt.Sprintf("it writes %s, %s; let it write below t.TempDir(), or %s", e.path, where, InPlaceAdvice)
+	if at += e.Line; e.Line == "" {
+		at = ""
+	}
+	where := "outside of its repository, its home folder and the temporary folders"
+	advice := "let it write below t.TempDir()"
+	if e.IsInStart {
+		advice = "let it write below os.TempDir()"
+	}
+	switch {
+	case e.noCopy != nil:
+		where = fmt.Sprintf("and cannot get a private folder for that: %v", e.noCopy)
+	case e.isOf == withCopy:
+		where, advice = "by a path that leads out of its private copy", "use a path that is relative to the package"
+	case e.isOf == withHome:
+		where, advice = "by a path that leads out of its private home folder", "take the path from os.UserHomeDir()"
+	}
+	return fmt.Sprintf("%s writes %s%s, %s; %s, or %s", who, e.path, at, where, advice, InPlaceAdvice)
 }
 
 // Refused reports whether an error has a RefusedError.

@@ -2,52 +2,67 @@ package sourcetree
 
 import "github.com/windtunnel/windtunnel/internal/process/writes"
 
-// A mode says where the runs of a test take place. A test only moves on to later modes.
-type mode int
+// A mode is the set of things that a process gets beyond the usual. With none, it runs in the user's repository, with
+// the user's home folder, and may change neither. The mode of a test only grows.
+type mode uint8
 
 const (
-	guarded mode = iota // in the user's repository, which no run of the test has tried to change
-	private             // in a copy
-	inPlace             // in the user's repository, with no limit on writes, and with no other run beside it
+	withCopy     mode = 1 << iota // a private copy of the repository
+	withHome                      // a private home folder
+	withRestarts                  // see writes.Monitor.RestartsCalls
+	inPlace                       // no limit on writes, and no other run beside it; the others then have no effect
+
+	private = withCopy | withHome
 )
+
+func (m mode) has(other mode) bool { return m&other != 0 }
 
 // An Ending is how a process has ended.
 type Ending struct {
 	HasCleanedUp bool // the process has not started, or its tests have come to their end
+	HasFailed    bool
 	FailsAgain   bool // the process has failed, and another with the same settings would fail in the same way
+	Writer       Writer
 }
 
 // An outcome is all that is known of a process that has ended.
 type outcome struct {
 	Ending
 	writes.Record
-	isInRepository bool // Record.Refused is a path that a copy has
+	needs   mode // the private folder that stands for Record.Refused, if there is one
+	changed mode // the private folders that the process may have changed
 }
 
 // A placement is the state of one run, which may take several processes.
 type placement struct {
-	test    mode // what is known of the test
-	process mode // where the next process runs; it differs from test for a control run
-	writing mode // where tests that write belong
-	// hasBeenGuarded says that a process of this run has had the mode guarded. That mode is tried only once per run, so
-	// that next cannot alternate between modes forever.
-	hasBeenGuarded bool
+	test          mode // what is known of the test
+	process       mode // the mode of the next process; it differs from test for a control run
+	allowsInPlace bool // Tree.InPlace
+	// isMinimal says that this run has begun again without private folders, or has never had one that it did not ask
+	// for. That happens only once in a run, so that next cannot alternate between modes forever.
+	isMinimal bool
 }
 
 // next returns the state after a process, and whether the run needs another process.
 func (p placement) next(o outcome) (_ placement, again bool) {
-	p.hasBeenGuarded = p.hasBeenGuarded || p.process == guarded
+	p.isMinimal = p.isMinimal || !p.process.has(private)
 	switch {
-	case o.IsRefused && (p.writing == inPlace || o.Refused == ""):
-		p.test, p.process = inPlace, inPlace
-	case o.IsRefused && p.process == guarded && o.isInRepository:
-		p.test, p.process = private, private
-	case p.process == private && o.FailsAgain && !p.hasBeenGuarded &&
-		!o.IsRefused && !o.IsIncomplete && len(o.Changed) == 0:
-		// The run has failed without writing, so its replay would run in the repository. Confirm the failure there.
-		p.process = guarded
+	case p.process.has(inPlace):
+		return p, false
+	case o.IsRefused && (p.allowsInPlace || o.Refused == ""):
+		p.process = inPlace
+	case o.IsRefused && o.needs&^p.process != 0:
+		p.process |= o.needs
+	case o.IsRefused:
+		return p, false
+	case o.HasFailed && o.WasInterrupted && !p.process.has(withRestarts):
+		p.process |= withRestarts
+	case o.FailsAgain && !p.isMinimal && o.changed != p.process&private:
+		// The run has failed without using one of its private folders, which its replay would lack. Confirm it so.
+		p.process &^= private
 	default:
 		return p, false
 	}
+	p.test |= p.process
 	return p, true
 }

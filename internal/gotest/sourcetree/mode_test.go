@@ -11,30 +11,48 @@ import (
 
 func TestARunEndsAndWritesInPlaceOnlyIfItMay(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		known := mode(rapid.IntRange(int(guarded), int(private)).Draw(t, "known"))
-		p := placement{test: known, process: known, writing: private}
+		known := mode(rapid.IntRange(0, int(inPlace)-1).Draw(t, "known"))
+		p := placement{test: known, process: known}
 		for processes, again := 1, true; again; processes++ {
-			require.LessOrEqual(t, processes, 3)
-			o := outcome{Ending: Ending{FailsAgain: rapid.Bool().Draw(t, "fails")}}
+			require.LessOrEqual(t, processes, 6)
+			fails := rapid.Bool().Draw(t, "fails")
+			o := outcome{Ending: Ending{HasFailed: fails, FailsAgain: fails}}
+			o.WasInterrupted = rapid.Bool().Draw(t, "interrupted")
+			o.changed = p.process & mode(rapid.IntRange(0, int(private)).Draw(t, "changed"))
 			if rapid.Bool().Draw(t, "refused") {
-				o.Record = writes.Record{IsRefused: true, Refused: "/a"}
-				o.isInRepository = rapid.Bool().Draw(t, "in the repository")
+				o.IsRefused, o.Refused = true, "/a"
+				o.needs = rapid.SampledFrom([]mode{0, withCopy, withHome}).Draw(t, "needs")
 			}
 			before := p
 			p, again = p.next(o)
-			require.GreaterOrEqual(t, p.test, before.test)
-			require.NotEqual(t, inPlace, p.process)
+			require.Equal(t, before.test, p.test&before.test)
+			require.False(t, p.process.has(inPlace))
 		}
 	})
 }
 
-func TestAFailureWithoutWritesIsConfirmedInTheRepository(t *testing.T) {
+func TestAFailureIsConfirmedWithoutThePrivateFoldersThatItHasNotUsed(t *testing.T) {
 	p, failed := placement{test: private, process: private}, outcome{Ending: Ending{FailsAgain: true}}
-	next, again := p.next(failed)
-	require.True(t, again)
-	require.Equal(t, placement{test: private, process: guarded}, next)
+	for _, failed.changed = range []mode{0, withCopy, withHome} {
+		next, again := p.next(failed)
+		require.True(t, again)
+		require.Equal(t, placement{test: private}, next)
+	}
 
-	failed.Changed = []string{"/a"}
-	_, again = p.next(failed)
+	failed.changed = private
+	_, again := p.next(failed)
+	require.False(t, again)
+}
+
+func TestOnlyTheFirstFailureBesideAnInterruptedCallIsRepeated(t *testing.T) {
+	o := outcome{Record: writes.Record{WasInterrupted: true}}
+	_, again := placement{}.next(o)
+	require.False(t, again)
+
+	o.HasFailed = true
+	p, again := placement{}.next(o)
+	require.True(t, again)
+	require.Equal(t, withRestarts, p.test)
+	_, again = p.next(o)
 	require.False(t, again)
 }

@@ -46,9 +46,10 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 		process := p.Process(v)
 		process.Folder, process.Temporary, process.Output = cmp.Or(v.Folder, p.Package.Folder), v.Temporary, p.Output
 		process.Sandbox = sandbox.Sandbox{Outside: p.Outside, Writes: v.Writes}.Run
+		process.Env = slices.Concat(process.Env, v.Env)
 		usesGuard := portable.On && v.Writes != nil
 		if usesGuard {
-			process.Env = append(slices.Clip(process.Env), shm.ZonesVariable+"="+string(v.Zones))
+			process.Env = append(process.Env, shm.ZonesVariable+"="+string(v.Zones))
 			v.Writes.LoseTrack() // A plain process has no records.
 		}
 		p.Output.Reset()
@@ -62,7 +63,7 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 		output = v.UserPaths(output)
 		exit, hasFailed := errors.AsType[*exec.ExitError](err)
 		if hasFailed {
-			return Ending{HasCleanedUp: exit.Exited() && lastWord.MatchString(output)}
+			return Ending{HasCleanedUp: exit.Exited() && lastWord.MatchString(output), HasFailed: true}
 		}
 		return Ending{HasCleanedUp: !ended.TimedOut}
 	})

@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
@@ -21,12 +21,13 @@ const (
 
 // A repository lends each of its copies to one run at a time.
 type repository struct {
-	whole  string   // the folder of the repository, without links
+	whole  []string // the folder of the repository, and git's folder if that lies elsewhere; without links
 	module string   // the folder of the module, as the go command names it
 	shared []string // see sharedFolders; without links
 	// name and root are the folder that is copied, as the user names it and without links. That is the module alone if
 	// the repository is too large. They do not change once there is a copy.
 	name, root string
+	tops       []string // the folders that are copied: whole, or only the module
 
 	version atomic.Uint64 // counts the known changes of the user's files
 
@@ -51,7 +52,14 @@ func newRepository(module string, isCached bool, shared []string) *repository {
 	for _, folder := range shared {
 		r.shared = append(r.shared, withoutLinks(folder))
 	}
-	r.whole, r.returned.L = r.root, &r.mu
+	r.whole = []string{r.root}
+	if git := gitFolderOf(r.root); git != "" && !isBelowAny(git, r.whole) {
+		r.whole = append(r.whole, git)
+		if _, isInGit := below(r.root, git); isInGit { // A worktree may lie in a bare repository.
+			r.whole = []string{git}
+		}
+	}
+	r.tops, r.returned.L = r.whole, &r.mu
 	return r
 }
 
@@ -61,13 +69,13 @@ func (r *repository) omits(path string) bool {
 	if path == r.root || !slices.Contains(r.shared, folder) {
 		return false
 	}
-	return folder != r.root || strings.HasPrefix(filepath.Base(path), "windtunnel-")
+	return folder != r.root || group.IsTempName(filepath.Base(path))
 }
 
 // measure returns how many copies fit into the limits.
 func (r *repository) measure() (copies int, _ error) {
 	bytes, entries := int64(1), int64(1)
-	err := filepath.WalkDir(r.root, func(path string, entry fs.DirEntry, _ error) error {
+	count := func(path string, entry fs.DirEntry, _ error) error {
 		if entry == nil || entry.IsDir() && r.omits(path) {
 			return fs.SkipDir
 		}
@@ -78,8 +86,13 @@ func (r *repository) measure() (copies int, _ error) {
 			return fmt.Errorf("it has more than %d GiB or %d files", maxBytes>>30, maxEntries)
 		}
 		return nil
-	})
-	return int(min(maxBytes/bytes, maxEntries/entries)), err
+	}
+	for _, top := range r.tops {
+		if err := filepath.WalkDir(top, count); err != nil {
+			return 0, err
+		}
+	}
+	return int(min(maxBytes/bytes, maxEntries/entries)), nil
 }
 
 // take returns a copy that equals the repository, or why none can be made. Return it by put.
@@ -113,8 +126,9 @@ func (r *repository) reserve() (c *privateCopy, _ error) {
 	defer r.mu.Unlock()
 	if r.room < 0 {
 		r.room, r.err = r.measure()
-		if r.err != nil && r.name != r.module {
+		if r.err != nil && (r.name != r.module || len(r.tops) > 1) {
 			r.name, r.root = r.module, withoutLinks(r.module)
+			r.tops = []string{r.root}
 			r.room, r.err = r.measure()
 		}
 	}

@@ -9,14 +9,19 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // maxRecopied is the size up to which a file that a run has opened for writing is copied again in any case. A larger
 // one is copied only if its attributes show a change.
 const maxRecopied = 1 << 20
 
-// copied has the attributes of a file and of its copy, from the moment at which it was copied.
+// copied has the attributes of a file or folder and of its copy, from the moment at which it was copied.
 type copied struct{ original, own fs.FileInfo }
+
+// An inode identifies a file with several names.
+type inode struct{ device, number uint64 }
 
 // A syncer makes a copy equal to its repository.
 type syncer struct {
@@ -25,16 +30,17 @@ type syncer struct {
 	changed map[string]bool     // the paths that a run has reported
 	routes  map[string][]string // for each folder, the entries that lead to these paths
 
-	discarded   string // the first file that differed from what was copied
-	hasNewLinks bool
+	discarded string           // the first file that differed from what was copied
+	names     map[inode]string // for each file with several names, one whose copy is up to date
 }
 
 // run compares all paths, or only the changed ones.
-func (s *syncer) run(all bool) error {
-	if err := s.sync(s.repository.root, all); err != nil || !s.hasNewLinks {
-		return err
+func (s *syncer) run(all bool) (err error) {
+	s.names = map[inode]string{}
+	for _, top := range s.repository.tops {
+		err = cmp.Or(err, s.sync(top, all))
 	}
-	return s.findExits()
+	return err
 }
 
 func (s *syncer) sync(path string, all bool) error {
@@ -45,40 +51,62 @@ func (s *syncer) sync(path string, all bool) error {
 	if s.repository.omits(path) {
 		original = nil
 	}
-	if original != nil && own != nil && original.IsDir() && own.IsDir() {
+	// A folder other than the one that was made here may be a mount of the user's files, so it is never entered.
+	if original != nil && own != nil && original.IsDir() && own.IsDir() && os.SameFile(own, before.own) {
 		return s.syncFolder(path, original, own.Mode(), all || s.changed[path])
 	}
 	if own != nil {
 		if !isSame(own, before.own) {
 			s.discarded = cmp.Or(s.discarded, path)
-		} else if isSame(original, before.original) && (!s.changed[path] || own.Size() > maxRecopied) {
+		} else if isSame(original, before.original) && (!s.changed[path] || own.Size() > maxRecopied) &&
+			s.sharesItsCopy(path, original, own) {
 			return nil
 		}
 		// The file is never rewritten: a run may have replaced it by a hard link to a file of the user.
-		if err := s.folder.removeAll(nameOf(path)); err != nil {
+		if err := scratch.RemoveIn(s.root, nameOf(path)); err != nil {
 			return err
 		}
 	}
 	delete(s.files, path)
-	delete(s.links, path)
 	if original == nil {
 		return nil
 	}
 	return s.create(path, original)
 }
 
+// sharesItsCopy reports whether a name of a file has the same copy as the names that came before it.
+func (s *syncer) sharesItsCopy(path string, original, own fs.FileInfo) bool {
+	first := s.firstName(path, original)
+	return first == path || os.SameFile(own, s.files[first].own)
+}
+
+// firstName returns the first name under which the syncer has met a file.
+func (s *syncer) firstName(path string, original fs.FileInfo) string {
+	file, ok := inodeOf(original)
+	if !ok {
+		return path
+	}
+	s.names[file] = cmp.Or(s.names[file], path)
+	return s.names[file]
+}
+
 // create copies a file, folder or symbolic link. It leaves out sockets, pipes and devices.
 func (s *syncer) create(path string, original fs.FileInfo) (err error) {
 	switch original.Mode().Type() {
 	case fs.ModeDir:
-		if err := s.folder.Mkdir(nameOf(path), 0o700); err != nil {
+		if err := s.root.Mkdir(nameOf(path), 0o700); err != nil {
 			return err
 		}
+		s.files[path] = copied{original, lstat(s.pathOf(path))}
 		return s.syncFolder(path, original, 0o700, true)
 	case fs.ModeSymlink:
 		err = s.copyLink(path)
 	case 0:
-		err = s.copyFile(path, original)
+		if first := s.firstName(path, original); first != path {
+			err = s.root.Link(nameOf(first), nameOf(path))
+		} else {
+			err = s.copyFile(path, original)
+		}
 	default:
 	}
 	s.files[path] = copied{original, lstat(s.pathOf(path))}
@@ -87,7 +115,7 @@ func (s *syncer) create(path string, original fs.FileInfo) (err error) {
 
 func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMode, all bool) error {
 	if ownMode&0o700 != 0o700 {
-		if err := s.folder.Chmod(nameOf(path), 0o700); err != nil {
+		if err := s.root.Chmod(nameOf(path), 0o700); err != nil {
 			return err
 		}
 	}
@@ -101,6 +129,9 @@ func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMo
 			return err
 		}
 	}
+	if all {
+		copyExtended(path, s.pathOf(path))
+	}
 	own := lstat(s.pathOf(path))
 	if own != nil && own.Mode() == original.Mode() && own.ModTime().Equal(original.ModTime()) {
 		return nil
@@ -111,18 +142,37 @@ func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMo
 func (s *syncer) copyFile(path string, original fs.FileInfo) error {
 	from, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) { // The test cannot read the original either, so create an unreadable file.
-		return s.folder.WriteFile(nameOf(path), nil, 0)
+		return s.root.WriteFile(nameOf(path), nil, 0)
 	}
 	if err != nil {
 		return unlessChanged(err, path, original)
 	}
 	defer from.Close()
-	to, err := s.folder.OpenFile(nameOf(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	to, err := s.root.OpenFile(nameOf(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(to, from)
+	if pointer := s.pointerInCopy(path); pointer != "" {
+		_, err = to.WriteString(pointer)
+	} else {
+		_, err = io.Copy(to, from)
+	}
+	copyExtended(path, s.pathOf(path))
 	return errors.Join(err, to.Close(), s.setAttributes(path, original))
+}
+
+// pointerInCopy returns the content for the file .git of a worktree or submodule, which must lead to the copy of git's
+// folder. It returns "" for any other file.
+func (s *syncer) pointerInCopy(path string) string {
+	if filepath.Base(path) != ".git" {
+		return ""
+	}
+	target := readPointer(path, gitPointer)
+	relative, err := filepath.Rel(filepath.Dir(path), target)
+	if err != nil || !isBelowAny(target, s.repository.tops) {
+		return ""
+	}
+	return gitPointer + filepath.ToSlash(relative) + "\n"
 }
 
 // copyLink makes a link that leads into the copy if the original leads into the repository.
@@ -136,17 +186,16 @@ func (s *syncer) copyLink(path string) error {
 		direct = filepath.Join(filepath.Dir(path), target)
 	}
 	resolved := withoutLinks(direct)
-	_, staysInside := below(direct, s.repository.root)
-	if _, endsInside := below(resolved, s.repository.root); endsInside && (filepath.IsAbs(target) || !staysInside) {
+	staysInside, endsInside := isBelowAny(direct, s.repository.tops), isBelowAny(resolved, s.repository.tops)
+	if endsInside && (filepath.IsAbs(target) || !staysInside) {
 		target = s.pathOf(resolved)
 	}
-	s.links[path], s.hasNewLinks = resolved, true
-	return s.folder.Symlink(target, nameOf(path))
+	return s.root.Symlink(target, nameOf(path))
 }
 
 func (s *syncer) setAttributes(path string, original fs.FileInfo) error {
-	return errors.Join(s.folder.Chtimes(nameOf(path), original.ModTime(), original.ModTime()),
-		s.folder.Chmod(nameOf(path), original.Mode().Perm()))
+	return errors.Join(s.root.Chtimes(nameOf(path), original.ModTime(), original.ModTime()),
+		s.root.Chmod(nameOf(path), original.Mode().Perm()))
 }
 
 // unlessChanged drops an error about a file that the user has changed since it had some attributes.

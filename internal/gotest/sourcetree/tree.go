@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
@@ -24,6 +25,7 @@ type Tree struct {
 
 	mu           sync.Mutex // guards the fields below, and the fields of each suite that say so
 	shared       []string   // see sharedFolders
+	homes        *homes
 	packages     map[string]*suite
 	repositories map[string]*repository
 	halted       error
@@ -34,6 +36,7 @@ type Tree struct {
 // A suite is the state of the tests of one package.
 type suite struct {
 	repository *repository
+	homes      *homes
 	folder     string     // of the package, without links
 	zones      shm.Zones  // the closed and the shared folders
 	serial     sync.Mutex // held by each run once the suite is serialized
@@ -70,32 +73,28 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 		return nil
 	}
 	s := t.open(r.Package)
-	known := t.advance(s, r.top(), guarded)
-	state, refusal := placement{test: known, process: known, writing: private}, &RefusedError{}
-	if t.InPlace {
-		state.writing = inPlace
-	}
+	known := t.advance(s, r.top(), 0)
+	state, refusal := placement{test: known, process: known, allowsInPlace: t.InPlace}, &RefusedError{}
 	if r.isUnguarded {
 		state.process = inPlace
 	}
 	for again := true; again; {
-		var c *privateCopy
-		if state.process == private {
-			var noCopy error
-			if c, noCopy = s.repository.take(ctx); noCopy != nil && (state.hasBeenGuarded || ctx.Err() != nil) {
-				refusal.noCopy = noCopy
-				return cmp.Or[error](ctx.Err(), refusal)
-			} else if noCopy != nil { // This run may write nothing, and then needs no copy.
-				state.process = guarded
-			}
+		v, err := s.take(ctx, state.process)
+		if err != nil && (state.isMinimal || ctx.Err() != nil) {
+			refusal.noCopy = err
+			return cmp.Or[error](ctx.Err(), refusal)
+		} else if err != nil { // This run may write nothing, and then needs no private folder.
+			state.process &^= private
+			continue
 		}
-		o, err := t.runIn(ctx, s, r, state.process, c, process)
+		o, err := t.runIn(ctx, s, r, state.process, v, process)
+		t.noteDiscarded(s.put(ctx, v, o.Record))
 		if err != nil {
 			return err
 		}
 		state, again = state.next(o)
 		t.advance(s, r.top(), state.test)
-		refusal.path, refusal.isInRepository = o.Refused, o.isInRepository
+		*refusal = RefusedError{Writer: o.Writer, path: o.Refused, child: o.Child, isOf: o.needs}
 		if o.IsRefused && (!again || r.Once) {
 			return refusal
 		}
@@ -104,34 +103,31 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 	return nil
 }
 
-// runIn makes one process, and gives back its copy, which is nil unless the mode is private.
+// runIn makes one process.
 func (t *Tree) runIn(
-	ctx context.Context, s *suite, r Request, where mode, c *privateCopy, process func(context.Context, View) Ending,
+	ctx context.Context, s *suite, r Request, m mode, v View, process func(context.Context, View) Ending,
 ) (o outcome, _ error) {
-	v := s.view(c)
-	if c != nil {
-		defer func() { t.noteDiscarded(s.repository.put(context.WithoutCancel(ctx), c, o.Record)) }()
-	}
 	if t.isSerialized(s) && !r.Overlaps {
 		s.serial.Lock()
 		defer s.serial.Unlock()
 	}
 	running := t.running.RLocker()
-	if where == inPlace {
+	if m.has(inPlace) {
 		running = &t.running
 	}
 	running.Lock()
 	defer running.Unlock()
 	if err := cmp.Or(ctx.Err(), t.Err()); err != nil {
 		return o, err
-	} else if where == inPlace {
+	} else if m.has(inPlace) {
 		return o, t.runInPlace(ctx, r, v, process)
 	}
 	o.Ending = process(ctx, v)
 	o.Record = v.Writes.Record()
+	o.changed = v.changedBy(o.Record)
 	if o.Refused != "" {
 		o.Refused = v.UserPaths(filepath.FromSlash(o.Refused))
-		_, o.isInRepository = below(withoutLinks(o.Refused), s.repository.whole)
+		o.needs = s.folderFor(o.Refused)
 	}
 	return o, nil
 }
@@ -147,7 +143,9 @@ func (t *Tree) runInPlace(ctx context.Context, r Request, v View, process func(c
 		return err
 	}
 	if process(context.WithoutCancel(ctx), v).HasCleanedUp {
-		_ = os.RemoveAll(v.Temporary)
+		if err := scratch.Remove(v.Temporary); err != nil && t.Warn != nil {
+			t.Warn(err)
+		}
 		return nil
 	}
 	if os.Remove(v.Temporary) == nil {
@@ -170,8 +168,9 @@ func (t *Tree) open(p gotest.Package) *suite {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.packages == nil {
-		t.packages, t.repositories, t.shared = map[string]*suite{}, map[string]*repository{}, sharedFolders(p)
-		removeAbandoned()
+		goEnv, buildCache := goEnvironment()
+		t.packages, t.repositories = map[string]*suite{}, map[string]*repository{}
+		t.shared, t.homes = sharedFolders(p, buildCache), newHomes(goEnv)
 	}
 	if t.packages[p.Folder] == nil {
 		module, folder := cmp.Or(p.Module, p.Folder), withoutLinks(p.Folder)
@@ -183,24 +182,43 @@ func (t *Tree) open(p gotest.Package) *suite {
 		}
 		r := t.repositories[module]
 		t.packages[p.Folder] = &suite{
-			repository: r, folder: folder, modes: map[string]mode{},
+			repository: r, homes: t.homes, folder: folder, modes: map[string]mode{},
 			zones: zonesOf(shm.ZoneClosed, closedFolders(p, module)) + zonesOf(shm.ZoneShared, t.shared),
 		}
 	}
 	return t.packages[p.Folder]
 }
 
-// advance gives a test a mode, unless it has a later one, and returns the mode that it has now.
+// advance adds to the mode of a test, and returns the mode that it has now.
 func (t *Tree) advance(s *suite, test string, m mode) mode {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.modes[test] = max(s.modes[test], m)
+	s.modes[test] |= m
 	return s.modes[test]
 }
 
-// UsesCopy reports whether the runs of a test take place in a copy. It is false for a nil Tree.
-func (t *Tree) UsesCopy(p gotest.Package, test string) bool {
-	return t != nil && p.Folder != "" && t.advance(t.open(p), Request{Test: test}.top(), guarded) == private
+// modeOf returns the mode of a test, which is 0 for a nil Tree.
+func (t *Tree) modeOf(p gotest.Package, test string) mode {
+	if t == nil || p.Folder == "" {
+		return 0
+	}
+	return t.advance(t.open(p), Request{Test: test}.top(), 0)
+}
+
+// RunsInPlace reports whether the runs of a test change the user's files, so that each may see what others have left.
+func (t *Tree) RunsInPlace(p gotest.Package, test string) bool { return t.modeOf(p, test).has(inPlace) }
+
+// DescribePrivate says in which private folders a test runs, and how they differ from the user's. It may be empty.
+func (t *Tree) DescribePrivate(p gotest.Package, test string) string {
+	const inCopy, inHome = "in a private copy of the repository, at another path", "with a new, private home folder"
+	descriptions := map[mode]string{withCopy: inCopy, withHome: inHome, private: inCopy + ", and " + inHome}
+	return descriptions[t.modeOf(p, test)&(private|inPlace)]
+}
+
+// IsLeftover reports whether a path is below a temporary folder that all runs of a package share, such as /tmp.
+func (t *Tree) IsLeftover(p gotest.Package, path string) bool {
+	return filepath.IsAbs(path) && isBelowAny(filepath.Dir(path), append([]string{"/dev/shm"}, usualTemporary...)) &&
+		t.open(p).zones.Of(filepath.ToSlash(path), shm.ChangeEntry) == shm.ZoneShared
 }
 
 func (t *Tree) noteDiscarded(path string) {
@@ -240,11 +258,14 @@ func (t *Tree) isSerialized(s *suite) bool {
 // Refresh shows later runs of a package what has changed in the user's repository.
 func (t *Tree) Refresh(p gotest.Package) { t.open(p).repository.version.Add(1) }
 
-// Close removes the copies that no run uses. A later run makes a new one.
+// Close removes the private folders that no run uses. A later run makes a new one.
 func (t *Tree) Close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, r := range t.repositories {
 		r.close()
+	}
+	if t.homes != nil {
+		t.homes.close()
 	}
 }

@@ -91,8 +91,9 @@ func TestEachRunBeginsWithTheFilesOfTheRepository(t *testing.T) {
 			isListed := rapid.Bool().Draw(t, "listed")
 			draw := func() string {
 				path := filepath.Join(v.Folder, names.Draw(t, "name"))
-				if isListed {
-					v.Writes.Change(path)
+				if isListed { // The firewall and the guard record a path without links.
+					v.Writes.Change(filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path)))
+					v.Writes.Change(withoutLinks(path))
 				} else {
 					v.Writes.LoseTrack()
 				}
@@ -135,10 +136,6 @@ func TestACopyIsPrivateAndNoLinkLeadsItsRemovalElsewhere(t *testing.T) {
 		require.Equal(t, fs.ModeDir|0o700, lstat(v.Zones.Folder(shm.ZoneAround)).Mode())
 		require.False(t, os.SameFile(lstat(v.Folder+"/a"), lstat(f.p.Folder+"/a")))
 		require.FileExists(t, v.Folder+"/../../shared/s")
-		for _, exit := range []string{"/data/out/s", "/link/out/s"} {
-			isOpen := v.Zones.Of(v.Folder+exit, shm.ChangeEntry).IsOpen()
-			require.Equal(t, hasFirewall(), isOpen, "only the firewall follows links by itself")
-		}
 		require.NoError(t, os.Remove(v.Folder+"/a"))
 		require.NoError(t, os.Link(f.home+"/shared/s", v.Folder+"/a"))
 		require.NoError(t, os.RemoveAll(v.Folder+"/data"))
@@ -187,7 +184,7 @@ func TestConcurrentRunsHaveTheirOwnCopies(t *testing.T) {
 
 func TestARefusalInTheCopyNamesThePathAndTheFlag(t *testing.T) {
 	f := newFixture(t)
-	for path, want := range map[string]string{"/m/p/a": "such as an absolute one", "/shared/s": "outside of its"} {
+	for path, want := range map[string]string{"/m/p/a": "relative to the package", "/shared/s": "outside of its"} {
 		err := f.writing(func(v View) Ending {
 			v.Writes.Refuse(f.home + path)
 			return Ending{}
@@ -263,19 +260,75 @@ func TestWhatTheGuardCannotSeeRunsInPlaceWithOneWarning(t *testing.T) {
 	require.Equal(t, 1, warnings)
 }
 
-func TestASearchRemovesOnlyTheCopiesOfKilledSearches(t *testing.T) {
-	f := newFixture(t)
-	living, err := newCopy(newRepository(f.p.Module, false, nil))
-	require.NoError(t, err)
-	defer living.remove()
-	killed, err := newCopy(newRepository(f.p.Module, false, nil))
-	require.NoError(t, err)
-	require.NoError(t, killed.folder.lock.Close())
-	foreign := filepath.Join(os.TempDir(), "windtunnel-copy-of-a-user")
-	require.NoError(t, os.Mkdir(foreign, 0o700))
+func TestARefusalNamesItsLineAndGivesAdviceThatIsPossibleThere(t *testing.T) {
+	for want, e := range map[string]RefusedError{
+		`^it writes /a at a.go:1, .* below t.TempDir`:            {Writer: Writer{Line: "a.go:1"}},
+		`^it writes /a, .* below os.TempDir`:                     {Writer: Writer{IsInStart: true}},
+		`^its child process sh writes /a while .* at a.go:1, `:   {Writer: Writer{Line: "a.go:1"}, child: "sh"},
+		`private home folder; take the path from os.UserHomeDir`: {isOf: withHome},
+	} {
+		e.path = "/a"
+		require.Regexp(t, want, e.Error())
+	}
+}
 
-	require.NoError(t, f.run("TestA", func(View) Ending { return Ending{} }))
-	require.ElementsMatch(t, []string{filepath.Base(living.folder.path), filepath.Base(foreign)},
-		entriesOf(os.TempDir()), "and a test that writes nothing gets no copy")
-	require.FileExists(t, f.home+"/shared/s")
+func TestEachRunThatWritesToTheHomeFolderBeginsWithTheSamePrivateOne(t *testing.T) {
+	f := newFixture(t)
+	t.Setenv("HOME", f.home)
+	t.Setenv("XDG_CONFIG_HOME", "")
+	t.Setenv("XDG_STATE_HOME", f.home+"/state")
+	t.Setenv("PATH", "") // In a new home folder, the go command starts a child that writes telemetry after the test.
+	require.NoError(t, os.WriteFile(f.home+"/.gitconfig", []byte("[include]\npath = ~/more"), 0o600))
+	before, states := state(t, f.home), []map[string]string{}
+	for range 2 {
+		require.NoError(t, f.run("TestA", func(v View) Ending {
+			home := v.Zones.Folder(shm.ZoneHome)
+			if home == "" {
+				v.Writes.Refuse(f.home + "/.shop")
+				return Ending{}
+			}
+			require.Empty(t, v.Folder, "it needs no copy of the repository")
+			require.Subset(t, v.Env, []string{"HOME=" + home, "XDG_STATE_HOME=" + home + "/.local/state"})
+			require.Equal(t, f.home+"/.shop", v.UserPaths(home+"/.shop"))
+			states = append(states, state(t, home))
+			v.Writes.Change(home + "/.shop")
+			require.NoError(t, errors.Join(os.Mkdir(home+"/.shop", 0), os.Remove(home+"/.gitconfig")))
+			return Ending{}
+		}))
+	}
+	require.Equal(t, states[0], states[1])
+	require.Contains(t, states[0]["/.gitconfig"], "path = "+f.home+"/more")
+	require.NotContains(t, states[0], "/shared")
+	f.Close()
+	require.Empty(t, entriesOf(os.TempDir()))
+	require.Equal(t, before, state(t, f.home))
+}
+
+func TestAWorktreeIsClosedAndCopiedWithWhatBelongsToIt(t *testing.T) {
+	f := newFixture(t)
+	t.Setenv("TMPDIR", f.home)
+	require.NoError(t, os.RemoveAll(f.home+"/m/.git"))
+	for name, text := range map[string]string{
+		"m/.git":                          "gitdir: " + f.home + "/main/.git/worktrees/m\n",
+		"main/.git/worktrees/m/commondir": "../..\n",
+		"main/.git/worktrees/n/gitdir":    f.home + "/n/.git\n",
+	} {
+		require.NoError(t, os.MkdirAll(filepath.Dir(f.home+"/"+name), 0o700))
+		require.NoError(t, os.WriteFile(f.home+"/"+name, []byte(text), 0o600))
+	}
+	f.inCopy(func(v View) {
+		for _, path := range []string{"/main/.git/config", "/main/a", "/n/a"} {
+			require.False(t, v.Zones.Of(f.home+path, shm.ChangeEntry).IsOpen(), path)
+		}
+		require.Equal(t, shm.ZoneCopy, v.Zones.Of(gitFolderOf(filepath.Dir(v.Folder))+"/config", shm.ChangeEntry))
+	})
+}
+
+func TestARepositoryWhoseRootIsTMPDIRIsClosedAndCopied(t *testing.T) {
+	f := newFixture(t)
+	t.Setenv("TMPDIR", f.home+"/m")
+	f.inCopy(func(v View) {
+		require.False(t, v.Zones.Of(f.home+"/m/.env", shm.ChangeEntry).IsOpen())
+		require.Equal(t, []string{".env", ".git", "p"}, entriesOf(filepath.Dir(v.Folder)))
+	})
 }

@@ -1,8 +1,10 @@
 package sourcetree
 
 import (
+	"context"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,12 +16,17 @@ import (
 type View struct {
 	shm.View
 	Writes *writes.Monitor // nil if the process may change any file
+	Env    []string        // added to the environment of the process
 
-	copy *privateCopy // nil without a copy
+	copy           *privateCopy // nil without a copy
+	home, userHome string       // the private home folder, or "", and the folder that it stands for
 }
 
 // IsInPlace reports whether the process may be changing the user's files, so that it must be left to clean up.
 func (v View) IsInPlace() bool { return v.Temporary != "" }
+
+// IsPrivate reports whether the process has a private copy or a private home folder.
+func (v View) IsPrivate() bool { return v.copy != nil || v.home != "" }
 
 // Limit returns the time limit for a process that would otherwise have the limit usual. One that writes in place gets
 // at least the time that go test allows.
@@ -37,11 +44,15 @@ const copyMark = "[private copy]"
 // sourcePosition matches the rest of a path to a source file, in a position or in JSON.
 var sourcePosition = regexp.MustCompile(`^[^\n:]*\.go[:"]`)
 
-// UserPaths returns a text of the process with the user's paths in place of the paths of the copy. If the text also has
+// UserPaths returns a text of the process with the user's paths in place of the private ones. If the text also has
 // a path of the repository itself, other than a position in its source, the paths of the copy begin with copyMark.
 // Otherwise a message that compares two such paths would show equal ones.
 func (v View) UserPaths(text string) string {
-	if v.copy == nil || !strings.Contains(text, filepath.Base(v.copy.folder.path)) {
+	if v.home != "" {
+		text = strings.ReplaceAll(text, v.home, v.userHome)
+		text = strings.ReplaceAll(text, filepath.ToSlash(v.home), filepath.ToSlash(v.userHome))
+	}
+	if v.copy == nil || !strings.Contains(text, filepath.Base(v.copy.folder)) {
 		return text
 	}
 	root, name := v.copy.repository.root, v.copy.repository.name
@@ -58,14 +69,74 @@ func (v View) UserPaths(text string) string {
 	return replacer("", name).Replace(text)
 }
 
-// view returns the view of a run of the suite in a copy, or in the user's repository if c is nil.
-func (s *suite) view(c *privateCopy) View {
-	v := View{View: shm.View{Zones: zoneOf(shm.ZoneStart, s.folder) + s.zones}, copy: c}
-	if c != nil {
-		v.Folder = c.pathOf(s.folder)
-		v.Zones = zoneOf(shm.ZoneStart, v.Folder) + zoneOf(shm.ZoneCopy, c.pathOf(c.repository.root)) +
-			zoneOf(shm.ZoneSource, c.repository.name) + zoneOf(shm.ZoneAround, c.folder.path) + s.zones + c.exits
+// changedBy returns the private folders that a process may have changed.
+func (v View) changedBy(record writes.Record) (changed mode) {
+	isChanged := func(folder string) bool {
+		return record.IsIncomplete || slices.ContainsFunc(record.Changed, func(path string) bool {
+			return shm.IsBelow(path, filepath.ToSlash(folder))
+		})
 	}
-	v.Writes = &writes.Monitor{Zones: v.Zones}
-	return v
+	if v.copy != nil && isChanged(v.copy.folder) {
+		changed |= withCopy
+	}
+	if v.home != "" && isChanged(v.home) {
+		changed |= withHome
+	}
+	return changed
+}
+
+// take returns the view for a process of the suite. Return it by put.
+func (s *suite) take(ctx context.Context, m mode) (v View, err error) {
+	v.Zones, v.Writes = zoneOf(shm.ZoneStart, s.folder), &writes.Monitor{RestartsCalls: m.has(withRestarts)}
+	if m.has(inPlace) {
+		m = inPlace
+	}
+	if m.has(withCopy) {
+		if v.copy, err = s.repository.take(ctx); err != nil {
+			return View{}, err
+		}
+		v.Folder = v.copy.pathOf(s.folder)
+		v.Zones = zoneOf(shm.ZoneStart, v.Folder) + zoneOf(shm.ZoneCopy, v.copy.pathOf(s.repository.root)) +
+			zoneOf(shm.ZoneSource, s.repository.name) + zoneOf(shm.ZoneAround, v.copy.folder)
+		for _, top := range s.repository.tops {
+			v.Zones += zoneOf(shm.ZoneCopy, v.copy.pathOf(top))
+		}
+	} else {
+		v.Writes.Copyable = s.repository.whole
+	}
+	if m.has(withHome) {
+		home, err := s.homes.take()
+		if err != nil {
+			s.put(ctx, v, writes.Record{})
+			return View{}, err
+		}
+		v.home, v.userHome, v.Env = home, s.homes.user, s.homes.environment(home)
+		v.Zones += zoneOf(shm.ZoneCopy, home) + zoneOf(shm.ZoneHome, home)
+	}
+	v.Zones += s.zones
+	v.Writes.Zones = v.Zones
+	return v, nil
+}
+
+// put resets the private folders of a view. It returns the user's path of a file that the process has left changed in
+// the copy, or "".
+func (s *suite) put(ctx context.Context, v View, record writes.Record) (discarded string) {
+	if v.home != "" {
+		s.homes.put(v.home, v.changedBy(record).has(withHome))
+	}
+	if v.copy == nil {
+		return ""
+	}
+	return s.repository.put(context.WithoutCancel(ctx), v.copy, record)
+}
+
+// folderFor returns the private folder that stands for a path of the user, if there is one.
+func (s *suite) folderFor(path string) mode {
+	switch path = filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path)); {
+	case isBelowAny(path, s.repository.whole):
+		return withCopy
+	case s.homes.standsFor(path):
+		return withHome
+	}
+	return 0
 }

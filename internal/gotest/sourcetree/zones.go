@@ -21,14 +21,30 @@ func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
 // usualTemporary has the folders that programs use whatever TMPDIR is.
 var usualTemporary = []string{"/tmp", "/var/tmp"}
 
+// goEnvironment returns the variables that say where the go command has its caches and its settings. Without the go
+// command, no test needs them.
+func goEnvironment() (env []string, buildCache string) {
+	names := []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOENV"}
+	text, _ := gotool.Run(context.Background(), ".", append([]string{"env"}, names...)...)
+	values := strings.Split(text, "\n")
+	for i, value := range values[:min(len(values), len(names))] {
+		if value != "" {
+			env = append(env, names[i]+"="+value)
+		}
+	}
+	return env, values[0]
+}
+
 // sharedFolders returns the folders for temporary files and caches, which every run may change.
-func sharedFolders(p gotest.Package) []string {
-	// Without the go command, no test needs its cache.
-	buildCache, _ := gotool.Run(context.Background(), ".", "env", "GOCACHE")
-	folders := []string{os.TempDir(), strings.TrimSpace(buildCache), p.ModuleCache}
-	if runtime.GOOS != "windows" { // There, the folder for caches also has the data of programs.
-		cache, _ := os.UserCacheDir() // empty without a home folder
-		folders = slices.Concat(folders, usualTemporary, []string{cache, "/dev/shm", "/dev/mqueue", "/proc"})
+func sharedFolders(p gotest.Package, buildCache string) []string {
+	folders := []string{os.TempDir(), buildCache, p.ModuleCache}
+	if runtime.GOOS != "windows" {
+		folders = slices.Concat(folders, usualTemporary, []string{"/dev/shm", "/dev/mqueue", "/proc"})
+		cache, _ := os.UserCacheDir() // Both are empty without a home folder.
+		home, _ := os.UserHomeDir()
+		if _, isInHome := below(withoutLinks(cache), withoutLinks(home)); !isInHome {
+			folders = append(folders, cache)
+		}
 		if !hasFirewall() { // The firewall knows devices by their type.
 			folders = append(folders, "/dev")
 		}
@@ -45,24 +61,32 @@ func closedFolders(p gotest.Package, module string) []string {
 	if p.Main != "" {
 		folders = append(folders, p.Main)
 	}
-	return slices.Concat(folders, repositoriesOf(module), repositoriesOf(withoutLinks(module)), repositoriesOf(p.Main))
+	for _, repository := range slices.Concat(
+		repositoriesOf(module), repositoriesOf(withoutLinks(module)), repositoriesOf(p.Main)) {
+		folders = append(append(folders, repository), relativesOf(repository)...)
+	}
+	return folders
 }
 
 // repositoriesOf returns the folders under version control that contain a folder, the innermost first, and then those
-// of Go workspaces. A home folder or a temporary folder is no repository, even if it is under version control.
+// of Go workspaces. It looks no further than a temporary folder. A home folder is no repository, because that would be
+// copied.
 func repositoriesOf(folder string) []string {
 	home, _ := os.UserHomeDir() // empty without a home folder
-	ends := append([]string{home, os.TempDir()}, usualTemporary...)
 	var repositories, workspaces []string
 	for ; folder != filepath.Dir(folder) && folder != ""; folder = filepath.Dir(folder) {
 		has := func(name string) bool { return lstat(filepath.Join(folder, name)) != nil }
-		switch {
-		case slices.ContainsFunc(ends, func(end string) bool { return withoutLinks(end) == withoutLinks(folder) }):
-			return append(repositories, workspaces...)
-		case slices.ContainsFunc([]string{".git", ".hg", ".jj", ".svn", ".bzr", ".fslckout"}, has):
+		is := func(other string) bool { return withoutLinks(other) == withoutLinks(folder) }
+		if is(home) {
+			break
+		}
+		if slices.ContainsFunc([]string{".git", ".hg", ".jj", ".svn", ".bzr", ".fslckout"}, has) {
 			repositories = append(repositories, folder)
-		case has("go.work"):
+		} else if has("go.work") {
 			workspaces = append(workspaces, folder)
+		}
+		if is(os.TempDir()) || slices.ContainsFunc(usualTemporary, is) {
+			break
 		}
 	}
 	return append(repositories, workspaces...)
@@ -93,6 +117,13 @@ func zoneOf(zone shm.Zone, path string) shm.Zones {
 func below(path, folder string) (relative string, ok bool) {
 	relative, err := filepath.Rel(folder, path)
 	return relative, err == nil && filepath.IsLocal(relative)
+}
+
+func isBelowAny(path string, folders []string) bool {
+	return slices.ContainsFunc(folders, func(folder string) bool {
+		_, ok := below(path, folder)
+		return ok
+	})
 }
 
 // withoutLinks resolves the symbolic links in the part of a path that exists.

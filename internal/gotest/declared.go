@@ -1,0 +1,31 @@
+package gotest
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"regexp"
+)
+
+// testName matches the functions that go test runs as tests, and TestMain.
+var testName = regexp.MustCompile(`^Test($|\P{Ll})`)
+
+// DeclaredTests returns the tests in the source of the package, as far as that can be parsed. It is for a package whose
+// binary cannot list them.
+func (p Package) DeclaredTests() (names []string) {
+	for _, name := range p.testFiles {
+		path := p.Compiled(filepath.Join(p.Folder, name))
+		file, _ := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		if file == nil {
+			continue
+		}
+		for _, declaration := range file.Decls {
+			f, ok := declaration.(*ast.FuncDecl)
+			if ok && f.Recv == nil && f.Name.Name != "TestMain" && testName.MatchString(f.Name.Name) {
+				names = append(names, f.Name.Name)
+			}
+		}
+	}
+	return names
+}

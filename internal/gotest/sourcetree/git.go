@@ -1,0 +1,62 @@
+package sourcetree
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// The layout of git's files is in gitrepository-layout(5). They are read directly, because git may be missing, or may
+// refuse a repository of another user.
+
+// gitPointer begins the file .git of a linked worktree or a submodule.
+const gitPointer = "gitdir: "
+
+// readPointer returns the path that a file has after a prefix, without links, or "".
+func readPointer(file, prefix string) string {
+	const maxSize = 8 << 10
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > maxSize {
+		return ""
+	}
+	text, _ := os.ReadFile(file) // git could not read it either.
+	path, ok := strings.CutPrefix(strings.TrimSpace(string(text)), prefix)
+	if !ok || path == "" {
+		return ""
+	}
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(withoutLinks(filepath.Dir(file)), path)
+	}
+	return withoutLinks(filepath.Clean(path))
+}
+
+// gitFolderOf returns the folder with the objects and the configuration of a checkout, without links, or "".
+func gitFolderOf(checkout string) string {
+	folder := filepath.Join(checkout, ".git")
+	if own := readPointer(folder, gitPointer); own != "" {
+		folder = own
+	}
+	if common := readPointer(filepath.Join(folder, "commondir"), ""); common != "" {
+		return common
+	} else if info, err := os.Stat(folder); err != nil || !info.IsDir() {
+		return ""
+	}
+	return withoutLinks(folder)
+}
+
+// relativesOf returns git's folder for a checkout, and all checkouts that share it.
+func relativesOf(checkout string) (folders []string) {
+	common := gitFolderOf(checkout)
+	if common == "" {
+		return nil
+	}
+	folders = append(folders, common)
+	if filepath.Base(common) == ".git" {
+		folders = append(folders, filepath.Dir(common))
+	}
+	for _, name := range entriesOf(filepath.Join(common, "worktrees")) {
+		if pointer := readPointer(filepath.Join(common, "worktrees", name, "gitdir"), ""); pointer != "" {
+			folders = append(folders, filepath.Dir(pointer))
+		}
+	}
+	return folders
+}
