@@ -11,7 +11,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/*
 
 # The Go of the base image must be one that this release supports.
-ARG VERSION=ce261851
+ARG VERSION=cd3ad208
 RUN GOBIN=/usr/local/bin go install "github.com/windtunnel/windtunnel/cmd/windtunnel@${VERSION}" \
     && go clean -cache -modcache
 

@@ -11,7 +11,7 @@ permissions:
   contents: read
 
 env:
-  RELEASE_OF_WINDTUNNEL: ce261851 # read its CHANGELOG.md before you upgrade
+  RELEASE_OF_WINDTUNNEL: cd3ad208 # read its CHANGELOG.md before you upgrade
 
 jobs:
   search:

@@ -9,7 +9,7 @@ permissions:
   pull-requests: write # for the comment
 
 env:
-  RELEASE_OF_WINDTUNNEL: ce261851 # read its CHANGELOG.md before you upgrade
+  RELEASE_OF_WINDTUNNEL: cd3ad208 # read its CHANGELOG.md before you upgrade
 
 jobs:
   load-test:

@@ -11,7 +11,7 @@
 #     FROM golang:1.26
 #     RUN useradd --create-home --uid 65532 search
 #     USER 65532
-#     RUN go install github.com/windtunnel/windtunnel/cmd/windtunnel@ce261851
+#     RUN go install github.com/windtunnel/windtunnel/cmd/windtunnel@cd3ad208
 #     COPY --chown=65532 . /src
 #     WORKDIR /src
 #     RUN go mod download
