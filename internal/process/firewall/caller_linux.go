@@ -1,10 +1,10 @@
 package firewall
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -17,7 +17,7 @@ func (c call) descriptor() string { return strconv.Itoa(int(int32(c.args[0]))) }
 
 // inode returns the inode of the call's socket. It is empty if the descriptor is not a socket.
 func (c call) inode() string {
-	link, _ := os.Readlink(c.proc("fd/" + c.descriptor())) // The link is empty after an error.
+	link, _ := c.readLink(c.proc("fd/" + c.descriptor())) // The link is empty after an error.
 	if number, ok := strings.CutPrefix(link, "socket:["); ok {
 		return strings.TrimSuffix(number, "]")
 	}
@@ -27,7 +27,9 @@ func (c call) inode() string {
 // protocol returns the protocol of an internet socket as /proc/net names it, such as "tcp" or "udp".
 func (c call) protocol() string {
 	name := make([]byte, 32)
-	n, err := syscall.Getxattr(c.proc("fd/"+c.descriptor()), "system.sockprotoname", name)
+	n, err := inspect(c, func() (int, error) {
+		return syscall.Getxattr(c.proc("fd/"+c.descriptor()), "system.sockprotoname", name)
+	})
 	if err != nil {
 		return "tcp"
 	}
@@ -37,8 +39,8 @@ func (c call) protocol() string {
 
 // isNonblocking reports whether the call's socket has O_NONBLOCK.
 func (c call) isNonblocking() bool {
-	info, _ := os.ReadFile(c.proc("fdinfo/" + c.descriptor())) // The caller may have been killed.
-	_, rest, _ := strings.Cut(string(info), "flags:")
+	info, _ := c.readFile("fdinfo/" + c.descriptor()) // The caller may have been killed.
+	_, rest, _ := strings.Cut(info, "flags:")
 	var flags int
 	_, err := fmt.Sscanf(rest, "%o", &flags)
 	return err == nil && flags&syscall.O_NONBLOCK != 0
@@ -52,26 +54,62 @@ func (c call) isInProcess(pid int32) bool {
 
 // hasOwnNetwork reports whether the caller is in another network namespace than this process.
 func (c call) hasOwnNetwork() bool {
-	theirs, err := os.Readlink(c.proc("ns/net"))
+	theirs, err := c.readLink(c.proc("ns/net"))
 	ours, oursErr := os.Readlink("/proc/self/ns/net")
 	return err == nil && oursErr == nil && theirs != ours
 }
 
-// absolute returns a path of the caller as this process can use it.
-func (c call) absolute(path string) string {
-	if rest, ok := strings.CutPrefix(path, "/proc/self/"); ok {
-		return c.proc(rest)
+// command returns the arguments of the caller's process.
+func (c call) command() []string {
+	text, _ := c.readFile("cmdline") // The caller may have been killed.
+	return strings.Split(text, "\x00")
+}
+
+// readFile reads one of the caller's files in /proc.
+func (c call) readFile(name string) (string, error) {
+	text, err := inspect(c, func() ([]byte, error) { return os.ReadFile(c.proc(name)) })
+	return string(text), err
+}
+
+// readLink is os.Readlink with a bare syscall.Errno, for a path that may lead through the caller's folder in /proc.
+func (c call) readLink(name string) (string, error) {
+	var text [syscall.PathMax]byte
+	n, err := inspect(c, func() (int, error) { return syscall.Readlink(name, text[:]) })
+	return string(text[:max(n, 0)]), err
+}
+
+// read fills the beginning of a buffer from the caller's memory, whose mapping may end earlier.
+func (c call) read(address uint64, buffer []byte) (int, error) {
+	memory, err := inspect(c, func() (int, error) {
+		return syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five calls.
+	})
+	if err != nil {
+		return 0, errUnreadable
 	}
-	if filepath.IsAbs(path) {
-		return c.proc("root") + path
+	defer func() { _ = syscall.Close(memory) }() // The file was only read, so Close cannot lose data.
+	n, err := syscall.Pread(memory, buffer, int64(address))
+	if err != nil {
+		return 0, syscall.EFAULT
 	}
-	return c.proc("cwd/") + path
+	return n, nil
+}
+
+// readString reads a path from the caller's memory.
+func (c call) readString(address uint64) (string, error) {
+	var raw [syscall.PathMax]byte
+	for _, size := range []int{256, len(raw)} { // Most paths are short.
+		n, err := c.read(address, raw[:size])
+		if text, _, isWhole := bytes.Cut(raw[:n], []byte{0}); isWhole || err != nil {
+			return string(text), err
+		}
+	}
+	return "", syscall.ENAMETOOLONG
 }
 
 // addresses reads the socket addresses that the call names from the caller's memory.
 func (c call) addresses() ([]address, error) {
 	const maxAddress, maxMessages, mmsghdrSize = 128, 1024, 64
-	memory, err := os.Open(c.proc("mem"))
+	memory, err := inspect(c, func() (*os.File, error) { return os.Open(c.proc("mem")) })
 	if err != nil {
 		return nil, err
 	}

@@ -1,12 +1,9 @@
 package firewall
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"maps"
-	"os"
-	"path"
 	"runtime"
 	"strconv"
 	"strings"
@@ -112,7 +109,7 @@ var fileCalls = func() map[uint32]fileCall {
 
 // A target is a file that a call is about to change.
 type target struct {
-	path   string // absolute, and without the symbolic links that the call follows; empty if the file has no name
+	place
 	use    use
 	exists bool
 	flags  uint64 // of open
@@ -167,11 +164,8 @@ func (c call) target(o operand, openFlags uint64, isRooted bool) (t target, err 
 	if hasPath && name == "" && at&emptyPath == 0 {
 		return t, syscall.ENOENT
 	} else if name == "" {
-		t.path, err = c.link(base)
+		t.place, err = c.openFile(c.proc(base))
 		t.exists = true
-		if isNameless(t.path) {
-			t.path = ""
-		}
 		return t, err
 	}
 	const exclusive = syscall.O_CREAT | syscall.O_EXCL
@@ -190,107 +184,6 @@ func (c call) target(o operand, openFlags uint64, isRooted bool) (t target, err 
 	if isRooted {
 		root = base
 	}
-	t.path, t.exists, err = c.resolve(root, base, name, follows)
+	t.place, t.exists, err = c.resolve(root, base, name, follows)
 	return t, err
-}
-
-// isNameless reports whether a link in /proc leads to a pipe, a socket, or a file that is in no folder.
-func isNameless(link string) bool {
-	return strings.HasSuffix(link, " (deleted)") || !path.IsAbs(link) && strings.Contains(link, ":")
-}
-
-// link reads one of the caller's links in /proc, such as "cwd".
-func (c call) link(name string) (string, error) {
-	text, err := readLink(c.proc(name))
-	if errors.Is(err, syscall.ENOENT) {
-		return "", syscall.EBADF
-	} else if err != nil {
-		return "", errUnreadable
-	}
-	return text, nil
-}
-
-// readLink is os.Readlink with a bare syscall.Errno.
-func readLink(name string) (string, error) {
-	var text [syscall.PathMax]byte
-	n, err := syscall.Readlink(name, text[:])
-	return string(text[:max(n, 0)]), err
-}
-
-// resolve follows a name as the kernel does for the caller; see path_resolution(7). root and base are the caller's
-// links to the folders at which absolute and relative names begin.
-func (c call) resolve(root, base, name string, followsLast bool) (resolved string, exists bool, err error) {
-	const maxLinks = 40
-	if path.IsAbs(name) {
-		base = root
-	}
-	if resolved, err = c.link(base); err != nil {
-		return "", false, err
-	} else if !path.IsAbs(resolved) {
-		return "", false, syscall.ENOTDIR
-	}
-	for followed := 0; ; {
-		var element string
-		element, name, _ = strings.Cut(strings.TrimLeft(name, "/"), "/")
-		next, isLast := path.Join(resolved, element), strings.Trim(name, "/") == ""
-		if next == "/proc/self" || next == "/proc/thread-self" {
-			next = path.Clean(c.proc(""))
-		}
-		text, err := readLink(next)
-		isInProc, isNoLink := strings.HasPrefix(next, "/proc/"), errors.Is(err, syscall.EINVAL)
-		switch {
-		case isLast && errors.Is(err, syscall.ENOENT):
-			return next, false, nil
-		case err != nil && !isNoLink:
-			return "", false, err
-		case isLast && (isNoLink || !followsLast):
-			return next, true, nil
-		case isNoLink:
-			resolved = next
-			continue
-		case followed == maxLinks:
-			return "", false, syscall.ELOOP
-		case isInProc && isLast && isNameless(text):
-			return "", true, nil
-		case isInProc && path.IsAbs(text): // The kernel has written the path as this process sees it.
-			resolved = "/"
-		case path.IsAbs(text):
-			if resolved, err = c.link(root); err != nil {
-				return "", false, err
-			}
-		}
-		name, followed = text+"/"+name, followed+1
-	}
-}
-
-// read fills the beginning of a buffer from the caller's memory, whose mapping may end earlier.
-func (c call) read(address uint64, buffer []byte) (int, error) {
-	memory, err := syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five calls.
-	if err != nil {
-		return 0, errUnreadable
-	}
-	defer func() { _ = syscall.Close(memory) }() // The file was only read, so Close cannot lose data.
-	n, err := syscall.Pread(memory, buffer, int64(address))
-	if err != nil {
-		return 0, syscall.EFAULT
-	}
-	return n, nil
-}
-
-// readString reads a path from the caller's memory.
-func (c call) readString(address uint64) (string, error) {
-	var raw [syscall.PathMax]byte
-	for _, size := range []int{256, len(raw)} { // Most paths are short.
-		n, err := c.read(address, raw[:size])
-		if text, _, isWhole := bytes.Cut(raw[:n], []byte{0}); isWhole || err != nil {
-			return string(text), err
-		}
-	}
-	return "", syscall.ENAMETOOLONG
-}
-
-// command returns the arguments of the caller's process.
-func (c call) command() []string {
-	text, _ := os.ReadFile(c.proc("cmdline")) // The caller may have been killed.
-	return strings.Split(string(text), "\x00")
 }

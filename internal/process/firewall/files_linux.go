@@ -3,7 +3,6 @@ package firewall
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -32,7 +31,10 @@ func (f *Firewall) supervise(env []string) (s scope) {
 		}
 	}
 	if at < 0 {
-		return s | metadataCalls | contentCalls
+		if f.monitor.RestartsCalls {
+			s |= timerCalls
+		}
+		return s | metadataCalls | contentCalls | mountCalls
 	} else if f.temporary == "" { // The launcher's own filter refuses the calls.
 		return s
 	}
@@ -49,18 +51,6 @@ func (f *Firewall) checkCall(c call, change fileCall) syscall.Errno {
 	return f.checkTargets(c, change.what, targets, err)
 }
 
-// checkBind is checkCall for a bind to an address with a path, which may be empty.
-func (f *Firewall) checkBind(c call, name string) syscall.Errno {
-	if name == "" || f.monitor == nil {
-		return 0
-	}
-	file, exists, err := c.resolve("root", "cwd", name, false)
-	if exists {
-		return syscall.EADDRINUSE
-	}
-	return f.checkTargets(c, "bind", []target{{path: file, use: creates}}, err)
-}
-
 // checkTargets decides on a change of some files, and records it. err is why the files are not known.
 func (f *Firewall) checkTargets(c call, what string, targets []target, err error) syscall.Errno {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
@@ -68,24 +58,49 @@ func (f *Firewall) checkTargets(c call, what string, targets []target, err error
 	} else if err != nil {
 		return f.refuse(c, what, err.Error())
 	}
-	closed := slices.IndexFunc(targets, func(t target) bool { return !f.zoneOf(t).IsOpen() && !t.isStream() })
+	for i, t := range targets {
+		targets[i].path = namedPart(f.origin(c, t))
+	}
+	isClosed := func(t target) bool { return !f.zoneOf(t).IsOpen() && !c.opensStream(t) }
+	closed := slices.IndexFunc(targets, isClosed)
 	if closed < 0 {
-		for _, t := range targets {
-			if f.zoneOf(t) == shm.ZoneCopy && (t.use != creates || !t.exists) {
-				f.monitor.Change(t.path)
-			}
-		}
-		return 0
+		return f.recordChanges(c, targets)
 	}
 	for _, t := range targets {
-		if errno := t.failure(); errno != 0 {
+		if errno := c.failure(t); errno != 0 {
 			return errno
 		}
 	}
-	if isDispensable(targets[closed].path, c.command()) {
+	file := targets[closed].path
+	switch {
+	case isDispensable(what, file, c.command()):
 		return syscall.EACCES
+	case targets[closed].use == links && !isClosed(targets[1]) && f.declinesLinkTo(file):
+		if !f.isLeftOver(c) {
+			f.monitor.Decline(file)
+		}
+		return syscall.EXDEV
 	}
-	return f.refuse(c, what, targets[closed].path)
+	return f.refuse(c, what, file)
+}
+
+// recordChanges records those targets of a call that are in the private copy. Only the command may change them.
+func (f *Firewall) recordChanges(c call, targets []target) syscall.Errno {
+	for _, t := range targets {
+		if f.zoneOf(t) != shm.ZoneCopy || t.use == creates && t.exists {
+			continue
+		} else if f.isLeftOver(c) {
+			return syscall.EACCES
+		}
+		f.monitor.Change(t.path)
+	}
+	return 0
+}
+
+// declinesLinkTo reports whether a hard link to a closed file fails as between file systems, where programs copy.
+func (f *Firewall) declinesLinkTo(file string) bool {
+	return f.monitor != nil && !f.isConfined &&
+		!slices.ContainsFunc(f.monitor.Copyable, func(folder string) bool { return shm.IsBelow(file, folder) })
 }
 
 func (f *Firewall) zoneOf(t target) shm.Zone {
@@ -105,29 +120,33 @@ func (f *Firewall) refuse(c call, what, file string) syscall.Errno {
 	switch {
 	case !c.isPending():
 	case f.isConfined:
-		f.note(what + " " + file)
-	case f.monitor != nil:
-		f.monitor.Refuse(file)
+		f.note(c, what+" "+file)
+	case f.monitor != nil && !f.isLeftOver(c):
+		child := ""
+		if c.isInChild() {
+			child = path.Base(c.command()[0])
+		}
+		f.monitor.RefuseChild(file, child)
 	}
 	return syscall.EACCES
 }
 
-// isStream reports whether the call opens a terminal, a pipe or the like, which keep no content.
-func (t target) isStream() bool {
+// opensStream reports whether the call opens a terminal, a pipe or the like, which keep no content.
+func (c call) opensStream(t target) bool {
 	if t.use != opens || !t.exists {
 		return false
 	}
-	info, err := os.Lstat(t.path)
+	info, err := c.lstat(t.place)
 	return err == nil && info.Mode()&(fs.ModeCharDevice|fs.ModeNamedPipe|fs.ModeSocket) != 0
 }
 
 // failure returns the error that the call would also get without the firewall, or 0. Such a call changes nothing, and
 // tests make it on purpose, so it is no refusal.
-func (t target) failure() syscall.Errno {
+func (c call) failure(t target) syscall.Errno {
 	const exclusive, writable = syscall.O_CREAT | syscall.O_EXCL, 2
 	needsFile := t.use != creates && t.use != replaces && (t.use != opens || t.flags&syscall.O_CREAT == 0)
-	info, _ := os.Lstat(t.path) // nil for a file that does not exist
-	changed := path.Dir(t.path)
+	info, _ := c.lstat(t.place) // nil for a file that does not exist
+	changed := parentOf(t.route)
 	switch {
 	case t.path == "":
 		return 0
@@ -140,35 +159,8 @@ func (t target) failure() syscall.Errno {
 	case (t.use == opens || t.use == truncates) && info != nil && info.IsDir():
 		return syscall.EISDIR
 	case (t.use == opens || t.use == truncates) && t.exists:
-		changed = t.path
+		changed = t.route
 	}
 	errno, _ := errors.AsType[syscall.Errno](syscall.Access(changed, writable))
 	return errno
-}
-
-// isDispensable reports whether a common tool changes a path only for its own sake, and works as well without that.
-// command has the arguments of the tool's process.
-func isDispensable(file string, command []string) bool {
-	switch tool := path.Base(command[0]); {
-	case tool == "git": // These commands refresh the index if they get its lock. The go command runs git status.
-		return path.Base(file) == "index.lock" &&
-			slices.Contains([]string{"status", "diff", "describe"}, gitSubcommand(command[1:]))
-	case tool == "dlv": // for its settings and its history
-		return true
-	case tool == "go", tool == "gofmt", strings.Contains(command[0], "/pkg/tool/"): // for their telemetry
-		return strings.Contains(file, "/go/telemetry") || strings.HasSuffix(strings.TrimSuffix(file, "/go"), "/.config")
-	}
-	return strings.Contains(file+"/", "/__pycache__/")
-}
-
-// gitSubcommand returns the first argument of git that is no option.
-func gitSubcommand(args []string) string {
-	for i := 0; i < len(args); i++ {
-		if args[i] == "-c" || args[i] == "-C" {
-			i++
-		} else if !strings.HasPrefix(args[i], "-") {
-			return args[i]
-		}
-	}
-	return ""
 }

@@ -212,6 +212,6 @@ func TestToolsDoWithoutTheirOwnFiles(t *testing.T) {
 		{"shop.test", "/u/.config", false},
 		{"python3 a.py", "/r/__pycache__", true},
 	} {
-		require.Equal(t, c.want, isDispensable(c.file, strings.Fields(c.command)), c.command)
+		require.Equal(t, c.want, isDispensable("write", c.file, strings.Fields(c.command)), c.command)
 	}
 }

@@ -1,6 +1,9 @@
 package firewall
 
-import "syscall"
+import (
+	"slices"
+	"syscall"
+)
 
 // A scope is the set of calls that a filter suspends.
 type scope int
@@ -10,9 +13,13 @@ const (
 	signalCalls                     // kill and tgkill
 	metadataCalls                   // the fileCalls that Landlock does not cover
 	contentCalls                    // the other fileCalls, and bind, which creates the file of a Unix socket
+	mountCalls                      // the calls that mount something
+	dumpableCalls                   // prctl with PR_GET_DUMPABLE or PR_SET_DUMPABLE
+	timerCalls                      // the calls with which a process asks for signals
 )
 
-// filterProgram returns the BPF program that suspends the calls of a scope.
+// filterProgram returns the BPF program that suspends the calls of a scope. It must not suspend a call that package
+// syscall makes between fork and exec: the starting thread is blocked then, and can stop this process's scheduler.
 func filterProgram(s scope) []syscall.SockFilter {
 	const (
 		load, finish = syscall.BPF_LD | syscall.BPF_W | syscall.BPF_ABS, syscall.BPF_RET | syscall.BPF_K
@@ -22,6 +29,8 @@ func filterProgram(s scope) []syscall.SockFilter {
 		argumentsAt  = 8 // Argument n, counted from 1, is at offset argumentsAt+8*n of struct seccomp_data.
 
 		sendtoAddressLength, ioUringSetup = 6, 425
+
+		propagation = syscall.MS_PRIVATE | syscall.MS_SLAVE | syscall.MS_SHARED | syscall.MS_UNBINDABLE
 	)
 	notify := syscall.SockFilter{Code: finish, K: seccompRetUserNotif}
 	allow := syscall.SockFilter{Code: finish, K: seccompRetAllow}
@@ -33,13 +42,17 @@ func filterProgram(s scope) []syscall.SockFilter {
 			}
 		}
 	}
-	withBits := func(in scope, number uint32, argument int, bits uint32) {
+	// byArgument adds jumps on the value of an argument, which are followed by notify and allow.
+	byArgument := func(in scope, number uint32, argument int, jumps ...syscall.SockFilter) {
 		if s&in != 0 {
-			program = append(program, []syscall.SockFilter{
-				{Code: ifEqual, K: number, Jf: 4}, {Code: load, K: uint32(argumentsAt + 8*argument)},
-				{Code: ifSet, K: bits, Jf: 1}, notify, allow,
-			}...)
+			program = slices.Concat(program, []syscall.SockFilter{
+				{Code: ifEqual, K: number, Jf: uint8(len(jumps) + 3)},
+				{Code: load, K: uint32(argumentsAt + 8*argument)},
+			}, jumps, []syscall.SockFilter{notify, allow})
 		}
+	}
+	withBits := func(in scope, number uint32, argument int, bits uint32) {
+		byArgument(in, number, argument, syscall.SockFilter{Code: ifSet, K: bits, Jf: 1})
 	}
 	// The kernel skips the program for a call that it allows whatever its arguments. Of the others, openat is frequent.
 	withBits(contentCalls, syscall.SYS_OPENAT, fileCalls[syscall.SYS_OPENAT].openFlags, writeFlags)
@@ -47,6 +60,13 @@ func filterProgram(s scope) []syscall.SockFilter {
 	always(socketCalls|contentCalls, notify, abi.bind)
 	always(socketCalls, notify, abi.listen, abi.connect, abi.sendmsg, abi.sendmmsg)
 	always(signalCalls, notify, syscall.SYS_KILL, syscall.SYS_TGKILL)
+	always(timerCalls, notify, timers...)
+	always(mountCalls, notify, openTree, openTreeAttr, moveMount)
+	byArgument(mountCalls, syscall.SYS_MOUNT, 4, syscall.SockFilter{Code: ifSet, K: syscall.MS_BIND, Jt: 1},
+		syscall.SockFilter{Code: ifSet, K: propagation, Jt: 1})
+	byArgument(dumpableCalls, syscall.SYS_PRCTL, 1,
+		syscall.SockFilter{Code: ifEqual, K: syscall.PR_GET_DUMPABLE, Jt: 1},
+		syscall.SockFilter{Code: ifEqual, K: syscall.PR_SET_DUMPABLE, Jf: 1})
 	// The operations of a ring pass no filter. With this error, programs fall back to system calls.
 	always(contentCalls, syscall.SockFilter{Code: finish, K: seccompRetErrno | uint32(syscall.ENOSYS)}, ioUringSetup)
 	for number, c := range fileCalls {

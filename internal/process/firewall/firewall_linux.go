@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
@@ -22,6 +23,7 @@ type Firewall struct {
 	thread     *thread
 	temporary  string // the TMPDIR of the command, without symbolic links
 	isConfined bool   // The command is one of package confine.
+	started    birth  // just before the command's
 
 	mu       sync.Mutex // guards the fields below
 	monitor  *writes.Monitor
@@ -29,6 +31,10 @@ type Firewall struct {
 	standIns set // The sockets with these inodes are bound to standInAddress.
 	paths    set // the paths of the Unix sockets that the command has created
 	refused  []string
+	natives  set                    // the threads that are known not to be left over from an earlier command
+	seized   set                    // the threads that restartCalls has seen
+	sources  map[identity]string    // the paths of the files and folders that were bound; nil before the first mount
+	dumpable map[birth]dumpableFlag // what processes have set with PR_SET_DUMPABLE
 }
 
 // Check returns why this system has no firewall, or nil if it has one.
@@ -56,9 +62,13 @@ func (f *Firewall) Start(command *exec.Cmd) (err error) {
 	if s == 0 {
 		return command.Start()
 	}
+	if !mayTraceAll() {
+		s |= dumpableCalls
+	}
 	if f.thread, err = takeThread(s); err != nil {
 		return err
 	}
+	f.started = latestBirth()
 	f.thread.firewall.Store(f)
 	f.thread.commands <- command
 	return <-f.thread.results
@@ -68,6 +78,7 @@ func (f *Firewall) Start(command *exec.Cmd) (err error) {
 // behind still reach no real server, and change no closed file.
 func (f *Firewall) Close() (refused []string) {
 	if f.thread != nil {
+		f.thread.flush()
 		f.thread.release()
 		f.thread = nil
 	}
@@ -87,7 +98,7 @@ func (f *Firewall) Reset() (refused []string) {
 // A thread has the seccomp filter, and passes it on to the commands that it starts. A filter cannot be removed, and
 // compiling one takes too long to do for each run of a test, so threads are kept for later commands.
 type thread struct {
-	commands chan *exec.Cmd
+	commands chan *exec.Cmd // nil asks for a call of ping
 	results  chan error
 	scope    scope
 	firewall atomic.Pointer[Firewall] // decides on the calls of the thread's descendants
@@ -117,6 +128,19 @@ func takeThread(s scope) (*thread, error) {
 	return t, nil
 }
 
+// flush returns when the thread's firewall has learned of all earlier calls, including those that were interrupted.
+func (t *thread) flush() {
+	if t.scope&contentCalls != 0 {
+		t.commands <- nil
+		<-t.results
+	}
+}
+
+// ping makes a call that the filter suspends, and that has no effect.
+func ping() { _, _, _ = syscall.Syscall(uintptr(abi.bind), ^uintptr(0), 0, 0) }
+
+func (c call) isPing() bool { return c.number == abi.bind && int32(c.args[0]) == -1 }
+
 func (t *thread) release() {
 	t.firewall.Store(&Firewall{})
 	idle.Lock()
@@ -132,9 +156,15 @@ func (t *thread) run() {
 		return
 	}
 	go listener.serve(func(c call) { t.firewall.Load().handle(c) })
+	ping() // The ID of the first call is random, so it shows no gap.
 	t.results <- nil
 	for command := range t.commands {
-		t.results <- command.Start()
+		if command == nil {
+			ping()
+			t.results <- nil
+		} else {
+			t.results <- command.Start()
+		}
 	}
 }
 

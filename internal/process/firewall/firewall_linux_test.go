@@ -212,7 +212,7 @@ func TestOtherMachinesAreUnreachable(t *testing.T) {
 	raw := make([]byte, 16)
 	copy(raw, []byte{syscall.AF_INET, 0, 0, 80, 192, 0, 2, 1})
 	var f Firewall
-	require.Equal(t, syscall.ENETUNREACH, f.checkIP("tcp", "", parseAddress(raw).ip))
+	require.Equal(t, syscall.ENETUNREACH, f.checkIP(call{}, "tcp", "", parseAddress(raw).ip))
 	require.Equal(t, []string{"refused tcp 192.0.2.1:80"}, f.Close())
 }
 

@@ -3,7 +3,6 @@ package firewall
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -26,72 +25,89 @@ var standInAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
 func (f *Firewall) handle(c call) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if change, ok := fileCalls[c.number]; ok {
-		c.reply(f.checkCall(c, change))
-		return
-	} else if c.number == syscall.SYS_KILL || c.number == syscall.SYS_TGKILL {
-		f.handleSignal(c)
-		return
+	if f.monitor != nil && f.monitor.RestartsCalls {
+		f.restartCalls(c)
 	}
+	c.hasMounts = f.sources != nil
+	err := c.send(f.decide(c))
+	if (err != nil || c.followsGap) && f.monitor != nil {
+		f.monitor.Interrupt()
+	}
+}
+
+func (f *Firewall) decide(c call) reply {
+	if change, ok := fileCalls[c.number]; ok {
+		return proceedUnless(f.checkCall(c, change))
+	} else if source, ok := mountSources[c.number]; ok {
+		return proceedUnless(f.recordMount(c, source))
+	}
+	switch {
+	case c.isPing(), slices.Contains(timers, c.number):
+		return proceed
+	case c.number == syscall.SYS_PRCTL:
+		return f.emulateDumpable(c)
+	case c.number == syscall.SYS_KILL, c.number == syscall.SYS_TGKILL:
+		return proceedUnless(f.checkSignal(c))
+	}
+	return f.decideOnSocket(c)
+}
+
+func (f *Firewall) decideOnSocket(c call) reply {
 	addresses, err := c.addresses()
 	if err != nil {
-		f.note("a call on a socket whose address cannot be read")
-		c.finish(syscall.EPERM)
-		return
+		f.note(c, "a call on a socket whose address cannot be read")
+		return finish(syscall.EPERM)
 	}
 	f.inodes.add(c.inode()) // Any of these calls may give the socket an address.
 	for _, to := range addresses {
 		if c.number == abi.bind {
-			if errno := f.checkBind(c, to.path); errno != 0 {
-				c.finish(errno)
-				return
-			}
-			f.recordBind(c, to)
-			continue
+			return proceedUnless(f.checkBind(c, to))
 		}
 		if serve := f.Sockets[filepath.Base(to.path)]; serve != nil && c.number == abi.connect {
-			c.finish(redirect(c, serve))
-			return
+			return finish(redirect(c, serve))
 		}
 		if errno := f.check(c, to); errno != 0 {
-			c.finish(errno)
-			return
+			return finish(errno)
 		}
 	}
-	c.proceed()
+	return proceed
 }
 
-// handleSignal replies to a kill or tgkill of a confined command, which may signal only its own threads.
-func (f *Firewall) handleSignal(c call) {
+// checkSignal decides on a kill or tgkill of a confined command, which may signal only its own threads.
+func (f *Firewall) checkSignal(c call) syscall.Errno {
 	switch {
 	case c.number == syscall.SYS_KILL:
-		f.note("a signal")
+		f.note(c, "a signal")
 	case c.isInProcess(int32(c.args[0])):
-		c.proceed()
-		return
+		return 0
 	default:
-		f.note("a signal to a thread of another process")
+		f.note(c, "a signal to a thread of another process")
 	}
-	c.finish(syscall.EPERM)
+	return syscall.EPERM
 }
 
-// recordBind notes a socket at standInAddress, or the path of a Unix socket that is about to be created. If a file is
-// there, the call is going to fail, and the file may be the socket of a real server.
-func (f *Firewall) recordBind(c call, at address) {
+// checkBind decides on the file of a Unix socket, and notes its path, or a socket at standInAddress. If a file is
+// there, it may be the socket of a real server.
+func (f *Firewall) checkBind(c call, at address) syscall.Errno {
 	if at.ip.Addr() == standInAddress {
 		f.standIns.add(c.inode())
 	}
 	if at.path == "" {
-		return
+		return 0
 	}
-	path := c.absolute(at.path)
-	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return
+	file, exists, err := c.resolve("root", "cwd", at.path, false)
+	if exists {
+		return syscall.EADDRINUSE
 	}
-	folder, name := filepath.Split(path)
-	if folder, err := filepath.EvalSymlinks(folder); err == nil {
-		f.paths.add(filepath.Join(folder, name))
+	if f.monitor != nil {
+		if errno := f.checkTargets(c, "bind", []target{{place: file, use: creates}}, err); errno != 0 {
+			return errno
+		}
 	}
+	if err == nil {
+		f.paths.add(file.path)
+	}
+	return 0
 }
 
 // check returns the error with which a call to an address fails, or 0 if it may proceed.
@@ -102,50 +118,50 @@ func (f *Firewall) check(c call, to address) syscall.Errno {
 	case to.path != "":
 		return f.checkPath(c, to.path)
 	case to.name == "" && !to.ip.IsValid():
-		f.note(fmt.Sprint("a socket of address family ", to.family))
+		f.note(c, fmt.Sprint("a socket of address family ", to.family))
 		return syscall.ENETUNREACH
 	case c.hasOwnNetwork():
 		return 0
 	case to.name != "":
-		return f.checkOwners(nameOwners(readTable("unix"), to.name), "unix "+to.name)
+		return f.checkOwners(c, nameOwners(readTable("unix"), to.name), "unix "+to.name)
 	}
-	return f.checkIP(c.protocol(), c.inode(), to.ip)
+	return f.checkIP(c, c.protocol(), c.inode(), to.ip)
 }
 
 func (f *Firewall) checkPath(c call, path string) syscall.Errno {
-	resolved, err := filepath.EvalSymlinks(c.absolute(path))
-	if err != nil {
-		errno := syscall.ENOENT
-		errors.As(err, &errno)
+	file, exists, err := c.resolve("root", "cwd", path, true)
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno
+	} else if err == nil && !exists {
+		return syscall.ENOENT
 	}
-	if f.paths[resolved] || userDatabase.MatchString(path) {
+	if f.paths[file.path] || userDatabase.MatchString(path) {
 		return 0
 	}
-	f.note("unix " + path)
+	f.note(c, "unix "+path)
 	return syscall.ECONNREFUSED
 }
 
-func (f *Firewall) checkIP(protocol, inode string, to netip.AddrPort) syscall.Errno {
+func (f *Firewall) checkIP(c call, protocol, inode string, to netip.AddrPort) syscall.Errno {
 	destination := protocol + " " + to.String()
 	if !to.Addr().IsLoopback() && !to.Addr().IsUnspecified() {
-		f.note(destination)
+		f.note(c, destination)
 		return syscall.ENETUNREACH
 	}
 	if to.Addr() == standInAddress && f.standIns[inode] {
 		return 0
 	}
-	return f.checkOwners(receivers(readTable(protocol)+readTable(protocol+"6"), protocol, to), destination)
+	return f.checkOwners(c, receivers(readTable(protocol)+readTable(protocol+"6"), protocol, to), destination)
 }
 
 // checkOwners allows an address only if sockets of the command have it, and no others. An address that no socket has is
 // refused, too: the kernel may forward it to a container.
-func (f *Firewall) checkOwners(inodes []string, destination string) syscall.Errno {
+func (f *Firewall) checkOwners(c call, inodes []string, destination string) syscall.Errno {
 	switch {
 	case len(inodes) == 0:
 		return syscall.ECONNREFUSED
 	case slices.ContainsFunc(inodes, func(inode string) bool { return !f.inodes[inode] }):
-		f.note(destination)
+		f.note(c, destination)
 		return syscall.ECONNREFUSED
 	}
 	return 0
@@ -156,8 +172,10 @@ func readTable(name string) string {
 	return string(table)
 }
 
-func (f *Firewall) note(what string) {
-	if line := "refused " + what; len(f.refused) < maxRefused && !slices.Contains(f.refused, line) {
+// note records a refusal for Close.
+func (f *Firewall) note(c call, what string) {
+	line := "refused " + what
+	if len(f.refused) < maxRefused && !slices.Contains(f.refused, line) && !f.isLeftOver(c) {
 		f.refused = append(f.refused, line)
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 // abi has the audit architecture and the system call numbers of this architecture. It is zero if the architecture is
 // not supported.
-var abi = map[string]struct{ arch, seccomp, bind, listen, connect, sendto, sendmsg, sendmmsg uint32 }{
-	"amd64": {0xc000003e, 317, 49, 50, 42, 44, 46, 307},
-	"arm64": {0xc00000b7, 277, 200, 201, 203, 206, 211, 269},
+var abi = map[string]struct{ arch, seccomp, statx, bind, listen, connect, sendto, sendmsg, sendmmsg uint32 }{
+	"amd64": {0xc000003e, 317, 332, 49, 50, 42, 44, 46, 307},
+	"arm64": {0xc00000b7, 277, 291, 200, 201, 203, 206, 211, 269},
 }[runtime.GOARCH]
 
 // These constants of <linux/seccomp.h> and <linux/prctl.h> are missing from package syscall.
@@ -81,7 +81,7 @@ func installFilter(s scope) (listener, error) {
 		return 0, errors.Join(fmt.Errorf("SECCOMP_IOCTL_NOTIF_ADDFD: %w", err), syscall.Close(int(fd)))
 	}
 	// Calls on files are frequent. Since Linux 6.6, this flag wakes the listener on the caller's core.
-	if s != socketCalls {
+	if s&(metadataCalls|contentCalls) != 0 {
 		_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, seccompIoctlNotifSetFlags, seccompUserNotifSyncWakeUp)
 	}
 	return listener(fd), nil
@@ -111,15 +111,18 @@ type notification struct {
 // A call is a suspended system call. For a call on a socket, the first argument is the descriptor.
 type call struct {
 	notification
-	listener listener
+	listener   listener
+	followsGap bool // An earlier call was interrupted before the listener could receive it.
+	hasMounts  bool // The command has mounted something, so a path may lead the caller elsewhere than this process.
 }
 
 // serve passes each suspended call to handle, which must reply to it.
 func (l listener) serve(handle func(call)) {
-	for {
+	for next := uint64(0); ; { // The IDs of a filter's calls are consecutive.
 		c := call{listener: l}
 		switch err := l.ioctl(seccompIoctlNotifRecv, unsafe.Pointer(&c.notification)); {
 		case err == nil:
+			c.followsGap, next = c.id != next, c.id+1
 			handle(c)
 		case !errors.Is(err, syscall.ENOENT): // ENOENT only says that the caller was interrupted.
 			_ = syscall.Close(int(l)) // From now on, the kernel fails the calls.
@@ -133,28 +136,34 @@ func (c call) isPending() bool {
 	return c.listener.ioctl(seccompIoctlNotifIDValid, unsafe.Pointer(&c.id)) == nil
 }
 
-// proceed lets the kernel make the call.
-func (c call) proceed() { c.respond(0, seccompUserNotifFlagContinue) }
-
-// finish ends the call without making it. If errno is 0, the call succeeds.
-func (c call) finish(errno syscall.Errno) { c.respond(errno, 0) }
-
-// reply fails the call with an error, or lets it proceed if errno is 0.
-func (c call) reply(errno syscall.Errno) {
-	if errno != 0 {
-		c.finish(errno)
-	} else {
-		c.proceed()
-	}
+// A reply is struct seccomp_notif_resp without the ID. The zero value lets the call return 0 without making it.
+type reply struct {
+	value uint64
+	error int32
+	flags uint32
 }
 
-func (c call) respond(errno syscall.Errno, flags uint32) {
-	response := struct { // struct seccomp_notif_resp
-		id, value uint64
-		error     int32
-		flags     uint32
-	}{id: c.id, error: -int32(errno), flags: flags}
-	_ = c.listener.ioctl(seccompIoctlNotifSend, unsafe.Pointer(&response)) // The caller may have been killed.
+// proceed lets the kernel make the call.
+var proceed = reply{flags: seccompUserNotifFlagContinue}
+
+// finish ends a call without making it. If errno is 0, the call succeeds.
+func finish(errno syscall.Errno) reply { return reply{error: -int32(errno)} }
+
+// proceedUnless fails a call with an error, or lets it proceed if errno is 0.
+func proceedUnless(errno syscall.Errno) reply {
+	if errno != 0 {
+		return finish(errno)
+	}
+	return proceed
+}
+
+// send replies to the call. It fails if the caller was killed or, before Linux 5.19, interrupted.
+func (c call) send(r reply) error {
+	response := struct {
+		id uint64
+		reply
+	}{c.id, r}
+	return c.listener.ioctl(seccompIoctlNotifSend, unsafe.Pointer(&response))
 }
 
 // replaceDescriptor makes the descriptor of the call a duplicate of fd, which is closed on exec.

@@ -1,0 +1,81 @@
+package firewall
+
+import (
+	"errors"
+	"path"
+	"strings"
+	"syscall"
+	"unsafe"
+)
+
+const openTree, moveMount, openTreeAttr = 428, 429, 467
+
+// mountSources has the calls that can make a file appear at a second path, and the arguments that name the file.
+var mountSources = map[uint32]operand{
+	syscall.SYS_MOUNT: {use: alters, path: 1},
+	openTree:          {alters, 1, 2, 3},
+	openTreeAttr:      {alters, 1, 2, 3},
+	moveMount:         {alters, 1, 2, 0}, // An empty path fails here, and stands for the result of open_tree.
+}
+
+// An identity is the same for all paths of a file.
+type identity struct{ device, inode uint64 }
+
+// identify returns the identity of a file, and whether the route ends at the root of a mount.
+func (c call) identify(route string) (_ identity, isMountRoot bool, _ error) {
+	const noFollow, wantsInode, mountRoot = 0x100, 0x100, 0x2000
+	const attributesAt, inodeAt, deviceAt = 1, 4, 17
+	name, err := syscall.BytePtrFromString(route)
+	if err != nil {
+		return identity{}, false, err
+	}
+	words, err := inspect(c, func() (words [32]uint64, _ error) { // struct statx
+		_, _, errno := syscall.Syscall6(uintptr(abi.statx), 0, uintptr(unsafe.Pointer(name)), noFollow, wantsInode,
+			uintptr(unsafe.Pointer(&words)), 0)
+		if errno != 0 {
+			return words, errno
+		}
+		return words, nil
+	})
+	return identity{words[deviceAt], words[inodeAt]}, words[attributesAt]&mountRoot != 0, err
+}
+
+// recordMount remembers the source of a bind mount. It returns the error with which the call fails, or 0.
+func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
+	if f.sources == nil {
+		f.sources = map[identity]string{}
+	}
+	if c.number == syscall.SYS_MOUNT && c.args[3]&(syscall.MS_BIND|syscall.MS_MOVE) == 0 {
+		return 0
+	}
+	t, err := c.target(source, 0, false)
+	if errors.Is(err, errUnreadable) {
+		return f.refuse(c, "mount", err.Error())
+	} else if len(f.sources) == maxOwn {
+		return syscall.ENOSPC // as when there are too many mounts
+	}
+	// Without a source, the call fails, or needs none.
+	if id, _, err := c.identify(t.route); err == nil {
+		f.sources[id] = f.origin(c, t)
+	}
+	return 0
+}
+
+// origin returns the path that a file has without the command's bind mounts.
+func (f *Firewall) origin(c call, t target) string {
+	if len(f.sources) == 0 || t.path == "" || strings.HasPrefix(t.path, "/proc/") {
+		return t.path
+	}
+	at := t.place
+	if t.use == creates || t.use == removes || t.use == renames || t.use == replaces { // These change the folder.
+		at = place{path.Dir(at.path), parentOf(at.route)}
+	}
+	for ; ; at = (place{path.Dir(at.path), parentOf(at.route)}) {
+		id, isMountRoot, _ := c.identify(at.route) // A file that does not exist is no mount.
+		if source, ok := f.sources[id]; ok && isMountRoot {
+			return path.Join(source, t.path[len(at.path):])
+		} else if at.path == "/" {
+			return t.path
+		}
+	}
+}

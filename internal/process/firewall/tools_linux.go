@@ -1,0 +1,59 @@
+package firewall
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// dispensable lists the changes that common tools make only for their own sake, and work as well without. The patterns
+// match the result of toolOf, and the kind of a change followed by its path.
+var dispensable = []struct{ tool, change *regexp.Regexp }{
+	// These commands refresh the index if they get its lock. The go command runs git status.
+	{regexp.MustCompile(`(^|/)git (status|diff|describe)$`), regexp.MustCompile(`/index\.lock$`)},
+	// git clone copies the objects to which it cannot make hard links.
+	{regexp.MustCompile(`(^|/)git clone$`), regexp.MustCompile(`^link .*/objects/`)},
+	// Delve saves its settings and its history.
+	{regexp.MustCompile(`(^|/)dlv$`), regexp.MustCompile(``)},
+	// Go's tools save their telemetry.
+	{regexp.MustCompile(`(^|/)(go|gofmt)$|/pkg/tool/`), regexp.MustCompile(`/go/telemetry|/\.config(/go)?$`)},
+	// Python, under any name, caches byte code.
+	{regexp.MustCompile(``), regexp.MustCompile(`/__pycache__(/|$)`)},
+}
+
+// isDispensable reports whether a change of a file, such as "link", is listed in dispensable. command has the arguments
+// of the caller's process.
+func isDispensable(what, file string, command []string) bool {
+	tool := toolOf(command)
+	for _, d := range dispensable {
+		if d.tool.MatchString(tool) && d.change.MatchString(what+" "+file) {
+			return true
+		}
+	}
+	return false
+}
+
+// toolOf returns the program of a command. For git, it appends the subcommand, and --local, which demands hard links.
+func toolOf(command []string) string {
+	if path.Base(command[0]) != "git" {
+		return command[0]
+	}
+	subcommand := gitSubcommand(command[1:])
+	if subcommand == "clone" && (slices.Contains(command, "--local") || slices.Contains(command, "-l")) {
+		subcommand += " --local"
+	}
+	return command[0] + " " + subcommand
+}
+
+// gitSubcommand returns the first argument of git that is no option.
+func gitSubcommand(args []string) string {
+	for i := 0; i < len(args); i++ {
+		if args[i] == "-c" || args[i] == "-C" {
+			i++
+		} else if !strings.HasPrefix(args[i], "-") {
+			return args[i]
+		}
+	}
+	return ""
+}
