@@ -9,5 +9,7 @@ static void overwrite(char *path) {
 */
 import "C"
 
-func overwriteInC(path string)     { C.overwrite(C.CString(path)) }
-func renameInC(path, other string) { C.rename(C.CString(path), C.CString(other)) }
+func init() {
+	inC["c-write"] = func(path, _ string) { C.overwrite(C.CString(path)) }
+	inC["c-rename"] = func(path, other string) { C.rename(C.CString(path), C.CString(other)) }
+}

@@ -1,0 +1,112 @@
+package upgrade
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// in returns the project for a subtest.
+func (p project) in(t *testing.T) project { return project{t, p.folder, p.command} }
+
+func TestAWriteToTheHomeFolderGoesToAPrivateOne(t *testing.T) {
+	need.Compiler(t)
+	writer := newWriter(t, present, plain)
+	writer.write("home/.gitconfig", "[user]\nname = Ada\n")
+	writer.write("home/go/pkg/mod/downloaded", "a module")
+	p, before := inModule(writer, "GOPATH=", "GOMODCACHE=", "CORRECT=1"), writer.contents()
+	const search = "test --seeds 3 --parallel 2 --min-searched 100 --failures .failures" + bounds
+	require.Contains(t, p.expect(exitcode.OK, search+" ./everyday --run Home"), "searched 2 of 2")
+
+	// Each test needs the folder that the start of its package has made.
+	t.Setenv("INIT", "mkdir $HOME/init -")
+	t.Setenv("MAIN", "mkdir $HOME/main -")
+	t.Setenv("FIRST", "need $HOME/init/state -\nremove $HOME/main -\nremove $HOME/init -")
+	t.Setenv("SECOND", "need $HOME/main/state -")
+	for _, test := range []string{"First", "Second"} {
+		require.Contains(t, p.expect(exitcode.OK, search+" ./shop --run "+test), "searched 1 of 1")
+	}
+	require.Equal(t, before, writer.contents())
+}
+
+func TestGitWorksInAWorktreeAndInASubmodule(t *testing.T) {
+	need.Compiler(t)
+	for _, l := range []layout{worktree, submodule} {
+		t.Run(string(l), func(t *testing.T) {
+			writer := newWriter(t, present, l)
+			p, before := inModule(writer), writer.contents()
+			out := p.expect(exitcode.OK, "test ./everyday --run Git --seeds 2 --failures .failures"+bounds)
+			require.Contains(t, out, "searched 2 of 2")
+			require.Equal(t, before, writer.contents())
+		})
+	}
+}
+
+func TestARefusalIsNeverAPass(t *testing.T) {
+	need.Compiler(t)
+	writer := newWriter(t, present, plain)
+	module, before := inModule(writer, "SHARED="+t.TempDir()), writer.contents()
+	above, _, _ := strings.Cut(module.read("refused/refused_test.go"), "// the refused write")
+	line := fmt.Sprintf("refused_test.go:%d", 1+strings.Count(above, "\n"))
+	const search = "test ./refused --seeds 60 --failures .failures" + bounds + " --run Passes|"
+
+	for test, code := range map[string]int{
+		"LosesAnUpdate": exitcode.Failed, "ToleratesALoss": exitcode.NotStarted, "NeedsItsWrite": exitcode.NotStarted,
+	} {
+		t.Run("in some schedules, "+test, func(t *testing.T) {
+			t.Setenv("REFUSE", "sometimes")
+			p := module.in(t)
+			defer p.remove("refused/.failures")
+			out := p.expect(code, search+test)
+			require.Equal(t, code == exitcode.Failed, strings.Contains(out, "an update is lost"))
+		})
+	}
+	t.Run("in a test", func(t *testing.T) {
+		t.Setenv("REFUSE", "start")
+		_, out := module.in(t).windtunnel(search + "LosesAnUpdate")
+		require.Regexp(t, `TestLosesAnUpdate: .*`+line, out)
+		require.Contains(t, out, "t.TempDir()")
+	})
+	for _, place := range []string{"init", "TestMain"} {
+		t.Run("in "+place, func(t *testing.T) {
+			t.Setenv("REFUSE", place)
+			t.Setenv("CORRECT", "1")
+			out := module.in(t).expect(exitcode.NotStarted,
+				"test ./refused ./shop --seeds 2 --failures .failures"+bounds)
+			require.Contains(t, out, "searched 2 of 7 tests")
+			require.Contains(t, out, line)
+			require.NotContains(t, out, "t.TempDir()")
+		})
+	}
+	t.Run("with a stored failure", func(t *testing.T) {
+		p := module.in(t)
+		defer p.remove("refused/testdata")
+		p.expect(exitcode.Failed, search+"LosesAnUpdate")
+		file := p.only("refused/.failures/*.json")
+		name := filepath.Base(file)
+		p.write("refused/testdata/failures/"+name, p.read(file))
+		p.remove("refused/.failures")
+		t.Setenv("REFUSE", "start")
+		for range 2 { // The second search finds the failure accepted.
+			code, out := p.windtunnel(search + "LosesAnUpdate")
+			require.Contains(t, out, "state.txt")
+			if code == exitcode.Failed {
+				require.NotRegexp(t, "no failures|nothing new has failed", out)
+				require.Contains(t, out, "an update is lost")
+			}
+			p.write("refused/testdata/failures/accepted.yaml", "format: 1\naccepted:\n  "+name+": we live with it\n")
+		}
+	})
+	t.Run("a collision names the leftover", func(t *testing.T) {
+		_, out := module.in(t).windtunnel(search + "LeavesAFolder")
+		require.Contains(t, out, os.Getenv("SHARED")+"/pages-")
+	})
+	require.Equal(t, before, writer.contents())
+}
