@@ -37,7 +37,7 @@ linters:
         - fmt.Fprint
         - fmt.Fprintf
         - fmt.Fprintln
-        - os.RemoveAll
+        - github.com/windtunnel/windtunnel/internal/base/scratch.Remove
         - os.Remove
     gocritic:
       disabled-checks:

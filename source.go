@@ -17,7 +17,7 @@ import (
 //go:embed sim/explore/*.go sim/explore/internal/*/*.go sim/internal/frames/*.go sim/internal/goroutines/*.go
 //go:embed sim/internal/inspect/*.go sim/linear/*.go sim/internal/excerpt/*.go sim/internal/source/*.go
 //go:embed internal/findings/settings/*.go internal/base/outfile/*.go internal/base/errno/*.go
-//go:embed internal/base/netdial/*.go sim/ops/*.go internal/findings/account/*.go
+//go:embed internal/base/netdial/*.go sim/ops/*.go internal/findings/account/*.go internal/base/scratch/*.go
 //go:embed sim/story/internal/lines/*.go sim/story/*.go sim/story/internal/race/*.go sim/trace/*.go
 var driverSource embed.FS
 

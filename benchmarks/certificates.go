@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/transport"
 )
@@ -19,7 +20,7 @@ func newCluster() (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	authority, err := certificates.CreateAuthority(filepath.Join(folder, "new"), time.Now)
 	return &cluster{authority}, err
 }

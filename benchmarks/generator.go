@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 const (
@@ -191,7 +193,7 @@ func measureGenerator(s settings) ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	g, err := buildGenerators(folder)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/ledger"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
 	"github.com/windtunnel/windtunnel/storage"
 	"github.com/windtunnel/windtunnel/storage/etcd"
@@ -38,7 +39,7 @@ func measureLedgers(s settings) ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	file, err := storage.Open(folder)
 	if err != nil {
 		return nil, err

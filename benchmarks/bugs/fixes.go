@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	config "github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -135,7 +136,7 @@ func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 func (s settings) findFailure(ctx context.Context, folder, test string) (string, error) {
 	const enoughFailures, maxRuns = 3, 3200
 	for runs := 50; runs <= maxRuns; runs *= 4 {
-		if err := os.RemoveAll(filepath.Join(folder, "testdata", "failures")); err != nil {
+		if err := scratch.Remove(filepath.Join(folder, "testdata", "failures")); err != nil {
 			return "", err
 		}
 		o, err := s.search(ctx, folder, 1, runs, "--run=^"+test+"$", "--shrink=20s", "--leaks", "--parallel=1")

@@ -24,6 +24,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 const (
@@ -69,7 +71,7 @@ func run(s settings, name string) (err error) {
 	if s.folder, err = os.MkdirTemp("", "windtunnel-bugs"); err != nil {
 		return err
 	}
-	defer os.RemoveAll(s.folder)
+	defer scratch.Remove(s.folder)
 	if _, err := goCommand(ctx, root, "build", "-o", s.windtunnel(), "./cmd/windtunnel"); err != nil {
 		return err
 	}

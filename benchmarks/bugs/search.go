@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -15,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // outcome is what the search of a test has found.
@@ -100,7 +100,7 @@ func firstLines(text string) string {
 func (s settings) searchAgain(ctx context.Context, pkg, test string, seeds int) (outcome, error) {
 	earlier, err := filepath.Glob(filepath.Join(clusters, pkg, "testdata", "failures", pkg+"."+test+"-*"))
 	for _, name := range earlier {
-		err = errors.Join(err, os.RemoveAll(name))
+		err = errors.Join(err, scratch.Remove(name))
 	}
 	if err != nil {
 		return outcome{}, err

@@ -28,6 +28,7 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/searchcmd"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/version"
+	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
@@ -122,8 +123,14 @@ func (commands) Help() string {
 
 func main() {
 	searchcmd.RunSetupIfAsked()
+	leftovers.RunGuardIfAsked()
 	c := console.Standard()
-	os.Exit(codeOf(func() int { return execute(c, os.Args[1:]) }))
+	sweep := leftovers.Track()
+	code := codeOf(func() int { return execute(c, os.Args[1:]) })
+	for _, left := range sweep() {
+		(&console.Console{Err: os.Stderr}).Problem(left) // The output queue of c has ended.
+	}
+	os.Exit(code)
 }
 
 // codeOf runs a command in its own goroutine: a node that crashes ends the goroutines that wait for it, and the

@@ -23,12 +23,14 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/target"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 )
 
 // asCommand makes this test binary run as the command, so that tests can start real processes without building one.
 const asCommand = "WINDTUNNEL_AS_COMMAND"
 
 func TestMain(m *testing.M) {
+	leftovers.RunGuardIfAsked()
 	if os.Getenv(asCommand) != "" {
 		main()
 	}

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
@@ -29,15 +30,15 @@ var ErrUnexpected = errors.New("unexpected result")
 // returns an error.
 func (c Clone) Show(ctx context.Context, screen *Screen, faults []Fault) error {
 	defer screen.clearProgress()
-	scratch, err := os.MkdirTemp("", "windtunnel-demo")
+	temporary, err := os.MkdirTemp("", "windtunnel-demo")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(scratch)
-	s := &show{Clone: c, screen: screen, scratch: scratch}
+	defer scratch.Remove(temporary)
+	s := &show{Clone: c, screen: screen, scratch: temporary}
 	if len(faults) > 1 {
 		err := screen.while("building the simulation with switchable mutants", func() (err error) {
-			s.shared, err = c.buildShared(ctx, faults, scratch)
+			s.shared, err = c.buildShared(ctx, faults, temporary)
 			return err
 		})
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/findings"
 	"github.com/windtunnel/windtunnel/internal/findings/account"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
@@ -228,5 +229,10 @@ func removeFailures(checkout, folder string) error {
 	if !isWithin(checkout, data) {
 		return nil
 	}
-	return os.RemoveAll(filepath.Join(data, "failures"))
+	checkout, badCheckout := filepath.EvalSymlinks(checkout)
+	data, badData := filepath.EvalSymlinks(data)
+	if err := errors.Join(badCheckout, badData); err != nil {
+		return err
+	}
+	return scratch.RemoveBelow(checkout, filepath.Join(data, "failures"))
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -127,7 +128,7 @@ func (r RerunRequest) Send(ctx context.Context, args, settings []string) ([]Reru
 	if err != nil {
 		return nil, fmt.Errorf("run in another process: %w", err)
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	request := filepath.Join(folder, "request.json")
 	r.Answer = filepath.Join(folder, "answer.json")
 	data, err := json.Marshal(r)

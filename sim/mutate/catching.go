@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // judgeByTest runs the named test on the untouched program, where it must pass, and on the mutant, where it must
@@ -212,7 +214,7 @@ func (s seedSearch) campaign(
 	if err != nil {
 		return reportLine{}, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	report := filepath.Join(folder, "report.json")
 	args := []string{
 		"-test.run=" + runPattern(s.testOf(m)), "-test.timeout=0",

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // Config locates the program of the mutants, and limits the effort.
@@ -118,7 +120,7 @@ func Run(ctx context.Context, config Config, mutants []Mutant) ([]Result, error)
 	if err != nil {
 		return nil, fmt.Errorf("mutate: %w", err)
 	}
-	defer os.RemoveAll(dir)
+	defer scratch.Remove(dir)
 	kept, err := openKept(config.Resume)
 	if err != nil {
 		return nil, fmt.Errorf("mutate: %w", err)
@@ -210,7 +212,7 @@ func (r *runner) judge(ctx context.Context, m Mutant) (Result, error) {
 	if err != nil {
 		return result, err
 	}
-	defer os.RemoveAll(dir)
+	defer scratch.Remove(dir)
 	binary := filepath.Join(dir, "mutant.test")
 	overlay, err := m.Apply(r.Root, dir)
 	if err == nil {

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
@@ -127,7 +128,7 @@ func writeOverlay(folder, library string, files map[string][]byte, replace map[s
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(unfinished)
+	defer scratch.Remove(unfinished)
 	for name, text := range files {
 		flat := strings.ReplaceAll(name, "/", "_")
 		replace[filepath.Join(library, name)] = filepath.Join(folder, flat)
@@ -168,7 +169,7 @@ func (t Toolchain) outsideModuleCache(cache string) (Toolchain, error) {
 	if err != nil {
 		return t, err
 	}
-	defer os.RemoveAll(unfinished)
+	defer scratch.Remove(unfinished)
 	err = filepath.WalkDir(original, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err

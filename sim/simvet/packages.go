@@ -11,6 +11,7 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/sim/internal/vet"
 )
 
@@ -79,7 +80,7 @@ func loadPackages(config *packages.Config, patterns []string) ([]*packages.Packa
 	if failed != nil {
 		return nil, errors.Join(err, failed)
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	for _, name := range []string{"go.mod", "go.sum"} {
 		text, _ := os.ReadFile(filepath.Join(root, name)) // there may be no go.sum
 		if failed := os.WriteFile(filepath.Join(folder, name), text, 0o600); failed != nil {

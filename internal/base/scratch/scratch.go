@@ -4,6 +4,8 @@
 // A mount point cannot be told by its device, because a bind mount may have that of its parent. The package asks the
 // kernel instead: it tries to remove a folder, and enters it only if the answer is "not empty". The answer for a mount
 // point is "busy".
+//
+//simvet:outside it deletes real files
 package scratch
 
 import (
@@ -65,6 +67,20 @@ func RemoveIn(root *os.Root, name string) error {
 		return left(path, err)
 	}
 	return inside(root, first, func(folder *os.Root) error { return RemoveIn(folder, rest) })
+}
+
+// RemoveBelow is [RemoveIn] for a path that begins with the path of a trusted folder.
+func RemoveBelow(folder, path string) error {
+	name, err := filepath.Rel(folder, path)
+	if err != nil {
+		return left(path, err)
+	}
+	root, err := os.OpenRoot(folder)
+	if err != nil {
+		return left(path, err)
+	}
+	defer root.Close()
+	return RemoveIn(root, name)
 }
 
 // remove deletes an entry of parent.

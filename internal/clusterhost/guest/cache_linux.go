@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/memo"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // An entry of the cache that nobody has used for maxUnused is removed when another one is added.
@@ -45,7 +46,7 @@ func cached(name string, create func(path string) error) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(draft)
+	defer scratch.Remove(draft)
 	if err := create(filepath.Join(draft, name)); err != nil {
 		return "", err
 	}
@@ -64,7 +65,7 @@ func trimCache(cache string, now time.Time) {
 			// Rename the entry first, so that no other process finds it half removed.
 			old := filepath.Join(cache, "old-"+digest(entry.Name()))
 			if err := os.Rename(filepath.Join(cache, entry.Name()), old); err == nil {
-				os.RemoveAll(old)
+				scratch.Remove(old)
 			}
 		}
 	}
@@ -104,7 +105,7 @@ func Derived(key string, create func(path string) error) (*Snapshot, error) {
 		}
 		path := filepath.Join(root, "snapshot-"+digest(key))
 		if err := create(path); err != nil {
-			return nil, errors.Join(err, os.RemoveAll(path))
+			return nil, errors.Join(err, scratch.Remove(path))
 		}
 		return readSnapshot(path)
 	})

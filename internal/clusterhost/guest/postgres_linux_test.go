@@ -9,9 +9,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/clusterhost/guest"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/servers"
 	"github.com/windtunnel/windtunnel/internal/db/migrate"
+	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 )
 
 func TestMain(m *testing.M) {
+	leftovers.RunGuardIfAsked()
 	guest.Postgres = func(t *testing.T, migration string) (*guest.Program, *guest.Snapshot) {
 		server, err := servers.Find(control.Postgres, "", "")
 		require.NoError(t, err)

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
 )
 
@@ -69,7 +70,12 @@ func (s *Snapshot) has(info fs.FileInfo) bool {
 
 // restore makes a folder a copy of the snapshot, and returns its files. It copies only those that differ: a run changes
 // few of the more than a thousand that PostgreSQL has. earlier is the previous result for the folder, if there is one.
-func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (o nodedisk.Original, err error) {
+func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (nodedisk.Original, error) {
+	return s.restoreBelow(filepath.Dir(folder), folder, earlier)
+}
+
+// restoreBelow is restore for a folder at any depth below top, which guests cannot replace.
+func (s *Snapshot) restoreBelow(top, folder string, earlier nodedisk.Original) (o nodedisk.Original, err error) {
 	const minWatched = 8 // Checking fewer files costs less than a watch.
 	watched := len(s.folders) == 0 && len(s.files) >= minWatched
 	if watched && earlier.Source == s.path && earlier.Info != nil && isUntouched(folder, earlier.Info) {
@@ -91,7 +97,7 @@ func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (o nodedisk
 		if s.has(info) {
 			unchanged[info.Name()] = true
 			o.Entries = append(o.Entries, nodedisk.Original{Info: info})
-		} else if err := removeAll(filepath.Join(folder, info.Name())); err != nil {
+		} else if err := scratch.RemoveBelow(top, filepath.Join(folder, info.Name())); err != nil {
 			return o, err
 		}
 	}
@@ -110,7 +116,7 @@ func (s *Snapshot) restore(folder string, earlier nodedisk.Original) (o nodedisk
 		o.Entries = append(o.Entries, nodedisk.Original{Info: info})
 	}
 	for name, below := range s.folders {
-		entry, err := below.restore(filepath.Join(folder, name), entryOf(earlier, name))
+		entry, err := below.restoreBelow(top, filepath.Join(folder, name), entryOf(earlier, name))
 		if err != nil {
 			return o, err
 		}

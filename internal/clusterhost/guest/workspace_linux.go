@@ -2,8 +2,6 @@ package guest
 
 import (
 	"errors"
-	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 )
 
 // nobody is the user ID of guests if the host runs as root, because PostgreSQL refuses to run as root.
@@ -60,25 +59,13 @@ var workspace = sync.OnceValues(func() (string, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return "", os.NewSyscallError("prctl", err)
 	}
-	if err := group.GuardTempFolders(); err != nil { // The search's other temporary folders need this, too.
+	parent := temporaryFolder()
+	if err := errors.Join(leftovers.Guard(parent), leftovers.Guard(os.TempDir())); err != nil {
 		return "", err
 	}
-	var pipe [2]int // The write end stays open until this process ends. The shell below then reads EOF, and cleans up.
-	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
-		return "", os.NewSyscallError("pipe2", err)
-	}
-	input := os.NewFile(uintptr(pipe[0]), "pipe")
-	defer input.Close()
-	folder := filepath.Join(temporaryFolder(), fmt.Sprintf("windtunnel-guests-%016x", rand.Uint64()))
+	folder := filepath.Join(parent, filepath.Base(group.TempName("guests")))
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return "", err
-	}
-	// The second attempt is for guests that were still dying.
-	shell := exec.Command("/bin/sh", "-c", `read line; rm -rf "$0" 2>/dev/null || { sleep 1; rm -rf "$0"; }`, folder)
-	shell.Dir, shell.Env, shell.Stdin, shell.Stderr = "/", []string{"PATH=/usr/bin:/bin"}, input, os.Stderr
-	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // out of reach of Ctrl-C
-	if err := shell.Start(); err != nil {
-		return "", errors.Join(err, os.Remove(folder))
 	}
 	return folder, os.Chmod(folder, 0o711)
 })

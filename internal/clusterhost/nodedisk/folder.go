@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // differences compares a real file with its known content between two offsets. It returns the size of the file, and the
@@ -195,6 +197,8 @@ type writer struct {
 	from, to string
 	owner    int  // who gets each file; see Guest.Owner
 	patches  bool // a file that exists gets only the pages that differ
+
+	top string // the folder that has the root of the disk; replace removes nothing through a link or mount below it
 }
 
 func newWriter(linksFrom, linksTo string) writer {
@@ -209,7 +213,7 @@ func (w writer) replace(old, i *inode, path string) error {
 	}
 	if old == nil || i == nil || !old.isPlainFolder() || !i.isPlainFolder() {
 		if old != nil {
-			if err := os.RemoveAll(path); err != nil {
+			if err := scratch.RemoveBelow(w.top, path); err != nil {
 				return err
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // memory is what a disk shares with its processes. Go programs map only the first part.
@@ -129,7 +130,7 @@ func (d *Disk) Move(folder string) error {
 	if d.shared.Operations > 0 || os.Rename(d.Folder, folder) != nil {
 		root, w, err := d.copyTo(folder)
 		if err == nil {
-			err = os.RemoveAll(d.Folder)
+			err = scratch.Remove(d.Folder)
 		}
 		if err != nil {
 			return err

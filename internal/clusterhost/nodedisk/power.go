@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -91,7 +92,7 @@ func (i *inode) digest(to hash.Hash) {
 // replace replaces all files of the disk. The state must have caught up with them.
 func (d *Disk) replace(root *inode) error {
 	w := newWriter("", "")
-	w.owner, w.patches = d.owner, d.hasGuest
+	w.owner, w.patches, w.top = d.owner, d.hasGuest, filepath.Dir(d.Folder)
 	if err := w.replace(d.state.root, root, d.Folder); err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 )
 
 // standardFolders are the folders that every Linux has and that servers write to.
@@ -65,7 +66,7 @@ func exists(path string) bool {
 // Recycle takes away the root of a disk that is no longer used, if NewStandard can use it again. The caller removes
 // what is left.
 func Recycle(root string) {
-	if !renew(root, "/") || group.GuardTempFolders() != nil {
+	if !renew(root, "/") || leftovers.Guard(os.TempDir()) != nil {
 		return
 	}
 	spare := group.TempName("disk")

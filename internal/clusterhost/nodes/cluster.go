@@ -12,6 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/eventqueue"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/network"
 	"github.com/windtunnel/windtunnel/internal/clusterhost/nodedisk"
@@ -95,7 +96,7 @@ func (c *cluster) free(n *node) {
 	if n.disk != nil {
 		n.disk.Close()
 		nodedisk.Recycle(n.disk.Folder)
-		c.outcome.fail(os.RemoveAll(filepath.Dir(n.disk.Folder)))
+		c.outcome.fail(scratch.Remove(filepath.Dir(n.disk.Folder)))
 	}
 	if n.output != nil {
 		n.output.Close()

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // The go command caches compiled packages, but links again unless its output exists and is up to date. Linking a large
@@ -36,7 +38,7 @@ func keepProgram(binary, cached string) error {
 	}
 	slices.SortFunc(files, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
 	for _, old := range files[min(len(files), maxCachedPrograms):] {
-		os.RemoveAll(filepath.Join(cache, old.Name()))
+		scratch.Remove(filepath.Join(cache, old.Name()))
 	}
 	return err
 }
@@ -48,7 +50,7 @@ func copyProgram(from, to string) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	draft := filepath.Join(folder, "program")
 	if os.Link(from, draft) == nil {
 		return os.Rename(draft, to)

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/db/sqlite"
 	"github.com/windtunnel/windtunnel/internal/db/sqlitefile"
 )
@@ -133,7 +134,7 @@ func moveToCache(real string) error {
 		return err
 	}
 	folder := filepath.Join(cache, "windtunnel", "setup", fmt.Sprintf("%.8x", sha256.Sum256([]byte(absolute))))
-	if err := cmp.Or(os.RemoveAll(folder), os.MkdirAll(folder, 0o700)); err != nil {
+	if err := cmp.Or(scratch.Remove(folder), os.MkdirAll(folder, 0o700)); err != nil {
 		return err
 	}
 	var copied []string

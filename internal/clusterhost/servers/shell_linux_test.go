@@ -11,9 +11,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/process/leftovers"
 )
 
 func TestMain(m *testing.M) {
+	leftovers.RunGuardIfAsked()
 	RunSetupIfAsked()
 	if network, address, ok := strings.Cut(os.Getenv("DIAL"), " "); ok { // The binary is the client of a setup command.
 		if _, err := net.Dial(network, address); err != nil {

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
@@ -115,7 +116,7 @@ func (c *Cluster) Close() {
 			}
 		}
 	}
-	_ = os.RemoveAll(c.folder)
+	_ = scratch.Remove(c.folder)
 }
 
 // Start starts a member that is down, with the data that it had. It does not wait until the member answers.

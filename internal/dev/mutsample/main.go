@@ -29,6 +29,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 type options struct {
@@ -85,7 +87,7 @@ func run(ctx context.Context, o options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer scratch.Remove(dir)
 	overlay, err := writeOverlay(dir, files, mutants)
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/demo"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 )
@@ -61,13 +62,13 @@ func nightsPicture(ctx context.Context) ([]byte, error) {
 
 // samplePicture shows a part of the page that a test of a package writes with -record.
 func samplePicture(ctx context.Context, pkg, pattern string, f frame) ([]byte, error) {
-	scratch, err := os.MkdirTemp("", "pictures")
+	temporary, err := os.MkdirTemp("", "pictures")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(scratch)
-	page := filepath.Join(scratch, "report.html")
-	test := exec.CommandContext(ctx, "go", "test", "-count=1", pkg, "-run="+pattern, "-record="+scratch)
+	defer scratch.Remove(temporary)
+	page := filepath.Join(temporary, "report.html")
+	test := exec.CommandContext(ctx, "go", "test", "-count=1", pkg, "-run="+pattern, "-record="+temporary)
 	if output, err := test.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, output)
 	}
@@ -92,12 +93,12 @@ func screenshot(ctx context.Context, page string, f frame) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	scratch, err := os.MkdirTemp("", "pictures")
+	temporary, err := os.MkdirTemp("", "pictures")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(scratch)
-	framed, shot := filepath.Join(scratch, "framed.html"), filepath.Join(scratch, "shot.png")
+	defer scratch.Remove(temporary)
+	framed, shot := filepath.Join(temporary, "framed.html"), filepath.Join(temporary, "shot.png")
 	text := fmt.Sprintf(`<!doctype html><body style="margin:0;zoom:%g">`+
 		`<div style="box-sizing:border-box;width:%dpx;height:%dpx;overflow:hidden;border:1px solid %s">`+
 		`<iframe style="border:0;width:%dpx;height:%[3]dpx" src="file://%[6]s"></iframe></div>`,

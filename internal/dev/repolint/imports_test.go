@@ -56,7 +56,7 @@ func importRules() []importRule {
 				"internal/abi/program", "internal/abi/shm",
 				"internal/findings/settings", "internal/process/firewall", "internal/process/portable",
 				"internal/process/memfile", "internal/process/runserver", "internal/process/writes",
-				"internal/abi/records", "sim/...",
+				"internal/abi/records", "internal/base/scratch", "sim/...",
 				"internal/base/textfmt", "internal/base/gotool", "internal/base/outfile", "internal/base/detector",
 			},
 			tests: []string{"core/envtest"},
@@ -67,7 +67,7 @@ func importRules() []importRule {
 		}, {
 			of: []string{"internal/abi/control", "internal/process/group",
 				"internal/process/memfile", "internal/abi/program"},
-			only: []string{"internal/abi/shm"},
+			only: []string{"internal/abi/shm", "internal/base/scratch"},
 			why:  "the command talks with tests by sim/ops and sim/cluster, and must not depend on package testing",
 		}, {
 			of: []string{"internal/base/peers"}, only: []string{"core"},
@@ -142,11 +142,13 @@ func toolRules() []importRule {
 			of: []string{"internal/clusterhost/guest"}, never: []string{"internal/db/..."},
 			tests: []string{"internal/db/..."}, why: "it only runs a process; package servers knows the databases",
 		}, {
+			of: []string{"internal/base/scratch"}, only: []string{}, why: "every part deletes with it",
+		}, {
 			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
 		}, {
 			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
 			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool",
-				"internal/process/group"},
+				"internal/process/group", "internal/base/scratch"},
 			why: "tools read source and need no world",
 		}, {
 			of: []string{"sim/mutate/mutants"}, only: []string{"sim/mutate", "sim/explore"},
@@ -159,7 +161,7 @@ func toolRules() []importRule {
 var worldless = []string{
 	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
 	"sim/internal/frames", "sim/internal/excerpt", "internal/base/strictmath",
-	"internal/base/eventtext", "internal/base/outfile", "internal/findings/settings",
+	"internal/base/eventtext", "internal/base/outfile", "internal/base/scratch", "internal/findings/settings",
 }
 
 const talkOverTheWire = "roles communicate over the wire only, by the messages of core/protocol"

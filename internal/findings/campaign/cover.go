@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/gotest/cover"
 )
 
@@ -46,12 +47,12 @@ func RunCovered(ctx context.Context, out string) (code int, err error) {
 	}
 	folder, err := filepath.Abs(builtFolder(out))
 	if err == nil {
-		err = errors.Join(os.RemoveAll(folder), os.MkdirAll(folder, 0o750))
+		err = errors.Join(scratch.Remove(folder), os.MkdirAll(folder, 0o750))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("--cover: %w", err)
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	binary := filepath.Join(folder, "windtunnel.exe")
 	// Only the counters of the atomic mode can be read while the program runs.
 	if _, err := gotool.Run(ctx, ".", "build", "-ldflags=-w", "-buildvcs=false", "-covermode=atomic",
@@ -107,7 +108,7 @@ func (c *Coverage) read() (*cover.Counters, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	if err := errors.Join(coverage.WriteMetaDir(folder), coverage.WriteCountersDir(folder)); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // RunWithDetector builds windtunnel with -race, and runs that in place of this process, with the same arguments. It
@@ -32,7 +33,7 @@ func buildWithDetector(ctx context.Context) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	binary := filepath.Join(folder, "windtunnel")
 	_, err = gotool.Run(ctx, ".", "build", "-race", "-ldflags=-w", "-buildvcs=false", "-o", binary,
 		module+"/cmd/windtunnel")

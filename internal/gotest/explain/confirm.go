@@ -5,15 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -125,11 +126,11 @@ func (x Explainer) Confirm(
 	if err := cannotConfirm(t, a, cause); err != nil {
 		return Confirmation{}, err
 	}
-	folder, err := os.MkdirTemp("", "windtunnel-native-")
+	folder, err := group.TempFolder("native")
 	if err != nil {
 		return Confirmation{}, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	var more map[string][]byte
 	leaks := a.Run.Passed && verdict.SymptomOf(cause) == verdict.Leak
 	if leaks {

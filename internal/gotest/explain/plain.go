@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/gotest/opslib"
@@ -148,11 +149,11 @@ func (x Explainer) runPlain(
 	if err := cannotIsolate(t); err != nil {
 		return p, err
 	}
-	folder, err := os.MkdirTemp("", "windtunnel-plain-")
+	folder, err := group.TempFolder("plain")
 	if err != nil {
 		return p, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	more := map[string][]byte{unusedFile(t.Package.Folder, source.Name): source.Text}
 	built, err := x.buildNative(ctx, t.Package, folder, pauses, more)
 	if err != nil {

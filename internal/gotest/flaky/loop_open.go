@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/accept"
@@ -57,7 +58,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 	return nil
 }
 
-func (l *looper) close() { _ = os.RemoveAll(l.folder) }
+func (l *looper) close() { _ = scratch.Remove(l.folder) }
 
 // declares reports whether a test file of a package has a function. That saves the builds of the other packages.
 func declares(p gotest.Package, function string) bool {

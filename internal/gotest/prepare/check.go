@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/process/sandbox"
@@ -34,7 +35,7 @@ func check(ctx context.Context, o overlay.Overlay) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	r := overlay.Run{Binary: filepath.Join(folder, "known.test"), Folder: folder, Timeout: 5 * time.Minute}
 	if err := build(ctx, o, r.Binary); err != nil {
 		return err

@@ -30,7 +30,8 @@ func (t Test) writerIn(log records.Log) sourcetree.Writer {
 		for _, entry := range log.All(records.Refused) {
 			if at := slices.IndexFunc(entry.Stack, isWanted); at >= 0 {
 				line := t.Package.Relative(entry.Stack[at].File) + ":" + strconv.Itoa(entry.Stack[at].Line)
-				return sourcetree.Writer{Line: line, IsInStart: t.Name == "" || slices.ContainsFunc(entry.Stack, isMain)}
+				isInStart := t.Name == "" || slices.ContainsFunc(entry.Stack, isMain)
+				return sourcetree.Writer{Line: line, IsInStart: isInStart}
 			}
 		}
 	}
@@ -74,7 +75,8 @@ func (t Test) withOtherSchedules(ctx context.Context, b Baseline, first Result) 
 	t.Points, t.MaxSteps, t.saw = first.Points, SpareSteps+100*first.Steps, nil
 	for i, used := 0, time.Duration(0); i < otherSchedules && used < max(t.Timeout, minOtherTime); i++ {
 		r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(explore.SeedAt(1, i))})
-		switch used += r.Used(); {
+		used += r.Used()
+		switch {
 		case sourcetree.Refused(r.Refused):
 		case err != nil, r.TimedOut:
 			return b

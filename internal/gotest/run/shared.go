@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/overlay"
@@ -64,7 +65,7 @@ func (t Test) computeShared(ctx context.Context, shared control.Shared, waiting 
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	t.Profile = Profile{Timeout: maxReplay, Cluster: true, servers: true, model: t.model}
 	task := &control.SharedTask{Shared: shared, File: filepath.Join(folder, "result")}
 	o := Options{Chooser: choice.NewReplayer(nil, nil), task: task}

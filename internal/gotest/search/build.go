@@ -328,7 +328,7 @@ func (b *Build) prepareServers() (err error) {
 		return err
 	}
 	b.env.printf("%v", b.localhost)
-	return group.GuardTempFolders()
+	return nil
 }
 
 // PrepareRecordedServers prepares the servers of a failure in a package. Flags override the recorded servers, but not

@@ -28,7 +28,8 @@ func (e *RefusedError) Error() string {
 	if e.child != "" {
 		who, at = "its child process "+e.child, " while the test is at "
 	}
-	if at += e.Line; e.Line == "" {
+	at += e.Line
+	if e.Line == "" {
 		at = ""
 	}
 	where := "outside of its repository, its home folder and the temporary folders"

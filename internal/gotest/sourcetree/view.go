@@ -132,7 +132,8 @@ func (s *suite) put(ctx context.Context, v View, record writes.Record) (discarde
 
 // folderFor returns the private folder that stands for a path of the user, if there is one.
 func (s *suite) folderFor(path string) mode {
-	switch path = filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path)); {
+	path = filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path))
+	switch {
 	case isBelowAny(path, s.repository.whole):
 		return withCopy
 	case s.homes.standsFor(path):

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/gotest"
 	"github.com/windtunnel/windtunnel/internal/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/process/group"
@@ -19,7 +20,7 @@ func ListSpecs(ctx context.Context, suite run.Test) (l List, err error) {
 	if err != nil {
 		return l, err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	path := filepath.Join(folder, "report.json")
 	suite.Args, suite.RunServers = append(slices.Clip(suite.Args), "-ginkgo.dry-run", "-ginkgo.json-report="+path), nil
 	if _, err := suite.Run(ctx, run.Options{}); err != nil {

@@ -21,6 +21,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // Browser is an installed browser.
@@ -81,7 +83,7 @@ func (b Browser) run(ctx context.Context, args ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(profile)
+	defer scratch.Remove(profile)
 	var out, problems bytes.Buffer
 	command := exec.CommandContext(ctx, b.path, append([]string{
 		"--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--no-first-run", "--disable-sync",

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 const (
@@ -61,7 +62,7 @@ func CreateAuthority(dir string, now func() time.Time) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(made)
+	defer scratch.Remove(made)
 	for name, block := range map[string]*pem.Block{
 		certificateFile: {Type: "CERTIFICATE", Bytes: certificate}, keyFile: {Type: "PRIVATE KEY", Bytes: key},
 	} {

@@ -9,7 +9,7 @@ func Run(command *exec.Cmd) error { return RunWith(command, (*exec.Cmd).Start) }
 
 // RunWith is Run with another function that starts the command.
 func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
-	detach(command)
+	Detach(command)
 	if err := start(command); err != nil {
 		return err
 	}

@@ -24,5 +24,5 @@ func RunWith(command *exec.Cmd, start func(*exec.Cmd) error) error {
 	return err
 }
 
-// detach keeps signals for the group of this process away from a command.
-func detach(command *exec.Cmd) { command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
+// Detach keeps signals for the group of this process away from a command.
+func Detach(command *exec.Cmd) { command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }

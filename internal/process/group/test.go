@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"slices"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // Test is a process of a test binary as go test starts it, without the seeded scheduler.
@@ -40,7 +42,7 @@ func (t Test) Run(ctx context.Context) (_ Ended, err error) {
 		if folder, err = RunFolder(); err != nil {
 			return Ended{}, err
 		}
-		defer os.RemoveAll(folder)
+		defer scratch.Remove(folder)
 	}
 	limited, stop := context.WithCancel(ctx)
 	defer stop()

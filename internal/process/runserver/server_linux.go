@@ -16,6 +16,7 @@ import (
 	"unsafe"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/memfile"
@@ -193,7 +194,7 @@ func (s *server) clearFolder() error {
 			return nil
 		}
 	}
-	return errors.Join(os.RemoveAll(s.folder), os.Mkdir(s.folder, 0o700))
+	return errors.Join(scratch.Remove(s.folder), os.Mkdir(s.folder, 0o700))
 }
 
 func (s *server) close() {
@@ -207,7 +208,7 @@ func (s *server) close() {
 	if s.memory != nil {
 		s.memory.Close()
 	}
-	os.RemoveAll(s.folder)
+	scratch.Remove(s.folder)
 }
 
 // stop ends the processes. If possible, the server ends by itself: it then waits for its children, so that they leave

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/recheck"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -44,11 +45,11 @@ func Step(ctx context.Context, folder string, number int, progress io.Writer) (e
 	if err := load(folder, planFile, &plan); err != nil {
 		return int(aborted), err
 	}
-	scratch, err := os.MkdirTemp(folder, "trial-")
+	own, err := os.MkdirTemp(folder, "trial-")
 	if err != nil {
 		return int(aborted), err
 	}
-	defer os.RemoveAll(scratch)
+	defer scratch.Remove(own)
 	temporary := filepath.Join(folder, "tmp") // The bisection removes this folder, even if this process is killed.
 	if err := errors.Join(os.MkdirAll(temporary, 0o700), os.Setenv("TMPDIR", temporary)); err != nil {
 		return int(aborted), err
@@ -58,7 +59,7 @@ func Step(ctx context.Context, folder string, number int, progress io.Writer) (e
 	question.Seed, question.Replay = explore.SeedAt(plan.Seed, number), number == 0
 	answer := recheck.Answer{Problem: os.Chdir(filepath.Join(string(work), plan.Prefix))}
 	if answer.Problem == nil {
-		answer = question.Ask(ctx, scratch)
+		answer = question.Ask(ctx, own)
 	}
 	// The first step runs at the bad commit, where a key that an older windtunnel wrote still names the right line.
 	if plan.Seen == nil {

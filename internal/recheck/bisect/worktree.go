@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
 // here is the work tree of the user.
@@ -19,24 +21,27 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 	if err != nil {
 		return err
 	}
-	folder, err := os.MkdirTemp("", "windtunnel-bisect-")
+	folder, err := group.TempFolder("bisect")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(folder)
+	defer scratch.Remove(folder)
 	checkout := filepath.Join(folder, treeFolder)
 	if _, err := here.git(ctx, "worktree", "add", "--detach", checkout, commit); err != nil {
 		return err
 	}
 	defer func() {
-		_, left := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
-		err = errors.Join(err, left)
+		// git would delete through a mount, so it only gets to forget a checkout that is gone.
+		if scratch.Remove(checkout) == nil {
+			_, left := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
+			err = errors.Join(err, left)
+		}
 	}()
 	return do(folder, prefix)
 }
 
-// AtCommit calls do with the working directory in a temporary checkout of a commit. scratch lies beside it.
-func AtCommit(ctx context.Context, name string, do func(scratch string) error) error {
+// AtCommit calls do with the working directory in a temporary checkout of a commit, and a folder beside it.
+func AtCommit(ctx context.Context, name string, do func(beside string) error) error {
 	commit, err := here.resolve(ctx, name)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
@@ -46,10 +51,10 @@ func AtCommit(ctx context.Context, name string, do func(scratch string) error) e
 		return err
 	}
 	return inWorkTree(ctx, commit, func(folder, prefix string) error {
-		scratch := filepath.Join(folder, "scratch")
-		err := errors.Join(os.Mkdir(scratch, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix)))
+		beside := filepath.Join(folder, "scratch")
+		err := errors.Join(os.Mkdir(beside, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix)))
 		if err == nil {
-			err = do(scratch)
+			err = do(beside)
 		}
 		return errors.Join(err, os.Chdir(back))
 	})

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 )
 
 // program is a user's worker in Go (docs/load/workloads-in-go.md) that run starts itself, once for each datacenter.
@@ -89,6 +90,6 @@ func (p *program) stop() {
 	}
 	p.ended.Wait()
 	if p.temporary != "" {
-		_ = os.RemoveAll(p.temporary)
+		_ = scratch.Remove(p.temporary)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/process/group"
@@ -129,15 +130,15 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 func (v *VerifyCommand) verify(c *console.Console, verification *recheck.Verification) (recheck.Result, error) {
 	if v.Before != "" {
 		fmt.Fprintf(c.Err, "measuring the rate at %s\n", v.Before)
-		measure := func(scratch string) error { return verification.Measure(c.Ctx, scratch) }
+		measure := func(temporary string) error { return verification.Measure(c.Ctx, temporary) }
 		if err := bisect.AtCommit(c.Ctx, v.Before, measure); err != nil {
 			return recheck.Result{}, fmt.Errorf("--before %s: %w", v.Before, err)
 		}
 	}
-	scratch, err := group.TempFolder("verify")
+	temporary, err := group.TempFolder("verify")
 	if err != nil {
 		return recheck.Result{}, err
 	}
-	defer os.RemoveAll(scratch)
-	return verification.Run(c.Ctx, scratch)
+	defer scratch.Remove(temporary)
+	return verification.Run(c.Ctx, temporary)
 }
