@@ -29,7 +29,7 @@ linters:
     errcheck:
       exclude-functions:
         - (io.Closer).Close
-        - (*github.com/windtunnel/windtunnel/internal/db/mysql.Session).Close
+        - (*github.com/windtunnel/windtunnel/internal/simlib/db/mysql.Session).Close
         - (*os.File).Close
         - (net.Conn).Close
         - (net.Listener).Close

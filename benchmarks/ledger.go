@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/dev/etcdcluster"
-	"github.com/windtunnel/windtunnel/storage"
-	"github.com/windtunnel/windtunnel/storage/etcd"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage/etcd"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/loadtest/incidents"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )

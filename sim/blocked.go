@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/windtunnel/windtunnel/sim/internal/goroutines"
+	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 )
 
 // blockedIn returns the failure of a World whose step has lasted too long. It reads the World without

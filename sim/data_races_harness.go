@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
-	"github.com/windtunnel/windtunnel/sim/internal/source"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/source"
 )
 
 // This file has the exceptions that Config.IsTestCode makes in the search for data races.

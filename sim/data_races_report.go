@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
-	"github.com/windtunnel/windtunnel/sim/internal/source"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/source"
 )
 
 // A report shows at most these numbers of calls and of parents for each access.

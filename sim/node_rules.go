@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
 )
 
 // These begin the keys of failures of core.Rules. The name of the rule follows.

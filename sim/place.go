@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
-	"github.com/windtunnel/windtunnel/sim/internal/goroutines"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 )
 
 // callerOutside returns the file:line of the innermost caller that is code under test, or "".

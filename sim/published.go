@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
-	"github.com/windtunnel/windtunnel/sim/internal/inspect"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/inspect"
 )
 
 // keyPublished begins the key of a failure in which a published value has changed. Its type follows.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
 	"github.com/windtunnel/windtunnel/sim/choice"
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
 )
 
 // injector injects the SiteFaults of a run. A nil injector injects none, and draws nothing.

@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

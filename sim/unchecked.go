@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/sim/internal/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
 )
 
 // Unchecked describes what may hide a failure in a run that has passed.

@@ -68,7 +68,7 @@ jobs:
       - run: go version
       - run: go test -race -run DataRaces ./sim ./sim/check
       # The analyzers of the vet test may not know the new release.
-      - run: go test -timeout 0 -skip PassesVet ./sim/overlay ./internal/gotest/prepare ./internal/gotest/goflags
+      - run: go test -timeout 0 -skip PassesVet ./internal/search/overlay ./internal/search/gotest/prepare ./internal/search/gotest/goflags
         env:
           WINDTUNNEL_EFFORT: system
       - run: go test -timeout 0 -run 'TestARaceInAnOrdinaryTest' ./cmd/windtunnel

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
-	config "github.com/windtunnel/windtunnel/internal/findings/settings"
+	config "github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -158,7 +158,7 @@ func (s settings) repeat(ctx context.Context, test string) (same int, err error)
 	if err != nil {
 		return 0, err
 	}
-	out, err := goCommand(ctx, root, "test", "./internal/clusterhost/nodes", "-count=1", "-timeout=0", "-v",
+	out, err := goCommand(ctx, root, "test", "./internal/search/clusterhost/nodes", "-count=1", "-timeout=0", "-v",
 		"-run=^TestOneSeedRepeatsAnyCluster$", "-args", folder, test, strconv.Itoa(s.runs))
 	if err != nil || !strings.Contains(out, "--- PASS: TestOneSeedRepeatsAnyCluster") {
 		return 0, errors.Join(fmt.Errorf("%s: the runs of one seed are not all the same:\n%s", test, out), err)

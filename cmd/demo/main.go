@@ -18,7 +18,7 @@ import (
 	"syscall"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/demo"
+	"github.com/windtunnel/windtunnel/internal/search/demo"
 )
 
 func main() { os.Exit(run(os.Args[1:])) }

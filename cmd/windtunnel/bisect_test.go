@@ -16,7 +16,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/recheck/bisect"
+	"github.com/windtunnel/windtunnel/internal/search/recheck/bisect"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

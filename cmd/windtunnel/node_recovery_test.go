@@ -20,8 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage"
 	"github.com/windtunnel/windtunnel/internal/process/group"
-	"github.com/windtunnel/windtunnel/storage"
 )
 
 // startCluster starts a gate with further arguments, a manager, and a worker with two cores.

@@ -15,9 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/search/campaign"
 )
 
 // released returns a file that a released version wrote, such as "4fca5a1c/results.json".

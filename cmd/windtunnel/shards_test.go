@@ -15,7 +15,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/findings/shards"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 

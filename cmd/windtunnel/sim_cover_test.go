@@ -13,7 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/cover"
 )
 
 func TestCoverageOfScenariosChangesNoRun(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/internal/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
 func TestACampaignEndsWhenItFindsNothingNew(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
 func searchHolds(t *testing.T, test string, flags ...string) (code int, out string) {

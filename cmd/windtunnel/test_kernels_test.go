@@ -11,7 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
 // kernels has the tests of testdata/kernels with a bug: the kind of its failure, and a part of the line at which a

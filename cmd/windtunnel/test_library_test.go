@@ -13,7 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
 // The tests of the standard library specify what the overlay imitates.

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/incident"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // StatusWithIncident is Status with the job's incident record, which is nil from a gate of an earlier version. The gate

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // job is the manager's state of a job. The manager's task owns it and everything in it.

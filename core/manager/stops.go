@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // stopKeeper has the cancellations that the manager keeps until a ledger has them. See package stops.

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Push is one numbered message of a job to its subscribers. It has some of the parts below: a periodic push has

@@ -6,4 +6,4 @@ resources:
 images:
   - name: windtunnel
     newName: registry.example.com/windtunnel
-    newTag: ce261851
+    newTag: cd3ad208

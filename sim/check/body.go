@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/internal/goroutines"
 )
 
 // bodyInterval is how often a body that has not returned is checked for a deadlock.

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/simlib/story"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/story"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

@@ -2,7 +2,7 @@ package check
 
 import (
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/sim/internal/inspect"
+	"github.com/windtunnel/windtunnel/internal/simlib/inspect"
 )
 
 // Footprint returns what a server holds: the sum of each integer and bool field that it refers to, as

@@ -10,9 +10,9 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/simlib/excerpt"
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/internal/excerpt"
-	"github.com/windtunnel/windtunnel/sim/linear"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

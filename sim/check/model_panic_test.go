@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/linear"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

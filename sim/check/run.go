@@ -6,7 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/sim/internal/source"
+	"github.com/windtunnel/windtunnel/internal/simlib/source"
 )
 
 // site is a place in the user's code: an assertion or the origin of a panic.

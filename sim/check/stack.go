@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/sim/internal/source"
+	"github.com/windtunnel/windtunnel/internal/simlib/source"
 )
 
 // stackFrame is one call in the text of a stack.

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbstate"
 )
 
 // Cluster is the network of a test: the test itself and the nodes that it starts.

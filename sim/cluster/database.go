@@ -5,7 +5,7 @@ import (
 	"runtime"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
 // applyOptions merges the options of a database. Cluster.Postgres and Cluster.MySQL must call it directly: it takes the

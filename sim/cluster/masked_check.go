@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
-	"github.com/windtunnel/windtunnel/internal/db/servicecheck"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/servicecheck"
 )
 
 // maskedCheck is the variant of SerialEquivalence and RetrySafety that replays failure files of version 2 of the

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/redis"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/redis"
 )
 
 // Redis is a node that runs the installed Redis or Valkey.

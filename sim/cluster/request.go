@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
 // Request is a request to a service, for SerialEquivalence and RetrySafety.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbstate"
 )
 
 // service is what the function that starts a service has set up in the current cluster.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
-	"github.com/windtunnel/windtunnel/internal/db/postgres"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/postgres"
 )
 
 // StandbyOf makes the server a hot standby that streams from another server, which may be a standby itself. It has

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
 // FileFormat is the version of the failure file that this package writes and reads.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 

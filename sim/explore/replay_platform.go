@@ -3,7 +3,7 @@ package explore
 import (
 	"fmt"
 
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
 // platformChanges returns a sentence for each part of the platform in which a replay differs from its file.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 // Operation is an operation with a rule for its calls. A function without a rule can be passed to Check as it is.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 // progress is the number of programs and of their concurrent runs.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 // played is what a process has done.

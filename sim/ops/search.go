@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 // A hand-written test lists a few operations, and each program gets many schedules. A test that `windtunnel test

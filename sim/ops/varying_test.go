@@ -10,7 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
 // sessions has random tokens, and lists them in the order of a map.

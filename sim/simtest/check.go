@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
-	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )

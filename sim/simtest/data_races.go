@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/windtunnel/windtunnel/sim/doctor"
+	"github.com/windtunnel/windtunnel/internal/simlib/doctor"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -14,10 +14,10 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
-	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/internal/simlib/stop"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/stop"
 )
 
 func newSuite(o Options) *suite {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/windtunnel/windtunnel/sim/internal/vet"
+	"github.com/windtunnel/windtunnel/internal/simlib/vet"
 )
 
 // maxHints is the maximum number of mistakes that a test names.

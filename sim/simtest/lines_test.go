@@ -11,12 +11,12 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/simlib/story"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/timeline"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/check/model"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
-	"github.com/windtunnel/windtunnel/sim/story/timeline"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
 // pictures returns what the flags -sim.trace and -sim.export ask for.

@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/tools/go/analysis"
 
-	"github.com/windtunnel/windtunnel/sim/internal/vet"
+	"github.com/windtunnel/windtunnel/internal/simlib/vet"
 )
 
 // Analyzer reports everything in a package that would make a run inside a World depend on something other than

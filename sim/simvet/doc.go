@@ -9,7 +9,7 @@
 // What is checked:
 //
 //	symbols   clocks, timers, cancellation, random sources, blocking sync, and whole packages such as os;
-//	          the tables are in sim/internal/vet/bans.go
+//	          the tables are in internal/simlib/vet/bans.go
 //	syntax    go, select, channels, recover, a "%p" in a format
 //	maps      the result of a range over a map must not depend on the order. The loop may collect into a
 //	          slice that the same function then sorts; count and add integers; keep a maximum; set or delete

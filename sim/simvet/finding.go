@@ -3,7 +3,7 @@ package simvet
 import (
 	"go/ast"
 
-	"github.com/windtunnel/windtunnel/sim/internal/vet"
+	"github.com/windtunnel/windtunnel/internal/simlib/vet"
 )
 
 // A Finding is one violation that would make a run irreproducible. Its fields are Position, a token.Position, and

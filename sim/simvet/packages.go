@@ -12,7 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
-	"github.com/windtunnel/windtunnel/sim/internal/vet"
+	"github.com/windtunnel/windtunnel/internal/simlib/vet"
 )
 
 // Config says what [Packages] checks.

@@ -21,7 +21,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/base/peers"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Method is a manager's call to any gate, with a Request. The response is a Reply.

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/load/datafile"
 	"github.com/windtunnel/windtunnel/core/load/http"
-	"github.com/windtunnel/windtunnel/internal/loadtest/itinerary"
+	"github.com/windtunnel/windtunnel/internal/corelib/itinerary"
 )
 
 // Name is the name under which workers offer the engine.

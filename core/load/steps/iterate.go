@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/http"
 	"github.com/windtunnel/windtunnel/core/load/rows"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/itinerary"
+	"github.com/windtunnel/windtunnel/internal/corelib/itinerary"
 )
 
 // Causes of iterations that cannot continue.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/windtunnel/windtunnel/internal/db"
-	"github.com/windtunnel/windtunnel/internal/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/simlib/db"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 

@@ -22,16 +22,16 @@ var libraries = []string{"./sim/cluster", "./sim/ops", "./sim/assert", "./sim/si
 
 // builds has the packages that tests compile without importing them.
 var builds = map[string][]string{
-	".":                            {"./cmd/demo", "./scenarios/internal/player"},
-	"./cmd/windtunnel":             libraries,
-	"./internal/clusterhost/nodes": {"./cmd/windtunnel", "./sim/cluster", "./internal/dev/e2e/deployed"},
-	"./internal/demo":              {"./scenarios/internal/player"},
-	"./internal/dev/e2e/hosts":     {"./cmd/windtunnel"},
-	"./internal/dev/e2e/manual":    append([]string{"./cmd/windtunnel", "./load"}, libraries...),
-	"./internal/dev/e2e/upgrade":   append([]string{"./cmd/windtunnel"}, libraries...),
-	"./internal/gotest/run":        libraries,
-	"./internal/gotest/typetest":   {"./sim/ops"},
-	"./sim/mutate":                 {"./sim/simtest"},
+	".":                                   {"./cmd/demo", "./scenarios/internal/player"},
+	"./cmd/windtunnel":                    libraries,
+	"./internal/search/clusterhost/nodes": {"./cmd/windtunnel", "./sim/cluster", "./internal/dev/e2e/deployed"},
+	"./internal/search/demo":              {"./scenarios/internal/player"},
+	"./internal/dev/e2e/hosts":            {"./cmd/windtunnel"},
+	"./internal/dev/e2e/manual":           append([]string{"./cmd/windtunnel", "./load"}, libraries...),
+	"./internal/dev/e2e/upgrade":          append([]string{"./cmd/windtunnel"}, libraries...),
+	"./internal/search/gotest/run":        libraries,
+	"./internal/search/gotest/typetest":   {"./sim/ops"},
+	"./sim/mutate":                        {"./sim/simtest"},
 }
 
 // readsAll is the package whose tests read every file.

@@ -19,8 +19,8 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
-	"github.com/windtunnel/windtunnel/internal/demo"
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
+	"github.com/windtunnel/windtunnel/internal/search/demo"
 )
 
 // maxBytes is the size limit of a picture: every download of the module has it.
@@ -50,13 +50,13 @@ func reportPicture(ctx context.Context) ([]byte, error) {
 
 // triagePicture shows the top of the triage report of seven nights.
 func triagePicture(ctx context.Context) ([]byte, error) {
-	return samplePicture(ctx, "./internal/findings/shards", "^TestSevenNights",
+	return samplePicture(ctx, "./internal/search/shards", "^TestSevenNights",
 		frame{page: 1280, width: 1280, height: 890, zoom: 1.25})
 }
 
 // nightsPicture shows the plots of that report.
 func nightsPicture(ctx context.Context) ([]byte, error) {
-	return samplePicture(ctx, "./internal/findings/shards", "^TestSevenNights",
+	return samplePicture(ctx, "./internal/search/shards", "^TestSevenNights",
 		frame{page: 1280, width: 1280, height: 320, zoom: 1.25, fragment: "nights"})
 }
 

@@ -13,7 +13,7 @@ import (
 func TestTreesAreDeletedOnlyByPackageScratch(t *testing.T) {
 	for _, s := range ours(t) {
 		// The script in curl.go is for the user to run, and its folder has only the output of curl.
-		if s.test || s.overlaid() || s.name == "internal/races/journey/curl.go" {
+		if s.test || s.overlaid() || s.name == "internal/search/races/journey/curl.go" {
 			continue
 		}
 		for n := range ast.Preorder(s.syntax) {

@@ -20,8 +20,8 @@ import (
 
 // simulators are the packages that, with their dependencies, decide the run of a seed.
 var simulators = []string{
-	"./scenarios", "./sim/simtest", "./sim/ops", "./sim/cluster", "./internal/clusterhost/...",
-	"./internal/gotest/planner",
+	"./scenarios", "./sim/simtest", "./sim/ops", "./sim/cluster", "./internal/search/clusterhost/...",
+	"./internal/search/gotest/planner",
 }
 
 // exactFunctions are the functions of package math that have the same result on every processor.

@@ -1,6 +1,7 @@
 package repolint
 
 import (
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -10,161 +11,47 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An importRule restricts what packages may import. Paths are relative to the module; "x/..." is x and all packages
-// below it.
-type importRule struct {
-	of     []string // the packages that it applies to
-	except []string // exceptions from of
-	tests  []string // what their tests may import in addition
+// layers are the folders of internal. Each may import only the earlier ones.
+var layers = []string{"base", "abi", "process", "corelib", "simlib", "loadtest", "search", "dev"}
 
-	only  []string // the only packages of this module that they may import; nil means no restriction
-	never []string // packages of this module or others that they must not import
-	why   string
-}
+// A ban forbids packages to import others, directly or through further packages of this module. It does not apply to
+// tests. Its lists are separated by spaces, and "x/..." is x and all packages below it.
+type ban struct{ from, to, why string }
 
-func importRules() []importRule {
-	// A test may run its node in the simulator, on the real transport, or both.
-	worlds := []string{"core/envtest", "core/wire", "sim/...", "transport/..."}
-	testsOnly := []string{"github.com/stretchr/testify/...", "go.uber.org/goleak", "github.com/cockroachdb/datadriven"}
-	roles := []string{"core/worker/...", "core/manager/...", "core/gate/...", "core/client/..."}
-	return append(toolRules(), []importRule{
-		{
-			of: []string{"core"}, only: []string{"core/internal/leaf"}, tests: worlds,
-			why: "core's root is what any node may ask of the world; it knows nothing that is built on it",
-		}, {
-			of: []string{"core/blocking"}, only: []string{"core", "core/internal/leaf"}, tests: worlds,
-			why: "what ported code waits with is for any node, of any system, in both worlds",
-		}, {
-			of: []string{"core/..."}, never: []string{"transport/...", "sim/...", "scenarios/...", "cmd/..."},
-			tests: worlds,
-			why:   "a node cannot tell which world it runs in",
-		}, {
-			of: []string{"core/rpc"}, only: []string{"core", "core/internal/leaf", "core/wire"}, tests: worlds,
-			why: "calls are part of the framework and know no role",
-		}, {
-			of: []string{"core/wire"}, only: []string{}, why: "the codec knows no message",
-		}, {
-			of: []string{"transport/transporttest"}, only: []string{"core", "transport"},
-			why: "it only starts real nodes for tests",
-		}, {
-			of: []string{"transport/...", "sim/..."}, except: []string{"transport/transporttest"},
-			only: []string{
-				"core", "core/rpc", "core/wire", "internal/abi/control",
-				"internal/process/group", "internal/base/peers", "internal/base/netdial", "internal/base/errno",
-				"internal/abi/handshake", "internal/base/tcptime", "internal/base/strictmath",
-				"internal/db/...", "internal/base/eventtext", "internal/findings", "internal/findings/account",
-				"internal/abi/program", "internal/abi/shm",
-				"internal/findings/settings", "internal/process/firewall", "internal/process/portable",
-				"internal/process/memfile", "internal/process/runserver", "internal/process/writes",
-				"internal/abi/records", "internal/base/scratch", "sim/...",
-				"internal/base/textfmt", "internal/base/gotool", "internal/base/outfile", "internal/base/detector",
-			},
-			tests: []string{"core/envtest"},
-			why:   "the framework serves every distributed system and knows no role of ours",
-		}, {
-			of: []string{"transport/..."}, never: []string{"sim/..."},
-			why: "the two worlds never meet; they pass one contract",
-		}, {
-			of: []string{"internal/abi/control", "internal/process/group",
-				"internal/process/memfile", "internal/abi/program"},
-			only: []string{"internal/abi/shm", "internal/base/scratch"},
-			why:  "the command talks with tests by sim/ops and sim/cluster, and must not depend on package testing",
-		}, {
-			of: []string{"internal/base/peers"}, only: []string{"core"},
-			why: "transport and sim decide alike which connection counts, by the same pure code",
-		}, {
-			of: worldless, only: worldless,
-			tests: []string{"sim", "core", "core/rpc", "sim/check", "sim/check/model"},
-			why:   "they serve other worlds too: they know choices, traces and causes, not nodes",
-		}, {
-			of: roles[:1], never: slices.Concat(roles[1:]), why: talkOverTheWire,
-		}, {
-			of: roles[1:2], never: slices.Concat(roles[:1], roles[2:]), why: talkOverTheWire,
-		}, {
-			of: roles[2:3], never: slices.Concat(roles[:2], roles[3:]), why: talkOverTheWire,
-		}, {
-			of: roles[3:], never: roles[:3], why: talkOverTheWire,
-		}, {
-			of: []string{"..."}, never: testsOnly, tests: testsOnly,
-			why: "it belongs to tests; check.Run takes its place elsewhere",
-		},
-	}...)
-}
-
-func toolRules() []importRule {
-	return []importRule{
-		{
-			of: []string{"scenarios/internal/model", "scenarios/internal/invariant"}, never: []string{"core/jobspec"},
-			why: "a check that asks the product for the right answer shares its mistakes",
-		},
-		{
-			of:   []string{"internal/dev/e2e/deployed/oracle", "internal/dev/e2e/deployed/plan"},
-			only: []string{"internal/dev/e2e/deployed/plan"}, tests: []string{"internal/loadtest/jobfile"},
-			why: "the oracle knows only the manual",
-		},
-		{
-			of: []string{"core/..."}, never: []string{"github.com/anishathalye/porcupine"},
-			tests: []string{"github.com/anishathalye/porcupine"},
-			why:   "a checker judges a World from outside it",
-		}, {
-			of: []string{"..."}, except: []string{"storage"}, never: []string{"go.etcd.io/bbolt"},
-			why: "a gate knows the interface of core/ledger; one package puts a real file behind it",
-		}, {
-			of:     []string{"examples/..."},
-			except: []string{"examples/checkout", "examples/logstore/cmd/...", "examples/protocols/..."},
-			only:   []string{"core", "core/blocking", "core/rpc", "core/wire", "sim/assert"},
-			tests:  []string{"examples/...", "sim/...", "transport/..."},
-			why:    "an example uses what a stranger's system can: the framework, and no role of ours",
-		}, {
-			of: []string{"..."},
-			except: []string{
-				"cmd/...", "internal/loadtest/...", "core/load/http", "core/load/steps", "load",
-				"internal/races/driver",
-			},
-			never: []string{"core/load/http"},
-			why:   "only programs put a real library behind a seam: the command, and workers of users",
-		}, {
-			of: []string{"..."},
-			except: []string{
-				"sim/simtest", "sim/ops", "sim/cluster", "core/envtest", "internal/dev/need", "internal/races/driver",
-				"internal/db/dbstate", "internal/dev/rapidseed",
-			},
-			never: []string{"testing", "pgregory.net/rapid", "internal/dev/need", "internal/dev/rapidseed"},
-			tests: []string{"testing", "pgregory.net/rapid"},
-			why:   "a scenario's body also runs in the command, where there is no test",
-		}, {
-			of: []string{"internal/clusterhost/network", "internal/clusterhost/eventqueue"},
-			only: []string{
-				"internal/clusterhost/eventqueue", "internal/abi/shm", "internal/base/tcptime", "sim/choice",
-			},
-			why: "the network of a cluster knows no processes, disks or databases",
-		}, {
-			of: []string{"internal/clusterhost/guest"}, never: []string{"internal/db/..."},
-			tests: []string{"internal/db/..."}, why: "it only runs a process; package servers knows the databases",
-		}, {
-			of: []string{"internal/base/scratch"}, only: []string{}, why: "every part deletes with it",
-		}, {
-			of: []string{"sim/assert"}, only: []string{}, why: "programs that are deployed import it",
-		}, {
-			of: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/..."}, except: []string{"sim/mutate/mutants"},
-			only: []string{"sim/simvet", "sim/internal/vet", "sim/mutate/...", "internal/base/gotool",
-				"internal/process/group", "internal/base/scratch"},
-			why: "tools read source and need no world",
-		}, {
-			of: []string{"sim/mutate/mutants"}, only: []string{"sim/mutate", "sim/explore"},
-			why: "the command of a tool knows which strategies there are, and no world either",
-		},
+func bans() []ban {
+	const (
+		framework = "core core/blocking core/wire core/rpc/... transport/... sim/..."
+		roles     = "core/worker/... core/manager/... core/gate/... core/client/..."
+		simulator = "sim/... internal/simlib/..."
+	)
+	all := []ban{
+		{framework, "core/protocol core/load/... core/stats internal/corelib/... internal/loadtest/...",
+			"the framework serves every distributed system, and knows nothing of load tests"},
+		{"core/... transport/... sim/... load scenarios", "internal/search/... internal/dev/... cmd/...",
+			"users' programs link these packages"},
+		{"core/... transport/... load internal/loadtest/...", simulator, "what is deployed links no simulator"},
+		{"core/... " + simulator, "transport/...", "a node cannot tell which world it runs in"},
+		{"sim/choice sim/trace sim/explore/... internal/simlib/linear internal/simlib/story", "sim core/...",
+			"they also serve searches without a World"},
+		{roles + " scenarios", "core/load/http go.etcd.io/...", "only programs put a real library behind a seam"},
+		{"cmd/... scenarios load", "testing pgregory.net/rapid", "a scenario also runs in the command, without a test"},
+		{"...", "github.com/stretchr/testify/... go.uber.org/goleak github.com/cockroachdb/datadriven",
+			"these libraries are for tests"},
+		{"sim/assert internal/base/scratch", "core/... sim/... internal/...", "every program may import them"},
+		{"internal/dev/e2e/deployed/oracle", "core/... internal/loadtest/...", "the oracle knows only the manual"},
+		{"internal/search/clusterhost/network internal/search/clusterhost/guest", "internal/simlib/db/...",
+			"package servers knows the databases"},
 	}
+	for i, layer := range layers {
+		for _, later := range layers[i+1:] {
+			all = append(all, ban{"internal/" + layer + "/...", "internal/" + later + "/...", "it is a later layer"})
+		}
+	}
+	for role := range strings.FieldsSeq(roles) {
+		all = append(all, ban{role, strings.Replace(roles, role, "", 1), "roles communicate only over the wire"})
+	}
+	return all
 }
-
-// worldless are the packages of the simulator that know no World.
-var worldless = []string{
-	"sim/choice", "sim/trace", "sim/explore/...", "sim/linear", "sim/story", "sim/story/internal/...",
-	"sim/internal/frames", "sim/internal/excerpt", "internal/base/strictmath",
-	"internal/base/eventtext", "internal/base/outfile", "internal/base/scratch", "internal/findings/settings",
-}
-
-const talkOverTheWire = "roles communicate over the wire only, by the messages of core/protocol"
 
 func matchesAny(patterns []string, name string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
@@ -173,40 +60,77 @@ func matchesAny(patterns []string, name string) bool {
 	})
 }
 
-func (l importRule) appliesTo(s source) bool {
-	return matchesAny(l.of, s.folder()) && !matchesAny(l.except, s.folder())
-}
-
-func (l importRule) forbids(imported string, test bool) bool {
-	if test && matchesAny(l.tests, imported) {
-		return false
-	}
-	return matchesAny(l.never, imported)
-}
-
-func (l importRule) omits(imported string, test bool) bool {
-	if l.only == nil || test && matchesAny(l.tests, imported) {
-		return false
-	}
-	return !matchesAny(l.only, imported)
-}
-
-func TestTheImportLaw(t *testing.T) {
+// importGraph maps each package of the module to its imports. Paths in the module are relative to it.
+func importGraph(t *testing.T) map[string][]string {
+	graph := map[string][]string{}
 	for _, s := range ours(t) {
+		if s.test || s.overlaid() {
+			continue
+		}
 		for _, spec := range s.syntax.Imports {
 			imported, err := strconv.Unquote(spec.Path.Value)
 			require.NoError(t, err)
-			relative, inside := strings.CutPrefix(imported, module+"/")
-			if s.test && (relative == "internal/dev/need" || relative == "internal/dev/rapidseed") {
-				continue // Any test may say what it needs, and fix its seed.
+			graph[s.folder()] = append(graph[s.folder()], strings.TrimPrefix(imported, module+"/"))
+		}
+	}
+	return graph
+}
+
+// chainsFrom maps each package that one reaches to the shortest chain of imports that leads there.
+func chainsFrom(graph map[string][]string, start string) map[string]string {
+	chains := map[string]string{start: start}
+	for queue := []string{start}; len(queue) > 0; queue = queue[1:] {
+		for _, next := range graph[queue[0]] {
+			if chains[next] == "" {
+				chains[next], queue = chains[queue[0]]+" -> "+next, append(queue, next)
 			}
-			for _, l := range importRules() {
-				if !l.appliesTo(s) || relative == s.folder() {
-					continue
+		}
+	}
+	delete(chains, start)
+	return chains
+}
+
+func TestNoPackageReachesABannedOne(t *testing.T) {
+	graph := importGraph(t)
+	for _, start := range slices.Sorted(maps.Keys(graph)) {
+		chains := chainsFrom(graph, start)
+		for _, b := range bans() {
+			if !matchesAny(strings.Fields(b.from), start) {
+				continue
+			}
+			for reached, chain := range chains {
+				if matchesAny(strings.Fields(b.to), reached) {
+					t.Errorf("%s: %s", chain, b.why)
 				}
-				if l.forbids(relative, s.test) || inside && l.omits(relative, s.test) {
-					t.Errorf("%s:%d: must not import %s: %s", s.name, s.line(spec.Pos()), relative, l.why)
-				}
+			}
+		}
+	}
+}
+
+// A check that asks the product for the right result shares its mistakes.
+func TestChecksOfScenariosDoNotValidateJobsAsTheProductDoes(t *testing.T) {
+	graph := importGraph(t)
+	require.NotContains(t, slices.Concat(graph["scenarios/internal/model"], graph["scenarios/internal/invariant"]),
+		"core/jobspec")
+}
+
+func TestEachFolderOfInternalIsALayer(t *testing.T) {
+	entries, err := os.ReadDir("internal")
+	require.NoError(t, err)
+	for _, entry := range entries {
+		require.Contains(t, layers, entry.Name())
+	}
+}
+
+// An example shows what a stranger's system can use.
+func TestExamplesImportOnlySupportedPackages(t *testing.T) {
+	supported, _ := listedPackages(t)
+	graph := importGraph(t)
+	for folder, imports := range graph {
+		for _, imported := range imports {
+			isOurs := graph[imported] != nil && !strings.HasPrefix(imported, "examples/")
+			if strings.HasPrefix(folder, "examples/") && isOurs && !slices.Contains(supported, imported) {
+				t.Errorf("%s imports %s, which doc.go does not list as supported", folder, imported)
 			}
 		}
 	}

@@ -47,7 +47,7 @@ func (s source) folder() string { return path.Dir(s.name) }
 
 // overlaid reports whether the file is a part of a package of the standard library, to which package overlay adds it.
 func (s source) overlaid() bool {
-	return strings.HasPrefix(s.name, "sim/overlay/_std/") || strings.Contains(s.name, "/sqlhook/_sql/")
+	return strings.HasPrefix(s.name, "internal/search/overlay/_std/") || strings.Contains(s.name, "/sqlhook/_sql/")
 }
 
 func (s source) line(pos token.Pos) int { return s.fset.Position(pos).Line }

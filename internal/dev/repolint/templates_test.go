@@ -28,3 +28,10 @@ func TestTemplatesPinTheLatestReleaseOnce(t *testing.T) {
 	}
 	require.NotZero(t, pinned)
 }
+
+// latestRelease returns the first commit that is a heading of the changelog.
+func latestRelease(t *testing.T) string {
+	changelog, err := os.ReadFile("CHANGELOG.md")
+	require.NoError(t, err)
+	return string(regexp.MustCompile(`(?m)^## ([0-9a-f]{8})$`).FindSubmatch(changelog)[1])
+}

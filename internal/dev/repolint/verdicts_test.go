@@ -13,11 +13,11 @@ import (
 // Only the code that derives a verdict from an account may contain phrases that claim success, such as "no failures".
 func TestOnlyVerdictsClaimASuccess(t *testing.T) {
 	for words, owners := range map[string][]string{
-		`(^.|: |\\n)no failures\b`:   {"internal/findings/account/"},
-		`(^.|: |\\n)searched %`:      {"internal/gotest/search/coverage.go"},
-		`(^.|: |\\n)fixed(,|\\n|.$)`: {"internal/recheck/result.go"},
+		`(^.|: |\\n)no failures\b`:   {"internal/simlib/findings/account/"},
+		`(^.|: |\\n)searched %`:      {"internal/search/gotest/search/coverage.go"},
+		`(^.|: |\\n)fixed(,|\\n|.$)`: {"internal/search/recheck/result.go"},
 		`\ball (%\w )?(distinct )?(orders|runs pass|tests pass)`: {
-			"internal/recheck/result.go", "internal/recheck/answer.go", "internal/races/",
+			"internal/search/recheck/result.go", "internal/search/recheck/answer.go", "internal/search/races/",
 		},
 	} {
 		claim, isUsed := regexp.MustCompile(words), false

@@ -114,7 +114,7 @@ func TestNothingIsLeftForLater(t *testing.T) {
 			if mark == "t.Sk"+"ip" && strings.HasPrefix(strings.TrimSpace(lines[i-1]), "if ") {
 				continue // it depends on a flag or the platform
 			}
-			if mark == "t.Sk"+"ip" && s.folder() == "internal/races/driver" {
+			if mark == "t.Sk"+"ip" && s.folder() == "internal/search/races/driver" {
 				continue // A skip is how a group of windtunnel races says that it has checked nothing.
 			}
 			if mark != "" {

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 

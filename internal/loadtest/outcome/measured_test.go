@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Idle returns for how long no workflow ran because a dependent one was still to be started, without the first part of

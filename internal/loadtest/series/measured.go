@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Measured is what was counted in a job after its warm-up, until some time. It is not safe for concurrent use.

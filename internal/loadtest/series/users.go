@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // WarmUpShare returns which share of the planned time of a workflow's users lies in the job's warm-up. It is 0 if the

@@ -10,7 +10,7 @@
 // It prevents accidents, and is no defence against a hostile program: another thread can change an address or a path
 // after it was checked, and 32-bit programs are not filtered.
 //
-// The package needs Linux 5.9 on amd64 or arm64. It imports no other module, because sim/overlay uses it.
+// The package needs Linux 5.9 on amd64 or arm64. It imports no other module, because internal/search/overlay uses it.
 //
 //simvet:outside it runs other processes
 package firewall

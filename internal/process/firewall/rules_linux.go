@@ -17,7 +17,7 @@ const maxRefused = 16
 // userDatabase matches the sockets at which the C library looks up users and groups: nscd, systemd and SSSD.
 var userDatabase = regexp.MustCompile(`^((/var)?/run/(nscd/socket|systemd/userdb/[\w.]+)|/var/lib/sss/pipes/nss)$`)
 
-// standInAddress is where sim/overlay connects two real sockets when a program asks for a connection's descriptor. They
+// standInAddress is where the overlay connects two real sockets when a program asks for a connection's descriptor. They
 // are not looked up in /proc/net, whose content depends on other programs and could change a run.
 var standInAddress = netip.AddrFrom4([4]byte{127, 87, 84, 1})
 

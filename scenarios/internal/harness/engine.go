@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	gen "github.com/windtunnel/windtunnel/core/load/generate"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/loadtest/itinerary"
+	"github.com/windtunnel/windtunnel/internal/corelib/itinerary"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 )

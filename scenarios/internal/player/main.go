@@ -19,13 +19,13 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/demo"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
+	"github.com/windtunnel/windtunnel/internal/search/demo"
+	"github.com/windtunnel/windtunnel/internal/simlib/story"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/timeline"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
-	"github.com/windtunnel/windtunnel/sim/story/timeline"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/storage/etcd"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage/etcd"
 )
 
 // ledgerFlags are where several gates keep their jobs.

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/storage"
-	"github.com/windtunnel/windtunnel/storage/etcd"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage/etcd"
 )
 
 // LedgerCommand works on what a gate has stored.

@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
-	"github.com/windtunnel/windtunnel/storage"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage"
 )
 
 // GateCommand runs one gate.

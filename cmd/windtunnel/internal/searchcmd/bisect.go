@@ -7,7 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/recheck/bisect"
+	"github.com/windtunnel/windtunnel/internal/search/recheck/bisect"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

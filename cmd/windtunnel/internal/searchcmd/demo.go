@@ -2,7 +2,7 @@ package searchcmd
 
 import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/demo"
+	"github.com/windtunnel/windtunnel/internal/search/demo"
 )
 
 // DemoCommand shows how the simulator finds one of the nine faults.

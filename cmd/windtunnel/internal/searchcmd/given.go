@@ -6,7 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
 // isGiven reports whether the command line has a flag. A limit that the user has set is strict, unlike its default.

@@ -2,7 +2,7 @@ package searchcmd
 
 import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
 )
 
 // inPlaceFlag is the flag of each command that runs the user's tests.

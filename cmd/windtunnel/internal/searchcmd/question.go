@@ -7,9 +7,9 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
-	"github.com/windtunnel/windtunnel/internal/gotest/accept"
-	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/recheck"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/recheck"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

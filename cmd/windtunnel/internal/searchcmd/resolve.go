@@ -11,12 +11,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
-	"github.com/windtunnel/windtunnel/internal/incidents"
-	"github.com/windtunnel/windtunnel/internal/races"
+	"github.com/windtunnel/windtunnel/internal/loadtest/incidents"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/typesearch"
+	"github.com/windtunnel/windtunnel/internal/search/races"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )

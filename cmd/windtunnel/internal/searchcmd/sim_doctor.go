@@ -5,8 +5,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/simlib/doctor"
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/doctor"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

@@ -3,8 +3,8 @@ package searchcmd
 import (
 	"errors"
 
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
-	"github.com/windtunnel/windtunnel/internal/incidents"
+	"github.com/windtunnel/windtunnel/internal/loadtest/incidents"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/scenarios"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
-	"github.com/windtunnel/windtunnel/internal/gotest/cover"
-	"github.com/windtunnel/windtunnel/internal/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/campaign"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/cover"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 )
 
 // simMeasures has the flags of windtunnel sim that measure what a search reaches.

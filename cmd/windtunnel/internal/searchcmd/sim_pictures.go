@@ -6,7 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
 // pictures are the flags for files that show a run.

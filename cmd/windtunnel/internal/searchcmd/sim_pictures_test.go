@@ -9,10 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/internal/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/story"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/timeline"
 	"github.com/windtunnel/windtunnel/sim/explore"
-	"github.com/windtunnel/windtunnel/sim/story"
-	"github.com/windtunnel/windtunnel/sim/story/timeline"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 

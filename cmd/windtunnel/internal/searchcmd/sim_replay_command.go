@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
-	"github.com/windtunnel/windtunnel/internal/findings/account"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
 // replaySimtest replays a failure of a test with package simtest, by the go command.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/findings"
-	"github.com/windtunnel/windtunnel/internal/findings/campaign"
+	"github.com/windtunnel/windtunnel/internal/search/campaign"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

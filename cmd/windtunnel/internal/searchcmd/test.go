@@ -12,14 +12,14 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/screen"
-	"github.com/windtunnel/windtunnel/internal/findings/shards"
-	"github.com/windtunnel/windtunnel/internal/gotest"
-	"github.com/windtunnel/windtunnel/internal/gotest/accept"
-	"github.com/windtunnel/windtunnel/internal/gotest/run"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/gotest/test2json"
-	"github.com/windtunnel/windtunnel/internal/gotest/typesearch"
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/test2json"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/typesearch"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
 )
 
 // TestCommand searches ordinary Go tests for schedules under which they fail.

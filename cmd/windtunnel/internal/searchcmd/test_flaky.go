@@ -6,7 +6,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
-	"github.com/windtunnel/windtunnel/internal/gotest/flaky"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/flaky"
 )
 
 // searchFlaky reproduces the failures of the tests that --flaky names.

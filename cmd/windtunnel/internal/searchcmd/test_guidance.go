@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
 // testGuidance has the flags of windtunnel test that steer a search and measure what it reaches.

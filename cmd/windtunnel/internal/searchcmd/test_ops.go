@@ -8,9 +8,9 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/gotest/opslib"
-	"github.com/windtunnel/windtunnel/internal/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/gotest/typetest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/opslib"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/typetest"
 )
 
 // OpsCommand writes a test of a type's operations.

@@ -15,11 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
-	"github.com/windtunnel/windtunnel/internal/findings/settings"
-	"github.com/windtunnel/windtunnel/internal/findings/shards"
 	"github.com/windtunnel/windtunnel/internal/process/group"
-	"github.com/windtunnel/windtunnel/internal/recheck"
-	"github.com/windtunnel/windtunnel/internal/recheck/bisect"
+	"github.com/windtunnel/windtunnel/internal/search/recheck"
+	"github.com/windtunnel/windtunnel/internal/search/recheck/bisect"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
 // VerifyCommand finds out whether a failure is fixed.

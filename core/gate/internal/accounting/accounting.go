@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Observer is the part of a core.Env that never waits: it records what happens, and selects rare branches.

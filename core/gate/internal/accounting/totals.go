@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Totals are the counts that were applied so far. They are safe for concurrent use.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/internal/loadtest/measured"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // Start is a set of workflows that wait in the queue together, and begin together. When they have their turn, the

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/ledger"
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
-	"github.com/windtunnel/windtunnel/storage"
-	etcdledger "github.com/windtunnel/windtunnel/storage/etcd"
+	"github.com/windtunnel/windtunnel/internal/loadtest/storage"
+	etcdledger "github.com/windtunnel/windtunnel/internal/loadtest/storage/etcd"
 )
 
 // storedJobs shuts all gates down and returns the jobs in their ledger, by name.

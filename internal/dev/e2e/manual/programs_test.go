@@ -89,7 +89,7 @@ func TestProgramsHaveTheirBugsAndNoOthers(t *testing.T) {
 	t.Run("one hash", func(t *testing.T) {
 		need.Full(t)
 		repeat := exec.Command("go", "test", "-count=1", "-timeout=0", "-v", "-run=^TestOneSeedRepeatsForAnyUser",
-			"./internal/clusterhost/nodes", "-args", s.folder, "TestFixed"+strings.Join(names, ",TestFixed"))
+			"./internal/search/clusterhost/nodes", "-args", s.folder, "TestFixed"+strings.Join(names, ",TestFixed"))
 		repeat.Stdout, repeat.Stderr = t.Output(), t.Output()
 		require.NoError(t, repeat.Run())
 	})

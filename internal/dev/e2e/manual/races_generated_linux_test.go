@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/races/orders"
+	"github.com/windtunnel/windtunnel/internal/search/races/orders"
 )
 
 // Each statement names the column spare. With conflictingColumn in its place, the search assumes that the statement

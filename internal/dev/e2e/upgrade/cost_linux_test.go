@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/windtunnel/windtunnel/internal/demo"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/search/demo"
 )
 
 var release = flag.String("release", previous, "the released commit with which TestCostOfARun compares")

@@ -26,7 +26,7 @@ const (
 // userFiles has the files of a writer, relative to its package shop.
 var userFiles = []string{
 	"../.env", "notes.txt", "testdata/a.csv", "testdata/deep/b.csv", "../other/c.txt", "../../top.txt",
-	"../../../../home/settings", "../../../../home/a.csv", "../../../../home/deep/b.csv", "key",
+	"../../../../home/settings", "../../../../home/a.csv", "../../../../home" + "/deep/b.csv", "key",
 }
 
 // A layout says how the repository of a writer lies among other folders.

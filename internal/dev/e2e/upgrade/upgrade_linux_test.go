@@ -13,7 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 

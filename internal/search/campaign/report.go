@@ -1,0 +1,106 @@
+package campaign
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/junit"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// class is the class of all cases in JUnit.
+const class = "windtunnel.sim"
+
+// Report returns the campaign for CI systems: the runs, each failure, and missing coverage.
+func (r Result) Report() findings.Report {
+	report := findings.Report{
+		Command: "windtunnel sim", Took: r.Took, Before: markdownTable(r), After: notCovered(r), Account: r.Account(),
+		Properties: []junit.Property{
+			{Name: "base seed", Value: fmt.Sprint(r.Base)}, {Name: "strategy", Value: r.Strategy},
+		},
+	}
+	for _, s := range r.Scenarios {
+		report.Cases = append(report.Cases, s.cases()...)
+	}
+	for _, err := range r.Unreadable {
+		report.Cases = append(report.Cases,
+			findings.Problem(class, "kept failures", "unreadable", "a failure file could not be replayed", err.Error()))
+	}
+	return report
+}
+
+func (s Scenario) cases() []findings.Case {
+	var all []findings.Case
+	problem := func(name, kind, message, text string) {
+		c := findings.Problem(class, s.Scenario+": "+name, kind, message, text)
+		c.Title = s.Scenario + ": " + message
+		all = append(all, c)
+	}
+	if s.Diverged != nil {
+		problem("determinism", "divergence", "not deterministic", s.Diverged.Error())
+	}
+	if len(s.Unknown) > 0 {
+		problem("histories", "undecided", "a history took too long to check", strings.Join(s.Unknown, "\n"))
+	}
+	for _, f := range s.Failures {
+		all = append(all, f.Case(s.Scenario))
+	}
+	if len(all) == 0 && s.Runs == 0 {
+		return []findings.Case{
+			{Class: class, Name: s.Scenario, Title: s.Scenario, Verdict: findings.Skipped, Message: "it had no run"},
+		}
+	}
+	if len(all) == 0 {
+		all = append(all, findings.Case{Class: class, Name: s.Scenario, Text: fmt.Sprintf("%d runs", s.Runs)})
+	}
+	return all
+}
+
+// Case returns the failure of a scenario for CI systems.
+func (f Failure) Case(scenario string) findings.Case {
+	name, age := scenario+": "+f.Cause.Key, "new"
+	if f.Known {
+		age = "known"
+	}
+	c := findings.Case{
+		Class: class, Name: name, Verdict: findings.Failed, Kind: f.Cause.Key, Message: f.Cause.Message, Text: f.Story,
+		Title: name, Note: fmt.Sprintf("%s, %d runs", age, f.Times), Cause: f.Cause, Annotated: f.Annotated,
+	}
+	if f.File != "" {
+		c.Replay = ReplayCommand(f.File)
+	}
+	return c
+}
+
+func markdownTable(r Result) string {
+	var b strings.Builder
+	line := func(cells []string) {
+		for _, cell := range cells {
+			b.WriteString("| " + strings.ReplaceAll(cell, "|", `\|`) + " ")
+		}
+		b.WriteString("|\n")
+	}
+	fmt.Fprintf(&b, "Base seed %d, strategy %s. %s\n\n", r.Base, r.Strategy, totals(r))
+	line(columns)
+	line(append([]string{"---"}, slices.Repeat([]string{"---:"}, len(columns)-1)...))
+	for _, s := range r.Scenarios {
+		line(row(s))
+	}
+	return b.String()
+}
+
+func notCovered(r Result) string {
+	var unmet []string
+	for _, s := range r.Scenarios {
+		for _, what := range s.Demands.Unmet(s.Report) {
+			unmet = append(unmet, s.Scenario+": "+what)
+		}
+	}
+	unmet = append(unmet, explore.UntakenRare(r.reports(), r.Rare)...)
+	if len(unmet) == 0 {
+		return ""
+	}
+	return "\n## Not covered\n\n- " + strings.Join(unmet, "\n- ") + "\n"
+}

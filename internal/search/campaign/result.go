@@ -1,0 +1,103 @@
+package campaign
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Result is a whole campaign.
+type Result struct {
+	Base      uint64
+	Strategy  string
+	Took      time.Duration // real time of all runs, without shrinking
+	Scenarios []Scenario
+	Rare      []string // points at which rare branches may be taken
+	// Unreadable has an error for each kept failure file that could not be replayed. Its failure may still exist,
+	// so the campaign has failed.
+	Unreadable []error
+	Replays    account.Account // see findings.Replayed.Account
+}
+
+// reports returns the reports of all scenarios.
+func (r Result) reports() []explore.Report {
+	var all []explore.Report
+	for _, s := range r.Scenarios {
+		all = append(all, s.Report)
+	}
+	return all
+}
+
+// Account returns how the runs of all scenarios have ended.
+func (r Result) Account() (sum account.Account) {
+	for _, s := range r.Scenarios {
+		own := findings.AccountOf(s.Report)
+		for i := range own.NotReached {
+			own.NotReached[i].What += " in " + s.Scenario
+		}
+		sum = sum.Plus(own)
+		if s.Runs == 0 {
+			sum.AddGap("the scenario "+s.Scenario, "use a longer --for")
+		}
+	}
+	return sum.Plus(r.Replays)
+}
+
+// Scenario is the result of one scenario.
+type Scenario struct {
+	explore.Report
+	Demands  explore.Demands
+	Failures []Failure
+}
+
+// Failure is one cause of failure, with its file and its report.
+type Failure struct {
+	Cause explore.Failure
+	Times int    // the number of runs that failed with this cause; 0 if only a replay did
+	Known bool   // its file existed before the campaign
+	File  string // the smallest failure file; empty if none could be written
+	Story string // the report, as text
+
+	Annotated bool // its GitHub annotation was written
+}
+
+// ReplayCommand returns the command that replays a failure file.
+func ReplayCommand(path string) string { return "windtunnel replay " + textfmt.ShellQuote(path) }
+
+// sums returns the sums over all scenarios. failures counts causes and everything else that makes the campaign
+// fail: a seed with two traces, histories that could not be checked in time, kept files that could not be replayed.
+func (r Result) sums() (runs int, virtual time.Duration, failures int) {
+	failures = len(r.Unreadable)
+	for _, s := range r.Scenarios {
+		runs, virtual, failures = runs+s.Runs, virtual+s.Virtual, failures+s.failures()
+	}
+	return runs, virtual, failures
+}
+
+func (s Scenario) failures() int {
+	failures := len(s.Failures)
+	if s.Diverged != nil {
+		failures++
+	}
+	if len(s.Unknown) > 0 {
+		failures++
+	}
+	return failures
+}
+
+// Failed reports whether anything failed, known failures included.
+func (r Result) Failed() bool {
+	_, _, failures := r.sums()
+	return failures > 0
+}
+
+// faults returns how many faults were injected, and how many of them had an effect.
+func (s Scenario) faults() (injected, effective uint64) {
+	for _, f := range s.Faults {
+		injected, effective = injected+f.Injected, effective+f.Biting
+	}
+	return injected, effective
+}

@@ -1,0 +1,111 @@
+package campaign
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Intervals between progress lines.
+const (
+	intervalOnTerminal = 200 * time.Millisecond // on a terminal, each line overwrites the last
+	intervalOfLines    = 15 * time.Second
+)
+
+const year = 365.25 * 24 * float64(time.Hour)
+
+// Watch shows the progress of a campaign: as one line that is rewritten on a terminal, otherwise as separate lines.
+type Watch struct {
+	out      io.Writer
+	terminal bool
+	begun    time.Time
+	printed  time.Time // when the last line was printed
+
+	named, reached map[state]bool
+	failures       findings.ByCause[struct{}]
+	runs           int
+	virtual        time.Duration
+	hasLine        bool // the terminal shows a progress line
+
+	orders map[string]int // number of orders of events seen, by scenario; empty unless runs are guided
+	shown  int            // number of orders in the last line
+}
+
+// state is a coverage state of a scenario.
+type state struct{ scenario, name string }
+
+// NewWatch starts at now. demands has the states that each scenario must reach.
+func NewWatch(
+	out io.Writer, terminal bool, demands map[string]explore.Demands, now time.Time,
+) *Watch {
+	w := &Watch{
+		out: out, terminal: terminal, begun: now, printed: now,
+		named: map[state]bool{}, reached: map[state]bool{},
+		orders: map[string]int{}, failures: findings.ByCause[struct{}]{Variants: true},
+	}
+	for scenario, d := range demands {
+		for _, name := range d.Sometimes {
+			w.named[state{scenario, name}] = true
+		}
+	}
+	return w
+}
+
+// Saw records a run that ended at now, and prints a progress line if one is due. It must not be called concurrently.
+func (w *Watch) Saw(ran explore.Ran, now time.Time) {
+	w.runs++
+	w.virtual += ran.Outcome.Virtual
+	if ran.Orders > w.orders[ran.Scenario] { // runs end in another order than they begin
+		w.orders[ran.Scenario] = ran.Orders
+	}
+	for _, c := range ran.Outcome.Reached {
+		if s := (state{ran.Scenario, c.Name}); w.named[s] {
+			w.reached[s] = true
+		}
+	}
+	if f := ran.Outcome.Failure; f != nil {
+		w.failures.Add(ran.Scenario, f)
+	}
+	every := intervalOfLines
+	if w.terminal {
+		every = intervalOnTerminal
+	}
+	if now.Sub(w.printed) < every {
+		return
+	}
+	w.printed = now
+	if w.terminal {
+		w.hasLine = true
+		fmt.Fprintf(w.out, "\r\x1b[K%s", w.line(now))
+		return
+	}
+	fmt.Fprintln(w.out, w.line(now))
+}
+
+// line returns the progress line. It fits into 80 columns, as a line that wraps cannot be rewritten. For a guided
+// campaign, "orders 120+5" means 120 distinct orders of events up to the previous line, and 5 new ones since.
+func (w *Watch) line(now time.Time) string {
+	years, covered := "virtual years", ""
+	if len(w.orders) > 0 {
+		all := 0
+		for _, orders := range w.orders {
+			all += orders
+		}
+		years, covered = "years", fmt.Sprintf("orders %d+%d, ", w.shown, all-w.shown)
+		w.shown = all
+	}
+	return fmt.Sprintf("%d runs, %.0f/s, %.4f %s, states %d of %d, %sfailures %d",
+		w.runs, float64(w.runs)/now.Sub(w.begun).Seconds(), float64(w.virtual)/year, years,
+		len(w.reached), len(w.named), covered, len(w.failures.All()))
+}
+
+// End removes the line from the terminal.
+func (w *Watch) End() {
+	if w.hasLine {
+		w.hasLine = false
+		fmt.Fprint(w.out, "\r\x1b[K")
+	}
+}

@@ -1,0 +1,91 @@
+package nodedisk_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/guest"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
+)
+
+// The same holds for a program that is not written in Go.
+func TestFilesOfGuestsAsInTheKernel(t *testing.T) { guestComparison(t, "sequences").run() }
+
+// The files that a guest finds in the folder of its test can be locked, changed and then removed like its own.
+func TestFilesOfTheTestAsInTheKernel(t *testing.T) {
+	c := guestComparison(t, "given")
+	makeFiles := exec.CommandContext(t.Context(), c.binary)
+	makeFiles.Dir = filepath.Dir(c.binary)
+	require.NoError(t, makeFiles.Run())
+	c.run()
+}
+
+// guestComparison compiles a C program of testdata.
+func guestComparison(t *testing.T, name string) comparison {
+	need.CC(t)
+	// The native run is root in a namespace of its own, so that it may call chroot.
+	native := syscall.SysProcAttr{
+		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
+		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
+		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
+	}
+	probe := exec.CommandContext(t.Context(), "true")
+	probe.SysProcAttr = &native
+	if err := probe.Run(); err != nil {
+		t.Skipf("this machine cannot make a user namespace: %v", err)
+	}
+	folder, err := os.MkdirTemp("", "sequences") // The user of guests must reach it.
+	require.NoError(t, err)
+	t.Cleanup(func() { os.RemoveAll(folder) })
+	require.NoError(t, os.Chmod(folder, 0o755))
+	binary := filepath.Join(folder, name)
+	printed, err := exec.CommandContext(t.Context(), "cc", "-O1", "-o", binary, "testdata/"+name+".c").CombinedOutput()
+	require.NoError(t, err, "%s", printed)
+	return comparison{t, binary, "files", simulateGuest, encodeLines, native}
+}
+
+func encodeLines(all []sequence) ([]byte, error) {
+	var b bytes.Buffer
+	for _, s := range all {
+		fmt.Fprintln(&b, "S", s.Number, map[bool]int{true: 1}[s.SyncsAll])
+		for _, c := range s.Calls {
+			fmt.Fprintln(&b, "C", c.Kind, c.Paths[0], c.Paths[1], strings.Trim(fmt.Sprint(c.Numbers), "[]"))
+		}
+	}
+	return b.Bytes(), nil
+}
+
+func simulateGuest(c comparison, input []byte) string {
+	program, err := guest.Find(c.binary, "")
+	require.NoError(c, err)
+	folder, err := guest.NewFolder(nil)
+	require.NoError(c, err)
+	defer func() { require.NoError(c, folder.Release()) }()
+	return simulateOnDisk(c, input, func(disk *nodedisk.Disk, args ...string) string {
+		output, err := os.Create(filepath.Join(c.TempDir(), "output"))
+		require.NoError(c, err)
+		defer output.Close()
+		m, err := guest.Start(c.Context(), guest.Config{
+			Program: program, Args: args, Folder: folder, Output: output, Now: shm.Epoch,
+			Files: guest.Files{Disk: disk, TestFolder: filepath.Dir(c.binary)},
+		})
+		require.NoError(c, err)
+		m.RunTimers(guest.Never)
+		require.NoError(c, m.Err())
+		succeeded := m.Stop().ProcessState.Success()
+		printed, err := os.ReadFile(output.Name())
+		require.NoError(c, err)
+		require.True(c, succeeded, "%s", printed[max(0, len(printed)-4000):])
+		return string(printed)
+	})
+}

@@ -1,0 +1,406 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// cluster runs the processes of the nodes. It hands what they send to the faults and the network.
+type cluster struct {
+	ctx      context.Context
+	run      *Run
+	clock    *eventqueue.Queue
+	net      *network.Network
+	roster   *roster
+	choices  *choices
+	outcome  *outcome
+	record   *record
+	injector *injector
+	replies  *replyFaults
+	triggers *triggers
+	starts   *firstStarts
+	delays   *delays
+	guests   *guests
+	toHost   func(*node, frame) // receives what is sent to hostAddress
+
+	folder    string            // has the files of the nodes
+	disks     nodedisk.Options  // for the nodes that are added later
+	lives     map[string]uint64 // number of processes that the nodes of each name have had
+	reference bool              // whether the cluster was begun while muted, to serve a comparison
+	watchdog  watchdog
+	affinity  *affinity
+}
+
+// addNamed adds a node without a program.
+func (c *cluster) addNamed(name string) error {
+	if !shm.IsNodeName(name) || name != strings.ToLower(name) || name == TestName || name == "localhost" {
+		return fmt.Errorf("a node cannot have the name %q: use up to %d lower-case letters, digits and hyphens; "+
+			"a name with dots must end in .test, .example or .cluster.local", name, shm.MaxName)
+	}
+	if c.roster.named(name) != nil {
+		return fmt.Errorf("there is a node %s already: use its methods Start or Restart, or another name", name)
+	}
+	return c.add(newNode(name))
+}
+
+// add makes a node whose program does not run yet.
+func (c *cluster) add(n *node) error {
+	if other := c.roster.byAddress[n.Address]; other != nil {
+		return fmt.Errorf("the names %s and %s have the same address: choose another name", other.Name, n.Name)
+	}
+	c.roster.nodes = append(c.roster.nodes, n)
+	c.roster.byAddress[n.Address] = n
+	c.net.Attach(n.Endpoint)
+	if c.net.Realistic {
+		c.publishNames()
+	}
+	if n.isTest() {
+		return nil
+	}
+	label := c.choices.label(n.Name)
+	folder := filepath.Join(c.folder, label)
+	if err := os.Mkdir(folder, 0o755); err != nil {
+		return err
+	}
+	newDisk := nodedisk.NewStandard
+	if c.run.Test.FirstModel {
+		newDisk = nodedisk.New
+	}
+	var err error
+	if n.disk, err = newDisk(folder, label, c.disks); err != nil {
+		return err
+	}
+	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
+	n.disk.SetDescribe(c.run.Test.Describe)
+	return err
+}
+
+// free removes the files of a node whose process has ended.
+func (c *cluster) free(n *node) {
+	c.reportCrash(n)
+	c.outcome.fail(n.freeGuest())
+	if n.disk != nil {
+		n.disk.Close()
+		nodedisk.Recycle(n.disk.Folder)
+		c.outcome.fail(scratch.Remove(filepath.Dir(n.disk.Folder)))
+	}
+	if n.output != nil {
+		n.output.Close()
+		_ = os.Remove(n.output.Name()) // the folder of the run is removed in any case
+	}
+}
+
+// boot starts the program of a node, and lets it run until it first waits.
+func (c *cluster) boot(n *node) error {
+	memory, err := newMemory()
+	if err != nil {
+		return err
+	}
+	p, launch := &process{began: c.clock.Now, memory: memory, ended: make(chan struct{})}, c.launch
+	if n.program.Guest != nil {
+		launch = c.launchGuest
+	}
+	c.lives[n.Name]++
+	n.life, n.diskErrors = c.lives[n.Name], n.failedOperations()
+	c.beginOutput(n)
+	c.shareNames(n, memory)
+	c.injector.allowHold(n, &memory.Value.Places)
+	if err := launch(n, p); err != nil {
+		memory.Close()
+		return err
+	}
+	n.process, n.Running, n.Off, n.Paused, n.ending, n.result = p, true, false, false, n.program.Ends, nil
+	c.record.booted(n)
+	c.await(n)
+	if n.result == nil && n.program.Guest == nil {
+		c.affinity.pinProcess(p.started.Load())
+	}
+	c.route(n)
+	return nil
+}
+
+// runWindow lets some nodes run their windows at the same time.
+func (c *cluster) runWindow(running ...*node) {
+	for _, n := range running {
+		c.grant(n)
+	}
+	for _, n := range running {
+		c.await(n)
+	}
+	for _, n := range running {
+		c.route(n)
+	}
+}
+
+// grant lets the node run its window.
+func (c *cluster) grant(n *node) {
+	memory, pending, until := n.process.memory, n.Pending, n.until
+	n.woke = max(min(n.due(), until), n.resumed)
+	n.Pending = memory.receive(pending, until)
+	if len(n.Pending) > 0 {
+		until = min(until, n.Pending[0].At) // The inbox had no room for more.
+	}
+	memory.Value.Now = uint64(n.resumed)
+	memory.Value.Until = uint64(until)
+	memory.Value.Skew = n.skew
+	c.injector.allowHold(n, &memory.Value.Places)
+	received := pending[:len(pending)-len(n.Pending)]
+	c.record.granted(n, received, until)
+	for _, f := range received {
+		c.observe(n, f, false)
+	}
+	n.Ran = until
+	n.process.link.run()
+}
+
+// await waits until the node has run to the end of its window, or has ended.
+func (c *cluster) await(n *node) {
+	p := n.process
+	c.watchdog.begin(p)
+	waits := p.link.wait()
+	c.watchdog.end()
+	if waits {
+		c.recordOutput(n, false)
+		n.next = int64(min(p.memory.Value.Next, never))
+		return
+	}
+	<-p.ended
+	if p.err != nil {
+		c.outcome.fail(fmt.Errorf("node %s: %w", n.Name, p.err))
+	}
+	n.next, n.result = never, &p.result
+	c.recordOutput(n, true)
+	c.checkCrash(n)
+	c.outcome.noteHandlerPanic(n)
+	c.outcome.notePolling(n, &p.memory.Value.Polling)
+	if n.isTest() && c.run.hasLocal(n) {
+		adjustTimes(n.result, &p.memory.Value.Local)
+	}
+	if !n.isTest() {
+		for _, taken := range [][]overlay.Taken{p.result.Delays, p.result.Events} {
+			for i := range taken {
+				taken[i].Node = n.Name
+				taken[i].At += time.Duration(p.began - epoch)
+			}
+		}
+	}
+	if !n.isTest() && c.run.hasLocal(n) {
+		if report := c.run.Local.Service.FailedFiles; report != nil && !c.run.Local.isServer(n.Name) {
+			report(n.disk.Failures())
+		}
+		c.outcome.sought = append(c.outcome.sought, p.result.Sought...)
+	}
+	c.outcome.results = append(c.outcome.results, p.result)
+}
+
+// route takes what a node has sent, and says when it arrives.
+func (c *cluster) route(n *node) {
+	c.outcome.readLog(n)
+	c.followLocal(n)
+	c.starts.countOperations()
+	for _, f := range n.process.memory.sent() {
+		c.observe(n, f, true)
+		to := f.Peer
+		f.Peer = n.Address
+		switch receiver := c.roster.byAddress[to]; {
+		case f.Kind == shm.FrameHeld:
+			c.injector.held(n, f)
+		case f.Kind == shm.FrameTimeouts, f.Kind == shm.FrameUnread:
+			c.net.NoteSocket(n.Endpoint, f)
+		case to == hostAddress:
+			c.clock.At(f.At+int64(c.net.MinLatency), func() { c.toHost(n, f) })
+		case c.net.Realistic && c.roster.isDead(to) && c.net.Conn(f.Conn) == nil: // A connection retransmits in vain.
+		case receiver != nil && f.Kind == shm.FrameCallers:
+			c.guests.noteCallers(f)
+		case receiver != nil:
+			c.starts.noteFrame(n, receiver, f)
+			c.sendThrough(c.run.taps(), n, receiver, f)
+		case f.Kind == shm.FrameDial: // no machine has the address
+			c.run.noteUnreachable(n, to, f.Port)
+			at := f.At + 2*int64(c.net.MinLatency)
+			c.net.Arrive(n.Endpoint, frame{Kind: shm.FrameRefused, At: at, Conn: f.Conn, Peer: to})
+		}
+	}
+	if n.disk != nil {
+		c.outcome.fail(n.disk.Follow())
+	}
+	c.triggers.noteWrites(n)
+	if n.result != nil {
+		c.gone(n)
+	}
+}
+
+// noteFrame counts a frame that is on its way, and lets faults be aimed at it.
+func (c *cluster) noteFrame(sender, receiver *network.Endpoint, f frame, sent int64) {
+	from, to := c.roster.byAddress[sender.Address], c.roster.byAddress[receiver.Address]
+	if from.isServer() && to.isServer() {
+		from.traffic.add(c.clock.Now)
+		to.traffic.add(c.clock.Now)
+		c.injector.noteServerMessage()
+	}
+	conn := c.net.Conn(f.Conn)
+	if c.injector.disturbed != nil && (f.Kind == shm.FrameData && conn != nil || f.Kind == shm.FrameDatagram) {
+		c.triggers.noteMessage(from, to, c.triggers.kinds.classify(from, to, conn, f), sent, f.At)
+	}
+}
+
+// gone notes that the process of the node has ended. Its machine closes the connections, unless the power is off.
+func (c *cluster) gone(n *node) {
+	command, lived := n.process.command, time.Duration(n.woke-n.process.began)
+	c.injector.collectPlaces(n)
+	n.closeProcess()
+	if n.isTest() {
+		return
+	}
+	// The process may have ended by a power cut at a disk operation, or a power cut is planned for its exit.
+	fails := !n.Off && !c.injector.crashedAtOperation(n) && (n.disk.Status().Cut || n.powerEnds)
+	if fails {
+		n.powerEnds = false
+		c.replies.powerOff(n)
+	} else if !n.Off {
+		c.net.CloseAll(n.Endpoint, func(to *network.Endpoint, f frame) {
+			c.replies.transmit(n, c.roster.byAddress[to.Address], f)
+		})
+	}
+	n.code = -1
+	if command != nil { // nil if the process could not be started
+		n.code = command.ProcessState.ExitCode()
+	}
+	c.record.ended(n, false)
+	c.outcome.noteExcusedExit(n)
+	switch {
+	case fails:
+		c.injector.powerFailed(n)
+	case n.shutdown != nil && n.shutdown.hangs:
+		c.outcome.failed, c.outcome.ended = true, c.endRecord(n, n.code)
+	case n.container != nil:
+		n.container.onExit()
+	case !n.ending:
+		c.exited(n, lived)
+	}
+	if n.shutdown != nil {
+		c.injector.endShutdown(n)
+	}
+	for _, waiting := range n.waiting {
+		waiting(n.exitReply())
+	}
+	n.waiting = nil
+}
+
+// restart starts the program of a node again if it does not run.
+func (c *cluster) restart(n *node) {
+	if n.process != nil || !n.hasProgram() {
+		return
+	}
+	for i := range n.Pending { // The senders retransmit these frames.
+		n.Pending[i].At = max(n.Pending[i].At, c.clock.Now+int64(network.RetransmitDelay))
+	}
+	c.outcome.fail(c.boot(n))
+	n.Paused = c.roster.finished
+	c.net.SetAllTimers()
+}
+
+func (c *cluster) resume(n *node) {
+	if n.Paused && !c.roster.finished {
+		n.Paused, n.resumed = false, c.clock.Now
+		n.next = max(n.next, c.clock.Now)
+	}
+}
+
+// end kills the process of a node.
+func (c *cluster) end(n *node) {
+	if n.process == nil {
+		return
+	}
+	n.ending = true
+	c.record.ended(n, true)
+	n.process.link.stop()
+	c.await(n)
+	c.route(n)
+}
+
+// cutPower ends the process of a node where it is. What its disk has not synced may be lost.
+func (c *cluster) cutPower(n *node) {
+	if n.Off {
+		return
+	}
+	c.replies.powerOff(n)
+	c.end(n)
+	c.injector.powerFailed(n)
+}
+
+// finish stops the nodes and the faults when the test has ended. The test's process continues while it has goroutines,
+// but the nodes no longer matter. They are paused, because those goroutines would notice a kill. Installed servers keep
+// running: a database driver that cancels a query as the test ends waits for their reply.
+func (c *cluster) finish() {
+	c.replies.endAll()
+	c.injector.stop()
+	for _, n := range c.roster.nodes[1:] {
+		if n.program.Guest != nil {
+			c.resume(n)
+		}
+		n.Paused = n.program.Guest == nil
+	}
+	c.roster.finished = true
+	c.record.finished()
+}
+
+// clear removes all nodes but the test, and all faults: the next subtest begins.
+func (c *cluster) clear() {
+	c.injector.stop()
+	c.injector.livelock = livelock{}
+	removed := slices.Clone(c.roster.nodes[1:])
+	open := c.net.ConnsOf(c.roster.test.Endpoint)
+	for _, n := range removed {
+		c.end(n)
+	}
+	c.roster.test.Pending = slices.DeleteFunc(c.roster.test.Pending, func(f frame) bool {
+		return f.Peer != hostAddress && f.Kind != shm.FrameEnd && f.Kind != shm.FrameReset && f.Kind != shm.FrameRefused
+	})
+	c.net.Reset(c.roster.test.Endpoint)
+	c.replies.reset()
+	for _, conn := range open {
+		c.net.ResetEnd(conn, c.roster.test.Endpoint)
+	}
+	for _, n := range removed {
+		n.program = control.Request{} // so that no pending event restarts the node
+		c.free(n)
+	}
+	maps.DeleteFunc(c.roster.byAddress, func(_ uint64, n *node) bool { return !n.isTest() })
+	c.roster.nodes, c.roster.names.aliases = c.roster.nodes[:1], nil
+	c.publishNames()
+	c.disks, c.roster.finished = nodedisk.Options{}, false
+	c.record.continued()
+	c.choices.cleared++
+	c.reference = c.roster.muted
+}
+
+// stop ends all processes.
+func (c *cluster) stop() {
+	for _, n := range c.roster.nodes {
+		if n.process != nil {
+			if n.isTest() && c.outcome.timedOut {
+				n.process.dump()
+			}
+			n.process.link.stop()
+			c.await(n)
+			n.closeProcess()
+		}
+		c.free(n)
+	}
+	c.roster.nodes = nil
+}

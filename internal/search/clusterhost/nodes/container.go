@@ -1,0 +1,56 @@
+package nodes
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/dockerapi"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
+)
+
+// DockerPort is where a test finds the simulated Docker on its localhost. It is not Docker's own port, at which a child
+// process might find a real engine.
+const DockerPort = 12375
+
+// container is what a node has in addition if the test has started it through Docker.
+type container struct {
+	program    control.Request // program starts the server. The node has a copy only while the container is up.
+	inSetup    bool            // inSetup says that the server has had no work since it was started; see dbwire.Setup.
+	stopping   bool            // stopping says that the test has asked the container to end.
+	outputRead int64           // outputRead is the offset up to which the engine has the output.
+	onReady    func(at int64)  // onReady is called when the setup ends. It is nil in a run without faults.
+	onExit     func()
+}
+
+// dockerClient is the peer of a server for the commands that run in its container.
+var dockerClient = &node{Endpoint: &network.Endpoint{Name: "docker", Address: hostAddress}}
+
+// Refusal is something that a test has asked of the simulated Docker in vain.
+type Refusal struct {
+	What string        // "the image mongo:8"
+	At   time.Duration // At counts from the start of the run. It is 0 if the time is not known.
+}
+
+func (l *LocalRun) refuse(what dockerapi.Refusal, at time.Duration) {
+	if !slices.ContainsFunc(l.Refused, func(r Refusal) bool { return r.What == string(what) }) {
+		l.Refused = append(l.Refused, Refusal{string(what), at})
+	}
+}
+
+func (r *Run) hasDocker() bool { return r.Local != nil && r.Local.images != nil }
+
+// isSpared reports whether a node gets no faults because the test is setting it up, has paused it, or is stopping it.
+func (n *node) isSpared() bool {
+	return n.container != nil && (n.container.inSetup || n.container.stopping || n.frozen)
+}
+
+// noteRequest ends the setup phase of a container at its first real query; logins and migrations do not count. Faults
+// begin only when the first container is past its setup, because most tests are much shorter than their setup.
+func (ct *container) noteRequest(p dbwire.Protocol, setup *dbwire.Setup, f frame, inTransaction bool) {
+	if ct != nil && ct.inSetup && ct.onReady != nil && p.EndsSetup(setup, f.Data, inTransaction) {
+		ct.inSetup = false
+		ct.onReady(f.At)
+	}
+}

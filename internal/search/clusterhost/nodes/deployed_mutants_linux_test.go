@@ -1,0 +1,41 @@
+package nodes
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/mutate"
+)
+
+// These mutants are not among the others, because their runner changes only a test, and not the programs that it
+// builds. A rule of the oracle must catch each, and not the expectation of its plan.
+func TestPlansCatchTheirMutants(t *testing.T) {
+	paths, err := filepath.Glob(filepath.Join(deployed, "testdata", "mutants", "*.txtar"))
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	for _, path := range paths {
+		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
+			text, err := os.ReadFile(path)
+			require.NoError(t, err)
+			mutant, err := mutate.Parse(text)
+			require.NoError(t, err)
+			mutated, err := mutant.Apply("../../../..", t.TempDir())
+			require.NoError(t, err, "the mutant must apply at every level")
+			need.Full(t)
+			need.Compiler(t)
+			t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -overlay="+mutated)
+			run := built(t, deployed, mutant.Test.Name)
+			run.Chooser = choice.NewSeeded(deployedSeed)
+			result, err := run.Start(t.Context())
+			require.NoError(t, err)
+			require.False(t, result.Passed, "the mutant has survived")
+			require.Contains(t, string(result.Output), "broken: ")
+		})
+	}
+}

@@ -1,0 +1,79 @@
+package nodes
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// diskFaults are the faults that a disk has at one time, by their causes. The key nil has those that the test has set.
+type diskFaults map[*overlay.Fault]nodedisk.Faults
+
+// combined returns what all of them do: delays add up, and the highest rate of errors counts.
+func (active diskFaults) combined() (all nodedisk.Faults) {
+	for _, f := range active {
+		all = nodedisk.Faults{Failing: max(all.Failing, f.Failing), Full: all.Full || f.Full, Slow: all.Slow + f.Slow}
+	}
+	return all
+}
+
+// bounded returns the combined faults, in which the injected delays add up to at most maxDiskDelay.
+func (active diskFaults) bounded() nodedisk.Faults {
+	all := active.combined()
+	all.Slow = min(all.Slow, active[nil].Slow+maxDiskDelay)
+	return all
+}
+
+// setDiskFaults replaces the faults that a disk has from one cause. The faults of other causes stay.
+func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk.Faults) error {
+	if err := n.disk.SetFaults(faults); err != nil { // The faults are invalid.
+		return err
+	}
+	if n.diskFaults == nil || in.run.Test.FirstModel { // In old failure files, each change replaces all faults.
+		n.diskFaults = diskFaults{}
+	}
+	n.diskFaults[cause] = faults
+	if faults == (nodedisk.Faults{}) {
+		delete(n.diskFaults, cause)
+	}
+	if in.run.hasSecondModel() {
+		return n.disk.SetFaults(n.diskFaults.combined())
+	}
+	return n.disk.SetFaults(n.diskFaults.bounded())
+}
+
+func (in *injector) slowDisk(e *episode, n *node) func() {
+	by := slowDisks[e.strength]
+	return in.breakDisk(e, n, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
+}
+
+func (in *injector) fullDisk(e *episode, n *node) func() {
+	return in.breakDisk(e, n, "its disk is full", nodedisk.Faults{Full: true})
+}
+
+func (in *injector) failingDisk(e *episode, n *node) func() {
+	rate := failingDisks[e.strength]
+	return in.breakDisk(e, n, fmt.Sprintf("its disk fails %d of 1000 operations", rate), nodedisk.Faults{Failing: rate})
+}
+
+// breakDisk gives the disk of a node one kind of fault. If the program exits meanwhile, it restarts when the fault
+// ends.
+func (in *injector) breakDisk(e *episode, n *node, text string, faults nodedisk.Faults) func() {
+	in.countEffects(e, func() uint64 {
+		status := n.disk.Status()
+		switch {
+		case faults.Full:
+			return status.Denied
+		case faults.Failing > 0:
+			return status.Failed
+		}
+		return status.Slowed
+	})
+	e.fault.Text = fmt.Sprintf("%s for %v", text, e.lasts)
+	in.outcome.fail(in.setDiskFaults(n, e.fault, faults))
+	return func() {
+		in.outcome.fail(in.setDiskFaults(n, e.fault, nodedisk.Faults{}))
+		in.machines.restart(n)
+	}
+}

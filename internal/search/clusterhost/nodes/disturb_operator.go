@@ -1,0 +1,51 @@
+package nodes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// operator is the goroutine of a workload that performs its actions. Each action is a kind of episode, so it is drawn,
+// aimed and shrunk like a fault.
+type operator struct {
+	respond func(control.Reply) // nil unless the operator waits for its next action
+	servers []string
+	latest  *overlay.Fault
+}
+
+func isAction(kind string) bool { return strings.HasPrefix(kind, control.ActionPrefix) }
+
+// awaitAction serves control.NextAction.
+func (in *injector) awaitAction(r control.Request, respond func(control.Reply)) {
+	if latest := in.operator.latest; latest != nil && len(r.Args) > 0 {
+		latest.Text += fmt.Sprintf(", which fails: %.120q", r.Args[0])
+	}
+	in.operator = operator{respond: respond, servers: r.Nodes}
+	if in.disturbed == nil || len(r.Nodes) == 0 {
+		in.operator.wake(control.Reply{Absent: true})
+	}
+}
+
+// beginAction lets the operator act, unless it is busy. It acts at the node if that is one of its servers.
+func (o *operator) beginAction(e *episode, n *node) {
+	if o.respond == nil {
+		return
+	}
+	if !slices.Contains(o.servers, n.Name) {
+		e.fault.Node = o.servers[e.where%len(o.servers)]
+	}
+	name := strings.TrimPrefix(e.kind, control.ActionPrefix)
+	e.fault.Text, e.fault.Effects, o.latest = fmt.Sprintf("the operator performs %q", name), 1, e.fault
+	o.wake(control.Reply{Node: e.fault.Node, Output: []byte(name)})
+}
+
+func (o *operator) wake(reply control.Reply) {
+	if o.respond != nil {
+		o.respond(reply)
+		o.respond = nil
+	}
+}

@@ -1,0 +1,138 @@
+package nodes
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+func TestOverlappingEpisodesKeepTheDocumentedBounds(t *testing.T) {
+	for older, want := range map[bool]time.Duration{false: 100 * time.Millisecond, true: 300 * time.Millisecond} {
+		c := idleCluster(Run{Chooser: firstOf{}, Test: overlay.Run{SecondModel: older}}, newNode("a"), newNode("b"))
+		a, b := c.roster.named("a"), c.roster.named("b")
+		a.Slow, b.Slow = 2*maxLinkDelay, maxLinkDelay
+		arrives(c, a, b, shm.FrameDatagram, 0)
+		require.Equal(t, c.net.MinLatency+want, sinceEpoch(b.Pending[0].At), "older failures replay as recorded")
+	}
+
+	slow := nodedisk.Faults{Slow: time.Second}
+	active := diskFaults{new(overlay.Fault): slow, new(overlay.Fault): slow}
+	require.Equal(t, time.Second, active.bounded().Slow)
+	active[nil] = nodedisk.Faults{Slow: time.Minute}
+	require.Equal(t, time.Minute+time.Second, active.bounded().Slow, "the test's own delay is added")
+}
+
+func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
+	request := control.Request{Action: control.DisturbStart, Faults: []string{"partition"}}
+	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
+	require.True(t, do(t, c, request).Absent)
+	require.Nil(t, c.injector.disturbed)
+	require.False(t, c.injector.supervisor.covers(c.clock.Now))
+
+	c, _, _ = threeServers(firstOf{firstStartLabel, 1})
+	require.False(t, do(t, c, request).Absent)
+	require.True(t, c.injector.disturbed.ofWorkload)
+	advance(c, time.Second)
+	c.injector.calm()
+	require.True(t, c.injector.supervisor.covers(c.clock.Now), "a process that Calm starts may meet what faults left")
+	require.False(t, c.injector.supervisor.covers(c.clock.Now+1))
+}
+
+// restarting returns a cluster in which a graceful restart has begun at node b, with a downtime of a second.
+func restarting(t *testing.T, shape int) *rig {
+	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
+	require.NoError(t, c.injector.disturb([]string{gracefulRestart}))
+	c.injector.begin(c.injector.disturbed, &episode{kind: gracefulRestart, where: 1, lasts: time.Second, shape: shape})
+	return c
+}
+
+// shuttingDown returns the names of the nodes that have got SIGTERM and have not exited.
+func shuttingDown(t *testing.T, c *rig) string {
+	var all []*node
+	for _, n := range c.roster.nodes {
+		if n.shutdown != nil {
+			require.Equal(t, "signal 15", n.Pending[0].Text())
+			require.True(t, n.ending, "its exit is expected")
+			all = append(all, n)
+		}
+	}
+	return strings.Join(namesOf(all), ", ")
+}
+
+func TestARollingRestartStopsOneNodeAtATime(t *testing.T) {
+	for shape, order := range [][]string{restartOne: {"b"}, restartRolling: {"b", "c", "a"}} {
+		c := restarting(t, shape)
+		for _, name := range order {
+			advance(c, c.clock.Passed()+5*time.Second)
+			require.Equal(t, name, shuttingDown(t, c))
+			c.injector.endShutdown(c.roster.named(name))
+			require.Empty(t, c.roster.named(name).Pending, "the next process gets no signal")
+		}
+		advance(c, time.Minute)
+		require.Empty(t, shuttingDown(t, c))
+		require.Len(t, c.outcome.faults, len(order))
+	}
+}
+
+func TestCalmWaitsForAShutdownAndEndsARollingRestart(t *testing.T) {
+	c := restarting(t, restartRolling)
+	c.controller.converse(c.roster.test, frame{Kind: shm.FrameDial, Conn: 1})
+	c.controller.converse(c.roster.test, frame{Kind: shm.FrameData, Conn: 1, Data: []byte(`{"action":"calm"}` + "\n")})
+	advance(c, 5*time.Second)
+	require.Equal(t, "accept", received(c.roster.test, 1))
+	c.injector.endShutdown(c.roster.named("b"))
+	advance(c, time.Minute)
+	require.Equal(t, "accept {}@5s close@5s", received(c.roster.test, 1))
+	require.Empty(t, shuttingDown(t, c))
+}
+
+func TestOverlappingDiskFaultsAddUp(t *testing.T) {
+	c := idleCluster(Run{Chooser: choice.NewSeeded(1)}, machinesWithDisks(t, "a")...)
+	a := c.roster.named("a")
+	do(t, c, control.Request{Action: control.BreakDisk, Node: "a", Disk: control.Disk{Slow: time.Second}})
+	require.NoError(t, c.injector.disturb(nil))
+	c.injector.begin(c.injector.disturbed, &episode{kind: sim.FaultFullDisk.String(), lasts: 3 * time.Second})
+	c.injector.begin(c.injector.disturbed, &episode{kind: sim.FaultSlowDisk.String(), lasts: time.Second})
+	c.injector.begin(c.injector.disturbed, &episode{kind: sim.FaultFailingDisk.String(), lasts: 2 * time.Second})
+	for second, want := range []nodedisk.Faults{
+		{Full: true, Failing: 1, Slow: time.Second + time.Millisecond},
+		{Full: true, Failing: 1, Slow: time.Second},
+		{Full: true, Slow: time.Second},
+		{Slow: time.Second},
+	} {
+		advance(c, time.Duration(second)*time.Second)
+		require.Equal(t, want, a.diskFaults.combined(), "after %d s", second)
+	}
+	require.NoError(t, c.outcome.err)
+}
+
+func TestOnlyChosenNodesAreDisturbed(t *testing.T) {
+	machines := machinesWithDisks(t, "a", "b", "c")
+	r := control.Request{Action: control.Disturb, Nodes: []string{"b", "c"}}
+	for _, kind := range sharedKinds() {
+		r.Faults = []string{kind.String()}
+		c := idleCluster(Run{Chooser: choice.NewSeeded(1)}, machines...)
+		_, err := c.controller.act(r)
+		require.NoError(t, err)
+		for at := time.Duration(0); at < 5*time.Minute; at += lookEvery {
+			advance(c, at)
+			require.False(t, c.net.Separated(c.roster.named("a").Endpoint, c.roster.test.Endpoint))
+		}
+		require.NotEmpty(t, c.outcome.faults, kind)
+		for _, fault := range c.outcome.faults {
+			require.NotEqual(t, "a", fault.Node, kind)
+		}
+	}
+	r.Nodes = []string{"d"}
+	_, err := idleCluster(Run{Chooser: nil}, machines...).controller.act(r)
+	require.EqualError(t, err, `not all of ["d"] are nodes of this cluster`)
+}

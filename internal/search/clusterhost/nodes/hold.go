@@ -1,0 +1,269 @@
+package nodes
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/sim"
+)
+
+// Computing takes no virtual time, so other faults nearly always find each goroutine waiting. A real SIGTERM or
+// partition arrives between any two lines. A hold stops a goroutine there, and begins such a fault meanwhile.
+
+// HoldKind is the kind of these faults.
+const HoldKind = "hold"
+
+// holdTimes are the lengths of holds. A goroutine that stands still for long can break a correct lease, so a test that
+// has not asked for pauses gets only the first shortHolds of them. These are documented bounds.
+var holdTimes = [...]time.Duration{
+	shm.MinHoldTime, 100 * time.Millisecond, 500 * time.Millisecond, 2500 * time.Millisecond,
+}
+
+const (
+	shortHolds = 2
+	// holdRest passes between the beginnings of any two holds, and between the holds of one node.
+	holdRest = 100 * time.Millisecond
+	// suspectShutdown is the time after which a shutdown may hang. No other fault then ends the program.
+	suspectShutdown = time.Second
+)
+
+// holdWeights returns the weights of holdTimes and of the lengths of the fault that begins during the hold. A program
+// that has ended should soon be back for the next hold.
+func holdWeights(kind string) (times, faultLengths []uint32) {
+	switch {
+	case kind == gracefulRestart:
+		// Many programs first drain their requests, and reach the held goroutine seconds later. A long hold costs
+		// nothing if the program exits without that goroutine.
+		return []uint32{2, 1, 1, 4}, []uint32{8, 2, 2, 1, 1}
+	case slices.Contains(endingKinds, kind):
+		return []uint32{16, 8, 2, 1}, []uint32{8, 2, 2, 1, 1}
+	}
+	// A failover needs a long hold, but that takes the place of many short ones.
+	return []uint32{10, 2, 1, 1}, []uint32{1, 1, 1, 1, 1}
+}
+
+// passWeights are the weights of the choice of Hold.Pass. With them, a random seed always chooses 0, for no hold.
+var passWeights = append([]uint32{1}, make([]uint32, MaxPasses)...)
+
+// HeldKindWeight says how promising a kind of fault is during a hold. It prefers those to which the other
+// goroutines of the node react. A crash between two steps differs little from one at a write or a message, and a pause
+// holds all goroutines anyway.
+func HeldKindWeight(kind string) float64 {
+	switch {
+	case kind == gracefulRestart:
+		return 2
+	case kind == sim.FaultPartition.String():
+		return 1
+	case kind == HoldKind, isAction(kind):
+		return 0.4
+	case kind == sim.FaultPause.String(), kind == sim.FaultSlowLink.String(), kind == sim.FaultWallSkew.String():
+		return 0.05
+	}
+	return 0.2
+}
+
+// PlaceUse is what a run has done at a place while it was disturbed.
+type PlaceUse struct {
+	Passes int
+	Held   []string // Held has the kind of fault that has begun during each hold, or HoldKind if none has.
+}
+
+// holder has the holds of a run. It plans no event for a hold that never begins, so a replay can omit such holds.
+type holder struct {
+	Trigger                  // for the search; its Places are nil until a test asks for holds
+	began     int64          // when a test first asked for holds
+	over      [MaxHolds]bool // which of Run.Holds have already taken place
+	restEnds  int64
+	grantStep uint64 // the latest step in which a node was allowed to hold
+}
+
+// beginHolds is called when a disturbance with holds has chosen its nodes.
+func (in *injector) beginHolds() {
+	h := &in.holder
+	in.disturbed.holds = true
+	if h.Places == nil {
+		h.Places, h.began = map[Place]PlaceUse{}, in.clock.Now
+	}
+	h.Kinds, h.OfWorkload = in.disturbed.kinds, in.disturbed.ofWorkload
+	if h.OfWorkload {
+		in.livelock.began = in.clock.Now
+	}
+}
+
+// endHolds lets all goroutines continue. It is called when a disturbance ends.
+func (in *injector) endHolds() {
+	if !in.disturbed.holds {
+		return
+	}
+	for _, n := range in.roster.nodes {
+		in.collectPlaces(n)
+	}
+	in.livelock.faultsEnd(in.clock.Now)
+	in.holder.Left = time.Duration(in.clock.Now - in.holder.began)
+	if !slices.ContainsFunc(in.targets(), func(n *node) bool { return n.program.Guest == nil }) {
+		in.outcome.addGap("holds, which no disturbed node can have", "only Go programs have them")
+	}
+}
+
+// allowHold tells a process before its window from when it may hold a goroutine.
+func (in *injector) allowHold(n *node, places *shm.Places) {
+	if d := in.disturbed; d == nil || !d.holds || d.ended || n.program.Guest != nil || n.isTest() {
+		return
+	}
+	if !places.Counts {
+		if !slices.Contains(in.targets(), n) {
+			return
+		}
+		in.planHolds(places)
+	}
+	places.NotBefore = math.MaxUint64
+	isLimited := in.limit.nodes > 0 // The nodes of a window run at the same time, so only one of them may hold then.
+	isPossible := len(in.run.Holds) > 0 && !in.disturbed.isWaiting(in.clock.Now) && in.withinLimit(n)
+	if isPossible && in.isInFocus(n) && (!isLimited || in.holder.grantStep != in.clock.Step) {
+		places.NotBefore = max(uint64(in.holder.restEnds), places.Until+uint64(holdRest))
+		in.holder.grantStep = in.clock.Step
+	}
+}
+
+// isInFocus reports whether a node may hold a goroutine. If the run focuses its faults on one node, only that node may.
+// The others keep serving, so it falls behind and has to catch up. A focus on an installed server, which has no holds,
+// restricts no node.
+func (in *injector) isInFocus(n *node) bool {
+	focus := in.focusNode()
+	return focus == nil || focus == n || focus.program.Guest != nil
+}
+
+// planHolds makes a process count its places, and wait for the holds that are not over.
+func (in *injector) planHolds(places *shm.Places) {
+	places.Counts, places.Planned = true, uint64(len(in.run.Holds))
+	for i, h := range in.run.Holds {
+		planned := shm.Hold{From: uint64(in.holder.began + int64(h.From)), Passes: uint64(h.Pass)}
+		if in.holder.over[i] {
+			planned.From = math.MaxUint64
+		}
+		for k, l := range h.Place {
+			if l.File != "" {
+				planned.Spans[k] = shm.Span{File: shm.HashFile(l.File), First: uint64(l.First), Last: uint64(l.Last)}
+			}
+		}
+		places.Holds[i] = planned
+	}
+}
+
+// countedPlaces returns nil unless the process of a node counts its places.
+func (n *node) countedPlaces() *shm.Places {
+	if n.process == nil || n.process.memory.Shared == nil || !n.process.memory.Value.Places.Counts {
+		return nil
+	}
+	return &n.process.memory.Value.Places
+}
+
+// collectPlaces takes the counts of a node's process, and ends its counting and its hold.
+func (in *injector) collectPlaces(n *node) {
+	if in.holder.Places == nil || n.countedPlaces() == nil {
+		return
+	}
+	places := n.countedPlaces()
+	places.Counts, places.Until = false, min(places.Until, uint64(in.clock.Now))
+	for i, counted := range places.All[:places.Seen] {
+		var p Place
+		for k, l := range counted.Lines {
+			p[k] = Lines{string(l.File[:l.FileLen]), int(l.Number), int(l.Number)}
+		}
+		use := in.holder.Places[p]
+		use.Passes += int(counted.Passes)
+		in.holder.Places[p], places.All[i].Passes = use, 0
+	}
+}
+
+// held serves a shm.FrameHeld: it decides how long the goroutine waits, and which fault begins meanwhile.
+func (in *injector) held(n *node, f frame) {
+	h, current, process := in.run.Holds[f.Port], in.disturbed, n.process
+	in.holder.over[f.Port] = true
+	for _, other := range in.roster.nodes {
+		if places := other.countedPlaces(); places != nil {
+			places.Holds[f.Port].From = math.MaxUint64
+		}
+	}
+	e, lasts := in.drawHold(h, current)
+	in.countAsFaulty(n, lasts)
+	process.memory.Value.Places.Until = uint64(f.At + int64(lasts))
+	in.holder.restEnds = max(in.holder.restEnds, f.At+int64(holdRest))
+	hold := in.addFault(HoldKind, n.Name)
+	hold.At, hold.Effects, hold.Stack = sinceEpoch(f.At), 1, parseHeldStack(f.Data)
+	hold.Text = fmt.Sprintf("a goroutine is held for %v at", lasts)
+	in.record.drawn(&episode{fault: hold, lasts: lasts}, h.label())
+	in.clock.At(f.At+int64(in.net.MinLatency), func() { // The earliest time that no node has passed yet.
+		met := HoldKind
+		if e.kind != "" && !current.ended && n.process == process && in.aimAt(e, n) {
+			in.begin(current, e)
+		}
+		if e.fault != nil && e.fault.Text != "" { // Text is empty if the fault did not begin.
+			met = e.kind
+		}
+		use := in.holder.Places[h.Place]
+		use.Held = append(use.Held, met)
+		in.holder.Places[h.Place] = use
+	})
+}
+
+// drawHold returns the fault of a hold that begins, whose kind is empty if there is none, and the length of the hold.
+func (in *injector) drawHold(h Hold, d *disturbance) (*episode, time.Duration) {
+	weighted := func(question string, weights []uint32) int {
+		return in.choices.chooser.Choose(h.choice(question, len(weights), weights))
+	}
+	draw := func(question string, alternatives int) int {
+		return in.choices.chooser.Choose(h.choice(question, alternatives, nil))
+	}
+	e := &episode{kind: append([]string{""}, d.kinds...)[draw(kindQuestion, 1+len(d.kinds))]}
+	times, faultLengths := holdWeights(e.kind)
+	if e.kind != "" {
+		e.lasts = shortest << weighted("length", faultLengths)
+		e.side, e.strength = draw("side", sides/2), draw("strength", strengths) // Other sides select the busiest node.
+		// A rolling restart would leave no server for the next holds.
+		if e.kind != gracefulRestart {
+			e.drawVariant(draw)
+		}
+		if e.shape == shapeBusiest {
+			e.shape = shapeSplit
+		}
+		in.record.drawn(e, h.label())
+	}
+	if !slices.Contains(d.kinds, sim.FaultPause.String()) {
+		times = times[:shortHolds]
+	}
+	weighted(passQuestion, passWeights) // The node got Hold.Pass in advance. Ask anyway, to record the choice.
+	return e, holdTimes[weighted("time", times)]
+}
+
+// parseHeldStack decodes the data of a shm.FrameHeld.
+func parseHeldStack(data []byte) (stack []overlay.Frame) {
+	for line := range strings.Lines(string(data)) {
+		number, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		var f overlay.Frame
+		f.Function, f.File, _ = strings.Cut(rest, "\t")
+		f.Line, _ = strconv.Atoi(number) // The runtime has written it.
+		stack = append(stack, f)
+	}
+	return stack
+}
+
+// hidesHang reports whether an episode would end a program whose shutdown may hang, in a disturbance with holds.
+func (in *injector) hidesHang(e *episode, n *node) bool {
+	return in.disturbed.holds && n.shutdown != nil && slices.Contains(endingKinds, e.kind) &&
+		in.clock.Now-n.shutdown.began > int64(suspectShutdown)
+}
+
+// triggers returns what a search needs to know of the places of the run.
+func (h *holder) triggers() []Trigger {
+	if h.Places == nil {
+		return nil
+	}
+	return []Trigger{h.Trigger}
+}

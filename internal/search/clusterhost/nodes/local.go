@@ -1,0 +1,250 @@
+package nodes
+
+import (
+	"cmp"
+	"io/fs"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/db"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
+)
+
+// LocalServer is an installed server that an unmodified test finds on a port of localhost.
+type LocalServer struct {
+	Name     string // the name of the server's node
+	Kind     control.GuestKind
+	Port     int
+	Logins   []dbwire.Login // of PostgreSQL or MySQL
+	Password string         // the password that Redis requires, or empty
+	File     string         // the file of SQLite; empty if the user has named none
+}
+
+// IsSQLite reports whether the server only stands for a file of a Service.
+func (s LocalServer) IsSQLite() bool { return s.Kind == control.SQLite }
+
+// forwarded says where its port of localhost leads.
+func (s LocalServer) forwarded() shm.LocalServer {
+	return shm.LocalServer{LocalPort: uint64(s.Port), Address: shm.AddressOf(s.Name), Port: uint64(db.Of(s.Kind).Port)}
+}
+
+// Args returns the arguments of Redis.
+func (s LocalServer) Args() []string {
+	if s.Password == "" {
+		return nil
+	}
+	return []string{"--requirepass", s.Password}
+}
+
+// Setup is a command for the shell that prepares the data of local servers.
+type Setup struct {
+	Command string // empty: there is none
+	Folder  string
+	Env     []string // the whole environment of the command
+}
+
+// Local has servers with the data from which each run starts. PrepareLocal returns it.
+type Local struct {
+	Versions []string // of each server: "PostgreSQL 15.18"
+	Docker   string   // Docker lists the servers that stand in for images. It is empty without Docker.
+	// Occupied is a port of the servers on which a real program of this machine listens, or 0. Tests may then start no
+	// processes, because these would reach the real program.
+	Occupied int
+
+	servers     []LocalServer
+	snapshots   map[string]*snapshot // by node
+	images      *images              // nil without Docker
+	sqliteFiles []File               // the database with which a Service starts
+	// root is the folder of the machine that a Service sees as /, and workingFolder is the path from there to where it
+	// starts. Both are empty unless its database lies above the working folder.
+	root, workingFolder string
+}
+
+// LocalRun gives a Run local servers.
+type LocalRun struct {
+	*Local
+	Faults []string // the kinds that are injected while the test runs, not its TestMain
+	// Service is set if the servers are on the localhost of the programs that the test starts, and not on its own. The
+	// test then starts them by their names.
+	Service *Service
+
+	// The run fills Refused with the calls that the simulated Docker has refused, and Exits with a description of each
+	// container that has failed by itself.
+	Refused []Refusal
+	Exits   []string
+
+	began, ended int64 // see shm.Local
+	testRuns     bool
+}
+
+// Service describes the surroundings of the programs that windtunnel races starts.
+type Service struct {
+	Files []File // Files are on the disk of each Go program.
+	Taps  []Tap
+	// Observe gets each frame before the taps do, and again when it arrives. It may be nil.
+	Observe func(Transfer)
+	// Unreachable gets each attempt of a program to connect to an address that no node has. It may be nil.
+	Unreachable func(address, port uint64)
+	// FailedFiles gets nodedisk.Disk.Failures of each program that has ended. It may be nil.
+	FailedFiles func([]fs.PathError)
+}
+
+// File is a file or a folder with which a node starts.
+type File struct {
+	Name     string // absolute, or relative to the working folder of the node
+	Data     []byte
+	IsFolder bool
+}
+
+// rootOr returns the folder of the machine that an installed program sees as /, given the usual one.
+func (l *LocalRun) rootOr(usual string) string {
+	if l == nil {
+		return usual
+	}
+	return cmp.Or(l.root, usual)
+}
+
+// pathOf returns the absolute path of a file on the disk of a node.
+func (l *Local) pathOf(f File) string {
+	if path.IsAbs(f.Name) {
+		return f.Name
+	}
+	return path.Join("/", l.workingFolder, f.Name)
+}
+
+// hasLocal reports whether the servers are on the localhost of a node.
+func (r *Run) hasLocal(n *node) bool {
+	return r.Local != nil && n.isTest() == (r.Local.Service == nil)
+}
+
+// installService puts the files of a Service on the disk of a node.
+func (c *cluster) installService(n *node) error {
+	if !c.run.hasLocal(n) {
+		return nil
+	}
+	return c.install(n, slices.Concat(c.run.Local.Service.Files, c.run.Local.sqliteFiles))
+}
+
+// install puts the working folder of a Service and some files on the disk of a node.
+func (c *cluster) install(n *node, files []File) error {
+	l := c.run.Local
+	n.disk.WorkingFolder = l.workingFolder
+	err := n.disk.MakeFolder(l.workingFolder)
+	for _, file := range files {
+		if file.IsFolder {
+			err = cmp.Or(err, n.disk.MakeFolder(l.pathOf(file)))
+		} else {
+			err = cmp.Or(err, n.disk.WriteFile(l.pathOf(file), file.Data, c.run.wallTime(c.clock.Now)))
+		}
+	}
+	return err
+}
+
+// isServer reports whether a node is one of the local servers.
+func (l *LocalRun) isServer(node string) bool {
+	return l != nil && slices.ContainsFunc(l.servers, func(s LocalServer) bool { return s.Name == node })
+}
+
+// database returns the database of a local server's first login. It is empty for any other node.
+func (l *LocalRun) database(node string) string {
+	if l == nil {
+		return ""
+	}
+	for _, s := range l.servers {
+		if s.Name == node && len(s.Logins) > 0 {
+			return s.Logins[0].Database
+		}
+	}
+	return ""
+}
+
+// The latency to a local server is the latency of loopback on a busy machine: tests were written for it.
+const (
+	localMinimum = 50 * time.Microsecond
+	localMaximum = 350 * time.Microsecond
+)
+
+// shareLocal tells the process of the test where its servers are, before it starts.
+func (c *cluster) shareLocal(n *node, m memory) {
+	if !c.run.hasLocal(n) {
+		return
+	}
+	if n.isTest() {
+		c.net.MinLatency, c.net.MaxLatency = localMinimum, localMaximum
+	}
+	shared := &m.Value.Local
+	shared.Count = uint64(len(c.run.Local.servers))
+	for i, s := range c.run.Local.servers {
+		shared.Servers[i] = s.forwarded()
+		shared.Servers[i].DialTime = int64(db.Of(s.Kind).DialTime)
+	}
+	if c.run.hasDocker() {
+		shared.Servers[shared.Count] = shm.LocalServer{
+			LocalPort: DockerPort, Address: hostAddress, Port: shm.DockerPort,
+		}
+		shared.Count, shared.Docker = shared.Count+1, 1
+	}
+	if c.run.Local.Occupied != 0 {
+		shared.NoChildren = 1
+	}
+}
+
+// followLocal acts on what the test has done in a window, before its frames are sent. A server starts when it is first
+// dialed, so a test pays only for those that it uses.
+func (c *cluster) followLocal(n *node) {
+	l := c.run.Local
+	if !n.isTest() || !c.run.hasLocal(n) {
+		return
+	}
+	shared := &n.process.memory.Value.Local
+	for i, s := range l.servers {
+		if shared.Servers[i].Dialed != 0 && c.roster.named(s.Name) == nil && n.result == nil {
+			c.outcome.fail(c.startLocal(s))
+		}
+	}
+	if len(l.Faults) > 0 && l.began != int64(shared.Began) {
+		c.clock.At(int64(shared.Began), func() {
+			l.testRuns = true
+			c.disturbLocal()
+		})
+	}
+	if l.ended != int64(shared.Ended) {
+		c.clock.At(int64(shared.Ended), func() {
+			l.testRuns = false
+			c.injector.calm()
+		})
+	}
+	l.began, l.ended = int64(shared.Began), int64(shared.Ended)
+}
+
+// disturbLocal lets the faults begin if the test runs, and has a server that may get them.
+func (c *cluster) disturbLocal() {
+	isReady := func(n *node) bool { return !n.isSpared() }
+	hasTarget := len(c.run.Local.servers) > 0 || slices.ContainsFunc(c.roster.servers(), isReady)
+	if c.run.Local.testRuns && c.injector.disturbed == nil && hasTarget {
+		c.outcome.fail(c.injector.disturb(c.run.Local.Faults))
+	}
+}
+
+// adjustTimes makes the times of the test's result count from the start of its process, as the times of its servers do:
+// its TestMain may have taken long. It leaves out the events after a failure, which are the events of the teardown.
+func adjustTimes(r *overlay.Result, shared *shm.Local) {
+	if shared.Began == 0 {
+		return
+	}
+	before := sinceEpoch(int64(shared.Began))
+	r.Virtual += before
+	for _, taken := range [][]overlay.Taken{r.Delays, r.Events} {
+		for i := range taken {
+			taken[i].At += before
+		}
+	}
+	if failed, ok := r.Records.First(records.Failed); ok {
+		r.Events = slices.DeleteFunc(r.Events, func(e overlay.Taken) bool { return e.At > failed.At })
+	}
+}

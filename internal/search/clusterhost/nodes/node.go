@@ -1,0 +1,231 @@
+package nodes
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodedisk"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// node is a machine with its program.
+type node struct {
+	*network.Endpoint
+	program control.Request // program says how the program is started.
+	binary  string
+	disk    *nodedisk.Disk
+	output  *os.File // output has what the processes of the program have printed.
+
+	env        []string       // env has NAME=VALUE pairs that are added to the environment of the test.
+	policy     *restartPolicy // policy is nil if an exit is a failure.
+	shutdown   *shutdown      // shutdown is set while a graceful restart waits for the program to exit.
+	diskFaults diskFaults
+	guest      *guestNode  // guest is nil unless the node has the files of an installed server.
+	sqlite     *sqliteNode // sqlite is nil unless the node stands for the file of a service.
+	container  *container  // container is nil unless the test has started the node through Docker.
+
+	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
+	outputRecorded int64         // outputRecorded is the offset up to which the trace has the output.
+	woke           int64         // woke is when its latest window began.
+	crash          *records.Node // crash records its first panic, fatal error or data race, if it had one.
+
+	process *process        // process is nil while no program runs.
+	result  *overlay.Result // result is set when the latest process has ended.
+	code    int             // code is the exit code of that process.
+	frozen  bool            // frozen says that the test has paused its container, whatever faults do.
+	ending  bool            // ending says that the exit of the process is expected.
+	excused bool            // excused says that ending is set only because of a signal such as SIGHUP.
+	skew    int64
+	life    uint64 // life is the number of its latest process, among the processes of all nodes of its name.
+	down    bool   // down says that the trace has the end of that process.
+	traffic traffic
+
+	resolver     shm.Resolver    // resolver is what the test has set.
+	lookupFaults []*shm.Resolver // lookupFaults are the episodes in progress.
+	pastLookups  uint64          // pastLookups counts the look-ups of its processes that have ended.
+
+	powerFault *overlay.Fault // powerFault is the episode in which the disk may end the process.
+	latestCut  *overlay.Fault // latestCut is the fault by which the power has failed last.
+	diskErrors uint64         // diskErrors is the number of errors that the disk had before this process started.
+	powerEnds  bool           // powerEnds says that the power fails when the program ends, if not before.
+
+	faultyUntil int64 // faultyUntil is when the node stops counting towards a faultLimit.
+
+	next    int64 // next is when the node next runs if nobody sends it anything.
+	until   int64 // until is the end of the window that is about to begin.
+	resumed int64 // resumed is the end of its latest pause. Its clock is never earlier.
+	waiting []func(control.Reply)
+}
+
+func newNode(name string) *node {
+	return &node{Endpoint: &network.Endpoint{Name: name, Address: shm.AddressOf(name)}, next: never}
+}
+
+func (n *node) isTest() bool { return n.Name == TestName }
+
+// process is one life of a node.
+type process struct {
+	link        runner
+	others      [2]*os.File // others are the ends of the link's pipes that the process inherits.
+	memory      memory
+	log         *assertions.Log
+	command     *exec.Cmd // command may be read by other goroutines once the process has ended.
+	started     atomic.Pointer[os.Process]
+	guestLeader atomic.Int64 // the process group of an installed program, for which started is nil
+	began       int64
+	ended       chan struct{}
+	result      overlay.Result
+	err         error
+}
+
+const firstPid = 5_000_000 // above every real process ID, so that a stray signal hits nobody
+
+func (n *node) hasProgram() bool { return n.program.Action != "" }
+
+// launch starts the process of a Go program.
+func (c *cluster) launch(n *node, p *process) error {
+	link, err := newLink()
+	if err != nil {
+		return err
+	}
+	p.link, p.others = link, link.others
+	run, tag, memory := c.run.Test, uint64(maxTag), p.memory
+	if !n.isTest() {
+		run.Seed = c.run.seedOf(n)
+		run.Folder, run.View, run.Writes, run.MaxSteps = n.disk.Folder, shm.View{}, nil, 0 // Its disk confines it.
+		tag = run.Seed>>32%maxTag + 1
+		if n.program.Function == 0 {
+			run.Binary = n.binary
+			memory.Value.Program = 1
+		}
+	}
+	memory.Value.Tag = tag
+	run.Delays = tagged(run.Delays, tag)
+	p.log, err = c.run.Assertions.Open(run.Binary)
+	c.outcome.fail(err)
+	run.Started = p.started.Store
+	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
+	c.run.Debugger.prepare(n.Name, memory, &run)
+	memory.Value.Pid = firstPid + n.life
+	memory.Value.Address = n.Address
+	memory.Value.Now = uint64(c.clock.Now)
+	memory.Value.Until = uint64(c.clock.Now)
+	memory.Value.Skew = n.skew
+	memory.setName(n.Name)
+	c.shareLocal(n, memory)
+	go func() {
+		p.result, p.err = run.Start(c.ctx)
+		close(p.ended)
+		for _, end := range p.others {
+			end.Close() // A wait for the node then sees EOF.
+		}
+	}()
+	return nil
+}
+
+// maxTag is the largest tag. A process's tag, from 1, is the highest byte of the numbers of its goroutines.
+const maxTag = 255
+
+// tagged returns the delays of the process with a tag. The delays of all processes together could exceed the limit of
+// one process.
+func tagged(delays []overlay.Delay, tag uint64) []overlay.Delay {
+	return slices.DeleteFunc(slices.Clone(delays), func(d overlay.Delay) bool { return uint64(d.Goroutine>>24) != tag })
+}
+
+// prepare changes the command of a test's process to the command of a node.
+func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
+	if n.isTest() && c.run.Test.Prepare != nil {
+		c.run.Test.Prepare(command)
+	}
+	if n.isTest() && c.run.hasSecondModel() {
+		command.Env = append(command.Env, control.SecondModelVariable+"=1")
+	}
+	if !n.isTest() {
+		command.Env = slices.Concat(command.Env, inherited(n.program.Env), n.env)
+		command.Stdout, command.Stderr = n.output, n.output
+		if n.program.Function == 0 {
+			name, _, _ := strings.Cut(path.Base(path.Join(c.run.Test.Folder, n.program.Program)), "@")
+			command.Args = append([]string{name}, n.program.Args...)
+		} else {
+			function := control.Request{Node: n.Name, Function: n.program.Function, Args: n.program.Args}
+			command.Env = append(command.Env, function.Variable())
+		}
+	}
+	descriptor := func(file *os.File) uint64 {
+		command.ExtraFiles = append(command.ExtraFiles, file)
+		return uint64(len(command.ExtraFiles) + 2)
+	}
+	p.memory.Value.Link = descriptor(p.others[0])
+	descriptor(p.others[1])
+	command.Env = append(command.Env, fmt.Sprintf("%s=%d", shm.NodeVariable, descriptor(p.memory.File)))
+	if !n.isTest() {
+		c.outcome.fail(n.disk.Prepare(command))
+	}
+	p.log.Inherit(command)
+	p.command = command
+}
+
+// inherited returns the environment that a node has from the test that starts it, without what is for the test's own
+// process.
+func inherited(env []string) []string {
+	own := []string{
+		"TMPDIR", "GOMAXPROCS", "GODEBUG", "GORACE", "GOTRACEBACK", "WINDTUNNEL_OPS", control.TestVariable,
+		control.SecondModelVariable, control.SingleCheckVariable, control.LateEndVariable, control.SharedVariable,
+	}
+	return slices.DeleteFunc(slices.Clone(env), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(own, name) || strings.HasPrefix(name, "_INDTUNNEL_") // used by package overlay
+	})
+}
+
+// setenv adds variables to the environment of the programs that the node starts later.
+func (n *node) setenv(variables []string) error {
+	if len(inherited(variables)) < len(variables) {
+		return fmt.Errorf("%q cannot be set: the simulation controls this variable", variables)
+	}
+	n.env = append(n.env, variables...)
+	return nil
+}
+
+// due returns when something happens next in the node: never, if it does not run.
+func (n *node) due() int64 {
+	switch {
+	case n.process == nil || n.Paused || n.frozen:
+		return never
+	case len(n.Pending) > 0:
+		return min(n.next, n.Pending[0].At)
+	}
+	return n.next
+}
+
+// exitReply returns what is known of a program that has ended.
+func (n *node) exitReply() control.Reply {
+	return control.Reply{Code: n.code, Output: n.printed(), Off: n.Off}
+}
+
+func (n *node) closeProcess() {
+	n.pastLookups = n.countLookups()
+	n.process.link.close()
+	n.process.memory.Close()
+	n.process.log.Close()
+	n.process, n.Running = nil, false
+}
+
+// failedOperations returns how many operations the disk of a node has failed so far.
+func (n *node) failedOperations() uint64 {
+	if n.disk == nil { // The test's own node has no simulated disk.
+		return 0
+	}
+	status := n.disk.Status()
+	return status.Failed + status.Denied
+}

@@ -1,0 +1,78 @@
+package nodes
+
+import (
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+)
+
+// restartPolicy says which exits of a node's program are expected. The program is started again after them.
+type restartPolicy struct {
+	codes []int         // the expected exit codes; empty means all
+	delay time.Duration // before the latest restart
+}
+
+// The delay doubles while the lives of a program are short, so that a crash loop costs few processes.
+const (
+	minBackoff = 100 * time.Millisecond
+	maxBackoff = 10 * time.Second
+)
+
+// expects reports whether the policy, which may be nil, covers an exit code.
+func (p *restartPolicy) expects(code int) bool {
+	return p != nil && (len(p.codes) == 0 || slices.Contains(p.codes, code))
+}
+
+// nextDelay returns how long a program stays down that has run for some time.
+func (p *restartPolicy) nextDelay(lived time.Duration) time.Duration {
+	if lived >= maxBackoff {
+		p.delay = 0
+	}
+	p.delay = min(max(2*p.delay, minBackoff), maxBackoff)
+	return p.delay
+}
+
+// asksToStop reports whether a signal is one that a supervisor sends to stop a program.
+func asksToStop(s syscall.Signal) bool {
+	return s == syscall.SIGTERM || s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGKILL
+}
+
+// exited handles the end of a program that nobody has asked for: it is started again, or fails the run.
+func (c *cluster) exited(n *node, lived time.Duration) {
+	switch {
+	case n.failedOperations() > n.diskErrors: // A program may exit because its disk fails.
+		c.restartAfter(n, network.RetransmitDelay)
+	case n.policy.expects(n.code):
+		c.restartAfter(n, n.policy.nextDelay(lived))
+	case c.injector.injected && c.injector.supervisor.covers(n.woke-int64(lived)):
+		c.restartAfter(n, network.RetransmitDelay+c.injector.supervisor.nextDelay(lived)) // after peers retransmit
+	case !c.outcome.failed:
+		c.outcome.failed, c.outcome.ended = true, c.endRecord(n, n.code)
+	}
+}
+
+// restartAfter starts the program of a node again later, unless the test has stopped or started the node by then.
+func (c *cluster) restartAfter(n *node, delay time.Duration) {
+	life := n.life
+	c.clock.After(delay, func() {
+		if n.life == life && !n.ending {
+			c.restart(n)
+		}
+	})
+}
+
+// A supervisor restarts the programs that exit in a run whose faults have disturbed their first start. Many programs
+// give up if they cannot reach a peer then. It covers the processes that began before the faults ended, so a program
+// that cannot start at all still fails the run.
+type supervisor struct {
+	restartPolicy
+	until int64 // until is when the faults ended: never while they last, and 0 in other runs.
+}
+
+// covers reports whether a process that began at a moment is restarted if it exits.
+func (s *supervisor) covers(began int64) bool { return began <= s.until }
+
+// faultsEnd notes the end of the faults, and resets the backoff.
+func (s *supervisor) faultsEnd(now int64) { *s = supervisor{until: min(s.until, now)} }

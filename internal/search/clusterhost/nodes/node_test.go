@@ -1,0 +1,31 @@
+package nodes
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+func TestAProcessIsGivenOnlyItsOwnDelays(t *testing.T) {
+	all := []overlay.Delay{{Goroutine: 0x01000007}, {Goroutine: 0xff000001}, {Goroutine: 0x01ffffff, Point: 2}}
+	require.Equal(t, []overlay.Delay{all[0], all[2]}, tagged(all, 1))
+	require.Equal(t, []overlay.Delay{all[1]}, tagged(all, maxTag))
+	require.Empty(t, tagged(all, 2))
+}
+
+func TestOnlyServersOfOneDatabaseHaveServerTraffic(t *testing.T) {
+	installed := func(kind control.GuestKind, program string) *node {
+		return &node{program: control.Request{Guest: &control.Guest{Kind: kind}, Program: program}}
+	}
+	postgres, redis, python := installed(control.Postgres, ""), installed(control.Redis, ""), installed("", "python3")
+	require.True(t, isServerTraffic(postgres, postgres))
+	require.True(t, isServerTraffic(installed("", "/usr/bin/redis-sentinel"), redis))
+	require.False(t, isServerTraffic(postgres, redis))
+	require.False(t, isServerTraffic(python, python))
+	require.False(t, isServerTraffic(installed("", "pgbouncer"), postgres))
+	require.False(t, isServerTraffic(installed("", "redis-cli"), redis))
+	require.False(t, isServerTraffic(&node{program: control.Request{Program: "./postgres"}}, postgres), "it is in Go")
+}

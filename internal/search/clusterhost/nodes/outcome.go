@@ -1,0 +1,119 @@
+package nodes
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// outcome collects what the result of a run is made of, and the reasons to end it early.
+type outcome struct {
+	record     *record
+	deadline   time.Time     // in real time
+	cpuLimit   time.Duration // the Timeout of a test with IgnoresLoad, or 0
+	extensions int           // how often deadline was extended because the machine is busy
+	timedOut   bool
+	err        error
+	failed     bool             // whether a node has broken an assertion or ended by itself
+	ended      *records.Node    // the node that has ended by itself, or nil
+	results    []overlay.Result // of all processes, in the order of their ends
+	asserted   []overlay.Assertion
+	faults     []*overlay.Fault
+	sought     []int           // see overlay.Result; only the programs of a Service count
+	entries    []records.Entry // what the host adds to the records of the test
+}
+
+// fail ends the run with an error of the host or of its settings, which is no failure of the test.
+func (o *outcome) fail(err error) {
+	if o.err == nil && err != nil {
+		o.err = fmt.Errorf("cluster: %w", err)
+	}
+}
+
+// extendDeadline adds the real time since a moment to the time limit. It is for work whose result later runs reuse.
+func (o *outcome) extendDeadline(since time.Time) { o.deadline = o.deadline.Add(time.Since(since)) }
+
+// addChosenFault adds the fault that the latest choice has made.
+func (o *outcome) addChosenFault(kind string, n *node, at int64, text string) *overlay.Fault {
+	fault := &overlay.Fault{Kind: kind, Node: n.Name, At: sinceEpoch(at), Text: text, Effects: 1}
+	o.faults = append(o.faults, fault)
+	o.record.chose(fault)
+	return fault
+}
+
+// readLog takes what the assertions of a node have reported in its latest window. A broken one ends the run.
+func (o *outcome) readLog(n *node) {
+	reports, err := n.process.log.Read()
+	o.fail(err)
+	for _, a := range reports {
+		a.Node, a.At = n.Name, time.Duration(max(n.Ran, n.process.began)-epoch)
+		o.asserted = append(o.asserted, a)
+		o.record.asserted(a)
+		o.failed = o.failed || assertions.Broken(a)
+	}
+}
+
+// result combines what the processes have done.
+func (o *outcome) result(test *overlay.Result) overlay.Result {
+	all := overlay.Result{
+		Passed: test.Passed && !o.timedOut && !o.failed, TimedOut: o.timedOut,
+		Output: test.Output, Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
+		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(o.results), Assertions: o.asserted,
+		Sought: slices.Concat(test.Sought, o.sought), DockerCommand: test.DockerCommand, Records: test.Records,
+	}
+	all.Records.Node = o.ended
+	all.Records.Entries = append(slices.Clip(all.Records.Entries), o.entries...)
+	for _, fault := range o.faults {
+		all.Faults = append(all.Faults, *fault)
+	}
+	for _, r := range o.results {
+		all.Hash = choice.Mix(all.Hash, r.Hash)
+		all.Order = choice.Mix(all.Order, r.Order)
+		all.Steps += r.Steps
+		all.Sharing.CPU += r.Sharing.CPU
+		all.Points += r.Points
+		all.Changes += r.Changes
+		all.Blocked += r.Blocked
+		all.ReadsClock = all.ReadsClock || r.ReadsClock
+		all.LongWrites += r.LongWrites
+		all.ShortReads = append(all.ShortReads, r.ShortReads...)
+		all.Delays = append(all.Delays, r.Delays...)
+		all.Events = append(all.Events, r.Events...)
+		addLearned(&all, r)
+		for _, note := range r.Notes {
+			if !slices.Contains(all.Notes, note) {
+				all.Notes = append(all.Notes, note)
+			}
+		}
+	}
+	for _, taken := range [][]overlay.Taken{all.Delays, all.Events} {
+		slices.SortStableFunc(taken, func(a, b overlay.Taken) int { return cmp.Compare(a.At, b.At) })
+	}
+	o.record.complete(&all, o.faults)
+	return all
+}
+
+// addLearned merges the visits and the coverage of one process into all. It offsets the addresses of the visited
+// objects, so that objects of different processes are never confused.
+func addLearned(all *overlay.Result, r overlay.Result) {
+	process := uint64(len(all.Visits)+1) << 40
+	for _, v := range r.Visits[:min(len(r.Visits), 2*shm.MaxVisits-len(all.Visits))] {
+		if v.Access != shm.Wakes && v.Object != 0 {
+			v.Object += process
+		}
+		all.Visits = append(all.Visits, v)
+	}
+	if len(all.Covered) < len(r.Covered) {
+		all.Covered = make([]byte, len(r.Covered))
+	}
+	for block, ran := range r.Covered {
+		all.Covered[block] |= ran
+	}
+}

@@ -1,0 +1,74 @@
+package nodes
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
+)
+
+// A Tap stands between the nodes of a Service and the network. It belongs to one run.
+type Tap interface {
+	// Take gets each frame that a node sends to another. It passes it on by calling send, now or in a later event.
+	Take(p Packet, send func(network.Frame))
+	// Serve reports whether a request of the test is for the tap. If so, it responds now or later.
+	Serve(clock *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool
+}
+
+// Packet is a frame with the names of its nodes.
+type Packet struct {
+	network.Frame
+	Sender, Receiver string
+	Database         *dbwire.Database // the database of the receiver; it has no Kind for other programs
+}
+
+// Transfer says that a node has sent or received a frame.
+type Transfer struct {
+	Node                       string
+	Sent                       bool
+	At                         time.Duration    // since the beginning of the run
+	Kind, Conn, Thread, Parent uint64           // see shm.Frame
+	IsGoroutine                bool             // The node is a Go program.
+	Database                   *dbwire.Database // the database of the other node; it has no Kind for other programs
+}
+
+// observe passes a frame of a node to Service.Observe, unless its peer is the host or does not exist.
+func (c *cluster) observe(n *node, f frame, sent bool) {
+	if c.run.Local == nil || c.run.Local.Service == nil || c.run.Local.Service.Observe == nil {
+		return
+	}
+	if peer := c.roster.byAddress[f.Peer]; peer != nil {
+		c.run.Local.Service.Observe(Transfer{
+			n.Name, sent, sinceEpoch(f.At), f.Kind, f.Conn, f.Thread, f.Parent, n.program.Guest == nil, peer.database(),
+		})
+	}
+}
+
+func (r *Run) noteUnreachable(from *node, address, port uint64) {
+	if !from.isTest() && r.hasLocal(from) && r.Local.Service.Unreachable != nil {
+		r.Local.Service.Unreachable(address, port)
+	}
+}
+
+func (r *Run) taps() []Tap {
+	if r.Local == nil || r.Local.Service == nil {
+		return nil
+	}
+	return r.Local.Service.Taps
+}
+
+// sendThrough passes a frame through taps, and then to the faults and the network.
+func (c *cluster) sendThrough(taps []Tap, from, to *node, f frame) {
+	if len(taps) == 0 {
+		c.replies.transmit(from, to, f)
+		return
+	}
+	taps[0].Take(Packet{f, from.Name, to.Name, to.database()}, func(passed frame) {
+		if passed.At != f.At {
+			from.noteDeparture(passed, f.At)
+		}
+		c.sendThrough(taps[1:], from, to, passed)
+	})
+}

@@ -1,0 +1,165 @@
+// Package accept adds failures to the lists of accepted ones, and knows which failures the last search has had.
+//
+// A search reads the list in the failure folder of each package, so that folder is the Home of a failure, wherever its
+// file was written. The last search is remembered per user and machine. A Replayer first finds out which files still
+// fail, so that a bug which was just fixed is not accepted.
+//
+//simvet:outside it reads and writes real files
+package accept
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/prepare"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Search has the failures of a search that were not accepted. The user's cache has the last Search of each module.
+type Search struct {
+	Format   int      `json:"format"`
+	Failures string   `json:"failures,omitempty"` // see gotest.Package.Failures
+	Files    []string `json:"files,omitempty"`    // absolute paths
+	Unfiled  []string `json:"unfiled,omitempty"`  // descriptions, for people, of the failures that have no file
+
+	Unwritten []findings.Kept `json:"unwritten,omitempty"` // see search.Result
+	Flags     Flags           `json:"flags,omitzero"`
+}
+
+// format is the version of a stored Search. A stored Search of another version is ignored.
+const format = 1
+
+// lastPath returns the file for the last search in the module of the working directory.
+func lastPath() (string, error) {
+	cache, err := prepare.Cache()
+	module := cmp.Or(gotool.ModuleOf("."), search.WorkingFolder())
+	return filepath.Join(cache, "last", fmt.Sprintf("%016x.json", choice.HashString(0, module))), err
+}
+
+// Remember stores the findings of a search as the last. failures is its gotest.Package.Failures.
+func Remember(failures string, flags Flags, r search.Result) error {
+	last := Search{Format: format, Failures: failures, Flags: flags, Unwritten: r.Unwritten}
+	for _, f := range r.Findings {
+		switch path, err := filepath.Abs(f.File); {
+		case f.Accepted != "":
+		case f.File == "" || err != nil:
+			last.Unfiled = append(last.Unfiled, f.Package+"."+f.Name()+": "+f.Key)
+		default:
+			last.Files = append(last.Files, path)
+		}
+	}
+	path, err := lastPath()
+	if len(last.Files)+len(last.Unfiled) == 0 { // Without failures, there is nothing to store.
+		_ = os.Remove(path)
+		return nil
+	}
+	text, _ := json.Marshal(last) // Plain data always marshals.
+	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(path), 0o755)); err != nil {
+		return err
+	}
+	return outfile.Write(path, text)
+}
+
+// Last returns what Remember has stored for the module of the working directory.
+func Last() (last Search, _ error) {
+	path, err := lastPath()
+	if err != nil {
+		return last, err
+	}
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return last, err
+	}
+	if json.Unmarshal(text, &last) != nil || last.Format != format {
+		return Search{}, errors.New("the last search in this module has had no new failure, or there was none: " +
+			"run windtunnel test, or name failure files")
+	}
+	return last, nil
+}
+
+// Home returns the folder in which a search looks whether a failure is accepted. That is the folder of its file, unless
+// the file lies in the folder of a search or outside of its package. failures is a gotest.Package.Failures.
+func Home(ctx context.Context, kept findings.Kept, failures string) (string, error) {
+	folder, err := filepath.Abs(filepath.Dir(kept.Path))
+	path, _, _ := search.TestOf(kept.File.Scenario)
+	if err != nil || strings.HasPrefix(path, search.GroupPrefix) && !shards.IsFolder(folder) {
+		return folder, err
+	}
+	p := gotest.Package{Failures: failures, Folder: search.WorkingFolder()}
+	if !strings.HasPrefix(path, search.GroupPrefix) {
+		dir, err := gotool.Run(ctx, ".", "list", "-e", "-f", "{{.Dir}}", "--", path)
+		if err != nil || !filepath.IsAbs(dir) {
+			return "", errors.Join(fmt.Errorf("package %s is not in the module of this directory", path), err)
+		}
+		// The go command has just succeeded, so no error is expected.
+		cache, _ := gotool.Run(ctx, ".", "env", "GOMODCACHE")
+		if !strings.HasPrefix(dir, cache+string(filepath.Separator)) {
+			p.Folder = dir
+		}
+	}
+	below, err := filepath.Rel(p.Folder, folder)
+	if err == nil && gotest.CheckFailures(below) == nil && !shards.IsFolder(folder) {
+		return folder, nil
+	}
+	return p.FailureFolder(p.Folder), nil
+}
+
+// Add accepts a failure in its Home, to which it copies the file if necessary. See gotest.Accept for the results.
+func Add(kept findings.Kept, home, reason string) (list, earlier string, _ error) {
+	path, err := findings.WriteNew(filepath.Join(home, filepath.Base(kept.Path)), kept.File)
+	if err != nil {
+		return "", "", err
+	}
+	return gotest.Accept(path, reason)
+}
+
+// OfTest returns the failures that a folder accepts for the test of a scenario, or for one of its neighbors.
+func OfTest(folder, scenario string) (failures []explore.File, _ error) {
+	accepted, err := gotest.ReadAccepted(folder)
+	own := testsOf(scenario)
+	for _, path := range slices.Sorted(maps.Keys(accepted)) {
+		file, err := explore.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		tests := testsOf(file.Scenario)
+		for _, name := range settings.Read(file.Config).Also {
+			importPath, _, _ := search.TestOf(file.Scenario)
+			tests = append(tests, importPath+"."+name)
+		}
+		if slices.ContainsFunc(tests, func(test string) bool { return slices.Contains(own, test) }) {
+			failures = append(failures, file)
+		}
+	}
+	return failures, err
+}
+
+// testsOf returns the top-level tests of a scenario, each with its package.
+func testsOf(scenario string) (tests []string) {
+	path, name, _ := search.TestOf(scenario)
+	names := gotest.Neighbors(name)
+	if names == nil {
+		names = strings.Split(name, "/")[:1]
+	}
+	for _, name := range names {
+		tests = append(tests, path+"."+name)
+	}
+	return tests
+}

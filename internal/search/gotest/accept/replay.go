@@ -1,0 +1,82 @@
+package accept
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// Flags has the flags of a search that its replays need, and that failure files do not keep.
+type Flags struct {
+	Race    bool     `json:"race,omitempty"`
+	Outside bool     `json:"outside,omitempty"`
+	InPlace bool     `json:"in_place,omitempty"`
+	Skip    string   `json:"skip,omitempty"`
+	Build   []string `json:"build,omitempty"`
+}
+
+// FlagsOf returns the flags of the last search if that search reported all the given files, and otherwise no flags.
+func FlagsOf(files []string) Flags {
+	last, _ := Last() // If no search is stored, last has no files.
+	for _, file := range files {
+		if path, _ := filepath.Abs(file); !slices.Contains(last.Files, path) {
+			return Flags{}
+		}
+	}
+	return last.Flags
+}
+
+// A Replayer finds out which files still have their failures. Files that need the same build share it. Close it after
+// use.
+type Replayer struct {
+	Config search.Config // has the flags and the output of the replays
+
+	engine *search.Engine
+	build  string // identifies the build that the engine has made
+}
+
+// Replay is what the replay of a file has shown.
+type Replay struct {
+	IsGone bool
+	Remark string // what happens instead of a failure that is gone, or why the file was not replayed
+}
+
+// Replay replays a file of a suite. A file that only other commands can replay is taken to have its failure.
+func (r *Replayer) Replay(ctx context.Context, suite search.Suite, kept findings.Kept) (Replay, error) {
+	c := settings.Read(kept.File.Config)
+	switch with, err := run.WithOf(kept.File); {
+	case err != nil:
+		return Replay{}, search.ErrorIn(kept.Path, err)
+	case c.Loop != "":
+		return Replay{Remark: "only a loop of go test has had it"}, nil
+	case with.Setup != "":
+		return Replay{Remark: "it needs its setup command"}, nil
+	}
+	path, _, _ := search.TestOf(kept.File.Scenario)
+	build := fmt.Sprintln(path, verdict.IsRace(kept.File), c.Tags, c.Short, c.Args, c.With, c.Races, c.TypeTest)
+	if build != r.build {
+		r.Close()
+		r.Config.Suite = suite
+		r.engine, r.build = search.New(ctx, r.Config), build
+	}
+	fails, why, err := r.engine.Reproduces(kept)
+	if portable.Refused(err) {
+		return Replay{Remark: "it needs Linux"}, nil
+	}
+	return Replay{IsGone: !fails, Remark: why}, err
+}
+
+// Close removes the latest build.
+func (r *Replayer) Close() {
+	if r.engine != nil {
+		r.engine.Close()
+	}
+}

@@ -1,0 +1,252 @@
+package explain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Confirmation is the result of plain go test, with a real sleep where a goroutine was delayed.
+type Confirmation struct {
+	Places []Slept `json:"places"`
+	OneCPU bool    `json:"one_cpu,omitempty"` // The runs had GOMAXPROCS=1.
+	Runs   int     `json:"runs"`
+	Failed int     `json:"failed"` // the number of runs that have failed in the same way
+	// Collects reports that garbage was collected at each sleep.
+	Collects bool `json:"collects,omitempty"`
+}
+
+// Slept is a place with a sleep.
+type Slept struct {
+	gotest.Place
+	Milliseconds int64 `json:"sleep_ms"`
+	// The passes through the line are numbered from 1. Those from FirstPass to LastPass sleep.
+	FirstPass int `json:"first_pass"`
+	LastPass  int `json:"last_pass"`
+}
+
+// String returns the place, and the passes that sleep unless they are the first ones.
+func (s Slept) String() string {
+	switch {
+	case s.FirstPass == s.LastPass:
+		return fmt.Sprintf("%s (pass %d only)", s.Place, s.FirstPass)
+	case s.FirstPass > 1:
+		return fmt.Sprintf("%s (passes %d to %d)", s.Place, s.FirstPass, s.LastPass)
+	}
+	return s.Place.String()
+}
+
+// String describes the result as a sentence.
+func (c Confirmation) String() string {
+	text := "plain go test, with " + sleeps(c.Places)
+	if len(c.Places) == 0 {
+		text = "plain go test, as it is"
+	}
+	if c.Collects {
+		text += ", and runtime.GC() there"
+	}
+	if c.OneCPU {
+		text += ", at GOMAXPROCS=1"
+	}
+	text += ": "
+	switch {
+	case c.Runs == 1 && c.Failed == 1:
+		return text + "its only run fails in the same way"
+	case c.Runs == 1:
+		return text + "its only run does not fail in this way"
+	case c.Failed == 0:
+		return text + fmt.Sprintf("none of %d runs fails in this way", c.Runs)
+	case c.Failed == c.Runs:
+		return text + fmt.Sprintf("all of %d runs fail in the same way", c.Runs)
+	}
+	return text + fmt.Sprintf("%d of %d runs fail in the same way", c.Failed, c.Runs)
+}
+
+// sleeps lists where a test sleeps: "a sleep of 20ms at a.go:1 and b.go:2", or "sleeps of 20ms at a.go:1 and 40ms at
+// b.go:2".
+func sleeps(places []Slept) string {
+	same := !slices.ContainsFunc(places, func(s Slept) bool { return s.Milliseconds != places[0].Milliseconds })
+	var all []string
+	for i, s := range places {
+		if same && i > 0 {
+			all = append(all, s.String())
+			continue
+		}
+		all = append(all, fmt.Sprintf("%dms at %s", s.Milliseconds, s))
+	}
+	if same {
+		return "a sleep of " + strings.Join(all, " and ")
+	}
+	return "sleeps of " + strings.Join(all, " and ")
+}
+
+// confirmed reports whether at least half of the runs fail.
+func (c Confirmation) confirmed() bool { return c.Failed > 0 && 2*c.Failed >= c.Runs }
+
+// always reports whether there were runs, and all of them fail.
+func (c Confirmation) always() bool { return c.Failed > 0 && c.Failed == c.Runs }
+
+const (
+	nativeSleep = 20 * time.Millisecond
+	nativeRuns  = 20
+	// nativeTries is the number of runs that judge an attempt. An attempt ends early once two runs have passed.
+	nativeTries = 4
+	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
+	nativeTimeout = 5 * time.Second
+	// The attempts get a third of the failure's time, within these bounds, and the final runs half of that.
+	// A run that has begun is finished.
+	minAttemptsFor = 2 * time.Second
+	maxAttemptsFor = 10 * time.Second
+	// maxWait is the longest time that a failing run may wait. It allows for a test's usual timeout of 30 s.
+	maxWait = 35 * time.Second
+	// maxPlaces is the largest number of delays that are tried.
+	maxPlaces = 20
+)
+
+var errNoPlace = errors.New("a goroutine is delayed where no sleep can be inserted")
+
+// Confirm inserts the delays of a failing run into a copy of the source as sleeps, and runs the test without the seeded
+// scheduler. It returns an error if a delay has no place in the source, if that does not compile, or if this system
+// cannot keep the test away from real servers.
+func (x Explainer) Confirm(
+	ctx context.Context, t run.Test, a narrative.Narrative, cause *explore.Failure,
+) (Confirmation, error) {
+	if err := cannotConfirm(t, a, cause); err != nil {
+		return Confirmation{}, err
+	}
+	folder, err := group.TempFolder("native")
+	if err != nil {
+		return Confirmation{}, err
+	}
+	defer scratch.Remove(folder)
+	var more map[string][]byte
+	leaks := a.Run.Passed && verdict.SymptomOf(cause) == verdict.Leak
+	if leaks {
+		if more, err = leakFile(t.Package); err != nil {
+			return Confirmation{}, err
+		}
+	}
+	pauses := pausesOf(t.Package, a)
+	built, err := x.buildNative(ctx, t.Package, folder, pauses, more)
+	if err != nil && ctx.Err() == nil {
+		pauses = simplified(t.Package, pauses)
+		built, err = x.buildNative(ctx, t.Package, folder, pauses, more)
+	}
+	if err != nil {
+		return Confirmation{}, err
+	}
+	symptom := verdict.SymptomOf(cause)
+	built.position = libraryPosition(t.Package, cause)
+	built.reportsLeaks, built.reportsHangs = leaks, symptom == verdict.Deadlock || symptom == verdict.OutOfSteps
+	if _, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
+		built.until = func(output []byte) bool { return verdict.Logged(output, cause.Key) }
+	}
+	var env []string
+	if a.Collected {
+		env = []string{collectVariable + "=1"}
+	}
+	r := plainRunner{
+		fails: func(tried attempt) bool {
+			t.Timeout = nativeTimeout + 2*waitOf(a, cause) + tried.sleepsFor()
+			plain := built.run(ctx, t, append(tried.environment(), env...))
+			if built.until != nil {
+				return plain.Shows(t.Package, cause, nil)
+			}
+			return plain.Shows(t.Package, cause, a.Run.Output)
+		},
+		limit: maxAttemptsFor,
+	}
+	if x.Share != 0 {
+		r.limit = min(max(x.Share/3, minAttemptsFor), maxAttemptsFor)
+	}
+	r.until = time.Now().Add(r.limit)
+	c := confirm(pauses, func(tried attempt, runs int) Confirmation { return r.try(ctx, tried, runs) })
+	c.Collects = a.Collected
+	return c, cmp.Or(ctx.Err(), built.refused)
+}
+
+// plainRunner runs the attempts of one confirmation within its time.
+type plainRunner struct {
+	fails func(attempt) bool // runs the test once
+	limit time.Duration      // the time for all attempts
+	until time.Time          // No attempt begins later, except for the final runs.
+	first *Confirmation      // the result of the first attempt, if that has used up the time by itself
+	tried int
+}
+
+// try runs the test with an attempt at most runs times. If runs is nativeRuns, these are the final runs, which have
+// their own time limit.
+func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation {
+	c, until := Confirmation{Places: sleeping(a.pauses), OneCPU: a.oneCPU}, r.until
+	if runs == nativeRuns {
+		if r.first != nil {
+			return *r.first
+		}
+		until = time.Now().Add(r.limit / 2)
+	}
+	for c.Runs < runs && ctx.Err() == nil && (runs == nativeRuns || c.Runs-c.Failed < 2) {
+		if time.Now().After(until) && (c.Runs > 0 || r.tried > 0 && runs != nativeRuns) {
+			break
+		}
+		c.Runs++
+		if r.fails(a) {
+			c.Failed++
+		}
+	}
+	r.tried++
+	if r.tried == 1 && c.Runs < runs && time.Now().After(until) {
+		r.first = &c
+	}
+	return c
+}
+
+// waitOf returns for how long a test must wait in real time to show a failure. A hang is evident once the test outlasts
+// the passing run plus the delays, however long its timers go on in the simulation.
+func waitOf(a narrative.Narrative, cause *explore.Failure) time.Duration {
+	if failedAt, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
+		return failedAt
+	}
+	if s := verdict.SymptomOf(cause); s != verdict.Deadlock && s != verdict.OutOfSteps || a.Passing == nil {
+		return verdict.Duration(a.Run)
+	}
+	wait := a.Passing.Took
+	for _, d := range a.Run.Delays {
+		wait += longStall(d)
+	}
+	return wait
+}
+
+// cannotConfirm returns why plain go test cannot show a failure, or nil.
+func cannotConfirm(t run.Test, a narrative.Narrative, cause *explore.Failure) error {
+	switch {
+	case t.With != nil:
+		return errors.New("its simulated servers need `windtunnel test`")
+	case a.Run.Nodes > 0:
+		return errors.New("its nodes need `windtunnel test`")
+	case a.Run.UsesEthernet:
+		return errors.New("it uses the address of eth0, and an isolated run has only loopback")
+	case waitOf(a, cause) > maxWait && !t.Programs: // Programs of sim/ops have virtual time under plain go test, too.
+		return fmt.Errorf("it waits for %v, in real time", waitOf(a, cause).Round(time.Second))
+	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:
+		return errors.New("it cannot split a write")
+	case len(a.Run.Delays) == 0 && !a.Began.IsZero():
+		return errors.New("it cannot set the time of day")
+	case cause.Invariant:
+		return errors.New("assertions fail only under `windtunnel test`")
+	case len(a.Run.Delays) > maxPlaces:
+		return fmt.Errorf("goroutines are delayed at %d places, more than %d", len(a.Run.Delays), maxPlaces)
+	}
+	return cannotIsolate(t)
+}

@@ -1,0 +1,307 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Finding is a failure of a test that a search or a replay has found.
+type Finding struct {
+	Package string   `json:"package"`
+	Module  string   `json:"-"` // The places of the finding are relative to this folder.
+	Test    string   `json:"test"`
+	Subtest string   `json:"subtest,omitempty"` // the full name of the subtest that has failed in its own search
+	Also    []string `json:"also,omitempty"`    // other tests of the package that fail in the same way
+	// Neighbors has the other tests that must run in the same process, before the test or beside it.
+	Neighbors []string `json:"neighbors,omitempty"`
+	// AlsoWrong has the tables and columns in which the same statements of a group leave wrong data in other runs.
+	AlsoWrong []string `json:"also_wrong,omitempty"`
+	// Title replaces the name of the test and the kind for a group of windtunnel races. Curl is a script that sends the
+	// requests of that group to a real server.
+	Title    string `json:"title,omitempty"`
+	Curl     string `json:"curl,omitempty"`
+	Rank     int    `json:"-"` // Reports list findings with lower ranks first.
+	Kind     Kind   `json:"kind"`
+	Function string `json:"function,omitempty"` // A crash or a race happened in this function.
+	Key      string `json:"key"`                // identifies the failure by a position and what happened there
+	Message  string `json:"message"`
+	Known    bool   `json:"known"` // The failure file existed before the search.
+	// Accepted is the reason that the user gave for accepting the failure, so that it does not fail the search. It is
+	// empty if the failure is not accepted.
+	Accepted string `json:"accepted,omitempty"`
+	// Note says why the failure of a generated test may be no bug. The verdict of the search is then "cannot tell",
+	// unless the failure is accepted.
+	Note  account.Reason `json:"note_reason,omitempty"`
+	Times int            `json:"times"` // the number of runs with this failure
+	Runs  int            `json:"runs"`
+	// Messages is set if the failure is accepted, and not all of its runs have had the accepted message.
+	Messages *Messages `json:"messages,omitempty"`
+	// Delays make the test fail. If the failure needs no delay, PassesWith has a delay that makes the test pass, if
+	// one was found.
+	Delays     []narrative.Delay `json:"held,omitempty"`
+	PassesWith []narrative.Delay `json:"passes_with,omitempty"`
+	// PassingSubtest is set if PassesWith makes only this subtest pass, while others still fail.
+	PassingSubtest string `json:"passing_subtest,omitempty"`
+	// Group is the same positive number for the findings of a search that need a delay at the same lines.
+	Group int `json:"group,omitempty"`
+	// Cause is the same positive number for the findings that a report shows as one block.
+	Cause int `json:"cause,omitempty"`
+	// Machines has what has to go wrong on the nodes of a cluster, and Disks the folder with their disks after that.
+	Machines []narrative.MachineFault `json:"machines,omitempty"`
+	Disks    string                   `json:"disks,omitempty"`
+	// Statements has the statements that the cluster's databases received; nil if there are no databases.
+	Statements *narrative.Statements `json:"statements,omitempty"`
+	// LastLines is what the cluster's nodes have printed last, and Log the file with all their output.
+	LastLines narrative.Log `json:"last_lines,omitempty"`
+	Log       string        `json:"log,omitempty"`
+	narrative.Conditions
+	verdict.Details
+	// Native is the result of plain go test. It is nil if plain go test was not tried, and NotTried then says why.
+	Native   *Confirmation `json:"native,omitempty"`
+	NotTried string        `json:"not_tried,omitempty"`
+	// Loop is set if the loop of --flaky has had the failure.
+	Loop *Looped `json:"loop,omitempty"`
+	// Plain is the failing program of ops.Check, written as a plain Go test. If it is nil, NotWritten says why.
+	Plain      *PlainTest `json:"plain,omitempty"`
+	NotWritten string     `json:"not_written,omitempty"`
+	File       string     `json:"file,omitempty"`
+	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
+	Page       string     `json:"page,omitempty"`   // the HTML page of the failure
+
+	Anomaly      narrative.Anomaly `json:"operations,omitempty"`
+	Steps        []narrative.Step  `json:"steps,omitempty"`
+	PassingSteps []narrative.Step  `json:"passing_steps,omitempty"`
+	Stack        string            `json:"stack,omitempty"`
+	// Undescribed says that an interrupt has prevented the run that shows the failure's faults and delays.
+	Undescribed bool `json:"-"`
+	// Inexact reports that runs of the test with the same delays may differ.
+	Inexact bool `json:"inexact,omitempty"`
+	// Remark says why the failure could not be reduced, or what else a reader must know.
+	Remark string `json:"remark,omitempty"`
+
+	// Failure is the failure as a run has reported it, which has its verdict.Identity. A suite may reword Message.
+	Failure  *explore.Failure `json:"-"`
+	Unplaced verdict.Identity `json:"-"` // identifies Failure across commits
+	// Operations has what the program of ops.Check calls concurrently after it was shrunk.
+	Operations verdict.Operations `json:"-"`
+	// FailedIn is the subtest that has failed, whether or not it has had a search of its own.
+	FailedIn string `json:"failed_in,omitempty"`
+	// OnlyInSearch says that the search has had a Known failure, but the replay of its file has not.
+	OnlyInSearch bool `json:"-"`
+
+	hasNodes bool
+	ownTimer gotest.Place // see narrative.Narrative.OwnTimer
+}
+
+// Name returns the name of the subtest, or else of the test.
+func (f Finding) Name() string { return cmp.Or(f.Subtest, f.Test) }
+
+// Counts reports whether the finding makes the search fail.
+func (f Finding) Counts() bool { return f.Accepted == "" && f.Note == "" }
+
+// HasCluster reports whether the test has nodes or simulated servers.
+func (f Finding) HasCluster() bool { return f.hasNodes || len(f.Machines) > 0 || f.Statements != nil }
+
+// Evidence names the sleep or timeout of the test that a shrunk failure needs, if there is one. That does not say whose
+// bug it is: a test that sleeps may also see an operation of the product half done.
+func (f Finding) Evidence() string {
+	if f.Kind != Timing || f.Remark != "" || f.HasCluster() || f.ownTimer.File == "" {
+		return ""
+	}
+	return fmt.Sprintf("the test's own sleep or timeout at %v ends during the delay", f.ownTimer)
+}
+
+// Describe adds the narrative of a failing run.
+func (f *Finding) Describe(a narrative.Narrative) {
+	f.hasNodes, f.ownTimer = a.Run.Nodes > 0, a.OwnTimer
+	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
+	f.Statements, f.Conditions, f.Anomaly = a.Statements, a.Conditions, a.Anomaly
+	if a.Passing != nil {
+		f.PassesWith, f.PassingSteps, f.PassingSubtest = a.Passing.Delays, a.Passing.Steps, a.Passing.Subtest
+	}
+	if f.Kind == Timing && a.NoTimeout {
+		f.Kind = KindOf(a.Failure, nil)
+	}
+	// A crash in the test's code that depends on a delay in the product is a race of the product.
+	if f.Kind == TestCrash && len(f.Delays) <= narrative.MaxDelays &&
+		slices.ContainsFunc(slices.Concat(f.Delays, f.PassesWith), narrative.Delay.InProduct) {
+		f.Kind = Crash
+	}
+}
+
+const (
+	maxStackLine = 16
+	notExact     = "not exact: real processes, sockets or files have a part in this test, so a replay may differ"
+)
+
+// Text returns the long form of the report.
+func (f Finding) Text() string {
+	var b strings.Builder
+	f.heading(&b)
+	if f.Note != "" {
+		indent(&b, fmt.Sprintf("%s: %s", account.Doubtful, f.Note))
+		indent(&b, f.Message)
+		f.reproduction(&b)
+		return b.String()
+	}
+	if f.Accepted != "" {
+		indent(&b, "accepted: "+f.Accepted)
+		indent(&b, f.message())
+		f.surroundings(&b)
+		return b.String()
+	}
+	indent(&b, f.Message)
+	f.surroundings(&b)
+	f.alsoIn(&b)
+	f.Anomaly.Print(&b)
+	f.machines(&b)
+	f.Statements.Print(&b)
+	f.Conditions.Print(&b)
+	f.race(&b)
+	f.callers(&b)
+	f.logs(&b)
+	if f.Stack != "" && (f.Kind == Crash || f.Kind == TestCrash || f.Kind == NoEnd) {
+		b.WriteString("stack:\n")
+		indent(&b, gotest.Clip(strings.TrimSpace(withoutRunner(f.Stack)), maxStackLine))
+	}
+	writeLine(&b, f.Evidence())
+	writeLine(&b, f.Remark)
+	if f.Inexact {
+		fmt.Fprintln(&b, notExact)
+	}
+	f.Loop.write(&b, f.Kind)
+	f.reproduction(&b)
+	return b.String()
+}
+
+// Summary returns what has failed, and the faults and delays that it needs.
+func (f Finding) Summary() string {
+	const maxLines = 8
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s\n", f.Kind, f.Key)
+	lines := strings.SplitN(strings.TrimSpace(f.message()), "\n", maxLines+1)
+	if len(lines) > maxLines {
+		lines[maxLines] = "..."
+	}
+	indent(&b, strings.Join(lines, "\n"))
+	if f.Counts() { // A failure that does not count gets no explanation.
+		f.machines(&b)
+		f.Conditions.Print(&b)
+		f.delays(&b)
+		writeLine(&b, f.Evidence())
+	}
+	return b.String()
+}
+
+// heading writes the title and the key.
+func (f Finding) heading(b *strings.Builder) { fmt.Fprintf(b, "%s\n%s\n", f.title(), f.Key) }
+
+// title returns the first line of a report: the test, the kind, and how often it has failed.
+func (f Finding) title() string {
+	status := "FAIL"
+	if f.Note != "" {
+		status = "NOTE"
+	} else if f.Accepted != "" {
+		status = "ACCEPTED"
+	}
+	title := fmt.Sprintf("--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))
+	switch {
+	case f.Known && f.Runs == 0:
+		return title + ", in the replay of its file"
+	case f.Known && !f.OnlyInSearch:
+		return title + fmt.Sprintf(", in the replay of its file and in %d of %d runs", f.Times, f.Runs)
+	case f.Runs > 0:
+		return title + fmt.Sprintf(", in %d of %d runs", f.Times, f.Runs)
+	}
+	return title
+}
+
+func (f Finding) alsoIn(b *strings.Builder) {
+	if len(f.Also) > 0 {
+		fmt.Fprintf(b, "also in %s\n", strings.Join(f.Also, ", "))
+	}
+	if len(f.AlsoWrong) > 0 {
+		fmt.Fprintf(b, "in other runs, the same statements leave wrong data in %s\n", strings.Join(f.AlsoWrong, ", "))
+	}
+}
+
+// callers writes how the goroutines that cannot continue have come to the lines at which they wait.
+func (f Finding) callers(b *strings.Builder) {
+	if len(f.Waiters) > 0 {
+		b.WriteString("callers of the waiting goroutines:\n")
+	}
+	for _, w := range f.Waiters {
+		fmt.Fprintf(b, "  %s at %s (%s)\n", f.function(w.Function), w.Position, w.State)
+		for _, c := range w.Callers {
+			fmt.Fprintf(b, "    called from %s at %s\n", f.function(c.Function), c.Position)
+		}
+	}
+}
+
+// function returns the name of a function without its package.
+func (f Finding) function(name string) string {
+	_, name, _ = strings.Cut(name, ".")
+	return f.short(name)
+}
+
+// reproduction writes what plain Go does, and how to replay the failure.
+func (f Finding) reproduction(b *strings.Builder) {
+	switch {
+	case f.Native != nil:
+		fmt.Fprintf(b, "%s\n", f.Native)
+	case f.NotTried != "":
+		fmt.Fprintf(b, "not tried with plain go test: %s\n", f.NotTried)
+	}
+	switch {
+	case f.Plain != nil:
+		fmt.Fprintf(b, "%s\n", f.Plain)
+	case f.NotWritten != "":
+		fmt.Fprintf(b, "no plain Go test was written: %s\n", f.NotWritten)
+	}
+	if f.Curl != "" {
+		fmt.Fprintf(b, "try it on a real server: sh %s\n", f.Curl)
+	}
+	if f.Page != "" {
+		fmt.Fprintf(b, "see: %s\n", f.Page)
+	}
+	if f.Replay != "" {
+		fmt.Fprintf(b, "replay: %s\n", f.Replay)
+	}
+}
+
+// withoutRunner returns a stack without the functions that run the test.
+func withoutRunner(stack string) string {
+	own, _, _ := strings.Cut(stack, "\ntesting.tRunner(")
+	return own
+}
+
+// writeLine writes a line unless it is empty.
+func writeLine(b *strings.Builder, line string) {
+	if line != "" {
+		fmt.Fprintln(b, line)
+	}
+}
+
+func indent(b *strings.Builder, text string) {
+	for line := range strings.Lines(strings.Trim(text, "\n")) {
+		fmt.Fprintf(b, "  %s\n", strings.TrimRight(line, "\n"))
+	}
+}
+
+// surroundings writes the subtest that has failed, unless the title has it, and the other tests of its process.
+func (f Finding) surroundings(b *strings.Builder) {
+	if f.FailedIn != "" && f.FailedIn != gotest.NameOf(f.Name()) {
+		fmt.Fprintf(b, "it fails in the subtest %s\n", f.FailedIn)
+	}
+	if len(f.Neighbors) > 0 {
+		fmt.Fprintf(b, "it fails in one process with %s, as under go test\n", strings.Join(f.Neighbors, ", "))
+	}
+}

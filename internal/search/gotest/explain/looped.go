@@ -1,0 +1,44 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// Looped describes the loop of plain go test in which a failure occurred.
+type Looped struct {
+	Command   string `json:"command"`
+	Processes int    `json:"processes"` // how many processes have run the command side by side
+	settings.Rate
+
+	// Only reports that the simulation has not had the failure. The other fields are set only then.
+	Only   bool     `json:"only,omitempty"`
+	Needs  []string `json:"needs,omitempty"`  // what the control runs have shown
+	Output string   `json:"output,omitempty"` // the end of the failing round
+	Verify string   `json:"verify,omitempty"` // the command that judges a fix
+}
+
+func (l *Looped) isOnly() bool { return l != nil && l.Only }
+
+// write writes the part of a report about the loop, if there was one. The message of a data race is its output.
+func (l *Looped) write(b *strings.Builder, kind Kind) {
+	if l == nil {
+		return
+	}
+	if l.Output != "" && kind != Race && kind != TestRace {
+		b.WriteString("output:\n")
+		indent(b, l.Output)
+	}
+	fmt.Fprintf(b, "the loop has had it in %d of %s, %d at a time, of: %s\n",
+		l.Failed, textfmt.Plural(l.Runs, "run"), l.Processes, l.Command)
+	indent(b, strings.Join(l.Needs, "\n"))
+	if l.Only {
+		b.WriteString("the simulation has not had this failure, so there are no delays and no replay\n")
+	}
+	if l.Verify != "" {
+		fmt.Fprintf(b, "after your fix: %s\n", l.Verify)
+	}
+}

@@ -1,0 +1,300 @@
+package flaky
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+const (
+	// firstLoopFor is the time of the loop before the simulation is built. That build usually takes longer.
+	firstLoopFor = 8 * time.Second
+	turnFor      = time.Second // how long one variant runs before the next variant gets a turn
+	// The time limit of a process is firstLimit plus what its rounds have taken before. After a timeout, lastLimit
+	// replaces firstLimit; it outlasts the usual timeouts of tests.
+	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
+	maxTimeouts           = 3 // This many timeouts end the loop.
+)
+
+// A looper runs the plain loop for one target. Its zero value has no variants, and does nothing.
+type looper struct {
+	target   Target
+	config   search.Config
+	overlay  overlay.Overlay // has only the toolchain
+	folder   string          // for the binaries
+	variants []*variant
+	problem  error // why there are no variants
+
+	accepted  []acceptedFailure
+	known     []Target   // failures that have been examined
+	sightings []sighting // the failures that count
+	uncounted []string
+	timeouts  []sighting      // processes that have not ended, although others have passed
+	timedOut  int             // the number of these processes, plus those that ran beside them
+	lost      string          // the first loop.Ended.Lost
+	rounds    account.Account // counts the timeouts only as started
+}
+
+// A sighting is a failure of the loop.
+type sighting struct {
+	loop.Sighting
+	test loop.Test
+}
+
+func (s sighting) finding() explain.Finding {
+	f := s.Failure
+	return explain.Finding{
+		Package: s.test.Package.Path, Module: s.test.Package.Module, Test: s.test.Name, Kind: explain.KindOf(f, nil),
+		Key: f.Key, Function: f.Function, Message: f.Message, Stack: f.Stack, Times: s.Rate.Failed, Runs: s.Rate.Runs,
+		FailedIn: f.Subtest,
+	}
+}
+
+// hasWanted reports whether the loop has had a failure that the target wants.
+func (l *looper) hasWanted() bool {
+	return slices.ContainsFunc(l.sightings, func(s sighting) bool { return l.target.isWanted(s.finding()) })
+}
+
+// next returns the variant whose turn it is, or nil. The first stage skips the variants that run the whole package. If
+// no log says which failure is wanted, that stage continues after a failure, because the user may have seen a different
+// one.
+func (l *looper) next(isFirst bool) *variant {
+	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) >= maxTimeouts {
+		return nil
+	}
+	return next(l.variants, func(v *variant) bool {
+		return v.runs < l.config.Seeds && (!isFirst || v.isUntried() || v.company != inPackage && l.timeouts == nil)
+	})
+}
+
+// run gives turns to the variants for some time, and returns how much they have used. The first stage runs each
+// binary, however slow the test is: one run shows most data races.
+func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (spent time.Duration) {
+	for ctx.Err() == nil {
+		v := l.next(isFirst)
+		if v == nil || spent >= limit && (!isFirst || !v.isUntried()) {
+			break
+		}
+		if v.spent == 0 {
+			fmt.Fprintf(l.config.Out, "searching %s with %v\n", l.target.Test, v)
+		}
+		if b := v.binary; b.Package.Binary == "" && b.problem == nil {
+			path := b.Package.BinaryIn(filepath.Join(l.folder, fmt.Sprint(slices.Index(l.variants, v))))
+			b.Test, b.problem = b.Build(ctx, l.overlay, b.race, path)
+			l.readAccepted(&b.Package)
+		}
+		if v.binary.problem != nil {
+			v.ended = gotest.LastLines(v.binary.problem.Error(), 1)
+			continue
+		}
+		took := l.turn(ctx, v, min(turnFor, limit-spent), limit-spent)
+		// The whole package has given no result, and would only be slower with the race detector.
+		if v.company == inPackage && v.runs == 0 {
+			l.endPackage(v)
+		}
+		v.spent, spent = v.spent+took, spent+took
+	}
+	return spent
+}
+
+// endPackage ends every variant that runs all tests of the package of ended, and gives it the same reason.
+func (l *looper) endPackage(ended *variant) {
+	for _, v := range l.variants {
+		if v.company == inPackage && v.binary.Package.Path == ended.binary.Package.Path {
+			v.ended = cmp.Or(v.ended, ended.ended)
+		}
+	}
+}
+
+// limitOf returns the time limit of a process of a variant. left is the time that the loop has for now.
+func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
+	switch {
+	case v.company == inPackage:
+		return max(l.config.For/8, turnFor)
+	case v.binary.first == nil:
+		return max(firstLimit, left)
+	case len(l.timeouts) > 0:
+		return lastLimit + 2*overload*v.binary.first.Took
+	}
+	return firstLimit + 2*overload*v.binary.first.Took
+}
+
+// turn runs a variant for some time, or until it has a new failure. It returns the real time, or the CPU time for each
+// core if that is more.
+func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duration) time.Duration {
+	b, cores, limit := v.binary, cmp.Or(l.config.Parallel, runtime.GOMAXPROCS(0)), l.limitOf(v, left)
+	m := v.mode(cores)
+	m.Short, m.Skip, m.Args = l.config.Short, l.config.Without, l.config.Args
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	var found []sighting
+	began, cpu, isProbe := time.Now(), time.Duration(0), b.first == nil && !m.WholePackage
+	spent := func() time.Duration { return max(time.Since(began), cpu/time.Duration(cores)) }
+	err := b.Repeat(running, m, limit, func(e loop.Ended) bool {
+		cpu += e.CPU
+		v.count(e, limit)
+		if s := (sighting{loop.Sighting{Ended: e, Mode: m}, b.Test}); l.note(s) {
+			found = append(found, s)
+			stop()
+		}
+		return found == nil && !isProbe && v.ended == "" && v.runs < l.config.Seeds && spent() < length
+	})
+	took := spent()
+	l.rounds = l.rounds.Plus(loop.Unfinished(err))
+	if err != nil && running.Err() == nil {
+		v.ended = err.Error()
+	}
+	l.judgeAll(v, found, func(m loop.Mode, more func(loop.Ended) bool) {
+		err := b.Repeat(ctx, m, limit, more)
+		l.rounds = l.rounds.Plus(loop.Unfinished(err))
+		if err != nil && ctx.Err() == nil {
+			l.config.Warn(fmt.Errorf("a control run of %s: %w", b.Name, err))
+		}
+	})
+	return took
+}
+
+// count adds the rounds of a process to the variant's totals. limit is the time limit that the process had.
+func (v *variant) count(e loop.Ended, limit time.Duration) {
+	v.passed, v.runs = v.passed+e.Passed, v.runs+e.Passed
+	if v.company == alone && e.Failure == nil {
+		v.binary.took, v.binary.cpu = v.binary.took+e.Took, v.binary.cpu+e.CPU
+	}
+	switch {
+	case e.TimedOut():
+	case e.Failure != nil:
+		v.runs++
+	case e.Lost != "":
+		v.ended = e.Lost
+	case e.Passed > 0 && v.binary.first == nil && v.company == alone:
+		v.binary.first = &e
+	case v.runs > 0:
+	case len(e.Skipped) > 0:
+		v.ended = "the test skips itself"
+	case e.Took >= limit:
+		v.ended = fmt.Sprintf("the tests take longer than %v", limit.Round(time.Second))
+	default:
+		v.ended = "the test does not run"
+	}
+}
+
+// note counts the rounds of a process. It reports whether the process has a new failure, which has to be judged.
+func (l *looper) note(s sighting) (isNew bool) {
+	l.rounds = l.rounds.Plus(s.Account())
+	if s.Failure == nil {
+		l.lost = cmp.Or(l.lost, s.Lost)
+		return false
+	}
+	if l.isAccepted(s) || slices.ContainsFunc(l.known, func(t Target) bool { return t.matches(s.finding()) }) {
+		l.rounds.Failed++
+		return false
+	}
+	return true
+}
+
+// maxKnown is the number of sightings at which a variant ends, in case its test keeps failing in new ways. It also
+// bounds the failures that one call of judgeAll judges.
+const maxKnown = 10
+
+// judgeAll judges new failures until one counts. Processes that run side by side may have several, and so may control
+// runs. Equal failures share their control runs.
+func (l *looper) judgeAll(v *variant, open []sighting, repeat loop.Repeater) {
+	control := func(m loop.Mode, more func(loop.Ended) bool) {
+		repeat(m, func(e loop.Ended) bool {
+			if s := (sighting{loop.Sighting{Ended: e, Mode: m}, v.binary.Test}); l.note(s) {
+				open = append(open, s)
+			}
+			return more(e)
+		})
+	}
+	for i := 0; len(open) > 0 && i < maxKnown; i++ {
+		first := open[0]
+		reason, own := l.judge(v, first, control), targetOf(first.finding())
+		if reason == "" {
+			l.rounds.Failed += len(open)
+			return
+		}
+		before := len(open)
+		open = slices.DeleteFunc(open[1:], func(s sighting) bool {
+			// Processes that disturb each other fail in many ways, so drop their other failures, too. A real bug among
+			// them will recur in later turns, which use a single process.
+			mayCollide := reason.Effect() == account.Caused && v.binary.oneProcess && s.Mode.Processes > 1
+			return mayCollide || first.TimedOut() && s.TimedOut() || own.matches(s.finding())
+		})
+		if reason == account.TimedOut {
+			l.timedOut += before - len(open)
+		} else {
+			l.rounds.SetAside(reason, before-len(open))
+		}
+	}
+	l.rounds.SetAside(account.NoResult, len(open))
+}
+
+// judge shows a new failure, and returns why it is set aside, or nothing if it counts.
+func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Reason {
+	f := s.finding()
+	shown := strings.ReplaceAll(gotest.Clip(strings.TrimSpace(f.Message), maxLoopOutput), "\n", "\n  ")
+	isLogged := l.target.matches(f)
+	if s.TimedOut() && (!isLogged || v.passed == 0) {
+		l.timeouts = append(l.timeouts, s)
+		fmt.Fprintf(l.config.Out, "%v has not ended in run %d, which may only be slow:\n  %s\n", v, v.runs+1, shown)
+		return account.TimedOut
+	}
+	fmt.Fprintf(l.config.Out, "%v has failed in run %d: %s\n  %s\n", v, v.runs, f.Key, shown)
+	own := targetOf(f)
+	passed := max(v.passed-s.Passed, 0)
+	if v.company == underLoad { // This variant runs only after the test has passed without load.
+		passed++
+	}
+	s.Sighting = loop.Examine(s.Ended, s.Mode, passed, repeat, func(e loop.Ended) bool {
+		other := sighting{loop.Sighting{Ended: e}, s.test}
+		return own.matches(other.finding()) && !l.isAccepted(other)
+	})
+	if isLogged || l.counts(s) {
+		l.sightings, l.known = append(l.sightings, s), append(l.known, own)
+		if len(l.sightings) >= maxKnown {
+			v.ended = "the test fails in too many ways"
+		}
+		return ""
+	}
+	text := fmt.Sprintf("%v fails at %s, but %s", v, f.Key, s.Needs[len(s.Needs)-1])
+	fmt.Fprintf(l.config.Out, "not counted: %s\n", text)
+	l.uncounted = append(l.uncounted, text)
+	switch s.Artifact {
+	case loop.LaterRound:
+		v.binary.oneRound = true
+	case loop.Collision:
+		v.binary.oneProcess = true
+	default:
+		v.ended = "no run passes"
+	}
+	return s.Aside
+}
+
+// fewRuns is the largest number of runs that a flaky test is assumed to be able to fail in a row by chance.
+const fewRuns = 10
+
+// counts reports whether an examined failure is the test's own, and no artifact of the loop. A data race within the
+// first round always counts.
+func (l *looper) counts(s sighting) bool {
+	return s.Artifact == loop.NoArtifact || verdict.SymptomOf(s.Failure) == verdict.DataRace && s.Passed == 0 ||
+		s.Artifact == loop.NoPass && s.Rate.Runs <= fewRuns && l.hasPassed()
+}
+
+// hasPassed reports whether the test has passed in some variant, which rules out the sandbox as the cause of a failure.
+func (l *looper) hasPassed() bool {
+	return slices.ContainsFunc(l.variants, func(v *variant) bool { return v.passed > 0 })
+}

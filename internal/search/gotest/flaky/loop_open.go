@@ -1,0 +1,99 @@
+package flaky
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// open finds the packages that have the target, and adds their variants. It builds nothing. Call close after it.
+func (l *looper) open(ctx context.Context, patterns []string) (err error) {
+	c := l.config
+	if c.With.IsSet() {
+		return errors.New("the servers of --with exist only in the simulation")
+	}
+	if l.overlay, err = loop.Plain(ctx); err != nil {
+		return err
+	}
+	patterns = gotest.InWorkspace(search.WorkingFolder(), gotest.Modules(ctx, l.overlay, "."), patterns)
+	packages, err := gotest.Packages(ctx, l.overlay, ".", patterns, c.Tags)
+	if err != nil {
+		return err
+	}
+	if l.folder, err = group.TempFolder("build"); err != nil {
+		return err
+	}
+	races := []bool{false, true}
+	if c.Race || l.target.hasDataRace() || gotool.Defaults(l.overlay.Toolchain.Flags).Enabled("race") {
+		races = races[1:]
+	}
+	for _, p := range packages {
+		if !declares(p, topOf(l.target.Test)) {
+			continue
+		}
+		p.Failures = c.Failures
+		test := loop.Test{Package: p, Name: l.target.Test, Tags: c.Tags, Outside: c.Outside, Tree: c.Tree}
+		for _, race := range races {
+			b := &plainBinary{Test: test, race: race, oneRound: p.Ginkgo} // Ginkgo refuses -count.
+			for _, company := range []company{alone, underLoad, inPackage} {
+				l.variants = append(l.variants, &variant{binary: b, company: company})
+			}
+		}
+	}
+	return nil
+}
+
+func (l *looper) close() { _ = scratch.Remove(l.folder) }
+
+// declares reports whether a test file of a package has a function. That saves the builds of the other packages.
+func declares(p gotest.Package, function string) bool {
+	entries, _ := os.ReadDir(p.Folder) // If the folder cannot be read, the simulated search reports that.
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		if !gotest.IsTestFile(entry.Name()) {
+			return false
+		}
+		text, _ := os.ReadFile(p.Compiled(filepath.Join(p.Folder, entry.Name())))
+		return bytes.Contains(text, []byte("func "+function+"("))
+	})
+}
+
+// acceptedFailure is a failure that the package of a binary accepts for the target.
+type acceptedFailure struct {
+	verdict.Stored
+	binary string
+}
+
+// readAccepted adds the accepted failures for a package that has been built, and gives it the vocabulary by which
+// messages are compared.
+func (l *looper) readAccepted(p *gotest.Package) {
+	p.Vocabulary = message.VocabularyOf(p.Binary)
+	// Ignore the error: the simulated search reports a damaged list of accepted failures.
+	files, _ := accept.OfTest(p.FailureFolder(search.WorkingFolder()), p.Path+"."+topOf(l.target.Test))
+	for _, file := range files {
+		// The file of a loop has no machine model, like the oldest files, but it has the message of a plain run.
+		guessed := run.HasGuessedKey(file) && settings.Read(file.Config).Loop == ""
+		l.accepted = append(l.accepted, acceptedFailure{verdict.StoredIn(*p, file, guessed), p.Binary})
+	}
+}
+
+// isAccepted reports whether a failure of the loop has the identity of an accepted failure.
+func (l *looper) isAccepted(s sighting) bool {
+	return slices.ContainsFunc(l.accepted, func(a acceptedFailure) bool {
+		return a.binary == s.test.Package.Binary && a.IsPlain(s.Failure, s.Output)
+	})
+}

@@ -1,0 +1,126 @@
+package flaky
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestProcessesFitTheTest(t *testing.T) {
+	computes := &loop.Ended{Took: time.Second, CPU: time.Second}
+	sleeps := &loop.Ended{Took: time.Second, CPU: time.Millisecond}
+	for want, v := range map[int]variant{
+		1:  {binary: &plainBinary{first: sleeps, oneProcess: true}},
+		2:  {binary: &plainBinary{first: computes}},
+		14: {binary: &plainBinary{first: computes}, company: underLoad},
+		48: {binary: &plainBinary{first: sleeps}},
+		60: {binary: &plainBinary{first: sleeps}, company: underLoad},
+	} {
+		v.binary.took, v.binary.cpu = v.binary.first.Took, v.binary.first.CPU
+		require.Equal(t, want, v.mode(4).Processes)
+	}
+}
+
+func TestLoopThatChecksNothingIsNotTried(t *testing.T) {
+	for want, e := range map[string]loop.Ended{
+		"skips itself": {Skipped: []string{"TestA"}}, "does not run": {}, "take longer": {Took: time.Minute},
+	} {
+		l := looper{variants: []*variant{{binary: &plainBinary{}}}}
+		l.variants[0].count(e, time.Minute)
+		tried, untried, _ := l.summary()
+		require.Empty(t, tried)
+		require.Contains(t, untried[0], want)
+	}
+}
+
+func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
+	v := &variant{binary: &plainBinary{}, passed: 5}
+	l, s := looper{config: silent, variants: []*variant{v}}, sighting{}
+	s.Failure = &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end at a.go:5"}
+	require.True(t, l.note(s))
+	l.judgeAll(v, []sighting{s}, nil)
+	require.Empty(t, l.sightings)
+	require.Equal(t, "1 run timed out", l.account().Doubts())
+}
+
+func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
+	var ts targetSearch
+	for _, key := range []string{"a_test.go:3", "a_test.go:9"} {
+		var s sighting
+		s.Failure = &explore.Failure{Key: key}
+		ts.loop.sightings = append(ts.loop.sightings, s)
+	}
+	for _, s := range ts.loop.sightings {
+		ts.followLoop()
+		require.False(t, ts.isDone())
+		ts.result.Findings = append(ts.result.Findings, s.finding())
+	}
+	ts.followLoop()
+	require.True(t, ts.isDone())
+}
+
+func TestRaceDetectorComesBeforeLoad(t *testing.T) {
+	plain := &plainBinary{first: &loop.Ended{}}
+	all := []*variant{{binary: plain}, {binary: plain, company: underLoad}, {binary: &plainBinary{race: true}}}
+	for _, want := range []int{0, 2, 1} {
+		require.Same(t, all[want], next(all, func(*variant) bool { return true }))
+		all[want].spent += turnFor
+	}
+}
+
+func TestFewFailingRunsCountIfAnotherVariantHasPassed(t *testing.T) {
+	l, s := looper{variants: []*variant{{}}}, sighting{}
+	s.Failure, s.Artifact, s.Rate.Runs = &explore.Failure{}, loop.NoPass, 2
+	require.False(t, l.counts(s))
+	l.variants[0].passed = 1
+	require.True(t, l.counts(s))
+	s.Rate.Runs = 21
+	require.False(t, l.counts(s))
+}
+
+func TestEveryRoundOfTheLoopIsCounted(t *testing.T) {
+	ends := rapid.SampledFrom([]loop.Ended{
+		{Passed: 1}, {Passed: 4}, {Skipped: []string{"TestA"}}, {}, {Lost: "killed"},
+		{Failure: &explore.Failure{Key: "a_test.go:3"}}, {Passed: 1, Failure: &explore.Failure{Key: "a_test.go:9"}},
+		{Failure: &explore.Failure{Kind: string(verdict.Exits), Key: "exit", Message: "exits\nsignal: terminated"}},
+		{Failure: &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end"}},
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		v, m := &variant{binary: &plainBinary{}}, loop.Mode{Processes: rapid.IntRange(1, 2).Draw(t, "processes")}
+		ts := targetSearch{loop: looper{config: silent, variants: []*variant{v}}}
+		var found []sighting
+		passed, lost := 0, false
+		for _, e := range rapid.SliceOfN(ends, 1, 4).Draw(t, "ends") {
+			v.count(e, time.Minute)
+			passed, lost = passed+e.Passed, lost || e.Lost != ""
+			if s := (sighting{Sighting: loop.Sighting{Ended: e, Mode: m}}); ts.loop.note(s) {
+				found = append(found, s)
+			}
+		}
+		control := ends.Draw(t, "end of the control runs")
+		control.Took = time.Second
+		ts.loop.judgeAll(v, found, func(_ loop.Mode, more func(loop.Ended) bool) {
+			for again := true; again; again = more(control) {
+				passed += control.Passed
+			}
+		})
+		o, text := ts.conclude()
+		require.Zero(t, o.Account.Missing())
+		require.Equal(t, passed, o.Account.Passed)
+		require.Equal(t, len(ts.loop.sightings) > 0, o.Account.Failed > 0)
+		if o.Outcome == search.NoFailure && o.Account.Failed == 0 {
+			require.False(t, lost)
+			require.Equal(t, found != nil, strings.Contains(text, string(account.LoopArtifact)), text)
+		}
+	})
+}

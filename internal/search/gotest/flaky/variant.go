@@ -1,0 +1,101 @@
+package flaky
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+)
+
+// company says what runs beside the test in a variant of the loop.
+type company string
+
+const (
+	alone     company = ""
+	underLoad company = " under load"
+	inPackage company = " beside the other tests of its package"
+)
+
+// A variant is one way to run the loop.
+type variant struct {
+	binary  *plainBinary
+	company company
+	spent   time.Duration
+	passed  int    // the number of rounds that have passed
+	runs    int    // rounds with a result
+	ended   string // why the variant gets no more turns; empty while it is still running
+}
+
+// A plainBinary is an ordinary build of a test, with what its processes have shown.
+type plainBinary struct {
+	loop.Test
+	race bool
+
+	first   *loop.Ended // the binary's first process that has passed
+	problem error       // why the binary does not build
+	// took and cpu are the total real time and CPU time of the binary's processes without load. Their ratio shows how
+	// much the test sleeps.
+	took, cpu time.Duration
+	// oneRound and oneProcess are set once rounds, or processes, have disturbed each other.
+	oneRound, oneProcess bool
+}
+
+func (v *variant) String() string {
+	if v.binary.race {
+		return "a loop of go test -race" + string(v.company)
+	}
+	return "a loop of go test" + string(v.company)
+}
+
+// isUntried reports whether the variant runs the test alone, and has not run yet.
+func (v *variant) isUntried() bool { return v.company == alone && v.spent == 0 }
+
+// next returns the variant that is furthest behind its share of the time, or nil if none is open. Variants that run the
+// whole package get half a share, because they mostly run other tests.
+func next(variants []*variant, isOpen func(*variant) bool) *variant {
+	open := slices.DeleteFunc(slices.Clone(variants), func(v *variant) bool {
+		return v.ended != "" || v.company == underLoad && v.binary.first == nil || !isOpen(v)
+	})
+	if len(open) == 0 {
+		return nil
+	}
+	weighted := func(v *variant) time.Duration {
+		switch v.company {
+		case inPackage:
+			return 2 * (v.spent + turnFor)
+		case underLoad:
+			return v.spent + turnFor/2
+		default:
+			return v.spent.Round(turnFor) // A binary has a whole turn before the next one is built.
+		}
+	}
+	return slices.MinFunc(open, func(a, b *variant) int { return cmp.Compare(weighted(a), weighted(b)) })
+}
+
+const (
+	// maxSleepers is the number of processes for each core if a test mostly sleeps.
+	maxSleepers = 12
+	// overload is the number of further processes for each core under load. Many more would fail correct tests.
+	overload = 3
+)
+
+// mode returns how the variant uses some cores. It runs one process at a time until one has passed.
+func (v *variant) mode(cores int) loop.Mode {
+	b := v.binary
+	m := loop.Mode{Race: b.race, Processes: 1, WholePackage: v.company == inPackage}
+	if b.oneRound || m.WholePackage {
+		m.Rounds = 1
+	}
+	m.Spins = b.oneProcess && v.company == underLoad
+	if b.first == nil || b.oneProcess || m.WholePackage {
+		return m
+	}
+	// Half of the cores are left for the other threads of each process, without which goroutines do not race.
+	m.Processes = max(1, cores*min(int(b.took/max(b.cpu, 1)), 2*maxSleepers)/2)
+	if v.company == underLoad {
+		m.Processes += overload * cores
+	}
+	m.Processes = min(m.Processes, loop.MaxProcesses)
+	return m
+}

@@ -1,0 +1,205 @@
+package loop
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Ended is a process that has ended.
+type Ended struct {
+	Passed  int              // the rounds in which the test has passed, before any failure
+	Skipped []string         // the tests and subtests that have skipped themselves
+	Failure *explore.Failure // nil if there is none
+	Output  string           // the output of the round that has failed
+	// Lost says why the last round has no result, if that may or may not be the fault of the test.
+	Lost      string
+	Took, CPU time.Duration
+
+	skippedRounds int
+}
+
+// TimedOut reports whether the time limit has ended the process. The test may hang, or only take long.
+func (e Ended) TimedOut() bool {
+	return e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.OutOfSteps
+}
+
+// Account returns the rounds of the process. A failing round counts only as started: the caller judges it.
+func (e Ended) Account() account.Account {
+	a := account.Account{Started: e.Passed, Passed: e.Passed}.Plus(account.OfAside(account.Skipped, e.skippedRounds))
+	switch {
+	case e.Failure != nil:
+		return a.Plus(account.Account{Started: 1})
+	case e.Lost != "":
+		return a.Plus(account.OfAside(account.NoResult, 1))
+	case a.Started > 0:
+		return a
+	case len(e.Skipped) > 0:
+		return account.OfAside(account.Skipped, 1)
+	}
+	return account.OfAside(account.NotRun, 1)
+}
+
+// Run runs one process with a time limit. The error means that its end says nothing about the test.
+//
+// The limit is enforced by a signal. -test.timeout keeps the default of go test, because a test can read its deadline.
+func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, error) {
+	var abort *time.Timer // On SIGABRT, a Go program prints its goroutines and exits.
+	var began time.Time
+	plain := sourcetree.Plain{Outside: t.Outside, Output: &tail{}}
+	plain.Request = sourcetree.Request{Package: t.Package, Test: t.Name, Overlaps: true}
+	if m.WholePackage {
+		plain.Test = ""
+	}
+	plain.Process = func(view sourcetree.View) group.Test {
+		if abort != nil {
+			abort.Stop()
+		}
+		began, abort, limit = time.Now(), nil, view.Limit(limit)
+		process := t.process(m, limit)
+		process.Started = func(p *os.Process) {
+			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // The process may have ended.
+		}
+		return process
+	}
+	ended, text, err := t.Tree.RunPlain(ctx, plain)
+	state, aborted := ended.State, abort != nil && !abort.Stop()
+	const cannotExecute = 126 // the exit code of the sandbox itself
+	var e Ended
+	switch {
+	case sourcetree.Unjudged(err):
+		return e, err
+	case state == nil, ctx.Err() != nil && mayBeKilled(state), state.ExitCode() == cannotExecute && !hasBegun(text):
+		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
+	case (aborted || ended.TimedOut) && !state.Success():
+		e = t.readAborted(m, text, limit)
+	case !state.Exited():
+		status, _ := state.Sys().(syscall.WaitStatus)
+		e = t.readSignaled(m, text, status.Signal())
+	default:
+		e = t.read(m, text, state.Success())
+	}
+	e.Took, e.CPU = time.Since(began), state.UserTime()+state.SystemTime()
+	return e, nil
+}
+
+// process returns a process of the test, which is killed if it outlasts a time limit by much.
+func (t Test) process(m Mode, limit time.Duration) group.Test {
+	process := group.Test{
+		Binary:  t.Package.Binary,
+		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s"),
+		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
+		Timeout: limit + 10*time.Second, // The test may catch the signal.
+	}
+	process.Args = append(process.Args, m.Args...)
+	if runtime.GOOS == "windows" { // Windows has no signals.
+		process.Env = append(process.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
+	}
+	return process
+}
+
+// mayBeKilled reports whether a process may have been ended from outside. On Windows, that looks like a failure.
+func mayBeKilled(state *os.ProcessState) bool {
+	return !state.Exited() || runtime.GOOS == "windows" && !state.Success()
+}
+
+const (
+	// longProcess is the duration of a process above which nextRounds begins again with one round.
+	longProcess = 250 * time.Millisecond
+	maxRounds   = 1 << 14
+	// MaxProcesses is the largest Mode.Processes.
+	MaxProcesses = 64
+)
+
+// nextRounds returns the number of rounds for the next process. The number grows, to save process starts, and at a
+// limit returns to 1, because only a first round has the races of lazy initialization.
+func nextRounds(rounds int, took time.Duration) int {
+	if took > longProcess || rounds >= maxRounds {
+		return 1
+	}
+	return 4 * rounds
+}
+
+// Repeat runs processes, each with a time limit, until more returns false for one. Processes that have begun are
+// finished and passed to more, too, because a failing run often takes longest. Calls of more do not overlap.
+func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func(Ended) bool) (failed error) {
+	if m.Spins {
+		defer spin(ctx)()
+	}
+	var mu sync.Mutex // guards stopped, unfinished, failed and more
+	var workers sync.WaitGroup
+	stopped, unfinished := false, 0
+	goesOn := func(e Ended, err error) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			failed, unfinished = cmp.Or(failed, err), unfinished+1
+		}
+		stopped = err != nil || !more(e) || stopped
+		return !stopped
+	}
+	for range m.Processes {
+		workers.Go(func() {
+			for own, rounds := m, 1; ; {
+				own.Rounds = cmp.Or(m.Rounds, rounds)
+				e, err := t.Run(ctx, own, limit)
+				if !goesOn(e, err) {
+					return
+				}
+				rounds = nextRounds(rounds, e.Took)
+			}
+		})
+	}
+	workers.Wait()
+	switch {
+	case failed == nil:
+		return nil
+	case sourcetree.Refused(failed):
+		return unfinishedError{failed, account.OfAside(account.RefusedWrite, unfinished)}
+	case ctx.Err() != nil:
+		return unfinishedError{failed, account.OfAside(account.Interrupted, unfinished)}
+	}
+	return unfinishedError{failed, account.OfAside(account.NotRun, unfinished)}
+}
+
+// unfinishedError is an error of Repeat, with the account of the processes that have ended in an error.
+type unfinishedError struct {
+	error
+	processes account.Account
+}
+
+func (e unfinishedError) Unwrap() error { return e.error }
+
+// Unfinished returns the processes that Repeat has started but not passed on, given its error, which may be nil.
+func Unfinished(err error) account.Account {
+	e, _ := errors.AsType[unfinishedError](err)
+	return e.processes
+}
+
+// spin keeps all CPUs busy until stop is called.
+func spin(ctx context.Context) (stop func()) {
+	ctx, stop = context.WithCancel(ctx)
+	for range runtime.GOMAXPROCS(0) {
+		go func() {
+			for ctx.Err() == nil {
+				runtime.Gosched()
+			}
+		}()
+	}
+	return stop
+}

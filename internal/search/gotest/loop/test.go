@@ -1,0 +1,108 @@
+package loop
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/prepare"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// Mode says how a test is repeated. Failure files store it.
+type Mode struct {
+	Race      bool `json:"race,omitempty"`
+	Rounds    int  `json:"rounds"`    // rounds per process; with 0, the number varies
+	Processes int  `json:"processes"` // the number of processes that run side by side
+	// WholePackage runs all tests of the package. The failures of the others do not count.
+	WholePackage bool     `json:"whole_package,omitempty"`
+	Short        bool     `json:"short,omitempty"`
+	Skip         string   `json:"skip,omitempty"`  // the value of -skip
+	Args         []string `json:"args,omitempty"`  // the flags of the tests themselves
+	Spins        bool     `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
+}
+
+// Test is a test that can be repeated.
+type Test struct {
+	Package gotest.Package // Build sets its Binary.
+	Name    string         // as go test prints it
+	Tags    string
+	Outside bool             // The test's processes are not isolated from real servers.
+	Tree    *sourcetree.Tree // limits their writes; may be nil
+}
+
+// Plain returns an overlay with only the user's own -overlay from GOFLAGS, so that the go command reuses what go test
+// has compiled. The portable search (macOS and Windows) gets its full overlay, which keeps tests away from real
+// servers.
+func Plain(ctx context.Context) (overlay.Overlay, error) {
+	if portable.On {
+		return prepare.Overlay(ctx, ".")
+	}
+	toolchain, err := overlay.FindToolchain(ctx, ".")
+	return overlay.Overlay{Toolchain: toolchain, File: gotool.Defaults(toolchain.Flags).Value("overlay")}, err
+}
+
+// Build returns the test with a binary at a path.
+func (t Test) Build(ctx context.Context, o overlay.Overlay, race bool, binary string) (Test, error) {
+	if !t.Outside && sandbox.Check() != nil {
+		return t, sandbox.Check()
+	}
+	t.Package.Binary = binary
+	folder, pattern := t.Package.Target()
+	flags := append(gotool.Build{Tags: t.Tags, Race: race}.Flags(), "-trimpath=false")
+	return t, o.Build(ctx, folder, pattern, binary, flags...)
+}
+
+func (t Test) top() string { return strings.Split(t.Name, "/")[0] }
+
+// simulated returns the test as a search names and selects it.
+func (t Test) simulated() run.Test {
+	levels := strings.Split(t.Name, "/")
+	for i := 1; i < len(levels); i++ {
+		levels[i] = gotest.Exactly(levels[i])
+	}
+	return run.Test{Package: t.Package, Name: strings.Join(levels, "/")}
+}
+
+// arguments returns the flags of the binary that decide what runs.
+func (t Test) arguments(m Mode) []string {
+	selected := t.simulated()
+	selected.Args = []string{fmt.Sprint("-test.count=", m.Rounds)}
+	if m.Short {
+		selected.Args = append(selected.Args, "-test.short")
+	}
+	if m.Skip != "" {
+		selected.Args = append(selected.Args, "-test.skip="+m.Skip)
+	}
+	if m.WholePackage {
+		return selected.Args
+	}
+	return append([]string{"-test.run=" + selected.Pattern(), "-test.failfast"}, selected.Arguments()...)
+}
+
+// Command returns the go command that does what one process does.
+func (t Test) Command(m Mode) string {
+	words := []string{"go", "test", t.Package.Path}
+	for _, flag := range append(gotool.Build{Tags: t.Tags, Race: m.Race}.Flags(), t.arguments(m)...) {
+		name, value, hasValue := strings.Cut(flag, "=")
+		name = strings.Replace(name, "-test.", "-", 1)
+		if hasValue {
+			name += "=" + textfmt.ShellQuote(value)
+		}
+		words = append(words, name)
+	}
+	if len(m.Args) > 0 {
+		words = append(words, "-args")
+	}
+	for _, arg := range m.Args {
+		words = append(words, textfmt.ShellQuote(arg))
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,126 @@
+package narrative
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// script builds the log of a run.
+type script struct {
+	overlay.Result
+	points map[uint32]uint32
+}
+
+// lock adds a lock of an object, below lines of files. The innermost line comes first.
+func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines ...overlay.Frame) {
+	if s.points == nil {
+		s.points, s.Stacks = map[uint32]uint32{}, map[uint32]overlay.Taken{}
+	}
+	var point overlay.Taken
+	point.Delay = overlay.Delay{Goroutine: goroutine, Point: s.points[goroutine] + 1, Kind: overlay.Yield}
+	point.Stack = append([]overlay.Frame{{Function: "sync.(*Mutex).Lock", File: "/go/src/sync/mutex.go"}}, lines...)
+	stack := uint32(lines[len(lines)-1].Line)
+	s.Stacks[stack] = point
+	s.Operations = append(s.Operations, shm.Operation{
+		Action: action, Goroutine: goroutine, Point: point.Point, Stack: stack, Objects: [4]uint64{object},
+	})
+	if action == shm.IsDelayed {
+		s.Delays = append(s.Delays, point)
+	} else {
+		s.points[goroutine]++
+	}
+}
+
+func own(function string, line int) overlay.Frame {
+	return overlay.Frame{Function: "example.com/m/queue." + function, File: "/m/queue/q.go", Line: line}
+}
+
+func listed(steps []Step) (lines []string) {
+	for _, s := range steps {
+		lines = append(lines, strings.TrimSpace(fmt.Sprint(s.Goroutine, " ", s.Line, " ", strings.Join(s.Notes, "; "))))
+	}
+	return lines
+}
+
+// The reader never continues in the failing run, so only the passing one shows which lock it would have taken.
+func TestRivalIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
+	const reader, poller, closer = 1, 2, 3
+	library := func(function string, line int) overlay.Frame {
+		return overlay.Frame{Function: "example.com/lib." + function, File: "/cache/lib@v1/lib.go", Line: line}
+	}
+	var failing, passing script
+	failing.lock(shm.IsDelayed, reader, 1, own("read", 10))
+	for i := range 20000 {
+		failing.lock(shm.Performs, poller, 7, library("poll", 100+i%3))
+		if i == 10000 {
+			failing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
+		}
+	}
+	passing.lock(shm.Performs, reader, 1, own("read", 10))
+	passing.lock(shm.Performs, reader, 2, library("Get", 6), own("read", 11))
+	passing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
+
+	a := sample().narrate(failing.Result, nil)
+	a.Compare(passing.Result)
+	require.Equal(t, []string{"read 10 DELAYED before it", "stop 30 sync.(*Mutex).Lock below lib.Close; OVERTAKES"},
+		listed(a.Steps))
+	require.Equal(t, []string{
+		"read 10", "read 11 sync.(*Mutex).Lock below lib.Get", "stop 30 sync.(*Mutex).Lock below lib.Close",
+	}, listed(a.Passing.Steps))
+}
+
+func TestOriginOfFiles(t *testing.T) {
+	for file, want := range map[string]Origin{
+		"/m/queue/q.go": Product, "/m/queue/q_test.go": Test, "/m/vendor/a/a.go": Dependency, "/m2/a.go": Dependency,
+		"/go/src/sync/mutex.go": "", "": "",
+	} {
+		require.Equal(t, want, OriginOf(sample().Package, file), file)
+	}
+}
+
+// channel adds an operation of the language on a channel.
+func (s *script) channel(goroutine uint32, object uint64, lines ...overlay.Frame) {
+	s.lock(shm.Performs, goroutine, object, lines...)
+	s.Stacks[uint32(lines[len(lines)-1].Line)] = overlay.Taken{Stack: lines}
+}
+
+func TestASelectWithOneCaseShowsTheBranchThatItTook(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "poll.go")
+	const source = "package p\nfunc poll() {\nselect {\ncase <-c:\na.Lock()\ndefault:\nb.Lock()\n}\nd.Lock()\n}\n"
+	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
+	for next, want := range map[int]string{5: "case <-c:", 7: "default:", 9: "select { <-c | default }"} {
+		var s script
+		s.channel(1, 1, overlay.Frame{Function: "p.poll", File: file, Line: 4})
+		s.lock(shm.Performs, 1, 2, overlay.Frame{Function: "p.poll", File: file, Line: next})
+		story := sample().storyteller(s.Result)
+		place, _ := story.placeOfEvent(story.timeline(s.Result).events[0])
+		require.Equal(t, want, place.Text)
+	}
+}
+
+func TestTheTestsCodeThatLeadsToARivalIsShown(t *testing.T) {
+	const reader, handler, bystander, relay, closer = 1, 2, 3, 4, 5
+	inTest := func(line int) overlay.Frame {
+		return overlay.Frame{Function: "example.com/m/queue.handle", File: "/m/queue/q_test.go", Line: line}
+	}
+	var s script
+	s.lock(shm.Blocks, closer, 9, own("stop", 29))
+	s.lock(shm.IsDelayed, reader, 1, own("read", 10))
+	s.channel(handler, 2, own("send", 40), inTest(7), own("serve", 50))
+	s.channel(bystander, 3, own("send", 40), inTest(8), own("serve", 51))
+	s.channel(relay, 2, own("relay", 60))
+	s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: closer, Waker: relay},
+		shm.Operation{Action: shm.Runs, Goroutine: closer})
+	s.lock(shm.Performs, closer, 1, own("stop", 30))
+	steps := strings.Join(listed(sample().narrate(s.Result, nil).Steps), "\n")
+	require.Regexp(t, ` 7 in the test; leads to the next line\n\S+ 40 (?s:.*)30 OVERTAKES`, steps)
+	require.NotContains(t, steps, " 8 ")
+}

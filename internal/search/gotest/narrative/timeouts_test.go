@@ -1,0 +1,60 @@
+package narrative
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
+	const test, writer, flusher, tick, timeout = 1, 2, 3, -1, -2
+	fire := func(s *script, goroutine uint32, chosen int32) {
+		s.lock(shm.Blocks, goroutine, 0, own("loop", 20))
+		s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: goroutine, At: 5},
+			shm.Operation{Action: shm.Selects, Goroutine: goroutine, Case: chosen})
+	}
+	for name, c := range map[string]struct {
+		woken  uint32
+		chosen int32
+		delay  overlay.Kind
+		took   time.Duration
+		want   bool
+	}{
+		"ticker":                 {flusher, tick, overlay.MinStall, 9, true},
+		"timeout beside it":      {flusher, timeout, overlay.MinStall, 9, false},
+		"sleep of the test":      {test, tick, overlay.MinStall, 9, false},
+		"usually after the test": {flusher, tick, overlay.MinStall, 4, false},
+		"long delay":             {flusher, tick, overlay.MaxLongStall, 9, false},
+	} {
+		var failing, passing script
+		fire(&passing, c.woken, tick)
+		failing.lock(shm.IsDelayed, writer, 1, own("add", 10))
+		fire(&failing, c.woken, c.chosen)
+		failing.Delays[0].Kind, passing.Virtual = c.delay, c.took
+		require.Equal(t, c.want, sample().onlyUsualTimers(failing.Result, passing.Result, test), name)
+	}
+}
+
+func TestATimerOfTheTestIsNamedOnlyIfTheCheckFailsDuringTheDelay(t *testing.T) {
+	const test, writer = 1, 2
+	sleep := own("TestX", 7)
+	sleep.File = strings.TrimSuffix(sleep.File, ".go") + "_test.go"
+	for _, continues := range []bool{false, true} {
+		var s script
+		s.lock(shm.Blocks, test, 0, sleep)
+		s.lock(shm.IsDelayed, writer, 1, own("add", 10))
+		s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: test})
+		if continues {
+			s.lock(shm.Performs, writer, 1, own("add", 10))
+		}
+		s.lock(shm.Performs, test, 2, overlay.Frame{Function: "testing.(*common).Fail"}, own("check", 8))
+		at, ok := sample().ownTimer(s.Result, test)
+		require.Equal(t, !continues, ok)
+		require.Equal(t, 7, at.number)
+	}
+}

@@ -1,0 +1,63 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// A goroutine of the standard library, such as the one that reads a connection of net/http, has no line of the module
+// on its stack. Most of its races are the library's own business. They concern the module if the object is one that
+// several of the module's goroutines use, such as the lock of a shared http.Transport.
+
+// libraryRaces returns a mutation for each line of such a goroutine at which another one can overtake it.
+func libraryRaces(p Plan, r overlay.Result) []mutation {
+	shared, weights := sharedObjects(r.Visits), map[Feature]float64{} // by site
+	for _, v := range r.Visits {
+		if v.InStandardLibrary() && shared[v.Object] {
+			weights[featureOf(siteFeature, uint64(librarySite(v)))] = libraryWeight(v.Access)
+		}
+	}
+	if len(weights) == 0 {
+		return nil
+	}
+	found := findRaces(p, r, func(v shm.Visit) (shm.Visit, bool) {
+		switch {
+		case !shared[v.Object]:
+			v.Site = 0
+		case v.InStandardLibrary():
+			v.Site, v.Inner = librarySite(v), 0
+		}
+		return v, true
+	})
+	// A delay lets all other goroutines run, so one race of each line is enough: the one with the shortest delay.
+	slices.SortStableFunc(found, func(a, b mutation) int { return int(a.places[0].least) - int(b.places[0].least) })
+	var races []mutation
+	for _, m := range found {
+		if m.arm == pairArm && weights[m.code[0]] > 0 {
+			m.inDependency, m.inLibrary, m.weight = true, true, weights[m.code[0]]
+			races, weights[m.code[0]] = append(races, m), 0
+		}
+	}
+	return races
+}
+
+// librarySite returns the site of a visit in the standard library. It is even, and the sites of the module are odd.
+func librarySite(v shm.Visit) uint32 { return uint32(v.Inner) << 1 }
+
+// sharedObjects returns the objects within libraries that calls of the module use from more than one goroutine.
+func sharedObjects(visits []shm.Visit) map[uint64]bool {
+	shared, users := map[uint64]bool{}, map[uint64]uint32{}
+	for _, v := range visits {
+		if v.Site == 0 || v.Inner == 0 || v.Object == 0 {
+			continue
+		}
+		if user, known := users[v.Object]; !known {
+			users[v.Object] = v.Goroutine
+		} else if user != v.Goroutine {
+			shared[v.Object] = true
+		}
+	}
+	return shared
+}

@@ -1,0 +1,45 @@
+package planner
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// delayedIn returns the goroutines that a search delays if each of its runs has the same visits.
+func delayedIn(visits ...shm.Visit) map[uint32]bool {
+	g, delayed := New(Options{}), map[uint32]bool{}
+	for seed := uint64(0); seed < 60 && g.Ready(); seed++ {
+		index, plan := g.Next(seed)
+		for _, d := range plan.Delays {
+			delayed[d.Goroutine] = true
+		}
+		g.Ended(index, Observe(plan, overlay.Result{Passed: true, Visits: visits}, nil))
+	}
+	return delayed
+}
+
+func TestTheStandardLibraryIsDelayedOnlyAtSharedObjects(t *testing.T) {
+	call := func(goroutine, point uint32) shm.Visit {
+		v := touch(goroutine, point, shm.Writes, 7)
+		v.Inner = 1
+		return v
+	}
+	unlock := shm.Visit{Goroutine: 9, Point: 1, Inner: 3, Access: shm.Releases, Object: 7}
+	require.True(t, delayedIn(call(1, 1), unlock, call(2, 1))[9])
+	require.False(t, delayedIn(call(1, 1), unlock, call(1, 2))[9])
+}
+
+func TestOnlyPathsWithARaceGetDelays(t *testing.T) {
+	folder, a, b := shm.PathObject("/d"), shm.PathObject("/d/a"), shm.PathObject("/d/b")
+	creates := []shm.Visit{
+		touch(1, 1, shm.Writes, a), touch(1, 1, shm.Signals, folder),
+		touch(2, 1, shm.Writes, b), touch(2, 1, shm.Signals, folder),
+	}
+	require.Empty(t, delayedIn(creates...))
+	require.Equal(t, map[uint32]bool{1: true}, delayedIn(append(creates, touch(3, 1, shm.Reads, a))...))
+	require.Equal(t, map[uint32]bool{1: true, 2: true}, delayedIn(append(creates, touch(3, 1, shm.Reads, folder))...))
+}

@@ -1,0 +1,147 @@
+package planner
+
+import (
+	"math"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// This file has the power schedule of the search, as fuzzers call it: which part of the runs an arm gets, and which of
+// its mutations go first. The reasons say why a weight is above or below 1. Its exact value is a heuristic, which
+// `make bugs SET=hard` checks.
+
+// armWeights are the relative numbers of runs, before an arm's results are taken into account.
+var armWeights = [arms]float64{
+	blindArm: 1,  // Random delays reach what no recorded race suggests.
+	pairArm:  4,  // Most bugs of one process are races in the module's own code.
+	aimArm:   2,  // Only clusters have aimed faults.
+	longArm:  2,  // The user has asked for long delays.
+	burstArm: 4,  // Only big tests have bursts.
+	busyArm:  16, // Used after short delays have found nothing. Its runs earn no reward, because they have no features.
+	startArm: 3,  // There are few such runs, and each is made once.
+	holdArm:  8,  // The test has asked for holds, and each run tries dozens of faults.
+
+	libraryArm: 1, // Few tests have these, and most of their windows are harmless.
+
+	// These two compete only with blindArm, for its runs.
+	dependencyArm: 1,   // Most races of a dependency are harmless, but a delay aimed at one beats a random one.
+	deadlineArm:   0.5, // Many tests do not tolerate a timeout, and such a run shows nothing.
+}
+
+const (
+	// clusterDelayWeight scales pairArm and dependencyArm in a cluster, where more bugs need faults than delays.
+	clusterDelayWeight = 0.125
+	// workloadBlindWeight scales blindArm and holdArm for a ready workload. A workload repeats its requests, so random
+	// faults hit them eventually, and the remaining bugs of a replicated system mostly need several faults.
+	workloadBlindWeight = 8
+	// busyLongWeight scales longArm under Options.Busy, where a search with short delays has already found nothing.
+	busyLongWeight = 4
+	// groupLibraryWeight scales libraryArm for a group of tests. Each member has had its own search, so what is left to
+	// find is in the objects that they share.
+	groupLibraryWeight = 4
+	// exhaustedWeight scales an arm that has tried each of its mutations: only other lengths and places are left.
+	exhaustedWeight = 0.25
+	// initialReward is the reward of an arm before its first run, and also what every arm gets on top of its reward.
+	// A productive arm thus has at most three times the weight of one that finds nothing new.
+	initialReward = 0.5
+	// smoothing is the factor of the exponential moving averages, which follow about the last eight runs of an arm.
+	smoothing = 1.0 / 8
+	// minTolerance keeps some runs for deadlineArm even if most forced timeouts fail the test, because the test may
+	// tolerate the timeout of another timer.
+	minTolerance = 0.125
+)
+
+// These factors scale the weight of a mutation.
+const (
+	// blindWeight applies to a mutation of a blind run, whose other delays may undo it.
+	blindWeight = 0.3
+	// depthWeight applies to a mutation of a mutation, because most bugs need few delays.
+	depthWeight = 0.7
+	// minProximity is the proximity of a mutation that shows no connection with the previous change.
+	minProximity = 0.2
+	// repeatedWeight applies to a mutation of a run whose goroutines had the order of an earlier run.
+	repeatedWeight = 0.25
+	// siteWeight applies to a site without a pair: it may race for ordinary memory, or with a timer.
+	siteWeight = 0.125
+	// releaseWeight applies to an unlock, which mostly has the effect of a delay at the goroutine's next operation.
+	releaseWeight = 0.5
+	// libraryCallWeight applies to a call of a library, whose locks mostly guard its own state.
+	libraryCallWeight = 0.7
+	// distantWeight applies to two accesses that are more than nearStall apart, and so race less often in production.
+	distantWeight = 1.0 / 3
+	// unawaitedWeight applies to a long delay at a site that wakes no goroutine, so that no timeout may depend on it.
+	unawaitedWeight = 1.0 / 6
+	// otherPackageWeight applies in a burst to a race outside of the package under test, which has tests of its own.
+	otherPackageWeight = 0.25
+	// firstStepWeight applies to a deadline that passes before the goroutine's first step, and so not between two.
+	firstStepWeight = 0.25
+)
+
+// These constants decide how many holds a run has, and at which places.
+const (
+	minHoldsOfRun = 2 // A run plans at least this many holds, even if its faults last only milliseconds.
+	rarePasses    = 4 // A place is rare if the runs that reach it pass it fewer than rarePasses times on average.
+	spareHolds    = 2 // For an operation that is expected to execute n times, a run plans up to n+spareHolds holds.
+	// maxRareHolds is the mean number of holds that a run plans at a place that it seldom passes. A hold there may keep
+	// the program from the rare places that follow.
+	maxRareHolds     = 0.5
+	maxFrequentHolds = 8 // like maxRareHolds, for a frequent place; a small program has few such places
+)
+
+// holdGaps are the mean times between the holds of a run. Some systems need seconds to recover from each fault.
+var holdGaps = [...]time.Duration{100 * time.Millisecond, 250 * time.Millisecond, 600 * time.Millisecond}
+
+// timingWeights prefer the faults that interrupt a node between two steps of its own.
+var timingWeights = [...]float64{
+	nodes.AfterSending: 1, nodes.BeforeReceiving: 0.7, nodes.AfterReceiving: 0.4, nodes.AfterWriting: 0.7,
+}
+
+// inverseFrequency is the weight of something that a run has had several times. Random delays hit what is frequent
+// anyway, so aimed runs prefer what is rare. The bound keeps hot loops from starving.
+func inverseFrequency(times int) float64 { return 1 / float64(min(times, 32)) }
+
+// proximity is 1 for a race right after the previous delay, and falls with the number of visits between them: the
+// state that a delay has brought about seldom lasts long.
+func proximity(visits int32) float64 {
+	const halving = 12 // After this many visits, the proximity is one half.
+	return 1 / (1 + float64(max(visits, 0))/halving)
+}
+
+// inheritedWeight is the factor that a mutation inherits from its parent mutation: the parent's weight to the power of
+// 3/4. With an exponent of 1, the weights of a chain would multiply, and its third step would hardly ever run. With 0,
+// each step after an unpromising change would compete with the first changes.
+func inheritedWeight(parent float64) float64 {
+	parent = min(parent, 1)
+	return math.Sqrt(parent * math.Sqrt(parent)) // Unlike math.Pow, this gives the same result on every processor.
+}
+
+// accessWeight says how promising a delay before an access is, apart from how rare it is. least is the shortest delay
+// that has an effect.
+func accessWeight(first access, least overlay.Kind, a arm) float64 {
+	weight := 1.0
+	if first.Access == shm.Releases {
+		weight *= releaseWeight
+	}
+	if first.Inner != 0 {
+		weight = float64(weight * libraryCallWeight)
+	}
+	if least > nearStall && a != longArm && a != deadlineArm {
+		weight = float64(weight * distantWeight)
+	}
+	if a == siteArm {
+		weight *= siteWeight
+	}
+	return weight
+}
+
+// libraryWeight says how promising a delay of a goroutine of the standard library is. After an unlock, it has published
+// a change and has not acted on it yet. Before a lock it is merely late, which delays elsewhere bring about, too.
+func libraryWeight(a shm.Access) float64 {
+	if a == shm.Releases {
+		return 1
+	}
+	return 0.25
+}

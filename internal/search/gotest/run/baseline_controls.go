@@ -1,0 +1,114 @@
+package run
+
+import (
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Judge asks account.Decide about the failing runs of the baseline. run makes the control runs. The returned baseline
+// has these runs set aside, unless their failure stands.
+func (b Baseline) Judge(f account.Facts, run func(account.Control) account.Outcome) (_ Baseline, stands bool) {
+	reason := account.Decide(f, run)
+	if reason != "" {
+		b = b.Plus(account.OfAside(reason, b.runs.failed).WithKey(b.runs.key))
+		b.runs.failed, b.ruling = 0, reason
+	}
+	return b, reason == ""
+}
+
+// withRealSockets examines the test with real sockets, if the sockets in memory may have caused a problem.
+func (t Test) withRealSockets(ctx context.Context, b Baseline) Baseline {
+	return t.replace(ctx, b, account.Facts{SimulatedSockets: b.mayNeedRealSockets()}, func() (Baseline, bool) {
+		other := t
+		other.realSockets = true
+		control := other.examineCounting(ctx)
+		return control, control.improves(b)
+	})
+}
+
+// withRealDate examines a test with the present date, if it reads the clock and always fails.
+func (t Test) withRealDate(ctx context.Context, b Baseline) Baseline {
+	facts := account.Facts{SimulatedDate: b.Obstacle == AlwaysFails && b.ReadsClock}
+	return t.replace(ctx, b, facts, func() (Baseline, bool) {
+		dated, outcome := t.withPresentDate(ctx, b.Failure)
+		if outcome != account.Gone {
+			return Baseline{}, false
+		}
+		control := dated.withRealSockets(ctx, dated.examineCounting(ctx))
+		return control, control.Obstacle != AlwaysFails
+	})
+}
+
+// replace calls examine if the facts call for a control run. It returns the better of the two baselines, with the runs
+// of both.
+func (t Test) replace(
+	ctx context.Context, own Baseline, facts account.Facts, examine func() (_ Baseline, isBetter bool),
+) Baseline {
+	control, isBetter := Baseline{}, false
+	facts.Persistent = own.Obstacle == AlwaysFails
+	own, stands := own.Judge(facts, func(c account.Control) account.Outcome {
+		if c == account.Unchanged {
+			return t.RunUnchanged(ctx)
+		}
+		control, isBetter = examine()
+		return account.GoneIf(isBetter && (control.Obstacle == NoObstacle || control.Obstacle == Skips))
+	})
+	if !isBetter {
+		return own.And(control)
+	}
+	if !stands { // The control also explains the runs that were stopped.
+		own.runs.endedUse, control.ruling = own.runs.stoppedUse, own.ruling
+	}
+	return control.And(own)
+}
+
+// RunUnchanged makes the control run account.Unchanged for a test that has failed without delays.
+func (t Test) RunUnchanged(ctx context.Context) account.Outcome {
+	r, err := t.Run(ctx, Options{})
+	if err != nil {
+		return account.Unclear
+	}
+	return account.GoneIf(r.Failure == nil)
+}
+
+// mayNeedRealSockets reports whether the sockets in memory may be the cause of a problem of a baseline. Real sockets
+// would not help a test that starts no child processes and has tried to reach an outside server.
+func (b Baseline) mayNeedRealSockets() bool {
+	switch outside, _ := SplitNotes(b.Notes); {
+	case !b.sockets || b.Obstacle == NoRun:
+		return false
+	case b.Children:
+		return b.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) > 0
+	default:
+		return b.Obstacle == AlwaysFails && len(outside) == 0 && b.Remedy == ""
+	}
+}
+
+// improves reports whether a baseline with real sockets is better than the one with sockets in memory. A test that
+// waits for its children may only need a longer limit.
+func (b Baseline) improves(inMemory Baseline) bool {
+	switch {
+	case b.Obstacle == TooSlow:
+		return inMemory.Obstacle == AlwaysFails && b.Children
+	case b.Obstacle != NoObstacle || b.Found != nil:
+		return false
+	}
+	return inMemory.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) < len(inMemory.Notes)+len(inMemory.Skipped)
+}
+
+// withPresentDate makes a control run whose clock begins now, as a certificate of today needs. If the failure is gone,
+// it returns the test with that date. Its time of day then does not vary, because the certificate may be valid for only
+// an hour. A test with installed servers keeps the date for which their data was prepared.
+func (t Test) withPresentDate(ctx context.Context, before *explore.Failure) (Test, account.Outcome) {
+	dated := t
+	dated.begins = time.Now().UTC().Truncate(time.Second).Add(time.Second)
+	if t.With == nil {
+		if r, err := dated.Run(ctx, Options{}); err == nil && !t.Same(r.Failure, before) {
+			return dated, account.Gone
+		}
+	}
+	return t, account.Stands
+}

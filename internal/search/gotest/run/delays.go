@@ -1,0 +1,67 @@
+package run
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/deadline"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// deadlineEvery says that one blind run in this many draws a delay until a timer fires.
+const deadlineEvery = 8
+
+// deadlineFrequency returns overlay.Strategy.Deadline for the blind run of a seed. A run has at most one delay until a
+// timer fires. A longer test draws it less often, or else the delay would always be near the test's beginning.
+func (t Test) deadlineFrequency(seed uint64) uint64 {
+	if seed == 0 || seed>>10%deadlineEvery != 0 || t.Programs || t.Cluster {
+		return 0
+	}
+	return max(t.Points/4, 2)
+}
+
+func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
+
+func drawsDeadline(t shm.Target) bool { return t.Ranks == 0 && t.Kind == shm.Deadline }
+
+// withoutDelays returns a process without the delays whose kind is from or a longer kind. It also keeps the process
+// from drawing a delay until a timer fires.
+func withoutDelays(p overlay.Run, from overlay.Kind) overlay.Run {
+	p.Strategy.Deadline = 0
+	p.Delays = slices.DeleteFunc(slices.Clone(p.Delays), func(d overlay.Delay) bool {
+		return d.Point != 0 && d.Kind >= from
+	})
+	p.Targets = slices.DeleteFunc(slices.Clone(p.Targets), func(t shm.Target) bool {
+		return t.Ranks == 0 && t.Kind >= uint64(from)
+	})
+	return p
+}
+
+// classOf classifies the failure of a run.
+func classOf(r Result) deadline.Class {
+	switch s := verdict.SymptomOf(r.Failure); {
+	case verdict.IsWrongResult(r.Failure) && !r.Failure.Invariant && deadline.LosesSlot(r.Result):
+		return deadline.LostSlot
+	case verdict.IsWrongResult(r.Failure), r.CheckFailed, len(r.Skipped) > 0 && s == verdict.Leak:
+		return deadline.WrongResult // A test that gives up, by Fatal or by Skip, may leave its goroutines running.
+	case r.Failure.Blocked, s == verdict.Deadlock, s == verdict.OutOfSteps:
+		return deadline.Hang
+	case s == verdict.Leak:
+		return deadline.Leak
+	case IsFault(r.Failure):
+		return deadline.Fault
+	}
+	return deadline.Abort
+}
+
+// IsFault reports whether a failure is a data race, or one by which the runtime or package sync rejects an operation.
+func IsFault(f *explore.Failure) bool {
+	if s := verdict.SymptomOf(f); s == verdict.DataRace || s == verdict.FatalError {
+		return true
+	}
+	messages := []string{"runtime error: ", "send on closed channel", "close of ", "assignment to entry", "sync: "}
+	return slices.ContainsFunc(messages, func(m string) bool { return strings.HasPrefix(f.Message, "panic: "+m) })
+}

@@ -1,0 +1,82 @@
+package run
+
+import (
+	"context"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// Tree returns the tree that limits the writes of the test. It is nil for a confined test, which can write only below
+// its TMPDIR.
+func (t Test) Tree() *sourcetree.Tree {
+	if t.Traits.Confine != nil {
+		return nil
+	}
+	return t.SourceTree
+}
+
+// startInView runs a process, with the private folders that its writes need. See package sourcetree. If a write is
+// refused all the same, the result ends at that write, and refusal is set.
+func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, refusal, err error) {
+	request := sourcetree.Request{Package: t.Package, Test: t.Name, Once: o.prepare != nil || o.debugger != nil}
+	unjudged := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {
+		own, test := p, t
+		own.View, own.Writes, own.Timeout = view.View, view.Writes, view.Limit(p.Timeout)
+		own.Env = slices.Concat(p.Env, view.Env)
+		if view.IsInPlace() {
+			test.Horizon = 0
+		}
+		r, err = t.harness().Start(ctx, test, own, o)
+		if view.IsPrivate() {
+			r.useUserPaths(view)
+		}
+		if err == nil && !r.Passed {
+			r.declined = view.Writes.Record().Declined
+		}
+		return sourcetree.Ending{
+			HasCleanedUp: r.hasCleanedUp() || err != nil && !r.Ran && r.Nodes == 0,
+			FailsAgain:   err == nil && !r.TimedOut && !r.Passed && !t.Inexact && r.Nodes == 0,
+			HasFailed:    err == nil && !r.Passed, Writer: t.writerIn(r.Records),
+		}
+	})
+	switch {
+	case sourcetree.Refused(unjudged):
+		if r.Nodes > 0 && !p.OutlastsRefusal { // The run would have ended before the write if these had come first.
+			r.Records.Node, r.Assertions = nil, nil
+		}
+		return r, unjudged, err
+	case unjudged != nil:
+		return Result{}, nil, unjudged
+	}
+	return r, nil, err
+}
+
+// hasCleanedUp reports whether the test and its TestMain have come to their end.
+func (r Result) hasCleanedUp() bool {
+	isCutShort := r.TimedOut || r.Exhausted || r.Spinning || r.Records.Deadlocked || r.Records.Dump != ""
+	return !isCutShort && r.Records.Has(records.Ended, records.EndedFailed) || r.Passed && !r.Ran
+}
+
+// IsHalted reports whether no further run starts, because one in place has ended without its cleanup. A failure can
+// then be neither repeated nor shrunk.
+func (t Test) IsHalted() bool { return t.Tree() != nil && t.Tree().Err() != nil }
+
+// useUserPaths removes the paths of a copy from all that a report or a failure file may show.
+func (r *Result) useUserPaths(view sourcetree.View) {
+	r.Output = []byte(view.UserPaths(string(r.Output)))
+	r.Records.Dump, r.Records.Entries = view.UserPaths(r.Records.Dump), slices.Clone(r.Records.Entries)
+	for i := range r.Records.Entries {
+		entry := &r.Records.Entries[i]
+		entry.Name, entry.Text = view.UserPaths(entry.Name), view.UserPaths(entry.Text)
+	}
+	for i := range r.Notes {
+		r.Notes[i] = view.UserPaths(r.Notes[i])
+	}
+	for i := range r.Assertions {
+		a := &r.Assertions[i]
+		a.File, a.Details = view.UserPaths(a.File), view.UserPaths(a.Details)
+	}
+}

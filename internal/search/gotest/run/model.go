@@ -1,0 +1,61 @@
+package run
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// model is the version of the simulated machine on which a run takes place. The zero value is the current version. A
+// change that renumbers delays or power cuts needs a new flag in settings.Features, so that older failure files replay
+// on the machine that recorded them.
+type model struct {
+	older int // the number of an earlier version (see overlay.Run.FirstModel); 0 for lastModel
+	lacks settings.Features
+}
+
+// lastModel is the last version of the machine. Later changes are features.
+const lastModel = 4
+
+var currentModel, firstModel, secondModel, thirdModel = model{}, older(1), older(2), older(3)
+
+func older(version int) model { return model{older: version, lacks: settings.UsualFeatures} }
+
+// modelOf returns the model under which a failure was recorded.
+func modelOf(file explore.File) model {
+	c := settings.Read(file.Config)
+	if c.MachineModel < lastModel {
+		return older(max(c.MachineModel, 1))
+	}
+	return model{lacks: settings.UsualFeatures &^ c.Features}
+}
+
+// precedesThird reports whether runs had no conditions yet, and keys were derived from the output of tests.
+func (m model) precedesThird() bool { return m == firstModel || m == secondModel }
+
+// guestModel is the version of the simulation of installed servers. Files without it were recorded when these had other
+// timings and no disks. Their choices may no longer lead to their failures, so a replay that passes proves nothing.
+const guestModel = 2
+
+// settings returns what the failure file of a run with some installed servers needs to run it again.
+func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
+	c := settings.Config{With: t.With.document(t.Package)}
+	if t.Traits.Recorded != nil {
+		c.Races = t.Traits.Recorded(t)
+	}
+	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features
+	c.Inexact, c.RealSockets, c.Begins = t.Inexact, t.realSockets, t.begins
+	if t.model != firstModel {
+		c.MachineModel = cmp.Or(t.model.older, lastModel)
+	}
+	for _, g := range guests {
+		if s := (settings.Server{Node: g.Node, Program: g.Program + " " + g.Version}); !slices.Contains(c.Servers, s) {
+			c.Servers, c.GuestModel = append(c.Servers, s), guestModel
+		}
+	}
+	c.Write(func(key, value string) { all = append(all, explore.Setting{Name: key, Value: value}) })
+	return all
+}

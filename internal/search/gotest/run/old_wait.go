@@ -1,0 +1,44 @@
+package run
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// withOldWait sets a failing run aside if Test.OutlastsOldWait selects it, and it passes when its delays let no timer
+// fire. ok is false if the failure stands.
+func (t trial) withOldWait() (_ trial, ok bool) {
+	letsTimersFire := func(d overlay.Taken) bool { return d.Point != 0 && d.Kind > overlay.Yield }
+	if t.test.OutlastsOldWait == nil || t.Nodes > 0 || t.PlaysPrograms || t.Failure.Blocked ||
+		!slices.ContainsFunc(t.Delays, letsTimersFire) {
+		return t, false
+	}
+	logged := t
+	logged.process.Describe, logged.process.Operations, logged.process.Module = true, true, ""
+	logged, outcome := logged.rerun()
+	mayLackWaits := len(logged.Operations) >= shm.MaxOperations
+	if outcome != account.Stands || !logged.hasFailed() || mayLackWaits || !t.test.OutlastsOldWait(logged.Result) {
+		return t, false
+	}
+	control := t
+	control.process.DelaySeed, control.process.Strategy.Deadline = 0, 0
+	control.process.Delays, control.process.Targets = nil, nil
+	for _, d := range t.Delays {
+		if letsTimersFire(d) {
+			d.Kind = overlay.Yield
+		}
+		control.process.Delays = append(control.process.Delays, d.Delay)
+	}
+	control = control.runChecked()
+	reason := account.Decide(account.Facts{LongDelay: true}, func(account.Control) account.Outcome {
+		return account.GoneIf(control.err == nil && control.Failure == nil && !control.TimedOut)
+	})
+	if reason == "" {
+		return t, false
+	}
+	t.Aside, t.Failure = reason, nil
+	return t, true
+}

@@ -1,0 +1,113 @@
+package run
+
+import (
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// maxReplay is how long the replay of a test may take. The search measures each test, a replay does not.
+const maxReplay = 5 * time.Minute
+
+// ForReplay returns the test with the settings that reproduce a failure. It also returns the file with the key that its
+// failure has in the present code and this version of windtunnel. It makes a trial run without delays, to find out
+// whether the test generates programs or starts nodes.
+func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.File) {
+	t = t.asRecorded(file)
+	if probe, err := t.Run(ctx, Options{}); portable.Refused(err) {
+		t.NeedsLinux = err
+	} else if err == nil { // Any other error recurs in the replay, which reports it.
+		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
+		// The recorded date holds unless it makes the test fail in another way, as after the renewal of a certificate.
+		if !t.begins.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {
+			probe.Aside = account.Decide(account.Facts{SimulatedDate: true}, func(account.Control) (o account.Outcome) {
+				t, o = t.withPresentDate(ctx, probe.Failure)
+				return o
+			})
+		}
+		t.probed = t.besideReplay(probe)
+	}
+	if t.Programs {
+		t.MaxSteps = maxProgramSteps
+	}
+	if verdict.SymptomOf(verdict.CauseOf(file)) == verdict.OutOfSteps {
+		t.MaxSteps = file.Steps
+	}
+	stored := StoredIn(t.Package, file)
+	file.Failure.Key = stored.Key
+	if f, formerKeys := t.FormerKeys(ctx, stored, file.Choices); stored.IsRenamed(f, formerKeys) {
+		file.Failure.Key, file.Failure.Function = f.Key, f.Function
+	}
+	return t, file
+}
+
+// asRecorded returns the test with the settings that a failure file has.
+func (t Test) asRecorded(file explore.File) Test {
+	symptom := verdict.SymptomOf(verdict.CauseOf(file))
+	config := settings.Read(file.Config)
+	t.Features = config.Features & settings.BusyFeatures
+	t.Profile = Profile{
+		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
+		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, begins: config.Begins,
+		Races: config.Races,
+	}
+	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
+		t.LongDelays = true // The search that has written the file had that flag.
+	}
+	return t
+}
+
+// ReplayCluster replays and describes the failure of a test with its own cluster in the same run, without the trial run
+// of ForReplay. It is not ok for other failures, or if the run differs from the recorded one.
+func (t Test) ReplayCluster(
+	ctx context.Context, file explore.File,
+) (_ Test, answer explore.Answer, a narrative.Narrative, ok bool) {
+	t = t.asRecorded(file)
+	isEndless := verdict.SymptomOf(verdict.CauseOf(file)) == verdict.OutOfSteps
+	if file.Failure.Who == "" || t.With != nil || t.Races != "" || isEndless { // Only clusters set Who.
+		return t, answer, a, false
+	}
+	t.Cluster, t.servers = true, len(settings.Read(file.Config).Servers) > 0
+	var r Result
+	answer, err := explore.Replay(file, t.body(ctx, nil, func(made Result) { r = made }))
+	if err != nil || answer.Verdict != explore.Identical || !StoredIn(t.Package, file).Is(r.Failure) {
+		return t, answer, a, false
+	}
+	a = t.narrate(ctx, r, answer.Choices)
+	a.Cluster = &answer
+	return t, answer, a, true
+}
+
+// StoredIn returns the failure of a file, with the positions that its lines have in the package now.
+func StoredIn(p gotest.Package, file explore.File) verdict.Stored {
+	return verdict.StoredIn(p, file, HasGuessedKey(file))
+}
+
+// FormerKeys returns the failure of a run with some choices, and the keys that the version of a stored failure may have
+// given to it. It returns nothing, without a run, if no version has named such failures differently.
+func (t Test) FormerKeys(
+	ctx context.Context, stored verdict.Stored, choices explore.Choices,
+) (*explore.Failure, []string) {
+	if !stored.MayHaveFormerKey() {
+		return nil, nil
+	}
+	r, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil)})
+	if err != nil {
+		return nil, nil
+	}
+	return r.Failure, stored.FormerKeys(r.Verdict, r.Output)
+}
+
+// HasGuessedKey reports whether a failure file is of a version that derived keys from the output of tests. The same
+// failure may have another key now.
+func HasGuessedKey(file explore.File) bool {
+	return modelOf(file).precedesThird() && !file.Failure.Invariant
+}

@@ -1,0 +1,315 @@
+package run
+
+import (
+	"context"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/handshake"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// Options are the settings of a single run.
+type Options struct {
+	// Chooser makes the run's choices. It must have a choice.Schedule. Nil makes the default choices.
+	Chooser  choice.Chooser
+	Describe bool // record stacks, events and the trace of a cluster
+	// Operations adds the log of operations to a described run, unless the test has nodes.
+	Operations bool
+	Play       Play   // ops.Check plays these programs instead of generated ones.
+	Keep       string // the folder for the disks of nodes, as their latest power cuts leave them
+
+	schedule   *choice.Schedule // replaces the schedule of the Chooser
+	targets    []shm.Target
+	mutated    bool            // The plan changes an earlier run, so it draws no delay until a timer fires.
+	isSearched bool            // whether this is a run of Scenario or Planned
+	visits     bool            // The run records its visits, for the planner.
+	fullLength bool            // Workloads last for their longest time.
+	twin       bool            // see runserver.Options
+	prepare    func(*exec.Cmd) // see overlay.Run
+	debugger   nodes.Debugger  // see nodes.Run
+
+	task *control.SharedTask // The run exists only to compute this result.
+}
+
+// Result is a run that has ended, with its verdict.
+type Result struct {
+	overlay.Result
+	verdict.Verdict
+	Triggers   []nodes.Trigger // A fault could have been aimed at these events of a cluster.
+	OwnCluster bool            // the test has started nodes by package sim/cluster
+	Took       time.Duration   // Took is real time.
+	// Refused is the error of Run if that is a *RefusedError, a portable.NeedsLinux, or a refused write. It also
+	// has the refused write of a run that has a Failure after it, and no error.
+	Refused error
+	// Aside says why the run's outcome does not count. If it is set, even a run without a Failure is no pass.
+	Aside account.Reason
+	// Replaced has the other processes of the run that have failed, with the reasons why they do not count.
+	Replaced account.Account
+
+	failsAfterRefusal bool
+	declined          string // see writes.Record
+
+	short    bool     // see nodes.Run
+	specs    int      // the number of selected specs of Ginkgo
+	exits    []string // see nodes.LocalRun
+	warnings []string // warnings about the test's version of the windtunnel library
+}
+
+// Unjudged returns why the run is neither a failure nor a pass, or nil.
+func (r Result) Unjudged() error {
+	switch {
+	case r.Refused != nil:
+		return r.Refused
+	case r.Internal != nil:
+		return r.Internal
+	}
+	return nil
+}
+
+// whyNoPass returns why a run without a failure is no pass, or "".
+func (r Result) whyNoPass() account.Reason {
+	var tally assertions.Tally
+	tally.Add(assertions.OfRun(r.Result, false))
+	isUndecided := func(c assertions.Count) bool {
+		_, undecided := c.Undecided()
+		return undecided && c.Held > 0
+	}
+	switch {
+	case r.Records.Has(records.Unconfirmed):
+		return account.Unconfirmed
+	case r.Throttled:
+		return account.Throttled
+	case r.SkipsAll():
+		return account.Skipped
+	case r.Records.Has(records.Unjudged), slices.ContainsFunc(tally.Counts(nil), isUndecided):
+		return account.Inconclusive
+	}
+	return ""
+}
+
+// SkipsAll reports whether the test has skipped itself, or all of its subtests have.
+func (r Result) SkipsAll() bool {
+	return slices.ContainsFunc(r.Skipped, func(s verdict.Skip) bool {
+		return r.Records.Completed == 0 || !strings.Contains(s.Test, "/") && !r.hasUnskipped(s.Test)
+	})
+}
+
+// hasUnskipped reports whether a top-level test has ended more often than it has skipped itself. It runs twice if
+// TestMain calls Run twice, or if the external test package has a test of the same name.
+func (r Result) hasUnskipped(test string) bool {
+	counts := map[records.Kind]int{}
+	for _, entry := range r.Records.Entries {
+		if entry.Name == test {
+			counts[entry.Kind]++
+		}
+	}
+	return r.Records.Completed > 0 && counts[records.Ended] > counts[records.Skipped]
+}
+
+// Run runs the test once. The error means that there was no run, not that the test has failed.
+func (t Test) Run(ctx context.Context, o Options) (Result, error) {
+	if o.Chooser == nil {
+		o.Chooser = choice.NewReplayer(nil, nil)
+	}
+	began := time.Now()
+	first := trial{ctx: ctx, test: t, process: t.process(o), options: o, aside: &account.Account{}}
+	last := first.runWithControls()
+	for try := 1; last.err == nil && t.triesAgain(last.Result, o, try); try++ {
+		earlier := last
+		last = first.runWithControls()
+		if earlier.Failure != nil && !earlier.Failure.Same(last.Failure) {
+			earlier.setAside(earlier.whyUnrepeated())
+		}
+	}
+	r := last.Result
+	r.Replaced, r.Took = *last.aside, time.Since(began)
+	if r.Failure == nil && r.Aside == "" {
+		r.Aside = r.whyNoPass()
+	}
+	if t.saw != nil {
+		t.saw(r)
+	}
+	if last.err == nil && r.Internal != nil {
+		r.Failure = nil
+		return r, r.Internal
+	}
+	return r, last.err
+}
+
+// countSpecs makes the specs of Ginkgo count as subtests. If they all skip themselves, so does the test.
+func (r *Result) countSpecs(test string) {
+	selected, completed, ok := gotest.CountSpecs(r.Output)
+	if !ok {
+		return
+	}
+	r.specs, r.Records.Completed = selected, completed
+	if top, _, _ := strings.Cut(test, "/"); selected > 0 && completed == 0 && r.Failure == nil {
+		r.Skipped = append(r.Skipped, verdict.Skip{Test: top, Reason: "Ginkgo has run none of its specs"})
+	}
+}
+
+// seeds is the number of different seeds for the random numbers of the program.
+const seeds = 1 << 31
+
+// scheduled returns the schedule of a run.
+func (o Options) scheduled() choice.Schedule {
+	if o.schedule != nil {
+		return *o.schedule
+	}
+	schedule, _, _ := choice.ScheduleOf(o.Chooser)
+	return schedule
+}
+
+// process returns the process of the test for a run.
+func (t Test) process(o Options) overlay.Run {
+	schedule := o.scheduled()
+	p := overlay.Run{
+		Binary: t.Package.Binary, Folder: t.Package.Folder, Test: t.Pattern(), Args: t.Arguments(),
+		Seed:      chooseSeed(o.Chooser),
+		DelaySeed: schedule.Seed, Strategy: t.strategy(schedule.Seed), Targets: o.targets,
+		Outside: t.Outside, Timeout: t.Timeout, MaxSteps: t.MaxSteps, Blocks: t.Cover.Len(),
+		FirstModel: t.model == firstModel, SecondModel: t.model == secondModel, ThirdModel: t.model == thirdModel,
+		Describe: o.Describe, Operations: o.Operations, Prepare: o.prepare,
+	}
+	p.EndsAfterFailure = t.model.lacks&settings.EndsAfterFailure == 0 && !t.Programs
+	p.Monotonic, p.RealSockets = t.model.lacks&settings.Monotonic == 0, t.realSockets
+	p.IgnoresLoad = true
+	p.FilesOfC, p.BlockingGC = t.model.lacks&settings.FilesOfC == 0, t.model.lacks&settings.BlockingGC == 0
+	p.FilePoints, p.BlockingSleeps = t.model.lacks&settings.FilePoints == 0, t.model.lacks&settings.BlockingSleeps == 0
+	p = t.withStart(p, o)
+	p.ClockPoints, p.Collects = t.Features&settings.ClockPoints != 0, t.chooseCollections(o.Chooser)
+	if o.Play.Test != "" {
+		p.Test = gotest.PatternOf(regexp.QuoteMeta(o.Play.Test))
+	}
+	if o.task != nil {
+		p.Test, p.Env = gotest.PatternOf(regexp.QuoteMeta(o.task.Test)), append(p.Env, o.task.Variable())
+	}
+	for key, answer := range schedule.Answers {
+		if delay, ok := gotest.DelayOf(key, answer); ok {
+			p.Delays = append(p.Delays, delay)
+		}
+	}
+	if !o.mutated {
+		p.Strategy.Deadline = t.deadlineFrequency(schedule.Seed)
+	}
+	if o.visits || p.Strategy.Deadline != 0 || slices.ContainsFunc(p.Delays, isDeadline) ||
+		slices.ContainsFunc(p.Targets, drawsDeadline) { // trial.timeout needs the visits.
+		p.Module = t.Package.Module
+	}
+	return t.With.withVariables(p)
+}
+
+// Start implements Harness. It starts the process alone, or beside the servers of its localhost. A test that asks for
+// a cluster runs again, as the first node of that cluster.
+func (GoTest) Start(ctx context.Context, t Test, p overlay.Run, o Options) (r Result, err error) {
+	switch {
+	case t.With != nil:
+		r, err = t.startLocal(ctx, p, o)
+	case !t.Cluster:
+		r.Result, err = t.startAlone(ctx, p)
+	}
+	if known := t.Cluster && t.With == nil; err != nil || !known && !verdict.NeedsCluster(r.Records) {
+		return r, err
+	}
+	if portable.On {
+		return r, portable.NeedsLinux("it starts a cluster")
+	}
+	var warnings []string
+	if verdict.NeedsCluster(r.Records) {
+		warnings = handshake.ClusterWarnings(r.Records)
+	}
+	p.Env = append(p.Env, control.TestVariable+"=1")
+	if t.model.lacks&settings.RecoveryChecks != 0 {
+		p.Env = append(p.Env, control.SingleCheckVariable+"=1")
+	}
+	if t.model.lacks&settings.EarlyEnd != 0 {
+		p.Env = append(p.Env, control.LateEndVariable+"=1")
+	}
+	r, err = t.startNodes(ctx, p, o, nil)
+	r.OwnCluster, r.warnings = true, warnings
+	return r, err
+}
+
+// startLocal runs the test beside the servers of its localhost.
+func (t Test) startLocal(ctx context.Context, p overlay.Run, o Options) (Result, error) {
+	local := t.With.localRun()
+	r, err := t.startNodes(ctx, p, o, local)
+	if err != nil || !t.With.hasDocker() {
+		return r, err
+	}
+	r.exits, r.Refused = local.Exits, refusalOf(r.Result, local.Refused)
+	if r.Refused != nil {
+		return r, r.Refused
+	}
+	return r, nil
+}
+
+// startAlone runs a test that has no cluster, and reads what its assertions have reported.
+func (t Test) startAlone(ctx context.Context, run overlay.Run) (overlay.Result, error) {
+	log, err := t.Assertions.Open(run.Binary)
+	if err != nil {
+		return overlay.Result{}, err
+	}
+	defer log.Close()
+	run.Env = slices.Concat(run.Env, log.Env())
+	if log != nil {
+		run.Sharing.Obstacle = "the test binary has a library of assertions"
+	}
+	var before []overlay.Assertion
+	run.Writes.AtRefusal(func() { before, _ = log.Read() }) // Without reports, no assertion has failed before.
+	result, err := run.Start(ctx)
+	if run.EndsAtRefusal() {
+		result.Assertions = before
+	} else if err == nil {
+		result.Assertions, err = log.Read()
+	}
+	return result, err
+}
+
+// startNodes runs the test as the first node of a network.
+func (t Test) startNodes(ctx context.Context, p overlay.Run, o Options, local *nodes.LocalRun) (r Result, err error) {
+	p.Operations, p.EndsAfterFailure = false, false
+	p.Sharing.Pool, p.Sharing.Test = nil, ""
+	run := nodes.Run{
+		Test: p, Chooser: o.Chooser, Programs: t.NodePrograms, Keep: o.Keep, Assertions: t.Assertions,
+		Strategy: clusterStrategy, Debugger: o.debugger, Local: local, JudgesLeaks: t.EndsAll, Horizon: t.Horizon,
+		Holds: nodes.HoldsOf(o.scheduled().Answers),
+		Saw:   func(triggers []nodes.Trigger) { r.Triggers = triggers },
+		Shared: func(shared control.Shared) ([]byte, error) {
+			key := sharedKey{t.ScenarioName(), shared}
+			return t.Shared.get(key, func() ([]byte, error) { return t.computeShared(ctx, shared, p) })
+		},
+	}
+	if !o.fullLength {
+		run.Short = &r.short
+	}
+	if o.task != nil {
+		run.Shared, run.NodeSeed = nil, choice.HashString(0, o.task.Key)
+	}
+	r.Result, err = t.startEndingLivelock(ctx, run)
+	return r, err
+}
+
+// hideFramework removes windtunnel's own functions from stacks: a report names the line of the test that calls them.
+func hideFramework(points []overlay.Taken) {
+	for i := range points {
+		points[i].Stack = slices.DeleteFunc(points[i].Stack, inFramework)
+	}
+}
+
+func inFramework(frame overlay.Frame) bool { return verdict.InFramework(frame.Function, frame.File) }

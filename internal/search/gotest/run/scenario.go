@@ -1,0 +1,128 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Scenario returns the test as a scenario of package explore. Runs end when ctx does.
+func (t Test) Scenario(ctx context.Context) explore.Scenario {
+	return explore.Scenario{Name: t.ScenarioName(), Body: t.body(ctx, nil, func(Result) {})}
+}
+
+// Same reports whether two failures of the test have the same verdict.Identity. Either may be nil.
+func (t Test) Same(a, b *explore.Failure) bool { return verdict.Same(t.Package, a, b) }
+
+// ShrinkBody returns the runs of the test for shrinking a failure. Package explore compares only keys, so every other
+// failure gets another key here.
+func (t Test) ShrinkBody(ctx context.Context, cause *explore.Failure) explore.Body {
+	body := t.Scenario(ctx).Body
+	return func(chooser choice.Chooser, keep bool) explore.Outcome {
+		o := body(chooser, keep)
+		if o.Failure != nil && !t.Same(o.Failure, cause) {
+			o.Failure = &explore.Failure{Key: o.Failure.Key + ", in another way"}
+		}
+		return o
+	}
+}
+
+// body returns the runs of the test, which follow a plan unless that is nil. It calls saw after each run.
+func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) explore.Body {
+	var hasNodes atomic.Bool // Only a run with nodes can change its schedule while it runs.
+	return func(chooser choice.Chooser, keep bool) explore.Outcome {
+		schedule, answered, ok := choice.ScheduleOf(chooser)
+		if _, changes := chooser.(choice.Follower); !ok || changes && !hasNodes.Load() {
+			return explore.Outcome{Unknown: []string{"this schedule cannot be passed to another process"}}
+		}
+		o := Options{Chooser: chooser, Describe: keep, schedule: &schedule, isSearched: true}
+		if planned != nil {
+			o = planned.applyTo(o, answered)
+		}
+		r, err := t.Run(ctx, o)
+		saw(r)
+		if errors.Is(err, nodes.ErrHorizon) {
+			return explore.Outcome{}
+		}
+		if err != nil {
+			return explore.Outcome{Unknown: []string{err.Error()}}
+		}
+		if r.Aside == account.TimedOut && planned == nil { // A search accounts for its timeouts itself.
+			return explore.Outcome{Unknown: []string{fmt.Sprintf("a run takes longer than %v", t.Timeout)}}
+		}
+		if r.Nodes > 0 {
+			hasNodes.Store(true)
+		}
+		for _, taken := range r.Delays {
+			answered(gotest.ChoiceOf(taken.Delay), int(taken.Kind))
+		}
+		return t.outcome(r, keep)
+	}
+}
+
+// outcome converts a result for package explore. Only a described run can have a trace.
+func (t Test) outcome(r Result, withTrace bool) explore.Outcome {
+	o := explore.Outcome{
+		Hash: t.hashOf(r), Steps: r.Steps, Virtual: r.Virtual, NonDefault: len(r.Delays) + len(r.Faults),
+		Failure: r.Failure, Faults: counts(r.Faults), Go: t.Package.Go,
+		Config: t.settings(r.Guests),
+	}
+	if withTrace {
+		narrative.Trace(&o, t.Package, t.Name, r.Result, r.Verdict)
+	}
+	return o
+}
+
+// Describe repeats a run with its choices, and describes it.
+func (t Test) Describe(ctx context.Context, choices explore.Choices) (narrative.Narrative, error) {
+	chooser := choice.NewRecorder(choice.NewReplayer(choices, nil))
+	r, err := t.Run(ctx, Options{Chooser: chooser, Describe: true, Operations: true})
+	if err != nil {
+		return narrative.Narrative{}, err
+	}
+	a := t.narrate(ctx, r, choices)
+	if r.Nodes > 0 {
+		a.Cluster = &explore.Answer{
+			Outcome: t.outcome(r, true), Verdict: explore.Identical, Choices: choices,
+			Asked: chooser.Asked() + uint64(len(r.Delays)),
+		}
+	}
+	return a, nil
+}
+
+// narrate returns the narrative of a described run, with only the conditions that its failure needs.
+func (t Test) narrate(ctx context.Context, r Result, choices explore.Choices) narrative.Narrative {
+	a := narrative.Of(t.Package, t.Name, r.Result, r.Verdict)
+	a.Conditions = neededConditions(a.Conditions, choices, func(fewer explore.Choices) bool {
+		other, err := t.Run(ctx, Options{Chooser: choice.NewReplayer(fewer, nil)})
+		return err == nil && t.Same(other.Failure, r.Failure)
+	})
+	return a
+}
+
+// counts returns how often each kind of fault was injected into a run, and took effect.
+func counts(faults []overlay.Fault) []explore.Fault {
+	var all []explore.Fault
+	for _, fault := range faults {
+		at := slices.IndexFunc(all, func(f explore.Fault) bool { return f.Kind == fault.Kind })
+		if at < 0 {
+			at, all = len(all), append(all, explore.Fault{Kind: fault.Kind})
+		}
+		all[at].Injected++
+		if fault.Effects > 0 {
+			all[at].Biting++
+		}
+	}
+	return all
+}

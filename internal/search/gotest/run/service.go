@@ -1,0 +1,72 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+)
+
+// StartService starts a test as the first node of a cluster, whose other nodes have the servers of With.
+func (t Test) StartService(ctx context.Context, p overlay.Run, o Options, service *nodes.Service) (Result, error) {
+	local := t.With.localRun()
+	local.Service = service
+	return t.startNodes(ctx, p, o, local)
+}
+
+// ServiceServers returns the servers in the form that the driver of windtunnel races needs. It returns an error unless
+// they have exactly one SQL database, whose data the driver compares.
+func (w With) ServiceServers() (all []journey.Server, err error) {
+	servers, err := w.servers()
+	if unknown, ok := errors.AsType[unknownServerError](err); ok {
+		return nil, errors.New("--with: " + unknown.offering(sqliteScheme+"FILE"))
+	} else if err != nil {
+		return nil, err
+	}
+	if w.hasDocker() {
+		return nil, errors.New("--with docker is only for windtunnel test: name the servers, as in --with postgres")
+	}
+	databases := map[[2]string]bool{}
+	for _, s := range servers {
+		all = append(all, journey.Server{Node: s.Name, Kind: s.Kind, Args: s.Args(), File: s.File})
+		if s.IsSQLite() {
+			databases[[2]string{s.Name}] = true
+		}
+		for _, login := range s.Logins {
+			databases[[2]string{s.Name, login.Database}] = true
+		}
+	}
+	if len(databases) == 0 {
+		return nil, errors.New(journey.NameADatabase)
+	} else if len(databases) > 1 {
+		return nil, fmt.Errorf("--with names %d SQL databases, must name only the one that is compared", len(databases))
+	}
+	return all, nil
+}
+
+// OrAnySQLite returns the servers of a service whose user may have named no database. The service is then started all
+// the same, because only that shows which file of SQLite it opens.
+func (w With) OrAnySQLite() With {
+	servers, err := w.servers()
+	isSQL := func(s nodes.LocalServer) bool { return s.IsSQLite() || len(s.Logins) > 0 }
+	if err == nil && w.Setup == "" && !slices.ContainsFunc(servers, isSQL) {
+		w.Servers = append(slices.Clip(w.Servers), sqliteScheme)
+	}
+	return w
+}
+
+// HasSQLite reports whether a value names a file of SQLite, which only a service can have.
+func (w With) HasSQLite() bool {
+	servers, _ := w.servers() // Validate reports the error.
+	return slices.ContainsFunc(servers, nodes.LocalServer.IsSQLite)
+}
+
+// Variables returns the environment variables that the flags give to a service, as NAME=VALUE.
+func (w With) Variables() []string {
+	servers, _ := w.servers() // Validate has accepted the servers.
+	return w.environ(nil, servers)
+}

@@ -1,0 +1,34 @@
+package run
+
+import "github.com/windtunnel/windtunnel/internal/search/overlay"
+
+// strategy returns how many delays the blind run of a seed has.
+func (t Test) strategy(seed uint64) overlay.Strategy {
+	switch {
+	case t.Programs:
+		return programStrategy(seed)
+	case t.Cluster:
+		return clusterStrategy(seed)
+	}
+	return overlay.StrategyOf(seed, t.Points)
+}
+
+// clusterStrategy returns how many delays a cluster's run with a seed has. Delays are rare: time passes for the other
+// nodes during each delay, and a program may pass thousands of points before it responds, so it could seem to hang.
+func clusterStrategy(seed uint64) overlay.Strategy {
+	frequencies := [...]uint64{100, 300, 1000, 3000}
+	switch pick := seed >> 16; seed >> 8 % 4 {
+	case 0:
+		return overlay.Strategy{Early: 2}
+	case 1:
+		return overlay.Strategy{Ranked: 1}
+	default:
+		return overlay.Strategy{Every: frequencies[pick%uint64(len(frequencies))], Ranked: 16}
+	}
+}
+
+// programStrategy returns the strategy for the run of a seed. Programs have few points.
+func programStrategy(seed uint64) overlay.Strategy {
+	frequencies := [...]uint64{4, 8, 8, 15, 15, 30}
+	return overlay.Strategy{Every: frequencies[seed>>8%uint64(len(frequencies))], Ranked: 16}
+}

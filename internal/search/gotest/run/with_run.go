@@ -1,0 +1,117 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// Localhost has the servers of a With, ready for runs.
+type Localhost struct {
+	With
+	local   *nodes.Local
+	servers []nodes.LocalServer
+}
+
+// Prepare finds the servers and runs the setup command.
+func (w With) Prepare(ctx context.Context) (*Localhost, error) {
+	if err := w.Validate(); err != nil {
+		return nil, err
+	}
+	if portable.On {
+		return nil, fmt.Errorf("--with %w", portable.NeedsLinux("it runs installed servers"))
+	}
+	servers, _ := w.servers() // Validate has accepted the servers.
+	setup := nodes.Setup{Command: w.Setup, Folder: w.Folder, Env: w.environ(os.Environ(), servers)}
+	local, err := nodes.PrepareLocal(ctx, servers, w.hasDocker(), setup)
+	if err != nil {
+		return nil, err
+	}
+	return &Localhost{w, local, servers}, nil
+}
+
+// String says which servers there are, in lines.
+func (l *Localhost) String() string {
+	var all []string
+	for i, s := range l.servers {
+		if s.IsSQLite() {
+			continue
+		}
+		all = append(all, fmt.Sprintf("localhost:%d is a simulated %s\n", s.Port, l.local.Versions[i]))
+	}
+	if l.hasDocker() {
+		all = append(all, fmt.Sprintf("Docker is simulated, with %s\n", l.local.Docker))
+	}
+	if port := l.local.Occupied; port != 0 {
+		all = append(all, fmt.Sprintf("a real program has port %d, too: tests may start no process, which could "+
+			"reach it\n", port))
+	}
+	return strings.Join(all, "")
+}
+
+// Notices returns in lines how the servers that runs have started since the previous call differ from their images.
+func (l *Localhost) Notices() string {
+	if l == nil {
+		return ""
+	}
+	return strings.Join(append(l.local.Notices(), ""), "\n")
+}
+
+// serves reports whether a port of localhost has one of the servers.
+func (l *Localhost) serves(port int) bool {
+	return l != nil && slices.ContainsFunc(l.servers, func(s nodes.LocalServer) bool { return s.Port == port })
+}
+
+// Disturbed returns the same servers with other faults.
+func (l *Localhost) Disturbed(faults []string) *Localhost {
+	other := *l
+	other.Disturb = faults
+	return &other
+}
+
+// document returns what the failure file of a test in a package says about its servers.
+func (l *Localhost) document(p gotest.Package) settings.Document {
+	if l == nil {
+		return ""
+	}
+	w := l.withoutPasswords()
+	w.Folder = ""
+	if relative, err := filepath.Rel(p.Folder, l.Folder); err == nil && w.Setup != "" && !p.Cached {
+		w.Folder = filepath.ToSlash(relative)
+	}
+	return settings.Encode(w)
+}
+
+// withVariables returns a run whose process has the environment for the servers, if there are any.
+func (l *Localhost) withVariables(run overlay.Run) overlay.Run {
+	if l == nil {
+		return run
+	}
+	prepare := run.Prepare
+	run.Prepare = func(command *exec.Cmd) {
+		command.Env = l.environ(command.Env, l.servers)
+		if prepare != nil {
+			prepare(command)
+		}
+	}
+	return run
+}
+
+// localRun returns the servers and the faults for one run.
+func (l *Localhost) localRun() *nodes.LocalRun {
+	local := &nodes.LocalRun{Local: l.local}
+	for _, name := range l.Disturb {
+		local.Faults = append(local.Faults, faultKinds[name].String())
+	}
+	return local
+}

@@ -1,0 +1,131 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// The search for a flaky test runs it in groups with the tests that can disturb it; see Config.Beside.
+
+// groupsAround returns groups that each end with one test. before and after have the other tests of its package in
+// source order. A test joins if it may still be running: an earlier one that has goroutines or, for a parallel test,
+// any test that is parallel or has goroutines. The tests that go test runs closest to it come first.
+func groupsAround(test member, before, after []member) (groups [][]string) {
+	others := before
+	if test.parallel {
+		others = slices.Concat(before, after)
+	}
+	var sequential, parallel []string
+	for _, m := range others {
+		if m.parallel && test.parallel {
+			parallel = append(parallel, m.name)
+		} else if m.concurrent && !m.parallel {
+			sequential = append(sequential, m.name)
+		}
+	}
+	for names := slices.Concat(sequential, parallel); len(names) > 0; {
+		from := max(len(names)-(maxNeighbors-1), 0)
+		groups, names = append(groups, slices.Concat(names[from:], []string{test.name})), names[:from]
+	}
+	return groups
+}
+
+// searchBeside searches the groups around each of some tests. They get all of Config.For: on a busy machine, the
+// baselines of the neighbors would leave them only a few runs.
+func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
+	began := time.Now()
+	var groups []*candidate
+	for _, c := range only(tests, func(c *candidate) bool { return !s.watch.isSettled(c.test) }) {
+		groups = append(groups, s.groupsBeside(c, s.left()/time.Duration(3*len(tests)), &n)...)
+	}
+	settle := func(scenario string, found explore.Found) {
+		if group := s.roster.tests[scenario]; found.Diverged == nil && !s.isOfNeighbor(group, found) {
+			s.watch.settle(s.splitter.owner(scenario), findingOf(group, found.Outcome.Failure, nil))
+		}
+	}
+	campaign := Campaign{Seeds: s.env.Seeds, Settled: s.watch.isSettled, NewFailure: settle}
+	s.searchGroups(groups, campaign, s.env.For, &n)
+	for i := range n.reports {
+		report := &n.reports[i]
+		report.Found = slices.DeleteFunc(report.Found, func(found explore.Found) bool {
+			if !s.isOfNeighbor(s.roster.tests[report.Scenario], found) {
+				return false
+			}
+			report.account.SetAside(account.Inconclusive, found.Times)
+			n.account.AddGap("the runs in which another test has failed first, at "+found.Outcome.Failure.Key,
+				"search the package without --flaky")
+			return true
+		})
+	}
+	s.took += time.Since(began)
+	return n
+}
+
+// isOfNeighbor reports whether a failure of a group is known to be that of another member than the last one: a check of
+// that member fails, or the failure also occurs without the last one.
+func (s *scheduler) isOfNeighbor(group run.Test, found explore.Found) bool {
+	cause, members := found.Outcome.Failure, gotest.Neighbors(group.Name)
+	if cause.Blocked { // Its delays are not known.
+		return false
+	}
+	r, err := group.Run(s.env.ctx, run.Options{Chooser: choice.NewReplayer(found.File.Choices, nil)})
+	if failed, ok := r.Records.First(records.Failed); ok && err == nil {
+		return slices.Contains(members[:len(members)-1], topOf(failed.Name))
+	}
+	group.Name = gotest.GroupOf(members[:len(members)-1]...)
+	again := group.Try(s.env.ctx, found.File.Choices)
+	return again != nil && group.Same(again.Outcome.Failure, cause)
+}
+
+// groupsBeside examines the other tests of a test's package for some time, and returns the groups around the test. It
+// adds a gap to n for the tests that it leaves out.
+func (s *scheduler) groupsBeside(c *candidate, limit time.Duration, n *neighborhood) (groups []*candidate) {
+	names, err := s.env.Suite.List(s.env.ctx, s.build.Test(c.test.Package, ""), "^Test")
+	names = slices.DeleteFunc(names, func(name string) bool { return gotest.Skips(s.env.Without, name) })
+	at, what := slices.Index(names, c.test.Name), c.test.Name+" in one process with "
+	if err != nil || at < 0 || !s.mayJoin(c) {
+		if len(names) != 1 {
+			n.account.AddGap(what+"other tests", "the simulation can only run it alone")
+		}
+		return nil
+	}
+	if !c.baseline.Parallel {
+		names = names[:at+1]
+	}
+	members, took, until := make([]member, len(names)), c.baseline.Took, time.Now().Add(limit)
+	others := make([]*run.Baseline, len(names))
+	inParallel(s.env.Parallel, len(names)-1, func(i int) {
+		i = (at - 1 - i + len(names)) % len(names) // The nearest earlier test is the first.
+		if left := time.Until(until); left > 0 && s.env.ctx.Err() == nil {
+			others[i] = new(s.build.Test(c.test.Package, names[i]).Examine(s.env.ctx, max(left/2, minFirstLimit)))
+		}
+	})
+	for i, b := range others {
+		switch {
+		case i == at:
+		case b == nil || b.Obstacle == run.TooSlow:
+			n.account.AddGap(what+"some other tests", longerSearch)
+		case s.mayJoin(&candidate{test: s.build.Test(c.test.Package, names[i]), baseline: b, admitted: true}):
+			members[i] = member{names[i], b.Concurrent, b.Parallel}
+		case b.Obstacle != run.Skips && !b.OnlySkips:
+			n.account.AddGap(what+"tests that the simulation can only run alone", "the loop runs them together")
+		}
+	}
+	self := member{c.test.Name, c.baseline.Concurrent, c.baseline.Parallel}
+	for _, group := range groupsAround(self, members[:at], members[at+1:]) {
+		g := &candidate{test: c.test, tookBefore: took}
+		g.test.Name = gotest.GroupOf(group...)
+		for _, name := range group[:len(group)-1] {
+			g.tookBefore += others[slices.Index(names, name)].Took
+		}
+		groups = append(groups, g)
+	}
+	return groups
+}

@@ -1,0 +1,117 @@
+package search
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// reportBroken accounts for the tests that have failed in every run. Their control, plain go test, needs another build
+// of all dependencies, so it follows the search.
+func (r *roster) reportBroken() {
+	for _, c := range r.broken {
+		r.obstructed(c.test, r.judgeBroken(c.test, *c.baseline))
+	}
+}
+
+// judgeBroken runs plain go test for a test that fails in every simulated run, and adds the result to its baseline. If
+// plain go test also fails, and --flaky has named this test, Baseline.Found is set to the failure.
+func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
+	if g := r.env.traits.Generator; g != nil {
+		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
+		return b
+	}
+	b, remark, plain := r.tryPlainly(test, b, r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible)
+	if wantsOutside(b) {
+		b, _ = b.Judge(account.Facts{Doubt: account.AfterRefusal}, nil)
+		remark += "; to get a verdict without it, use --skip"
+	}
+	remark = "it fails when it runs alone, under every schedule that was tried" + remark
+	b.Problem = remark + ": " + b.Problem + b.Configure(test).DescribeLeftover(r.env.ctx)
+	if b.Found != nil {
+		claim := "is not flaky"
+		if plain.Failed < plain.Runs {
+			claim = "is flaky"
+		}
+		r.env.printf("%s %s: %s\n", test.ScenarioName(), claim, remark)
+		b.Obstacle = run.NoObstacle
+	}
+	return b
+}
+
+// maxPlain bounds the time for plain go test: after this many tests have not passed there, no further test is tried.
+const maxPlain = 10
+
+func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
+	return r.env.traits.Generator == nil && !wantsOutside(b) && test.With == nil && !b.UsesEthernet &&
+		r.triedPlainly < maxPlain
+}
+
+// wantsOutside reports whether a test has tried to reach something that the sandbox blocks. The control, plain go test,
+// is sandboxed too, so it cannot show whether the block has caused a failure.
+func wantsOutside(b run.Baseline) bool {
+	outside, _ := run.SplitNotes(b.Notes)
+	return len(outside) > 0 || b.Remedy != ""
+}
+
+// tryPlainly runs plain go test as the control for a test that fails in every simulated run. If the test fails there
+// too, and isFinding is set, Baseline.Found is set to the failure. remark says what the control runs have shown.
+func (r *roster) tryPlainly(
+	test run.Test, b run.Baseline, isFinding bool,
+) (_ run.Baseline, remark string, plain settings.Rate) {
+	facts := account.Facts{Simulated: r.canTryPlainly(test, b), Persistent: true}
+	judged, stands := b.Judge(facts, func(control account.Control) account.Outcome {
+		if control == account.Unchanged {
+			return b.Configure(test).RunUnchanged(r.env.ctx)
+		}
+		plain = r.runPlainly(test, b)
+		return account.GoneIf(plain.Runs > 0 && plain.Failed == 0)
+	})
+	switch {
+	case !stands:
+		return judged, ", but passes with plain go test, so it needs something that is not simulated", plain
+	case plain.Failed == 0:
+		return b, likelyCause(test, b), plain
+	}
+	if private := test.Tree().DescribePrivate(test.Package, test.Name); private != "" { // So has the control.
+		return b, ", perhaps because it writes files, and so runs " + private + "; if go test passes, " +
+			sourcetree.InPlaceAdvice, plain
+	}
+	remark = ", and also with plain go test"
+	if plain.Runs > plain.Failed {
+		remark += fmt.Sprintf(" in %d of %d runs", plain.Failed, plain.Runs)
+	}
+	if b.ListsTestdata && hasFailuresInTestdata(test.Package) {
+		remark += ", perhaps because it reads testdata/failures (see --failures)"
+	}
+	if isFinding {
+		b.Found = b.Configure(test).Try(r.env.ctx, explore.Choices{})
+	}
+	return b, remark, plain
+}
+
+// runPlainly returns how often a test fails with plain go test, or a rate without runs if that is not known. If the
+// test fails in every run by itself, it is tried again after the tests that precede it, as go test would run it.
+func (r *roster) runPlainly(test run.Test, b run.Baseline) settings.Rate {
+	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
+	x := r.build.explainer()
+	control := explain.PlainControl{Test: test, Failure: b.Failure, Builds: &r.plainBuilds, Folder: r.build.Folder}
+	rate, err := x.RunPlainly(r.env.ctx, control)
+	control.Earlier = r.earlierTests(test, b)
+	if err == nil && rate.Failed == rate.Runs && len(control.Earlier) > 0 {
+		rate, err = x.RunPlainly(r.env.ctx, control)
+	}
+	if err != nil || rate.Failed > 0 {
+		r.triedPlainly++
+	}
+	if err != nil {
+		return settings.Rate{}
+	}
+	return rate
+}

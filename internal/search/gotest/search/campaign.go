@@ -1,0 +1,421 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Campaign runs tests under many schedules. Tests with more to find get more time. The runs of a test, in their order,
+// follow from Base, LongDelays and the corpus.
+type Campaign struct {
+	Base       uint64        // Base is the base seed.
+	Seeds      int           // Each test gets at most this many runs.
+	For        time.Duration // only for Explore
+	Parallel   int           // If it is 0, there is one run per core.
+	LongDelays bool          // goroutines may be delayed for longer than overlay.MaxStall
+	Busy       bool          // see planner.Options
+	Exhaustive bool          // A test with one schedule gets all its runs, too, to vary its random numbers.
+	UntilQuiet int           // a test's search ends after this many runs without anything new; 0: no limit
+	OwnStarts  int           // how many of a test's first seeds have their own start; MaxInt: all
+	Knowledge  *Knowledge    // the corpus, and what is learned; may be nil
+	// Each is called with every run when it ends, by one goroutine at a time.
+	Each func(run.Planned)
+	// NewFailure is called with the first run that has each failure of a test, never concurrently with Each.
+	NewFailure func(scenario string, found explore.Found)
+	Tally      *assertions.Tally // counts the assertions of each seed; it may be nil
+	// Until, if it is set, is called concurrently with each run, and ends the search by returning true.
+	Until func(planner.Plan, run.Result) bool
+	// Planner, if it is set, makes all plans.
+	Planner func(seed uint64) planner.Plan
+	// Settled, if it is set, reports whether a test that has had a run needs no more. It is called concurrently.
+	Settled func(run.Test) bool
+}
+
+// firstOwnStarts is the usual Campaign.OwnStarts, with which a short search varies the start, too.
+const firstOwnStarts = 8
+
+// Searched is a test with what is known of it.
+type Searched struct {
+	Test   run.Test
+	Took   time.Duration // A run without delays takes this long.
+	Alone  bool          // no other goroutine runs beside the test
+	Before Progress      // Earlier calls have made this progress.
+	orders Orders
+	notes  []string // see run.Baseline
+	part   bool     // the test is a subtest of a suite
+	failed bool     // the baseline or the replay of a file has failed
+}
+
+// Report is what a search has found of a test.
+type Report struct {
+	explore.Report
+	Progress Progress        // with the progress of earlier calls
+	Unjudged error           // the first error from run.Result.Unjudged
+	earlier  int             // the runs of earlier calls
+	account  account.Account // lacks the failing runs until countFailures adds them
+}
+
+// Knowledge is what a search learns. Its methods may be called while the search runs.
+type Knowledge struct {
+	Stored planner.Corpus // The search starts from this corpus.
+	Held   planner.Places // The search starts with what these places say about earlier holds.
+
+	mu     sync.Mutex // also guards the sharing of the search
+	guides map[string]*planner.Planner
+}
+
+// Corpus returns the corpus for the next search. It has the stored entries of tests that were not searched, too.
+func (k *Knowledge) Corpus() planner.Corpus {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	corpus := planner.Corpus{}
+	maps.Copy(corpus, k.Stored)
+	for test, g := range k.guides {
+		corpus[test] = g.Corpus()
+	}
+	maps.DeleteFunc(corpus, func(_ string, entries []planner.Entry) bool { return len(entries) == 0 })
+	return corpus
+}
+
+// Novelty returns when the runs of all tests had something new.
+func (k *Knowledge) Novelty() (sum planner.Novelty) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, g := range k.guides {
+		sum = sum.Plus(g.Novelty())
+	}
+	return sum
+}
+
+// Explore searches some tests for the time For, and returns their reports.
+func (s Campaign) Explore(ctx context.Context, tests []Searched) []Report {
+	shared := s.open()
+	shared.add(tests)
+	shared.explore(ctx, s.For, focus{})
+	return shared.finish(ctx)
+}
+
+// explore runs the tests that were added and are in focus, for some time or until none is left. A later call continues.
+func (s *sharing) explore(ctx context.Context, limit time.Duration, f focus) {
+	total := limit * time.Duration(s.Parallel)
+	s.until, s.share, s.focus, s.turns.current = time.Now().Add(limit), divide(s.tests, total), f, nil
+	inParallel(s.Parallel, s.Parallel, func(int) {
+		for test, ran := s.choose(ctx); test >= 0; test, ran = s.choose(ctx) {
+			s.run(ctx, test, ran)
+		}
+	})
+}
+
+// finished reports whether no test can use another run now. Call it between two calls of explore.
+func (s *sharing) finished() bool {
+	return !slices.ContainsFunc(s.tests, func(c contender) bool { return !c.finished() && !c.yields })
+}
+
+// finish returns a report for each test, in the order in which the tests were added.
+func (s *sharing) finish(ctx context.Context) []Report {
+	reports := make([]Report, len(s.tests))
+	for i, seen := range s.seen {
+		if len(seen.failures) == 0 { // A failing run does not report what it has reached.
+			seen.account = seen.account.Plus(seen.reach.gaps())
+		}
+		reports[i] = Report{seen.report, s.tests[i].Progress, seen.unjudged, seen.earlier, seen.account}
+		slices.SortFunc(seen.failures, func(a, b *failure) int { return a.simplest.Index - b.simplest.Index })
+		for _, f := range seen.failures {
+			found := f.first // To record the run of a cluster again would cost several runs.
+			if !f.simplest.Test.Cluster || found.Outcome.Failure == nil || found.Index != f.simplest.Index {
+				found = f.simplest.Record(ctx)
+			}
+			if ctx.Err() != nil { // The run could not be repeated.
+				found = f.first
+			}
+			if found.Outcome.Failure != nil && (found.Diverged == nil || ctx.Err() == nil) {
+				found.Times = f.times
+				reports[i].Found = append(reports[i].Found, found)
+			}
+		}
+		s.mu.Lock()
+		seen.planner.Finish()
+		s.mu.Unlock()
+	}
+	return reports
+}
+
+// sharing is a running Campaign. It chooses the test that gets the next run, and asks that test's planner for a plan.
+type sharing struct {
+	Campaign
+	until    time.Time
+	share    time.Duration // Each test gets this much time.
+	focus    focus
+	minSlice time.Duration // see minSliceOf
+	// othersWait says that tests or subtests that have not been added yet may still get runs.
+	othersWait bool
+	calls      sync.Mutex // serializes Each and NewFailure
+
+	mu    *sync.Mutex
+	ended *sync.Cond // signalled when a run has ended
+	turns turns
+	done  bool // Campaign.Until has returned true.
+	tests []contender
+	seen  []seen
+
+	refunded   time.Duration // the sum of all refunds
+	refundedAt time.Time     // the time of the latest refund
+}
+
+// seen collects the results of the runs of one test.
+type seen struct {
+	test     run.Test
+	planner  *planner.Planner
+	early    []uint64        // the seeds of Campaign.OwnStarts
+	orders   map[uint64]int  // the number of runs with each planner.OrderClass
+	report   explore.Report  // without Found
+	earlier  int             // see Report
+	account  account.Account // see Report
+	reach    reach
+	refused  []string // what the isolation has refused so far, in the baseline or later
+	failures []*failure
+	closed   bool  // No more runs begin, for example because a run has blocked or diverged.
+	unjudged error // see Report
+}
+
+// failure counts the runs that have one identity, and whose operations include the operations of its simplest run.
+type failure struct {
+	identity   verdict.Identity
+	operations verdict.Operations
+	simplest   run.Planned
+	times      int
+	first      explore.Found // recorded only for Campaign.NewFailure
+}
+
+func (f *failure) explains(other *failure) bool {
+	return f.identity == other.identity && other.operations.Include(f.operations)
+}
+
+// compareRuns orders runs by their number of delays. A run with fewer delays is easier to reduce.
+func compareRuns(a, b run.Planned) int {
+	return cmp.Or(a.Outcome.NonDefault-b.Outcome.NonDefault, a.Index-b.Index)
+}
+
+// maxFailures is the number of different failures at which the search of a test ends.
+const maxFailures = 100
+
+// maxOrders bounds seen.orders. An order that no longer fits counts as new each time that it occurs.
+const maxOrders = 1 << 14
+
+// open returns the campaign without any test.
+func (s Campaign) open() *sharing {
+	s.Parallel, s.Tally = cmp.Or(s.Parallel, runtime.GOMAXPROCS(0)), cmp.Or(s.Tally, &assertions.Tally{})
+	s.Knowledge = cmp.Or(s.Knowledge, &Knowledge{})
+	return &sharing{Campaign: s, mu: &s.Knowledge.mu, ended: sync.NewCond(&s.Knowledge.mu)}
+}
+
+// add adds tests between two calls of explore.
+func (s *sharing) add(tests []Searched) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	known := s.Knowledge
+	if known.guides == nil {
+		known.guides = map[string]*planner.Planner{}
+	}
+	for _, test := range tests {
+		t := test.Test
+		s.turns.add(len(s.tests), t.Package.Path)
+		t.LongDelays = s.LongDelays
+		g := planner.New(planner.Options{
+			Cluster: t.Cluster, LongDelays: s.LongDelays, Corpus: known.Stored[t.ScenarioName()],
+			Held: known.Held[t.ScenarioName()], Busy: s.Busy, Points: t.Points, Planner: s.Planner,
+			// A run of generated programs already tries many programs under many schedules, so it is not mutated.
+			OnlyBlind: t.Programs || test.Alone && !s.Busy && !s.LongDelays,
+			Bursts:    !t.Cluster && t.With == nil, Module: t.Package.Module, Folder: t.Package.Folder,
+			Group: gotest.Neighbors(t.Name) != nil,
+		})
+		known.guides[t.ScenarioName()] = g
+		weight := 1
+		if t.Traits.Weight != nil {
+			weight = t.Traits.Weight(t)
+		}
+		s.tests = append(s.tests, contender{
+			Progress: test.Before, alone: test.Alone && !s.Exhaustive, took: test.Took, weight: weight,
+			capped: test.orders.All, most: test.orders.RunsLeft, part: test.part, onlyEarlier: test.Before.Runs > 0,
+			hasFailed: test.failed,
+		})
+		report := explore.Report{Scenario: t.ScenarioName(), Base: s.Base, Strategy: explore.Random.Name}
+		s.seen = append(s.seen, seen{
+			test: t, planner: g, orders: map[uint64]int{}, report: report, earlier: test.Before.Runs,
+			refused: slices.Clip(test.notes),
+		})
+	}
+}
+
+// choose returns the test that gets the next run, or -1, and that run. It waits for the runs that the plan needs.
+func (s *sharing) choose(ctx context.Context) (int, run.Planned) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.done && ctx.Err() == nil && time.Now().Before(s.until) {
+		chosen, wait := s.ready()
+		if chosen >= 0 {
+			return chosen, s.begin(chosen)
+		} else if !wait {
+			break
+		}
+		s.ended.Wait()
+	}
+	return -1, run.Planned{}
+}
+
+// ready returns the test that gets the next run, or -1. With -1, wait says that a test still needs runs, but that its
+// next plan depends on a run that has not ended.
+func (s *sharing) ready() (chosen int, wait bool) {
+	b := budget{s.share, time.Until(s.until) * time.Duration(s.Parallel), s.focus}
+	for {
+		yieldToUntried(s.tests, s.othersWait)
+		chosen = s.turns.next(s.tests, b)
+		if chosen >= 0 && !s.isOver(chosen) && !s.seen[chosen].planner.Ready() {
+			// While this test waits for results, give the core to another test whose runs are short.
+			chosen = next(slices.DeleteFunc(slices.Clone(s.turns.all), func(i int) bool {
+				return s.tests[i].took > s.share || !s.seen[i].planner.Ready()
+			}), s.tests, b)
+			wait = chosen < 0
+		}
+		if chosen < 0 || !s.isOver(chosen) {
+			return chosen, wait
+		}
+		s.tests[chosen].over = true
+	}
+}
+
+// maxSkippedRuns ends the search of a test that has passed in no run.
+const maxSkippedRuns = 2 * enoughRuns
+
+// isOver reports whether the search of a test should end, as contender.over records.
+func (s *sharing) isOver(test int) bool {
+	begun, seen := s.tests[test].begun, &s.seen[test]
+	return seen.closed || seen.test.IsHalted() ||
+		s.Seeds > 0 && begun >= s.Seeds || begun > 0 && s.Settled != nil && s.Settled(seen.test) ||
+		s.UntilQuiet > 0 && seen.planner.Ready() && seen.planner.Quiet() >= s.UntilQuiet ||
+		seen.account.Passed == 0 && seen.account.Count(account.Skipped) >= maxSkippedRuns
+}
+
+// begin plans the next run of a test.
+func (s *sharing) begin(test int) run.Planned {
+	t, seen := &s.tests[test], &s.seen[test]
+	ran := run.Planned{Test: seen.test}
+	ran.Scenario, ran.Seed = seen.report.Scenario, explore.SeedAt(s.Base, t.begun)
+	ran.Index, ran.Plan = seen.planner.Next(ran.Seed)
+	ran.Test.CommonStarts = s.OwnStarts < math.MaxInt && !slices.Contains(seen.early, ran.Plan.Seed)
+	if ran.Test.CommonStarts && len(seen.early) < s.OwnStarts {
+		ran.Test.CommonStarts, seen.early = false, append(seen.early, ran.Plan.Seed)
+	}
+	seen.account.Started++
+	t.begun, t.active, t.onlyEarlier = t.begun+1, t.active+1, false
+	return ran
+}
+
+// run makes a run of a test, and reports it.
+func (s *sharing) run(ctx context.Context, test int, ran run.Planned) {
+	began := time.Now()
+	r, diverged := ran.Make(ctx)
+	fresh := s.saw(ctx, test, ran, r, diverged)
+	if fresh != nil && s.NewFailure != nil {
+		fresh.first = ran.Record(ctx)
+		fresh.first.Times = 1
+	}
+	s.refund(test, r.Took, time.Since(began))
+	s.calls.Lock()
+	defer s.calls.Unlock()
+	if s.Each != nil {
+		s.Each(ran)
+	}
+	if fresh != nil && s.NewFailure != nil {
+		s.NewFailure(ran.Scenario, fresh.first)
+	}
+}
+
+// add adds a run to the report. It returns the failure of the run if no earlier run has had it.
+func (s *seen) add(ran run.Planned, diverged *explore.Divergence) *failure {
+	o := ran.Outcome
+	s.report = s.report.And(explore.Report{
+		Runs: 1, Steps: o.Steps, Virtual: o.Virtual, Faults: o.Faults, Unknown: o.Unknown, Diverged: diverged,
+	})
+	s.closed = s.closed || diverged != nil || o.Failure != nil && o.Failure.Blocked
+	if o.Failure == nil {
+		return nil
+	}
+	fresh := &failure{
+		identity: verdict.IdentityOf(s.test.Package, o.Failure), operations: verdict.OperationsOf(o.Failure),
+		simplest: ran, times: 1,
+	}
+	for _, f := range s.failures {
+		if f.explains(fresh) {
+			f.times++
+			if fresh.explains(f) {
+				f.simplest = slices.MinFunc([]run.Planned{f.simplest, ran}, compareRuns)
+			}
+			return nil
+		}
+	}
+	for _, f := range s.failures {
+		if fresh.explains(f) {
+			fresh.times += f.times
+		}
+	}
+	s.failures = append(slices.DeleteFunc(s.failures, fresh.explains), fresh)
+	if len(s.failures) == maxFailures {
+		s.closed = true
+		s.account.AddGap(fmt.Sprintf("%s beyond %d different failures", s.test.Name, maxFailures), "fix some of them")
+	}
+	return fresh
+}
+
+// saw notes a run that has ended, and returns its failure if that is new.
+func (s *sharing) saw(
+	ctx context.Context, test int, ran run.Planned, r run.Result, diverged *explore.Divergence,
+) *failure {
+	t, seen := &s.tests[test], &s.seen[test]
+	done := s.Until != nil && s.Until(ran.Plan, r)
+	observed, class := planner.Observe(ran.Plan, r.Result, r.Triggers), planner.OrderClass(r.Result)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.done, seen.unjudged = s.done || done, cmp.Or(seen.unjudged, r.Unjudged())
+	seen.planner.Ended(ran.Index, observed)
+	s.ended.Broadcast()
+	t.Spent += r.Took
+	t.active--
+	t.Runs++
+	t.Interacts, t.hasFailed = t.Interacts || !r.Alone(), t.hasFailed || ran.Outcome.Failure != nil
+	var one account.Account
+	countEnd(&one, ran.Outcome, r, ctx.Err() != nil)
+	seen.account = seen.account.Plus(one).Plus(timeoutGaps(seen.test, r))
+	seen.account = seen.account.Plus(seen.refusalGaps(r))
+	seen.reach.add(r.Records)
+	seen.closed = seen.closed || r.TimedOut
+	t.Throttled += one.Count(account.Throttled)
+	t.Unchecked += one.Count(account.Skipped) + one.Count(account.Inconclusive)
+	s.Tally.Add(assertions.OfRun(r.Result, r.Failure != nil))
+	times := seen.orders[class] + 1
+	if times > 1 || len(seen.orders) < maxOrders {
+		seen.orders[class] = times
+	}
+	switch times {
+	case 1:
+		t.Once++
+	case 2:
+		t.Once--
+	}
+	return seen.add(ran, diverged)
+}

@@ -1,0 +1,425 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Config says what is searched, and for how long.
+type Config struct {
+	Pattern, Without string // the values of -run and -skip
+	Changed          string // If it names a git commit, only tests that may differ since then are searched.
+	Tags             string
+	Args             []string // the flags of the tests themselves, as after -args
+	BuildFlags       []string // further flags of go build, which GOFLAGS already has
+	Race, Short      bool
+	Outside          bool   // connections to other machines are allowed
+	Leaks            bool   // goroutines that every run leaves behind are failures
+	WholeSuites      bool   // subtests get no runs of their own
+	Beside           bool   // the tests run in groups with the other tests of their packages that can disturb them
+	Debug            bool   // The tests are built for a debugger.
+	DebugNode        string // the node that runs in the debugger instead of the test
+
+	With  run.With // With has the servers on localhost.
+	Suite Suite    // GoTests by default
+	// Tree limits the writes of tests. All runs of a command must share it. If it is nil, the engine has its own.
+	Tree *sourcetree.Tree
+	// SuiteOf returns the suite for a failure file that contains its test. Without it, such files are not replayed.
+	SuiteOf func(explore.File) Suite
+
+	Base        uint64 // Base is the base seed.
+	Resume      bool   // continue where earlier searches have ended; otherwise Base decides all runs
+	For         time.Duration
+	Seeds       int           // Each test gets at most this many runs.
+	MinSearched int           // the percentage of tests that should be searched
+	Parallel    int           // If it is 0, there is one run per core.
+	Shrink      time.Duration // Each failure is shrunk for this long. With 0, it stays as found.
+	Overtime    bool          // Shrinking may exceed its time until it has had explain.MinShrinkRuns.
+	Similar     int           // If it is set, Replay tries only this many similar schedules.
+	Guidance
+
+	Exhaustive bool // see Campaign
+	// Wanted is set if a test is known to fail under go test. It selects the failures that end the search of their
+	// test. Other failures are reported, too. Wanted, Postpones and MayBeTimeout are called concurrently, and with
+	// failures that may not be shrunk yet.
+	Wanted func(explain.Finding) bool
+	// Postpones, if it is set, selects the failures that hide a wanted one; see run.Test.Postpones.
+	Postpones func(explain.Finding) bool
+	// MayBeTimeout, if it is set, selects the failures that get a control run without long delays.
+	MayBeTimeout func(explain.Finding) bool
+	// See run.Test for these two.
+	Accepts         func(*explore.Failure) bool
+	OutlastsOldWait func(run.Result) bool
+
+	Shard    shards.Shard     // decides which tests are searched; Base is the shard's own
+	Folder   string           // If it is set, new failure files go to this absolute path.
+	Failures string           // see gotest.Package.Failures
+	Recorder *shards.Recorder // records the search in Folder; nil without one
+
+	Verbose bool // The output has everything that is known of each failure, and of the search.
+
+	Out  io.Writer   // Out gets the results.
+	Err  io.Writer   // Err gets the progress.
+	Warn func(error) // Warn gets the problems after which the search continues.
+}
+
+// env is what each part of an Engine gets: the settings, the context, and the output.
+type env struct {
+	Config
+	ctx      context.Context
+	traits   Traits
+	problems []error
+	group    string // the neighbors that are searched instead of single tests; see asGroup
+}
+
+func (e *env) printf(format string, args ...any) { fmt.Fprintf(e.Out, format, args...) }
+
+// problem notes and prints errors that make the search fail, although no test has failed. It ignores nil.
+func (e *env) problem(errs ...error) {
+	for _, err := range errs {
+		if err != nil {
+			e.problems = append(e.problems, err)
+			e.Warn(err)
+		}
+	}
+}
+
+// warn prints an error after which the search continues. It ignores nil.
+func (e *env) warn(err error) {
+	if err != nil {
+		e.Warn(err)
+	}
+}
+
+// remove removes the files that exist.
+func (e *env) remove(paths ...string) {
+	for _, path := range paths {
+		if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
+			e.warn(err)
+		}
+	}
+}
+
+// Engine is one search, or one replay. It calls its parts in their order, and no part refers back to the Engine.
+type Engine struct {
+	env       *env
+	build     *Build
+	roster    *roster
+	learning  *learning
+	recorder  *recorder
+	replayer  *replayer
+	scheduler *scheduler
+	reducer   *reducer
+	splitter  *splitter
+	result    Result
+	concluded bool // The search has come to its end, so result has all findings.
+}
+
+// New returns an engine that stops early when ctx ends. Close it after use.
+func New(ctx context.Context, config Config) *Engine {
+	config.Suite = cmp.Or[Suite](config.Suite, GoTests{})
+	return newEngine(ctx, config, Build{Programs: &nodes.Programs{}, pool: &runserver.Pool{}})
+}
+
+func newEngine(ctx context.Context, config Config, b Build) *Engine {
+	env := &env{Config: config, ctx: ctx, traits: config.Suite.Traits()}
+	b.env, b.binaries, b.shared = env, &assertions.Binaries{}, &run.SharedResults{}
+	b.tree = cmp.Or(b.tree, config.Tree, &sourcetree.Tree{Warn: config.Warn})
+	tests, failing := map[string]run.Test{}, failingRuns{}
+	e := &Engine{env: env, build: &b, learning: &learning{env: env}, recorder: &recorder{env: env, build: &b}}
+	e.roster = &roster{
+		env: env, build: &b, tests: tests, examined: map[string]run.Baseline{}, orders: map[string]Orders{},
+		enumerated: map[string][]explore.Found{}, passed: map[string]int{}, selected: map[string][]string{},
+	}
+	e.replayer = &replayer{env: env, recorder: e.recorder, unaccepted: map[string][]explore.Found{}}
+	e.splitter = &splitter{
+		env: env, known: &e.replayer.known, suites: map[string]*divided{}, parts: map[string]*part{},
+		causes: map[failureID]string{},
+	}
+	e.scheduler = &scheduler{
+		env: env, build: &b, roster: e.roster, known: &e.replayer.known, knowledge: &e.learning.knowledge,
+		splitter: e.splitter, ownStarts: firstOwnStarts,
+		watch: &searchWatch{
+			env: env, recorder: e.recorder, learning: e.learning, known: &e.replayer.known, tests: tests,
+			failing: failing, noticed: map[string]bool{}, splitter: e.splitter,
+		},
+	}
+	e.reducer = &reducer{
+		env: env, build: &b, replayer: e.replayer, learning: e.learning, tests: tests, failing: failing,
+		splitter: e.splitter,
+	}
+	return e
+}
+
+// Close ends the run servers, and removes the binaries that the engine has built.
+func (e *Engine) Close() {
+	e.build.pool.Close()
+	e.build.tree.Close()
+	_ = scratch.Remove(e.build.Folder)
+}
+
+// Search is Find, and then prints the failures or the verdict. It also returns an error if there is neither.
+func (e *Engine) Search() (Result, error) {
+	r, err := e.Find()
+	if !e.concluded {
+		return r, err
+	}
+	// Unsimulated lists what only plain go test checks. Nearly every package has such entries, so only -v prints them.
+	printed := r.Account()
+	r.Other = r.Other.Plus(r.Unsimulated)
+	e.result.Other = r.Other
+	if e.env.Verbose {
+		printed = r.Account()
+	}
+	if e.env.traits.AreGoTests {
+		e.env.printAccount(printed)
+	}
+	e.list()
+	if err == nil && !slices.ContainsFunc(r.Findings, explain.Finding.Counts) {
+		err = e.printVerdict()
+	}
+	if e.env.traits.SuggestsFlags {
+		r.Other = r.Other.Plus(e.env.gaps())
+	}
+	r.Other = r.Other.Plus(e.replayer.omitted)
+	if e.env.Recorder != nil {
+		r.Other = r.Other.Plus(e.shardGaps())
+	}
+	return r, err
+}
+
+// Find builds, examines and searches the tests of a suite. An error means that some or all could not run. The result
+// has what is known, also after an error.
+func (e *Engine) Find() (Result, error) { return e.finish(e.searchAll()) }
+
+// SearchWith is like Find with other settings, for the packages that Find has built. The new settings must not need
+// another build.
+func (e *Engine) SearchWith(config Config) (Result, error) {
+	config.Race, config.With = e.env.Race, e.env.With
+	next := newEngine(e.env.ctx, config, *e.build)
+	if config.Pattern == e.env.Pattern { // The earlier search has already made the first runs with their own starts.
+		next.scheduler.ownStarts = 0
+	}
+	return next.finish(next.searchBuilt(next.build.Packages))
+}
+
+func (e *Engine) finish(err error) (Result, error) {
+	e.result.Tests, e.result.Problems, e.result.Took = e.roster.accounted, e.env.problems, e.scheduler.took
+	e.result.setStatuses()
+	screen.Status(e.env.Err, "")
+	e.build.reportFiles()
+	return e.result, errors.Join(err, e.build.programsErr(), e.build.tree.Err())
+}
+
+func (e *Engine) searchAll() error {
+	if err := e.build.prepareServers(); err != nil { // before the slow build, to fail early
+		return err
+	}
+	if err := e.env.Suite.Build(e.env.ctx, e.build); err != nil {
+		return err
+	}
+	if len(e.build.Packages) == 0 {
+		e.env.printf("no test can differ since %s\n", e.env.Changed)
+		return nil
+	}
+	return e.searchBuilt(e.build.Packages)
+}
+
+// searchBuilt searches the packages that have been built. It first replays the failure files of the given packages.
+func (e *Engine) searchBuilt(replayed []gotest.Package) error {
+	all, err := e.roster.listTests()
+	if err != nil {
+		e.roster.reportSkipped()
+		if errors.Is(err, errNoPackage) && e.roster.excuseSkips() {
+			return nil
+		}
+		return err
+	}
+	if err := e.learning.useFolder(all, e.build.counters); err != nil {
+		return err
+	}
+	e.recorder.recordRemoved(all)
+	selected := all
+	if e.env.Shard.Count() > 1 {
+		e.recorder.recordSelected(all)
+		own := shards.Share(e.env.Shard, all)
+		e.env.printf("shard %v: %d of %s\n", e.env.Shard, len(own), textfmt.Plural(len(all), e.env.traits.Noun))
+		all = own
+	}
+	e.scheduler.recall()
+	e.replayer.replayKept(replayed, all)
+	if e.env.SuiteOf != nil && replayed != nil {
+		e.replayer.replayStored(e.build.Selected, all, selected)
+	}
+	e.scheduler.searchTests(all)
+	return e.conclude()
+}
+
+// conclude accounts for every test, and collects the failures. After an error, a search without failures is not a pass.
+func (e *Engine) conclude() error {
+	e.result.Base = e.env.Base
+	e.env.printf("%s", e.build.localhost.Notices())
+	e.build.reportStarts()
+	e.roster.reportBroken()
+	var reports []explore.Report
+	for i := range e.roster.reports {
+		e.countFailures(&e.roster.reports[i])
+		e.replayer.addUnaccepted(e.roster.tests[e.roster.reports[i].Scenario], &e.roster.reports[i])
+		e.roster.account(&e.roster.reports[i], e.replayer.known)
+		report := e.roster.reports[i].Report
+		reports = append(reports, e.splitter.filter(e.roster.tests[report.Scenario], report))
+	}
+	e.roster.accounted = e.splitter.nest(e.roster.accounted)
+	e.roster.outOfTime(len(e.scheduler.memory) > 0)
+	e.roster.reportSkipped()
+	e.roster.addSuiteAccounts()
+	e.result.Tests = e.roster.accounted
+	e.env.printf("%s", e.scheduler.adviseTime(e.result))
+	checked, parts := e.result.Coverage(), e.result.subtestCoverage()
+	hasKnown := slices.ContainsFunc(e.replayer.known, func(k *knownFailure) bool { return k.seen != nil })
+	nothing := checked.Not == checked.All() && !hasKnown && e.env.ctx.Err() == nil &&
+		e.env.Shard.Count() == 1 && parts.Not == parts.All()
+	excused := e.roster.excuseSkips()
+	if nothing && !excused && !slices.ContainsFunc(reports, func(r explore.Report) bool { return len(r.Found) > 0 }) {
+		if a := e.result.Account(); a.Doubts() != "" && e.env.traits.AreGoTests {
+			e.env.printAccount(a)
+		}
+		return fmt.Errorf("none of these %ss can be searched", e.env.traits.Noun)
+	}
+	counts, err := e.build.countAssertions(&e.roster.tally)
+	e.env.problem(err)
+	e.result.Assertions = counts
+	summary, others := e.env.Suite.Summarize(reports, counts)
+	e.result.properties = others
+	e.env.printf("%s%s", summary, assertions.Describe(others, e.roster.tally.Runs))
+	e.learning.report(&e.result, e.build.counters)
+	e.env.printf("%s%s", e.result.describeInexact(), e.result.describeFewSeeds(e.env.Seeds))
+	e.printCounts()
+	untouched := slices.DeleteFunc(slices.Clone(e.build.Packages), hasFailuresInTestdata)
+	reports, ofGroups := e.withNeighbors(reports)
+	e.result.Findings = e.reducer.reportAll(reports)
+	e.result.Unwritten = e.replayer.unwritten
+	e.result.Other = e.replayer.aside.Plus(ofGroups).Plus(e.roster.examples)
+	if len(e.result.Findings) > 0 { // The search has reported what fails.
+		e.result.Other = e.result.Other.Confirm(account.NearReplay)
+	}
+	e.roster.checkTestdata(untouched)
+	e.result.nameSubtests()
+	if e.env.traits.AreGoTests {
+		e.result.Other, e.result.Unsimulated = e.result.Other.Plus(e.result.acceptedGaps()), e.roster.clockGaps()
+	}
+	e.concluded = true
+	e.recorder.recordSkipped(e.result)
+	e.recorder.recordAll(e.result)
+	if len(e.roster.unchecked) > 0 {
+		return fmt.Errorf("%s with a cluster could not run, and go test skips such tests: %s",
+			textfmt.Plural(len(e.roster.unchecked), "test"), strings.Join(e.roster.unchecked, ", "))
+	}
+	return nil
+}
+
+// Open builds the package of a failure file, and prepares its servers. It does nothing if it has done so before.
+func (e *Engine) Open(file explore.File) error {
+	if e.build.Packages != nil {
+		return nil
+	}
+	e.env.Race, e.env.Changed = e.env.Race || verdict.IsRace(file), ""
+	stored := settings.Read(file.Config)
+	e.env.Tags, e.env.Short = cmp.Or(e.env.Tags, stored.Tags), e.env.Short || stored.Short
+	if e.env.Args == nil {
+		if err := gotest.CheckArgs(stored.Args); err != nil {
+			return err
+		}
+		e.env.Args = stored.Args
+	}
+	return e.env.Suite.Open(e.env.ctx, e.build, file)
+}
+
+// Round is one of several searches of the test of a failure file.
+type Round struct {
+	Base   uint64
+	Seeds  int
+	For    time.Duration
+	Folder string // for the failure files; may have a corpus
+
+	Until   func(planner.Plan, run.Result) bool // see Campaign
+	Planner func(seed uint64) planner.Plan      // see Campaign
+}
+
+// SearchAgain is like Search for the test of the file that Open has built, with the flags that the file keeps or
+// implies: servers, faults, the race detector, leaks and long delays. It knows nothing of earlier calls, and replays
+// none of the package's failure files, so each finding is a failure that has happened now.
+func (e *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
+	_, name, _ := TestOf(file.Scenario)
+	cause, config := verdict.CauseOf(file), e.env.Config
+	stored := settings.Read(file.Config)
+	config.Pattern = gotest.PatternOf(cmp.Or(stored.RatedTest, name))
+	config.Features = stored.Features & settings.BusyFeatures
+	config.Leaks = e.env.Leaks || verdict.SymptomOf(cause) == verdict.Leak
+	if explain.NeedsLongDelays(cause, file.Choices) {
+		config.Busy, config.LongDelays = stored.Busy, !stored.Busy
+	}
+	config.Base, config.Seeds, config.For, config.Folder = round.Base, round.Seeds, round.For, round.Folder
+	config.Exhaustive = round.Seeds > 0
+	// Do not split the test into subtests: the failure rate is comparable only for the test as the file has recorded
+	// it.
+	config.WholeSuites = true
+	next := newEngine(e.env.ctx, config, *e.build)
+	next.scheduler.round = round
+	if gotest.Neighbors(name) != nil {
+		next.env.group = name
+	}
+	if round.Planner != nil {
+		next.scheduler.ownStarts = 0
+	} else if run.MayNeedOwnStart(file.Choices) {
+		next.scheduler.ownStarts = math.MaxInt
+	}
+	return next.finish(next.searchBuilt(nil))
+}
+
+// Package returns the package that Open has built.
+func (e *Engine) Package() gotest.Package { return e.build.Packages[0] }
+
+// HasRaceDetector reports whether Open has built the package with the race detector.
+func (e *Engine) HasRaceDetector() bool { return e.env.Race }
+
+// Reached reports for each line of Config.Watch whether a run has reached it.
+func (e *Engine) Reached() []bool { return e.build.counters.Reached() }
+
+// HadKey reports whether a released version, which derived keys from the output of tests, may have given a key to a
+// finding of SearchAgain. It replays the file of the finding.
+func (e *Engine) HadKey(f explain.Finding, key string) bool {
+	file, err := explore.ReadFile(f.File)
+	if err != nil {
+		return false
+	}
+	test, file := e.build.Test(e.build.Packages[0], f.Test).ForReplay(e.env.ctx, file)
+	r, err := test.Run(e.env.ctx, run.Options{Chooser: choice.NewReplayer(file.Choices, nil)})
+	return err == nil && r.Failure != nil && (r.HadKey(key) || verdict.Logged(r.Output, key))
+}

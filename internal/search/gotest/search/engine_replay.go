@@ -1,0 +1,89 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// maxSimilarTests is the number of similar schedules that a replay tries if the recorded one passes.
+const maxSimilarTests = 100
+
+// Replay runs the failure of a Go test again, and prints it. With Config.Debug, the test then runs in the debugger,
+// whose flags are dlvFlags. An error means that it could not run.
+func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _ error) {
+	test, err := e.testOf(kept.File)
+	if err != nil {
+		return result, ErrorIn(kept.Path, err)
+	}
+	test, replayed, makeFinding, err := e.replayer.replayAlone(test, kept)
+	e.env.printf("%s", e.build.localhost.Notices())
+	if err := cmp.Or(e.build.programsErr(), err, e.env.ctx.Err()); err != nil {
+		return result, err
+	}
+	e.env.printf("%s\n", replayed.Explain(replayed.File))
+	result.Tests = []Searchable{{Package: test.Package.Path, Test: test.Name, Runs: replayed.Tried + 1}}
+	runs := &result.Tests[0].Account
+	*runs = account.Account{Started: 1}
+	defer func() { result.setStatuses() }()
+	if replayed.Verdict == explore.Gone {
+		runs.Passed++
+		result.Other = e.replayer.aside
+		for _, line := range result.Other.Lines() {
+			e.env.printf("%s\n", line)
+		}
+		if test.Inexact {
+			e.env.printf("not exact: the test may pass by chance; to find out: %s\n", e.env.VerifyCommand(kept.Path))
+		}
+		// Other failures do not matter to a replay, but a run that was set aside may have had the replayed failure.
+		if doubts := result.Other.Confirm(account.NearReplay).Doubts(); doubts != "" {
+			return result, fmt.Errorf("the replay has no verdict: %s", doubts)
+		}
+		return result, nil
+	}
+	runs.Failed++
+	finding := makeFinding()
+	result.Findings = []explain.Finding{finding}
+	if e.env.Verbose {
+		e.env.printf("%s", finding.Text())
+	} else {
+		screen.Print(e.env.Out, finding.Brief(screen.Width(e.env.Out))...)
+	}
+	if e.env.Debug {
+		err = e.debug(test, replayed.Choices, finding, dlvFlags)
+	}
+	return result, err
+}
+
+// Recorded builds the test of a failure file, and returns the test and the file as run.Test.ForReplay does.
+func (e *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
+	test, err := e.testOf(file)
+	if err == nil {
+		test, file = test.ForReplay(e.env.ctx, file)
+		e.env.printf("%s", e.build.localhost.Notices())
+	}
+	return test, file, err
+}
+
+// testOf builds the test whose failure a file has.
+func (e *Engine) testOf(file explore.File) (run.Test, error) {
+	if settings.Read(file.Config).Loop != "" {
+		return run.Test{}, errNoSchedule
+	}
+	if err := e.Open(file); err != nil {
+		return run.Test{}, err
+	}
+	path, name, _ := TestOf(file.Scenario)
+	test := e.build.Test(e.build.Packages[0], name)
+	if names, err := e.env.Suite.List(e.env.ctx, test, test.Pattern()); err != nil || len(names) == 0 {
+		return test, cmp.Or[error](err, removedError{path, name})
+	}
+	return test, nil
+}

@@ -1,0 +1,82 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+)
+
+// adviseTime returns a line with the --for that would be enough, if the time has left tests under-explored.
+func (s *scheduler) adviseTime(r Result) string {
+	lacksTime := func(t Searchable) bool {
+		isFew := t.Runs < s.env.Seeds && !t.inDoubt() && Result{Tests: []Searchable{t}}.Coverage().Hardly > 0
+		return t.Reason == noTime || strings.HasSuffix(t.Reason, tooSlowAdvice) || isFew
+	}
+	if !s.env.traits.AreGoTests || s.env.Wanted != nil || s.round.For != 0 || s.env.ctx.Err() != nil ||
+		s.build.tree.Err() != nil || !slices.ContainsFunc(r.Tests, lacksTime) {
+		return ""
+	}
+	var needs []time.Duration
+	bound, unknown, cores := "about", 0, cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0))
+	for _, c := range only(s.all, func(c *candidate) bool { return !c.part }) {
+		if s.build.tree.IsSerialized(c.test.Package) {
+			cores = 1
+		}
+		switch b := c.baseline; {
+		case b == nil:
+			unknown++
+		case b.Obstacle == run.TooSlow:
+			bound, needs = "at least", append(needs, needOf(c.limit, false))
+		case b.Obstacle == run.NoObstacle:
+			needs = append(needs, needOf(max(b.Took, s.meanRun(c)), b.Alone))
+		}
+	}
+	enough := strings.TrimSuffix(enoughTime(needs, unknown, cores, s.env.For).String(), "m0s")
+	if !strings.HasSuffix(enough, "s") {
+		enough += "m"
+	}
+	return fmt.Sprintf("a search of all tests needs %s --for %s at this speed\n", bound, enough)
+}
+
+// meanRun returns how long the runs of a test's campaign have taken on average, or 0.
+func (s *scheduler) meanRun(c *candidate) time.Duration {
+	for _, r := range s.roster.reports {
+		if r.Scenario == c.test.ScenarioName() {
+			return r.Progress.Spent / time.Duration(max(r.Progress.Runs, 1))
+		}
+	}
+	return 0
+}
+
+// needOf returns the time for the baseline of a test, and for the runs after which it counts as searched.
+func needOf(oneRun time.Duration, alone bool) time.Duration {
+	const baselineRuns = 2
+	if alone {
+		return oneRun * (baselineRuns + enoughAloneRuns)
+	}
+	return oneRun * (baselineRuns + enoughRuns)
+}
+
+// enoughTime returns a round Config.For in which each test gets the time that it needs. unknown counts the tests that
+// have not run; each is taken to need the mean of the others. The time given has not been enough.
+func enoughTime(needs []time.Duration, unknown, cores int, given time.Duration) time.Duration {
+	var sum, longest time.Duration
+	for _, need := range needs {
+		sum, longest = sum+need, max(longest, need)
+	}
+	sum += sum / time.Duration(max(len(needs), 1)) * time.Duration(unknown)
+	// About half of a search goes to subtests, to groups, and to tests that have had enough runs. A slow test gets only
+	// an equal share, unless it needs less than a quarter of what is left; see searchEnough.
+	shares := time.Duration(min(2*(len(needs)+unknown), 6))
+	enough := max(max(2*sum, shares*longest)/time.Duration(cores), given*3/2)
+	unit := 10 * time.Second
+	if enough > time.Minute {
+		unit = time.Minute
+	}
+	return (enough + unit - 1).Truncate(unit)
+}

@@ -1,0 +1,109 @@
+package search
+
+import (
+	"cmp"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Enumeration is what a Suite gets for its systematic search, which precedes the random runs.
+type Enumeration struct {
+	Base       uint64
+	Seeds      int
+	Until      time.Time // no new work begins after this time
+	Parallel   int       // the number of calls that InParallel makes at once
+	InParallel func(count int, do func(i int))
+	Report     func(Enumerated) // safe for concurrent use
+}
+
+// Enumerated is the progress of one test in an Enumeration.
+type Enumerated struct {
+	Test   run.Test // with the limits of its runs
+	Orders Orders
+	Found  []explore.Found // one for each run that has failed since the last report
+	Passed int             // the number of random runs that have passed since then
+	Seen   run.Baseline    // has only a duration, assertions, notes, warnings and a remedy
+}
+
+// Orders says how far an Enumeration has come.
+type Orders struct {
+	Count int    `json:"count"`
+	All   bool   `json:"all"`
+	Bound string `json:"bound,omitempty"` // the limit that has ended the enumeration
+	// NeverMet says that the service seems to have one worker, so that no number of runs is enough.
+	NeverMet bool `json:"never_met,omitempty"`
+	// Suspected says that a random run has not passed, and cannot be replayed.
+	Suspected bool `json:"suspected,omitempty"`
+	// Unjudged says why an order or a random run could not be judged, so that no number of runs is enough.
+	Unjudged string `json:"unjudged,omitempty"`
+	// Passed is the number of passes in the account of the test that are no random runs.
+	Passed int `json:"-"`
+	// RunsLeft is the number of random runs that follow a complete enumeration. They look for races that no order of
+	// statements shows.
+	RunsLeft int `json:"-"`
+}
+
+// Suffice reports whether the orders let a test count as searched, however few random runs it has.
+func (o Orders) Suffice() bool { return o.All && !o.Suspected && o.Unjudged == "" }
+
+// neverSuffice reports whether no number of runs lets the test count as searched.
+func (o Orders) neverSuffice() bool { return o.NeverMet || o.Unjudged != "" }
+
+// enumerate runs the systematic search. It returns the tests that still get random runs, the incomplete ones first.
+func (s *scheduler) enumerate(tests []run.Test) []run.Test {
+	began := time.Now()
+	var mu sync.Mutex // guards the roster and the watch
+	s.env.Suite.Enumerate(s.env.ctx, tests, Enumeration{
+		Base: s.env.Base, Seeds: s.env.Seeds, Until: began.Add(s.left() * 9 / 10),
+		Parallel:   cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0)),
+		InParallel: func(count int, do func(int)) { inParallel(s.env.Parallel, count, do) },
+		Report: func(part Enumerated) {
+			mu.Lock()
+			defer mu.Unlock()
+			s.noteEnumerated(part)
+			s.watch.progress("orders of %s have run", textfmt.Plural(len(s.roster.orders), s.env.traits.Noun))
+		},
+	})
+	s.took += time.Since(began)
+	var urgent, incomplete, complete []run.Test
+	for _, t := range tests {
+		switch o := s.roster.orders[t.ScenarioName()]; {
+		case o.Count == 0, o.Suspected:
+			urgent = append(urgent, t)
+		case !o.All:
+			incomplete = append(incomplete, t)
+		case o.RunsLeft > 0:
+			complete = append(complete, t)
+		default:
+			s.roster.admitWithoutRuns(t)
+		}
+	}
+	return slices.Concat(urgent, incomplete, complete)
+}
+
+func (s *scheduler) noteEnumerated(part Enumerated) {
+	r, scenario := s.roster, part.Test.ScenarioName()
+	r.noteSeen(part.Test, part.Seen)
+	if part.Seen.Took > 0 { // The test may get no baseline of its own.
+		r.examined[scenario] = part.Seen
+	}
+	r.passed[scenario] += part.Passed
+	for range part.Passed {
+		s.watch.saw(explore.Ran{Scenario: scenario})
+	}
+	r.tests[scenario], r.orders[scenario] = part.Test, part.Orders
+	s.env.Recorder.SetOrders(scenario, part.Orders.Count)
+	for _, found := range part.Found {
+		s.watch.saw(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
+		if !slices.ContainsFunc(r.enumerated[scenario], sameAs(part.Test, found)) {
+			s.watch.newFailure(scenario, found)
+		}
+		r.enumerated[scenario] = append(r.enumerated[scenario], found)
+	}
+}

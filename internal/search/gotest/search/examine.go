@@ -1,0 +1,324 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// candidate is a test that waits for its baseline.
+type candidate struct {
+	test         run.Test
+	baseline     *run.Baseline // nil until the first run
+	admitted     bool          // the test's baseline is final, and has been accounted for
+	part         bool          // the test is a subtest of a suite
+	before       Progress      // the progress of earlier calls
+	tookBefore   time.Duration // the length of a run without delays in earlier calls
+	limit        time.Duration // the time limit of the latest run
+	maxLimit     time.Duration // the upper bound of limit; 0: only the time of the search bounds limit
+	began, ended time.Time     // of the latest baseline
+}
+
+// slow reports whether the test has not ended within its limit. It is false once the limit cannot be doubled within
+// maxLimit.
+func (c *candidate) slow() bool {
+	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
+}
+
+func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
+
+// The limits of a run of the baseline.
+const (
+	minFirstLimit = time.Second
+	minQuickLimit = 250 * time.Millisecond // replaces minFirstLimit among many quick tests
+	minLastLimit  = 10 * time.Second       // even the shortest search lets a run take that long
+	limitGrowth   = 4
+)
+
+// nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
+// the time, so that a slow test cannot keep quick ones from being examined.
+func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
+	limit := max(limitGrowth*max(c.limit, c.tookBefore), share)
+	limit = min(limit, longest, cmp.Or(c.maxLimit, longest))
+	if !c.waits() || limit < 2*c.limit || limit <= 0 {
+		return 0
+	}
+	return limit
+}
+
+// candidates returns the tests with what earlier calls know of them.
+func (s *scheduler) candidates(all []run.Test) []*candidate {
+	candidates := make([]*candidate, len(all))
+	for i, test := range all {
+		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
+		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
+			candidates[i].tookBefore, candidates[i].before = r.Examined.Took, r.Progress
+		}
+	}
+	return candidates
+}
+
+// pace has how long the baselines of each package have taken. It is safe for concurrent use.
+type pace struct {
+	mu    sync.Mutex
+	tests map[string]int
+	total map[string]time.Duration
+}
+
+func (p *pace) add(path string, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.tests == nil {
+		p.tests, p.total = map[string]int{}, map[string]time.Duration{}
+	}
+	p.tests[path]++
+	p.total[path] += took
+}
+
+// minLimit returns the lower bound for the time limit of a test's first run. It scales with the mean baseline time of
+// the package, so that only unusually slow tests exceed their limit and are postponed, even on a slow machine.
+func (p *pace) minLimit(path string) time.Duration {
+	const minTests = 8
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.tests[path] < minTests {
+		return minFirstLimit
+	}
+	return min(max(limitGrowth*p.total[path]/time.Duration(p.tests[path]), minQuickLimit), minFirstLimit)
+}
+
+// A batch is a period in which tests get their baselines. It ends when its length has passed and it has examined
+// minBatch tests, or else when half of the search's remaining time is used.
+type batch struct {
+	share  time.Duration // the time for each test
+	grace  time.Duration // A run may take this long although less time is left.
+	length time.Duration
+}
+
+const (
+	firstBatch = time.Second // Each later batch is twice as long, because cores are idle at the end of a batch.
+	minBatch   = 32
+)
+
+// examineBatch gives some of the tests their first limit, and returns the tests whose baselines have ended within it.
+func (s *scheduler) examineBatch(tests []*candidate, b batch) []*candidate {
+	began := s.left()
+	var begun atomic.Int64
+	return s.examine(tests, func(c *candidate) time.Duration {
+		left := s.left()
+		if c.baseline != nil || left <= began/2 || begun.Load() >= minBatch && began-left > b.length {
+			return 0
+		}
+		begun.Add(1)
+		return c.nextLimit(max(b.share, s.pace.minLimit(c.test.Package.Path)), max(left/2, b.grace))
+	})
+}
+
+// examineSlow gives tests longer and longer limits, for about half of the time that is left. It returns the tests
+// whose baselines have ended.
+func (s *scheduler) examineSlow(tests []*candidate, share, grace time.Duration) []*candidate {
+	reserved := s.left() / 2
+	return s.examine(tests, func(c *candidate) time.Duration {
+		if left := s.left() - reserved; left > 0 {
+			return c.nextLimit(max(share, minFirstLimit), max(left, grace))
+		}
+		return 0
+	})
+}
+
+// examine makes the baselines of tests, and repeats those that were too slow for as long as limitOf gives them a time
+// limit above 0. It returns the tests whose baselines are final.
+func (s *scheduler) examine(tests []*candidate, limitOf func(*candidate) time.Duration) []*candidate {
+	order := shuffle(tests, s.env.Base)
+	if s.env.traits.Ordered {
+		slices.Sort(order)
+	}
+	var ran atomic.Bool
+	for again := true; again; again = ran.Swap(false) {
+		inParallel(s.env.Parallel, len(tests), func(i int) {
+			c := tests[order[i]]
+			if limit := limitOf(c); limit > 0 && s.env.ctx.Err() == nil {
+				s.examineOne(c, limit)
+				ran.Store(true)
+			}
+		})
+	}
+	tests = only(tests, func(c *candidate) bool { return c.baseline != nil })
+	for _, p := range s.build.Packages {
+		s.examineAlone(p, tests)
+	}
+	return slices.DeleteFunc(tests, (*candidate).waits)
+}
+
+func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
+	began := time.Now()
+	b := c.test.Examine(s.env.ctx, limit)
+	s.pace.add(c.test.Package.Path, time.Since(began))
+	if c.baseline != nil {
+		b = b.After(*c.baseline)
+	}
+	if b.Found != nil && b.Steps > 0 && s.env.postpones(c.test, b.Found.Outcome.Failure) {
+		b, _ = b.Judge(account.Facts{Postponed: true}, nil)
+		b.Found = nil
+	}
+	c.baseline, c.limit, c.began, c.ended = &b, limit, began, time.Now()
+	s.watch.sawBaseline(c.test, b)
+}
+
+// shuffle returns a random order of the tests, so that the next call reaches other tests if there is no time for all.
+// The tests of a package stay together, so that they can reuse its run servers. Tests that earlier calls have searched
+// come last.
+func shuffle(tests []*candidate, seed uint64) []int {
+	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
+	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
+	searched := func(i int) int { return min(tests[i].before.Runs, enoughAloneRuns) }
+	slices.SortStableFunc(order, func(a, b int) int {
+		return cmp.Or(searched(a)-searched(b), cmp.Compare(rank(a), rank(b)))
+	})
+	return order
+}
+
+// examineAlone examines the tests of a package that had a problem once more, without others beside them. If that helps,
+// the tests run one at a time from now on.
+func (s *scheduler) examineAlone(p gotest.Package, tests []*candidate) {
+	all := tests
+	tests = slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return c.test.Package.Path != p.Path })
+	if len(tests) == 0 || s.build.tree.IsSerialized(p) {
+		return
+	}
+	memory := s.memory[p.Path]
+	reason := memory.Alone
+	for _, c := range tests {
+		if c.waits() || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
+			continue
+		}
+		wasDisturbed := mayBeDisturbed(*c.baseline)
+		c.baseline = new(s.env.withoutOthers(c, all))
+		if wasDisturbed && isUndisturbed(*c.baseline) {
+			reason = cmp.Or(reason, "its tests disturb each other")
+		}
+	}
+	if reason == "" {
+		return
+	}
+	s.env.printf("%s: %s, so they run one at a time\n", p.Path, reason)
+	memory.Alone = reason
+	if memory.Tests != nil {
+		s.memory[p.Path] = memory
+	}
+	s.build.tree.Serialize(p)
+}
+
+// withoutOthers returns the baseline of a test after the control runs for a problem that other tests may have caused.
+// The test is examined while no other test runs. If it passes then, it runs beside the same tests again.
+func (e *env) withoutOthers(c *candidate, all []*candidate) run.Baseline {
+	var alone run.Baseline
+	facts := account.Facts{BesideOthers: mayBeDisturbed(*c.baseline)}
+	b, stands := c.baseline.Judge(facts, func(control account.Control) account.Outcome {
+		if control == account.WithoutOthers {
+			alone = c.test.Reexamine(e.ctx, *c.baseline, max(c.limit, minFirstLimit))
+			return account.GoneIf(isUndisturbed(alone))
+		}
+		if c.baseline.Failures() == 0 || e.failsBeside(c, only(all, c.hasOverlapped)) {
+			return account.Stands
+		}
+		e.printf("%s has failed, and then passed alone and beside other tests; try --parallel 1\n",
+			c.test.ScenarioName())
+		return account.Gone
+	})
+	switch {
+	case !stands:
+		return alone.And(b)
+	case b.Obstacle == run.AlwaysFails && alone.Obstacle == b.Obstacle: // Later control runs decide on both baselines.
+		return b.And(alone)
+	}
+	return b.Plus(alone.Aside())
+}
+
+// hasOverlapped reports whether the baseline of another test has run at the same time as the baseline of this one.
+func (c *candidate) hasOverlapped(other *candidate) bool {
+	return other != c && !other.began.After(c.ended) && !c.began.After(other.ended)
+}
+
+// failsBeside reports whether a test fails while one of some others runs again and again.
+func (e *env) failsBeside(c *candidate, others []*candidate) bool {
+	const maxRuns = 20
+	if len(others) == 0 {
+		return false
+	}
+	var hasEnded atomic.Bool
+	var neighbors sync.WaitGroup
+	defer neighbors.Wait()
+	defer hasEnded.Store(true)
+	hasFailed := func(c *candidate) bool {
+		test := c.test
+		test.Timeout = max(c.limit, minFirstLimit)
+		r, err := test.Run(e.ctx, run.Options{})
+		return err == nil && r.Failure != nil && !r.TimedOut
+	}
+	neighbors.Go(func() {
+		for i := 0; !hasEnded.Load() && e.ctx.Err() == nil; i++ {
+			hasFailed(others[i%len(others)]) // The result is ignored: each test has its own search.
+		}
+	})
+	for range maxRuns {
+		if hasFailed(c) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeDisturbed reports whether a baseline has a problem that another test may have caused.
+func mayBeDisturbed(b run.Baseline) bool {
+	return b.Obstacle == run.Differs || b.Diverges && !b.Children || b.Obstacle == run.AlwaysFails ||
+		b.Found != nil && b.Steps > 0 && !b.OwnCluster
+}
+
+// isUndisturbed reports whether a baseline has no problem at all.
+func isUndisturbed(b run.Baseline) bool {
+	return b.Obstacle == run.NoObstacle && b.Found == nil && !mayBeDisturbed(b)
+}
+
+// describeRepeats says how many of the examined tests are deterministic, and why that is not known of the others.
+func describeRepeats(examined []*candidate) string {
+	var repeat, differ, skipped, failing, unable int
+	for _, c := range examined {
+		switch b := c.baseline; {
+		case b.Obstacle == run.Differs, b.Obstacle == run.NoObstacle && b.Diverges:
+			differ++
+		case b.Obstacle == run.Skips:
+			skipped++
+		case b.Obstacle == run.AlwaysFails, b.Found != nil && b.Steps == 0:
+			failing++
+		case b.Obstacle != run.NoObstacle:
+			unable++
+		default:
+			repeat++
+		}
+	}
+	var others []string
+	for i, count := range []int{skipped, failing, unable} {
+		if count > 0 {
+			others = append(others, fmt.Sprint(count, " ", []string{"skipped", "failing", "unable to run"}[i]))
+		}
+	}
+	if repeat+differ == 0 {
+		return "no test was checked for determinism: " + strings.Join(others, ", ")
+	}
+	line := fmt.Sprintf("%d of %d tests repeat exactly", repeat, repeat+differ)
+	if len(others) > 0 {
+		line += "; not compared: " + strings.Join(others, ", ")
+	}
+	return line
+}

@@ -1,0 +1,28 @@
+package search
+
+import (
+	"context"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// forFailure returns the test with the binary that can show a failure.
+func (e *env) forFailure(t run.Test, cause *explore.Failure) run.Test {
+	if g := e.traits.Generator; g != nil && verdict.SymptomOf(cause) == verdict.DataRace {
+		return g.WithRaceDetector(t)
+	}
+	return t
+}
+
+func isNote(f explain.Finding) bool { return f.Note != "" }
+
+// weigh turns the failure of a generated test into a note if the evidence for it is weak. Its few control runs are
+// made after an interrupt, too.
+func (e *env) weigh(t run.Test, f *explain.Finding) {
+	if g := e.traits.Generator; g != nil && f.Accepted == "" {
+		f.Note = g.Doubt(context.WithoutCancel(e.ctx), t, *f)
+	}
+}

@@ -1,0 +1,30 @@
+package search
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// doubting is a Generator whose control runs speak against each failure, if they can be made.
+type doubting struct{ Generator }
+
+func (doubting) Doubt(ctx context.Context, _ run.Test, _ explain.Finding) account.Reason {
+	if ctx.Err() != nil {
+		return ""
+	}
+	return "it also fails sequentially"
+}
+
+func TestAnInterruptMakesNoFindingOfANote(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	var f explain.Finding
+	(&env{traits: Traits{Generator: doubting{}}, ctx: ctx}).weigh(run.Test{}, &f)
+	require.NotEmpty(t, f.Note)
+}

@@ -1,0 +1,261 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// knownFailure is the failure of a file that existed before the search.
+type knownFailure struct {
+	finding  explain.Finding
+	pkg      gotest.Package
+	scenario string   // the test whose search owns the file
+	also     []string // other tests that fail in the same way, and that the file covers, too
+	stored   verdict.Stored
+	// seen is the failure as this search has had it, in the replay or later. It is nil until then.
+	seen *explore.Failure
+
+	// These fields are set only for an accepted failure.
+	messages   explain.MessageTally
+	counted    []string // the tests whose runs finding.Runs includes
+	unselected bool     // The search runs only some subtests of the test, so the file is not replayed.
+}
+
+// knownFailures has the failures whose replays fail, and the accepted failures whether or not they do.
+type knownFailures []*knownFailure
+
+// covers reports whether the failure is known for a scenario, or for a member of its group.
+func (k *knownFailure) covers(scenario string) bool {
+	path, name, _ := TestOf(scenario)
+	members := gotest.Neighbors(name)
+	isOwn := func(test string) bool {
+		return path+"."+test == k.scenario || slices.Contains(k.also, test) ||
+			members != nil && (test == k.finding.Test || slices.Contains(k.finding.Neighbors, test))
+	}
+	return path == k.pkg.Path && (isOwn(name) || isOwn(topOf(name)) || slices.ContainsFunc(members, isOwn))
+}
+
+// find returns the known failure that matches the failure f of a scenario, or nil.
+func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure {
+	var similar *knownFailure
+	for _, k := range all {
+		switch {
+		case !k.covers(scenario):
+		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
+		case verdict.Same(k.pkg, k.seen, f):
+			return k
+		case k.seen == nil && k.stored.Is(f):
+			similar = cmp.Or(similar, k)
+		case k.finding.Accepted != "" && k.stored.OnlyFirstLines && k.seen != nil && k.seen.Key == f.Key &&
+			verdict.IdentityOf(k.pkg, k.seen).WithoutPhrases() == verdict.IdentityOf(k.pkg, f).WithoutPhrases():
+			similar = cmp.Or(similar, k)
+		}
+	}
+	return similar
+}
+
+// countMessage counts the message of a run if its failure, which may be nil, is accepted.
+func (all knownFailures) countMessage(scenario string, f *explore.Failure) {
+	if f == nil {
+		return
+	}
+	if k := all.find(scenario, f); k != nil && k.finding.Accepted != "" {
+		k.messages.Add(explain.MessageOf(k.pkg.Module, f))
+	}
+}
+
+// report returns the finding of a failure that the search has had.
+func (k *knownFailure) report() explain.Finding {
+	f, accepted := k.finding, k.stored.Failure
+	if f.Accepted == "" {
+		return f
+	}
+	if verdict.SymptomOf(accepted) == verdict.DataRace { // The file has the paths of another checkout.
+		accepted = k.seen
+	}
+	f.Messages = k.messages.Messages(f, explain.MessageOf(k.pkg.Module, accepted))
+	if f.Messages != nil {
+		f.Messages.OnlyFirstLines = k.stored.OnlyFirstLines && f.Unplaced.Phrases != ""
+	}
+	return f
+}
+
+// of returns the known failures of a scenario.
+func (all knownFailures) of(scenario string) knownFailures {
+	return slices.DeleteFunc(slices.Clone(all), func(k *knownFailure) bool { return !k.covers(scenario) })
+}
+
+// count records that a search has had the failure in some runs of a test. If the replay did not have the failure, the
+// finding now describes these runs. From then on the file matches only this exact verdict.Identity, even if the file
+// stores only part of an identity.
+func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
+	f := &k.finding
+	if k.seen == nil {
+		k.seen = found.Outcome.Failure
+		seen := findingOf(test, k.seen, nil)
+		seen.Known, seen.OnlyInSearch, seen.File, seen.Accepted = true, true, f.File, f.Accepted
+		*f = seen
+	}
+	name := topOf(test.Name)
+	isOther := slices.Contains(k.also, name) && name != topOf(f.Test)
+	if isOther && !slices.Contains(f.Also, name) {
+		f.Also = append(f.Also, name)
+	}
+	switch {
+	case f.Accepted != "": // Every run that the file keeps from failing the search is counted.
+		f.Times += found.Times
+		if !slices.Contains(k.counted, test.Name) {
+			f.Runs, k.counted = f.Runs+runs, append(k.counted, test.Name)
+		}
+	case !isOther && (f.Times == 0 || f.Test == test.Name):
+		f.Times, f.Runs = found.Times, runs
+	}
+}
+
+// newKnown returns the known failure of a file, before any run has had it.
+func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted string) *knownFailure {
+	k := &knownFailure{
+		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
+	}
+	_, name, _ := TestOf(kept.File.Scenario)
+	k.finding = findingOf(run.Test{Package: p, Name: name}, k.stored.Failure, nil)
+	k.finding.File, k.finding.Accepted = kept.Path, accepted
+	return k
+}
+
+// recognize corrects the verdict of a replay by comparing the full verdict.Identity of its failure with the stored
+// failure. Package explore has compared only keys and functions.
+func (p *replayer) recognize(test run.Test, stored verdict.Stored, r *findings.Replayed) {
+	now := r.Outcome.Failure
+	if now == nil {
+		return
+	}
+	_, formerKeys := test.FormerKeys(p.env.ctx, stored, r.Choices)
+	p.recordRenaming(test.Package.Path+"."+lastMember(test.Name), now, formerKeys)
+	if !stored.MayBe(now, formerKeys) {
+		r.Verdict = explore.OtherFailure
+	} else if r.Verdict == explore.OtherFailure {
+		r.Verdict = explore.SameFailure
+	}
+}
+
+func (p *replayer) recordRenaming(scenario string, now *explore.Failure, formerKeys []string) {
+	path, name, _ := TestOf(scenario)
+	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + topOf(name), Key: now.Key, Former: formerKeys})
+}
+
+// noteLost notes and prints that a replay has passed, or has met another failure than the accepted one of its file.
+func (p *replayer) noteLost(k *knownFailure, r findings.Replayed) {
+	p.lost = append(p.lost, k)
+	other := r.Outcome.Failure
+	if other == nil {
+		p.env.printf("replayed %s: %s\n", ShortPath(r.Path), p.env.describePass(r))
+		return
+	}
+	p.env.printf("replayed %s: it has another failure than the accepted one: %s\n", ShortPath(r.Path), other.Key)
+	p.unaccepted[k.scenario] = append(p.unaccepted[k.scenario], r.Found())
+}
+
+// addUnaccepted adds to a test's report the failures that replays of accepted files had instead of the accepted
+// failure. It skips failures that are already in the report.
+func (p *replayer) addUnaccepted(test run.Test, report *Report) {
+	for _, found := range p.unaccepted[test.Package.Path+"."+lastMember(test.Name)] {
+		if !slices.ContainsFunc(report.Found, sameAs(test, found)) {
+			report.Found = append(report.Found, found)
+			report.Runs++
+			p.known.countMessage(report.Scenario, found.Outcome.Failure)
+			report.account = report.account.Plus(account.Account{Started: 1, Failed: 1})
+		}
+	}
+}
+
+// sameAs returns a function that reports whether the failure of another run of a test explains the failure of found.
+func sameAs(test run.Test, found explore.Found) func(explore.Found) bool {
+	return func(other explore.Found) bool {
+		return verdict.Explains(test.Package, other.Outcome.Failure, found.Outcome.Failure)
+	}
+}
+
+// knownAs returns the known failure that the search has found again, or nil. An older release may have stored the same
+// failure under another key. If the replay of such a file has passed, knownAs repeats the failing run to compute its
+// old keys. Such a file is matched only once, because several failures may have shared its key.
+func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
+	now, scenario := found.Outcome.Failure, test.ScenarioName()
+	if k := p.known.find(scenario, now); k != nil || now.Blocked {
+		return k
+	}
+	for _, k := range p.lost.of(scenario) {
+		if !k.stored.IsRenamed(test.FormerKeys(p.env.ctx, k.stored, found.File.Choices)) {
+			continue
+		}
+		p.lost = slices.DeleteFunc(p.lost, func(other *knownFailure) bool {
+			return other.scenario == k.scenario && other.stored.Key == k.stored.Key
+		})
+		p.recordRenaming(k.scenario, now, []string{k.stored.Key})
+		if k.finding.Accepted != "" && k.seen == nil {
+			return k
+		}
+		break
+	}
+	return nil
+}
+
+// nameUnseen prints the accepted failures that neither their replay nor the search has had.
+func (p *replayer) nameUnseen() {
+	for _, k := range p.lost {
+		isSeen := func(other *knownFailure) bool { return k.stored.Is(other.seen) }
+		if k.finding.Accepted != "" && k.seen == nil && !k.unselected &&
+			!slices.ContainsFunc(p.known.of(k.scenario), isSeen) {
+			p.env.printf("accepted, but not seen in this search: %s\n  if it is fixed, remove its line from "+
+				"accepted.yaml, so that its return fails the search\n", ShortPath(k.finding.File))
+		}
+	}
+}
+
+// areAccepted reports whether a report has failures, and the user has accepted all of them.
+func (all knownFailures) areAccepted(report explore.Report) bool {
+	return len(report.Found) > 0 && !slices.ContainsFunc(report.Found, func(found explore.Found) bool {
+		k := all.find(report.Scenario, found.Outcome.Failure)
+		return k == nil || k.finding.Accepted == ""
+	})
+}
+
+// Reproduces reports whether the replay of a file, or a similar schedule, has the failure of that file. If not, why
+// says what happens instead. All files of one Engine must need the same build.
+func (e *Engine) Reproduces(kept findings.Kept) (ok bool, why string, _ error) {
+	test, err := e.testOf(kept.File)
+	if removed, isRemoved := errors.AsType[removedError](err); isRemoved {
+		return false, removed.Error(), nil
+	} else if err != nil {
+		return false, "", ErrorIn(kept.Path, err)
+	}
+	_, r, _, err := e.replayer.replayAlone(test, kept)
+	switch err := cmp.Or(e.build.programsErr(), err, e.env.ctx.Err()); {
+	case err != nil:
+		return false, "", err
+	case r.Verdict == explore.Gone:
+		return false, "its replay passes", nil
+	case r.Verdict == explore.OtherFailure:
+		return false, "its replay has another failure: " + r.Outcome.Failure.Key, nil
+	}
+	return true, "", nil
+}
+
+// removedError is the error for a failure file whose test no longer exists.
+type removedError struct{ path, test string }
+
+func (e removedError) Error() string {
+	return fmt.Sprintf("package %s has no test %s any more", e.path, e.test)
+}

@@ -1,0 +1,97 @@
+package search
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/subtests"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// testWith returns a test whose runs all have one result.
+func testWith(r overlay.Result) run.Test {
+	end := func() (run.Result, error) { return run.Result{Result: r}, nil }
+	return run.Test{Name: "TestX", Harness: fakeHarness{end: end}}
+}
+
+func TestARunBeyondTheTimeoutOfGoTestIsNamed(t *testing.T) {
+	for took, gaps := range map[time.Duration]int{time.Minute: 0, time.Hour: 1} {
+		tests := []Searched{{Test: testWith(overlay.Result{Passed: true, Virtual: took})}}
+		report := Campaign{Base: 1, Seeds: 2, For: time.Hour, Parallel: 1}.Explore(t.Context(), tests)[0]
+		require.Len(t, report.account.NotReached, gaps)
+	}
+}
+
+func TestOnlyUsedLimitsOfTheClockAreNamed(t *testing.T) {
+	r, folder := New(t.Context(), Config{}).roster, t.TempDir()
+	gaps := func(b run.Baseline, body string) string {
+		source := "package a\nfunc f() {" + body + "}"
+		require.NoError(t, os.WriteFile(filepath.Join(folder, "a_test.go"), []byte(source), 0o600))
+		r.examined["a"], r.tests["a"] = b, run.Test{Package: gotest.Package{Folder: folder}}
+		return strings.Join(r.clockGaps().Lines(), "\n")
+	}
+	require.Empty(t, gaps(run.Baseline{}, "parent.Deadline() /* time.AfterFunc() */"))
+	require.Empty(t, gaps(run.Baseline{ReadsClock: true, Begins: time.Unix(1, 0)}, ""))
+	require.Contains(t, gaps(run.Baseline{ReadsClock: true}, ""), "2026-03-11")
+	require.Regexp(t, "AfterFunc.*Deadline", gaps(run.Baseline{}, "time.AfterFunc(1, f); t.Deadline()"))
+}
+
+func TestOnlyAnAcceptedFailureIsAGap(t *testing.T) {
+	r := Result{Findings: []explain.Finding{{Key: "a.go:1"}, {Key: "a.go:2", Accepted: "harmless"}}}
+	require.Len(t, r.acceptedGaps().NotReached, 1)
+	require.Contains(t, r.acceptedGaps().Lines()[0], "a.go:2")
+}
+
+func TestAFileThatIsNotReplayedAsRecordedIsAGap(t *testing.T) {
+	p := New(t.Context(), Config{Out: io.Discard, Tags: "a"}).replayer
+	kept := func(c settings.Config) findings.Kept {
+		return findings.Kept{Path: "f.json", File: explore.File{Config: c.AddTo(nil)}}
+	}
+	p.replayOne(run.Test{}, "", kept(settings.Config{Loop: "{}"}), "")
+	require.Len(t, p.omitted.NotReached, 1)
+	p.noteMissingFlags(kept(settings.Config{Tags: "a"}))
+	require.Zero(t, p.aside)
+	p.noteMissingFlags(kept(settings.Config{Tags: "b", Short: true}))
+	require.Contains(t, p.aside.Lines()[0], "--short --tags b")
+}
+
+func TestAFailingSubtestIsKeptIfItsNameRepeats(t *testing.T) {
+	test := testWith(overlay.Result{Passed: true, Output: []byte("\x16=== RUN   TestX\n\x16=== RUN   TestX/a/12\n")})
+	for name, want := range map[string]string{"TestX": "", "TestX/a/1": "", "TestX/a/12": "TestX/a/12"} {
+		log := records.Log{Entries: []records.Entry{{Kind: records.Failed, Name: name}}}
+		config := settings.Config{Subtest: subtests.Failing(t.Context(), test, log)}.AddTo(nil)
+		require.Equal(t, want, config["failing subtest"])
+		require.Equal(t, want, settings.Read(config).Subtest)
+	}
+}
+
+func TestWhatAnyRunHasReachedIsNoGap(t *testing.T) {
+	var r reach
+	for _, kind := range []records.Kind{records.Unreached, records.Reached, records.Unreached} {
+		r.add(records.Log{Entries: []records.Entry{
+			{Kind: kind, Name: "Get"}, {Kind: records.Unreached, Name: "Put", Text: "unblock it"},
+		}})
+	}
+	require.Equal(t, []string{"not checked: Put (unblock it)"}, r.gaps().Lines())
+}
+
+func TestAnOperationThatHasOnlyPanickedIsADoubt(t *testing.T) {
+	var r reach
+	r.add(records.Log{Entries: []records.Entry{{Kind: records.Panicked, Name: "Put"}}})
+	require.Equal(t, "1 run had an operation that always panics", r.gaps().Doubts())
+	r.add(records.Log{Entries: []records.Entry{{Kind: records.Reached, Name: "Put"}}})
+	require.Zero(t, r.gaps())
+}

@@ -1,0 +1,67 @@
+package search
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+)
+
+func TestASearchGoesOnWhereTheLastOneEnded(t *testing.T) {
+	cache := t.TempDir()
+	p := gotest.Package{Path: "example.com/a", Folder: "/a", Binary: filepath.Join(t.TempDir(), "a.test")}
+	build := func(text string) { require.NoError(t, os.WriteFile(p.Binary, []byte(text), 0o600)) }
+	recall := func(flags ...string) Memory {
+		m, err := Recall(p, cache, flags)
+		require.NoError(t, err)
+		return m
+	}
+	build("one")
+	m := recall()
+	require.Empty(t, m.Tests)
+	ten := Progress{Runs: 10, Once: 4, Spent: time.Second}
+	examined := run.Baseline{Took: time.Millisecond, Points: 7, Alone: true, Left: []string{"a.f at a.go:1"}}
+	m.Note("TestX", examined, ten, false)
+	m.Note("TestFails", examined, ten, true)
+	require.NoError(t, m.Write())
+
+	m = recall()
+	require.Equal(t, Remembered{examined, ten}, m.Tests["TestX"])
+	require.Equal(t, Remembered{examined, Progress{}}, m.Tests["TestFails"], "it fails next time, too")
+	m.Note("TestX", examined, Progress{Runs: 20}, false)
+	require.Equal(t, 20, m.Tests["TestX"].Progress.Runs)
+	require.Empty(t, recall("-test.short").Tests, "other flags are another search")
+
+	build("two")
+	require.Empty(t, recall().Tests, "the package has changed")
+	build("one")
+	require.Len(t, recall().Tests, 2)
+	require.NoError(t, os.WriteFile(m.path, []byte(`{"format": 1, "tests"`), 0o600))
+	require.Empty(t, recall().Tests, "a damaged file costs time only")
+}
+
+func TestNothingIsRememberedOfACluster(t *testing.T) {
+	m := Memory{Tests: map[string]Remembered{}}
+	m.Note("TestServers", run.Baseline{Cluster: true}, Progress{Runs: 50}, false)
+	require.Empty(t, m.Tests)
+}
+
+func TestEarlierRunsNeedTheSameBaselineAndANewRun(t *testing.T) {
+	e, m := New(t.Context(), Config{}), Memory{Tests: map[string]Remembered{}}
+	e.scheduler.memory = map[string]Memory{"": m}
+	m.Note("TestX", run.Baseline{Hash: 1}, Progress{Runs: 50}, false)
+	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].waits())
+	require.Equal(t, 50, m.resume("TestX", run.Baseline{Hash: 1}).Runs)
+	require.Zero(t, m.resume("TestX", run.Baseline{Hash: 2}))
+
+	require.Zero(t, Result{Tests: []Searchable{{Earlier: 50}}}.Coverage().Searched)
+	shared := Campaign{}.open()
+	shared.add([]Searched{{Alone: true, Before: Progress{Runs: 50}}})
+	require.False(t, shared.tests[0].finished())
+	require.True(t, focus{enoughWithin: time.Second}.has(0, &shared.tests[0]))
+}

@@ -1,0 +1,294 @@
+package search
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Under go test, the tests of a package share a process: a goroutine of one may still run during the next, and the
+// parallel ones run side by side. So the search ends with groups of tests that have passed alone. A group runs like one
+// test, under the name that gotest.GroupOf gives it.
+
+const (
+	maxNeighbors    = 8  // the members of a group
+	neighborShare   = 8  // Groups get one part in this many of the time of a search.
+	minNeighborRuns = 50 // A group gets these runs, or a quarter of the runs of a test.
+
+	minSlowMember = 100 * time.Millisecond // A test with shorter runs joins a group in any search.
+	narrowingTime = 10 * time.Second       // to shrink a failure before members are left out
+)
+
+// neighborhood is what the search of groups has seen.
+type neighborhood struct {
+	reports []Report
+	account account.Account // the gaps, and the baselines that have not passed
+	runs    int
+}
+
+// member has the properties of a test that decide which groups it joins.
+type member struct {
+	name                 string
+	concurrent, parallel bool
+}
+
+// groupsOf divides the tests of a package, given in source order, into groups. Go runs the parallel tests last and all
+// at once, so they are shuffled by the seed. Consecutive groups share one test, so that each test runs after its
+// predecessor. A group is left out if no member can still be running when a later member starts.
+func groupsOf(tests []member, seed uint64) (groups [][]string) {
+	ordered := slices.DeleteFunc(slices.Clone(tests), func(m member) bool { return m.parallel })
+	parallel := slices.DeleteFunc(slices.Clone(tests), func(m member) bool { return !m.parallel })
+	for _, i := range rand.New(rand.NewPCG(seed, 0)).Perm(len(parallel)) {
+		ordered = append(ordered, parallel[i])
+	}
+	for from := 0; from < len(ordered)-1; from += maxNeighbors - 1 {
+		group := ordered[from:min(from+maxNeighbors, len(ordered))]
+		if slices.ContainsFunc(group[:len(group)-1], func(m member) bool { return m.concurrent || m.parallel }) {
+			var names []string
+			for _, m := range group {
+				names = append(names, m.name)
+			}
+			groups = append(groups, names)
+		}
+	}
+	return groups
+}
+
+// mayJoin reports whether a test can be a member of a group: it is an ordinary one, repeats exactly, and passes.
+func (s *scheduler) mayJoin(c *candidate) bool {
+	b, t := c.baseline, c.test
+	if !c.admitted || b.Obstacle != run.NoObstacle || b.Found != nil || len(s.known.of(t.ScenarioName())) > 0 {
+		return false
+	}
+	return !b.Programs && !b.Cluster && !b.Inexact && !t.Package.Ginkgo && b.Begins.IsZero() && t.With == nil &&
+		!b.OnlySkips && !strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
+}
+
+// groups returns the groups of those tests that have no failure in some reports, in a random order.
+func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candidate) {
+	if !s.env.traits.HasGroups || s.env.Wanted != nil {
+		return nil
+	}
+	failed := map[string]bool{}
+	for _, r := range reports {
+		owner := s.splitter.owner(r.Scenario)
+		failed[owner] = failed[owner] || len(r.Found) > 0 || r.Diverged != nil || r.Unjudged != nil
+	}
+	members, byName := map[string][]member{}, map[string]*candidate{}
+	for _, c := range tests {
+		if path, name := c.test.Package.Path, c.test.ScenarioName(); s.mayJoin(c) && !failed[name] {
+			members[path] = append(members[path], member{c.test.Name, c.baseline.Concurrent, c.baseline.Parallel})
+			byName[name] = c
+		}
+	}
+	for _, p := range s.build.Packages {
+		for _, names := range groupsOf(members[p.Path], s.env.Base) {
+			group := &candidate{test: byName[p.Path+"."+names[0]].test}
+			group.test.Name = gotest.GroupOf(names...)
+			for _, name := range names {
+				group.tookBefore += byName[p.Path+"."+name].baseline.Took
+			}
+			all = append(all, group)
+		}
+	}
+	rand.New(rand.NewPCG(s.env.Base, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all
+}
+
+// neighborTime returns the part of the remaining time that is reserved for groups.
+func (s *scheduler) neighborTime(tests []*candidate, left time.Duration) time.Duration {
+	if len(s.groups(tests, nil)) == 0 {
+		return 0
+	}
+	return min(s.env.For/neighborShare, left/2)
+}
+
+// withoutSlow leaves out the tests whose runs would take most of the time for groups. It returns a gap for each such
+// test that would have been a member of a group.
+func withoutSlow(tests, groups []*candidate, limit time.Duration) (quick []*candidate, gaps account.Account) {
+	for _, c := range tests {
+		if c.baseline == nil || c.baseline.Took <= max(limit/(4*maxNeighbors), minSlowMember) {
+			quick = append(quick, c)
+			continue
+		}
+		if slices.ContainsFunc(groups, func(g *candidate) bool {
+			members := gotest.Neighbors(g.test.Name)
+			return g.test.Package.Path == c.test.Package.Path && slices.Contains(members, c.test.Name)
+		}) {
+			gaps.AddGap(c.test.Name+" in one process with other tests", longerSearch)
+		}
+	}
+	return quick, gaps
+}
+
+const longerSearch = "use a longer --for"
+
+// searchNeighbors searches the groups of those tests that have no failure in some reports, for some time.
+func (s *scheduler) searchNeighbors(tests []*candidate, reports []Report, limit time.Duration) (n neighborhood) {
+	if s.env.ctx.Err() != nil {
+		return n
+	}
+	tests, n.account = withoutSlow(tests, s.groups(tests, reports), limit)
+	seeds := max(s.env.Seeds/4, min(s.env.Seeds, minNeighborRuns))
+	s.searchGroups(s.groups(tests, reports), Campaign{Seeds: seeds}, limit, &n)
+	return n
+}
+
+// searchGroups examines and searches groups for some time, and adds the results to n. It completes the campaign.
+func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit time.Duration, n *neighborhood) {
+	if len(groups) == 0 {
+		return
+	}
+	began := time.Now()
+	inParallel(s.env.Parallel, len(groups), func(i int) {
+		if c := groups[i]; time.Since(began)+2*c.tookBefore < limit/2 && s.env.ctx.Err() == nil {
+			c.baseline = new(c.test.Examine(s.env.ctx, max(minLastLimit, limitGrowth*c.tookBefore)))
+		}
+	})
+	var searched []Searched
+	late := len(groups)
+	for _, c := range only(groups, func(c *candidate) bool { return c.baseline != nil }) {
+		if test, needsRuns := s.admitGroup(c, n); needsRuns {
+			searched = append(searched, test)
+		} else {
+			late--
+		}
+	}
+	campaign.Base, campaign.For, campaign.Parallel = s.env.Base, limit-time.Since(began), s.env.Parallel
+	campaign.LongDelays, campaign.UntilQuiet, campaign.OwnStarts = s.env.LongDelays, s.env.UntilQuiet, s.ownStarts
+	campaign.Each = func(ran run.Planned) { s.known.countMessage(ran.Scenario, ran.Outcome.Failure) }
+	for _, report := range campaign.Explore(s.env.ctx, searched) {
+		n.reports, n.runs, late = append(n.reports, report), n.runs+report.Runs, late-min(report.Runs, 1)
+	}
+	if late > 0 && s.env.ctx.Err() == nil {
+		n.account.AddGap(textfmt.Plural(late, "group")+" of neighboring tests in one process", longerSearch)
+	}
+}
+
+// admitGroup accounts for the baseline of a group, and reports whether the group needs runs.
+func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needsRuns bool) {
+	b, test := *c.baseline, c.baseline.Configure(c.test)
+	test.EndsAll = false // Each member has had its own search for leaks.
+	s.roster.tests[test.ScenarioName()] = test
+	if b.Obstacle == run.AlwaysFails { // A test may change a variable that a later one reads.
+		b, _, _ = s.roster.tryPlainly(c.test, b, true)
+	}
+	n.account = n.account.Plus(b.Aside())
+	s.roster.nameDoubts(test, b.Aside())
+	switch {
+	case b.Found != nil:
+		report := explore.Report{Scenario: test.ScenarioName(), Runs: 1, Found: []explore.Found{*b.Found}}
+		n.reports = append(n.reports, Report{Report: report, account: account.Account{Started: 1}})
+	case b.Obstacle != run.NoObstacle && s.env.ctx.Err() == nil:
+		problem, _, _ := strings.Cut(b.Problem, "\n")
+		n.account.AddGap(strings.Join(gotest.Neighbors(test.Name), ", ")+" in one process ("+problem+")",
+			"try them with go test -run")
+	}
+	return Searched{Test: test, Took: b.Took}, b.Obstacle == run.NoObstacle && b.Found == nil && !b.Alone
+}
+
+// withNeighbors adds the failures that only groups have had to the reports of tests. It also returns the account of the
+// groups.
+func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, account.Account) {
+	n := e.scheduler.neighbors
+	e.result.NeighborRuns = n.runs
+	for _, report := range n.reports {
+		e.countFailures(&report)
+		report.account.NotReached = nil // The members' own searches report these gaps.
+		n.account = n.account.Plus(report.account)
+		test := e.roster.tests[report.Scenario]
+		e.roster.nameDoubts(test, report.account)
+		for _, found := range report.Found {
+			if found.Diverged == nil && !e.isReported(test, found, report.Runs, reports) {
+				few, found := narrow(e.env, test, found)
+				e.roster.tests[few.ScenarioName()] = few
+				reports = append(reports,
+					explore.Report{Scenario: few.ScenarioName(), Runs: report.Runs, Found: []explore.Found{found}})
+			}
+		}
+	}
+	return reports, n.account
+}
+
+// isReported reports whether a file or an earlier report has the failure of a group for one of its members. runs is the
+// number of runs of the group.
+func (e *Engine) isReported(group run.Test, found explore.Found, runs int, reports []explore.Report) bool {
+	if k := e.replayer.known.find(group.ScenarioName(), found.Outcome.Failure); k != nil {
+		k.count(group, found, runs)
+		return true
+	}
+	return slices.ContainsFunc(reports, func(r explore.Report) bool {
+		return hasMemberOf(group, e.roster.tests[r.Scenario]) && slices.ContainsFunc(r.Found, sameAs(group, found))
+	})
+}
+
+// hasMemberOf reports whether a group has a test, or the last member of another group.
+func hasMemberOf(group, test run.Test) bool {
+	return group.Package.Path == test.Package.Path &&
+		slices.Contains(gotest.Neighbors(group.Name), topOf(lastMember(test.Name)))
+}
+
+// narrow leaves out the members of a group that its failure does not need.
+func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Found) {
+	cause, choices := found.Outcome.Failure, found.File.Choices
+	if cause.Blocked { // A blocked run is killed, so its delays are not known.
+		return group, found
+	}
+	shrinking := explore.Shrinking{For: narrowingTime, Parallel: 1}
+	if shrunk, err := shrinking.Shrink(e.ctx, group.ShrinkBody(e.ctx, cause), found.File); err == nil {
+		choices = shrunk.File.Choices
+	}
+	for _, name := range gotest.Neighbors(group.Name) {
+		rest := slices.DeleteFunc(gotest.Neighbors(group.Name), func(other string) bool { return other == name })
+		if len(rest) == 0 {
+			break
+		}
+		fewer := group
+		fewer.Name = gotest.GroupOf(rest...)
+		if again := fewer.Try(e.ctx, choices); again != nil && group.Same(again.Outcome.Failure, cause) {
+			again.Times = found.Times
+			group, found = fewer, *again
+		}
+	}
+	return group, found
+}
+
+// nameNeighbors gives the finding of a group to the member that has failed first in a log, or else to the last member.
+func nameNeighbors(f *explain.Finding, log records.Log) {
+	members := gotest.Neighbors(f.Test)
+	if members == nil {
+		members = append(slices.Clone(f.Neighbors), f.Test)
+	}
+	failed, _ := log.First(records.Failed)
+	at := slices.Index(members, topOf(failed.Name))
+	if at < 0 {
+		at = len(members) - 1
+	}
+	f.Test, f.Neighbors = members[at], slices.Concat(members[:at], members[at+1:])
+}
+
+// asGroup replaces the members of the group that Engine.SearchAgain searches by that group.
+func (e *env) asGroup(members []run.Test) []run.Test {
+	if e.group == "" {
+		return members
+	}
+	members[0].Name = e.group
+	return members[:1]
+}
+
+// lastMember returns the last test of a group, and the name of a single test as it is.
+func lastMember(name string) string {
+	if members := gotest.Neighbors(name); members != nil {
+		return members[len(members)-1]
+	}
+	return name
+}

@@ -1,0 +1,88 @@
+package search
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+)
+
+func TestGroupsFollowTheOrderOfGoTest(t *testing.T) {
+	// A capital letter is a test with goroutines, and a digit is a parallel one.
+	for tests, want := range map[string]string{
+		"A": "", "abC": "", "Ab": "Ab", "A1b": "Ab1", "Abcdefgh": "Abcdefgh", "AbcdefgHi": "AbcdefgH Hi",
+		"abcdefghIj": "hIj",
+	} {
+		var members []member
+		for _, c := range tests {
+			members = append(members, member{string(c), c >= 'A' && c <= 'Z', c <= '9'})
+		}
+		var got []string
+		for _, group := range groupsOf(members, 1) {
+			got = append(got, strings.Join(group, ""))
+		}
+		require.Equal(t, want, strings.Join(got, " "), tests)
+	}
+}
+
+func TestGroupsAroundATestHaveThoseThatMayStillRun(t *testing.T) {
+	// A capital letter is a test with goroutines, and a digit is a parallel one. The test follows the dash.
+	for tests, want := range map[string]string{
+		"ab-cD": "", "A1b-cD": "Ac", "A1b-2C3": "AC132", "ABCDEFGHI-j": "CDEFGHIj ABj",
+	} {
+		var members []member
+		for _, c := range strings.Replace(tests, "-", "", 1) {
+			members = append(members, member{string(c), c >= 'A' && c <= 'Z', c <= '9'})
+		}
+		var got []string
+		at := strings.Index(tests, "-")
+		for _, group := range groupsAround(members[at], members[:at], members[at+1:]) {
+			got = append(got, strings.Join(group, ""))
+		}
+		require.Equal(t, want, strings.Join(got, " "), tests)
+	}
+}
+
+func TestTheFailureOfAGroupBelongsToTheMemberThatFails(t *testing.T) {
+	f := explain.Finding{Test: gotest.GroupOf("TestA", "TestB", "TestC")}
+	require.Equal(t, "^(TestA|TestB|TestC)$", gotest.PatternOf(f.Test))
+	nameNeighbors(&f, records.Log{})
+	require.Equal(t, explain.Finding{Test: "TestC", Neighbors: []string{"TestA", "TestB"}}, f)
+	nameNeighbors(&f, records.Log{Entries: []records.Entry{{Kind: records.Failed, Name: "TestB/sub"}}})
+	require.Equal(t, explain.Finding{Test: "TestB", Neighbors: []string{"TestA", "TestC"}}, f)
+
+	for _, name := range []string{gotest.GroupOf("TestA"), "TestA", "TestA/a+b"} {
+		alone := explain.Finding{Test: name}
+		nameNeighbors(&alone, records.Log{})
+		require.Equal(t, explain.Finding{Test: strings.TrimSuffix(name, "+")}, alone)
+	}
+}
+
+func TestASlowTestDoesNotKeepItsNeighborsFromMeeting(t *testing.T) {
+	test := func(name string, took time.Duration) *candidate {
+		return &candidate{test: run.Test{Name: name}, baseline: &run.Baseline{Took: took}}
+	}
+	tests := []*candidate{test("TestQuick", 0), test("TestSlow", time.Second), test("TestFar", time.Second)}
+	groups := []*candidate{test(gotest.GroupOf("TestQuick", "TestSlow"), 0)}
+	quick, gaps := withoutSlow(tests, groups, 8*time.Second)
+	require.Equal(t, tests[:1], quick)
+	require.Equal(t, "not checked: TestSlow in one process with other tests (use a longer --for)",
+		strings.Join(gaps.Lines(), "\n"))
+	quick, _ = withoutSlow(tests, groups, time.Minute)
+	require.Equal(t, tests, quick)
+}
+
+func TestAnAcceptedFailureCoversOnlyGroupsWithItsTests(t *testing.T) {
+	group := "a." + gotest.GroupOf("TestA", "TestB")
+	accepted := knownFailure{pkg: gotest.Package{Path: "a"}, scenario: "a.TestC"}
+	require.False(t, accepted.covers(group))
+	accepted.finding.Neighbors = []string{"TestA"}
+	require.True(t, accepted.covers(group))
+	require.False(t, accepted.covers("a.TestA"))
+}

@@ -1,0 +1,56 @@
+package search
+
+import (
+	"os"
+
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/triage"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+)
+
+// writePage writes the HTML page of a new failure beside its file. The failure of a cluster has its diagram there.
+func (e *env) writePage(f *explain.Finding) {
+	if f.File == "" || f.Page != "" {
+		return
+	}
+	path := findings.Beside(f.File, ".html")
+	page := triage.FailurePage{
+		Test: f.Package + "." + f.Name(), Kind: f.Kind.String(), Race: raceOf(*f), Report: f.Text(), Replay: f.Replay,
+	}
+	if err := outfile.Fill(path, page.Write); err != nil {
+		e.Warn(err)
+		return
+	}
+	f.Page = ShortPath(path)
+}
+
+// findPage gives a known failure the page that its first search has written, if that still exists.
+func findPage(f *explain.Finding) {
+	path := findings.Beside(f.File, ".html")
+	if _, err := os.Stat(path); err == nil {
+		f.Page = ShortPath(path)
+	}
+}
+
+// raceOf returns what a page shows of a failure without a cluster.
+func raceOf(f explain.Finding) triage.Race {
+	stepsOf := func(steps []narrative.Step) (all []triage.Step) {
+		for _, s := range steps {
+			all = append(all, triage.Step{
+				Goroutine: s.Goroutine, Place: s.Place.String(), Text: s.Text, Mark: string(s.Mark), Notes: s.Notes,
+				Essential: s.Essential,
+			})
+		}
+		return all
+	}
+	race := triage.Race{
+		Key: f.Key, Message: f.BriefMessage(), Suspect: f.Evidence(),
+		Steps: stepsOf(f.Steps), Passing: stepsOf(f.PassingSteps),
+	}
+	if f.Native != nil {
+		race.Confirmation = f.Native.String()
+	}
+	return race
+}

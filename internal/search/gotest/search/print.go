@@ -1,0 +1,116 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+)
+
+// detailf prints what only -v shows: what has gone as usual, and what the user cannot act on.
+func (e *env) detailf(format string, args ...any) {
+	if e.Verbose {
+		e.printf(format, args...)
+	}
+}
+
+// printCounts prints how much was searched.
+func (e *Engine) printCounts() {
+	noun := e.env.traits.Noun
+	if e.env.Beside {
+		e.env.printf("%s beside other tests in %v from base seed %d\n",
+			textfmt.Plural(e.scheduler.neighbors.runs, "run"), e.scheduler.took.Round(time.Second), e.env.Base)
+		return
+	}
+	e.env.printf("%s\n", e.result.Coverage().describe(noun))
+	if parts := e.result.subtestCoverage(); e.env.Verbose || parts.Searched < parts.All() {
+		e.env.printf("%s", e.result.describeSubtests())
+	}
+	line := fmt.Sprintf("%s of %s in %v from base seed %d", textfmt.Plural(e.scheduler.watch.runs, "run"),
+		textfmt.Plural(e.result.Searched(), noun), e.scheduler.took.Round(time.Second), e.env.Base)
+	if flags := e.promisingFlags(); !e.env.Verbose && len(flags) > 0 {
+		line += "; not tried: " + strings.Join(flags, ", ")
+	}
+	e.env.printf("%s\n", line)
+}
+
+var timerCalls = []string{"time.Sleep", "time.After", "time.AfterFunc", "time.NewTimer", "time.NewTicker", "time.Tick"}
+
+// promisingFlags returns the flags that may find something in tests that have passed. A test without goroutines has no
+// data race, and a package without clocks and timers has no timeout.
+func (e *Engine) promisingFlags() (flags []string) {
+	if !e.env.traits.SuggestsFlags || e.env.Wanted != nil || e.result.Account().Failed > 0 {
+		return nil
+	}
+	var concurrent, timed, leaves bool
+	folders := map[string]bool{}
+	for name, b := range e.roster.examined {
+		if !b.Alone {
+			concurrent, timed, folders[e.roster.tests[name].Package.Folder] = true, timed || b.ReadsClock, true
+		}
+		leaves = leaves || len(b.Left) > 0
+	}
+	for folder := range folders { // A run does not report its timers.
+		timed = timed || slices.ContainsFunc(timerCalls, func(call string) bool { return hasCall(folder, ".go", call) })
+	}
+	if concurrent && !e.env.Race {
+		flags = append(flags, "--race")
+	}
+	if timed && !e.env.LongDelays {
+		flags = append(flags, "--long-delays")
+	}
+	if leaves && !e.env.Leaks {
+		flags = append(flags, "--leaks (tests leave goroutines behind)")
+	}
+	return flags
+}
+
+// list prints the failures, and what to do about them.
+func (e *Engine) list() {
+	explain.Print(e.env.Out, e.result.Findings, e.env.Verbose)
+	failures := slices.DeleteFunc(slices.Clone(e.result.Findings), func(f explain.Finding) bool { return !f.Counts() })
+	if len(failures) == 0 {
+		return
+	}
+	if !e.env.Verbose {
+		e.printNextSteps(failures)
+		return
+	}
+	if len(failures) < 2 {
+		return
+	}
+	e.env.printf("\n%s:\n", textfmt.Plural(len(failures), "failure"))
+	for i, f := range failures {
+		same := ""
+		if i > 0 && f.Group != 0 && f.Group == failures[i-1].Group {
+			same = " (same delay)"
+		}
+		e.env.printf("  %s%s\n",
+			cmp.Or(f.Title, fmt.Sprintf("%-22s  %s.%s: %s", f.Kind, f.Package, f.Name(), f.Key)), same)
+	}
+}
+
+// printNextSteps ends the short form of a report.
+func (e *Engine) printNextSteps(failures []explain.Finding) {
+	e.env.printf("\n")
+	if len(explain.Causes(failures)) > 1 {
+		e.env.printLine(screen.Failure, textfmt.Plural(len(failures), "failure"))
+	}
+	next := "-v shows more"
+	if !slices.ContainsFunc(failures, func(f explain.Finding) bool { return f.File == "" }) {
+		next += "; to pass until a fix: windtunnel accept --all --reason TEXT"
+	}
+	e.env.printLine(screen.Command, next)
+}
+
+// printLine prints a line of the verdict, which stands out on a terminal.
+func (e *env) printLine(tone screen.Tone, line string) {
+	for _, part := range screen.Fold(line, screen.Width(e.Out)) {
+		screen.Print(e.Out, screen.Line{Text: part, Tone: tone})
+	}
+}

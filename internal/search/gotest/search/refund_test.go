@@ -1,0 +1,74 @@
+package search
+
+import (
+	"context"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// timed is a test whose runs take some virtual time. They time out after a minute.
+type timed struct {
+	run.GoTest
+	takes time.Duration
+}
+
+func (h timed) Start(ctx context.Context, _ run.Test, p overlay.Run, _ run.Options) (r run.Result, err error) {
+	select {
+	case <-ctx.Done():
+		return r, ctx.Err()
+	case <-time.After(min(h.takes, time.Minute)):
+	}
+	r.Ran, r.Passed, r.TimedOut, r.Order = true, h.takes < time.Minute, h.takes >= time.Minute, p.Seed
+	r.Records.Entries = []records.Entry{{Kind: records.Ended}}
+	return r, nil
+}
+
+// searchBeside searches a quick test for a minute beside another one, whose baseline is even quicker. It returns their
+// reports.
+func searchBeside(t *testing.T, other run.Test, parallel int) (quick, slow Report) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(t.Context(), Config{For: time.Minute, Out: io.Discard, Err: io.Discard}).scheduler
+		s.began, s.all = time.Now(), make([]*candidate, 2)
+		s.shared = Campaign{Parallel: parallel}.open()
+		const takes = 100 * time.Millisecond
+		s.shared.add([]Searched{
+			{Test: run.Test{Name: "TestQuick", Harness: timed{takes: takes}}, Took: takes}, {Test: other, Took: 1},
+		})
+		s.searchEnough()
+		s.search(s.left(), focus{})
+		reports := s.shared.finish(t.Context())
+		quick, slow = reports[0], reports[1]
+	})
+	return quick, slow
+}
+
+func TestALivelockIsReportedAndLeavesOthersTheirTime(t *testing.T) {
+	for _, parallel := range []int{1, 4} {
+		quick, slow := searchBeside(t, run.Test{Name: "TestSpin", Harness: timed{takes: time.Hour}}, parallel)
+		require.Greater(t, quick.Progress.Spent, 25*time.Second*time.Duration(parallel))
+		require.Len(t, slow.Found, 1)
+		require.Equal(t, slow.Found[0].Times, slow.account.Missing(), "the other runs are accounted for")
+	}
+}
+
+func TestASlowTestIsStillSearched(t *testing.T) {
+	_, slow := searchBeside(t, run.Test{Name: "TestSlow", Harness: timed{takes: 4 * time.Second}}, 1)
+	require.Greater(t, slow.account.Passed, 3)
+	require.Equal(t, slow.account.Started, slow.account.Passed)
+}
+
+func TestSlowProgramsAreNeitherAFailureNorAPass(t *testing.T) {
+	programs := run.Test{Name: "TestOps", Harness: timed{takes: time.Hour}, Profile: run.Profile{Programs: true}}
+	_, slow := searchBeside(t, programs, 1)
+	require.Empty(t, slow.Found)
+	require.Empty(t, slow.Unknown)
+	require.Equal(t, "1 run timed out", slow.account.Doubts())
+}

@@ -1,0 +1,334 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// replayer replays the failure files of earlier searches, and knows which failures these have.
+type replayer struct {
+	env        *env
+	recorder   *recorder
+	known      knownFailures
+	lost       knownFailures              // the files whose replays did not have their failures
+	unaccepted map[string][]explore.Found // by scenario, the other failures that accepted files have met
+	unwritten  []findings.Kept            // see Result.Unwritten
+	aside      account.Account            // the other runs that have failed during replays that have passed
+	omitted    account.Account            // a gap for each file that was not replayed
+}
+
+// replayFile runs the schedule of a failure, and then similar ones. A run without a result is an error, not a failure.
+// It also returns the test with the settings of the file.
+func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (run.Test, findings.Replayed, error) {
+	stored := run.StoredIn(test.Package, kept.File)
+	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
+	if test.Cluster && similar >= maxSimilarTests {
+		defer p.env.sayProgress(func() string { return "replaying the recorded schedule, then similar ones" })()
+	}
+	if test.NeedsLinux != nil {
+		return test, findings.Replayed{}, fmt.Errorf("%s: its test %w", kept.Path, test.NeedsLinux)
+	}
+	// Try few similar orders, because each restarts the service. A search or `windtunnel verify` covers all orders
+	// faster.
+	const maxSimilarOrders = 3
+	if p.env.Suite.IsEnumerated(kept.File.Choices) {
+		similar = maxSimilarOrders
+	}
+	body, failed := test.ReplayBody(p.env.ctx, kept.File.Choices)
+	replayed, err := kept.Replay(p.env.ctx, body, similar, nil)
+	if replayed.Verdict == explore.Gone {
+		p.aside = p.aside.Plus(*failed)
+	}
+	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
+		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
+	}
+	if err != nil && failed.Count(account.MayFail) > 0 {
+		err = refusedReplayError{err}
+	}
+	if test.Inexact && replayed.Verdict == explore.Identical { // Only the verdicts were compared.
+		replayed.Verdict = explore.SameFailure
+	}
+	p.recognize(test, stored, &replayed)
+	return test, replayed, err
+}
+
+// A refusedReplayError says that a replay has no result, because a write of its test was refused.
+type refusedReplayError struct{ error }
+
+// replayAlone replays the only file of a command. It returns the test as it has run, and a function that makes the
+// finding if the replay fails.
+func (p *replayer) replayAlone(
+	test run.Test, kept findings.Kept,
+) (_ run.Test, _ findings.Replayed, finding func() explain.Finding, _ error) {
+	if cluster, answer, a, ok := test.ReplayCluster(p.env.ctx, kept.File); ok {
+		r := findings.Replayed{Kept: kept, Answer: answer}
+		return cluster, r, func() explain.Finding { return p.findingOf(cluster, r, &a) }, nil
+	}
+	test, r, err := p.replayFile(test, kept, cmp.Or(p.env.Similar, maxSimilarTests))
+	return test, r, func() explain.Finding { return p.replayed(test, r) }, err
+}
+
+// replayKept replays the failure files in testdata/failures of some packages, and then the files in the folder of the
+// search. A failure that a package has accepted is also accepted in that folder.
+func (p *replayer) replayKept(packages []gotest.Package, all []run.Test) {
+	for _, pkg := range packages {
+		folder := pkg.FailureFolder(WorkingFolder()) // Packages in the module cache share one folder.
+		accepted, err := gotest.ReadAccepted(folder)
+		p.env.problem(err)
+		own := slices.DeleteFunc(slices.Clone(all), func(t run.Test) bool { return t.Package.Path != pkg.Path })
+		p.replayFolder(folder, own, accepted)
+	}
+	if p.env.Folder != "" {
+		p.replayFolder(p.env.Folder, all, nil)
+	}
+}
+
+var errNoSchedule = errors.New("only a loop of go test has had this failure; `windtunnel verify` repeats that loop")
+
+// replayOne replays a kept failure for the search of a scenario. accepted is the user's reason for accepting the
+// failure, or empty.
+func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept, accepted string) {
+	if settings.Read(kept.File.Config).Loop != "" {
+		p.omit(kept, errNoSchedule.Error())
+		return
+	}
+	if verdict.IsRace(kept.File) && !p.env.Race && p.env.traits.Generator == nil {
+		p.omit(kept, "a data race is found only with --race")
+		return
+	}
+	test.MayBeTimeout = nil // A stored failure counts even if it needs long delays.
+	if p.env.postpones(test, verdict.CauseOf(kept.File)) {
+		p.env.printf("not replayed: %s: it is not the wanted failure\n", ShortPath(kept.Path))
+		return
+	}
+	test, ok := p.forKept(test, kept)
+	if !ok {
+		return
+	}
+	k := newKnown(test.Package, scenario, kept, accepted)
+	test, replayed, err := p.replayFile(p.env.forFailure(test, k.stored.Failure), kept, maxSimilarTests/5)
+	if err != nil {
+		p.cannotReplay(test, kept, accepted != "", err)
+		return
+	}
+	if filepath.Dir(kept.Path) == p.env.Folder {
+		p.env.Recorder.Replayed(replayed)
+	}
+	if replayed.Verdict != explore.Gone && (accepted == "" || replayed.Verdict != explore.OtherFailure) {
+		p.addFailing(test, k, replayed)
+		return
+	}
+	p.noteLost(k, replayed)
+	p.noteMissingFlags(kept)
+	// Keep the failure accepted although its replay has missed it: after an edit, it may occur under another schedule.
+	if accepted != "" {
+		p.known = append(p.known, k)
+	}
+}
+
+// addFailing adds the failure of a replay to the known failures. Several files may have the same failure, which is
+// accepted if one of them is.
+func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replayed) {
+	p.env.detailf("replayed %s: it still fails\n", ShortPath(r.Path))
+	accepted, earlier := k.finding.Accepted, p.known.find(k.scenario, r.Outcome.Failure)
+	isListed := accepted != ""
+	if earlier != nil {
+		accepted = cmp.Or(accepted, earlier.finding.Accepted)
+	}
+	k.seen, k.finding = r.Outcome.Failure, p.replayed(test, r)
+	if accepted != "" {
+		k.finding.Accepted, k.finding.Note = accepted, ""
+	} else if r.Verdict == explore.OtherFailure {
+		k.also = nil // The tests in k.also had the recorded failure, not this different failure.
+		file := r.Found().File
+		stored := p.env.identifying(test, k.seen)
+		stored.TypeTest, stored.Subtest = settings.Read(r.File.Config).TypeTest, k.seen.Subtest
+		file.Config = stored.AddTo(file.Config)
+		path := findings.PathIn(filepath.Dir(r.Path), file)
+		p.unwritten = append(p.unwritten, findings.Kept{Path: path, File: file})
+	}
+	switch {
+	case earlier == nil:
+		p.known = append(p.known, k)
+	case earlier.seen == nil:
+		earlier.seen, earlier.finding = k.seen, k.finding
+	}
+	if earlier != nil && isListed {
+		earlier.also = slices.Concat(earlier.also, k.also)
+	}
+	p.recorder.record(k.finding)
+}
+
+// cannotReplay handles an error of replayFile. A file that needs Linux is no problem of a search on another system.
+func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, isAccepted bool, err error) {
+	switch _, isRefused := errors.AsType[refusedReplayError](err); {
+	case test.NeedsLinux != nil:
+		p.omit(kept, "its test "+test.NeedsLinux.Error())
+	case isRefused:
+		p.omit(kept, "its test now writes a file of the user")
+		if !isAccepted {
+			p.aside = p.aside.Plus(account.OfAside(account.MayFail, 1))
+		}
+	case p.env.ctx.Err() == nil:
+		p.env.problem(err)
+	}
+}
+
+// omit says why a file is not replayed, and keeps that for the reports and the merge.
+func (p *replayer) omit(kept findings.Kept, why string) {
+	p.env.printf("not replayed: %s: %s\n", ShortPath(kept.Path), why)
+	p.omitted.AddGap("the failure of "+filepath.Base(kept.Path), why)
+}
+
+// noteMissingFlags notes that a passing replay shows no fix if the search lacks flags that the file keeps.
+func (p *replayer) noteMissingFlags(kept findings.Kept) {
+	stored, flags := settings.Read(kept.File.Config), ""
+	if stored.Short && !p.env.Short {
+		flags += " --short"
+	}
+	if stored.Tags != "" && stored.Tags != p.env.Tags {
+		flags += " --tags " + stored.Tags
+	}
+	if len(stored.Args) > 0 && !slices.Equal(stored.Args, p.env.Args) {
+		flags += " -args " + strings.Join(stored.Args, " ")
+	}
+	if flags == "" {
+		return
+	}
+	name, why := filepath.Base(kept.Path), "it was found with"+flags
+	p.aside.AddGap("the failure of "+name, why)
+	if filepath.Dir(kept.Path) == p.env.Folder {
+		p.env.Recorder.Stale(name, why)
+	}
+}
+
+// replayed returns the finding of a failure file that still fails.
+func (p *replayer) replayed(test run.Test, r findings.Replayed) explain.Finding {
+	a, err := explain.Describe(p.env.ctx, test, r.Outcome.Failure, r.Choices)
+	if err != nil {
+		return p.findingOf(test, r, nil)
+	}
+	return p.findingOf(test, r, &a)
+}
+
+// findingOf is like the method replayed, but takes the narrative of the run, which may be nil.
+func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Narrative) explain.Finding {
+	f := findingOf(test, r.Outcome.Failure, r.Choices)
+	f.Known, f.File, f.Replay = true, r.Path, p.env.replayCommand(r.Path)
+	findPage(&f)
+	if r.File.ShrunkFrom == 0 && len(r.File.Choices) > 0 && !p.env.Suite.IsEnumerated(r.File.Choices) {
+		f.Remark = notShrunk + "the file has the run as it was found"
+	}
+	if a != nil {
+		describe(&f, *a, r.Choices)
+		if r.Verdict != explore.Identical { // The run differs, so it is no longer known which choices matter.
+			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
+		}
+		writeCluster(p.env, &f, r.Kept, *a)
+	}
+	p.env.weigh(test, &f)
+	p.env.warn(p.env.Suite.Describe(&f))
+	return f
+}
+
+// testOfKept returns the test to which a kept failure belongs, as it has to be run for it, and the scenario of the
+// search. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test, too.
+func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok bool) {
+	path, name, _ := TestOf(kept)
+	owner := topOf(lastMember(name))
+	for _, wanted := range []string{name, owner} {
+		for _, test := range all {
+			if test.Package.Path == path && test.Name == wanted {
+				test.Name = name
+				return test, path + "." + wanted, true
+			}
+		}
+	}
+	return run.Test{}, "", false
+}
+
+// replayFolder replays the files that some tests have in a folder. accepted has reasons by path.
+func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[string]string) {
+	kept, unreadable := findings.Read(folder)
+	p.env.problem(unreadable...)
+	for _, k := range acceptedFirst(kept, accepted) {
+		part := slices.IndexFunc(all, func(test run.Test) bool { return isPartOf(test, k.File.Scenario) })
+		switch test, scenario, ok := testOfKept(all, k.File.Scenario); {
+		case p.env.ctx.Err() != nil, p.env.needsOwnBuild(all, k):
+		case ok:
+			p.replayOne(test, scenario, k, accepted[k.Path])
+		case accepted[k.Path] != "" && part >= 0:
+			p.acceptInSubtests(all[part], k, accepted[k.Path])
+		case accepted[k.Path] != "" && len(all) > 0 && len(settings.Read(k.File.Config).Also) > 0:
+			// The test of the file is not selected, but another test with its failure may be.
+			if path, _, _ := TestOf(k.File.Scenario); path == all[0].Package.Path {
+				p.known = append(p.known, newKnown(all[0].Package, k.File.Scenario, k, accepted[k.Path]))
+			}
+		}
+	}
+}
+
+// isPartOf reports whether a test selects some subtests of the test to which the failure of a scenario belongs.
+func isPartOf(test run.Test, scenario string) bool {
+	path, name, _ := TestOf(scenario)
+	return test.Package.Path == path && topOf(test.Name) == topOf(lastMember(name))
+}
+
+// acceptInSubtests makes an accepted failure known to the search of some subtests of its test. The replay would run
+// other subtests, too, so it is made only if nothing else shows where the lines of the failure are now.
+func (p *replayer) acceptInSubtests(part run.Test, kept findings.Kept, reason string) {
+	k := newKnown(part.Package, part.Package.Path+"."+topOf(part.Name), kept, reason)
+	k.unselected = true
+	p.known, p.lost = append(p.known, k), append(p.lost, k)
+	if !k.stored.MayHaveMoved() || settings.Read(kept.File.Config).Loop != "" {
+		return
+	}
+	_, part.Name, _ = TestOf(kept.File.Scenario)
+	if test, ok := p.forKept(part, kept); ok {
+		_, r, err := p.replayFile(test, kept, maxSimilarTests/5)
+		if err == nil && r.Verdict != explore.Gone && r.Verdict != explore.OtherFailure {
+			k.stored.Key = r.Outcome.Failure.Key
+		}
+	}
+}
+
+// acceptedFirst puts the accepted files first, so that a failure is known to be accepted before the replay of another
+// file has it.
+func acceptedFirst(kept []findings.Kept, accepted map[string]string) []findings.Kept {
+	rank := func(k findings.Kept) int { return min(len(accepted[k.Path]), 1) }
+	return slices.SortedStableFunc(slices.Values(kept), func(a, b findings.Kept) int { return rank(b) - rank(a) })
+}
+
+// forKept returns the test with the servers for a kept failure: the servers of the search, with the faults of the file.
+// It is not ok if the file needs servers and the search has none, because a setup command that only a file names is
+// never run.
+func (p *replayer) forKept(test run.Test, kept findings.Kept) (_ run.Test, ok bool) {
+	recorded, err := run.WithOf(kept.File)
+	switch {
+	case err != nil:
+		p.env.problem(fmt.Errorf("%s: %w", kept.Path, err))
+		return test, false
+	case !recorded.IsSet():
+		test.With = nil
+	case test.With == nil:
+		p.omit(kept, "it needs"+recorded.Flags())
+		return test, false
+	default:
+		test.With = test.With.Disturbed(recorded.Disturb)
+	}
+	return test, true
+}

@@ -1,0 +1,494 @@
+package search
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// roster accounts for every test of a search: how much it was searched, or why it was not.
+type roster struct {
+	env   *env
+	build *Build
+
+	selected     map[string][]string        // the whole tests of all shards, by package, in the order of the source
+	tests        map[string]run.Test        // the tests that can be searched, by scenario
+	examined     map[string]run.Baseline    // the baselines of these tests
+	orders       map[string]Orders          // how far the enumeration of each test has come
+	enumerated   map[string][]explore.Found // the failures of each test's enumeration
+	passed       map[string]int             // see Enumerated
+	reports      []Report                   // the reports of the tests' searches
+	tally        assertions.Tally
+	examples     account.Account // a gap for each Example and fuzz target
+	accounted    []Searchable    // the tests whose outcome is known
+	excluded     int             // see maxExcluded
+	undecided    int             // the calls of noVerdict
+	unchecked    []string        // tests that could not run, and that go test skips
+	triedPlainly int             // see maxPlain
+	plainBuilds  explain.PlainBuilds
+	broken       []*candidate // see reportBroken
+	said         []string     // see sayOnce
+}
+
+var errNoPackage = errors.New("none of these packages can be searched")
+
+// ErrUnknownFlag means that no test binary takes a flag of the user.
+var ErrUnknownFlag = errors.New("neither windtunnel test nor your tests have this flag; see windtunnel test --help")
+
+// listTests returns the tests that the flags select. Packages without a usable test binary are reported.
+func (r *roster) listTests() (all []run.Test, _ error) {
+	if g := r.env.traits.Generator; g != nil {
+		for _, untested := range shards.Share(r.env.Shard, g.Untested()) {
+			r.exclude(untested)
+		}
+	}
+	usable, unknown := false, run.UnknownFlagError("")
+	for _, p := range r.build.Packages {
+		names, err := []string(nil), errors.New(p.Problem)
+		if p.Problem == "" {
+			names, err = r.env.Suite.List(r.env.ctx, r.build.Test(p, ""), r.env.Pattern)
+		}
+		if err != nil {
+			r.unlisted(p, err)
+		}
+		usable = usable || err == nil
+		if flag, ok := errors.AsType[run.UnknownFlagError](err); ok {
+			unknown = flag
+		}
+		for _, name := range names {
+			switch {
+			case gotest.Skips(r.env.Without, topOf(name)):
+			case r.env.traits.AreGoTests && !strings.HasPrefix(name, "Test"):
+				r.examples.AddGap(topOf(name), "only go test runs Examples and fuzz targets")
+			default:
+				all = append(all, r.build.Test(p, name))
+				if name == topOf(name) {
+					r.selected[p.Path] = append(r.selected[p.Path], name)
+				}
+			}
+		}
+	}
+	r.env.printf("%s", r.build.localhost.Notices())
+	switch {
+	case len(all) == 0 && r.unsent() != nil:
+		r.addUnsent()
+		return nil, fmt.Errorf("none of these %ss can be searched", r.env.traits.Noun)
+	case !usable && unknown != "":
+		return nil, fmt.Errorf("%s: %w", string(unknown), ErrUnknownFlag)
+	case !usable:
+		return nil, errNoPackage
+	case len(all) == 0 && r.env.Without != "":
+		return nil, fmt.Errorf("no %s matches %q and not %q", r.env.traits.Noun, r.env.Pattern, r.env.Without)
+	case len(all) == 0:
+		return nil, fmt.Errorf("no %s matches %q", r.env.traits.Noun, r.env.Pattern)
+	case len(all) < len(gotest.Neighbors(r.env.group)):
+		return nil, fmt.Errorf("one of the tests %s no longer exists", r.env.group)
+	}
+	return r.env.asGroup(all), nil
+}
+
+// unlisted accounts for a package whose test binary does not list its tests. It counts with the tests of its source.
+func (r *roster) unlisted(p gotest.Package, err error) {
+	names := slices.DeleteFunc(gotest.Select(r.env.Pattern, p.DeclaredTests()), func(name string) bool {
+		return gotest.Skips(r.env.Without, topOf(name))
+	})
+	whole := Searchable{Package: p.Path, Tests: len(names)}
+	if errors.Is(err, run.ErrSkipsAll) {
+		r.skip(whole, err.Error())
+		return
+	}
+	whole.Reason, whole.NeedsLinux = err.Error(), portable.Refused(err)
+	if r.env.ctx.Err() == nil { // The package may fail under go test, too.
+		whole.Account = account.OfAside(account.BrokenPackage, 1)
+	}
+	r.exclude(whole)
+}
+
+// admit returns the examined tests that can be searched, and accounts for the others.
+func (r *roster) admit(examined []*candidate) (searched []Searched) {
+	r.env.printf("%s", r.build.localhost.Notices())
+	for _, c := range examined {
+		test, b := c.test, *c.baseline
+		r.noteSeen(test, b)
+		if b.Obstacle == run.AlwaysFails {
+			hasControl := r.canTryPlainly(test, b) || len(r.earlierTests(test, b)) > 0
+			if r.env.Wanted == nil && len(r.enumerated[test.ScenarioName()]) == 0 && hasControl {
+				r.broken = append(r.broken, c)
+				continue
+			}
+			b = r.judgeBroken(test, b)
+		}
+		if b.Obstacle != run.NoObstacle && len(r.enumerated[test.ScenarioName()]) > 0 {
+			r.admitWithoutRuns(test)
+			continue
+		} else if b.Obstacle != run.NoObstacle {
+			r.obstructed(test, b)
+			continue
+		}
+		test = b.Configure(test)
+		// With Wanted, leaks count only with --leaks: go test ignores leaked goroutines, so they are not the wanted
+		// failure.
+		test.EndsAll = b.EndsAll && (r.env.Wanted == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
+		name := test.ScenarioName()
+		r.tests[name], r.examined[name] = test, b
+		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
+			r.admitWithoutRuns(test)
+			continue
+		}
+		searched = append(searched,
+			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part, b.Found != nil})
+	}
+	return searched
+}
+
+// noteSeen counts the assertions of a baseline, and prints its warnings.
+func (r *roster) noteSeen(test run.Test, b run.Baseline) {
+	r.tally.Add(b.Assertions)
+	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
+	if every, path := b.Start.OwnEvery(), test.Package.Path; b.Start.Random && every > 1 {
+		r.sayOnce("start of "+path, fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
+			"which only one seed in %d varies; those that a test draws vary with each", path, every))
+	} else if b.Start.Concurrent && every > 1 {
+		r.sayOnce("start of "+path, path+": its start (initialization and TestMain) has goroutines, whose order "+
+			"only some seeds vary; to search that code fully, call it from a test")
+	}
+	if !b.Begins.IsZero() {
+		r.sayOnce("date", test.ScenarioName()+" needs the present date, so its runs begin now and their time of day "+
+			"does not vary (said only for the first such test)")
+	}
+	for _, warning := range b.Warnings {
+		r.sayOnce(warning, "warning: "+warning)
+	}
+	if b.Obstacle == run.NoObstacle && b.Remedy != "" && len(b.Skipped) == 0 { // The test passes without its server.
+		r.sayOnce(b.Remedy, fmt.Sprintf("%s may check less than it should: %s (said only for the first such test)",
+			test.ScenarioName(), b.Remedy))
+	}
+}
+
+// admitWithoutRuns lets a test count with what its baseline or its enumeration has shown.
+func (r *roster) admitWithoutRuns(test run.Test) {
+	r.reports = append(r.reports, Report{Report: explore.Report{Scenario: test.ScenarioName()}})
+}
+
+// sayOnce prints a line, unless it has already printed a line with the same topic.
+func (r *roster) sayOnce(topic, line string) {
+	if !slices.Contains(r.said, topic) {
+		r.said = append(r.said, topic)
+		r.env.printf("%s\n", line)
+	}
+}
+
+// withRemedy adds what a baseline knows about missing servers to a reason.
+func withRemedy(reason string, b run.Baseline) string {
+	if b.Remedy == "" {
+		return reason
+	}
+	return reason + " (" + b.Remedy + ")"
+}
+
+// likelyCause returns what to add to the problem of a baseline in which something was refused, or nothing.
+func likelyCause(test run.Test, b run.Baseline) string {
+	switch outside, lacking := run.SplitNotes(b.Notes); {
+	case b.Remedy != "":
+		return withRemedy("", b)
+	case len(outside) > 0 && test.Traits.IsService:
+		return ", perhaps because a connection is refused (see --with and --node)"
+	case len(outside) > 0:
+		return ", perhaps because a connection is refused (see --with and --outside)"
+	case len(lacking) > 0:
+		return ", perhaps because it uses what is not simulated"
+	}
+	return ""
+}
+
+// obstructed accounts for a test that cannot be searched, with the cause and the remedy.
+func (r *roster) obstructed(test run.Test, b run.Baseline) {
+	excluded := searchableOf(test, b)
+	excluded.Reason, excluded.Missing = b.Problem, b.Obstacle == run.NoRun
+	switch b.Obstacle {
+	case run.Skips:
+		r.skip(excluded, withRemedy(cmp.Or(b.Problem, run.NoReason), b))
+		return
+	case run.TooSlow:
+		excluded.Reason += cmp.Or(likelyCause(test, b), tooSlowAdvice)
+	case run.Differs:
+		excluded.Reason += "; it depends on something that is not simulated, such as another process or a file" +
+			describeKey(excluded.Account) + b.Configure(test).DescribeLeftover(r.env.ctx)
+	case run.NeedsLinux:
+		excluded.NeedsLinux = true
+	case run.NewerLibrary:
+		r.env.problem(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
+	default:
+	}
+	if b.OwnCluster && r.env.traits.AreGoTests {
+		r.unchecked = append(r.unchecked, test.ScenarioName())
+	}
+	r.exclude(excluded)
+}
+
+// maxExcluded is how many tests that are not searched are printed, and how many that have no verdict.
+const maxExcluded = 30
+
+// exclude notes why a test, or a whole package, is not searched, and prints it.
+func (r *roster) exclude(excluded Searchable) {
+	r.accounted = append(r.accounted, excluded)
+	r.excluded++
+	switch {
+	case r.excluded <= maxExcluded:
+		r.env.printf("not searched: %s: %s\n", r.env.traits.Name(excluded), excluded.Reason)
+	case r.excluded == maxExcluded+1:
+		r.env.printf("and more that are not searched; --json and --summary list all\n")
+	}
+}
+
+func searchableOf(test run.Test, e run.Baseline) Searchable {
+	return Searchable{
+		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
+		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets,
+		Account: e.Aside(),
+	}
+}
+
+const (
+	noTime        = "no time was left for it"
+	tooSlowAdvice = ", which is all that was left for it; use a longer --for, or select it with --run"
+)
+
+// outOfTime says that tests were left out for lack of time.
+func (r *roster) outOfTime(resumes bool) {
+	tests := len(slices.DeleteFunc(slices.Clone(r.accounted), func(t Searchable) bool { return t.Reason != noTime }))
+	if tests == 0 {
+		return
+	}
+	advice := "use a longer --for, or " + r.env.traits.Narrow
+	if resumes {
+		advice = "the next call begins with what is left"
+	}
+	r.env.printf("not searched: %s for which no time was left; %s\n",
+		textfmt.Plural(tests, r.env.traits.Noun), advice)
+}
+
+// skip notes a test, or a whole package, that skips itself.
+func (r *roster) skip(skipped Searchable, reason string) {
+	skipped.Skipped, skipped.Reason = true, skipReason(reason)
+	r.accounted = append(r.accounted, skipped)
+}
+
+func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, run.NoReason) }
+
+// maxSkipped is how many skipped tests are printed without -v.
+const maxSkipped = 5
+
+// reportSkipped prints the tests and subtests that have skipped themselves: to go test, they look like successes.
+func (r *roster) reportSkipped() {
+	var lines []string
+	for _, one := range r.accounted {
+		if one.Skipped {
+			lines = append(lines, r.env.traits.Name(one)+": "+one.Reason)
+		}
+	}
+	tests := len(lines)
+	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
+		for _, skip := range r.examined[name].Skipped {
+			reason := withRemedy(skipReason(skip.Reason), r.examined[name])
+			lines = append(lines, r.tests[name].Package.Path+"."+skip.Test+": "+reason)
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	r.env.printf("%s:\n", r.env.traits.Skipped(tests, len(lines)-tests))
+	shown := maxSkipped
+	if r.env.Verbose {
+		shown = maxExcluded
+	}
+	for _, line := range lines[:min(len(lines), shown)] {
+		r.env.printf("  %s\n", line)
+	}
+	if len(lines) > shown {
+		r.env.printf("  and %d more; --json and --junit list all\n", len(lines)-shown)
+	}
+}
+
+// excuseSkips reports whether all tests that --changed-since has selected skip themselves, and prints that. Such a
+// search passes, like the search of a change that affects no test.
+func (r *roster) excuseSkips() bool {
+	if !r.onlySkips() {
+		return false
+	}
+	r.env.printf("nothing was searched: all selected tests that can differ since %s skip themselves; "+
+		"--min-searched makes that an error\n", r.env.Changed)
+	r.env.Recorder.SetOnlySkips()
+	return true
+}
+
+func (r *roster) onlySkips() bool {
+	return r.env.Changed != "" && !slices.ContainsFunc(r.accounted, func(s Searchable) bool { return !s.Skipped })
+}
+
+// unexamined accounts for a test whose first runs have not ended.
+func (r *roster) unexamined(c *candidate) {
+	if name := c.test.ScenarioName(); r.orders[name].Count+len(r.enumerated[name]) > 0 {
+		r.admitWithoutRuns(c.test)
+		return
+	}
+	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
+	if c.baseline != nil {
+		test.Account = c.baseline.Aside()
+	}
+	if r.env.ctx.Err() != nil {
+		test.Reason = "the search was interrupted"
+	} else if c.slow() && c.limit >= max(r.env.traits.MinLimit, minFirstLimit) {
+		r.obstructed(c.test, *c.baseline)
+		return
+	}
+	r.nameDoubts(c.test, test.Account)
+	r.accounted = append(r.accounted, test)
+}
+
+// account adds how much a test was searched to the result. The report gets the failures of its baseline and
+// its enumeration, which replace the failures of random runs.
+func (r *roster) account(report *Report, known knownFailures) {
+	baseline := r.examined[report.Scenario]
+	report.Runs += r.passed[report.Scenario]
+	unseeded := r.enumerated[report.Scenario]
+	if baseline.Found != nil {
+		unseeded = append([]explore.Found{*baseline.Found}, unseeded...)
+	}
+	report.addUnseeded(r.tests[report.Scenario], unseeded)
+	searched := searchableOf(r.tests[report.Scenario], baseline)
+	if r.env.traits.HasGroups {
+		searched.Test = lastMember(searched.Test)
+	}
+	searched.Alone = searched.Alone && !report.Progress.Interacts
+	searched.Runs, searched.Earlier = report.Runs, report.earlier
+	searched.Account = r.accountOf(report, unseeded)
+	searched.skippedRuns = report.Progress.Unchecked
+	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
+		searched.checkedRuns() < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
+	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
+	if r.env.traits.Unjudged != nil && len(report.Found) == 0 {
+		searched.Orders.Unjudged = r.env.traits.Unjudged(searched.Test)
+	}
+	if searched.Orders.Unjudged != "" {
+		r.env.printf("%s does not count as searched: %s\n", r.env.traits.Name(searched), searched.Orders.Unjudged)
+	}
+	searched.Faults = shards.CountsOf(explore.Outcome{Faults: report.Faults}).Faults
+	switch {
+	case r.env.ctx.Err() != nil:
+	case report.Diverged != nil:
+		searched.Reason = "two runs with one seed were different"
+		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+	case report.Unjudged != nil:
+		searched.Reason = "under some schedules, " + report.Unjudged.Error()
+		searched.NeedsLinux = portable.Refused(report.Unjudged)
+		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+	case searched.inDoubt() && len(report.Unknown) == 0:
+		searched.Reason = searched.Account.Doubts()
+		r.noVerdict(searched)
+	case report.Runs > 0 && searched.Orders.Count == 0 && searched.Account.Count(account.Inconclusive) == report.Runs:
+		searched.Reason = "each of its runs has a check that is undecided"
+		r.noVerdict(searched)
+	case searched.Account.Passed+searched.Orders.Count+len(report.Unknown) == 0 && known.areAccepted(report.Report):
+		searched.Reason = "each of its runs has an accepted failure"
+		r.env.printf("not searched: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
+	case report.Runs+searched.Orders.Count == 0 && !searched.Alone:
+		searched.Reason = noTime
+	default:
+		for _, unknown := range report.Unknown {
+			r.env.problem(fmt.Errorf("%s: there are runs without a result: %s", report.Scenario, unknown))
+		}
+	}
+	switch {
+	case len(report.Found) > 0:
+	case baseline.OnlySkips && searched.Account.Passed == 0:
+		r.skip(searched, withRemedy(cmp.Or(baseline.Problem, "so are all of its subtests"), baseline))
+		return
+	case searched.Runs == 0:
+	case searched.Throttled > 0 && searched.checkedRuns() <= 0:
+		r.skip(searched, searched.describeThrottled())
+		return
+	case searched.Throttled > searched.checkedRuns():
+		r.env.printf("%s: %s\n", r.env.traits.Name(searched), searched.describeThrottled())
+	}
+	r.accounted = append(r.accounted, searched)
+}
+
+// addUnseeded adds failing runs that no seed has made. Each replaces the random runs that it explains.
+func (r *Report) addUnseeded(test run.Test, unseeded []explore.Found) {
+	for _, found := range unseeded {
+		r.Runs++
+		same := func(other explore.Found) bool { return sameAs(test, other)(found) }
+		for _, other := range r.Found {
+			if same(other) {
+				found.Times += other.Times
+			}
+		}
+		r.Found = slices.Insert(slices.DeleteFunc(r.Found, same), 0, found)
+	}
+}
+
+// checkedRuns returns the number of runs that count for the coverage. The runs of earlier calls count only beside a
+// run of this call.
+func (s Searchable) checkedRuns() int {
+	if s.Runs == 0 {
+		return 0
+	}
+	return s.Runs + s.Earlier - s.Throttled - s.skippedRuns
+}
+
+// describeThrottled says why runs of a test do not count, and what to do.
+func (s Searchable) describeThrottled() string {
+	return fmt.Sprintf("in %d of %d runs its requests did not meet, because all but one had the status 429 or 503; "+
+		"turn off the rate limiter of the service, or raise its burst", s.Throttled, s.Runs+s.Earlier)
+}
+
+// maxLeft is how many places are printed at which goroutines are left.
+const maxLeft = 10
+
+// leftBehind prints where goroutines are that tests leave behind in every run. Unless --leaks is given, nothing else
+// reports them.
+func (r *roster) leftBehind(examined []*candidate) {
+	if r.env.Leaks || !r.env.Verbose { // See promisingFlags.
+		return
+	}
+	tests := map[string][]string{} // by place
+	var places []string
+	for _, c := range examined {
+		for _, place := range r.examined[c.test.ScenarioName()].Left {
+			place = c.test.Package.Path + ": " + place
+			if tests[place] == nil {
+				places = append(places, place)
+			}
+			tests[place] = append(tests[place], c.test.Name)
+		}
+	}
+	if len(places) == 0 {
+		return
+	}
+	r.env.printf("goroutines that tests leave behind in every run; they are failures only with --leaks:\n")
+	for i, place := range places {
+		if i == maxLeft {
+			r.env.printf("  and at %s; --json lists all\n", textfmt.Plural(len(places)-i, "more place"))
+			return
+		}
+		by := tests[place][0]
+		if more := len(tests[place]) - 1; more > 0 {
+			by += " and " + textfmt.Plural(more, "more test")
+		}
+		r.env.printf("  %s, by %s\n", place, by)
+	}
+}

@@ -1,0 +1,266 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+)
+
+// scheduler divides the time of a search between the first runs of tests and their campaigns.
+type scheduler struct {
+	env       *env
+	build     *Build
+	roster    *roster
+	splitter  *splitter
+	watch     *searchWatch
+	known     *knownFailures
+	knowledge *Knowledge
+
+	ownStarts int               // see Campaign
+	memory    map[string]Memory // what earlier calls know of each package
+	round     Round             // the zero value, except in Engine.SearchAgain
+	began     time.Time         // when Config.For began
+	built     time.Duration     // the time that had been spent on building programs at began
+	took      time.Duration     // the time of the campaigns
+
+	all    []*candidate // tests and subtests
+	shared *sharing     // the campaign of the candidates that were admitted
+	pace   pace
+
+	neighbors neighborhood
+}
+
+// left returns how much of the time of the search is left. Building the program of a node is no part of it.
+func (s *scheduler) left() time.Duration {
+	left := s.env.For + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
+	if !s.build.Began.IsZero() && s.watch.latest.Load() != nil {
+		left -= reserveForReports(s.env.For, s.env.Shrink)
+	}
+	return left
+}
+
+// searchTests makes the baselines of tests, and searches the tests that can be searched. First each test gets enough
+// runs to count as searched, then each subtest of a suite does, and then all share the remaining time.
+func (s *scheduler) searchTests(all []run.Test) {
+	s.began, s.built = time.Now().Add(-s.chargePlan()), s.build.Programs.Took()
+	s.env.Recorder.OnSave(func() error {
+		s.env.Recorder.CountAssertions(s.roster.tally.Counts(nil))
+		return nil
+	})
+	s.watch.started, s.watch.printed = s.began, s.began
+	s.watch.settleKnown(all)
+	s.shared = s.campaign().open()
+	s.shared.othersWait = true
+	tests := s.candidates(s.enumerate(all))
+	s.all = tests
+	s.admitAll(tests, minLastLimit)
+	s.admitDependent(tests)
+	s.describeBaselines(tests)
+	if s.env.Beside {
+		s.search(s.left()/4, focus{enoughWithin: s.env.For, onlyFirst: true})
+		s.neighbors = s.searchBeside(tests)
+		s.finish(s.shared.finish(s.env.ctx))
+		return
+	}
+	hasSuites := slices.ContainsFunc(tests, s.splitter.mayBeSuite) && !slices.ContainsFunc(tests, s.isUntried)
+	s.shared.othersWait = hasSuites
+	s.searchEnough()
+	if hasSuites && s.env.ctx.Err() == nil {
+		parts := s.candidates(s.splitter.split(tests, s.memory, s.left()/3))
+		parts = slices.DeleteFunc(parts, s.isSettledPart)
+		s.all = slices.Concat(tests, parts)
+		if len(parts) > 0 {
+			s.admitAll(parts, 0)
+		}
+		s.shared.othersWait = false
+		s.searchEnough()
+	}
+	limit := max(s.left(), time.Millisecond)
+	if len(s.roster.orders) == 0 { // The first runs may have taken all the time.
+		limit = max(limit, s.env.For/4-s.took)
+	}
+	reserved := s.neighborTime(tests, limit)
+	s.search(limit-reserved, focus{})
+	reports := s.shared.finish(s.env.ctx)
+	s.neighbors = s.searchNeighbors(tests, reports, max(s.left(), reserved))
+	s.finish(reports)
+}
+
+// finish hands the reports of the campaign to the roster, and accounts for the tests without a baseline.
+func (s *scheduler) finish(reports []Report) {
+	s.roster.reports = append(s.roster.reports, reports...)
+	s.remember(reports)
+	for _, c := range s.all {
+		if !c.admitted && !s.isSettledPart(c) {
+			s.roster.unexamined(c)
+		}
+	}
+}
+
+func (s *scheduler) isSettledPart(c *candidate) bool { return c.part && s.watch.isSettled(c.test) }
+
+func (s *scheduler) isUntried(c *candidate) bool { return c.baseline == nil && !s.isSettledPart(c) }
+
+// admitAll makes the baselines of tests in batches. Between two batches it searches the tests that have a baseline, so
+// that a failure is found early, and a search that is too short for all tests still completes some. Slow tests come
+// last. grace is how long a run may take in any case if no other test waits for that time.
+func (s *scheduler) admitAll(tests []*candidate, grace time.Duration) {
+	share := max(s.left()/2, grace) * time.Duration(s.shared.Parallel) / time.Duration(max(len(tests), 1))
+	share = max(share, s.env.traits.MinLimit)
+	for b := (batch{share: share, grace: grace, length: firstBatch}); ; b.grace, b.length = 0, 2*b.length {
+		began := time.Now()
+		examined := s.examineBatch(only(tests, s.isUntried), b)
+		s.admit(examined)
+		if !slices.ContainsFunc(tests, s.isUntried) || s.env.ctx.Err() != nil {
+			break
+		}
+		turn := time.Since(began)
+		s.search(min(turn, s.left())/3, focus{maxRun: turn / 8})
+		// Other tests still wait for a baseline, so limit each test to twice its share of the remaining time, or to
+		// twice the mean time of a baseline if that is longer.
+		each := max(s.left()/time.Duration(len(tests)), turn/time.Duration(max(len(examined), 1)))
+		s.searchCheapest(min(turn/2, s.left()), min(2*each*time.Duration(s.shared.Parallel), maxCheapNeed))
+		if s.left() < 2*minQuickLimit {
+			return
+		}
+	}
+	// Give each quick test one run before the slow baselines: a test's first run is the most likely to find a failure.
+	s.search(s.left()/2, focus{enoughWithin: maxCheapNeed, onlyFirst: true})
+	s.admitSlow(tests, share, grace)
+}
+
+// admitSlow gives longer limits to the tests that have exceeded their first one, after the others have had their turn.
+func (s *scheduler) admitSlow(tests []*candidate, share, grace time.Duration) {
+	slow := only(tests, func(c *candidate) bool { return c.slow() && !s.isSettledPart(c) })
+	if len(slow) == 0 {
+		return
+	}
+	if slices.ContainsFunc(slow, func(c *candidate) bool { return c.baseline.OwnCluster }) {
+		// Leave most of the time to the slow baselines: if a cluster's does not finish, the search ends with an error.
+		s.searchCheapest(s.left()/8, maxCheapNeed)
+	} else {
+		s.searchCheapest(s.left()*3/4, maxCheapNeed)
+		s.search(s.left()/3, focus{maxRun: minFirstLimit})
+		if !s.shared.finished() {
+			grace = 0
+		}
+	}
+	s.admit(s.examineSlow(slow, share, grace))
+}
+
+// only returns the tests for which keep is true.
+func only(tests []*candidate, keep func(*candidate) bool) []*candidate {
+	return slices.DeleteFunc(slices.Clone(tests), func(c *candidate) bool { return !keep(c) })
+}
+
+// admit adds the examined tests that can be searched to the campaign, and accounts for the others.
+func (s *scheduler) admit(examined []*candidate) {
+	if s.env.ctx.Err() != nil {
+		return
+	}
+	for _, c := range examined {
+		c.admitted = true
+	}
+	examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
+	for _, c := range examined {
+		c.before = s.memory[c.test.Package.Path].resume(c.test.Name, *c.baseline)
+	}
+	searched := s.roster.admit(examined)
+	for i, test := range searched {
+		isSeen := func(k *knownFailure) bool { return k.seen != nil && k.covers(test.Test.ScenarioName()) }
+		searched[i].failed = test.failed || !test.part && slices.ContainsFunc(*s.known, isSeen)
+	}
+	s.shared.add(searched)
+	for _, c := range examined {
+		s.watch.recordBaseline(c)
+	}
+}
+
+// describeBaselines prints what the first runs of tests have shown.
+func (s *scheduler) describeBaselines(tests []*candidate) {
+	examined := only(tests, func(c *candidate) bool { return c.admitted })
+	if !s.env.traits.ShowsFirstRuns && len(examined) > 0 {
+		s.env.detailf("%s\n", describeRepeats(examined))
+	}
+	s.roster.leftBehind(examined)
+}
+
+// searchEnough continues the campaign until each test counts as searched, unless that would take much of the time.
+func (s *scheduler) searchEnough() {
+	reserved := s.left() / 4
+	within := reserved * time.Duration(s.shared.Parallel)
+	s.searchCheapest(s.left()-reserved, maxCheapNeed)
+	s.search(s.left()-reserved, focus{enoughWithin: within})
+}
+
+// searchCheapest completes as many under-explored tests as it can within some time. It leaves out those that need
+// more than maxNeed. A need is an estimate, so each round plans only half of what is left.
+func (s *scheduler) searchCheapest(limit, maxNeed time.Duration) {
+	for until := time.Now().Add(limit); ; limit = time.Until(until) {
+		before := s.watch.runs
+		yieldToUntried(s.shared.tests, s.shared.othersWait)
+		among := cheapest(s.shared.tests, limit*time.Duration(s.shared.Parallel)/2)
+		s.search(limit, focus{enoughWithin: maxNeed, among: among})
+		if s.watch.runs == before {
+			return
+		}
+	}
+}
+
+// search continues the campaign for some time.
+func (s *scheduler) search(limit time.Duration, f focus) {
+	started := time.Now()
+	s.shared.minSlice = minSliceOf(len(s.all), s.env.For)
+	s.shared.explore(s.env.ctx, limit, f)
+	s.took += time.Since(started)
+}
+
+func (s *scheduler) campaign() Campaign {
+	return Campaign{
+		Base: s.env.Base, Seeds: s.env.Seeds, Parallel: s.env.Parallel,
+		Each: s.watch.sawPlanned, NewFailure: s.watch.newFailure, Tally: &s.roster.tally, OwnStarts: s.ownStarts,
+		LongDelays: s.env.LongDelays, UntilQuiet: s.env.UntilQuiet, Knowledge: s.knowledge, Until: s.round.Until,
+		Settled: s.watch.isSettled, Busy: s.env.Busy, Planner: s.round.Planner, Exhaustive: s.env.Exhaustive,
+	}
+}
+
+// recall reads what earlier calls have searched. It does nothing without Config.Resume, because a given base seed must
+// always lead to the same runs.
+func (s *scheduler) recall() {
+	s.memory = map[string]Memory{}
+	if !s.env.Resume || s.env.With.IsSet() { // the data of servers may change while the tests do not
+		return
+	}
+	for _, p := range s.build.Packages {
+		if p.Binary == "" {
+			continue
+		}
+		flags := slices.Concat(s.build.Test(p, "").Args, s.env.Args, []string{fmt.Sprint(s.env.Outside, s.env.Leaks)})
+		memory, err := Recall(p, s.build.cache, flags)
+		if err != nil {
+			s.env.Warn(err)
+			continue
+		}
+		s.memory[p.Path] = memory
+	}
+}
+
+// remember stores what was searched for the next call.
+func (s *scheduler) remember(reports []Report) {
+	for _, report := range reports {
+		test := s.roster.tests[report.Scenario]
+		failed := report.Diverged != nil || len(report.Unknown) > 0
+		failed = failed || len(report.Found) > 0 && !s.known.areAccepted(report.Report)
+		if memory := s.memory[test.Package.Path]; memory.Tests != nil {
+			memory.Note(test.Name, s.roster.examined[report.Scenario], report.Progress, failed)
+		}
+	}
+	for _, memory := range s.memory {
+		if err := memory.Write(); err != nil {
+			s.env.Warn(fmt.Errorf("the next call will not know what was searched: %w", err))
+			return
+		}
+	}
+}

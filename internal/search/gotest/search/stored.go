@@ -1,0 +1,79 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// needsOwnBuild reports whether a file contains a generated test that is none of the tests of this search.
+func (e *env) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
+	source := settings.Read(kept.File.Config).TypeTest
+	test, _, ok := testOfKept(all, kept.File.Scenario)
+	g := e.traits.Generator
+	return source != "" && (!ok || g == nil || g.Source(test) != source)
+}
+
+// replayStored replays the failure files of generated tests that this search has not built. Each such file contains the
+// source of its test. own has the tests of this shard, and selected has the tests of all shards.
+func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.Test) {
+	var folders []string
+	for _, pkg := range packages {
+		pkg.Failures = p.env.Failures
+		folders = append(folders, pkg.FailureFolder(WorkingFolder()))
+	}
+	if p.env.Folder != "" {
+		folders = append(folders, p.env.Folder)
+	}
+	for _, folder := range slices.Compact(folders) {
+		all, _ := findings.Read(folder) // replayKept reports the errors.
+		accepted, _ := gotest.ReadAccepted(folder)
+		all = slices.DeleteFunc(all, func(k findings.Kept) bool {
+			_, name, _ := TestOf(k.File.Scenario)
+			return !p.env.needsOwnBuild(selected, k) || len(gotest.Select(p.env.Pattern, []string{topOf(name)})) == 0 ||
+				gotest.Skips(p.env.Without, topOf(name))
+		})
+		for _, k := range acceptedFirst(all, accepted) {
+			// The shard that searches a test must know its failures. The other files are shared out.
+			_, _, isOwn := testOfKept(own, k.File.Scenario)
+			_, _, isSelected := testOfKept(selected, k.File.Scenario)
+			isShared := slices.ContainsFunc(shards.Share(p.env.Shard, all),
+				func(other findings.Kept) bool { return other.Path == k.Path })
+			if p.env.ctx.Err() == nil && (isOwn || !isSelected && (isShared || folder == p.env.Folder)) {
+				p.replayInOwnBuild(k, accepted[k.Path])
+			}
+		}
+	}
+}
+
+// replayInOwnBuild builds the test that a file contains, and replays the file as replayOne does.
+func (p *replayer) replayInOwnBuild(kept findings.Kept, accepted string) {
+	c := p.env.Config
+	e := newEngine(p.env.ctx, Config{
+		Suite: c.SuiteOf(kept.File), Pattern: ".", Parallel: c.Parallel, For: c.For, Failures: c.Failures,
+		Folder: c.Folder, Recorder: c.Recorder, Out: c.Out, Err: c.Err, Warn: c.Warn, Verbose: c.Verbose,
+		Tree: c.Tree,
+	}, Build{Programs: &nodes.Programs{}, pool: &runserver.Pool{}})
+	defer e.Close()
+	test, err := e.testOf(kept.File)
+	if err != nil {
+		p.omit(kept, fmt.Sprintf("its generated test cannot run: %v", err))
+		return
+	}
+	own, scenario := e.replayer, test.Package.Path+"."+topOf(test.Name)
+	own.known = p.known
+	own.replayOne(test, scenario, kept, accepted)
+	if len(own.unaccepted) > 0 { // No search of this test will report that other failure.
+		own.replayOne(test, scenario, kept, "")
+	}
+	p.known, p.aside, p.omitted = own.known, p.aside.Plus(own.aside), p.omitted.Plus(own.omitted)
+	p.lost, p.unwritten = append(p.lost, own.lost...), append(p.unwritten, own.unwritten...)
+	p.env.problems = append(p.env.problems, e.env.problems...)
+}

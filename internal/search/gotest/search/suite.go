@@ -1,0 +1,156 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plaintest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// A Suite is a kind of tests: GoTests, or the groups of package races.
+type Suite interface {
+	run.Harness
+	Traits() Traits
+	// Build compiles the tests of a search, whose servers are ready, and sets b.Packages.
+	Build(ctx context.Context, b *Build) error
+	// Open compiles the test of a failure file as the only package of b, and prepares its servers.
+	Open(ctx context.Context, b *Build, file explore.File) error
+	// Arguments returns the arguments of the command that searches packages, with flags that each have a space in
+	// front.
+	Arguments(packages, flags string) string
+	// Enumerate runs the systematic search of those tests that have one, before they are examined.
+	Enumerate(ctx context.Context, tests []run.Test, e Enumeration)
+	// IsEnumerated reports whether such a search has made the choices of a run. They need no shrinking.
+	IsEnumerated(choices explore.Choices) bool
+	// Describe adds what only the suite knows to a finding.
+	Describe(f *explain.Finding) error
+	// Merge orders findings for the report, and separates those that another finding explains.
+	Merge(all []explain.Finding) (kept, merged []explain.Finding)
+	// Summarize says in lines what the runs have met, and returns the assertions that these lines do not cover.
+	Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count)
+}
+
+// Traits are all that the engine knows about the kind of its tests. It reads them once.
+type Traits struct {
+	Command, Noun string                           // the subcommand, and its word for a test
+	Narrow        string                           // advice on how to search fewer tests
+	Name          func(Searchable) string          // the name of a test in messages
+	Skipped       func(tests, subtests int) string // the heading above the skipped tests
+	Unjudged      func(test string) string         // see Orders.Unjudged; may be nil
+	// Accounts returns for each test its gaps, and its runs that no Enumerated has reported. It may be nil.
+	Accounts func([]Searchable) []account.Account
+	// Unsent returns the selected tests that Build has planned, and that List does not return. It may be nil.
+	Unsent func() []Searchable
+	// Caveat returns what the verdict of a search without failures must add, or "". It may be nil.
+	Caveat func() string
+
+	MinLimit       time.Duration // the shortest limit of a first run, if that much time is left
+	Ordered        bool          // tests are examined in the order of their list, not in a random one
+	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
+	AreGoTests     bool          // go test could run them, but would skip those with a cluster
+	SuggestsFlags  bool          // a search that finds nothing names the flags that it lacks
+	HasGroups      bool          // neighboring tests also run in one process
+
+	Runs      run.Traits
+	Generator Generator // nil unless the tests are generated
+}
+
+// A Generator has written the tests of a Suite. Some of their runs have the race detector.
+type Generator interface {
+	// Untested returns the things for which no test could be generated, with the reasons.
+	Untested() []Searchable
+	// Source returns the file with a test.
+	Source(t run.Test) string
+	// WithRaceDetector returns the test with the race detector in all of its runs.
+	WithRaceDetector(t run.Test) run.Test
+	// Advice names the command that writes a test as a draft.
+	Advice(t run.Test) string
+	// Doubt returns why a failure of a test may be no bug, or "".
+	Doubt(ctx context.Context, t run.Test, f explain.Finding) account.Reason
+	// WritePlain replaces plaintest.Write.
+	WritePlain(t run.Test, f plaintest.Finding) (plaintest.Source, error)
+}
+
+// GroupPrefix begins the scenarios of package races, as in "races:journey.pay,pay". No import path has a colon.
+const GroupPrefix = "races:"
+
+// TestOf returns the package and the name of the test that a scenario is: "example.com/a.TestX/sub".
+func TestOf(scenario string) (path, name string, ok bool) {
+	if path, name, ok = strings.Cut(scenario, "."); ok && strings.HasPrefix(path, GroupPrefix) {
+		return path, name, true
+	}
+	path, name, ok = strings.Cut(scenario, ".Test")
+	return path, "Test" + name, ok
+}
+
+// GoTests is the Suite of ordinary Go tests.
+type GoTests struct {
+	run.GoTest
+	Packages []string // patterns, as for go test
+}
+
+// Traits implements Suite.
+func (GoTests) Traits() Traits {
+	return Traits{
+		Command: "test", Noun: "test", Narrow: "name packages", AreGoTests: true, SuggestsFlags: true, HasGroups: true,
+		Name: func(s Searchable) string { return gotest.NameOf(s.Name()) },
+		Skipped: func(tests, subtests int) string {
+			return textfmt.Plural(tests, "test") + " and " + textfmt.Plural(subtests, "subtest") + " are skipped"
+		},
+	}
+}
+
+// Build implements Suite.
+func (g GoTests) Build(_ context.Context, b *Build) error { return b.build(g.Packages) }
+
+// Open implements Suite.
+func (GoTests) Open(_ context.Context, b *Build, file explore.File) error {
+	path, _, _ := TestOf(file.Scenario)
+	if err := b.build([]string{path}); err != nil {
+		return err
+	}
+	if problem := b.Packages[0].Problem; problem != "" {
+		return fmt.Errorf("%s: %s", path, problem)
+	}
+	return b.PrepareRecordedServers(file, b.Packages[0])
+}
+
+// Arguments implements Suite.
+func (GoTests) Arguments(packages, flags string) string { return strings.TrimSpace(packages + flags) }
+
+// Enumerate implements Suite.
+func (GoTests) Enumerate(context.Context, []run.Test, Enumeration) {}
+
+// IsEnumerated implements Suite.
+func (GoTests) IsEnumerated(explore.Choices) bool { return false }
+
+// Describe implements Suite.
+func (GoTests) Describe(*explain.Finding) error { return nil }
+
+// Merge implements Suite.
+func (GoTests) Merge(all []explain.Finding) (kept, merged []explain.Finding) { return all, nil }
+
+// Summarize implements Suite.
+func (GoTests) Summarize(reports []explore.Report, counts []assertions.Count) (string, []assertions.Count) {
+	return FaultsOf(reports), counts
+}
+
+// FaultsOf describes how often the machines of clusters had each kind of fault, and how often it took effect. It leaves
+// out the tests whose only faults were the small delays that every cluster has.
+func FaultsOf(reports []explore.Report) string {
+	disturbed := slices.DeleteFunc(slices.Clone(reports), func(r explore.Report) bool {
+		return !slices.ContainsFunc(r.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
+	})
+	return explore.DescribeDemands(disturbed, make([]explore.Demands, len(disturbed)))
+}

@@ -1,0 +1,134 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// timedSuite has concurrent tests whose runs take virtual time.
+type timedSuite struct {
+	singleTests
+	took map[string]time.Duration
+	each func(run.Test, overlay.Run, *run.Result) // may be nil
+}
+
+func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
+	time.Sleep(min(s.took[t.Name], p.Timeout))
+	r.TimedOut = s.took[t.Name] > p.Timeout
+	r.Ran, r.Passed, r.Records.Uses, r.Records.Completed = true, !r.TimedOut, shm.UsesGoroutines, 1
+	r.Records.Entries = []records.Entry{{Kind: records.Ended, Name: t.Name}}
+	if s.each != nil {
+		s.each(t, p, &r)
+	}
+	return r, nil
+}
+
+// search schedules Test0, Test1 and so on, whose runs take some times, on one core. It returns the progress, too.
+func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Duration) (e *Engine, progress string) {
+	p, printed := gotest.Package{Path: "example.com/a", Folder: t.TempDir()}, &strings.Builder{}
+	s.took = map[string]time.Duration{}
+	synctest.Test(t, func(t *testing.T) {
+		e = New(t.Context(), Config{
+			Suite: s, For: limit, Parallel: 1, Base: 1, Verbose: true, Out: io.Discard, Err: printed,
+		})
+		e.build.Packages = []gotest.Package{p}
+		var tests []run.Test
+		for i, d := range slices.Concat(took...) {
+			tests = append(tests, e.build.Test(p, fmt.Sprint("Test", i)))
+			s.took[tests[i].Name] = d
+		}
+		e.scheduler.searchTests(tests)
+	})
+	return e, printed.String()
+}
+
+func testsOf(n int, took time.Duration) []time.Duration {
+	return slices.Repeat([]time.Duration{took}, n)
+}
+
+// countWithRuns returns how many tests have had at least some runs.
+func countWithRuns(e *Engine, runs int) int {
+	return len(slices.DeleteFunc(slices.Clone(e.roster.reports), func(r Report) bool { return r.Runs < runs }))
+}
+
+func TestAShortSearchCompletesItsCheapestTests(t *testing.T) {
+	e, _ := timedSuite{}.search(t, 10*time.Second, testsOf(200, 5*time.Millisecond), testsOf(4, time.Hour))
+	require.Greater(t, countWithRuns(e, enoughRuns), 25)
+	require.Equal(t, 200, countWithRuns(e, 1))
+}
+
+func TestSlowBaselinesWaitForTheRunsOfQuickTests(t *testing.T) {
+	e, _ := timedSuite{}.search(t, 20*time.Second, testsOf(40, 10*time.Millisecond), testsOf(2, time.Hour))
+	require.Equal(t, 40, countWithRuns(e, enoughRuns))
+	e, _ = timedSuite{}.search(t, time.Minute, testsOf(40, 20*time.Millisecond), testsOf(1, 2*time.Second))
+	require.Equal(t, 41, countWithRuns(e, 1), "a slow test still gets its turn")
+}
+
+func TestFewSlowTestsShareAllTheTime(t *testing.T) {
+	clusters := timedSuite{each: func(_ run.Test, _ overlay.Run, r *run.Result) { r.OwnCluster = true }}
+	e, _ := clusters.search(t, time.Minute, testsOf(4, time.Second))
+	require.Equal(t, 4, countWithRuns(e, 12))
+	e, _ = clusters.search(t, time.Second, testsOf(1, 9*time.Second))
+	require.Equal(t, 1, countWithRuns(e, 1))
+	e, _ = clusters.search(t, 10*time.Second, testsOf(20, 10*time.Millisecond), testsOf(1, 3*time.Second))
+	require.Len(t, e.roster.reports, 21, "each has a baseline")
+}
+
+func TestFirstFailureComesBeforeMostBaselines(t *testing.T) {
+	for _, needsDelay := range []bool{true, false} {
+		s := timedSuite{each: func(_ run.Test, p overlay.Run, r *run.Result) {
+			if needsDelay == (p.DelaySeed != 0) {
+				r.Passed, r.Records.Dump = false, "panic: no"
+			}
+		}}
+		_, progress := s.search(t, 20*time.Second, testsOf(300, 20*time.Millisecond))
+		require.Regexp(t, `^new failure after [12]s: example.com/a.Test`, progress)
+	}
+}
+
+func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
+	s := timedSuite{each: func(_ run.Test, _ overlay.Run, r *run.Result) {
+		r.Passed, r.Records.Dump = false, "panic: no"
+	}}
+	e, _ := s.search(t, time.Second, testsOf(1, time.Millisecond))
+	require.Zero(t, e.roster.triedPlainly)
+	require.Len(t, e.roster.broken, 1)
+}
+
+func TestFailedAndSequentialTestsWaitUntilAllHaveHadARun(t *testing.T) {
+	for _, isSequential := range []bool{true, false} {
+		seeds, begunBefore := map[string][]uint64{}, 0 // of each test's baseline and runs
+		s := timedSuite{each: func(test run.Test, p overlay.Run, r *run.Result) {
+			if !slices.Contains(seeds[test.Name], p.DelaySeed) {
+				seeds[test.Name] = append(seeds[test.Name], p.DelaySeed)
+			}
+			if len(test.Name) > len("Test9") {
+				return
+			}
+			if isSequential {
+				r.Records.Uses = 0
+			} else if p.DelaySeed != 0 {
+				r.Passed, r.Records.Dump = false, "panic: no"
+			}
+			if len(seeds[test.Name]) > 2 && begunBefore == 0 {
+				begunBefore = len(seeds)
+			}
+		}}
+		s.search(t, 30*time.Second, testsOf(10, time.Millisecond), testsOf(100, 50*time.Millisecond))
+		require.Equal(t, 110, begunBefore, "sequential: %t", isSequential)
+	}
+}

@@ -1,0 +1,38 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+)
+
+// isVariantOf reports whether two failures of one test differ only in the operations of their programs.
+func (f *foundFailure) isVariantOf(test run.Test, other *foundFailure) bool {
+	return f.scenario == other.scenario && len(verdict.OperationsOf(f.Outcome.Failure)) > 0 &&
+		test.Same(f.Outcome.Failure, other.Outcome.Failure)
+}
+
+// reportVariants returns a finding for each variant of a failure that no shrunk program explains. first is the finding
+// of the failure itself. When no time is left for shrinking, the other variants only count as runs of first: a program
+// that is not shrunk does not show which operations matter.
+func (r *reducer) reportVariants(
+	found *foundFailure, first *explain.Finding, left func() time.Duration,
+) (others []explain.Finding) {
+	all := []*explain.Finding{first}
+	for _, variant := range found.variants {
+		operations := verdict.OperationsOf(variant.Outcome.Failure)
+		at := slices.IndexFunc(all, func(f *explain.Finding) bool { return operations.Include(f.Operations) })
+		if at < 0 && r.env.Shrink > 0 && left() > 0 && r.env.ctx.Err() == nil {
+			all = append(all, new(r.report(variant, left(), r.delays)))
+		} else {
+			all[max(at, 0)].Times += variant.Times
+		}
+	}
+	for _, f := range all[1:] {
+		others = append(others, *f)
+	}
+	return others
+}

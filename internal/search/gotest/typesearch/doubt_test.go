@@ -1,0 +1,55 @@
+package typesearch
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/typetest"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// passing is a test whose control runs pass.
+type passing struct{ run.GoTest }
+
+func (passing) Start(context.Context, run.Test, overlay.Run, run.Options) (run.Result, error) {
+	return run.Result{Result: overlay.Result{Passed: true}}, nil
+}
+
+func TestWhatEarlierProgramsMayHaveCausedIsANote(t *testing.T) {
+	var f explain.Finding
+	f.OutOfMemory = true
+	require.Equal(t, account.OutOfMemory, new(suite).Doubt(t.Context(), run.Test{}, f))
+}
+
+func TestOnlyAWrongResultThatNeedsAnObserverIsANote(t *testing.T) {
+	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./evidence"})
+	require.NoError(t, err)
+	library := found[0].Stored(typetest.Prefix+"Library", nil)
+	c := rerun{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.WrongResult}}
+	for text, want := range map[string]account.Reason{
+		"Lend;Lend": "", "Lend;Lend;after:Total": "", "Count;Total": "", "Lend;Total": account.Observed,
+	} {
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		require.Equal(t, want, c.judge(library, p, false), text)
+	}
+}
+
+func TestAPanicThatNeedsALateCloseIsANote(t *testing.T) {
+	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./reach"})
+	require.NoError(t, err)
+	bus := found[0].Stored(typetest.Prefix+"Bus", nil)
+	// The sequential control reports no results, as after a panic.
+	c := rerun{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.Panics}}
+	for text, want := range map[string]string{"Send;Send;after:Close": "is closed", "Send;Close": "^$"} {
+		p, err := program.Parse(text)
+		require.NoError(t, err)
+		require.Regexp(t, want, c.judge(bus, p, false), text)
+	}
+}

@@ -1,0 +1,72 @@
+package typetest
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plaintest"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+func TestTheCodeDecidesWhatIsTried(t *testing.T) {
+	p, tests := testsWith(t, "./evidence", map[string][]string{
+		"Library": {"Library).SetPaused", "Library).Sort"},
+		"Desk": {
+			`NewDesk(new(stub1ForTestTypes_Desk), func() net.Listener {`, "first = new(stub2ForTestTypes_Desk)",
+			"Read([]byte) (int, error) { return 0, io.EOF }", "return evidence.Ticket{}",
+			"ops.Last((*evidence.Desk).Close), ops.Last((*evidence.Desk).Close)",
+		},
+		"Pump":   {"go value.Run()"},
+		"Booth":  {"WithTicket (setup)"},
+		"Valve":  {"ops.Last((*Valve).Open)"},
+		"Pump_2": {"ops.First((*Pump).RunInBackground)"},
+	})
+	for name, absent := range map[string]string{
+		"Library_2": "SetPaused|Sort", "Pump": "RunInBackground", "Pump_2": `value\.Run`,
+		"Refresher_2": `\.Refresh\b|AnyResult`, "Booth": "AnyResult",
+	} {
+		require.NotEmpty(t, tests[name].Source, name)
+		require.NotRegexp(t, absent, string(tests[name].Source), name)
+	}
+	require.False(t, tests["Refresher"].ComparesResults)
+
+	library := tests["Library"]
+	require.Empty(t, p.Doubt(library, race(t, "Lend;Total")))
+	require.Contains(t, string(library.Source), "Library).CountLocked")
+	require.Empty(t, p.Doubt(library, race(t, "Lend;CountLocked")), "a name makes no note")
+	require.Equal(t, []string{"ReturnLocked (its caller locks)"}, library.LeftOut)
+	require.Equal(t, account.Setter, p.Doubt(library, race(t, "Lend;SetPaused")))
+	require.Equal(t, account.Restricted, p.Doubt(library, race(t, "Lend;Sort")))
+	require.Equal(t, account.Restricted, p.Doubt(p.Stored(library.Name, library.Source), race(t, "Lend;Sort")))
+	earlier := bytes.ReplaceAll(library.Source, []byte("EDIT"), nil)
+	require.Empty(t, p.Doubt(p.Stored(library.Name, earlier), race(t, "Lend;Sort")), "the comment is newer")
+}
+
+func TestMissingValuesAreNamedAndMarked(t *testing.T) {
+	p, tests := testsWith(t, "./evidence", nil)
+	require.Equal(t, []string{"Inspect (no value of reflect.Type)"}, tests["Desk"].LeftOut)
+	require.ErrorContains(t, tests["Scanner"].Problem, "NewScanner needs a value of reflect.Type")
+	for _, name := range []string{"Desk", "Scanner"} {
+		draft, err := p.draft(name)
+		require.NoError(t, err)
+		require.Contains(t, string(draft.Source), "nil /* EDIT: a value of reflect.Type */")
+	}
+}
+
+func TestAPlainTestHasStubsOfItsOwn(t *testing.T) {
+	p, tests := testsWith(t, "./evidence", nil)
+	source := tests["Desk"].Source
+	head, _, _ := bytes.Cut(source, []byte("ops.Check"))
+	line := 1 + bytes.Count(head, []byte("\n"))
+	plain, err := p.WritePlain(source, plaintest.Finding{
+		Finding:       program.Finding{Kind: program.Race, Test: "TestTypes_Desk", Program: "Close;Close_2"},
+		Specification: program.Specification{Line: line, Operations: []string{"Approve", "Close", "Close_2"}},
+	})
+	require.NoError(t, err)
+	_, err = p.Check(plain.Text)
+	require.NoError(t, err, "%s", plain.Text)
+	require.NotRegexp(t, `stub1ForTestTypes_Desk\b`, string(plain.Text), "the generated test is in the same build")
+}

@@ -1,0 +1,144 @@
+package verdict
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Stored is the failure of a file, which an earlier version may have written. If you change the key of some failures,
+// add their old key to Verdict.formerKeys, and define in this file which failure files can have the old key. Replays,
+// accepted.yaml and merges then follow the change.
+type Stored struct {
+	*explore.Failure
+	Guessed bool // the version that wrote the file derived keys from the output of tests
+	// OnlyFirstLines reports that the version that wrote the file has compared only the beginning of messages. The file
+	// then stands for all failures with that beginning, which had no files of their own.
+	OnlyFirstLines bool
+
+	pkg    gotest.Package
+	traced []string // the present positions of the lines that could be followed through the edits of the module
+}
+
+// StoredIn returns the failure of a file, with the positions that its lines have in the package now.
+func StoredIn(p gotest.Package, file explore.File, guessed bool) Stored {
+	s := Stored{Failure: CauseOf(file), Guessed: guessed, pkg: p}
+	s.OnlyFirstLines = !settings.Read(file.Config).WholeMessage
+	if s.Invariant {
+		return s
+	}
+	moves := evidence.Moves(p.Module, file)
+	for _, at := range IdentityOf(p, s.Failure).Positions() {
+		if now, ok := moves[at]; ok {
+			s.traced = append(s.traced, now)
+		}
+	}
+	s.Key, s.Message = evidence.MoveKey(s.Key, moves), evidence.MoveKey(s.Message, moves)
+	return s
+}
+
+// Is reports whether a failure of the present code is the stored failure.
+func (s Stored) Is(f *explore.Failure) bool {
+	return f != nil && f.Key == s.Key && (s.agrees(IdentityOf, f) || s.mayHaveMovedTo(f))
+}
+
+// agrees compares the stored failure with another failure, as far as the file knows its identity.
+func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity, f *explore.Failure) bool {
+	stored, now := identify(s.pkg, s.Failure), identify(s.pkg, f)
+	if s.Guessed || strings.HasSuffix(s.Message, " other places") { // Released versions have listed only ten places.
+		stored.Form, stored.Waits = now.Form, now.Waits
+	}
+	if s.OnlyFirstLines || s.Guessed {
+		stored.Phrases = now.Phrases
+	}
+	if hasOwnName(s.Failure) && stored.Form == "" { // Early versions of ops.Check have not named what is left.
+		stored.Form = now.Form
+	}
+	return stored.Agrees(now) && OperationsOf(f).Include(OperationsOf(s.Failure))
+}
+
+// mayHaveMovedTo reports whether a failure differs from the stored failure only in lines that could not be followed.
+// Those are the lines of dependencies, and the lines for which a released file has no text.
+func (s Stored) mayHaveMovedTo(f *explore.Failure) bool {
+	now := IdentityOf(s.pkg, f).Positions()
+	isMissing := func(at string) bool { return !slices.Contains(now, at) }
+	return s.MayHaveMoved() && !slices.ContainsFunc(s.traced, isMissing) && s.agrees(Unplaced, f)
+}
+
+// MayHaveMoved reports whether the stored failure has a line that could not be followed through the edits.
+func (s Stored) MayHaveMoved() bool {
+	return len(s.traced) < len(IdentityOf(s.pkg, s.Failure).Positions())
+}
+
+// MayHaveFormerKey reports whether the stored failure may have another key now. Files of version 78240dc7 name a data
+// race after the outermost line of its goroutine. Files of version 80e9fd14 name a node's exit after the node.
+func (s Stored) MayHaveFormerKey() bool {
+	return s.Guessed || SymptomOf(s.Failure) == DataRace || isNodeEnd(s.Failure)
+}
+
+// IsExit reports whether the stored failure and f are the same exit of a node's program, where the stored key names the
+// node and the key of f names the source line.
+func (s Stored) IsExit(f *explore.Failure) bool {
+	return isNodeEnd(s.Failure) && SymptomOf(f) == Exits &&
+		IdentityOf(s.pkg, s.Failure).Form == IdentityOf(s.pkg, f).Form
+}
+
+func isNodeEnd(f *explore.Failure) bool { return !f.Invariant && nodeEndKey.MatchString(f.Key) }
+
+// FormerKeys returns the keys that the version of the file may have given to the failure of a run with an output.
+func (s Stored) FormerKeys(v Verdict, output []byte) []string {
+	switch {
+	case v.Failure == nil:
+	case s.Guessed && Logged(output, s.Key):
+		return append([]string{s.Key, v.Failure.Key}, v.formerKeys...)
+	case s.Guessed:
+		return append([]string{v.Failure.Key}, v.formerKeys...)
+	case SymptomOf(v.Failure) == DataRace && strings.Contains(s.Message, v.Failure.Function+"()"):
+		return v.formerKeys
+	case s.IsExit(v.Failure):
+		return v.formerKeys
+	}
+	return nil
+}
+
+// IsRenamed reports whether f is the stored failure under a new key, in unchanged code. formerKeys are the keys that
+// older versions give to f. These versions give all data races of a goroutine one key, so the stored report must also
+// contain the line of the access.
+func (s Stored) IsRenamed(f *explore.Failure, formerKeys []string) bool {
+	if !slices.Contains(formerKeys, s.Key) {
+		return false
+	}
+	file, line, _ := findings.Position(f)
+	return s.Guessed || isNodeEnd(s.Failure) || strings.Contains(s.Message, "/"+path.Base(file)+":"+line+" ")
+}
+
+var (
+	lineNumber    = regexp.MustCompile(`:\d+\b`)
+	nodeEndKey    = regexp.MustCompile(`^node \S+ ends$`)
+	nodeEndLine   = regexp.MustCompile(`^node \S+ has ended by itself.*`)
+	closureNumber = regexp.MustCompile(`\.func[\d.]+$`)
+)
+
+// MayBe is a lenient [Stored.Is] for the failure that the file's own replay has had. The same schedule makes the same
+// failure likely, so MayBe accepts a changed line even if that line could not be tracked through the edits.
+func (s Stored) MayBe(f *explore.Failure, formerKeys []string) bool {
+	inSameFile := func(key string) bool {
+		return lineNumber.ReplaceAllString(key, "") == lineNumber.ReplaceAllString(s.Key, "")
+	}
+	wasKey := func(key string) bool { return key == s.Key || len(s.traced) == 0 && inSameFile(key) }
+	switch {
+	case s.Is(f), slices.ContainsFunc(formerKeys, wasKey):
+		return true
+	case f == nil || !s.mayHaveMovedTo(f):
+		return false
+	}
+	inSameFunction := closureNumber.ReplaceAllString(s.Function, "") == closureNumber.ReplaceAllString(f.Function, "")
+	return inSameFunction || SymptomOf(f) != DataRace && inSameFile(f.Key) // No message tells data races apart.
+}

@@ -1,0 +1,146 @@
+package verdict
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func TestFailuresDifferInAllButTheirValues(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "binary")
+	require.NoError(t, os.WriteFile(binary, []byte("\x00key %s is lostis refused\x00qzx\x00"), 0o600))
+	p := gotest.Package{Vocabulary: message.VocabularyOf(binary)}
+	check := func(subtest, text string) *explore.Failure {
+		return &explore.Failure{Key: "a_test.go:7", Subtest: subtest, Message: text}
+	}
+	deadlock := func(text string) *explore.Failure { return &explore.Failure{Key: "deadlock at a.go:1", Message: text} }
+	ofOps := func(kind Symptom, text string) *explore.Failure {
+		text += "\nrepeat it: go test -run '^TestA$/A;B'"
+		return &explore.Failure{Key: string(kind) + " in TestA", Message: text}
+	}
+	panics := func(text string) *explore.Failure { return ofOps(CallPanics, "goroutine 1: A() panics: "+text+"; B()") }
+	leak := func(starter string, line int) *explore.Failure {
+		return ofOps(CallsLeak, fmt.Sprintf("the goroutine that %s has started at a.go:%d (select)", starter, line))
+	}
+	const park, stats = "a.park is at a.go:4 (select)\n", "a.stats is at a.go:9 (select)\n"
+	for name, c := range map[string]struct {
+		a, b *explore.Failure
+		same bool
+	}{
+		"random names":     {check("", "key qzx is lost"), check("", "key w7ux is lost"), true},
+		"other words":      {check("", "key 1 is lost"), check("", "key 1 is refused"), false},
+		"words in a list":  {check("", "[key lost]"), check("", "[key refused]"), false},
+		"names in a list":  {check("", "[key qzx]"), check("", "[key wuxv]"), true},
+		"what follows":     {check("", "lost"), check("", "lost"+laterFailure+"refused"), true},
+		"rows":             {check("TestA/#01", ""), check("TestA/#02", ""), false},
+		"sizes":            {check("TestA/65536", ""), check("TestA/100000", ""), false},
+		"seeds":            {check("TestA/seed=918273", ""), check("TestA/seed=5647382910", ""), true},
+		"other waits":      {deadlock(park), deadlock(stats), false},
+		"further waits":    {deadlock(park), deadlock(park + stats), false},
+		"order and counts": {deadlock(park + stats), deadlock(stats + "3 times: " + park), true},
+		"values of a call": {panics("key 1 is lost"), panics("key 2 is lost"), true},
+		"panics of a call": {panics("key 1 is lost"), panics("key 1 is refused"), false},
+		"a moved start":    {leak("a.Open", 3), leak("a.Open", 4), true},
+		"another start":    {leak("a.Open", 3), leak("a.Watch", 3), false},
+	} {
+		require.Equal(t, c.same, Same(p, c.a, c.b), name)
+	}
+}
+
+func TestAStoredFailureFollowsItsLineAmongEqualLines(t *testing.T) {
+	p := gotest.Package{Module: t.TempDir()}
+	// write writes a function with three equal lines, and returns their positions.
+	write := func(t *rapid.T) (positions []string) {
+		text := "package a\nfunc f() {\n"
+		for range 3 {
+			text += strings.Repeat("\n", rapid.IntRange(0, 3).Draw(t, "gap")) + "<-c\n"
+			positions = append(positions, fmt.Sprint("a.go:", strings.Count(text, "\n")))
+		}
+		require.NoError(t, os.WriteFile(filepath.Join(p.Module, "a.go"), []byte(text+"}\n"), 0o600))
+		return positions
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		draw := func() []int { return rapid.SliceOfN(rapid.IntRange(0, 2), 2, 2).Draw(t, "key and wait") }
+		fileOf := func(at []string, lines []int) explore.File {
+			return explore.File{Failure: explore.FileFailure{
+				Key: "deadlock at " + at[lines[0]], Message: "a.f is at " + at[lines[1]] + " (chan receive)",
+			}}
+		}
+		before, accepted, other := write(t), draw(), draw()
+		file := fileOf(before, accepted)
+		released := file
+		file.Config = settings.Config{Places: evidence.Places(p.Module, before)}.AddTo(nil)
+		after := write(t)
+		stored, moved := StoredIn(p, file, false), CauseOf(fileOf(after, accepted))
+		require.True(t, stored.Is(moved))
+		require.Equal(t, slices.Equal(accepted, other), stored.MayBe(CauseOf(fileOf(after, other)), nil))
+		require.True(t, StoredIn(p, released, false).MayBe(moved, nil))
+	})
+}
+
+func TestAStoredProgramCoversOnlyThoseWithItsOperations(t *testing.T) {
+	fileOf := func(key, program string) explore.File {
+		found := "goroutine 1: Put()\nrepeat it: go test -run '^TestA$/^small$/" + program + "'\n"
+		return explore.File{Failure: explore.FileFailure{Key: key, Message: found}}
+	}
+	const hang, race = "a call never returns in TestA", "data race at a.go:3"
+	for program, isCovered := range map[string]bool{
+		"Get;Put.2": true, "Len,Put;Get;Get": true, "before:Put;Get;Len": false, "12@Put": false,
+	} {
+		stored := StoredIn(gotest.Package{}, fileOf(hang, "before:Open;Put.1;Get;after:Len"), false)
+		require.Equal(t, isCovered, stored.Is(CauseOf(fileOf(hang, program))), program)
+		require.Equal(t, isCovered, stored.MayBe(CauseOf(fileOf(hang, program)), nil), program)
+		stored = StoredIn(gotest.Package{}, fileOf(race, "Put;Get"), false)
+		require.True(t, stored.Is(CauseOf(fileOf(race, program))), "a line identifies a data race")
+	}
+}
+
+func TestAReleasedFileStandsForAllMessagesWithItsFirstLines(t *testing.T) {
+	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:7", Message: "got [bob ann]"}}
+	loss := &explore.Failure{Key: "a_test.go:7", Message: "got [bob]"}
+	require.True(t, StoredIn(gotest.Package{}, file, false).Is(loss))
+	file.Config = settings.Config{WholeMessage: true}.AddTo(nil)
+	require.False(t, StoredIn(gotest.Package{}, file, false).MayBe(loss, nil))
+}
+
+func TestAStoredFailureFollowsCommentsAndRenamedVariables(t *testing.T) {
+	p := gotest.Package{Module: t.TempDir()}
+	write := func(body string) {
+		text := "package a\nfunc TestA(t *T) {\n" + strings.ReplaceAll(body, ";", "\n") + "\n}\n"
+		require.NoError(t, os.WriteFile(filepath.Join(p.Module, "a_test.go"), []byte(text), 0o600))
+	}
+	for _, c := range []struct {
+		before, after string
+		now, released int // the line of the first statement, as a present and a released file find it
+	}{
+		{`fail(t, "a//b", got)`, `;fail(t, "a//b", got) // see below`, 4, 4},
+		{`fail(t, got)`, `;;fail(t, /* the */ views)`, 5, 5},
+		{`is(t, a);is(t, b)`, `;is(t, c);is(t, b)`, 4, 3},
+		{`is(t, a);is(t, b)`, `;is(t, a) // why;is(t, b)`, 4, 4},
+		{`is(t, err);is(t, err)`, `;is(t, closeErr);is(t, err)`, 4, 3},
+		{`is(t, a);is(t, b)`, `;;is(t, b)`, 3, 5}, // Only a present file can tell a deletion from a new name.
+		{`is(t, a)`, `;isNot(t, a)`, 3, 3},
+	} {
+		write(c.before)
+		places := evidence.Places(p.Module, []string{"a_test.go:3"})
+		write(c.after)
+		for _, want := range []int{c.now, c.released} {
+			file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:3"}}
+			file.Config = settings.Config{Places: places}.AddTo(nil)
+			require.Equal(t, fmt.Sprint("a_test.go:", want), StoredIn(p, file, false).Key, "%v %v", c, places)
+			places[0].Similar = 0
+		}
+	}
+}

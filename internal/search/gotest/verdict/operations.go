@@ -1,0 +1,65 @@
+package verdict
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+var (
+	repeatLine = regexp.MustCompile(`repeat it: go test -run (?:'.*/(.*)')?`)
+	panicText  = regexp.MustCompile(`\) panics: ([^;\n]*)`)
+	leftName   = regexp.MustCompile(`(?m)^the goroutine that (\S+?)(?:\.func[\d.]+)? has started at `)
+)
+
+// programForm returns Identity.Form for a failure that ops.Check has found: the words with which its calls panic, or
+// the functions that have started the goroutines that are left. Neither depends on the other calls of the program.
+func programForm(p gotest.Package, f *explore.Failure) string {
+	var parts []string
+	switch symptomIn(f.Key) {
+	case CallPanics:
+		for _, text := range matches(panicText, f.Message) {
+			parts = append(parts, p.Vocabulary.Form(text))
+		}
+	case CallsLeak:
+		parts = matches(leftName, f.Message)
+	default:
+	}
+	slices.Sort(parts)
+	return strings.Join(slices.Compact(parts), " ")
+}
+
+// Operations has the sorted names of the operations that a failing program of ops.Check calls concurrently. They
+// tell apart the failures whose key has no line, such as two wrong results of one type.
+//
+// A generated program also has calls that its failure does not need, so failures are compared by inclusion: if Put
+// beside Get is a known failure, it explains a program that calls Put, Get and Len, but none that lacks Put or Get.
+type Operations []string
+
+// OperationsOf returns the operations of a failure. They are empty unless ops.Check has found it.
+func OperationsOf(f *explore.Failure) (names Operations) {
+	line := repeatLine.FindStringSubmatch(f.Message)
+	if line == nil || f.Invariant || position.MatchString(f.Key) {
+		return nil
+	}
+	p, _ := program.Parse(line[1]) // A text that is no program has no calls.
+	for _, call := range slices.Concat(p.Beside...) {
+		names = append(names, call.Operation)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Include reports whether the operations have each of some others.
+func (o Operations) Include(others Operations) bool {
+	return !slices.ContainsFunc(others, func(name string) bool { return !slices.Contains(o, name) })
+}
+
+// Explains reports whether f has the identity of a simpler failure, and all of its Operations.
+func Explains(p gotest.Package, simpler, f *explore.Failure) bool {
+	return f != nil && Same(p, simpler, f) && OperationsOf(f).Include(OperationsOf(simpler))
+}

@@ -1,0 +1,152 @@
+package verdict
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+var (
+	// printedMessage matches a message of a test, with its further lines, as -test.v and -test.fullpath print it.
+	printedMessage = regexp.MustCompile(`(?m)^ {4,}((?:[A-Za-z]:)?/.*?\.go):(\d+): ?(.*\n(?: {8}.*\n)*)`)
+	printingTest   = regexp.MustCompile(`(?m)^=== (?:RUN|CONT|NAME) +(\S*)`)
+	ginkgoPlace    = regexp.MustCompile(`\n +In \[[^]]+\] at: (.*\.go:\d+)`)
+
+	logCall   = regexp.MustCompile(`\.(Log|Skip)f?\(`)
+	checkCall = regexp.MustCompile(`\b(t|tb|tt|T\(\))\.(Error|Fatal)f?\(|\b(assert|require)`)
+)
+
+// Failure names the failure of a run that has not passed, with the key that the simulation gives to it if the output
+// shows that much. The run must have had -test.v and -test.fullpath. A run that -test.timeout has ended without
+// another failure has the symptom OutOfSteps.
+func (r PlainRun) Failure(p gotest.Package) *explore.Failure {
+	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
+	if found, ok := program.FirstFinding([]byte(output)); ok {
+		return j.findingFailure(found)
+	}
+	if _, report, ok := strings.Cut(output, raceWarning); ok {
+		f := j.locate(DataRace, slices.DeleteFunc(framesOf(report, raceFrame), isWrapper))
+		f.Message = "data race" + clipStacks(report)
+		return f
+	}
+	if _, report, ok := strings.Cut(output, "found unexpected goroutines"); ok { // goleak
+		f := j.locate(Leak, framesOf(strings.ReplaceAll(report, "\n        ", "\n"), stackFrame))
+		f.Message = "goroutines are left" + gotest.Clip(report, 20)
+		return f
+	}
+	check, isCertain := j.printedCheck(output)
+	end := j.printedEnd(output)
+	switch {
+	case end != nil && (!isCertain || SymptomOf(end).crash() && !InTestCode(end)):
+		return end
+	case check != nil && (isCertain || failedTest.MatchString(output)):
+		return check
+	case failedTest.MatchString(output):
+		return &explore.Failure{Key: unknownKey, Message: gotest.LastLines(output, 10)}
+	}
+	f := j.locate(Exits, nil)
+	f.Message = "the process exits\n" + gotest.LastLines(output, 10)
+	return f
+}
+
+// printedEnd returns the crash, the deadlock or the timeout with which an output ends, or nil.
+func (j judge) printedEnd(output string) *explore.Failure {
+	dump, ok := dumpIn(output)
+	switch cause, _, _ := strings.Cut(dump, "\n"); {
+	// A final FAIL means no crash: the test itself has printed the dump.
+	case !ok, strings.HasSuffix(output, "\nFAIL\n"):
+		return nil
+	case strings.HasPrefix(cause, "panic: test timed out"):
+		return j.stacks(OutOfSteps, strings.TrimPrefix(cause, "panic: ")+"; its goroutines:", dump)
+	case strings.HasPrefix(cause, "panic: deadlock: "): // synctest.Test reports a deadlock in this way.
+		return j.stacks(Deadlock, "no goroutine can continue:", dump)
+	}
+	f := j.crash(dump)
+	if hasSubtest(f) {
+		f.Subtest = lastSubtest(failedTest, output)
+	}
+	return f
+}
+
+// lastSubtest returns the last name of a test that a pattern captures in an output, unless that is a top-level test.
+func lastSubtest(pattern *regexp.Regexp, output string) string {
+	all := pattern.FindAllStringSubmatch(output, -1)
+	if all == nil || !strings.Contains(all[len(all)-1][1], "/") {
+		return ""
+	}
+	return all[len(all)-1][1]
+}
+
+// printedCheck returns the message with which a test has failed, or nil. Errors and logs look the same, so the source
+// decides. If no line is certainly a check, it is the last message whose line is no call of Log.
+func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) {
+	if at := ginkgoPlace.FindStringSubmatch(output); at != nil && j.pkg.Ginkgo {
+		return &explore.Failure{Key: j.pkg.Relative(at[1]), Message: ginkgoMessage(output)}, true
+	}
+	source, before := gotest.Source{}, ""
+	for _, at := range printedMessage.FindAllStringIndex(output, -1) {
+		parts := printedMessage.FindStringSubmatch(output[at[0]:at[1]])
+		line, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
+		place := j.pkg.Place(source, "", overlay.Frame{File: filepath.FromSlash(parts[1]), Line: line})
+		if logCall.MatchString(place.Text) || j.pkg.Standard(parts[1]) {
+			continue
+		}
+		f, before = &explore.Failure{Key: place.String(), Message: unindent(parts[3])}, output[:at[0]]
+		isCertain = checkCall.MatchString(place.Text) || strings.Contains(f.Message, "Error Trace:")
+		if isCertain {
+			break
+		}
+	}
+	// A line that is not certainly a check may only have logged, in a subtest that passes.
+	name := lastSubtest(printingTest, before)
+	if isCertain || slices.Contains(matches(failedTest, output), name) {
+		f.Subtest = name
+	}
+	return f, isCertain
+}
+
+// IsPlain is Is for the PlainRun.Failure of a run with an output. The parts of the identity that plain go test does not
+// print are taken to agree.
+func (s Stored) IsPlain(f *explore.Failure, output string) bool {
+	now := *f
+	switch stored, symptom := SymptomOf(s.Failure), SymptomOf(f); {
+	case stored == Deadlock && symptom == OutOfSteps:
+		return PlainRun{TimedOut: true, Output: output}.Shows(s.pkg, s.Failure, nil)
+	case stored == DataRace && symptom == DataRace:
+		return s.isFirstRaceIn(output)
+	case stored == Leak && symptom == Leak: // goleak has its own message.
+		return s.Key == f.Key
+	case stored == LostSlot && symptom == "":
+		now = *AsLostSlot(f)
+	case stored == Exits && symptom == Exits: // An exit prints no line.
+		now.Key = s.Key
+	}
+	if SymptomOf(f) == "" && strings.HasPrefix(s.Key, now.Key) && position.FindString(s.Key) == f.Key {
+		now.Key = s.Key // A check does not print its callers.
+	}
+	return s.Is(&now)
+}
+
+// isFirstRaceIn reports whether the first data race of an output is the stored race. Either access may name it, and a
+// released file may have the lines of both only in its message.
+func (s Stored) isFirstRaceIn(output string) bool {
+	isReported := true
+	accesses := raceAccess.FindAllString(output, 2)
+	for _, stack := range accesses {
+		f := judge{pkg: s.pkg}.locate(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper))
+		if s.Is(f) {
+			return true
+		}
+		file, line, _ := findings.Position(f)
+		isReported = isReported && strings.Contains(s.Message, "/"+filepath.Base(file)+":"+line+" ")
+	}
+	return isReported && accesses != nil
+}

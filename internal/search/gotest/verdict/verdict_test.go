@@ -1,0 +1,210 @@
+package verdict
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/program"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+var queue = gotest.Package{Path: "example.com/m/queue", Folder: "/m/queue", Module: "/m", Library: "/go/src"}
+
+func failureOf(r overlay.Result) *explore.Failure { return Of(queue, r, Rules{Leaks: true}).Failure }
+
+func TestEachEndHasItsKey(t *testing.T) {
+	for name, c := range ends() {
+		f := failureOf(c.run)
+		if c.key == "" {
+			require.Nil(t, f, name)
+			continue
+		}
+		require.NotNil(t, f, name)
+		require.Equal(t, c.key, f.Key, name)
+		require.Contains(t, f.Message, c.message, name)
+		stored := CauseOf(explore.File{Failure: explore.FileFailure{Key: f.Key, Invariant: f.Invariant}})
+		require.Equal(t, stored.Kind, f.Kind, "%s: a file has the same symptom as its run", name)
+	}
+}
+
+func TestOutputNeverChangesAVerdict(t *testing.T) {
+	pieces := []string{
+		panicDump, deadlockDump, "fatal error: x\n", raceWarning, "found unexpected goroutines", "SIGQUIT: quit\n",
+		"    y_test.go:3: logged\n", "--- FAIL: TestY (0.00s)\n", "PASS\n", releasedBrokenMark + `"a" at 1: "b"`,
+		"\nwindtunnel ops: check \"TestX\"\n", "\nSummarizing 1 Failure:\n  [FAIL] it\n  /m/y_test.go:25\n", "\n",
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		output := strings.Join(rapid.SliceOf(rapid.SampledFrom(pieces)).Draw(t, "output"), "")
+		for name, c := range ends() {
+			quiet := Of(queue, c.run, Rules{Leaks: true})
+			c.run.Output = []byte(output)
+			noisy := Of(queue, c.run, Rules{Leaks: true})
+			for _, f := range []*explore.Failure{quiet.Failure, noisy.Failure} {
+				if f != nil {
+					f.Message = "" // it may quote the output
+				}
+			}
+			require.Equal(t, quiet, noisy, name)
+		}
+	})
+}
+
+func TestGoroutinesThatAreLeftFailOnlyByTheRules(t *testing.T) {
+	r := ends()["leak"].run
+	v := Of(queue, r, Rules{})
+	require.Nil(t, v.Failure)
+	require.Equal(t, []string{"queue.clean at queue/queue.go:7"}, v.LeftAt, "each place once, and none of net/http")
+	require.Nil(t, Of(queue, ends()["goleak in TestMain"].run, Rules{Programs: true}).Failure)
+	require.NotNil(t, Of(queue, ends()["os.Exit"].run, Rules{Programs: true}).Failure)
+}
+
+func TestAFailedCheckIsKnownWhateverFollows(t *testing.T) {
+	for name, want := range map[string]bool{
+		"error, then a crash of the program": true, "error, then a deadlock": true, "panic": false, "data race": false,
+	} {
+		require.Equal(t, want, Of(queue, ends()[name].run, Rules{}).CheckFailed, name)
+	}
+}
+
+func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
+	for key, store := range map[string]control.StoreFailure{
+		"queue/x_test.go:14: the store loses data":      {Verdict: control.StoreLosesData, Lost: []int{3}},
+		"queue/x_test.go:14: the empty store is broken": {Verdict: control.StoreIsBroken, Empty: true},
+	} {
+		v := Of(queue, failing(records.Entry{Kind: records.Store, Text: store.JSON()}, errorAt(14, "words")), Rules{})
+		require.Equal(t, key, v.Failure.Key)
+		require.Equal(t, &store, v.Store)
+	}
+}
+
+func TestTheEndOfANodeNamesTheNode(t *testing.T) {
+	for key, log := range map[string]records.Log{
+		"node a ends":                {},
+		"panic at queue/queue.go:31": {Dump: panicDump},
+		"exit at queue/queue.go:12": {
+			Entries: []records.Entry{{Kind: records.Exit, Stack: []records.Frame{inProgram("Len", 12)}}},
+		},
+		"data race at queue/queue.go:12":         {Race: []records.Frame{inProgram("Len", 12)}},
+		"wait in real time at queue/queue.go:50": {Dump: "SIGQUIT: quit\n" + deadlockDump},
+	} {
+		r := failing()
+		r.Records.Node = &records.Node{Name: "a", Code: 2, At: time.Second, Output: panicDump, Log: log}
+		v := Of(queue, r, Rules{})
+		require.Equal(t, [3]string{key, "a", "a"}, [3]string{v.Failure.Key, v.Failure.Who, v.EndedNode})
+		require.Equal(t, time.Second, v.Failure.At)
+	}
+}
+
+func reported[T program.Begun | program.Finding](word string, value T) records.Entry {
+	var text strings.Builder
+	program.Reporter{Out: &text}.Report(word, value)
+	return records.Entry{Kind: records.Program, Text: text.String()}
+}
+
+func TestFailuresOfProgramsNameTheProgram(t *testing.T) {
+	begins := func(name string) records.Entry {
+		return reported(program.BeginsWord, program.Begun{Test: "TestX", Program: name, Calls: "goroutine 1: Put(1)\n"})
+	}
+	crashed := failing(begins("Get"), begins("Put"))
+	crashed.Records.Dump = panicDump
+	v := Of(queue, crashed, Rules{Programs: true})
+	require.Equal(t, [2]string{"panic at queue/queue.go:31", "Put"}, [2]string{v.Failure.Key, v.Program.Program})
+	require.Contains(t, v.Failure.Message, "goroutine 1: Put(1)\n")
+	require.True(t, v.PlaysPrograms)
+
+	raced := failing(begins("Get"), records.Entry{Kind: records.Race}, begins("Put"))
+	raced.Records.Race = []records.Frame{inProgram("Len", 12)}
+	v = Of(queue, raced, Rules{Programs: true})
+	require.Equal(t, program.Race, v.Program.Kind)
+	require.Equal(t, "Get", v.Program.Program, "the process continues after a data race")
+
+	hang := reported(program.FindingWord, program.Finding{Kind: program.Hang, Test: "TestX", Program: "Put"})
+	require.Equal(t, "a call never returns in TestX", failureOf(failing(hang, errorAt(14, "hangs"))).Key)
+}
+
+func TestReleasedLibrariesAreUnderstood(t *testing.T) {
+	byCluster := func(kind records.Kind, function, text string) records.Entry {
+		return records.Entry{Kind: kind, Text: text, Stack: []records.Frame{{Function: module + function}}}
+	}
+	require.True(t, NeedsCluster(failing(byCluster(records.Skipped, "sim/cluster.New", "")).Records))
+	require.False(t, NeedsCluster(failing(byCluster(records.Skipped, "sim/simtest.New", "")).Records))
+
+	broken := "x_test.go:1: " + releasedBrokenMark + `"one leader" at 5: "a and b"`
+	f := failureOf(failing(byCluster(records.Failed, "sim/cluster.(*Cluster).broken", broken)))
+	require.Equal(t, explore.Failure{Key: "one leader", Invariant: true, Message: "a and b", At: 5, Who: "test"}, *f)
+
+	r := overlay.Result{Passed: true, Output: []byte("\nwindtunnel ops: check \"TestX\"\n")}
+	r.Records.OldLibrary = true
+	require.True(t, Of(queue, r, Rules{}).PlaysPrograms)
+}
+
+func TestSkipsHaveTheFirstLineOfTheirReason(t *testing.T) {
+	r := failing(records.Entry{Kind: records.Skipped, Name: "TestX/a", Text: "x_test.go:3: no URL\n    set it\n"})
+	require.Equal(t, []Skip{{"TestX/a", "x_test.go:3: no URL"}}, Of(queue, r, Rules{}).Skipped)
+}
+
+func TestATestThatWaitsInADependencyIsNamedAfterItsOwnLine(t *testing.T) {
+	r := failing()
+	r.Records.Deadlocked = true
+	r.Records.Dump = strings.Replace(deadlockDump, "/go/src/sync/mutex.go", "/modules/lock.go", 1)
+	v := Of(queue, r, Rules{})
+	require.Equal(t, "deadlock at queue/queue.go:50", v.Failure.Key)
+	require.Contains(t, v.Failure.Message, "queue/queue.go:50 (sync.Mutex.Lock in sync.(*Mutex).Lock)")
+	require.True(t, v.HadKey("deadlock at /modules/lock.go:46"), "files of released versions have that key")
+	require.False(t, v.HadKey("deadlock at queue/queue.go:7"))
+}
+
+func TestADataRaceIsNamedAfterItsAccess(t *testing.T) {
+	printed := func(stack ...records.Frame) string {
+		text := raceWarning + "\nWrite at 0x00c0 by goroutine 8:\n"
+		for _, f := range stack {
+			text += fmt.Sprintf("  %s()\n      %s:%d +0x2a\n", f.Function, f.File, f.Line)
+		}
+		return text + "==================\n"
+	}
+	loop, access := inProgram("loop", 5), records.Frame{Function: "m/a.Add", File: "/m/a b/add.go", Line: 40}
+	loop.File, access.File = filepath.FromSlash(loop.File), filepath.FromSlash(access.File)
+	log := records.Log{Race: []records.Frame{loop, access, inTesting("x"), inTest(9)}}
+	output := printed(inProgram("quoted", 1)) + printed(inTesting("x"), access, loop) + printed(inTest(3), loop)
+	for name, r := range map[string]overlay.Result{
+		"test": {Records: log, Output: []byte(output)},
+		"node": {Records: records.Log{Node: &records.Node{Name: "a", Log: log, Output: output}}},
+	} {
+		v := Of(queue, r, Rules{})
+		require.Equal(t, "data race at a b/add.go:40", v.Failure.Key, name)
+		require.Equal(t, "a.Add", v.Failure.Function, name)
+		require.NotContains(t, v.Failure.Message, "quoted", name)
+		require.Regexp(t, `\nthis run has another data race at \S+_test.go:3$`, v.Failure.Message, name)
+		require.True(t, v.HadKey("data race at queue/queue.go:5"), name)
+	}
+}
+
+func TestADataRaceShowsBothAccessesBelowManyCalls(t *testing.T) {
+	calls := strings.Repeat("  m.layer()\n      /m/layers.go:5 +0x1\n", 30)
+	output := raceWarning + "\nWrite at 0x1 by goroutine 8:\n  m.take()\n      /m/a.go:3 +0x1\n" + calls +
+		"\nPrevious write at 0x1 by goroutine 9:\n  m.restock()\n      /m/b.go:7 +0x1\n" + calls + raceEnd
+	log := records.Log{Race: []records.Frame{{Function: "m.take", File: "/m/a.go", Line: 3}}}
+	v := Of(queue, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
+	require.Regexp(t, `(?s)a\.go:3 .*\n\.\.\.\n\nPrevious write .*b\.go:7 .*\n\.\.\.$`, v.Failure.Message)
+}
+
+func TestARaceOfAnAtomicOperationIsNamedAfterItsCaller(t *testing.T) {
+	output := raceWarning + "\nWrite at 0x1 by goroutine 8:\n  sync/atomic.AddInt32()\n      <autogenerated>:1 +0x1\n" +
+		"  m.take()\n      /m/a.go:3 +0x1\n" + raceEnd
+	log := records.Log{Race: []records.Frame{{Function: "m.take", File: filepath.FromSlash("/m/a.go"), Line: 3}}}
+	v := Of(queue, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
+	require.Equal(t, "data race at a.go:3", v.Failure.Key)
+	released := Stored{Failure: &explore.Failure{Key: "data race at <autogenerated>:1", Message: output}}
+	require.True(t, released.IsRenamed(v.Failure, released.FormerKeys(v, nil)))
+}

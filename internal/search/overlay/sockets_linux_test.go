@@ -1,0 +1,21 @@
+package overlay_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+)
+
+// No delay shows a state between the steps of a call, which a real socket does not have.
+func TestCallsOfSocketsAreAtomic(t *testing.T) {
+	run := buildPrograms(t)
+	run.Test, run.Strategy = "^TestSocketCallsAreAtomic$", overlay.Strategy{Every: 10, Early: 10, Ranked: 16}
+	for seed := range uint64(100) {
+		run.Seed, run.DelaySeed = seed+1, seed+1
+		result, err := run.Start(t.Context())
+		require.NoError(t, err)
+		require.True(t, result.Passed, "seed %d: %s", run.Seed, result.Output)
+	}
+}

@@ -1,0 +1,60 @@
+package races
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+func searchOf(name string, needs ...string) *groupSearch {
+	g := journey.Group{Steps: strings.Split(name, ","), Needs: needs}
+	return newGroupSearch(g, run.Test{}, journey.Settings{Orders: 1})
+}
+
+func TestATaintedGroupGetsMoreIsolationEachTime(t *testing.T) {
+	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")
+	first := func() batch { return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].sharers() }
+	require.Equal(t, batch{ab, aa, ac}, first())
+	ac.isolate(2)
+	require.Equal(t, batch{ac, ab, aa}, first())
+	ac.isolate(0)
+	require.Equal(t, batch{ac}, first())
+}
+
+func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
+	e, first, second := &enumerator{suite: &suite{}}, searchOf("a,a"), searchOf("a,b")
+	second.Random = []string{"visits.port"}
+	require.False(t, e.trusts(second))
+	first.isolation, first.Random = alone, second.Random
+	require.True(t, e.trusts(first))
+	require.True(t, e.trusts(second))
+}
+
+func TestANewFindingInASharedClusterBringsAllRandomRuns(t *testing.T) {
+	g := searchOf("a,a")
+	require.Zero(t, g.runsLeft(50), "its requests share no data")
+	g.SharesData, g.confirmed["known"] = true, explore.Found{}
+	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Unchecked: true}} {
+		g.noteScreened(j)
+	}
+	require.Equal(t, 3, g.runsLeft(50), "a run that has checked nothing does not count")
+	g.noteScreened(control.Judgement{Key: "new"})
+	require.Equal(t, 50, g.runsLeft(50))
+	require.True(t, (&enumerator{}).ordersOf(g).Suspected)
+}
+
+func TestARandomRunThatMayHaveTimedOutKeepsItsGroupFromCounting(t *testing.T) {
+	g := newGroupSearch(journey.Group{Steps: []string{"a", "a"}}, run.Test{Name: "a,a"}, journey.Settings{})
+	s := &suite{searches: []*groupSearch{g}}
+	g.noteScreened(control.Judgement{Equal: true})
+	require.Empty(t, s.whyUnjudged("a,a"))
+	g.noteScreened(control.Judgement{Equal: true, Unchecked: true, Unjudged: "it may be a timeout"})
+	require.Equal(t, "it may be a timeout", s.whyUnjudged("a,a"))
+	require.Equal(t, 1, g.passed)
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/servicecheck"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
+)
+
+// A control is a further set of serial runs. It shows a bug that the ordinary serial runs have too, or do not look for.
+const (
+	// oneInstance starts only one instance of the service, so that the serial runs have no race between two workers.
+	oneInstance = "one instance"
+	// sentTwice compares the service's outgoing calls when a request is sent once, and when it is sent twice as after a
+	// lost response. It injects no faults, because after a fault even a correct service may have to repeat a call.
+	sentTwice = "sent twice"
+)
+
+// decide judges a run that has a cluster of its own.
+func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
+	decide := t.Decide
+	if ordering == journey.OneOrder {
+		decide = t.Confirm
+	}
+	v, err := decide(run)
+	if err != nil {
+		return v, err
+	}
+	if v.Finding == equivalence.Equivalent && ordering == journey.Unordered && !t.Replaced {
+		other, how, err := t.runControl(*run)
+		if errors.Is(err, dbstate.ErrUnreadTable) {
+			return v, err
+		}
+		// Each instance has a memory of its own, so later reads may differ from the reads of a single one.
+		isData := func(table string) bool { return table != "" && table != equivalence.ReadsTable }
+		if err == nil && other.Finding == equivalence.NoOrder && other.DiffersIn(isData) {
+			v, t.how = other, how
+		}
+	}
+	return t.revise(*run, v, t.Serial(servicecheck.Shared))
+}
+
+func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how string, err error) {
+	defer func() { t.Control = "" }()
+	switch settings := t.spec.Settings; {
+	case !t.group.Retries() && settings.Instances > 1:
+		t.Control = oneInstance
+		v, err = t.Decide(&run)
+		return v, "with all instances (the serial runs have one)", err
+	case !t.group.Retries() || len(settings.ComparedHosts()) == 0 || !t.Baseline:
+		return v, "", nil
+	}
+	t.Control = sentTwice
+	serial := t.Serial(servicecheck.Shared)
+	if run, err = serial.Get(servicecheck.Plan{Order: []int{0, 0}}); err == nil {
+		v, err = serial.Compare(run)
+	}
+	if v.DiffersIn(func(table string) bool { return !strings.HasSuffix(table, standin.TableSuffix) }) {
+		v = equivalence.Verdict{} // Leave wrong tables to the runs with faults, whose reports show the statements.
+	}
+	return v, "when the request is sent again", err
+}
+
+// revise corrects a verdict in three cases. A throttled run counts if it was a quota that refused the request. Wrong
+// data is no finding if SKIP LOCKED may explain it: a worker that finds a row locked takes the next row, which it takes
+// in no serial order. If the data is right, revise looks for secrets and credentials that too many responses have,
+// unless a step is a deletion, which may rightly respond with the deleted data.
+func (t *groupTest) revise(
+	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
+) (_ equivalence.Verdict, err error) {
+	if v.Throttled {
+		isQuota, err := serial.HasQuota()
+		v.Throttled = !isQuota
+		return v, err
+	}
+	if !slices.ContainsFunc(t.script.Steps, journey.Step.IsDeletion) && !t.group.Retries() {
+		newClient := func() equivalence.Client { return t.user.asClientOf(t.script.Steps, t.filled) }
+		if v.OnlyResponses() {
+			v.Disclosed, err = serial.DisclosedTwice(run, newClient())
+		}
+		if err == nil && v.Disclosed == "" && (v.OnlyResponses() || v.Finding == equivalence.Equivalent) {
+			v.Granted, err = serial.GrantedTwice(run, newClient)
+		}
+	}
+	if v.Finding != equivalence.NoOrder || v.OnlyResponses() {
+		return v, err
+	}
+	skipped := t.Host.Do(control.Request{Action: control.Skipped}).Order.Skipped
+	if v.DiffersIn(func(table string) bool {
+		name := strings.Trim(table[strings.LastIndexByte(table, '.')+1:], "\"`")
+		return slices.Contains(skipped, strings.ToLower(name))
+	}) {
+		return equivalence.Verdict{Finding: equivalence.SkippedRows, Tables: skipped}, nil
+	}
+	return v, nil
+}

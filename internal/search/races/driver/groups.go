@@ -1,0 +1,159 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbstate"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/servicecheck"
+)
+
+// groupRunner runs the orders of one group after another in one cluster, and restores the data between them.
+type groupRunner struct {
+	*groupTest
+	number  int       // of the current group
+	started time.Time // when the cluster has started
+	place   servicecheck.Place
+
+	// These belong to the current group.
+	serial  *servicecheck.Serial
+	settled []control.Judgement // the judgements of the orders whose data was read after the quiet period
+}
+
+// runGroups runs as many groups and orders as the host asks for.
+func (t *groupTest) runGroups() {
+	r := groupRunner{groupTest: t, place: servicecheck.Restored}
+	if ordering == journey.ManyOrders {
+		r.place = servicecheck.Shared
+	}
+	t.Baseline = ordering != journey.RandomGroups
+	if t.Baseline {
+		t.Aside = func(send func()) {
+			t.Host.Do(control.Request{Action: control.BeginSerial})
+			defer t.Host.Do(control.Request{Action: control.EndSerial})
+			send()
+		}
+	}
+	err := dbstate.ErrUnreadTable
+	for errors.Is(err, dbstate.ErrUnreadTable) { // Each further round reads at least one more table.
+		err = r.runCluster()
+	}
+	if err != nil {
+		records.Unreusable.Send(t.test.Name(), "")
+		t.test.Fatal(err)
+	}
+}
+
+func (r *groupRunner) runCluster() error {
+	first := r.Start()
+	r.Data.KeepSession()
+	if r.Baseline {
+		r.Host.Do(control.Request{Action: control.SetCatalog, Catalog: r.Data.Catalog()})
+	}
+	common := r.Data.Save(first.Before)
+	r.Saved, r.started = common, first.Started
+	for ; !r.Host.Do(control.Request{Action: control.BeginGroup, Number: r.number}).Absent; r.number++ {
+		r.selectGroup(r.groups[r.number])
+		if err := r.prepareGroup(common); err != nil {
+			return err
+		}
+		r.fillRequests()
+		if err := r.runOrders(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// prepareGroup leads from the data that all groups have in common to the current group's data, and saves it.
+func (r *groupRunner) prepareGroup(common *dbstate.Saved) error {
+	if slices.Equal(r.needs, r.group.Prelude()) {
+		return nil
+	}
+	if err := common.Restore(); err != nil {
+		return err
+	}
+	r.user, r.needs = r.common.clone(), r.group.Prelude()
+	r.Aside(func() {
+		steps := r.script.Preparation()
+		for _, step := range steps[len(steps)-len(r.needs):] {
+			r.requirePrepared(r.service.take(r.user, step))
+		}
+	})
+	r.Data.ForgetCalls()
+	r.Saved = r.Data.Save(r.Data.Read())
+	return r.Data.NoteChanges(equivalence.Run{Before: common.State, After: r.Saved.State})
+}
+
+func (r *groupRunner) runOrders() error {
+	r.serial, r.settled = r.Serial(r.place), nil
+	for isFirst := true; !r.Host.Do(control.Request{Action: control.BeginOrder}).Absent; isFirst = false {
+		run, settles := r.NewRun(), false
+		// The serial runs come from other clusters, whose prepared data has other timestamps. Dating this run from the
+		// cluster's start makes the comparison treat those timestamps as clock readings, too.
+		if r.place != servicecheck.Restored {
+			run.Started = r.started
+		}
+		run.Busy = servicecheck.Timed(func() {
+			switch {
+			case r.Baseline:
+				settles = r.SendInOrder(run.Responses) || r.spec.Settings.Quiet > 0
+			case isFirst:
+				r.sendAtOnce(run.Responses)
+			default:
+				r.Send(run.Responses)
+			}
+		})
+		judgement, err := r.judge(run, settles)
+		if err != nil {
+			return err
+		}
+		r.Host.Do(control.Request{Action: control.JudgeOrder, Judgement: judgement})
+		if err := r.Saved.Restore(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// judge reads the data after an order. It waits for the quiet period only if that may matter, because the user's
+// tokens expire meanwhile. If restored serial runs miss background work, the host discards the group's results.
+func (r *groupRunner) judge(run equivalence.Run, settles bool) (control.Judgement, error) {
+	if !settles {
+		time.Sleep(servicecheck.ShortWait)
+		r.Read(&run)
+		j, err := r.compare(run)
+		isAlike := func(k control.Judgement) bool { return !k.Equal && k.Key == j.Key && k.Unchecked == j.Unchecked }
+		if err != nil || j.Equal || r.place == servicecheck.Restored || slices.ContainsFunc(r.settled, isAlike) {
+			return j, err
+		}
+	}
+	r.Settle(&run)
+	j, err := r.compare(run)
+	r.settled = append(r.settled, j)
+	return j, err
+}
+
+func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
+	if err := r.Data.NoteChanges(run); err != nil {
+		return control.Judgement{}, err
+	}
+	v, err := r.serial.Compare(run)
+	if err == nil {
+		v, err = r.revise(run, v, r.serial)
+	}
+	if err != nil {
+		return control.Judgement{}, err
+	}
+	j, _ := r.judgementOf(v)
+	j.Random = slices.DeleteFunc(r.serial.ReportUncompared(), func(place string) bool {
+		return place == equivalence.ResponsePlace && !r.spec.Settings.Responses
+	})
+	j.StoresTime = run.StoresTime()
+	return j, nil
+}

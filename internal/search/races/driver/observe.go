@@ -1,0 +1,114 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbstate"
+)
+
+// idleTime is how long the service is watched without requests, to learn the statements of its background workers.
+const idleTime = 15 * time.Second
+
+// observe sends a journey once, and records a journey.Mark after each step. The command reads the statements between
+// the marks from the traffic of the databases.
+func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
+	c, files := newCluster(t, spec.Settings), newSQLiteWatch(t, spec)
+	latest, output, atStart := "", "", ""
+	defer func() { files.report(t, atStart) }()
+	s := startService(t, c, spec, 0)
+	var writer *journey.Step // the latest step that has written
+	mark := func(m journey.Mark) (wrote bool) {
+		next := s.writeMark(files)
+		m.Wrote, latest, output = next != latest, next, s.first.Output()
+		m.Unseen = files.isUnseen
+		text, _ := json.Marshal(m) // Encoding plain values cannot fail.
+		records.Mark.Send(j.Name, string(text))
+		return m.Wrote
+	}
+	begins := func() { mark(journey.Mark{}) }
+	time.Sleep(journey.SettleTime)
+	begins()
+	time.Sleep(idleTime)
+	begins()
+	atStart = spec.DescribeOutput("at its start the service", output)
+	started := output
+	u, err := s.play(spec.Journeys.Whole(j).Journeys, begins, func(u *user, step journey.Step, newCookie bool) {
+		if mark(journey.Mark{NewCookie: newCookie}) {
+			writer = &step
+		} else if step.OnlyShows() && !newCookie {
+			mark(journey.Mark{Again: true, Failed: s.take(u, step) != nil})
+		}
+	})
+	if err != nil {
+		time.Sleep(journey.SettleTime) // The service may log the cause after it has closed the connection.
+		t.Fatal(err.Error() + atStart +
+			spec.DescribeOutput("in earlier steps the service", strings.TrimPrefix(output, started)) +
+			spec.DescribeOutput("meanwhile the service", strings.TrimPrefix(s.first.Output(), output)))
+	}
+	if writer != nil && spec.Settings.Instances == 1 {
+		s.probeOverlap(u, *writer)
+	}
+	if data := dbstate.NewReader(&dbstate.Host{T: t}); len(s.SQL.Ignored) > 0 {
+		data.Begin(s.Service, false)
+		records.Unjudged.Send(j.Steps[0].ID, data.Unmatched())
+	}
+}
+
+// probeOverlap sends a step twice while the database is paused. A service that handles both at once then has two
+// connections waiting, which the command sees in the traffic. A second probe without cookies tells one worker from a
+// lock on the session.
+func (s *service) probeOverlap(u *user, step journey.Step) {
+	s.sendDuringPause(step, journey.SameSession, u, u)
+	if len(u.cookies) > 0 {
+		guest := u.clone()
+		guest.cookies = nil
+		s.sendDuringPause(step, journey.WithGuest, u, guest)
+	}
+}
+
+// sendDuringPause sends a step for two users. It records nothing if a request with the user's cookies ends meanwhile.
+func (s *service) sendDuringPause(step journey.Step, kind string, first, second *user) {
+	s.database.Pause()
+	var ended [2]atomic.Bool
+	for i, u := range []*user{first, second} {
+		request, _ := u.Fill(step) // Fill has succeeded for this step before.
+		go func() {
+			u.sendInGroup(step, request, s.routes[0])
+			ended[i].Store(true)
+		}()
+		time.Sleep(journey.SettleTime / 2) // One worker of several may accept both connections if they arrive together.
+	}
+	switch {
+	case ended[0].Load():
+	case !ended[1].Load():
+		records.Resumed.Send(step.ID, kind)
+	case kind == journey.WithGuest:
+		records.Resumed.Send(step.ID, journey.GuestIsServed)
+	}
+	s.database.Resume()
+	time.Sleep(journey.SettleTime)
+}
+
+// writeMark returns a text that changes when the SQL database is written.
+func (s *service) writeMark(files *sqliteWatch) string {
+	if s.SQL.Kind == control.SQLite {
+		return files.mark()
+	}
+	if s.postgres != nil { // Only a transaction that writes takes an ID.
+		return s.postgres.Query("SELECT txid_snapshot_xmax(txid_current_snapshot())")[0][0]
+	}
+	const status = "SHOW GLOBAL STATUS WHERE variable_name IN "
+	rows := s.mysql.Query(status + "('Innodb_rows_inserted', 'Innodb_rows_updated', 'Innodb_rows_deleted')")
+	if len(rows) == 0 { // MariaDB lacks the counters of InnoDB. Its Handler counters leave out temporary tables.
+		rows = s.mysql.Query(status + "('Handler_write', 'Handler_update', 'Handler_delete')")
+	}
+	return fmt.Sprint(rows)
+}

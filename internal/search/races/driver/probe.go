@@ -1,0 +1,91 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+)
+
+// probe tries each candidate from the same data, and records a journey.Probe for it. It leaves out a derived group if
+// another candidate of its name fits.
+func (t *groupTest) probe() {
+	first := t.Start()
+	t.Data.KeepSession()
+	saved, decided := t.Data.Save(first.Before), map[string]bool{}
+	for _, candidate := range t.groups {
+		if decided[candidate.Name()] || saved.Restore() != nil {
+			continue
+		}
+		p := journey.Probe{Candidate: candidate}
+		switch {
+		case candidate.HasTwoBrowsers():
+			p.Works = t.worksFromBoth(candidate, saved.State)
+		case candidate.Variant == nil:
+			p.NeedsFirst = !t.canPrepare(candidate, false) && saved.Restore() == nil && t.canPrepare(candidate, true)
+		default:
+			p.Accepted = t.countAccepted(candidate)
+			_, fits := candidate.Fit(p.Accepted)
+			decided[candidate.Name()] = fits || p.Accepted == candidate.Variant.Tries
+		}
+		text, _ := json.Marshal(p) // Encoding plain values cannot fail.
+		records.Mark.Send(candidate.Name(), string(text))
+	}
+}
+
+// takePrelude sends the journey.Group.Prelude of a group, and reports whether all of its steps have worked.
+func (t *groupTest) takePrelude(u *user, g journey.Group) bool {
+	steps := t.scriptOf(g).Preparation()
+	return !slices.ContainsFunc(steps[len(steps)-len(g.Prelude()):], func(step journey.Step) bool {
+		return t.service.take(u, step) != nil
+	})
+}
+
+// canPrepare reports whether the second request of a pair gets all its values, with or without the first request.
+func (t *groupTest) canPrepare(pair journey.Group, afterFirst bool) bool {
+	u, steps := t.common.clone(), t.scriptOf(pair).Steps
+	if afterFirst && t.service.take(u, steps[0]) != nil || !t.takePrelude(u, pair) {
+		return false
+	}
+	_, err := u.Fill(steps[1])
+	return err == nil
+}
+
+// worksFromBoth reports whether the step of a twin has the same effect from each browser alone. A second login may end
+// the first session, and a refusal may be a redirect that changes only the tables of sessions.
+func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) bool {
+	u := t.common.clone()
+	if !t.takePrelude(u, twin) {
+		return false
+	}
+	saved := t.Data.Save(t.Data.Read())
+	ofLogin := equivalence.Changed(before, saved.State)
+	var effects []string
+	for _, step := range t.scriptOf(twin).Steps {
+		if saved.Restore() != nil || t.service.take(u, step) != nil {
+			return false
+		}
+		changed := equivalence.Changed(saved.State, t.Data.Read())
+		hasChanged, status := changed != nil, u.received[len(u.received)-1].Status
+		changed = slices.DeleteFunc(changed, func(table string) bool { return slices.Contains(ofLogin, table) })
+		effects = append(effects, fmt.Sprint(status, hasChanged, changed))
+	}
+	return effects[0] == effects[1]
+}
+
+// countAccepted returns how often in a row the variant of a candidate succeeds and changes data.
+func (t *groupTest) countAccepted(candidate journey.Group) int {
+	u, state := t.common.clone(), t.Data.Read()
+	step := t.scriptOf(journey.Group{Steps: candidate.Steps}).Steps[1]
+	for n := range candidate.Variant.Tries {
+		earlier, err := state, t.service.take(u, candidate.Variant.Of(step, n+1))
+		state = t.Data.Read()
+		if err != nil || equivalence.Changed(earlier, state) == nil {
+			return n
+		}
+	}
+	return candidate.Variant.Tries
+}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/servicecheck"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
+)
+
+// judgementOf decides what a comparison means for the group. found is set if the judgement has a key.
+func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, found journey.Verdict) {
+	j.Unjudged, found.Rank = whyUnjudged(v), journey.Unranked
+	switch {
+	// Failure files have the key of ResponsesDiffer even for a secret or a credential, so this case comes first.
+	case v.OnlyResponses() && t.spec.Settings.Responses:
+		found.Rank = journey.ResponsesDiffer
+	case v.Granted != "":
+		found.Rank, j.Unjudged = journey.DoubleGrant, ""
+	case v.Finding == equivalence.Equivalent, v.Finding == equivalence.SkippedRows, // Other runs may find a race.
+		v.Finding == equivalence.NoEffect && t.mayCancelOut():
+		j.Equal, j.Unchecked = true, v.Throttled || v.MayBeTimeout
+	case v.Disclosed != "":
+		found.Rank = journey.Disclosure
+	case v.OnlyResponses():
+	case v.Finding == equivalence.NoOrder:
+		found.Rank = journey.WrongData
+		found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
+	case v.Finding == equivalence.ServerError:
+		found.Rank = journey.ServerError
+	case v.Finding == equivalence.NoRecovery:
+		found.Rank = journey.NoRecovery
+	default:
+		j.Unchecked = true
+	}
+	if found.Rank != journey.Unranked {
+		j.Key = t.group.Key(found.Rank, found.Places...)
+	}
+	return j, found
+}
+
+// report records the judgement of a run that has a cluster of its own, and ends the run.
+func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
+	j, found := t.judgementOf(v)
+	if j.Unjudged != "" {
+		records.Unjudged.Send(t.group.Name(), j.Unjudged)
+	}
+	switch {
+	case j.Key != "":
+		found.How, found.Responses, found.Mismatches = t.how, run.Responses, v.Mismatches
+		found.Symptom = journey.SymptomOf(run.Responses, v)
+		for i, r := range found.Responses { // A page of HTML would leave no room for the rows.
+			found.Responses[i].Text, found.Responses[i].Header = fmt.Sprintf("%.2000s", r.Text), ""
+		}
+		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.how)))
+		t.test.FailNow()
+	case j.Equal && v.Throttled:
+		records.Counted.Send(t.group.ThrottledKey(), "")
+	case j.Unchecked && j.Equal:
+		records.Counted.Send(t.group.UncheckedKey(), "")
+	case j.Unchecked:
+		t.skip(t.whyUnchecked(v))
+	case !j.Equal:
+		records.Counted.Send(t.group.Key(journey.ResponsesDiffer), "")
+	}
+}
+
+// mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them
+// write, and all data is compared, so a race between them would show.
+func (t *groupTest) mayCancelOut() bool {
+	return !t.group.Retries() && !t.group.AreCopies() && len(t.spec.Settings.Ignore) == 0
+}
+
+// skip ends a run that has checked nothing. If that is the run without delays, the group counts as not searched.
+func (t *groupTest) skip(reason string) {
+	records.Counted.Send(t.group.UncheckedKey(), "")
+	records.Skipped.Send(t.test.Name(), reason)
+	t.test.SkipNow()
+}
+
+// dataPlaces returns the tables and columns of some mismatches. A path in a document counts as its column,
+// since it may have keys that differ from run to run. Calls count only if the stored data is right, and later reads
+// only if all else is, so that the key of a stored finding does not depend on whether they are compared.
+func dataPlaces(mismatches []equivalence.Mismatch) []string {
+	var stored, calls, reads []string
+	for _, m := range mismatches {
+		for _, d := range m.Differences {
+			switch column, _, _ := strings.Cut(d.Column, "."); {
+			case d.Table == equivalence.ReadsTable:
+				reads = []string{d.Table}
+			case strings.HasSuffix(d.Table, standin.TableSuffix):
+				calls = append(calls, d.Table)
+			case d.Table != "":
+				stored = append(stored, strings.TrimSuffix(d.Table+"."+column, "."))
+			}
+		}
+	}
+	for _, places := range [][]string{stored, calls} {
+		if places != nil {
+			return slices.Compact(slices.Sorted(slices.Values(places)))
+		}
+	}
+	return reads
+}
+
+// whyUnchecked says in one line why a verdict is neither a pass nor a finding, and what to do.
+func (t *groupTest) whyUnchecked(v equivalence.Verdict) string {
+	switch v.Finding {
+	case equivalence.NoEffect:
+		return "its requests change no data"
+	case equivalence.NeverWorks:
+		return fmt.Sprintf("%q fails in every order: %s", t.script.Steps[v.Request].Name, v.Responses[v.Request].Text)
+	default:
+		return whyUnjudged(v)
+	}
+}
+
+const ignoreIt = "; leave that out with --ignore"
+
+// whyUnjudged says in one line why the comparison cannot tell whether the run is right. It is empty if it can.
+func whyUnjudged(v equivalence.Verdict) string {
+	switch v.Finding {
+	case equivalence.SkippedRows:
+		return "a run differs from the serial orders in " + strings.Join(v.Tables, ", ") +
+			", where SKIP LOCKED may have skipped a row"
+	case equivalence.UnequalStarts:
+		return "two starts of the service differ: " + firstDifference(v)
+	case equivalence.Unstable:
+		return "two serial runs differ: " + firstDifference(v)
+	case equivalence.Restless:
+		return "the service keeps changing " + strings.Join(v.Tables, ", ") + ignoreIt
+	case equivalence.Undecidable:
+		return "too many rows differ in nothing but new IDs and tokens"
+	default:
+		return servicecheck.Doubt(v)
+	}
+}
+
+// firstDifference describes the first difference of a verdict, and its remedy. It has the row, since --ignore needs the
+// key of Redis. No value of --ignore names the response to a request of the group.
+func firstDifference(v equivalence.Verdict) string {
+	const fixIt = "; make that deterministic"
+	if len(v.Mismatches) == 0 || len(v.Mismatches[0].Differences) == 0 {
+		return "a response" + fixIt
+	}
+	d := v.Mismatches[0].Differences[0]
+	text := d.Describe("in one", "in the other")
+	switch d.Table {
+	case "":
+		return text + fixIt
+	case equivalence.ReadsTable:
+		return text + ignoreIt + " " + journey.StepPrefix + "NAME"
+	}
+	return text + ignoreIt
+}

@@ -1,0 +1,216 @@
+package journey
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+)
+
+// Group is one check: steps that are sent at the same time, or a single one that is repeated under faults. It starts
+// from the state before its first step.
+type Group struct {
+	Steps []string `json:"steps"` // Steps has IDs, in the order of the journey.
+	// Needs has the steps after the first one that are sent beforehand, because the last one depends on them.
+	Needs []string `json:"needs,omitempty"`
+	// Login has the steps that a second browser sends after Needs, to prepare its session for the last of Steps.
+	Login []string `json:"login,omitempty"`
+	// Omits has the first and the last step of each episode that is not sent before the group. An episode is the steps
+	// from the creation of a resource to its deletion.
+	Omits [][2]string `json:"omits,omitempty"`
+	// Aimed says that the second step is sent for the resource of the first step, and with its credentials.
+	Aimed bool `json:"aimed,omitempty"`
+	// Variant changes the steps whose IDs have a suffix. It is nil unless the group is derived.
+	Variant *Variant `json:"variant,omitempty"`
+	// Reads has steps that are sent after the group, because they may show the memory of the service.
+	Reads []string `json:"reads,omitempty"`
+}
+
+// Prelude returns the steps that are sent between the state before the group's first step and the group itself.
+func (g Group) Prelude() []string { return slices.Concat(g.Needs, g.Login) }
+
+// Retries reports whether the group repeats one step under faults.
+func (g Group) Retries() bool { return len(g.Steps) == 1 }
+
+// AreCopies reports whether the group sends one request several times, with the same values.
+func (g Group) AreCopies() bool { return !g.Retries() && g.Steps[0] == g.Steps[1] }
+
+// Name returns the name of the group's test, such as "deposit,transfer" or "charge:retry".
+func (g Group) Name() string {
+	if g.Retries() {
+		return g.Steps[0] + ":retry"
+	}
+	return strings.Join(g.Steps, ",")
+}
+
+// Family returns the name of the group of copies for a step with its variant, and otherwise the name of the group.
+// A twin has the family of its group.
+func (g Group) Family() string {
+	g = g.inOneBrowser()
+	if g.Variant != nil && g.Steps[0] == withoutSuffix(g.Steps[1]) {
+		return g.Steps[0] + "," + g.Steps[0]
+	}
+	return g.Name()
+}
+
+// Variable returns groups as an environment variable of the driver, NAME=VALUE.
+func Variable(groups ...Group) string {
+	text, _ := json.Marshal(groups) // Encoding plain values cannot fail.
+	return GroupVariable + "=" + string(text)
+}
+
+// Title says in words what the group sends.
+func (g Group) Title() string {
+	switch {
+	case g.Retries():
+		return fmt.Sprintf("%q retried", g.Steps[0])
+	case g.HasTwoBrowsers():
+		return g.inOneBrowser().Title() + " from two browsers"
+	case g.Variant != nil && len(g.Needs) > 0:
+		return fmt.Sprintf("%q twice, after %s", g.Steps[0], textfmt.Plural(len(g.Needs), "repetition"))
+	case g.Family() != g.Name():
+		return fmt.Sprintf("%q with a variant of it", g.Steps[0])
+	case g.Steps[0] != g.Steps[1]:
+		return fmt.Sprintf("%q with %q", g.Steps[0], g.Steps[1])
+	case len(g.Steps) == 2:
+		return fmt.Sprintf("%q twice", g.Steps[0])
+	}
+	return fmt.Sprintf("%q %d times", g.Steps[0], len(g.Steps))
+}
+
+// Script is a group with its steps.
+type Script struct {
+	// Journeys run first, one step after the other. The last is the group's own, with only the steps that prepare it.
+	Journeys     Journeys
+	Steps, Reads []Step
+}
+
+// Preparation returns the steps of the group's own journey that are sent before it.
+func (s Script) Preparation() []Step { return s.Journeys[len(s.Journeys)-1].Steps }
+
+// Whole returns the script that sends all steps of a journey, and has no group.
+func (all Journeys) Whole(j Journey) (s Script) {
+	for _, name := range j.After {
+		s.Journeys = append(s.Journeys, all.Named(name))
+	}
+	s.Journeys = append(s.Journeys, j)
+	return s
+}
+
+// Script finds the steps of a group. That fails if the group is from a failure file, and the journey has changed.
+func (all Journeys) Script(g Group) (Script, error) {
+	if len(g.Steps) == 0 || len(g.Steps) > MaxCopies {
+		return Script{}, fmt.Errorf("a group has %d steps, must have 1 to %d", len(g.Steps), MaxCopies)
+	}
+	j := all[max(0, slices.IndexFunc(all, func(j Journey) bool { return j.index(g.Steps[0]) >= 0 }))]
+	var steps, reads []Step
+	for _, step := range j.Steps {
+		if slices.Contains(g.Reads, step.ID) {
+			reads = append(reads, step)
+		}
+	}
+	prelude := g.Prelude()
+	for i, id := range slices.Concat(prelude, g.Steps) {
+		if j.index(id) < 0 {
+			return Script{}, fmt.Errorf("the journey has no step %q any more", id)
+		}
+		step := j.Steps[j.index(id)]
+		if g.Variant != nil && strings.TrimSuffix(id, browserSuffix) != step.ID {
+			step = g.Variant.Of(step, 1+min(i, len(g.Needs)))
+		}
+		step.ID = id
+		steps = append(steps, step)
+	}
+	j.Steps = slices.Concat(j.Steps[:j.index(g.Steps[0])], steps[:len(prelude)])
+	for _, e := range g.Omits {
+		if first, last := j.index(e[0]), j.index(e[1]); first >= 0 && last >= first {
+			j.Steps = slices.Delete(j.Steps, first, last+1)
+		}
+	}
+	s := all.Whole(j)
+	s.Steps, s.Reads = steps[len(prelude):], reads
+	if g.Aimed && len(s.Steps) == 2 {
+		s.Steps[1], _ = s.Steps[1].aimedAt(s.Steps[0])
+	}
+	return s, nil
+}
+
+// Rank is the kind of a finding. The most serious ones come first.
+type Rank int
+
+// The ranks.
+const (
+	WrongData Rank = iota
+	ServerError
+	NoRecovery
+	ResponsesDiffer
+	Unranked // The failure is not one of a comparison. The service may have crashed, for example.
+	// Disclosure is as serious as WrongData. It comes last, so that the other ranks keep their numbers.
+	Disclosure
+	DoubleGrant // is as serious as Disclosure
+)
+
+func (r Rank) String() string {
+	return [...]string{
+		"wrong data", "server error", "no recovery", "only responses differ", "failure", "secret handed out twice",
+		"one-time request works twice",
+	}[r]
+}
+
+// Key returns the name of the invariant that a finding of the group breaks. places has the tables and columns with
+// wrong data, so that a known or accepted finding does not hide another one of its group.
+func (g Group) Key(r Rank, places ...string) string {
+	key := g.Name() + ": " + r.String()
+	if len(places) > 0 {
+		key += " in " + strings.Join(slices.Compact(slices.Sorted(slices.Values(places))), ", ")
+	}
+	return key
+}
+
+// UncheckedKey returns the name under which the search counts the group's runs that could check nothing.
+func (g Group) UncheckedKey() string { return g.Name() + ": nothing was checked" }
+
+// ThrottledKey returns the name under which the search counts the group's runs whose requests have not met.
+func (g Group) ThrottledKey() string { return g.Name() + ": throttled" }
+
+// Verdict is what the driver has found in a run of a group.
+type Verdict struct {
+	Rank Rank
+	// Places has the tables and columns that differ from the closest serial order, and AllPlaces those that differ
+	// from any order.
+	Places, AllPlaces []string
+
+	How        string // how the requests were sent, such as "concurrently"
+	Responses  []equivalence.Response
+	Mismatches []equivalence.Mismatch
+	Symptom    Symptom
+}
+
+// Send records the verdict and the invariant that it breaks.
+func (v Verdict) Send(g Group, description string) {
+	key := g.Key(v.Rank, v.Places...)
+	records.Verdict.Send(key, v.encode())
+	records.Broken.Send(key, description)
+}
+
+// encode leaves out the last orders until the verdict fits into a record.
+func (v Verdict) encode() string {
+	const maxBytes = 1 << 20
+	text, _ := json.Marshal(v) // Encoding plain values cannot fail.
+	if len(text) <= maxBytes || len(v.Mismatches) == 0 {
+		return string(text)
+	}
+	v.Mismatches = v.Mismatches[:len(v.Mismatches)/2]
+	return v.encode()
+}
+
+// ReadVerdict returns the verdict that a run has sent, with the key of its failure.
+func ReadVerdict(log records.Log) (key string, v Verdict, ok bool) {
+	e, ok := log.First(records.Verdict)
+	ok = ok && json.Unmarshal([]byte(e.Text), &v) == nil
+	return e.Name, v, ok
+}

@@ -1,0 +1,61 @@
+package orders
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/races/footprint"
+)
+
+// histories has the statements that each request has sent in the orders so far.
+//
+// All orders start from the same data. So a request gets the same replies in each order, until it sends a statement
+// that conflicts with another request. If that first statement differs between two orders, or is missing in one, the
+// cause must be the memory of the service, such as a cache that an earlier order has filled.
+type histories []requestHistory
+
+type requestHistory struct {
+	labels     map[string][]string            // each distinct list of the labels of its steps, by their concatenation
+	footprints map[string]footprint.Footprint // by label
+}
+
+func (h *histories) add(steps []Step, requests int) {
+	for len(*h) < requests {
+		*h = append(*h, requestHistory{map[string][]string{}, map[string]footprint.Footprint{}})
+	}
+	for request, own := range *h {
+		var labels []string
+		for _, step := range steps {
+			if step.Request == request && step.Label != "" && step.Label != ClockLabel {
+				labels = append(labels, step.Label)
+				own.footprints[step.Label] = own.footprints[step.Label].Plus(step.Footprint.Named())
+			}
+		}
+		own.labels[strings.Join(labels, "\n")] = labels
+	}
+}
+
+// dependOnMemory reports whether the first conflicting statement of some request differs between orders.
+func (h histories) dependOnMemory() bool {
+	for request, own := range h {
+		var others footprint.Footprint
+		for _, other := range slices.Concat(h[:request], h[request+1:]) {
+			for _, f := range other.footprints {
+				others = others.Plus(f)
+			}
+		}
+		conflicts := func(label string) bool { return own.footprints[label].Conflicts(others) }
+		firsts := map[string]bool{}
+		for _, labels := range own.labels {
+			first := ""
+			if at := slices.IndexFunc(labels, conflicts); at >= 0 {
+				first = labels[at]
+			}
+			firsts[first] = true
+		}
+		if len(firsts) > 1 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,304 @@
+package orders
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/races/footprint"
+)
+
+const (
+	// maxAge is the virtual time after which a cluster gets no further order, because the user's tokens may expire.
+	maxAge = 4 * time.Minute
+	// maxBoundedRuns ends a search that cannot become complete, in favour of random runs.
+	maxBoundedRuns = 48
+	// maxRestarts allows for statements that a service sends only once, such as those that fill a cache.
+	maxRestarts = 2
+	maxNodes    = 200_000
+	maxSuspects = 8
+)
+
+// Search is the Director that runs all orders of a group, in one cluster after another.
+//
+// The data is restored between the orders, but not the memory of the service. So in each cluster the group begins and
+// ends with a serial order, its controls. Both must have the data of the serial runs, and the same statements as far as
+// these conflict.
+type Search struct {
+	Requests int
+	Limit    int // the most orders that the search runs
+	// FillsCache says that a request is known to leave data in the memory of the service, which later orders find.
+	FillsCache bool
+	// Continues is asked before each order, with the number of orders that this cluster has run.
+	Continues func(runs int) bool
+	Suspects  []Suspect
+	// Tainted says that something was seen that may come from the reuse of a cluster, or may affect later orders.
+	Tainted    bool
+	Random     []string // see control.Judgement
+	Unjudged   string   // see control.Judgement
+	SharesData bool     // two of the requests have had conflicting statements
+
+	tree           *tree // nil until the order in lockstep has run
+	bound          Bound
+	stopped        bool
+	runs, restarts int
+	touched        footprint.Footprint
+	histories      histories
+	deferred       []string // the labels of the statements whose commits are steps
+	clock          bool     // the requests share data and store times, so it may matter who reads the clock first
+	undeferrable   bool     // another request may come between an Undeferrable statement and its commit
+	differing      int      // the number of orders in which only responses differ
+	noisy          bool     // responses differ in a control, too
+	unambiguous    bool     // some order was not Trace.Ambiguous
+
+	// These belong to the current cluster.
+	phase   phase
+	opening []Step
+	lived   int
+	walk    *walk  // nil unless an order of the tree is running
+	running []Step // the steps of the current order so far
+}
+
+// phase is what a cluster is running.
+type phase int
+
+const (
+	closed phase = iota
+	opening
+	exploring
+	closing
+)
+
+// Suspect is an order with a finding, which a new cluster has yet to confirm.
+type Suspect struct {
+	Key     string // empty if the cluster has ended during the order
+	Choices map[string]int
+}
+
+// Distinct returns the number of classes of orders that were run.
+func (s *Search) Distinct() int {
+	if s.tree == nil || s.bound == Memory {
+		return 0
+	}
+	return s.tree.distinct
+}
+
+// Differing returns in how many orders only the responses differ from a serial run, because of the order.
+func (s *Search) Differing() int {
+	if s.noisy || s.bound == Memory {
+		return 0
+	}
+	return s.differing
+}
+
+// HasMore reports whether a further cluster would run an order.
+func (s *Search) HasMore() bool {
+	return !s.stopped && (s.tree == nil || len(s.tree.open) > 0 && s.tree.distinct < s.Limit &&
+		(s.bound == "" || s.runs < maxBoundedRuns))
+}
+
+// Bound returns why there may be further orders. It is empty if all were run.
+func (s *Search) Bound() Bound {
+	switch {
+	case s.bound != "":
+		return s.bound
+	case s.HasMore():
+		return NoTime
+	case len(s.tree.open) > 0:
+		return TooMany
+	case !s.unambiguous:
+		return Background
+	case s.Unjudged != "":
+		return Unchecked
+	case s.FillsCache, s.histories.dependOnMemory():
+		return Memory
+	case s.undeferrable:
+		return Autocommit
+	}
+	return ""
+}
+
+// Stop ends the search. An earlier bound remains, as it is the likely cause.
+func (s *Search) Stop(b Bound) {
+	s.stopped, s.bound, s.Tainted = true, cmp.Or(s.bound, b), s.Tainted || b != TooLong
+}
+
+// Started implements Director.
+func (s *Search) Started() {
+	if s.phase != closed { // The previous cluster lacks its second control.
+		s.tree = nil
+	}
+	s.phase, s.lived, s.walk = opening, 0, nil
+}
+
+// Interrupted notes that a cluster has ended early. The service may have crashed, so its order is a suspect.
+func (s *Search) Interrupted() {
+	if s.running != nil {
+		s.suspect("", s.running)
+	}
+	s.Stop(Aborted)
+}
+
+// Next implements Director.
+func (s *Search) Next(age time.Duration) (_ Picker, isLast bool) {
+	if s.phase == exploring && (!s.HasMore() || s.lived > 0 && age > maxAge || !s.Continues(s.lived)) {
+		s.phase = closing
+	}
+	pick := lockstep
+	switch {
+	case s.phase == closed:
+		return nil, false
+	case s.phase != exploring:
+		return serial, s.phase == closing
+	case s.tree != nil:
+		s.walk = s.tree.next()
+		pick = s.walk.pick
+	}
+	return func(steps []Step, enabled []int) int {
+		request := pick(steps, enabled)
+		s.running = append(s.running[:max(len(steps)-1, 0)], steps[max(len(steps)-1, 0):]...)
+		s.running = append(s.running, Step{Request: request, Enabled: enabled})
+		return request
+	}, false
+}
+
+// Defers implements Director. It defers nothing in the two serial controls, which must have the same steps.
+func (s *Search) Defers(label string) bool {
+	return s.phase == exploring && slices.Contains(s.deferred, label)
+}
+
+// OrdersClock implements Director.
+func (s *Search) OrdersClock() bool { return s.phase == exploring && s.clock }
+
+// refine adds the steps that an order has shown to matter. If there are new ones, the enumeration begins again.
+//
+// A plain read sees all of a statement or nothing. So the commit of a statement needs a step only if another request
+// writes or locks one of its tables.
+func (s *Search) refine(steps []Step, storesTime bool) {
+	isRefined := !s.clock && storesTime && s.SharesData
+	s.clock = s.clock || isRefined
+	touched := make([]footprint.Footprint, s.Requests)
+	for _, step := range steps {
+		touched[step.Request] = touched[step.Request].Plus(step.Footprint)
+	}
+	for other, f := range touched {
+		for _, step := range steps {
+			switch {
+			case step.Request == other, step.Commit == 0, !f.Changes(step.Footprint.Named()):
+			case step.Commit == Undeferrable:
+				s.undeferrable = true
+			case !slices.Contains(s.deferred, step.Label):
+				s.deferred, isRefined = append(s.deferred, step.Label), true
+			}
+		}
+	}
+	if isRefined && s.tree != nil {
+		s.tree = newTree()
+	}
+}
+
+// Judge implements Director.
+func (s *Search) Judge(t Trace, j control.Judgement) {
+	s.noteBounds(t, j)
+	s.histories.add(t.Steps, s.Requests)
+	s.Unjudged = cmp.Or(s.Unjudged, j.Unjudged)
+	s.Random = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Random, j.Random))))
+	onlyResponses := !j.Equal && !j.Unchecked && j.Key == ""
+	if onlyResponses {
+		s.differing, s.noisy = s.differing+1, s.noisy || s.phase != exploring
+	}
+	switch {
+	case s.phase == exploring:
+		s.explore(t, j)
+	case !j.Equal && j.Unjudged != "": // The control says nothing about the memory.
+		s.phase = closed
+		s.Stop(Unchecked)
+	case !j.Equal && !onlyResponses, s.phase == closing && t.Lacking,
+		s.phase == closing && s.bound == "" && !slices.Equal(s.labels(s.opening), s.labels(t.Steps)):
+		s.phase = closed
+		if s.bound == Irregular || s.bound == Unchecked {
+			s.bound = ""
+		}
+		s.Stop(Memory)
+	case s.phase == opening:
+		s.phase, s.opening = exploring, t.Steps
+	default:
+		s.phase = closed
+	}
+	s.refine(t.Steps, j.StoresTime)
+	s.walk, s.running = nil, nil
+}
+
+func (s *Search) noteBounds(t Trace, j control.Judgement) {
+	s.bound, s.unambiguous = cmp.Or(s.bound, t.Bound), s.unambiguous || !t.Ambiguous
+	s.Tainted = s.Tainted || t.Bound == Background || t.WritesLate || j.Unchecked
+	touched, leases := make([]footprint.Footprint, s.Requests), make([]bool, s.Requests)
+	for _, step := range t.Steps {
+		touched[step.Request] = touched[step.Request].Plus(step.Footprint.Named())
+		leases[step.Request] = leases[step.Request] || step.Caveat == Timed
+	}
+	for other, f := range touched {
+		s.touched = s.touched.Plus(f)
+		for _, step := range t.Steps {
+			if step.Request == other || !step.Footprint.Named().Conflicts(f) {
+				continue
+			}
+			s.SharesData = true
+			if step.Caveat != Timed || leases[other] {
+				s.bound = cmp.Or(s.bound, step.Caveat)
+			}
+		}
+	}
+	switch {
+	case len(s.touched) == 0:
+		s.Stop(Unreadable)
+	case t.Bound == TooLong, s.tree != nil && s.tree.nodes > maxNodes:
+		s.Stop(TooLong)
+	case j.Unchecked:
+		s.bound = cmp.Or(s.bound, Unchecked)
+	}
+}
+
+// labels returns the labels of the steps that may conflict with any other step. The rest may differ between orders
+// without harm, as when the service caches data that no request writes.
+func (s *Search) labels(steps []Step) (labels []string) {
+	for _, step := range steps {
+		if step.Footprint.Conflicts(s.touched) {
+			labels = append(labels, step.Label)
+		}
+	}
+	return labels
+}
+
+func (s *Search) explore(t Trace, j control.Judgement) {
+	s.runs, s.lived = s.runs+1, s.lived+1
+	if j.Key != "" {
+		s.suspect(j.Key, t.Steps)
+	}
+	switch {
+	case s.walk == nil && t.Bound == Waiting && !t.Overlapped:
+		s.stopped, s.bound = true, Sequential
+	case s.walk == nil:
+		s.tree = newTree()
+	case s.walk.finish(t.Steps, s.Requests), s.bound != "":
+	case s.restarts < maxRestarts:
+		s.tree, s.restarts = newTree(), s.restarts+1
+	default:
+		s.bound, s.Tainted = Irregular, true
+	}
+}
+
+// suspect keeps the order with the fewest preemptions for each key.
+func (s *Search) suspect(key string, steps []Step) {
+	found := Suspect{key, choicesOf(steps)}
+	switch i := slices.IndexFunc(s.Suspects, func(known Suspect) bool { return known.Key == key }); {
+	case i < 0 && len(s.Suspects) >= maxSuspects:
+		s.Suspects = append(s.Suspects, found)
+		s.Stop(Irregular)
+	case i < 0:
+		s.Suspects = append(s.Suspects, found)
+	case len(found.Choices) < len(s.Suspects[i].Choices):
+		s.Suspects[i] = found
+	}
+}

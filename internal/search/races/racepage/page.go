@@ -1,0 +1,127 @@
+// Package racepage writes the HTML page of a finding of windtunnel races. Each request has a column with its
+// statements, and the wrong rows stand beside the rows of the serial orders.
+//
+// The page is a single file without scripts, so the report of a search can embed it. Which request has sent a statement
+// and which two statements race are estimates: see package attribution and dbwire.RacingPair. A result has only its
+// first dbwire.MaxRows rows.
+//
+//simvet:outside it describes runs that have ended
+package racepage
+
+import (
+	_ "embed"
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+)
+
+//go:embed page.html
+var source string
+
+// Page is what the template shows. All of its strings are plain text.
+type Page struct {
+	explain.Finding
+	Requests  []request
+	Events    []event
+	Omitted   int  // the number of later statements that are left out
+	HasOthers bool // Some statement belongs to no request, and has a further column.
+	Tables    []*table
+	Responses []string // a sentence for each response that differs from a serial order
+}
+
+type request struct {
+	Number         int
+	Text, Response string
+}
+
+type event struct {
+	narrative.Statement
+	Time, Until string // when the statement arrived and got its reply, counted from the first statement
+}
+
+// table has the versions of a wrong row, or the rows of a table that only some runs have.
+type table struct {
+	Name    string
+	Columns []string
+	Rows    []*row
+}
+
+type row struct {
+	Run     string
+	IsWrong bool
+	Cells   []string        // nil if the run lacks the row
+	Differs map[string]bool // by column
+}
+
+// New returns the page of a finding that has statements.
+func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
+	p := Page{Finding: f}
+	for i, step := range script.Steps {
+		p.Requests = append(p.Requests, request{Number: i + 1, Text: step.String()})
+		if i < len(v.Responses) {
+			p.Requests[i].Response = v.Responses[i].Text
+		}
+	}
+	statements := f.Statements.OfRequests
+	if statements == nil {
+		statements = f.Statements.Shown
+	}
+	since := func(at time.Duration) string { return fmt.Sprintf("%.1f ms", (at-statements[0].At).Seconds()*1000) }
+	for _, s := range statements {
+		const maxEvents = 2000
+		if len(p.Events) >= maxEvents && !s.Races {
+			p.Omitted++
+			continue
+		}
+		p.Events = append(p.Events, event{s, since(s.At), since(s.At + s.Waited)})
+		p.HasOthers = p.HasOthers || s.Request == 0
+	}
+	for _, m := range v.Mismatches {
+		for _, d := range m.Differences {
+			p.addDifference(d, v.How, equivalence.DescribeOrder(m.Order))
+		}
+	}
+	return p
+}
+
+func (p *Page) addDifference(d equivalence.Difference, how, otherwise string) {
+	if d.Table == "" {
+		p.Responses = append(p.Responses, d.Describe(how, otherwise))
+		return
+	}
+	at := slices.IndexFunc(p.Tables, func(t *table) bool {
+		return t.Name == d.Table && slices.Equal(t.Rows[0].Cells, d.Rows.Actual)
+	})
+	if at < 0 {
+		at, p.Tables = len(p.Tables), append(p.Tables, &table{Name: d.Table, Columns: d.Rows.Columns})
+	}
+	column, _, _ := strings.Cut(d.Column, ".")
+	p.Tables[at].row(how, d.Rows.Actual).Differs[column] = true
+	p.Tables[at].row(otherwise, d.Rows.Expected).Differs[column] = true
+}
+
+// row finds or adds a row. The first one belongs to the failing run.
+func (t *table) row(run string, cells []string) *row {
+	at := slices.IndexFunc(t.Rows, func(r *row) bool { return r.Run == run && slices.Equal(r.Cells, cells) })
+	if at < 0 {
+		at, t.Rows = len(t.Rows), append(t.Rows, &row{run, t.Rows == nil, cells, map[string]bool{}})
+	}
+	return t.Rows[at]
+}
+
+// Write writes the page, which needs no script and no other file.
+func (p Page) Write(out io.Writer) error {
+	t, err := template.New("race").Funcs(template.FuncMap{"fold": foldEvents, "abbreviate": abbreviate}).Parse(source)
+	if err != nil {
+		return err
+	}
+	return t.Execute(out, p)
+}

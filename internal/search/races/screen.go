@@ -1,0 +1,105 @@
+package races
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/eventqueue"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/sim/choice"
+)
+
+// This file has the random runs of groups whose orders were all run. They look for races in memory, and share clusters
+// as the orders do. Such a run cannot be replayed, so one that fails gives its group random runs in new clusters.
+
+// maxScreened bounds a group's random runs in one cluster, because all runs of a cluster have one strategy of delays.
+const maxScreened = 20
+
+func (e *enumerator) needsScreening(g *groupSearch) bool {
+	return g.claim() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
+}
+
+// screen gives the first groups of a batch their random runs.
+func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
+	c := e.newCluster(b, journey.RandomGroups)
+	c.tap = &screener{reusedCluster: c}
+	r, err := c.run(ctx, run.Options{Chooser: choice.NewSeeded(choice.HashString(e.Base, b[0].group.Name()))})
+	if err != nil {
+		b[c.current].suspected, r.Assertions = true, nil
+	}
+	for _, g := range b[:c.current+1] {
+		g.suspected = g.suspected || !e.trusts(g)
+		e.Report(search.Enumerated{
+			Test: g.test, Orders: e.ordersOf(g), Passed: g.passed, Found: g.repeated,
+			Seen: run.Baseline{Assertions: r.Assertions},
+		})
+		r.Assertions = nil
+	}
+	return b[c.current+1:]
+}
+
+// screener is the nodes.Tap that decides how many random runs each group gets in a shared cluster.
+type screener struct {
+	*reusedCluster
+	started int64 // when the first group began
+	runs    int   // of the current group
+}
+
+func (*screener) Take(p nodes.Packet, send func(network.Frame)) { send(p.Frame) }
+
+func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond func(control.Reply)) bool {
+	g, proceeds := s.members[s.current], true
+	switch r.Action {
+	case control.BeginGroup:
+		if r.Number == 0 {
+			s.started = clock.Now
+		}
+		s.runs, proceeds = 0, !g.suspected && s.begins(r.Number, time.Duration(clock.Now-s.started))
+	case control.BeginOrder:
+		s.runs++
+		proceeds = !g.suspected && g.runsLeft(s.Seeds) > 0 && s.runs <= maxScreened && time.Now().Before(s.until)
+	case control.JudgeOrder: // The runCounter has already counted the run.
+	default:
+		return false
+	}
+	respond(control.Reply{Absent: !proceeds})
+	return true
+}
+
+// noteScreened notes the judgement of a random run, and reports whether the engine gets that run.
+func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
+	g.Random = appendNew(g.Random, j.Random)
+	switch found, known := g.confirmed[j.Key]; {
+	case j.Equal && j.Unchecked: // The data is right, so new clusters could only repeat the doubt about an error.
+		g.doubt = cmp.Or(g.doubt, j.Unjudged)
+	case j.Unjudged != "":
+		g.suspected = true
+	case j.Unchecked:
+	case j.Key == "":
+		g.passed++
+		return true
+	case known:
+		g.repeated = append(g.repeated, found)
+		return true
+	default:
+		g.suspected = true
+	}
+	return false
+}
+
+// runsLeft returns how many random runs a group still gets if all its orders have run.
+func (g *groupSearch) runsLeft(seeds int) int {
+	switch {
+	case g.suspected:
+		return seeds
+	case !g.SharesData:
+		return seeds/100 - g.passed - len(g.repeated)
+	}
+	return (seeds+9)/10 - g.passed - len(g.repeated)
+}

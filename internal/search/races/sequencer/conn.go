@@ -1,0 +1,284 @@
+package sequencer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/races/footprint"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/search/races/orders"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/standin"
+)
+
+// conn is a connection of the service to a database or a stand-in.
+type conn struct {
+	q      *Sequencer
+	id     uint64
+	server string
+	log    *dbwire.Log // nil for a stand-in
+
+	decoder  *dbwire.Connection
+	open     *dbwire.Transaction // nil outside of a transaction of SQL
+	divided  *dbwire.Transaction // the value of open at the latest call of divide
+	tx       footprint.Transaction
+	awaited  *dbwire.Statement   // the latest statement, until it has its reply
+	poll     *dbwire.Statement   // a statement that the idle service also sends, until it has its reply
+	polled   footprint.Footprint // the footprint of poll
+	exchange *exchange           // the exchange whose replies are held; nil while replies pass
+
+	translate func([]byte) []byte // see dbwire.Deferred; nil before the first deferred commit
+	removed   uint64              // bytes that translate has removed, and that the client has not confirmed
+}
+
+// defaultIsolation stands for the level in the catalog, which is read after the service has connected.
+const defaultIsolation = "default"
+
+var requestLine = regexp.MustCompile(`^([A-Z]+) \S+ HTTP/1`)
+
+// Take implements nodes.Tap.
+func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
+	switch c := q.conns[p.Conn]; {
+	case p.Kind == shm.FrameDial:
+		q.noteDial(p)
+	case c == nil, p.IsDatagram():
+	case p.Kind == shm.FrameTaken:
+		if p.Sender != c.server {
+			p.Port, c.removed = p.Port+c.removed, 0
+		}
+	case p.Sender == c.server:
+		if p.Kind == shm.FrameData {
+			p.Data = c.translateReply(p.Data)
+			c.noteReply(p.Frame)
+		}
+		if x := c.exchange; x != nil && (x.replied || len(x.held) > 0) {
+			x.held, x.send = append(x.held, p.Frame), append(x.send, send)
+			return
+		}
+	case p.Kind == shm.FrameData && c.log == nil && c.exchange != nil && c.exchange.rest != nil:
+		head := c.exchange.rest // The body of a call must not overtake its head.
+		c.exchange.rest = func(at int64, step *orders.Step) {
+			head(at, step)
+			p.At = at
+			send(p.Frame)
+		}
+		return
+	case p.Kind == shm.FrameData && c.isSQLite() && c.awaited != nil: // the result of the awaited statement
+		c.observedLog(p.At).Request(c.id, "", p.Data, time.Duration(p.At))
+	case p.Kind == shm.FrameData:
+		wasIdle, isStepEmpty := c.exchange == nil, q.isOrdering() && q.order.step().Footprint == nil
+		c.noteRequest(p.Frame)
+		if wasIdle && c.exchange != nil {
+			c.divide(p.Frame, send, isStepEmpty)
+			return
+		}
+	case p.Kind == shm.FrameEnd, p.Kind == shm.FrameReset:
+		c.noteClose(p.At)
+		delete(q.conns, p.Conn)
+	}
+	send(p.Frame)
+}
+
+func (q *Sequencer) noteDial(p nodes.Packet) {
+	isDatabase := p.Database.Kind != ""
+	if p.Sender == nodes.TestName || !isDatabase && !slices.Contains(q.config.StandIns, p.Receiver) {
+		return
+	}
+	if isDatabase && q.logs[p.Receiver] == nil {
+		q.logs[p.Receiver] = &dbwire.Log{Database: p.Database, Isolation: defaultIsolation}
+	}
+	q.dials++
+	q.conns[p.Conn] = &conn{q: q, id: q.dials, server: p.Receiver, log: q.logs[p.Receiver]}
+}
+
+// observedLog returns the log, which then passes its next statements to this connection.
+func (c *conn) observedLog(at int64) *dbwire.Log {
+	c.log.Transactions = nil
+	c.log.Observe = func(decoder *dbwire.Connection, s *dbwire.Statement) {
+		c.q.undecoded = c.q.undecoded || s.Cause == dbwire.Undecoded
+		if c.q.catalog != nil {
+			c.decoder = decoder
+			c.noteStatement(s, at)
+		}
+	}
+	return c.log
+}
+
+func (c *conn) noteRequest(f network.Frame) {
+	if x := c.exchange; x != nil && x.step < len(c.q.order.Steps)-1 {
+		c.q.order.abandon(x, orders.Multiplexed, f.At)
+	} else if x != nil && x.rest != nil {
+		c.q.order.abandon(x, orders.Parallel, f.At)
+	}
+	if c.log != nil {
+		c.observedLog(f.At).Request(c.id, "", f.Data, time.Duration(f.At))
+	} else if line := requestLine.FindSubmatch(f.Data); line != nil && c.q.catalog != nil {
+		mode := footprint.Write
+		if standin.IsSafe(string(line[1])) {
+			mode = footprint.Read
+		}
+		c.q.lateMayRace = c.q.lateMayRace || !c.q.isOrdering() && !c.q.isSerial
+		c.touch(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
+	}
+}
+
+func shapeOf(s *dbwire.Statement) string {
+	if s.Names == nil {
+		return journey.Shape(s.Text)
+	}
+	return strings.Join(s.Names, " ")
+}
+
+// noteStatement takes a statement on which the server begins to work.
+func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
+	var e footprint.Effect
+	if c.log.Database.SQL {
+		c.followTransaction(at)
+		e = c.q.catalog.Of(s)
+		if c.isSQLite() {
+			e = c.q.catalog.OfSQLite(s)
+		}
+	} else {
+		e = footprint.OfCommand(c.server, s)
+	}
+	if c.q.idle[shapeOf(s)] && len(c.tx.Held()) == 0 {
+		c.notePeriodic(s, e)
+		return
+	}
+	onlyInserts := e.Verb == "insert" && len(s.Read)+len(s.Changes) == 0 && !strings.Contains(e.String(), ",")
+	if len(e.Footprint) > 0 && !onlyInserts && !c.q.isOrdering() && !c.q.isSerial {
+		c.q.lateMayRace = true
+	}
+	touched := e.Footprint
+	if c.isSQLite() {
+		touched = c.tx.RunSQLite(e)
+	} else if c.open != nil {
+		touched = c.tx.Run(e, strings.Replace(c.open.Isolation, defaultIsolation, c.q.isolation, 1))
+	}
+	isPipelined := c.exchange != nil && c.open != nil && len(touched) > 0
+	c.awaited = s
+	c.touch(e.Verb, touched, at)
+	if c.exchange == nil {
+		return
+	}
+	c.exchange.writes = c.exchange.writes || e.Writes()
+	c.exchange.commitsAlone = e.IsSingleWrite() && c.open != nil && len(c.open.Statements) == 1
+	c.q.noteSent(c.exchange.request, s)
+	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
+	switch {
+	case isPipelined, e.IsScript:
+		c.q.order.step().Caveat = orders.Parallel
+	case e.Lease:
+		c.q.order.step().Caveat = orders.Timed
+	}
+}
+
+// notePeriodic takes a statement that the idle service sends, too. A poll of an SQL database counts only if it finds
+// rows, or if a request may have sent it.
+func (c *conn) notePeriodic(s *dbwire.Statement, e footprint.Effect) {
+	q := c.q
+	if q.isOrdering() && e.Writes() {
+		q.order.Ambiguous = true
+	}
+	if !c.log.Database.SQL || c.poll != nil || q.isOrdering() && q.order.running != nil && q.order.running.isSilent() {
+		q.periodic = q.periodic.Plus(e.Footprint)
+	} else {
+		c.poll, c.polled = s, e.Footprint
+	}
+}
+
+// followTransaction notices when a transaction has ended, and when one has begun.
+func (c *conn) followTransaction(at int64) {
+	if c.decoder.Open == c.open {
+		return
+	}
+	c.touch("commit", c.tx.Held(), at)
+	if x := c.exchange; x != nil && x.writes && c.open != nil && c.open.Committed && !c.isSQLite() {
+		c.q.order.Steps[x.step].Commit = orders.Undeferrable
+	}
+	if c.open != nil && c.isSQLite() && c.q.isOrdering() {
+		c.q.order.released = at
+	}
+	c.open, c.tx = c.decoder.Open, footprint.Transaction{}
+}
+
+func (c *conn) noteReply(f network.Frame) {
+	if c.log != nil {
+		c.observedLog(f.At).Reply(c.id, f.Data, time.Duration(f.At))
+	}
+	if c.open != nil {
+		c.followTransaction(f.At)
+	}
+	if s := c.poll; s != nil && s.Done != 0 {
+		c.poll = nil
+		if s.Rows > 0 || s.Failed {
+			c.q.periodic = c.q.periodic.Plus(c.polled)
+		}
+	}
+	if s := c.awaited; s != nil && s.Done != 0 {
+		c.awaited = nil
+		if c.isSQLite() {
+			c.noteOutlasting(s, f.At)
+		}
+		c.touch("snapshot", c.tx.Continue(), f.At)
+		if s.Failed {
+			c.noteFailure(s, f.At)
+		}
+	}
+	if c.exchange != nil {
+		c.q.order.seen.Conflict = c.q.order.seen.Conflict || c.log != nil && c.log.Database.HasConflict(f.Data)
+		c.q.order.noteReply(c.exchange, c.awaited == nil, f.At)
+	}
+}
+
+func (c *conn) noteFailure(s *dbwire.Statement, at int64) {
+	c.touch("error", c.tx.Held(), at)
+	// After NOSCRIPT, the client sends the script's source. That happens in only one order, so it is not a step.
+	if c.exchange != nil && s.Cause == dbwire.NoScript {
+		c.exchange.release(at)
+	}
+}
+
+// noteClose follows a client that closes the connection. The server then releases its locks.
+func (c *conn) noteClose(at int64) {
+	if c.exchange != nil {
+		c.q.order.abandon(c.exchange, orders.Timed, at)
+	}
+	if c.q.isOrdering() && len(c.tx.Held()) > 0 {
+		c.q.order.touch(c.tx.Held(), at)
+	}
+}
+
+// touch adds a footprint to the current step. The sequencer then withholds the next reply on this connection.
+func (c *conn) touch(verb string, f footprint.Footprint, at int64) {
+	switch {
+	case len(f) == 0, c.q.isSerial:
+	case !c.q.isOrdering():
+		c.q.late = c.q.late.Plus(f)
+	default:
+		o := c.q.order
+		if c.exchange == nil {
+			o.step().Label = cmp.Or(o.step().Label, verb+" "+f.String())
+			c.exchange = o.newExchange(c, at)
+		}
+		c.exchange.footprint, c.q.ordered = c.exchange.footprint.Plus(f), c.q.ordered.Plus(f)
+		o.touch(f, at)
+	}
+}
+
+// mayBeBlocked reports whether the locks of another connection explain that a statement has no reply.
+func (c *conn) mayBeBlocked() bool {
+	for _, other := range c.q.conns {
+		if other != c && other.server == c.server &&
+			(c.exchange.footprint.MayWaitFor(other.tx.Held()) || c.isSQLite() && other.open != nil) {
+			return true
+		}
+	}
+	return false
+}

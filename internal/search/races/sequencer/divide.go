@@ -1,0 +1,82 @@
+package sequencer
+
+import (
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/network"
+	"github.com/windtunnel/windtunnel/internal/search/races/footprint"
+	"github.com/windtunnel/windtunnel/internal/search/races/orders"
+)
+
+// Computing takes no virtual time, so a step would be atomic. On a real server, others run between the moment at which
+// a request reads the clock and its statement, and between the snapshot of a statement and its commit. Where the
+// director asks for it, each of these parts is therefore a step of its own.
+
+// divide takes the frame that has begun the connection's exchange, and sends what belongs to the current step.
+func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement bool) {
+	o, x := c.q.order, c.exchange
+	// The service reads the clock when a request or a transaction begins, and PostgreSQL does so at BEGIN.
+	readsClock := !x.request.began || c.open != nil && c.open != c.divided && len(c.open.Statements) > 1
+	x.request.began, c.divided = true, c.open
+	if !readsClock || !isOnlyStatement || x.request != o.running || !c.q.group.Director.OrdersClock() {
+		send(c.deferCommit(f, send, o.step()))
+		return
+	}
+	step, whole := o.step(), *o.step()
+	step.Label, step.Footprint, step.Caveat = orders.ClockLabel, footprint.Clock(), ""
+	x.replied = true
+	x.rest = func(at int64, step *orders.Step) {
+		step.Label, step.Footprint, step.Caveat, f.At = whole.Label, whole.Footprint, whole.Caveat, at
+		send(c.deferCommit(f, send, step))
+	}
+}
+
+// deferCommit returns the part of a frame that is sent in a step.
+func (c *conn) deferCommit(f network.Frame, send func(network.Frame), step *orders.Step) network.Frame {
+	x := c.exchange
+	if !x.commitsAlone || c.log.Database.DeferCommit == nil {
+		return f
+	}
+	d, ok := c.log.Database.DeferCommit(f.Data)
+	if !ok {
+		return f
+	}
+	x.writes, step.Commit = false, orders.Deferrable
+	if !c.q.group.Director.Defers(step.Label) {
+		return f
+	}
+	commit := f
+	step.Commit, c.translate, f.Data, commit.Data = orders.Deferred, d.Translate, d.Run, d.Commit
+	x.rest = func(at int64, step *orders.Step) {
+		step.Label, commit.At = "commit "+x.footprint.String(), at
+		send(commit)
+	}
+	return f
+}
+
+// translateReply undoes the effects of deferCommit. The server's flow control counts the bytes that it removes.
+func (c *conn) translateReply(data []byte) []byte {
+	if c.translate == nil {
+		return data
+	}
+	translated := c.translate(data)
+	c.removed += uint64(len(data) - len(translated))
+	return translated
+}
+
+// sendRest sends the next part of a divided statement, and describes it in a step.
+func (x *exchange) sendRest(at int64, step *orders.Step) {
+	rest := x.rest
+	x.rest = nil
+	rest(at, step)
+}
+
+// continueDivided lets the current step be the next part of a statement of its request, if there is one.
+func (o *order) continueDivided() (ok bool) {
+	for _, x := range o.running.exchanges {
+		if x.replied && x.rest != nil {
+			x.replied, x.step = false, len(o.Steps)-1
+			x.sendRest(o.clock.Now, o.step())
+			return true
+		}
+	}
+	return false
+}

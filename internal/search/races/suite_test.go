@@ -1,0 +1,22 @@
+package races
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/search/races/orders"
+)
+
+func TestRandomRunsOnOneWorkerDoNotCountIfOrdersHadNoTime(t *testing.T) {
+	group := journey.Group{Steps: []string{"pay", "pay"}}
+	g := newGroupSearch(group, run.Test{Name: group.Name()}, journey.Settings{Orders: journey.DefaultOrders})
+	s := suite{groups: []journey.Group{group}, searches: []*groupSearch{g}}
+	require.Empty(t, s.whyUnjudged(group.Name()))
+	s.oneAtATime = "pay"
+	require.Contains(t, s.whyUnjudged(group.Name()), "no order was run")
+	g.Stop(orders.Sequential)
+	require.Empty(t, s.whyUnjudged(group.Name()), "the orders have their own message")
+}

@@ -1,0 +1,37 @@
+package recheck
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// isAccepted reports whether a failure is an accepted one, and not the one that is looked for.
+func (s *session) isAccepted(f explore.Failure) bool {
+	isSame := func(accepted verdict.Stored) bool { return accepted.MayBe(&f, nil) || accepted.IsExit(&f) }
+	return slices.ContainsFunc(s.accepted, isSame) && !s.isRecorded(f)
+}
+
+// withoutAccepted removes the accepted findings. The search has set their runs aside, because such a failure may end a
+// test before the check that is looked for.
+func (t goTest) withoutAccepted(r search.Result) search.Result {
+	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f explain.Finding) bool {
+		isAccepted := t.session.isAccepted(*f.Failure) && !t.isWanted(f)
+		if isAccepted {
+			r.Other = r.Other.Plus(acceptedRuns(f.Key, 0))
+		}
+		return isAccepted
+	})
+	return r
+}
+
+// acceptedRuns returns the account of some runs with an accepted failure.
+func acceptedRuns(key string, runs int) account.Account {
+	a := account.OfFailed(account.Facts{Accepted: true}, runs)
+	a.AddGap("what follows the accepted failure "+key, "fix that, too")
+	return a
+}

@@ -1,0 +1,188 @@
+package recheck
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/probe"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/evidence"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// tracker follows the lines of a failure to another version of the code.
+type tracker struct {
+	lines     []settings.Line
+	invariant bool // The failing line states an invariant or an assertion.
+	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
+	copies    map[settings.Line]settings.Copies
+	hashes    []string       // see evidence.CheckHashes; none for a fault, and in files of earlier versions
+	aims      []settings.Aim // have the callers of the racing lines
+	// replacement is the line that the user has named in place of the checks that were removed or changed. locate
+	// adds its function and text.
+	replacement settings.Line
+
+	module  string
+	found   []move
+	removed []settings.Line // checks that no longer exist; other lines are not listed, as a fix may remove them
+	changed []settings.Line // checks that still exist, but fail under other conditions
+}
+
+// move is a line before and after an edit.
+type move struct{ from, to settings.Line }
+
+// linesOf returns a tracker for all lines of a failure.
+func linesOf(file explore.File) tracker {
+	fault := run.IsFault(verdict.CauseOf(file))
+	t := tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant, fault: fault}
+	if len(t.lines) > 0 && t.isCheck(t.lines[0]) {
+		t.copies = map[settings.Line]settings.Copies{t.lines[0]: settings.Read(file.Config).Copies}
+	}
+	t.aims = settings.Read(file.Config).Provocation.Aims
+	if !fault {
+		t.hashes = settings.Read(file.Config).CheckHashes
+	}
+	return t
+}
+
+// checksOf returns a tracker for bisect, which follows only the failing checks whose text is known. A commit that lacks
+// such a check cannot show the bug, which is a caveat. A commit that lacks the racing code simply does not have the
+// bug.
+func checksOf(file explore.File) tracker {
+	t := linesOf(file)
+	t.lines = slices.DeleteFunc(t.lines, func(l settings.Line) bool { return l.Text == "" || !t.isCheck(l) })
+	return t
+}
+
+func (t *tracker) isCheck(l settings.Line) bool {
+	return l.Role == settings.Failing && (t.invariant || !t.fault && gotest.IsTestFile(l.File))
+}
+
+// locate finds the lines in the module in a folder, and returns those to watch.
+func (t *tracker) locate(module string) (watched []probe.Line) {
+	t.module = module
+	if t.replacement.File != "" {
+		t.replacement, _ = evidence.Read(module, t.replacement)
+	}
+	for _, l := range t.lines {
+		now, ok := evidence.Find(module, l)
+		ok = ok && !evidence.IsOtherCopy(module, now, t.copies[l])
+		if !ok && t.isCheck(l) && t.hasReplacement() {
+			now, ok = t.replacement, true
+		}
+		switch {
+		case ok:
+			t.found = append(t.found, move{l, now})
+		case t.isCheck(l) && l.Text != "":
+			t.removed = append(t.removed, l)
+		}
+	}
+	switch checks := t.foundChecks(); {
+	case len(t.removed) > 0, evidence.HasChecks(module, checks, t.hashes):
+	case t.hasReplacement(): // The replacement goes first, because tracker.moved lets later elements take precedence.
+		t.found = slices.Insert(t.found, 0, move{t.replacement, t.replacement})
+	default:
+		t.changed = checks
+	}
+	for _, m := range t.found {
+		l := t.toReach(m)
+		watched = append(watched, probe.Line{Path: filepath.Join(module, filepath.FromSlash(l.File)), Number: l.Number})
+	}
+	return watched
+}
+
+// toReach returns the line that the runs must reach for a line of the failure. That is the line itself, unless it has
+// raced in a call that the fix has removed from the product. Then it is the function that has had that call.
+func (t *tracker) toReach(m move) settings.Line {
+	for _, a := range t.aims {
+		if m.from.Role != settings.Racing || len(a.Stack) < 2 || a.Stack[0].String() != m.from.String() ||
+			gotest.IsTestFile(a.Stack[1].File) {
+			continue
+		}
+		if caller, ok := evidence.FormerCaller(t.module, a.Stack[1], gotest.Method(m.from.Function)); ok {
+			return caller
+		}
+	}
+	return m.to
+}
+
+// foundChecks returns the checks in test files at their present positions.
+func (t *tracker) foundChecks() (checks []settings.Line) {
+	for _, m := range t.found {
+		if t.isCheck(m.from) && gotest.IsTestFile(m.from.File) {
+			checks = append(checks, m.to)
+		}
+	}
+	return checks
+}
+
+// hasReplacement reports whether the replacement is code in a function, which a run can reach.
+func (t *tracker) hasReplacement() bool {
+	l := t.replacement
+	return l.Function != "" && l.Text != "" && !strings.HasPrefix(l.Text, "//")
+}
+
+// moved returns the key of a failure with the present positions of its lines.
+func (t *tracker) moved(key string) string {
+	positions := map[string]string{}
+	for _, m := range t.found {
+		positions[m.from.String()] = m.to.String()
+	}
+	return evidence.MoveKey(key, positions)
+}
+
+// caveats returns the lines that have changed, or that the runs have missed. reached has an element for each watched
+// line.
+func (t *tracker) caveats(reached []bool) Caveats {
+	d := t.removedChecks()
+	for _, l := range t.changed {
+		d.Changed = append(d.Changed, describeLine(l))
+	}
+	for i, m := range t.found {
+		if !reached[i] {
+			d.Unreached = append(d.Unreached, describeLine(t.toReach(m)))
+		}
+	}
+	return d
+}
+
+// removedChecks returns a caveat for each failing check that no longer exists in the code. More runs cannot clear it.
+func (t *tracker) removedChecks() (d Caveats) {
+	for _, l := range t.removed {
+		d.Removed = append(d.Removed, describeLine(l))
+	}
+	return d
+}
+
+// gapsSince returns what may keep the test from showing the bug. A test that has kept its check may still provoke less,
+// for example with fewer goroutines. A failure file has no environment variables, because they may be secrets.
+func (t *tracker) gapsSince(before settings.TestFiles) (a account.Account) {
+	if before.Folder != "" && t.module != "" {
+		for _, name := range evidence.EnvironmentOf(t.module, before) {
+			a.AddGap("other values of the environment variable "+name, "set it as it was in the search")
+		}
+	}
+	folder := filepath.Join(t.module, filepath.FromSlash(before.Folder))
+	if before.Folder != "" && t.module != "" && evidence.TestFilesIn(t.module, folder) != before {
+		a.AddGap("whether the edited test files can still show the bug",
+			"undo only the fix, and see that verify fails")
+	}
+	if len(t.hashes) == 0 && len(t.foundChecks()) > 0 {
+		a.AddGap("whether the check was weakened, which this failure file cannot show", "pass --before COMMIT")
+	}
+	return a
+}
+
+// describeLine names a line without its number if it can, so that caveats about two commits can be compared.
+func describeLine(l settings.Line) string {
+	if l.Text == "" {
+		return l.String()
+	}
+	return fmt.Sprintf("`%s` in %s", l.Text, l.File)
+}

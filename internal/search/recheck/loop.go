@@ -1,0 +1,147 @@
+package recheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// loopLimit is the time limit of a process of the loop.
+const loopLimit = 2 * time.Minute
+
+// looped is an ordinary test whose failure only a loop of plain go test has had. Each process counts as a run.
+type looped struct {
+	marks
+	session *session
+	record  loop.Record
+	// watched is test with probes at the lines of the failure. The probes take a lock, which could hide a race, so the
+	// failures of watched count, but its passes do not.
+	test, watched loop.Test
+}
+
+func openLoop(ctx context.Context, s *session) (subject, error) {
+	record, err := loop.RecordOf(s.File)
+	plain, noToolchain := loop.Plain(ctx)
+	if err := cmp.Or(err, noToolchain); err != nil {
+		return nil, err
+	}
+	path, name, _ := search.TestOf(s.File.Scenario)
+	packages, err := gotest.Packages(ctx, plain, ".", []string{path}, s.Tags)
+	if err != nil || len(packages) == 0 {
+		return nil, cmp.Or(err, fmt.Errorf("package %s has no tests", path))
+	}
+	s.usePackage(packages[0])
+	l := &looped{marks: marks{scratch: s.scratch}, session: s, record: record}
+	test := loop.Test{Package: packages[0], Name: gotest.NameOf(name), Tags: s.Tags, Tree: s.tree}
+	l.test, err = test.Build(ctx, plain, record.Race, test.Package.BinaryIn(filepath.Join(s.scratch, "loop")))
+	if err != nil || test.Package.Cached { // The go command replaces no file of the module cache.
+		return l, err
+	}
+	replace, err := test.Package.PlainFiles(plain)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.watch(replace, s.locate(test.Package.Module)); err != nil {
+		return nil, err
+	}
+	if plain.File, err = gotool.WriteOverlay(replace, s.scratch); err != nil {
+		return nil, err
+	}
+	l.watched, err = test.Build(ctx, plain, record.Race, test.Package.BinaryIn(filepath.Join(s.scratch, "watched")))
+	return l, err
+}
+
+func (l *looped) close() {}
+
+// replay has nothing to replay.
+func (l *looped) replay(context.Context, findings.Kept) Answer { return Answer{} }
+
+func (l *looped) search(ctx context.Context, r round) Answer {
+	until := time.Now().Add(r.limit)
+	isOver := func(a Answer) bool { return a.runs() >= r.runs || r.limit > 0 && time.Now().After(until) }
+	isWanted := func(e loop.Ended) bool { return l.session.isWanted(*e.Failure) }
+	a := l.repeat(ctx, l.test, isWanted, func(a Answer) bool {
+		return isOver(a) || r.untilFound && a.Found != nil
+	})
+	hasReached := func() bool { return !slices.Contains(l.reached(), false) }
+	if a.Found == nil && a.Problem == nil && !hasReached() {
+		watched := l.repeat(ctx, l.watched, isWanted, func(a Answer) bool { return isOver(a) || hasReached() })
+		watched.Account.SetAside(account.Probed, watched.Account.Passed)
+		watched.Account.Passed = 0
+		a = a.plus(watched)
+	}
+	return a
+}
+
+// repeat runs processes of a binary until isDone says so.
+func (l *looped) repeat(
+	ctx context.Context, test loop.Test, isWanted func(loop.Ended) bool, isDone func(Answer) bool,
+) (a Answer) {
+	err := test.Repeat(ctx, l.record.Mode, loopLimit, func(e loop.Ended) bool {
+		if e.Failure != nil && !isWanted(e) && l.session.isAccepted(*e.Failure) {
+			a = a.plus(Answer{Account: acceptedRuns(e.Failure.Key, 1)})
+		} else {
+			a = a.plus(answerOfProcess(test.Name, e, isWanted))
+		}
+		return a.Problem == nil && !isDone(a)
+	})
+	return a.plus(Answer{Account: loop.Unfinished(err), Problem: err})
+}
+
+// answerOfProcess returns the answer of one process of a test.
+func answerOfProcess(test string, e loop.Ended, isWanted func(loop.Ended) bool) Answer {
+	a := Answer{Account: account.Account{Started: 1}, Caveats: Caveats{Skipped: e.Skipped}}
+	switch {
+	case e.TimedOut() && !isWanted(e):
+		a.Account.SetAside(account.TimedOut, 1)
+		a.Problem = fmt.Errorf("a run has not ended: %s", e.Failure.Message)
+	case e.Failure != nil:
+		a.Account.Failed++
+		a.add(*e.Failure, isWanted(e), 1, "")
+	case e.Lost != "":
+		a.Account.SetAside(account.NoResult, 1)
+		a.Problem = errors.New(e.Lost)
+	case e.Passed == 0:
+		a.Account.SetAside(account.Skipped, 1)
+		a.Problem = fmt.Errorf("%s does not run, or skips itself", test)
+	default:
+		a.Account.Passed++
+	}
+	return a
+}
+
+// control measures, within a time, how often the kept binary without the fix fails on this machine now. If it measures
+// no rate, unknown says why.
+func (l *looped) control(ctx context.Context, limit time.Duration) (_ settings.Rate, unknown string) {
+	old, until := l.test, time.Now().Add(limit)
+	var ok bool
+	if old.Package.Binary, ok = l.record.KeptBinary(); !ok {
+		return settings.Rate{}, "the rate of a loop depends on the machine, and the binary that has failed is not here"
+	}
+	isWanted := func(e loop.Ended) bool { // Failure may name a line that only logs, because the source has changed.
+		recorded := *verdict.CauseOf(l.session.File)
+		return resembles(old.Package, recorded, *e.Failure) || verdict.Logged([]byte(e.Output), recorded.Key)
+	}
+	a := l.repeat(ctx, old, isWanted, func(a Answer) bool {
+		return a.Times >= enoughFailures || time.Now().After(until)
+	})
+	if a.Times == 0 {
+		return settings.Rate{}, fmt.Sprintf("the binary without the fix does not have the failure in %s either",
+			textfmt.Plural(a.runs(), "run"))
+	}
+	return settings.Rate{Failed: a.Times, Runs: a.runs()}, ""
+}

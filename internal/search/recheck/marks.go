@@ -1,0 +1,39 @@
+package recheck
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/probe"
+)
+
+// marks notes which lines the processes of an ordinary binary reach. The probe of each line creates a folder.
+type marks struct {
+	scratch string
+	placed  []bool // whether each watched line has a probe
+}
+
+// watch adds the probes of some lines to replace, the files of an overlay.
+func (m *marks) watch(replace map[string]string, lines []probe.Line) (err error) {
+	m.placed, err = probe.Replace(replace, lines, m.scratch, probe.Code{
+		Imports: `import windtunnel_os "os"`,
+		Call: func(i int) string { // The environment variable saves repeating the Mkdir system call.
+			return fmt.Sprintf(`if windtunnel_os.Getenv(%q) == "" { windtunnel_os.Setenv(%[1]q, "1"); `+
+				`windtunnel_os.Mkdir(%q, 0o700) }`, fmt.Sprint("WINDTUNNEL_REACHED_", i), m.folderOf(i))
+		},
+	})
+	return err
+}
+
+func (m *marks) folderOf(line int) string {
+	return filepath.Join(m.scratch, fmt.Sprint("reached", line))
+}
+
+func (m *marks) reached() (all []bool) {
+	for i, hasProbe := range m.placed {
+		_, err := os.Stat(m.folderOf(i))
+		all = append(all, err == nil || !hasProbe)
+	}
+	return all
+}

@@ -1,0 +1,85 @@
+package recheck
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+var (
+	lineInKey = regexp.MustCompile(`:\d+\b`)
+	fileInKey = regexp.MustCompile(`\S+\.go:`)
+)
+
+// resembles reports whether f may be the recorded failure after an edit. The two may differ in the file, the line or
+// the message, but only in one of these, as is common after an incomplete fix. Resemblance only decides which runs
+// count against a fix. To be reported as the same failure, or to be accepted, a failure must have the same identity.
+func resembles(p gotest.Package, recorded, f explore.Failure) bool {
+	a, b := verdict.Unplaced(p, &recorded), verdict.Unplaced(p, &f)
+	a.Waits, a.Phrases = b.Waits, b.Phrases
+	equalWithout := func(part *regexp.Regexp) bool {
+		return part.ReplaceAllString(recorded.Key, "") == part.ReplaceAllString(f.Key, "")
+	}
+	if recorded.Key == f.Key {
+		a.Form = b.Form
+		return a.Agrees(b)
+	}
+	return verdict.Stored{Failure: &recorded}.IsExit(&f) ||
+		recorded.Function == f.Function && a.Agrees(b) && (equalWithout(lineInKey) || equalWithout(fileInKey))
+}
+
+// sought returns the forms of the failure that is looked for.
+func (s *session) sought() (forms []explore.Failure) {
+	if s.Seen != nil {
+		forms = append(forms, *s.Seen)
+	}
+	if s.Seen == nil || !run.HasGuessedKey(s.File) {
+		recorded := *verdict.CauseOf(s.File)
+		recorded.Key = s.moved(recorded.Key)
+		forms = append(forms, recorded)
+	}
+	return forms
+}
+
+// isWanted reports whether a failure resembles the failure that is looked for, and is no other accepted failure.
+func (s *session) isWanted(f explore.Failure) bool {
+	isLike := func(recorded explore.Failure) bool { return resembles(s.pkg, recorded, f) }
+	return slices.ContainsFunc(s.sought(), isLike) && !s.isAccepted(f)
+}
+
+// isRecorded reports whether a failure has the identity of the failure that is looked for.
+func (s *session) isRecorded(f explore.Failure) bool {
+	return s.stored.Failure != nil && s.stored.MayBe(&f, nil) ||
+		slices.ContainsFunc(s.sought(), func(recorded explore.Failure) bool {
+			return recorded.Key == f.Key && verdict.Unplaced(s.pkg, &recorded).Agrees(verdict.Unplaced(s.pkg, &f))
+		})
+}
+
+// isVariant reports whether a wanted failure of a Go test has another message than the recorded failure, or other
+// goroutines that wait.
+func (s *session) isVariant(f *explore.Failure) bool {
+	if f == nil || s.stored.Failure == nil || s.stored.Guessed || s.isRecorded(*f) {
+		return false
+	}
+	return !s.hasMessage(f) || verdict.Unplaced(s.pkg, f).Waits != verdict.Unplaced(s.pkg, s.stored.Failure).Waits
+}
+
+// hasMessage reports whether a failure has the recorded form of its message, or wraps that as an error.
+func (s *session) hasMessage(f *explore.Failure) bool {
+	now, recorded := verdict.IdentityOf(s.pkg, f).Form, verdict.IdentityOf(s.pkg, verdict.CauseOf(s.File)).Form
+	return message.Gist{strings.Fields(now)}.Wraps(message.Gist{strings.Fields(recorded)})
+}
+
+// usePackage finds the recorded failure and the accepted failures in the package of a Go test.
+func (s *session) usePackage(p gotest.Package) {
+	s.pkg, s.stored = p, run.StoredIn(p, s.File)
+	for _, file := range s.Accepted {
+		s.accepted = append(s.accepted, run.StoredIn(p, file))
+	}
+}

@@ -1,0 +1,238 @@
+package recheck
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/scratch"
+	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+const (
+	// maxAttempts is the most times that the search of a simulation is started. Each failure ends a search.
+	maxAttempts = 10
+	// firstRuns is the length of the first search with a time limit, which measures how long a run takes.
+	firstRuns = 50
+)
+
+// simulation is a test of package simtest. It runs with the version of that package that the code requires.
+type simulation struct {
+	marks
+	session *session
+	binary  string
+	pkg     gotest.Package // only its path and its folders
+
+	runs int // runs so far; took is their total time
+	took time.Duration
+}
+
+func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, error) {
+	build := gotool.Build{Tags: s.Tags, Race: settings.DetectsDataRaces(s.File.Config)}
+	goOnPackage := func(args ...string) (string, error) {
+		return gotool.Run(ctx, ".", slices.Concat(args, build.Flags(), []string{s.Package})...)
+	}
+	folders, err := goOnPackage("list", "-f={{.Dir}}\n{{.Module.Dir}}")
+	if err != nil {
+		return nil, err
+	}
+	folder, module, _ := strings.Cut(folders, "\n")
+	if isCopy {
+		if !isWithin(filepath.Dir(s.scratch), module) {
+			return nil, fmt.Errorf("package %s is not in this repository", s.Package)
+		}
+		// A stored failure file whose replay fails would prevent the search.
+		for _, kept := range []string{folder, module} {
+			if err := removeFailures(filepath.Dir(s.scratch), kept); err != nil {
+				return nil, err
+			}
+		}
+	}
+	m := &simulation{session: s, binary: filepath.Join(s.scratch, "simulation.test")}
+	m.pkg = gotest.Package{Path: s.Package, Folder: folder, Module: module}
+	toolchain, err := overlay.FindToolchain(ctx, ".")
+	if err != nil {
+		return nil, err
+	}
+	replace, err := toolchain.Replaced()
+	if err != nil {
+		return nil, err
+	}
+	m.scratch = s.scratch
+	if err := m.watch(replace, s.locate(module)); err != nil {
+		return nil, err
+	}
+	if s.Source != "" {
+		added := filepath.Join(s.scratch, "added_test.go")
+		replace[filepath.Join(folder, "windtunnel_added_test.go")] = added
+		if err := os.WriteFile(added, []byte(s.Source), 0o600); err != nil {
+			return nil, err
+		}
+	}
+	build.Overlay, err = gotool.WriteOverlay(replace, s.scratch)
+	if err == nil {
+		_, err = goOnPackage("test", "-c", "-vet=off", "-o="+m.binary)
+	}
+	return m, err
+}
+
+func (m *simulation) close() {}
+
+func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) {
+	checked, output, err := m.run(ctx, filepath.Dir(kept.Path), "-sim.replay="+kept.Path)
+	// The released versions of package simtest report a replay only in their output.
+	says := func(v explore.Verdict) bool { return strings.Contains(output, "replayed: "+v.String()) }
+	switch {
+	case checked != nil && cmp.Or(checked.Replayed, checked.Similar) != nil:
+		f := *verdict.CauseOf(explore.File{Failure: *cmp.Or(checked.Replayed, checked.Similar)})
+		a.add(f, m.session.isWanted(f), 0, "")
+	case checked != nil:
+		a.Account, a.Problem = checked.Account, err
+	case says(explore.Identical), says(explore.SameFailure), says(explore.Nearby):
+		a.add(*verdict.CauseOf(kept.File), true, 0, "")
+	case says(explore.OtherFailure):
+		a.add(explore.Failure{Key: "in the replay"}, false, 0, "")
+	default:
+		a.Problem = err
+	}
+	return a
+}
+
+func (m *simulation) search(ctx context.Context, r round) (a Answer) {
+	for attempt, left := 0, m.affordable(r); left > 0 && attempt < maxAttempts; attempt++ {
+		out, began := filepath.Join(r.folder, fmt.Sprint(attempt)), time.Now()
+		flags := []string{fmt.Sprint("-sim.seed=", explore.SeedAt(^r.seed, attempt+1)), fmt.Sprint("-sim.seeds=", left)}
+		if name := m.session.File.Strategy; name != explore.Random.Name {
+			if _, err := explore.StrategyNamed(name); err == nil {
+				flags = append(flags, "-sim.strategy="+name)
+			}
+		}
+		checked, _, err := m.run(ctx, out, flags...)
+		one := m.answerOf(checked, out, err)
+		a, left = a.plus(one), left-one.runs()
+		m.runs, m.took = m.runs+one.runs(), m.took+time.Since(began)
+		if a.Problem != nil || checked.Runs == 0 || a.Found != nil && r.untilFound {
+			break
+		}
+	}
+	return a
+}
+
+// affordable returns the number of runs of a round that fit into its time. The flags of package simtest have no limit
+// of time.
+func (m *simulation) affordable(r round) int {
+	switch {
+	case r.limit == 0:
+		return r.runs
+	case m.runs == 0:
+		return min(r.runs, firstRuns)
+	}
+	return min(r.runs, 1+int(r.limit.Seconds()/m.took.Seconds()*float64(m.runs)))
+}
+
+// answerOf returns the answer of one call of the test, which has written its failure to the folder out.
+func (m *simulation) answerOf(checked *reportLine, out string, failed error) Answer {
+	scenario := m.session.File.Scenario
+	switch {
+	case checked == nil:
+		return Answer{Problem: cmp.Or(failed, fmt.Errorf("the test of %s is missing or skips itself", scenario))}
+	case checked.Key == "" && checked.Runs == 0:
+		return Answer{Problem: fmt.Errorf("%s has had no run", scenario)}
+	case checked.Key == "" && checked.Account.Started > 0:
+		return Answer{Account: checked.Account, Problem: failed}
+	case checked.Key == "": // The test may have failed outside of its runs.
+		return Answer{Account: account.Account{Started: checked.Runs, Passed: checked.Runs}, Problem: failed}
+	}
+	failure, path := explore.Failure{Key: checked.Key}, ""
+	written, _ := findings.Read(out) // Without a file, the key is all that is known.
+	for _, k := range written {
+		if k.File.Scenario == scenario {
+			failure, path = *verdict.CauseOf(k.File), k.Path
+		}
+	}
+	last := min(checked.Runs, 1)
+	a := Answer{Account: account.Account{Started: checked.Runs, Passed: checked.Runs - last, Failed: last}}
+	a.add(failure, m.session.isWanted(failure), last, path)
+	return a
+}
+
+// reportLine is what -sim.report says about a scenario.
+type reportLine struct {
+	Scenario, Key     string
+	Runs              int
+	Account           account.Account // Released versions report none.
+	Replayed, Similar *explore.FileFailure
+}
+
+// run calls the test once, and returns its report of the scenario, or nil. The error has the output.
+func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *reportLine, output string, _ error) {
+	if err := os.MkdirAll(out, 0o700); err != nil {
+		return nil, "", err
+	}
+	report := filepath.Join(out, "report.jsonl")
+	process := group.Test{Binary: m.binary, Args: append(flags,
+		"-test.run="+m.session.Pattern, "-sim.report="+report, "-sim.out="+out, "-sim.shrink=0")}
+	if n := m.session.Parallel; n > 0 { // Package simtest has no flag for the number of parallel runs.
+		process.Env = []string{fmt.Sprint("GOMAXPROCS=", n)}
+	}
+	_, output, failed := m.session.tree.RunPlain(ctx, sourcetree.Plain{
+		Request: sourcetree.Request{Package: m.pkg}, Outside: true, LacksOverlay: true, Output: &bytes.Buffer{},
+		Process: func(sourcetree.View) group.Test {
+			_ = os.Remove(report) // An earlier process of this run may have written it.
+			return process
+		},
+	})
+	if sourcetree.Unjudged(failed) {
+		return nil, "", fmt.Errorf("the test cannot run: %w", failed)
+	} else if failed != nil {
+		failed = fmt.Errorf("the test fails: %w: %s", failed, strings.TrimSpace(output))
+	}
+	text, _ := os.ReadFile(report) // If there is no report, the output says why.
+	for line := range bytes.Lines(text) {
+		var checked reportLine
+		if json.Unmarshal(line, &checked) == nil && checked.Scenario == m.session.File.Scenario {
+			return &checked, output, failed
+		}
+	}
+	return nil, output, failed
+}
+
+// isWithin reports whether a path is below a folder.
+func isWithin(folder, path string) bool {
+	folder, badFolder := filepath.EvalSymlinks(folder)
+	path, badPath := filepath.EvalSymlinks(path)
+	short, err := filepath.Rel(folder, path)
+	return errors.Join(badFolder, badPath, err) == nil && filepath.IsLocal(short)
+}
+
+// removeFailures removes the failure files of a folder of a temporary checkout. It leaves them if a symbolic link leads
+// from there to the user's own files.
+func removeFailures(checkout, folder string) error {
+	data := filepath.Join(folder, "testdata")
+	if !isWithin(checkout, data) {
+		return nil
+	}
+	checkout, badCheckout := filepath.EvalSymlinks(checkout)
+	data, badData := filepath.EvalSymlinks(data)
+	if err := errors.Join(badCheckout, badData); err != nil {
+		return err
+	}
+	return scratch.RemoveBelow(checkout, filepath.Join(data, "failures"))
+}

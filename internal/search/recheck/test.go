@@ -1,0 +1,186 @@
+package recheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/probe"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/provoke"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/typesearch"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/races"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// goTest is an ordinary test.
+type goTest struct {
+	session *session
+	engine  *search.Engine
+}
+
+func (s *session) searchConfig() search.Config {
+	config := search.Config{
+		Suite: cmp.Or(typesearch.SuiteOf(s.File), races.SuiteOf(s.File)),
+		Tags:  s.Tags, With: s.With, Parallel: s.Parallel,
+		Accepts: func(f *explore.Failure) bool { return s.isAccepted(*f) },
+		Out:     io.Discard, Err: io.Discard, Warn: warn, Tree: s.tree,
+	}
+	if s.waits != nil {
+		config.OutlastsOldWait = s.outlastsOldWait
+	}
+	return config
+}
+
+func openTest(ctx context.Context, s *session) (subject, error) {
+	config := s.searchConfig()
+	if s.isAimed {
+		config.Similar = similarBeforeAimed
+	}
+	config.Watch = func(p gotest.Package) []probe.Line {
+		if p.Cached { // The go command replaces no file of the module cache.
+			return nil
+		}
+		return s.locate(p.Module)
+	}
+	t := goTest{s, search.New(ctx, config)}
+	if err := t.engine.Open(s.File); err != nil {
+		t.close()
+		return nil, err
+	}
+	s.usePackage(t.engine.Package())
+	return t, nil
+}
+
+func (t goTest) close()          { t.engine.Close() }
+func (t goTest) reached() []bool { return t.engine.Reached() }
+
+func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
+	result, err := t.engine.Replay(kept, nil)
+	result = t.withoutAccepted(result)
+	a := Answer{Problem: err, Account: result.Other}
+	for _, f := range result.Findings {
+		a.add(shownFailure(f), t.isWanted(f), 0, "")
+	}
+	return a
+}
+
+func (t goTest) search(_ context.Context, r round) Answer {
+	again := search.Round{Base: r.seed, Seeds: r.runs, For: r.limit, Folder: r.folder, Planner: r.planner}
+	skips := skipLog{ofGroup: strings.HasPrefix(t.session.File.Scenario, search.GroupPrefix)}
+	var onTarget atomic.Int64
+	again.Until = func(plan planner.Plan, ended run.Result) bool {
+		skips.note(ended.Verdict)
+		if r.planner != nil && provoke.IsOnTarget(plan, ended.Result) {
+			onTarget.Add(1)
+		}
+		f := ended.Failure
+		return r.untilFound && f != nil && t.session.isWanted(*f)
+	}
+	result, err := t.engine.SearchAgain(t.session.File, again)
+	result = t.withoutAccepted(result)
+	return skips.addTo(answerOf(result, err, t.isWanted)).plus(Answer{OnTarget: int(onTarget.Load())})
+}
+
+// skipLog collects the tests and subtests that skip themselves in any run. The result of a search has only the skips of
+// the run without delays, but a test may skip itself in just the runs that would fail.
+type skipLog struct {
+	// ofGroup reports that the test is a group of windtunnel races. Its driver skips a run that could check nothing.
+	// That is no edit of the user, so the other runs decide the verdict.
+	ofGroup bool
+
+	mu    sync.Mutex // guards tests, because runs end concurrently
+	tests []string
+}
+
+// maxSkips bounds a skipLog, because the names of subtests may be random.
+const maxSkips = 1000
+
+func (l *skipLog) note(v verdict.Verdict) {
+	if v.Failure != nil || len(v.Skipped) == 0 {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, skip := range v.Skipped {
+		if len(l.tests) < maxSkips && !slices.Contains(l.tests, skip.Test) {
+			l.tests = append(l.tests, skip.Test)
+		}
+	}
+}
+
+// addTo adds the skips to the caveats of an answer.
+func (l *skipLog) addTo(a Answer) Answer {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ofGroup {
+		return a
+	}
+	var more Caveats
+	for _, test := range l.tests {
+		if !slices.Contains(a.Caveats.Skipped, test) {
+			more.Skipped = append(more.Skipped, test+" in some runs")
+		}
+	}
+	a.Caveats = a.Caveats.Plus(more)
+	return a
+}
+
+func (t goTest) isWanted(f explain.Finding) bool {
+	s := t.session
+	guessed := s.Seen == nil && run.HasGuessedKey(s.File)
+	return s.isWanted(*f.Failure) || guessed && t.engine.HadKey(f, s.File.Failure.Key)
+}
+
+// answerOf returns the answer of a search, which may have failed. isWanted recognizes the failure.
+func answerOf(result search.Result, failed error, isWanted func(explain.Finding) bool) Answer {
+	a := Answer{Account: result.Account()}
+	for _, f := range result.Findings {
+		a.add(shownFailure(f), isWanted(f), f.Times, f.File)
+	}
+	for _, test := range result.Tests {
+		a.enumerated += test.Orders.Passed
+		if test.Orders.Suffice() {
+			a.Orders = test.Orders.Count
+		}
+		switch {
+		case test.Status == search.WasSkipped:
+			failed = fmt.Errorf("%s skips itself: %s", test.Name(), strings.TrimPrefix(test.Reason, "skipped: "))
+		case test.Reason != "":
+			failed = errors.New(test.Reason)
+		case test.Orders.Unjudged != "":
+			failed = errors.New(test.Orders.Unjudged)
+		case test.Status == search.CouldNotRun:
+			failed = fmt.Errorf("%s could not run", test.Name())
+		}
+		for _, place := range test.Left {
+			a.leaks.AddGap("the goroutine that is left behind in "+place, "windtunnel test --leaks")
+		}
+		for _, skip := range test.SkippedSubtests {
+			a.Caveats.Skipped = append(a.Caveats.Skipped, skip.Test)
+		}
+	}
+	a.Problem = errors.Join(failed, errors.Join(result.Problems...))
+	return a
+}
+
+// shownFailure returns the failure of a finding, with the message that its suite has given to it.
+func shownFailure(f explain.Finding) explore.Failure {
+	shown := *cmp.Or(f.Failure, &explore.Failure{Key: f.Key})
+	if shown.Invariant { // For other failures the message is part of the identity, so it must not change.
+		shown.Message = f.Message
+	}
+	return shown
+}

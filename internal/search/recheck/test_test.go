@@ -1,0 +1,18 @@
+package recheck
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
+)
+
+func TestOrdersVerifyAFixOnlyIfTheyAreAllAndNoRandomRunHasFailed(t *testing.T) {
+	for orders, want := range map[search.Orders]int{
+		{Count: 6, All: true}: 6, {Count: 6}: 0, {Count: 6, All: true, Suspected: true}: 0,
+	} {
+		result := search.Result{Tests: []search.Searchable{{Orders: orders}}}
+		require.Equal(t, want, answerOf(result, nil, nil).Orders, "%+v", orders)
+	}
+}

@@ -1,0 +1,25 @@
+package shards
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+func TestTheRatesOfNightsAddUpWhileTheyAgree(t *testing.T) {
+	const runs = 48000 // of both shards in a night
+	out, last, bug := t.TempDir(), &Merged{}, sampleBugs[3]
+	for _, c := range []struct{ night, failedInShard, failed, nights int }{
+		{2, 100, 200, 1}, {3, 90, 380, 2}, {3, 90, 380, 2}, {4, 95, 570, 3}, {5, 3, 6, 1}, {6, 2, 10, 2},
+	} {
+		bug.runs = c.failedInShard
+		last = mergeInto(t, out, sampleNight(t, c.night, last, []sampleBug{bug})...)
+		rate, latest, err := RateOf(filepath.Join(out, last.Findings[0].File))
+		require.NoError(t, err)
+		require.Equal(t, settings.Rate{Failed: c.failed, Runs: c.nights * runs}, rate, "night %d", c.night)
+		require.Equal(t, runs, latest)
+	}
+}

@@ -1,0 +1,293 @@
+package shards
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math/bits"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/cputime"
+	"github.com/windtunnel/windtunnel/internal/search/assertions"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
+	"github.com/windtunnel/windtunnel/internal/search/triage"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// saveEvery is how much of its work a shard may lose when it is killed.
+const saveEvery = 2 * time.Second
+
+// Recorder writes the record of a shard while it searches. It is safe for concurrent use. A nil Recorder does nothing.
+type Recorder struct {
+	folder  string
+	started time.Time
+	earlier []string      // the scenarios that have had findings
+	changed chan struct{} // a failure should be saved at once
+	stop    chan struct{}
+	saving  sync.WaitGroup
+	writing sync.Mutex // keeps an older record from replacing a newer one
+
+	cpuBefore time.Duration // what this process had used when the call began
+
+	mu              sync.Mutex // guards what follows
+	record          Record
+	savers          []func() error
+	finalAssertions bool
+}
+
+// Begin replaces the record of a folder by the record of a new call. The old record's counts are added to Earlier,
+// unless the new call repeats the same search and shard. Call Finish at the end.
+func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
+	if err := checkPage(folder); err != nil {
+		return nil, err
+	}
+	var before Record
+	searched, err := readRecord(folder, searchFile, &before)
+	if err != nil {
+		return nil, err
+	}
+	var merged Merged
+	if _, err := readRecord(folder, mergedFile, &merged); err != nil {
+		return nil, err
+	}
+	earlier := before.Earlier
+	if !searched {
+		earlier = sum(merged.Earlier, merged.Tally)
+	} else if before.Search != search || before.Shard != shard {
+		earlier.add(before.Tally)
+	}
+	r := &Recorder{
+		folder: folder, started: time.Now(), changed: make(chan struct{}, 1), stop: make(chan struct{}),
+		record: Record{Format: format, Call: Call{ID: rand.Text(), Search: search, Shard: shard}, Earlier: earlier},
+	}
+	r.earlier = slices.Clone(before.Removed)
+	for _, f := range before.Failures {
+		r.earlier = append(r.earlier, f.Scenario)
+	}
+	for _, f := range merged.Findings {
+		r.earlier = append(r.earlier, f.Scenario)
+	}
+	if err := r.start(); err != nil {
+		return nil, err
+	}
+	r.saving.Go(r.saveOften)
+	return r, nil
+}
+
+// start notes when and on which code the call begins. It removes the HTML report of an earlier search or merge, which
+// would be mistaken for this call's report if the call were killed.
+func (r *Recorder) start() error {
+	r.cpuBefore = cputime.Used()
+	r.record.FormatRevision, r.record.Started = revision, r.started.UTC().Truncate(time.Second)
+	r.record.Revision = searchedRevision(r.record.Command)
+	return errors.Join(remove(filepath.Join(r.folder, pageFile), []string{""}), r.Save())
+}
+
+func (r *Recorder) saveOften() {
+	ticks := time.NewTicker(saveEvery)
+	defer ticks.Stop()
+	for {
+		select {
+		case <-r.stop:
+			return
+		case <-ticks.C:
+		case <-r.changed:
+		}
+		_ = r.Save() // Finish tries again, and reports an error that lasts
+	}
+}
+
+// Save writes the record now.
+func (r *Recorder) Save() error {
+	if r == nil {
+		return nil
+	}
+	r.writing.Lock()
+	defer r.writing.Unlock()
+	r.mu.Lock()
+	savers := r.savers
+	r.mu.Unlock()
+	var failed error
+	for _, save := range savers {
+		failed = errors.Join(failed, save())
+	}
+	r.mu.Lock()
+	r.record.Seconds = time.Since(r.started).Round(time.Millisecond).Seconds()
+	r.record.CPUSeconds = (cputime.Used() - r.cpuBefore).Round(time.Millisecond).Seconds()
+	text, err := encode(&r.record)
+	r.mu.Unlock()
+	if err == nil {
+		err = writeRecord(r.folder, searchFile, text)
+	}
+	if err != nil {
+		err = fmt.Errorf("record of the search: %w", err)
+	}
+	return errors.Join(failed, err)
+}
+
+func (r *Recorder) update(change func(*Record)) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.record)
+}
+
+// OnSave adds a function that saves more, such as a corpus. It is called before each save of the record, from another
+// goroutine, and by Finish.
+func (r *Recorder) OnSave(save func() error) {
+	r.update(func(*Record) { r.savers = append(r.savers, save) })
+}
+
+// Add adds counts.
+func (r *Recorder) Add(t Tally) { r.update(func(record *Record) { record.Tally.add(t) }) }
+
+// CountAssertions replaces the counts of the assertions, unless they are final.
+func (r *Recorder) CountAssertions(counts []assertions.Count) {
+	r.update(func(record *Record) {
+		if !r.finalAssertions {
+			record.Tally.Assertions, record.Tally.Checks = assertions.Split(counts)
+		}
+	})
+}
+
+// SetAssertions sets the final counts of the assertions, which include those that never ran.
+func (r *Recorder) SetAssertions(counts []assertions.Count) {
+	r.update(func(record *Record) {
+		record.Tally.Assertions, record.Tally.Checks = assertions.Split(counts)
+		r.finalAssertions = true
+	})
+}
+
+// SetOnlySkips sets Call.OnlySkips.
+func (r *Recorder) SetOnlySkips() { r.update(func(record *Record) { record.OnlySkips = true }) }
+
+// SetTests records a hash of the full list of tests that the shards divide among themselves.
+func (r *Recorder) SetTests(names []string) {
+	r.update(func(record *Record) { record.Tests = hashOfTests(names) })
+}
+
+// SetNoGroupSearched sets Call.NoGroupSearched.
+func (r *Recorder) SetNoGroupSearched() {
+	r.update(func(record *Record) { record.NoGroupSearched = true })
+}
+
+// SetNovelty records when the runs had new features.
+func (r *Recorder) SetNovelty(novelty planner.Novelty) {
+	late := 0
+	for _, features := range novelty.New[min(bits.Len(triage.EarlyRuns), len(novelty.New)):] {
+		late += features
+	}
+	r.update(func(record *Record) { record.LateFeatures = &late })
+}
+
+// Saw counts a run.
+func (r *Recorder) Saw(ran explore.Ran) {
+	r.update(func(record *Record) {
+		record.Tally.addCounts(ran.Scenario, CountsOf(ran.Outcome))
+		record.Tally.addChecks(ran.Outcome)
+		for _, branch := range ran.Outcome.Rare {
+			put(&record.Tally.Rare, branch.Point, record.Tally.Rare[branch.Point]+branch.Taken)
+		}
+		if ran.Outcome.Failure == nil {
+			return
+		}
+		wording := findings.Wording(ran.Outcome.Failure.Message)
+		at := slices.IndexFunc(record.Failures, func(f Failure) bool {
+			return f.Scenario == ran.Scenario && f.Cause.Key == ran.Outcome.Failure.Key &&
+				(f.Cause.Wording == "" || f.Cause.Wording == wording)
+		})
+		if at >= 0 {
+			record.Failures[at].Runs++
+		}
+	})
+}
+
+// Found records a failure, whose file must exist. It replaces a recorded failure with the same file or, if there is no
+// file, with the same scenario and cause.
+func (r *Recorder) Found(f Failure) {
+	r.update(func(record *Record) {
+		record.Failures = append(slices.DeleteFunc(record.Failures, func(old Failure) bool {
+			return old.File == f.File && (f.File != "" || old.Scenario == f.Scenario && old.Cause == f.Cause)
+		}), f)
+		select {
+		case r.changed <- struct{}{}:
+		default:
+		}
+	})
+}
+
+// Forget removes the failure with a file from the record.
+func (r *Recorder) Forget(file string) {
+	r.update(func(record *Record) {
+		record.Failures = slices.DeleteFunc(record.Failures, func(f Failure) bool { return f.File == file })
+	})
+}
+
+// Replayed records a replay in which the file's failure has not recurred. The file counts as passed only if the run has
+// followed its recorded choices, and otherwise as stale.
+func (r *Recorder) Replayed(replay findings.Replayed) {
+	file := filepath.Base(replay.Path)
+	switch {
+	case replay.Verdict != explore.Gone && replay.Verdict != explore.OtherFailure:
+	case replay.Followed():
+		r.update(func(record *Record) { record.Passed = append(record.Passed, file) })
+	case len(replay.Platform) > 0:
+		r.Stale(file, replay.Platform[0])
+	default:
+		r.Stale(file, "its failure file is of an earlier version, or no longer fits the code")
+	}
+}
+
+// Stale records why the replay of a file shows nothing about its failure.
+func (r *Recorder) Stale(file, why string) {
+	r.update(func(record *Record) { put(&record.Stale, file, why) })
+}
+
+// FindRemoved records those scenarios and tests with earlier findings in the folder that no longer exist, and returns
+// them. In doubt, isRemoved must be false.
+func (r *Recorder) FindRemoved(isRemoved func(scenario string) bool) (removed []string) {
+	if r == nil {
+		return nil
+	}
+	for _, scenario := range slices.Compact(slices.Sorted(slices.Values(r.earlier))) {
+		if isRemoved(scenario) {
+			removed = append(removed, scenario)
+		}
+	}
+	r.update(func(record *Record) { record.Removed = removed })
+	return removed
+}
+
+// Finish saves the record for the last time, with the problems of the report and what it has not searched. done is
+// false after an interrupt; failed is why the search could not run. It returns the counts of all calls. A search
+// without shards also gets its HTML report.
+func (r *Recorder) Finish(report findings.Report, done bool, failed error) (Tally, error) {
+	if r == nil {
+		return Tally{}, nil
+	}
+	close(r.stop)
+	r.saving.Wait()
+	r.record.Done, r.record.Account = done, report.Account
+	if failed != nil && done {
+		r.record.Error = failed.Error()
+	}
+	for _, c := range report.Cases {
+		switch c.Verdict {
+		case findings.Undecided:
+			r.record.Problems = append(r.record.Problems, c.Title+": "+c.Text)
+		case findings.Skipped:
+			r.record.Tally.addCounts(c.Title, Counts{NotSearched: c.Message})
+		}
+	}
+	err := r.Save()
+	if err == nil && r.record.Shard.Count() == 1 {
+		err = writeSinglePage(shard{r.record, r.folder}, r.started)
+	}
+	return sum(r.record.Earlier, r.record.Tally), err
+}

@@ -1,0 +1,54 @@
+package postgres
+
+import (
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
+)
+
+// deferCommit implements dbwire.Database.DeferCommit. In the extended protocol, a statement outside of a transaction
+// block commits at the next Sync, and Flush has its result sent before. A simple query is translated to that protocol.
+func deferCommit(request []byte) (_ dbwire.Deferred, ok bool) {
+	var kinds []byte
+	var last fields
+	for rest := request; len(rest) > 0; {
+		kind, body, ok := cutMessage(&rest)
+		if !ok {
+			return dbwire.Deferred{}, false
+		}
+		kinds, last = append(kinds, kind), body
+	}
+	d := dbwire.Deferred{Commit: newMessage(sendSync, ""), Translate: func(reply []byte) []byte { return reply }}
+	switch end := len(kinds) - 1; {
+	case end == 0 && kinds[0] == sendQuery:
+		const unnamed, none = "\x00", "\x00\x00"
+		d.Run = slices.Concat(newMessage(sendParse, unnamed+string(last)+none),
+			newMessage(sendBind, unnamed+unnamed+none+none+none), newMessage(sendDescribe, "P"+unnamed),
+			newMessage(sendExecute, unnamed+none+none))
+		d.Translate = asSimpleReply()
+	case end > 0 && slices.Index(kinds, sendExecute) == end-1 && slices.Index(kinds, sendSync) == end &&
+		!slices.Contains(kinds, sendQuery) && len(last) == 0:
+		d.Run = slices.Clone(request[:len(request)-len(d.Commit)])
+	default:
+		return dbwire.Deferred{}, false
+	}
+	d.Run = append(d.Run, newMessage(sendFlush, "")...)
+	return d, true
+}
+
+func newMessage(kind byte, body string) []byte { return appendSized([]byte{kind}, body) }
+
+// asSimpleReply returns a function that removes the messages that only the extended protocol has. They precede all
+// others but notices.
+func asSimpleReply() func([]byte) []byte {
+	done := false
+	return func(rest []byte) (kept []byte) {
+		for !done && len(rest) > 0 {
+			whole := rest
+			if kind, _, _ := cutMessage(&rest); kind != gotParsed && kind != gotBound && kind != gotNoData {
+				kept, done = append(kept, whole[:len(whole)-len(rest)]...), kind != gotNotice
+			}
+		}
+		return append(kept, rest...)
+	}
+}

@@ -1,0 +1,60 @@
+package servicecheck
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/control"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+)
+
+// sharedKey says what the process for some shared runs does.
+type sharedKey struct {
+	Plans  []Plan
+	Unread []string      // see dbstate.Reader.Unread
+	Quiet  time.Duration // replaces the quiet period, unless it is 0
+}
+
+// sharedResult has the runs, and the names of the requests that the test has had in that process.
+type sharedResult struct {
+	Requests []string
+	Runs     []equivalence.Run
+}
+
+// errNotShared says that there is no shared run: it is too large, it has failed, or it had other requests.
+var errNotShared = fmt.Errorf("a serial run has failed, or its data exceeds %d MiB", control.MaxShared>>20)
+
+// getShared asks the host for one of the runs of a cluster.
+func (c *Check) getShared(plans []Plan, index int) (equivalence.Run, error) {
+	key, _ := json.Marshal(sharedKey{plans, c.Data.Unread(), c.quiet}) // Encoding plain values cannot fail.
+	reply := c.Host.Do(control.Request{
+		Action: control.GetShared, Shared: &control.Shared{Test: c.Host.T.Name(), Key: string(key)},
+	})
+	var result sharedResult
+	if reply.Absent || json.Unmarshal(reply.Output, &result) != nil || len(result.Runs) < len(plans) ||
+		!slices.Equal(result.Requests, c.names()) {
+		return equivalence.Run{}, errNotShared
+	}
+	return result.Runs[index], nil
+}
+
+// computeShared makes the runs for which this process exists, and ends the test. Only the file counts, and not whether
+// the test fails.
+func (c *Check) computeShared(task control.SharedTask) {
+	var key sharedKey
+	if task.Test != c.Host.T.Name() || json.Unmarshal([]byte(task.Key), &key) != nil ||
+		slices.ContainsFunc(key.Plans[0].Order, func(i int) bool { return i >= len(c.Requests) }) {
+		c.Host.T.FailNow()
+	}
+	c.setReporting(control.Mute)
+	c.Data.SetUnread(key.Unread)
+	c.quiet = key.Quiet
+	text, err := json.Marshal(sharedResult{c.names(), c.execute(key.Plans)})
+	if err == nil && len(text) <= control.MaxShared {
+		_ = os.WriteFile(task.File, text, 0o600) // Without the file, each run makes serial runs of its own.
+	}
+	c.Host.T.FailNow()
+}

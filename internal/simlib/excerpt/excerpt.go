@@ -1,0 +1,42 @@
+package excerpt
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// maxConcurrent is the number of concurrent operations that a report shows.
+const maxConcurrent = 6
+
+// Concurrent returns the operations of a broken part that overlap the wrong response's operation, and are not in the
+// contradiction. The proof does not need them, but the bug often does. The longest overlap comes first, because a
+// stalled or retried operation is the likeliest cause. omitted is the number of operations beyond the limit.
+func Concurrent(history []trace.Operation, part linear.Part) (indexes []int, omitted int) {
+	wrong := history[part.Broken.Operation]
+	overlap := func(i int) int64 {
+		return min(endOf(history[i]), endOf(wrong)) - max(history[i].Called.Position, wrong.Called.Position)
+	}
+	for _, i := range part.Operations {
+		if overlap(i) > 0 && !slices.Contains(part.Broken.With, i) {
+			indexes = append(indexes, i)
+		}
+	}
+	slices.SortFunc(indexes, func(a, b int) int { return cmp.Or(cmp.Compare(overlap(b), overlap(a)), b-a) })
+	shown := min(len(indexes), maxConcurrent)
+	return indexes[:shown], len(indexes) - shown
+}
+
+// endOf returns the last position at which an operation may have happened.
+func endOf(op trace.Operation) int64 {
+	switch {
+	case op.Ending == trace.Returned:
+		return op.Ended.Position
+	case op.Effect != trace.Stamp{}:
+		return op.Effect.Position
+	}
+	return math.MaxInt64
+}

@@ -1,0 +1,43 @@
+package account
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+//go:generate go test . -run=TestThePageOfReasonsIsFresh -write
+
+func TestThePageOfReasonsIsFresh(t *testing.T) {
+	const page, marker = "../../../../docs/reference/reasons.md", "<!-- generated -->\n"
+	text, err := os.ReadFile(page)
+	require.NoError(t, err)
+	fresh, _, _ := strings.Cut(string(text), marker)
+	fresh += marker
+	for _, effect := range []Effect{Caused, Doubtful, Separate, Unchecked} {
+		fresh += fmt.Sprintf("\n## %s%s\n\n| reason | meaning |\n|---|---|\n",
+			strings.ToUpper(string(effect[:1])), effect[1:])
+		for _, row := range table() {
+			require.Equal(t, row, row.reason.row(), "a reason has one row")
+			if row.effect == effect {
+				fresh += fmt.Sprintf("| `%s` | %s |\n", row.reason, row.meaning)
+			}
+		}
+	}
+	fresh += "\n## Notes of generated tests\n\nEach of these reasons makes a failure of `--types` a " +
+		"[note](../testing/generated-tests.md), whose effect is `cannot tell`.\n\n"
+	for _, note := range notes() {
+		require.Equal(t, Doubtful, note.Effect())
+		fresh += fmt.Sprintf("- `%s`\n", note)
+	}
+	if need.Write() {
+		require.NoError(t, os.WriteFile(page, []byte(fresh), 0o644))
+		return
+	}
+	require.Equal(t, fresh, string(text), "stale: run go generate ./internal/simlib/findings/account")
+}

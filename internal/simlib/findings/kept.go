@@ -1,0 +1,107 @@
+package findings
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/story"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Kept is a failure file in a folder.
+type Kept struct {
+	Path string
+	File explore.File
+}
+
+// Read reads the failure files of a folder, by name. A folder that does not exist has none. unreadable has an
+// error for each damaged one. Other .json files are ignored.
+func Read(folder string) (kept []Kept, unreadable []error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, []error{fmt.Errorf("failure files: %w", err)}
+	}
+	for _, entry := range entries {
+		if entry.IsDir() || filepath.Ext(entry.Name()) != ".json" {
+			continue
+		}
+		path := filepath.Join(folder, entry.Name())
+		file, err := explore.ReadFile(path)
+		if err != nil {
+			if !isOtherJSON(path) {
+				unreadable = append(unreadable, fmt.Errorf("%w; repair or remove the file", err))
+			}
+			continue
+		}
+		kept = append(kept, Kept{Path: path, File: file})
+	}
+	return kept, unreadable
+}
+
+// isOtherJSON reports whether a file is complete JSON but not a failure file, such as a result.
+func isOtherJSON(path string) bool {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return false
+	}
+	var fields struct {
+		Scenario  *json.RawMessage `json:"scenario"`
+		TraceHash *json.RawMessage `json:"trace_hash"`
+	}
+	if json.Unmarshal(text, &fields) != nil || fields.Scenario != nil || fields.TraceHash != nil {
+		return false
+	}
+	strict := json.NewDecoder(bytes.NewReader(text))
+	strict.DisallowUnknownFields()
+	return strict.Decode(&explore.File{}) != nil // With only known fields, it is a damaged failure file.
+}
+
+// Replayed is a kept failure that was run again.
+type Replayed struct {
+	Kept
+	explore.Answer
+}
+
+// Replay runs the failure again. If its choices pass now, it tries up to nearby similar schedules. A replay that is
+// interrupted before then has an error: its failure may still exist. progress may be nil.
+func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int, progress io.Writer) (Replayed, error) {
+	printf := everySecond(progress, time.Now)
+	answer, err := explore.Nearness{Runs: nearby, Progress: func(tried int) {
+		printf("the recorded choices pass; tried %d of %d similar schedules\n", tried, nearby)
+	}}.Replay(ctx, k.File, body)
+	if err == nil && answer.Verdict == explore.Gone {
+		err = ctx.Err()
+	}
+	if err != nil {
+		return Replayed{}, fmt.Errorf("%s: %w", k.Path, err)
+	}
+	return Replayed{k, answer}, nil
+}
+
+// Failure returns the replay with its report, which names a command that repeats it.
+func (r Replayed) Failure(command string) Failure {
+	return Failure{File: r.File, Story: story.OfReplay(r.File, r.Answer, command), Path: r.Path}
+}
+
+// Explained is like Failure, and adds the closest run that passes and the moments that have decided the outcome.
+func (r Replayed) Explained(ctx context.Context, body explore.Body, command string) Failure {
+	f := Failure{File: r.File, Story: story.Explain(ctx, body, r.File, r.Answer), Path: r.Path}
+	f.Story.Replay = command
+	return f
+}
+
+// Found returns a replay that has failed as if a search had found it, so that it can be shrunk.
+func (r Replayed) Found() explore.Found {
+	return explore.Found{
+		Index: -1, Times: 1, Seed: r.File.Seed, Outcome: r.Outcome, Asked: r.Asked,
+		File: explore.NewFile(r.File.Scenario, r.File.Strategy, r.File.Seed, r.Outcome, r.Choices),
+	}
+}

@@ -1,0 +1,53 @@
+package findings
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/timeline"
+)
+
+// Picture is a file that shows a run.
+type Picture struct {
+	Path   string
+	Format string // of an export; empty for the HTML page
+}
+
+// Pictures returns the HTML page at a path, if that is not empty, and an export for each value of a flag: FORMAT=FILE.
+func Pictures(page, flag string, exports ...string) (all []Picture, _ error) {
+	if page != "" {
+		all = append(all, Picture{Path: page})
+	}
+	for _, value := range exports {
+		format, path, _ := strings.Cut(value, "=")
+		if err := timeline.CheckFormat(format); err != nil {
+			return nil, fmt.Errorf("%s: %w", flag, err)
+		}
+		if path == "" {
+			return nil, fmt.Errorf("%s %s: must be FORMAT=FILE, such as chrome=run.json", flag, value)
+		}
+		all = append(all, Picture{Path: path, Format: format})
+	}
+	return all, nil
+}
+
+// Write draws a run. After an error, an earlier file is unchanged.
+func (p Picture) Write(f Failure) error {
+	return outfile.Fill(p.Path, func(w io.Writer) error {
+		if p.Format == "" {
+			return timeline.WritePage(w, f.Story, f.File)
+		}
+		return timeline.Export(w, p.Format, f.Story.Outcome)
+	})
+}
+
+// WritePage writes the HTML page of a failure beside its file, and returns its path.
+func (f Failure) WritePage() (string, error) {
+	page := Picture{Path: Beside(f.Path, ".html")}
+	if err := page.Write(f); err != nil {
+		return "", fmt.Errorf("picture: %w", err)
+	}
+	return page.Path, nil
+}

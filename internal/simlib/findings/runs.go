@@ -1,0 +1,57 @@
+package findings
+
+import (
+	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// AccountOf returns how the runs of a scenario have ended, and what they could not check. If every run has ended during
+// a panic, none counts as passed.
+func AccountOf(r explore.Report) account.Account {
+	a := account.Account{Started: r.Started, Passed: r.Passed, Failed: r.Failed}
+	a.SetAside(account.Diverged, r.Unrepeated)
+	a.SetAside(account.Inconclusive, r.Undecided)
+	if r.Panicked > 0 && r.Panicked >= r.Runs {
+		a.SetAside(account.Inconclusive, a.Passed)
+		a.Passed = 0
+	}
+	a.NotReached = GapsOf(explore.Outcome{Faults: r.Faults, Vacuous: r.Vacuous, Undone: r.Undone, Panics: r.Panics})
+	return a
+}
+
+// GapsOf returns what a run has not checked.
+func GapsOf(o explore.Outcome) []account.Gap {
+	var a account.Account
+	for _, what := range o.Panics {
+		a.AddGap(what, "a deferred call still waits when its node stops: fix the panic, or let the call return")
+	}
+	for _, fault := range o.Faults {
+		if fault.Injected == 0 {
+			a.AddGap(fmt.Sprintf("the fault %q can affect no node", fault.Kind),
+				"call Inject after AddNode, and name its nodes in Faults.Nodes")
+		}
+	}
+	for _, what := range o.Vacuous {
+		a.AddGap(what, "call Hold before World.Run and Linearizable after it, and let some operation succeed")
+	}
+	for _, what := range o.Undone {
+		a.AddGap(what, "no run gets there: use more random runs, or longer workloads that start before World.Run")
+	}
+	return a.NotReached
+}
+
+// Account counts the schedules that were tried after the replay itself had passed, and that have failed or had no
+// verdict. They are set aside. If r.Other is set, the failed ones count as failures, and the caller must report
+// r.Other.
+func (r Replayed) Account() account.Account {
+	if r.Verdict != explore.Gone {
+		return account.Account{}
+	}
+	a := account.OfAside(account.NearReplay, r.Failed).Plus(account.OfAside(account.Inconclusive, r.Undecided))
+	if r.Other != nil {
+		return a.Confirm(account.NearReplay)
+	}
+	return a
+}

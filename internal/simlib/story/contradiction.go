@@ -1,0 +1,107 @@
+package story
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/excerpt"
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Limits of what a story shows of a history without an order.
+const (
+	maxContradictions = 3
+	maxOperations     = 8 // for each contradiction
+)
+
+// Contradictions returns the part of Text about a history that no order explains. It is empty for other failures.
+func (s Story) Contradictions() string {
+	var b strings.Builder
+	s.contradictions(&b)
+	return b.String()
+}
+
+// contradictions shows the responses that no order explains, if they are the failure, each with the operations
+// that cannot all be true with it. It returns the time of the first of these responses, or the maximum time if
+// there is none, and the operations that it has shown for that response.
+func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citation) {
+	first = math.MaxInt64
+	left, undecided := maxContradictions, ""
+	for _, judged := range s.Outcome.Judged {
+		if judged.Judgement != explore.NotLinearizable || judged.Name != s.Outcome.Failure.Key {
+			continue
+		}
+		for _, part := range linear.Explain(judged).Parts {
+			if part.Broken == nil {
+				if !part.Whole {
+					undecided = fmt.Sprintf("%d of %d operations have an order; which response "+
+						"contradicts them was not found in time\n", len(part.Order), len(part.Operations))
+				}
+				continue
+			}
+			left--
+			if left < 0 {
+				b.WriteString("and more, on the page\n")
+				return first, c
+			}
+			cited, op := contradiction(b, judged, part), judged.Operations[part.Broken.Operation]
+			if op.Ending == trace.Returned && op.Ended.World == 0 && op.Ended.At < first {
+				first, c = op.Ended.At, cited
+			} else if c.cited == nil {
+				c = cited
+			}
+		}
+	}
+	if left == maxContradictions {
+		b.WriteString(undecided)
+	}
+	return first, c
+}
+
+// contradiction shows the operations that contradict a response, and those that are concurrent with it.
+func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) citation {
+	fmt.Fprintf(b, "%s\n", oneLine(part.Broken.Describe(judged)))
+	table := newTable()
+	row := func(i int, remark string) {
+		op := judged.Operations[i]
+		text := linear.InputText(op) + ": " + linear.Answered(op)
+		if op.Effect != (trace.Stamp{}) && op.Ending == trace.Open {
+			text += ", took effect at " + when(op.Effect.At)
+		}
+		table.row(when(op.Called.At), "to "+answeredAt(op), fmt.Sprintf("client %d", op.Client), text+remark)
+	}
+	with := part.Broken.With
+	if more := len(with) - maxOperations; more > 0 { // the latest ones are the most informative
+		table.row("...", "", "", fmt.Sprintf("and %d before these", more))
+		with = with[more:]
+	}
+	cited := []int{part.Broken.Operation}
+	for _, i := range with {
+		row(i, "")
+		if i != part.Broken.Operation {
+			cited = slices.Insert(cited, 1, i)
+		}
+	}
+	concurrent, omitted := excerpt.Concurrent(judged.Operations, part)
+	for _, i := range slices.Sorted(slices.Values(concurrent)) {
+		row(i, " (concurrent)")
+	}
+	if omitted > 0 {
+		table.row("...", "", "", fmt.Sprintf("and %d more concurrent operations", omitted))
+	}
+	table.write(b)
+	return citation{judged.Operations, append(cited, concurrent...)}
+}
+
+// answeredAt returns the time at which an operation was answered.
+func answeredAt(op trace.Operation) string {
+	if op.Ending == trace.Returned {
+		return when(op.Ended.At)
+	}
+	return "the end"
+}

@@ -1,0 +1,106 @@
+package race
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// maxOperations is how many of the operations that contradict each other are selected: the last ones.
+const maxOperations = 4
+
+// wrongResponse is the first response of a history that no order explains.
+type wrongResponse struct {
+	event int    // the event at which the response was given
+	steps []int  // the steps in which its operation and the contradicting operations were called and ended
+	text  string // describes the response, and what would have been correct
+}
+
+// wrongResponse finds the first wrong response of a run whose history is not linearizable. Such a failure is only
+// noticed at the end of the run.
+func (r run) wrongResponse(o explore.Outcome) (wrong wrongResponse, found bool) {
+	for _, judged := range o.Judged {
+		if judged.Judgement != explore.NotLinearizable || judged.Name != o.Failure.Key {
+			continue
+		}
+		for _, part := range linear.Explain(judged).Parts {
+			if part.Broken != nil {
+				return r.locate(judged, part.Broken)
+			}
+		}
+	}
+	return wrong, false
+}
+
+func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong wrongResponse, found bool) {
+	op := judged.Operations[broken.Operation]
+	step := max(r.find(op.Called), r.find(op.Ended))
+	if step < 0 {
+		return wrong, false
+	}
+	wrong.event, wrong.text = step, Describe(judged, broken, r.callers(judged.Operations)[op.Client])
+	if facts := r.factsOf(step); len(facts) > 0 {
+		wrong.event = facts[len(facts)-1]
+	}
+	for _, i := range broken.With[max(0, len(broken.With)-maxOperations):] {
+		for _, stamp := range []trace.Stamp{judged.Operations[i].Called, judged.Operations[i].Ended} {
+			if step := r.find(stamp); step >= 0 {
+				wrong.steps = append(wrong.steps, step)
+			}
+		}
+	}
+	return wrong, true
+}
+
+// Callers names the clients of a history, which are only numbers, after the task that called their operations, or else
+// after the node. A client has no name if several nodes called its operations, or if another client had the same name.
+func Callers(events []trace.Event, operations []trace.Operation) map[int]string {
+	return newRun(events).callers(operations)
+}
+
+func (r run) callers(operations []trace.Operation) map[int]string {
+	names := map[int]string{}
+	for _, op := range operations {
+		lane := ""
+		if i := r.find(op.Called); i >= 0 && r.events[i].Kind == trace.Step {
+			lane = r.events[i].Lane
+		}
+		switch before, known := names[op.Client]; {
+		case !known || before == lane:
+			names[op.Client] = lane
+		case NodeOf(before) == NodeOf(lane):
+			names[op.Client] = NodeOf(lane)
+		default:
+			names[op.Client] = ""
+		}
+	}
+	clients := map[string]int{}
+	for _, name := range names {
+		clients[name]++
+	}
+	for client, name := range names {
+		if name == "" || clients[name] > 1 {
+			delete(names, client)
+		}
+	}
+	return names
+}
+
+// Describe is like broken.Describe, with the name of the caller instead of its number, if it has one.
+func Describe(judged explore.Judged, broken *linear.Contradiction, caller string) string {
+	op := judged.Operations[broken.Operation]
+	if caller == "" || op.Output == nil {
+		return broken.Describe(judged)
+	}
+	text := fmt.Sprintf("%s on %s returned %q", linear.InputText(op), caller, linear.Answered(op))
+	switch {
+	case len(broken.Right) > 0:
+		return text + `; expected "` + strings.Join(broken.Right, `" or "`) + `"`
+	case len(broken.States) > 0:
+		return text + `; the state must have been "` + strings.Join(broken.States, `" or "`) + `"`
+	}
+	return text
+}

@@ -1,0 +1,196 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/simlib/frames"
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/race"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// maxOperationRows limits the events of the cited operations.
+const maxOperationRows = 40
+
+// citation is the operations that a story names for a wrong response.
+type citation struct {
+	history []trace.Operation
+	cited   []int // the operation with the wrong response, then the others, the most informative first
+}
+
+// operationRow is a line about an operation.
+type operationRow struct {
+	step       uint64
+	position   int64 // of the operation's call in the history; orders the rows of one step
+	at         time.Duration
+	client     int
+	lane, text string
+}
+
+// operationEvents lists what the cited operations have caused until the wrong response. It writes nothing, and returns
+// false, if the trace has no message of the operation with that response.
+func (s Story) operationEvents(b *strings.Builder, c citation) bool {
+	if len(c.cited) == 0 {
+		return false
+	}
+	wrong, until := c.history[c.cited[0]], uint64(math.MaxUint64)
+	if wrong.Ending == trace.Returned {
+		until = wrong.Ended.Step
+	}
+	actions := map[int][]race.Action{}
+	for _, a := range race.Actions(s.Outcome.Trace, c.history, wrong.Called.World) {
+		if a.Step <= until {
+			actions[a.Operation] = append(actions[a.Operation], a)
+		}
+	}
+	if !slices.ContainsFunc(actions[c.cited[0]], func(a race.Action) bool { return a.Kind == trace.Send }) {
+		return false
+	}
+	var rows []operationRow
+	shown := 0
+	for _, i := range c.cited {
+		own := s.rowsOf(c.history[i], actions[i], until)
+		if shown == 0 && len(own) > maxOperationRows { // The first attempt and the last ones say most.
+			cut := len(own) - maxOperationRows
+			own = slices.Delete(own, maxOperationRows/2, maxOperationRows/2+cut)
+			own[maxOperationRows/2].text += fmt.Sprintf(" (after %d events that are left out)", cut)
+		}
+		if len(own) > 0 && len(rows)+len(own) <= maxOperationRows {
+			rows, shown = append(rows, own...), shown+1
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b operationRow) int {
+		return cmp.Or(cmp.Compare(a.step, b.step), cmp.Compare(a.position, b.position))
+	})
+	b.WriteString("the events of the operations above, until the wrong response")
+	if shown < len(c.cited) {
+		fmt.Fprintf(b, " (%d of %d operations)", shown, len(c.cited))
+	}
+	b.WriteString(":\n")
+	table := newTable()
+	for _, row := range rows {
+		table.row(when(row.at), fmt.Sprintf("client %d", row.client), row.lane, row.text)
+	}
+	table.write(b)
+	if slices.ContainsFunc(rows, func(row operationRow) bool { return strings.Contains(row.lane, "~") }) {
+		b.WriteString("  (name~2 is a node's second task with that name)\n")
+	}
+	return true
+}
+
+// rowsOf describes an operation by its call, its messages, the ends of its timed waits, its facts and its response.
+// A message's row includes its delivery, and a task's consecutive disk operations of one instant share a row.
+func (s Story) rowsOf(op trace.Operation, actions []race.Action, until uint64) []operationRow {
+	if len(actions) == 0 {
+		return nil
+	}
+	caller := actions[0].Task
+	row := func(step uint64, at time.Duration, lane, text string) operationRow {
+		return operationRow{step, op.Called.Position, at, op.Client, lane, text}
+	}
+	rows := []operationRow{row(op.Called.Step, op.Called.At, caller, "calls "+linear.InputText(op))}
+	sent := map[uint64]int{}    // the row of each send, by the event's ID
+	counted := map[string]int{} // how many of a task's next disk operations have a row already
+	for i, a := range actions {
+		text := a.Text
+		switch a.Kind {
+		case trace.Deliver:
+			if send, known := sent[a.Cause]; known {
+				rows[send].text += ", arrives " + when(a.At)
+			}
+			continue
+		case trace.Send:
+			sent[a.ID], text = len(rows), eventtext.WithoutSize(a.Text)+s.lineOf(op, a)
+		case trace.Step:
+			text = s.timedWait(op, a, actions[:i])
+		case trace.Disk:
+			if counted[a.Task] > 0 {
+				counted[a.Task]--
+				continue
+			}
+			text, counted[a.Task] = "disk: "+a.Text, moreOnDisk(a, actions[i+1:])
+			if counted[a.Task] > 0 {
+				text += fmt.Sprintf(", and %d more", counted[a.Task])
+			}
+		}
+		if text != "" {
+			rows = append(rows, row(a.Step, a.At, cmp.Or(a.Task, a.Lane), text))
+		}
+	}
+	if op.Ending != trace.Open && op.Ended.Step <= until {
+		text := linear.InputText(op) + " returns: " + linear.Answered(op)
+		rows = append(rows, row(op.Ended.Step, op.Ended.At, caller, text))
+	}
+	return rows
+}
+
+// moreOnDisk counts the disk operations with which a task continues in the instant of the first.
+func moreOnDisk(first race.Action, later []race.Action) (n int) {
+	for _, a := range later {
+		if a.Task != first.Task || a.Kind == trace.Step {
+			continue
+		}
+		if a.Kind != trace.Disk || a.At != first.At {
+			break
+		}
+		n++
+	}
+	return n
+}
+
+// timedWait describes a step that no message and no other task has caused, after time has passed: the end of a
+// timeout, a sleep or a delay. It returns "" for any other step, and for a wait that the previous event explains.
+func (s Story) timedWait(op trace.Operation, step race.Action, earlier []race.Action) string {
+	if len(earlier) > 0 {
+		if last := earlier[len(earlier)-1]; last.Kind == trace.World && last.Text != "" && last.At == step.At {
+			return ""
+		}
+	}
+	if step.From.At == step.At {
+		return ""
+	}
+	for _, site := range s.Outcome.Sites {
+		if site.World == op.Called.World && site.Lane == step.Lane && site.Resumed == step.Step && site.At < step.At {
+			return fmt.Sprintf("continues after %v%s", step.At-site.At, placeOf(site))
+		}
+	}
+	return ""
+}
+
+// lineOf returns the line that has sent a message. Package rpc sends a reply after its handler has returned, so a
+// reply has the last line at which the handler's own function waited, or else the line that declares the handler.
+func (s Story) lineOf(op trace.Operation, send race.Action) (place string) {
+	var start []uintptr
+	for _, site := range s.Outcome.Sites {
+		if site.World != op.Called.World || site.Lane != send.Task || site.Step > send.Step {
+			continue
+		}
+		if start == nil {
+			start = site.Stack
+		}
+		switch all := frames.UnderTest(site.Stack, len(site.Stack)); {
+		case len(all) == 0:
+		case site.Step == send.Step && site.Fact == eventtext.WithoutDetails(send.Text):
+			return placeOf(site)
+		case slices.Equal(site.Stack, start):
+			place = placeOf(site)
+		default:
+			place = fmt.Sprintf(" (%v)", all[len(all)-1])
+		}
+	}
+	return place
+}
+
+// placeOf returns the innermost line of a site in parentheses, or "".
+func placeOf(site trace.Site) string {
+	if innermost := frames.UnderTest(site.Stack, 1); len(innermost) > 0 {
+		return fmt.Sprintf(" (%v)", innermost[0])
+	}
+	return ""
+}

@@ -1,0 +1,124 @@
+package story_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/simlib/story"
+	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/check/model"
+	"github.com/windtunnel/windtunnel/sim/choice"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+type ticket struct{ ID string }
+
+const (
+	takeTicket rpc.Method[ticket, int] = "take"
+	ping       rpc.Method[int, int]    = "ping"
+)
+
+var tickets = porcupine.Model{Init: func() any { return 0 }, Step: func(state, _, output any) (bool, any) {
+	return output == state.(int)+1 || output == check.NoAnswer{}, state.(int) + 1
+}}
+
+// serveTickets counts every request, also the first ones, which fail. The request "slow" takes a minute.
+func serveTickets(env core.Env, failures int) {
+	count := 0
+	_, _ = rpc.Start(env, ":1", rpc.Config{}, func(n *rpc.Node) {
+		ping.Handle(n, func(context.Context, core.Address, int) (int, error) { return 0, nil })
+		takeTicket.Handle(n, func(ctx context.Context, _ core.Address, t ticket) (int, error) {
+			if t.ID == "slow" {
+				return 0, env.Sleep(ctx, time.Minute)
+			}
+			count++
+			for range 3 {
+				_ = sim.DiskOf(env).Sync()
+			}
+			if count <= failures {
+				return 0, errors.New("no backup")
+			}
+			return count, nil
+		})
+	})
+}
+
+// retriedTicket returns the report of a run in which a retry takes another ticket, beside a stalled operation and
+// calls that belong to no operation.
+func retriedTicket(failures int) string {
+	o := check.Execute(check.Settings{Keep: trace.All, Chooser: choice.NewReplayer(nil, nil)}, func(r *check.Run) {
+		w, h := r.World(sim.Config{}), r.NewHistory()
+		w.AddNode("server", func(env core.Env) { serveTickets(env, failures) })
+		for client, id := range []string{"retried", "slow"} {
+			w.Workload(w.AddNode(fmt.Sprint("c", client), nil), "work", func(env core.Env) {
+				node, err := rpc.Start(env, ":0", rpc.Config{}, nil)
+				require.NoError(r, err)
+				env.Go("heartbeat", func() {
+					for env.Sleep(env.Context(), 5*time.Millisecond) == nil {
+						_, _ = ping.Call(env.Context(), node, "server:1", 0)
+					}
+				})
+				_, _ = ping.Call(env.Context(), node, "server:1", 0)
+				_ = h.Record(client, ticket{id}, func() (any, error) {
+					for {
+						n, err := takeTicket.Call(env.Context(), node, "server:1", ticket{id})
+						if err == nil || id == "slow" {
+							return n, err
+						}
+						_ = env.Sleep(env.Context(), 20*time.Millisecond)
+					}
+				})
+			})
+		}
+		w.Run()
+		r.Linearizable("tickets", tickets, h, time.Minute)
+	})
+	return story.Story{Outcome: o, Seed: 1, Strategy: "random"}.Text()
+}
+
+func TestTheEventsOfAWrongHistoryAreCausedByItsOperations(t *testing.T) {
+	text := retriedTicket(2)
+	assert.Regexp(t, `operations_test.go:\d+\), arrives`, text)
+	golden(t, "retry", regexp.MustCompile(`go:\d+`).ReplaceAllString(text, "go:N"))
+	assert.Contains(t, text, "client 1  ticket{slow}: no response (concurrent)\n")
+	assert.Equal(t, 3, strings.Count(text, "c0 → server request take"))
+	assert.Equal(t, 2, strings.Count(text, `"no backup"`))
+	assert.Equal(t, 3, strings.Count(text, "disk: sync names, and 2 more\n"))
+	assert.Contains(t, text, "c1 → server request take")
+	assert.NotContains(t, text, "ping")
+}
+
+func TestALongOperationKeepsItsFirstAndLastEvents(t *testing.T) {
+	text := retriedTicket(50)
+	assert.Contains(t, text, "calls ticket{retried}\n")
+	assert.Contains(t, text, " events that are left out)\n")
+	assert.Contains(t, text, "ticket{retried} returns: 51\n")
+	assert.Contains(t, text, "(1 of 2 operations):\n")
+	assert.Less(t, strings.Count(text, "\n"), 55)
+}
+
+func TestConcurrentOperationsAreLimited(t *testing.T) {
+	text := kept(func(h *check.History, _ func()) {
+		h.Call(9, model.Get{Key: "a"}).Return(model.None[string]())
+		h.Call(9, model.Get{Key: "b"})
+		for client := range 8 {
+			h.Call(client, model.Get{Key: "a"})
+		}
+		h.Call(8, model.Get{Key: "a"}).Return(model.Some("never put"))
+	}).Contradictions()
+	assert.Equal(t, 6, strings.Count(text, "(concurrent)"), text)
+	assert.Contains(t, text, "and 2 more concurrent operations\n")
+	assert.NotContains(t, text, "client 9", "one operation had ended, and the other has another key")
+}

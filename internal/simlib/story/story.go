@@ -1,0 +1,327 @@
+package story
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/lines"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/race"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Limits of what a story shows of the end of a run.
+const (
+	tailEvents = 20
+	tailFaults = 20
+	tailLogs   = 10
+	nextEvents = 8 // how many of tailEvents may follow the moment at which a run stopped making progress
+
+	maxSettings = 12
+)
+
+// Story describes a failed run and its origin.
+type Story struct {
+	Outcome  explore.Outcome // of the failed run, with its trace if it was kept
+	Seed     uint64
+	Base     uint64 // of the campaign
+	Run      int    // number of the run in the campaign, from 1; 0: replayed from a file
+	Strategy string
+	Asked    uint64 // number of choices asked for; 0: not counted
+	Loud     int    // number of non-default choices
+	Replay   string // command that replays the run; may be empty
+	Remark   string // an additional line before the command; may be empty
+
+	// Shrunk is the number of choices before the run was reduced to those that matter; 0 if it was not reduced.
+	Shrunk int
+	Runs   int // number of runs that shrinking took; 0: it was done earlier
+	// Unverified is the number of remaining choices that are not known to matter.
+	Unverified int
+	Choices    explore.Choices         // remaining choices of a reduced run
+	Flips      map[string]explore.Flip // result of the run without each of them, as far as known
+	Closest    *explore.Closest        // the passing run that differs least; nil: not known
+	Moments    []explore.Moment        // the moments that decided the outcome
+}
+
+// Of returns the story of a failure that a campaign found. replay is the command that replays it.
+func Of(base uint64, found explore.Found, replay string) Story {
+	return Story{
+		Outcome: found.Outcome, Seed: found.Seed, Base: base, Run: found.Index + 1,
+		Strategy: found.File.Strategy, Asked: found.Asked, Loud: len(found.File.Choices), Replay: replay,
+	}
+}
+
+// OfReplay returns the story of a replayed failure file.
+func OfReplay(f explore.File, answer explore.Answer, replay string) Story {
+	s := Story{
+		Outcome: answer.Outcome, Seed: f.Seed, Strategy: f.Strategy, Loud: len(f.Choices), Replay: replay,
+	}
+	if answer.Asked > 0 {
+		s.Asked, s.Loud = answer.Asked, len(answer.Choices)
+	}
+	if f.ShrunkFrom > 0 && answer.Verdict == explore.Identical {
+		s.Shrunk, s.Unverified, s.Choices = f.ShrunkFrom, f.Unverified, f.Choices
+	}
+	return s
+}
+
+// OfShrunk returns the story of a failure that a campaign found and that was then reduced. replay is the
+// command that replays the reduced failure.
+func OfShrunk(base uint64, found explore.Found, shrunk explore.Shrunk, replay string) Story {
+	s := Of(base, found, replay)
+	s.Outcome, s.Asked, s.Loud = shrunk.Outcome, shrunk.Asked, len(shrunk.File.Choices)
+	s.Shrunk, s.Unverified = max(shrunk.Before, 1), shrunk.File.Unverified
+	s.Runs, s.Choices, s.Flips = shrunk.Runs, shrunk.File.Choices, shrunk.Flips
+	return s
+}
+
+// Text returns the story as lines that end in a newline.
+func (s Story) Text() string {
+	var b strings.Builder
+	s.headline(&b)
+	s.racingLines(&b)
+	end, cited := s.contradictions(&b)
+	if s.Shrunk > 0 {
+		s.matters(&b)
+		s.closest(&b)
+		s.moments(&b)
+	}
+	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
+	s.origin(&b)
+	s.rareBranches(&b)
+	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
+		s.Outcome.Trace = s.Outcome.Trace[:moved+1]
+		s.faults(&b)
+		s.ledToIt(&b)
+		isShown := func(e trace.Event) bool { return e.Relevant }
+		s.Outcome.Trace = slices.DeleteFunc(slices.Clone(s.Outcome.Trace), isShown)
+	} else {
+		s.faults(&b)
+		if !s.operationEvents(&b, cited) {
+			replacesEnd, rest := s.subjectEvents(&b)
+			if !replacesEnd {
+				s.events(&b, end)
+			}
+			s.Outcome.Trace = rest
+		}
+	}
+	logs(&b, s.Outcome.Trace)
+	stack(&b, s.Outcome.Failure.Stack)
+	if s.Remark != "" {
+		fmt.Fprintf(&b, "%s\n", s.Remark)
+	}
+	if s.Replay != "" {
+		fmt.Fprintf(&b, "replay: %s\n", s.Replay)
+	}
+	return b.String()
+}
+
+// ledToIt lists the events that led to a failure which was noticed only later.
+func (s Story) ledToIt(b *strings.Builder) {
+	b.WriteString("what led to it (later events are left out):\n")
+	table := newTable()
+	for _, row := range s.summaryRows(race.Find(s.Outcome, s.Choices, nil)) {
+		table.row(when(row.at), row.lane, row.text)
+	}
+	table.write(b)
+}
+
+// Brief returns what failed, the seed and the command that replays the run, without its events.
+func (s Story) Brief() string {
+	var b strings.Builder
+	s.headline(&b)
+	fmt.Fprintf(&b, "%s\n", s.Origin())
+	if s.Replay != "" {
+		fmt.Fprintf(&b, "replay: %s\n", s.Replay)
+	}
+	return b.String()
+}
+
+func (s Story) headline(b *strings.Builder) {
+	f := s.Outcome.Failure
+	if f.Invariant {
+		fmt.Fprintf(b, "invariant %q broken", f.Key)
+	} else {
+		fmt.Fprintf(b, "failed: %s,", f.Key)
+	}
+	fmt.Fprintf(b, " at step %d, %s", f.Step, when(f.At))
+	if f.Who != "" {
+		fmt.Fprintf(b, ", by %s", f.Who)
+	}
+	b.WriteByte('\n')
+	for line := range strings.Lines(strings.Trim(f.Message, "\n")) {
+		indented(b, line)
+	}
+}
+
+// Origin describes where the run comes from: its seed and strategy, and the number of its choices.
+func (s Story) Origin() string {
+	text := fmt.Sprintf("seed %d", s.Seed)
+	if s.Run > 0 {
+		text += fmt.Sprintf(" (run %d from base %d)", s.Run, s.Base)
+	}
+	text += ", strategy " + s.Strategy
+	switch {
+	case s.Shrunk > 0 && s.Runs > 0:
+		return text + fmt.Sprintf(", shrunk from %d choices in %d runs", s.Shrunk, s.Runs)
+	case s.Shrunk > 0:
+		return text + fmt.Sprintf(", shrunk from %d choices", s.Shrunk)
+	case s.Asked > 0:
+		return text + fmt.Sprintf(": %d of %d choices were not the default", s.Loud, s.Asked)
+	case s.Loud > 0:
+		return text + fmt.Sprintf(": %d choices recorded", s.Loud)
+	}
+	return text
+}
+
+func (s Story) origin(b *strings.Builder) {
+	fmt.Fprintf(b, "%s\n", s.Origin())
+	if len(s.Outcome.Config) == 0 {
+		return
+	}
+	b.WriteString("settings:")
+	for i, setting := range s.Outcome.Config {
+		if i == maxSettings {
+			fmt.Fprintf(b, " and %d more, in the failure file", len(s.Outcome.Config)-i)
+			break
+		}
+		fmt.Fprintf(b, " %s=%s", setting.Name, setting.Value)
+	}
+	b.WriteByte('\n')
+}
+
+// rareBranches lists the rare branches that the run has taken. A shrunk run has them among the choices that matter.
+func (s Story) rareBranches(b *strings.Builder) {
+	var taken []string
+	for _, branch := range s.Outcome.Rare {
+		if branch.Taken > 0 {
+			taken = append(taken, branch.Point)
+		}
+	}
+	if len(taken) > 0 && s.Shrunk == 0 {
+		fmt.Fprintf(b, "rare branches taken: %s\n", strings.Join(taken, ", "))
+	}
+}
+
+func isFault(e trace.Event) bool {
+	verb, _ := eventtext.ParseFault(e.Text)
+	// the event of a fault's beginning already says when it ends
+	return e.Kind == trace.Fault && verb != eventtext.Ends ||
+		e.Kind == trace.Clock || e.Kind == trace.Node && eventtext.ParseChange(e.Text) != eventtext.Boot
+}
+
+// faults lists the faults of the run: the faults of its schedule, and the faults of the scenario's own script.
+func (s Story) faults(b *strings.Builder) {
+	all := s.Outcome.Trace
+	if len(all) == 0 {
+		return
+	}
+	shown, total := tail(all, tailFaults, isFault)
+	if total == 0 {
+		if s.Shrunk == 0 { // otherwise the story has already said so
+			b.WriteString("faults: none\n")
+		}
+		return
+	}
+	fmt.Fprintf(b, "the last %d of %d faults:\n", len(shown), total)
+	table := newTable()
+	for _, e := range shown {
+		table.row(when(e.At), e.Lane, e.Text)
+	}
+	table.write(b)
+}
+
+// events lists the last events until a time: for an illegal history, the time of the wrong response; for a
+// run without progress, the time since when; otherwise the end of the run. It omits steps,
+// because what a task did in a step has its own lines, and faults, which are listed above. For a reduced run, it lists
+// only events of the nodes that the choices or the failure concern.
+func (s Story) events(b *strings.Builder, until time.Duration) {
+	nodes, suffix := s.involved(), ""
+	if len(nodes) > 0 {
+		suffix = " of " + strings.Join(nodes, ", ")
+	}
+	later, after := 0, 0
+	if s.Outcome.Failure.Stuck {
+		until, after = s.Outcome.Failure.At, nextEvents
+	}
+	shown, n := tail(s.Outcome.Trace, tailEvents, func(e trace.Event) bool {
+		if !isListed(e) || !concerns(e, nodes) {
+			return false
+		}
+		switch {
+		case e.At <= until:
+			return true
+		case after > 0:
+			after--
+			return true
+		}
+		later++
+		return false
+	})
+	if n == 0 {
+		return
+	}
+	fmt.Fprintf(b, "the last %d of %d events%s", len(shown), n, suffix)
+	if later > 0 {
+		fmt.Fprintf(b, " until %s (%d later ones left out)", when(until), later)
+	}
+	b.WriteString(":\n")
+	table := newTable()
+	for _, e := range shown {
+		table.row(when(e.At), e.Lane, e.Kind.String(), e.Text)
+	}
+	table.write(b)
+}
+
+func isListed(e trace.Event) bool {
+	return e.Kind != trace.Step && e.Kind != trace.Log && e.Kind != trace.Fault
+}
+
+func logs(b *strings.Builder, all []trace.Event) {
+	shown, total := tail(all, tailLogs, func(e trace.Event) bool { return e.Kind == trace.Log })
+	if total == 0 {
+		return
+	}
+	fmt.Fprintf(b, "the last %d of %d lines logged:\n", len(shown), total)
+	table := newTable()
+	for _, e := range shown {
+		table.row(when(e.At), fmt.Sprintf("step %d", e.Step), e.Lane, e.Text)
+	}
+	table.write(b)
+}
+
+func stack(b *strings.Builder, text string) {
+	if text == "" {
+		return
+	}
+	b.WriteString("stack:\n")
+	for line := range strings.Lines(text) {
+		indented(b, line)
+	}
+}
+
+// tail returns the last n events for which wanted returns true, in order, and the total number of such events.
+func tail(all []trace.Event, n int, wanted func(trace.Event) bool) (last []trace.Event, total int) {
+	for _, e := range all {
+		if wanted(e) {
+			last = append(last, e)
+		}
+	}
+	total = len(last)
+	return last[max(0, total-n):], total
+}
+
+func indented(b *strings.Builder, line string) {
+	b.WriteString(strings.TrimRight("  "+line, " \t\n") + "\n")
+}
+
+// when formats a virtual time in milliseconds, or in microseconds if it is not a whole number of milliseconds.
+func when(at time.Duration) string {
+	if at%time.Millisecond == 0 {
+		return fmt.Sprintf("+%.3fs", at.Seconds())
+	}
+	return fmt.Sprintf("+%.6fs", at.Seconds())
+}

@@ -1,0 +1,105 @@
+package story
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/race"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Limits of what a story shows about the subject of its failure.
+const (
+	maxMilestones = 30
+	eventsOfTask  = 6
+)
+
+// dataRaceKey begins the key of a data race, as sim.KeyDataRace does. Its two lines follow.
+const dataRaceKey = "data race at "
+
+// subjectEvents lists the events about what the failure's message names: the tasks of a data race, or else generated
+// IDs and nodes. It reports whether these replace the run's last events. They do if the run has gone on with other
+// things, as it has when a check fails at its end. rest is the trace without the lines that need not be shown again.
+func (s Story) subjectEvents(b *strings.Builder) (replacesEnd bool, rest []trace.Event) {
+	f, all := s.Outcome.Failure, s.Outcome.Trace
+	subject := race.SubjectOf(f.Message, all)
+	if strings.HasPrefix(f.Key, dataRaceKey) && len(subject.Tasks) > 0 {
+		fmt.Fprintf(b, "the last events of %s:\n", strings.Join(subject.Tasks, ", "))
+		table := newTable()
+		for _, e := range subject.LastOfTasks(all, eventsOfTask) {
+			table.row(when(e.At), fmt.Sprintf("step %d", e.Step), e.Lane, e.Kind.String(), e.Text)
+		}
+		table.write(b)
+		return true, all
+	}
+	_, total := tail(all, 0, isListed)
+	if total <= tailEvents || len(subject.IDs) == 0 && (len(subject.Nodes) == 0 || !f.Invariant || f.Who != "") {
+		return false, all
+	}
+	history := subject.History(all, maxMilestones)
+	if len(history) == 0 {
+		return false, all
+	}
+	names := strings.Join(slices.Concat(subject.IDs, subject.Nodes), ", ")
+	fmt.Fprintf(b, "what happened to %s, without routine events:\n", names)
+	table, shown := newTable(), map[int]bool{}
+	for _, m := range history {
+		e := all[m.Event]
+		if m.Repeats > 0 {
+			e.Text = fmt.Sprintf("%s (the last of %d)", strings.TrimSpace(e.Text), m.Repeats)
+		}
+		table.row(when(e.At), e.Lane, e.Text)
+		shown[m.Event] = true
+	}
+	table.write(b)
+	for i, e := range all {
+		if e.Kind != trace.Log || !shown[i] {
+			rest = append(rest, e)
+		}
+	}
+	nodes := s.involved()
+	end, _ := tail(all, tailEvents, func(e trace.Event) bool {
+		return isListed(e) && e.Kind != trace.Fail && concerns(e, nodes)
+	})
+	return len(subject.IDs) > 0 && !slices.ContainsFunc(end, subject.HasID), rest
+}
+
+// racingLines shows the source of the two lines of a data race, if their module contains the working directory.
+func (s Story) racingLines(b *strings.Builder) {
+	places, isRace := strings.CutPrefix(s.Outcome.Failure.Key, dataRaceKey)
+	if !isRace {
+		return
+	}
+	table := newTable()
+	for _, place := range slices.Compact(strings.Split(places, " and ")) {
+		text := sourceAt(place)
+		if text == "" {
+			return
+		}
+		table.row(place, text)
+	}
+	b.WriteString("the lines that race:\n")
+	table.write(b)
+}
+
+// sourceAt returns the text at a "file:line" that is relative to its module, or "".
+func sourceAt(place string) string {
+	file, line, _ := strings.Cut(place, ":")
+	number, _ := strconv.Atoi(line)
+	folder, err := os.Getwd()
+	for ; err == nil && folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
+		if _, err := os.Stat(filepath.Join(folder, "go.mod")); err != nil {
+			continue
+		}
+		text, _ := os.ReadFile(filepath.Join(folder, file))
+		if all := strings.Split(string(text), "\n"); number >= 1 && number <= len(all) {
+			return strings.TrimSpace(all[number-1])
+		}
+		break
+	}
+	return ""
+}

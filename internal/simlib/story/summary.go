@@ -1,0 +1,156 @@
+package story
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/lines"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/race"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Limits of a summary.
+const (
+	minColumns     = 60
+	maxLaneColumns = 22
+	maxRowLines    = 2 // about how many lines an event may take
+	maxDrawn       = 2 // settings that are named
+)
+
+// Summary returns the failure and the few events that led to it, in lines of at most the given number of columns (at
+// least 60). They are the events with which the HTML report of package timeline opens. A choice that matters is marked
+// with ">", and the event at which the failure shows with "!". A "first difference" is one from the closest run that
+// passes.
+func (s Story) Summary(columns int) string {
+	columns = max(columns, minColumns)
+	var b strings.Builder
+	f, r := s.Outcome.Failure, race.Find(s.Outcome, s.Choices, s.Closest)
+	headline := "failed: " + f.Key
+	if f.Invariant {
+		headline = fmt.Sprintf("invariant %q broken", f.Key)
+	}
+	wrap(&b, "", "  ", headline, columns)
+	for line := range strings.Lines(cmp.Or(r.Wrong, strings.Trim(f.Message, "\n"))) {
+		wrap(&b, "  ", "  ", line, columns)
+	}
+	if s.Shrunk > 0 {
+		wrap(&b, "", "  ", strings.TrimSuffix(s.Matters(), ":")+s.drawn(), columns)
+	}
+	rows := s.summaryRows(r)
+	times, lanes := 0, 0
+	for _, row := range rows {
+		times, lanes = max(times, len(row.time())), max(lanes, utf8.RuneCountInString(row.lane))
+	}
+	for _, row := range rows {
+		first := fmt.Sprintf("%c %*s  %-*s  ", row.mark, times, row.time(), lanes, row.lane)
+		width := utf8.RuneCountInString(first)
+		wrap(&b, first, strings.Repeat(" ", width+2), clip(row.text, maxRowLines*(columns-width-2)), columns)
+	}
+	return b.String()
+}
+
+// drawn describes the remaining choices that were made before the first step: they are settings, not events.
+func (s Story) drawn() string {
+	var texts []string
+	for _, c := range s.decisive() {
+		if c.Step == 0 {
+			texts = append(texts, c.Text)
+		}
+	}
+	switch {
+	case len(texts) == 0:
+		return ""
+	case len(texts) > maxDrawn:
+		return fmt.Sprintf("; %d of them only set up the run before it starts", len(texts))
+	}
+	return "; the run is set up with: " + strings.Join(texts, ", ")
+}
+
+// summaryRow is an event or a choice.
+type summaryRow struct {
+	mark       rune
+	at         time.Duration
+	step       uint64
+	lane, text string
+}
+
+func (r summaryRow) time() string { return fmt.Sprintf("+%.4fs", r.at.Seconds()) }
+
+// summaryRows returns the events and choices of a race in order. A message gets a row for its delivery, and not for its
+// send.
+func (s Story) summaryRows(r race.Race) []summaryRow {
+	var rows []summaryRow
+	for _, i := range r.Events {
+		e := s.Outcome.Trace[i]
+		row := summaryRow{' ', e.At, e.Step, e.Lane, e.Text}
+		if e.Kind == trace.Deliver || e.Kind == trace.Send {
+			row.text = eventtext.WithoutDetails(e.Text)
+		}
+		switch {
+		case e.Kind == trace.Fail:
+			row.lane, row.text = cmp.Or(s.Outcome.Failure.Who, e.Lane), "FAIL: "+s.Outcome.Failure.Key
+		case i == r.Anchor && e.Text == "":
+			row.text = "wrong response"
+		case i == r.Differs:
+			row.text = "first difference: " + row.text
+		case e.Kind == trace.Send || e.Text == "":
+			continue
+		}
+		if i == r.Anchor {
+			row.mark = '!'
+		}
+		rows = append(rows, row)
+	}
+	for _, c := range r.Choices {
+		if site, ok := lines.SiteOf(s.Outcome, c); ok {
+			c.Text += lines.Operation(site)
+		}
+		rows = append(rows, summaryRow{'>', c.At, c.Step, c.Lane, c.Text})
+	}
+	slices.SortStableFunc(rows, func(a, b summaryRow) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.step, b.step))
+	})
+	for i := range rows {
+		rows[i].lane, rows[i].text = shortLane(rows[i].lane), oneLine(rows[i].text)
+	}
+	return rows
+}
+
+// shortLane leaves out the middle of a long lane: its node and the end of its task tell it from others.
+func shortLane(lane string) string {
+	parts := strings.Split(lane, "/")
+	if utf8.RuneCountInString(lane) > maxLaneColumns && len(parts) > 2 {
+		lane = parts[0] + "/…/" + parts[len(parts)-1]
+	}
+	return clip(lane, maxLaneColumns)
+}
+
+// wrap writes a text in lines of at most the given width. The first line begins with first, the others with indent.
+func wrap(b *strings.Builder, first, indent, text string, columns int) {
+	line := first
+	for i, word := range strings.Fields(text) {
+		switch {
+		case i == 0:
+			line += word
+		case utf8.RuneCountInString(line+" "+word) <= columns:
+			line += " " + word
+		default:
+			b.WriteString(clip(line, columns) + "\n")
+			line = indent + word
+		}
+	}
+	b.WriteString(clip(line, columns) + "\n")
+}
+
+// clip shortens a text to a width.
+func clip(text string, columns int) string {
+	if runes := []rune(text); len(runes) > columns {
+		return string(runes[:columns-1]) + "…"
+	}
+	return text
+}

@@ -1,0 +1,142 @@
+package timeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
+	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/race"
+	"github.com/windtunnel/windtunnel/sim/explore"
+	"github.com/windtunnel/windtunnel/sim/trace"
+)
+
+// Limits of the histories on a page.
+const (
+	maxOperations = 50_000 // for all histories together; of a longer history, its last operations
+	maxHistories  = 100
+)
+
+// histories returns the data of the judged histories, those without an order first.
+func histories(o explore.Outcome, at anchors) []historyData {
+	var parts []part
+	for _, judged := range o.Judged {
+		callers := race.Callers(o.Trace, judged.Operations)
+		for _, p := range partsOf(judged) {
+			p.callers = callers
+			parts = append(parts, p)
+		}
+	}
+	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(a.rank(), b.rank()) })
+	laidOut, left := []historyData{}, maxOperations
+	for n, p := range parts {
+		if n == maxHistories || left == 0 {
+			rest := fmt.Sprintf("and %d more, which are left out", len(parts)-n)
+			return append(laidOut, (&part{name: rest}).layOut(at))
+		}
+		p.omit(left, at)
+		left -= len(p.operations)
+		laidOut = append(laidOut, p.layOut(at))
+	}
+	return laidOut
+}
+
+// part is drawn as one history.
+type part struct {
+	explore.Judged
+	linear.Part
+	name       string
+	callers    map[int]string // the names of clients that have one
+	operations []int          // the operations that are drawn, as indices of Judged.Operations
+	denied     []int          // operations that took effect although their responses deny it
+	omitted    int
+}
+
+func partsOf(judged explore.Judged) []part {
+	account := linear.Explain(judged)
+	var parts []part
+	for n, of := range account.Parts {
+		p := part{Judged: judged, Part: of, name: judged.Name, operations: of.Operations}
+		if len(account.Parts) > 1 {
+			first := linear.InputText(judged.Operations[of.Operations[0]])
+			p.name = fmt.Sprintf("%s, %d of %d: %s", judged.Name, n+1, len(account.Parts), first)
+		}
+		parts = append(parts, p)
+	}
+	parts = addUnexecuted(parts, judged)
+	if len(account.Denied) > 0 {
+		parts[len(parts)-1].denied = account.Denied
+	}
+	return parts
+}
+
+// addUnexecuted adds the operations that certainly did not happen. If there is one part, they are added to it.
+// If there are several, it is unknown to which one they would belong, so they become a separate part.
+func addUnexecuted(parts []part, judged explore.Judged) []part {
+	var unexecuted, all []int
+	for i, op := range judged.Operations {
+		all = append(all, i)
+		if op.Ending == trace.Refused || op.Ending == trace.Void {
+			unexecuted = append(unexecuted, i)
+		}
+	}
+	if len(parts) == 1 {
+		parts[0].operations = all
+	} else if len(unexecuted) > 0 {
+		name := judged.Name + ", what did not happen"
+		parts = append(parts, part{Judged: judged, name: name, operations: unexecuted})
+	}
+	return parts
+}
+
+// rank returns the position of a part: first those without an order, then those not known to have one, then the
+// others, and last the operations that did not happen.
+func (p *part) rank() int {
+	switch {
+	case p.Broken != nil || len(p.denied) > 0:
+		return 0
+	case len(p.Part.Operations) == 0:
+		return 3
+	case !p.Whole:
+		return 1
+	}
+	return 2
+}
+
+// omit removes operations that ended before the first drawn event, and the first ones if there are more
+// than limit.
+func (p *part) omit(limit int, at anchors) {
+	all := len(p.operations)
+	p.operations = slices.DeleteFunc(slices.Clone(p.operations), func(i int) bool {
+		op := p.Judged.Operations[i]
+		return op.Ending != trace.Open && at.before(op.Ended)
+	})
+	p.operations = p.operations[max(0, len(p.operations)-limit):]
+	p.omitted = all - len(p.operations)
+}
+
+func (p *part) verdict() (verdict, why string) {
+	n := len(p.Part.Operations)
+	switch {
+	case p.Broken != nil:
+		caller := p.callers[p.Judged.Operations[p.Broken.Operation].Client]
+		verdict, why = "no order", race.Describe(p.Judged, p.Broken, caller)
+	case len(p.denied) > 0:
+		verdict, why = "no order", "what its client was told had not happened took effect"
+	case n == 0:
+		verdict, why = "", "it has no place in any order"
+	case p.Whole:
+		verdict, why = "in order", fmt.Sprintf("an order of %d operations explains every response", n)
+	case p.Judgement == explore.Linearizable:
+		verdict = "in order"
+		why = fmt.Sprintf("there is an order; here are %d of %d operations, as far as it was found again",
+			len(p.Order), n)
+	default:
+		verdict = p.Judgement.String()
+		why = fmt.Sprintf("not decided: %d of %d operations have an order", len(p.Order), n)
+	}
+	if p.omitted > 0 {
+		why += fmt.Sprintf(" (the first %d operations are not drawn)", p.omitted)
+	}
+	return verdict, why
+}
