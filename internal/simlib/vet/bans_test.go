@@ -40,7 +40,7 @@ func TestFindingsNameWhatTheyAreAbout(t *testing.T) {
 
 // Every row of the tables must have a planted use, because a typing mistake in a symbol would ban nothing.
 func TestEveryBanIsPlanted(t *testing.T) {
-	planted, err := os.ReadFile(filepath.Join("..", "..", "simvet", "testdata", "src", "planted", "symbols.go"))
+	planted, err := os.ReadFile(filepath.FromSlash("../../../sim/simvet/testdata/src/planted/symbols.go"))
 	require.NoError(t, err)
 	for _, b := range bannedSymbols() {
 		if strings.HasPrefix(b.symbol, "log/slog.") || strings.HasSuffix(b.symbol, ".*") {
