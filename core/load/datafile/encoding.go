@@ -5,9 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/unicode"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfile"
 )
 
 // decode returns the text of a file, without a byte order mark.
@@ -21,16 +21,14 @@ func decode(data []byte, name string) (string, error) {
 				other.what)
 		}
 	}
-	from, err := encodingOf(data, name)
-	if err != nil {
-		return "", err
+	named, err := htmlindex.Get(strings.TrimSpace(name))
+	if err != nil && name != "" {
+		return "", errorAt(0, "encoding %q: must be a name like utf-8, windows-1252, shift_jis or gb18030", name)
 	}
-	if from != nil {
-		if data, err = from.NewDecoder().Bytes(data); err != nil {
-			return "", errorAt(0, "it cannot be decoded: %v", err)
-		}
+	if data, err = textfile.Decode(data, named); err != nil {
+		return "", errorAt(0, "it cannot be decoded: %v", err)
 	}
-	text := strings.TrimPrefix(string(data), "\ufeff")
+	text := string(data)
 	if !utf8.ValidString(text) {
 		return "", notUTF8(text)
 	}
@@ -38,30 +36,6 @@ func decode(data []byte, name string) (string, error) {
 		return "", errorAt(lineAt(text, zero), "it has a zero byte: must be text")
 	}
 	return text, nil
-}
-
-// encodingOf returns the encoding of a file, or nil for UTF-8. A byte order mark takes precedence over the name.
-func encodingOf(data []byte, name string) (encoding.Encoding, error) {
-	utf16 := func(order unicode.Endianness) encoding.Encoding { return unicode.UTF16(order, unicode.IgnoreBOM) }
-	switch {
-	case bytes.HasPrefix(data, []byte("\xef\xbb\xbf")):
-		return nil, nil
-	case bytes.HasPrefix(data, []byte("\xff\xfe")):
-		return utf16(unicode.LittleEndian), nil
-	case bytes.HasPrefix(data, []byte("\xfe\xff")):
-		return utf16(unicode.BigEndian), nil
-	case name != "":
-		named, err := htmlindex.Get(strings.TrimSpace(name))
-		if err != nil {
-			return nil, errorAt(0, "encoding %q: must be a name like utf-8, windows-1252, shift_jis or gb18030", name)
-		}
-		return named, nil
-	case len(data) > 3 && data[0] != 0 && data[1] == 0 && data[3] == 0:
-		return utf16(unicode.LittleEndian), nil
-	case len(data) > 3 && data[0] == 0 && data[1] != 0 && data[2] == 0:
-		return utf16(unicode.BigEndian), nil
-	}
-	return nil, nil
 }
 
 // notUTF8 reports the first characters that are not UTF-8. Which encoding they have is not guessed: the wrong one

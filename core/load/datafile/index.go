@@ -90,8 +90,8 @@ func (x *indexer) readHead(file io.Reader) error {
 	if cut {
 		data = data[:bytes.LastIndexByte(data, '\n')+1]
 	}
-	if other, err := encodingOf(data, x.options.Encoding); err != nil || other != nil && !isUTF8(x.options.Encoding) {
-		return errors.Join(err, errorAt(0, "a file of this size must be UTF-8: convert it"))
+	if bytes.IndexByte(data, 0) >= 0 || !isUTF8(x.options.Encoding) { // UTF-16 has zeros.
+		return errorAt(0, "a file of this size must be UTF-8: convert it")
 	}
 	text, err := decode(data, "")
 	if err != nil {
@@ -129,7 +129,7 @@ func (x *indexer) readHead(file io.Reader) error {
 }
 
 func isUTF8(name string) bool {
-	return slices.Contains([]string{"utf-8", "utf8"}, strings.ToLower(strings.TrimSpace(name)))
+	return slices.Contains([]string{"", "utf-8", "utf8"}, strings.ToLower(strings.TrimSpace(name)))
 }
 
 // readBlocks reads all rows, block by block. A row may have several lines, so a block ends only outside quoted values

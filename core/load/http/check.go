@@ -134,18 +134,11 @@ func (k *condition) hasHeader(got *Answer) bool {
 // search reports whether a body has the text or pattern. A text beyond ASCII may be there in a charset that the
 // header does not name.
 func (k *condition) search(document *document) (found bool, err error) {
-	isIn := func(text []byte) bool {
-		if k.pattern != nil {
-			return k.pattern.Match(text)
-		}
-		return bytes.Contains(text, []byte(k.Want))
-	}
 	text, err := document.text()
-	found = isIn(text)
-	if found || err != nil || isPlain([]byte(k.Want)) || isUTF8(text) || is(document.answer.charset(), "utf-8") {
-		return found, err
+	if k.pattern != nil {
+		return k.pattern.Match(text), err
 	}
-	return isIn(asDeclared(text)), nil
+	return bytes.Contains(text, []byte(k.Want)), err
 }
 
 // isMet reports whether a response meets the condition. An error means that the check cannot be made.

@@ -26,14 +26,14 @@ type document struct {
 	validated, isJSON bool
 }
 
-// text returns the body without its compression, and in UTF-8 if the response names its charset. Of a long body it
-// returns the first MaxKept bytes.
+// text returns the body without its compression, and in UTF-8. Of a long body it returns
+// the first MaxKept bytes.
 func (d *document) text() ([]byte, error) {
 	if !d.decoded {
 		d.decoded, d.err = true, errUndecodable
 		if body, whole, ok := decompressed(d.answer.Header, d.answer.Body, d.answer.Whole); ok {
 			d.whole = whole
-			d.body, d.err = inUTF8(body, d.answer.charset()), nil
+			d.body, d.err = d.answer.inUTF8(body)
 		}
 	}
 	return d.body, d.err

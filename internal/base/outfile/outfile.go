@@ -47,7 +47,7 @@ func Check(path string) error {
 	if _, err := os.Stat(folder); err != nil {
 		return fmt.Errorf("%s cannot be written: folder %s: %w", path, folder, cause(err))
 	}
-	draft, err := newDraft(path)
+	draft, err := newDraft(path, 0o600)
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: folder %s: %w", path, folder, cause(err))
 	}
@@ -57,10 +57,20 @@ func Check(path string) error {
 // Write replaces the content of path. After an error the old content is still there, unless the file can only be
 // written in place.
 func Write(path string, content []byte) error {
-	return Fill(path, func(w io.Writer) error {
+	return Fill(path, writing(content))
+}
+
+// WritePrivate is like Write for a file that only its owner may read, also if it replaces one that others could read.
+// It never writes in place, and replaces a link instead of following it.
+func WritePrivate(path string, content []byte) error {
+	return replace(path, 0o600, nil, writing(content))
+}
+
+func writing(content []byte) func(io.Writer) error {
+	return func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
-	})
+	}
 }
 
 // Fill replaces the content of path by what fill writes, once that has returned.
@@ -71,7 +81,7 @@ func Fill(path string, fill func(io.Writer) error) error {
 	}
 	if info == nil || info.Mode().IsRegular() {
 		path = resolve(path)
-		err := replace(path, info, fill)
+		err := replace(path, 0o644, info, fill)
 		if info == nil || !onlyInPlace(err) {
 			return err
 		}
@@ -96,8 +106,8 @@ func onlyInPlace(err error) bool {
 }
 
 // replace fills a temporary file and renames it to path. old describes the existing file; nil if there is none.
-func replace(path string, old fs.FileInfo, fill func(io.Writer) error) (err error) {
-	draft, err := newDraft(path)
+func replace(path string, mode fs.FileMode, old fs.FileInfo, fill func(io.Writer) error) (err error) {
+	draft, err := newDraft(path, mode)
 	if err != nil {
 		return errFolder{named(path, err)}
 	}
@@ -124,9 +134,9 @@ func replace(path string, old fs.FileInfo, fill func(io.Writer) error) (err erro
 }
 
 // newDraft creates the temporary file that will replace path.
-func newDraft(path string) (*os.File, error) {
+func newDraft(path string, mode fs.FileMode) (*os.File, error) {
 	draft := filepath.Join(filepath.Dir(path), fmt.Sprintf(".windtunnel-%08x.tmp", rand.Uint32()))
-	return os.OpenFile(draft, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	return os.OpenFile(draft, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 }
 
 // named adds the file's name to the error of an operation on the file or its draft, once.

@@ -5,14 +5,6 @@ import (
 	"strings"
 )
 
-// Clip cuts off the end of a text that has more characters than width.
-func Clip(text string, width int) string {
-	if runes := []rune(text); len(runes) > width {
-		return string(runes[:max(width-1, 0)]) + "…"
-	}
-	return text
-}
-
 // Fold breaks a line at spaces into lines of at most width characters, and indents the later ones. A word that is
 // longer than a line is split.
 func Fold(line string, width int) (lines []string) {

@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"golang.org/x/term"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // MaxWidth is the width of a report, in characters, unless its terminal is narrower.
@@ -150,6 +152,6 @@ func HasStatus(w io.Writer) bool { return terminalOf(w) != nil }
 func Status(w io.Writer, text string) {
 	if s := terminalOf(w); s != nil {
 		text = strings.Join(strings.Fields(s.sanitize(text)), " ")
-		s.replaceStatus(Clip(text, s.columns()-1), text != "")
+		s.replaceStatus(textfmt.Clip(text, s.columns()-1), text != "")
 	}
 }

@@ -1,4 +1,4 @@
-// Package textfmt formats counts and the arguments of commands for messages.
+// Package textfmt formats counts, long texts and the arguments of commands for messages.
 //
 // Reports print commands that the reader pastes into a shell, so each word that comes from a user goes through
 // ShellQuote, which is for POSIX shells. Plural knows only nouns whose plural ends in s.
@@ -16,6 +16,23 @@ func Plural(n int, noun string) string {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// Clip cuts off the end of a text that has more characters than width.
+func Clip(text string, width int) string {
+	if runes := []rune(text); len(runes) > width {
+		return string(runes[:max(width-1, 0)]) + "…"
+	}
+	return text
+}
+
+// Shorten cuts off the end of a text that has more bytes than limit, which is at least 3.
+func Shorten(text string, limit int) string {
+	const mark = "..."
+	if len(text) > limit {
+		return strings.ToValidUTF8(text[:limit-len(mark)], "") + mark
+	}
+	return text
 }
 
 // ShellQuote quotes an argument for a POSIX shell, where that is necessary.

@@ -2,47 +2,24 @@ package yamlfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfile"
 )
 
-// decode returns the text of a file in UTF-8, without a byte order mark. A file without a mark is UTF-16 if its
-// first character, which is ASCII in YAML, has a zero byte next to it (YAML 1.2, section 5.2).
-func decode(data []byte) (text string, err *Error) {
-	zero := func(i int) bool { return i < len(data) && data[i] == 0 }
-	switch {
-	case zero(0) && zero(1), zero(2) && zero(3) && len(data) >= 4:
+// decode returns the text of a file in UTF-8, without a byte order mark.
+func decode(data []byte) (string, *Error) {
+	text, err := textfile.Decode(data, nil)
+	if err != nil || bytes.IndexByte(text[:min(len(text), 2)], 0) >= 0 {
 		return "", &Error{Text: "not a text in UTF-8 or UTF-16: save the file as UTF-8"}
-	case bytes.HasPrefix(data, []byte("\xff\xfe")):
-		text, err = decode16(data[2:], binary.LittleEndian)
-	case bytes.HasPrefix(data, []byte("\xfe\xff")):
-		text, err = decode16(data[2:], binary.BigEndian)
-	case zero(1):
-		text, err = decode16(data, binary.LittleEndian)
-	case zero(0):
-		text, err = decode16(data, binary.BigEndian)
-	default:
-		text = strings.TrimPrefix(string(data), "\ufeff")
 	}
-	if err != nil {
-		return "", err
-	}
-	return text, checkCharacters(text)
-}
-
-func decode16(data []byte, order binary.ByteOrder) (string, *Error) {
-	if len(data)%2 != 0 {
-		return "", &Error{Text: "the file is in UTF-16 and ends in the middle of a character: save it again"}
-	}
-	units := make([]uint16, len(data)/2)
-	for i := range units {
-		units[i] = order.Uint16(data[2*i:])
-	}
-	return string(utf16.Decode(units)), nil
+	return string(text), checkCharacters(string(text))
 }
 
 // checkCharacters returns an error for the first character that YAML does not allow.
@@ -52,21 +29,13 @@ func checkCharacters(text string) *Error {
 		case r == utf8.RuneError && !strings.HasPrefix(text[i:], "\ufffd"):
 			return &Error{Place: placeAt(text, i), Text: fmt.Sprintf(
 				"the file is not in UTF-8 (in Windows-1252 this character would be %q): save it as UTF-8",
-				fromWindows1252(text[i]))}
+				charmap.Windows1252.DecodeByte(text[i]))}
 		case r < ' ' && r != '\t' && r != '\n' && r != '\r', r == '\ufffe', r == '\uffff':
 			return &Error{Place: placeAt(text, i), Text: fmt.Sprintf(
 				`the character U+%04X is not allowed in YAML: write "\x%02[1]X" in double quotes, or remove it`, r)}
 		}
 	}
 	return nil
-}
-
-// fromWindows1252 decodes a byte above 127 in Windows-1252, the encoding of Windows in Western Europe.
-func fromWindows1252(b byte) rune {
-	if b >= 0xa0 {
-		return rune(b)
-	}
-	return []rune("€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ")[b-0x80]
 }
 
 func placeAt(text string, offset int) Place {

@@ -151,7 +151,6 @@ func TestWhatYAMLForbidsIsExplained(t *testing.T) {
 		"a: x\r\nb: \x1b[0m\r\n": `f:2:4: the character U+001B is not allowed in YAML: write "\x1B" in ` +
 			`double quotes, or remove it`,
 		"a\x00\x00\x00:\x00\x00\x00": "f: not a text in UTF-8 or UTF-16: save the file as UTF-8",
-		"\xff\xfea\x00:":             "f: the file is in UTF-16 and ends in the middle of a character: save it again",
 		strings.Repeat("[", 100_000): "f:1:65: lists and mappings stand in each other more than 64 deep",
 	} {
 		_, err := yamlfile.Parse("f", []byte(file))

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
@@ -145,7 +146,7 @@ func (a *Archive) Add(d *results.Document) error {
 	if err != nil {
 		return err
 	}
-	if err := a.write(a.path(d.Job), text); err != nil {
+	if err := outfile.WritePrivate(a.path(d.Job), text); err != nil {
 		return err
 	}
 	a.mu.Lock()
@@ -156,22 +157,6 @@ func (a *Archive) Add(d *results.Document) error {
 	a.kept = append(a.kept, entry{summaryOf(d), int64(len(text))})
 	a.sort()
 	return nil
-}
-
-// write replaces a file in one step: a crash leaves the earlier one, or none.
-func (a *Archive) write(path string, text []byte) error {
-	file, err := os.CreateTemp(a.folder, strings.TrimSuffix(filepath.Base(path), ".json")+".part-*")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(text)
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		a.remove(file.Name())
-	}
-	return err
 }
 
 // expireAt removes the results that are too old, and the oldest of the others until the rest is within the size. The

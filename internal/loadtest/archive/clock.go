@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 )
 
 const (
@@ -65,7 +67,7 @@ func (a *Archive) expireAfter(wall time.Time, passed time.Duration) {
 	c.lags = lags
 	if c.now.Sub(c.saved).Abs() >= saveInterval {
 		c.saved = c.now
-		if err := a.write(path, []byte(c.now.UTC().Format(time.RFC3339)+"\n")); err != nil {
+		if err := outfile.WritePrivate(path, []byte(c.now.UTC().Format(time.RFC3339)+"\n")); err != nil {
 			a.log.Warn("the time of the results cannot be saved", "error", err)
 		}
 	}

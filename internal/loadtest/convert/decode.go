@@ -7,14 +7,13 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/windtunnel/windtunnel/internal/base/textfile"
 )
 
 // decode returns a file in UTF-8, without a byte order mark, and with \n at the ends of lines. Windows saves text in
 // UTF-16, too.
 func decode(data []byte) ([]byte, error) {
-	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	text, err := textfile.Decode(data, nil)
 	if err == nil && !utf8.Valid(text) {
 		err = fmt.Errorf("not a text in UTF-8 or UTF-16: save the file as UTF-8")
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // Postman converts a collection of version 2.0 or 2.1 to the requests that Postman's runtime sends. If scripts pass
@@ -29,10 +30,7 @@ func Postman(data []byte, target string) (*File, error) {
 	p := &postman{names: names{}, scope: newScope(collection.field("variable")), hasTarget: target != ""}
 	p.job.notes = []string{"Made of a Postman collection. Postman follows redirects; for that, write redirects: 10."}
 	p.job.name = cmp.Or(collection.field("info").field("name").text(), "collection")
-	if len(p.job.name) > jobspec.MaxName {
-		p.job.name = strings.ToValidUTF8(p.job.name[:jobspec.MaxName-len("...")], "") + "..."
-	}
-	p.job.name = literal(p.job.name)
+	p.job.name = literal(textfmt.Shorten(p.job.name, jobspec.MaxName))
 	p.addFolder(collection, inherited{})
 	if p.scope.err != nil {
 		return nil, p.scope.err

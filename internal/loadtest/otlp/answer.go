@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // refusal is why a collector has not taken a report.
@@ -67,10 +69,7 @@ func shown(text []byte) string {
 		}
 		return r
 	}, strings.ToValidUTF8(string(text), ""))
-	if len(line) > 1000 {
-		line = strings.ToValidUTF8(line[:1000], "") + "..."
-	}
-	return strings.TrimSpace(line)
+	return strings.TrimSpace(textfmt.Shorten(line, 1000))
 }
 
 // field returns a field of an encoded protobuf message. Responses are decoded by hand, because the packages with their

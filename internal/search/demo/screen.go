@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 const (
@@ -106,10 +108,7 @@ func (s *Screen) change(c change) {
 	styles := map[byte]string{'-': red, '+': green}
 	for _, l := range c.lines {
 		text := string(l.op) + " " + strings.ReplaceAll(l.text[min(shared, len(l.text)):], "\t", "  ")
-		if runes := []rune(text); len(runes) > s.width() {
-			text = string(runes[:s.width()-1]) + "…"
-		}
-		s.line(strings.TrimRight(indent+s.styled(styles[l.op], text), " "))
+		s.line(strings.TrimRight(indent+s.styled(styles[l.op], textfmt.Clip(text, s.width())), " "))
 	}
 }
 

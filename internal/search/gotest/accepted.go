@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
-	"time"
+
+	"github.com/gofrs/flock"
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
@@ -99,11 +99,12 @@ var firstEntry = regexp.MustCompile(`(?m)^( +)[^ #\r\n]`)
 func Accept(file, reason string) (list, earlier string, _ error) {
 	folder := filepath.Dir(file)
 	list = filepath.Join(folder, acceptedFile)
-	unlock, err := lock(list)
-	if err != nil {
+	// The lock is not beside the list, where it would stay and be committed.
+	lock := flock.New(filepath.Join(os.TempDir(), fmt.Sprintf("windtunnel-accept-%d.lock", os.Getuid())))
+	if err := lock.Lock(); err != nil {
 		return list, "", err
 	}
-	defer unlock()
+	defer lock.Close()
 	text, err := os.ReadFile(list)
 	if errors.Is(err, fs.ErrNotExist) {
 		text = []byte("format: 1\n")
@@ -120,26 +121,6 @@ func Accept(file, reason string) (list, earlier string, _ error) {
 		return list, "", fmt.Errorf("%s: write its key accepted with one failure on each line below it", list)
 	}
 	return list, "", outfile.Write(list, text)
-}
-
-// lock keeps other processes from changing a file until unlock is called. Like git, it creates a lock file beside it,
-// which works on every file system.
-func lock(path string) (unlock func(), _ error) {
-	const patience, pause = 30 * time.Second, 10 * time.Millisecond
-	path += ".lock"
-	for began := time.Now(); ; time.Sleep(pause) {
-		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-		isBeingRemoved := runtime.GOOS == "windows" && errors.Is(err, fs.ErrPermission)
-		switch {
-		case err == nil:
-			// If the removal fails, the next call reports the leftover lock file.
-			return func() { _ = os.Remove(path) }, file.Close()
-		case !errors.Is(err, fs.ErrExist) && !isBeingRemoved:
-			return nil, err
-		case time.Since(began) > patience:
-			return nil, fmt.Errorf("%w; remove it if no other windtunnel accept is running", err)
-		}
-	}
 }
 
 // withEntry returns a list with a new first entry, and with the line endings that it had.

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/lines"
 	"github.com/windtunnel/windtunnel/internal/simlib/story/internal/race"
 	"github.com/windtunnel/windtunnel/sim/trace"
@@ -49,7 +50,7 @@ func (s Story) Summary(columns int) string {
 	for _, row := range rows {
 		first := fmt.Sprintf("%c %*s  %-*s  ", row.mark, times, row.time(), lanes, row.lane)
 		width := utf8.RuneCountInString(first)
-		wrap(&b, first, strings.Repeat(" ", width+2), clip(row.text, maxRowLines*(columns-width-2)), columns)
+		wrap(&b, first, strings.Repeat(" ", width+2), textfmt.Clip(row.text, maxRowLines*(columns-width-2)), columns)
 	}
 	return b.String()
 }
@@ -127,7 +128,7 @@ func shortLane(lane string) string {
 	if utf8.RuneCountInString(lane) > maxLaneColumns && len(parts) > 2 {
 		lane = parts[0] + "/…/" + parts[len(parts)-1]
 	}
-	return clip(lane, maxLaneColumns)
+	return textfmt.Clip(lane, maxLaneColumns)
 }
 
 // wrap writes a text in lines of at most the given width. The first line begins with first, the others with indent.
@@ -140,17 +141,9 @@ func wrap(b *strings.Builder, first, indent, text string, columns int) {
 		case utf8.RuneCountInString(line+" "+word) <= columns:
 			line += " " + word
 		default:
-			b.WriteString(clip(line, columns) + "\n")
+			b.WriteString(textfmt.Clip(line, columns) + "\n")
 			line = indent + word
 		}
 	}
-	b.WriteString(clip(line, columns) + "\n")
-}
-
-// clip shortens a text to a width.
-func clip(text string, columns int) string {
-	if runes := []rune(text); len(runes) > columns {
-		return string(runes[:columns-1]) + "…"
-	}
-	return text
+	b.WriteString(textfmt.Clip(line, columns) + "\n")
 }

@@ -3,13 +3,12 @@ package nodecmd
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 )
@@ -126,7 +125,7 @@ func (t *TokenCommand) Run(c *remote.Process) error {
 	}
 	until := time.Now().Add(t.Valid).Format("2006-01-02 15:04 MST")
 	if t.Out != "" {
-		if err := writeSecret(t.Out, text+"\n"); err != nil {
+		if err := outfile.WritePrivate(t.Out, []byte(text+"\n")); err != nil {
 			return exitcode.With(exitcode.NotStarted, fmt.Errorf("--out: %w", err))
 		}
 		c.Printf("valid until %s: join with --join @%s\n", until, t.Out)
@@ -136,18 +135,4 @@ func (t *TokenCommand) Run(c *remote.Process) error {
 	fmt.Fprintf(c.Err, "valid until %s. Join with --join @FILE, or WINDTUNNEL_JOIN in the environment: others on a "+
 		"machine can see its command lines\n", until)
 	return nil
-}
-
-// writeSecret writes a file that only its owner may read, even if it replaces a file that others could read.
-func writeSecret(path, text string) error {
-	file, err := os.CreateTemp(filepath.Dir(path), ".windtunnel-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name()) // cleans up after an error; fails harmlessly after the rename
-	_, err = file.WriteString(text)
-	if err = errors.Join(err, file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), path)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // maxChanges bounds the changes of all workflows together, which every push of a status carries.
@@ -81,7 +82,8 @@ func (j *Job) toChange(in *protocol.Change) (chosen []*workflow, err error) {
 	named, _ := j.shareOf(in.Workflow, j.spec.Datacenters[0])
 	switch {
 	case in.Workflow != "" && named == nil:
-		return nil, rpc.Errorf(rpc.Invalid, "job %s has no workflow %q", j.id, shortened(in.Workflow, maxReported))
+		return nil, rpc.Errorf(rpc.Invalid, "job %s has no workflow %q", j.id,
+			textfmt.Shorten(in.Workflow, maxReported))
 	case j.stage != Active || j.state != protocol.JobRunning:
 		return nil, rpc.Errorf(rpc.Conflict, "job %s is %v: only a job that runs can be changed", j.id, j.state)
 	case named != nil && !j.hasLoadLeft(named):

@@ -7,11 +7,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/gate/internal/accounting"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // takeResult records a datacenter's result for a workflow.
 func (j *Job) takeResult(in protocol.Result) error {
-	in.Error = shortened(in.Error, maxReported)
+	in.Error = textfmt.Shorten(in.Error, maxReported)
 	_, x := j.shareOf(in.Workflow, in.Datacenter)
 	if x == nil {
 		return rpc.Errorf(rpc.NotFound, "job %s has no workflow %q in datacenter %q", j.id, in.Workflow, in.Datacenter)

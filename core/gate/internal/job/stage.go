@@ -5,6 +5,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // Stage is how far a gate is with a job. At one gate it only moves forward, except from Kept to Ended with each
@@ -77,7 +78,7 @@ func (j *Job) moveTo(to protocol.JobState, message string) {
 		j.config.Counters.TransitionsRefused.Add(1)
 	default:
 		j.config.Note(fact.State{Job: j.id, From: j.state, To: to})
-		j.state, j.message = to, shortened(message, maxMessage)
+		j.state, j.message = to, textfmt.Shorten(message, maxMessage)
 		j.pushStatus()
 	}
 }
@@ -93,7 +94,7 @@ func (j *Job) moveWorkflow(w *workflow, to protocol.WorkflowState, message strin
 		j.config.Counters.TransitionsRefused.Add(1)
 	default:
 		j.config.Note(fact.WorkflowMoved{Job: j.id, Workflow: w.spec.Name, From: w.state, To: to})
-		w.state, w.message = to, shortened(message, maxMessage)
+		w.state, w.message = to, textfmt.Shorten(message, maxMessage)
 		j.pushStatus()
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
@@ -91,7 +92,7 @@ func (e Queued) apply(j *Job) {
 		j.missingSince = 0
 	}
 	j.remindManagers()
-	why := shortened(e.Why, maxMessage)
+	why := textfmt.Shorten(e.Why, maxMessage)
 	changed, onlyWaits := false, true // onlyWaits: no other workflow is being dispatched
 	for i, w := range j.all() {
 		switch {

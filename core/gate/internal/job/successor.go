@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 func (j *Job) checkToken(token uint64) error {
@@ -45,7 +46,7 @@ func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, er
 		return nil, err
 	}
 	j.catchUp(in.Stream, in.Elapsed)
-	source, why := stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}, shortened(in.Reason, maxReported)
+	source, why := stats.Source{Worker: in.Worker, Incarnation: in.Incarnation}, textfmt.Shorten(in.Reason, maxReported)
 	closing, lost, err := j.accounting.Close(in.Stream, source, j.now.Time, min(in.MayRun, jobspec.MaxDuration), why)
 	if err != nil {
 		return nil, rpc.Errorf(rpc.NotFound, "%v", err)

@@ -2,7 +2,6 @@ package job
 
 import (
 	"fmt"
-	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 )
@@ -13,19 +12,6 @@ const (
 	maxReported = 1 << 10 // an error or a reason from a manager
 	maxMessage  = 4 << 10 // the reason for a state, which may combine several
 )
-
-// shortened cuts a text to at most limit bytes, at a character boundary, and marks the cut.
-func shortened(text string, limit int) string {
-	const mark = "..."
-	if len(text) <= limit {
-		return text
-	}
-	end := limit - len(mark)
-	for end > 0 && !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + mark
-}
 
 // CheckName returns an error for a name, given by a peer, that is empty or too long.
 func CheckName(field, name string) error {

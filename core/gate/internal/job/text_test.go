@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 func TestALongTextIsCutAtACharacter(t *testing.T) {
-	require.Equal(t, "short", shortened("short", 5))
-	require.Equal(t, "a...", shortened("abcdef", 4))
-	require.Equal(t, "a...", shortened("aäöü", 5), "half of a character is left out")
+	require.Equal(t, "short", textfmt.Shorten("short", 5))
+	require.Equal(t, "a...", textfmt.Shorten("abcdef", 4))
+	require.Equal(t, "a...", textfmt.Shorten("aäöü", 5), "half of a character is left out")
 }
 
 // A manager may report anything. What the gate passes on must fit in a message, or no client gets any later push.

@@ -41,9 +41,9 @@ func (b *block) add(tone screen.Tone, text string) {
 	const maxFolded = 3
 	for line := range strings.Lines(strings.TrimRight(text, "\n")) {
 		line = strings.ReplaceAll(strings.TrimRight(line, " \r\n"), "\t", "  ")
-		folded := screen.Fold(screen.Clip(line, maxFolded*b.width), b.width)
+		folded := screen.Fold(textfmt.Clip(line, maxFolded*b.width), b.width)
 		if len(folded) > maxFolded {
-			folded = append(folded[:maxFolded-1], screen.Clip(folded[maxFolded-1]+" …", b.width))
+			folded = append(folded[:maxFolded-1], textfmt.Clip(folded[maxFolded-1]+" …", b.width))
 		}
 		for _, part := range folded {
 			b.whole(tone, part)
@@ -95,7 +95,7 @@ func (f Finding) briefAccepted(b *block) {
 	b.whole(screen.Plain, f.title())
 	if f.Messages == nil {
 		first, _, _ := strings.Cut(f.BriefMessage(), "\n")
-		b.add(screen.Faint, fmt.Sprintf("  %s: %s (accepted: %s)", f.Key, screen.Clip(first, b.width), f.Accepted))
+		b.add(screen.Faint, fmt.Sprintf("  %s: %s (accepted: %s)", f.Key, textfmt.Clip(first, b.width), f.Accepted))
 		return
 	}
 	b.add(screen.Faint, fmt.Sprintf("  %s (accepted: %s)", f.Key, f.Accepted))
@@ -231,7 +231,7 @@ func stepLines(steps []narrative.Step, width int) (lines []screen.Line) {
 	steps = slices.CompactFunc(steps, repeats)
 	names, places := make([]string, len(steps)), make([]string, len(steps))
 	for i, s := range steps {
-		names[i], places[i] = screen.Clip(s.Goroutine, width/4), s.Place.String()
+		names[i], places[i] = textfmt.Clip(s.Goroutine, width/4), s.Place.String()
 		if s.File != "" && len(places[i]) > width/4 {
 			places[i] = path.Base(places[i])
 		}
@@ -244,13 +244,13 @@ func stepLines(steps []narrative.Step, width int) (lines []screen.Line) {
 		}
 		room, tone := width-utf8.RuneCountInString(head), stepTones[s.Mark]
 		if left := room - utf8.RuneCountInString(notes); left >= min(minText, utf8.RuneCountInString(text)) {
-			line := head + strings.TrimSpace(screen.Clip(text, left)+notes)
+			line := head + strings.TrimSpace(textfmt.Clip(text, left)+notes)
 			lines = append(lines, screen.Line{Text: strings.TrimRight(line, " "), Tone: tone})
 			continue
 		}
 		margin := strings.Repeat(" ", max(min(width-room-2, width-utf8.RuneCountInString(notes)), 0))
-		lines = append(lines, screen.Line{Text: screen.Clip(head+text, width), Tone: tone},
-			screen.Line{Text: screen.Clip(margin+notes, width), Tone: tone})
+		lines = append(lines, screen.Line{Text: textfmt.Clip(head+text, width), Tone: tone},
+			screen.Line{Text: textfmt.Clip(margin+notes, width), Tone: tone})
 	}
 	return lines
 }

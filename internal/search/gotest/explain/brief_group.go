@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // briefGroup adds the message and the cause of a finding of windtunnel races. A service often has several findings, and
@@ -16,7 +17,7 @@ func (f Finding) briefGroup(b *block) {
 			switch {
 			case strings.HasPrefix(line, "the response to ") && strings.Contains(f.Message, "\ntable "):
 			case strings.HasPrefix(line, "request ") || strings.HasPrefix(line, " "): // a request, or its error
-				indent(w, screen.Clip(line, b.width-2))
+				indent(w, textfmt.Clip(line, b.width-2))
 			default:
 				indent(w, line)
 			}

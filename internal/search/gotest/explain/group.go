@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/screen"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
@@ -162,7 +163,7 @@ func Print(w io.Writer, findings []Finding, verbose bool) {
 			b.whole(screen.Broken, "  "+f.title())
 			first, _, _ := strings.Cut(f.BriefMessage(), "\n")
 			what := slices.DeleteFunc([]string{f.FailedIn, f.Key, first}, func(s string) bool { return s == "" })
-			b.whole(screen.Faint, screen.Clip("    "+strings.Join(what, ": "), b.width))
+			b.whole(screen.Faint, textfmt.Clip("    "+strings.Join(what, ": "), b.width))
 			b.part(maxOutputLines, f.alsoIn)
 		}
 		screen.Print(w, b.lines...)

@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/mod/modfile"
+
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/process/group"
@@ -219,10 +221,8 @@ func copyModule(p gotest.Package, from, to string) (path string, err error) {
 		path = pathInCache(p, from)
 		return path, os.WriteFile(filepath.Join(to, "go.mod"), []byte("module "+path+"\n"), 0o600)
 	}
-	for line := range strings.Lines(string(text)) {
-		if words := strings.Fields(line); len(words) >= 2 && words[0] == "module" {
-			return strings.Trim(words[1], `"`+"`"), nil
-		}
+	if named := modfile.ModulePath(text); named != "" {
+		return named, nil
 	}
 	return "", fmt.Errorf("the go.mod of %s names no module", filepath.Base(from))
 }
