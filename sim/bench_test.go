@@ -9,7 +9,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/sim/choice"
-	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
 // The measured program has n tasks, each of which repeatedly sleeps for 1 to 1,000 microseconds. One
@@ -27,22 +26,12 @@ var crowds = []int{10, 100, 5000}
 
 func BenchmarkTaskSwitch(b *testing.B) {
 	for _, n := range crowds {
-		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) { benchWorld(b, n, nil) })
+		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) { benchWorld(b, n) })
 	}
 }
 
-// BenchmarkCovered is BenchmarkTaskSwitch in a World that records its events in an Orders.
-func BenchmarkCovered(b *testing.B) {
-	for _, n := range crowds {
-		b.Run(fmt.Sprintf("tasks=%d", n), func(b *testing.B) { benchWorld(b, n, new(trace.Orders)) })
-	}
-}
-
-func benchWorld(b *testing.B, n int, orders *trace.Orders) {
+func benchWorld(b *testing.B, n int) {
 	w := NewWorld(Config{Chooser: choice.NewSeeded(1)})
-	if orders != nil {
-		w.Cover(orders)
-	}
 	node := w.AddNode("n", func(core.Env) {})
 	left := b.N
 	for i := range n {

@@ -21,7 +21,6 @@ type env struct {
 	node        *Node
 	incarnation int
 	label       string // "g1#0"
-	number      uint64 // its number among all incarnations of the run
 	resource    choice.Touched
 	dead        bool
 	steady      steadyClock

@@ -127,10 +127,9 @@ func (n *Node) Restart() {
 	n.incarnation++
 	n.host = n.host.restarted()
 	w := n.world
-	w.incarnations++
 	e := &env{
 		world: w, node: n, incarnation: n.incarnation, label: fmt.Sprintf("%s#%d", n.name, n.incarnation),
-		number: w.incarnations, steady: steadyClock{at: w.now, drift: n.steady},
+		steady: steadyClock{at: w.now, drift: n.steady},
 	}
 	n.env = e
 	n.traceChange(eventtext.Boot)
@@ -296,7 +295,6 @@ func (n *Node) clockChanged(change eventtext.Clock) {
 func (n *Node) trace(kind trace.Kind, what string) {
 	w := n.world
 	id := w.emit(&n.lane, kind, w.event, uint64(max(n.incarnation, 0)), 0)
-	w.trace.Is(what, nil)
 	w.trace.AddBytes([]byte(what))
 	w.trace.Describe(what)
 	if w.current == nil {

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"reflect"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -28,9 +27,6 @@ func (e *env) note(event core.Event) {
 	id := w.emit(e.lane(), trace.Note, w.event, 0, 0)
 	w.scratch = event.AppendText(w.scratch[:0])
 	w.trace.AddBytes(w.scratch)
-	if w.trace.Covering() {
-		w.trace.Is(reflect.TypeOf(event).String(), w.scratch)
-	}
 	if w.trace.Keeping() {
 		w.trace.Describe(string(w.scratch))
 	}

@@ -48,9 +48,7 @@ func (w *World) pick() bool {
 // add adds a ready task to the queue, in order of arrival: a timer got its arrival number when it was set.
 func (l *readyQueue) add(it item) {
 	t := it.ticket.task
-	l.ready = append(l.ready, choice.Ready{
-		Stream: &t.picks, N: t.picks.Draws() - 1, Arrival: it.arrival(), Home: t.env.number,
-	})
+	l.ready = append(l.ready, choice.Ready{Stream: &t.picks, N: t.picks.Draws() - 1, Arrival: it.arrival()})
 	l.tickets = append(l.tickets, it.ticket)
 	if l.ranker != nil {
 		l.ranks = append(l.ranks, 0)

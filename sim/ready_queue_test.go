@@ -15,10 +15,21 @@ import (
 
 // pickers are choosers that have a Picker.
 var pickers = map[string]func(seed uint64) choice.Chooser{
-	"pct":   func(seed uint64) choice.Chooser { return choice.NewPCT(seed, 100) },
-	"pos":   func(seed uint64) choice.Chooser { return choice.NewPOS(seed) },
-	"delay": func(seed uint64) choice.Chooser { return choice.NewDelayBounded(seed, 100) },
-	"last":  func(seed uint64) choice.Chooser { return lastFirst{choice.NewSeeded(seed)} },
+	"any":  func(seed uint64) choice.Chooser { return anyFirst{choice.NewSeeded(seed), seed} },
+	"last": func(seed uint64) choice.Chooser { return lastFirst{choice.NewSeeded(seed)} },
+}
+
+// anyFirst picks a ready task by its seed.
+type anyFirst struct {
+	choice.Chooser
+	seed uint64
+}
+
+func (a anyFirst) Picker() choice.Picker { return a }
+
+func (a anyFirst) Next(ready []choice.Ready, _ choice.Touched) int {
+	last := ready[len(ready)-1].Arrival
+	return int(choice.Mix(a.seed+uint64(len(ready)), last) % uint64(len(ready)))
 }
 
 // lastFirst picks the task that became ready last.
@@ -38,9 +49,7 @@ func recordAndReplay(t require.TestingT, chooser choice.Chooser, run func(choice
 	require.Equal(t, recorded.Hash(), replayed.Hash(), "%v", recorder.Answers())
 	require.Equal(t, keyOf(recorded), keyOf(replayed))
 	require.Empty(t, replayer.NeverAsked())
-	if _, stateless := chooser.(lastFirst); stateless {
-		require.Equal(t, plain.Hash(), recorded.Hash(), "to record changes nothing")
-	}
+	require.Equal(t, plain.Hash(), recorded.Hash(), "to record changes nothing")
 }
 
 func keyOf(w *World) string {
@@ -69,7 +78,7 @@ func TestWhatAPickerDidReplaysByRanks(t *testing.T) {
 func TestCrowdedInstantReplaysByRanks(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		program := rapid.SliceOfN(rapid.SliceOfN(rapid.IntRange(0, 7), 1, 12), 2, 5).Draw(rt, "program")
-		name := rapid.SampledFrom([]string{"pct", "pos", "delay", "last"}).Draw(rt, "picker")
+		name := rapid.SampledFrom([]string{"any", "last"}).Draw(rt, "picker")
 		seed := rapid.Uint64Range(0, 1000).Draw(rt, "seed")
 		recordAndReplay(rt, pickers[name](seed), func(c choice.Chooser) *World { return crowd(c, program) })
 	})
@@ -137,30 +146,3 @@ type firstFirst struct{ choice.Chooser }
 func (f firstFirst) Picker() choice.Picker { return f }
 
 func (firstFirst) Next([]choice.Ready, choice.Touched) int { return 0 }
-
-func TestStrategyThatStarvesLetsEveryoneRun(t *testing.T) {
-	starved := 0
-	for name, chooser := range pickers {
-		seeds(t, 100, func(seed uint64) {
-			if name == "last" {
-				return
-			}
-			ended, turns := false, 0
-			w := NewWorld(Config{Chooser: chooser(seed), Stalls: Quiet()})
-			n := w.AddNode("n", func(core.Env) {})
-			w.Workload(n, "asks", func(env core.Env) {
-				for !ended {
-					turns++
-					env.Yield("is it done?")
-				}
-			})
-			w.Workload(n, "works", func(core.Env) { ended = true })
-			require.Nil(t, w.Run(), "%s, seed %d", name, seed)
-			require.LessOrEqual(t, turns, choice.Patience+3)
-			if turns > choice.Patience/2 {
-				starved++
-			}
-		})
-	}
-	require.NotZero(t, starved, "no strategy would have starved anybody: the test shows nothing")
-}

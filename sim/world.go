@@ -21,14 +21,13 @@ type World struct {
 	lane       trace.Lane // for events outside the nodes
 	net        *network
 
-	schedule     schedule
-	now          time.Duration
-	step         uint64
-	event        uint64 // the current event: the cause of what follows from it
-	arrivals     uint64
-	incarnations uint64 // number of incarnations so far
-	resources    uint64 // see resourceBit
-	current      *task  // the task that runs, nil between tasks
+	schedule  schedule
+	now       time.Duration
+	step      uint64
+	event     uint64 // the current event: the cause of what follows from it
+	arrivals  uint64
+	resources uint64 // see resourceBit
+	current   *task  // the task that runs, nil between tasks
 
 	urgent     bool // something must be done before the next step
 	failure    *Failure
@@ -156,9 +155,6 @@ func (w *World) Events() uint64 { return w.trace.Count() }
 
 // Keeping reports whether the trace is kept. Text for it is needed only then.
 func (w *World) Keeping() bool { return w.trace.Keeping() }
-
-// Cover records the events from now on in o. It does not affect the run otherwise.
-func (w *World) Cover(o *trace.Orders) { w.trace.Cover(o) }
 
 // Workload starts a workload task on the node: the run ends when all workload tasks have ended. A task also
 // ends when its node crashes. Workload may be called during the run.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -17,7 +18,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
-	"github.com/windtunnel/windtunnel/internal/search/campaign"
 )
 
 // released returns a file that a released version wrote, such as "4fca5a1c/results.json".
@@ -52,6 +52,12 @@ func commandLine(t *testing.T) map[string][]string {
 	return names
 }
 
+// releasedCommandLine returns what commandLine has returned in a release.
+func releasedCommandLine(t *testing.T, release string) (names map[string][]string) {
+	require.NoError(t, json.Unmarshal(released(t, release+"/commands.json"), &names))
+	return names
+}
+
 func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 	now := commandLine(t)
 	if need.Record() != "" {
@@ -61,14 +67,9 @@ func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "commands.json"), append(data, '\n'), 0o644))
 		return
 	}
-	const versions = "4fca5a1c dec3f642 0a92090c 78240dc7 f39a7f30 e6bd2031 80e9fd14 40cd897c ce261851"
-	for version := range strings.FieldsSeq(versions) {
-		var then map[string][]string
-		require.NoError(t, json.Unmarshal(released(t, version+"/commands.json"), &then))
-		for command, names := range then {
-			require.Contains(t, now, command, version)
-			require.Subset(t, now[command], names, "%s of %s", command, version)
-		}
+	for command, names := range releasedCommandLine(t, "cd3ad208") {
+		require.Contains(t, now, command)
+		require.Subset(t, now[command], names, command)
 	}
 }
 
@@ -186,15 +187,29 @@ func TestAGoTestFailureOfTheReleasedVersionStaysAccepted(t *testing.T) {
 	require.Contains(t, out, "a sync is too slow")
 }
 
-func TestGuidedRunsOfTheReleasedVersionAreKept(t *testing.T) {
-	folder := t.TempDir()
-	path := filepath.Join(folder, "guided.jsonl")
-	old := released(t, "afa659d/guided.jsonl")
-	require.NoError(t, os.WriteFile(path, old, 0o644))
-	kept, err := campaign.ReadGuided(folder)
-	require.NoError(t, err)
-	require.NoError(t, kept.Write(folder))
-	written, err := os.ReadFile(path)
-	require.NoError(t, err)
-	require.Equal(t, string(old), string(written))
+func TestAStoredGuidedFileIsReadAndNeverChanged(t *testing.T) {
+	t.Parallel()
+	stored := string(released(t, "afa659d/guided.jsonl"))
+	runs := strings.Count(stored, "\n")
+	for text, says := range map[string]string{
+		stored:          fmt.Sprintf("guided.jsonl has %d runs of the strategy guided", runs),
+		stored + "{}\n": fmt.Sprintf("guided.jsonl:%d: want a JSON object with a scenario and a plan", runs+1),
+	} {
+		shard, merged := t.TempDir(), t.TempDir()
+		paths := []string{filepath.Join(shard, "guided.jsonl"), filepath.Join(merged, "guided.jsonl")}
+		for _, path := range paths {
+			require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+		}
+		code, _, problems := windtunnel(t, "sim", "two-takers", "--seed", "1", "--seeds", "1", "--shard", "1/1",
+			"--out", shard)
+		require.Zero(t, code, problems)
+		require.Contains(t, problems, says)
+		code, out, problems := windtunnel(t, "merge", shard, "--out", merged)
+		require.Zero(t, code, out+problems)
+		for _, path := range paths {
+			left, err := os.ReadFile(path)
+			require.NoError(t, err)
+			require.Equal(t, text, string(left))
+		}
+	}
 }

@@ -95,7 +95,7 @@ func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 	need.Full(t)
 	buggy, out := withMutants(t, "client-takes-duplicates", "gate-degrade-policy-ignored"), t.TempDir()
 	shard := func(night, i int, flags ...string) (*exec.Cmd, string) {
-		return shardProcess(t, out, append(flags, "lost-worker-policies", "worker-dies", "--strategy", "guided",
+		return shardProcess(t, out, append(flags, "lost-worker-policies", "worker-dies",
 			"--json", "--shrink", "100ms", "--seed", fmt.Sprint(night), "--shard", fmt.Sprintf("%d/4", i))...)
 	}
 	night := func(night int, binary string, numbers ...int) (processes []*exec.Cmd, folders []string) {
@@ -116,10 +116,7 @@ func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 	processes, folders := night(1, buggy, 1, 2, 4)
 	killed, folder := shard(1, 3, "sim", "--for", "1h")
 	killed.Path = buggy
-	killOnceSaved(t, killed, folder, func(r shards.Record) bool {
-		_, noCorpus := os.Stat(filepath.Join(folder, "guided.jsonl"))
-		return len(r.Failures) > 0 && noCorpus == nil
-	})
+	killOnceSaved(t, killed, folder, func(r shards.Record) bool { return len(r.Failures) > 0 })
 	doneBy := map[string]*exec.Cmd{}
 	for _, c := range append(processes, killed) {
 		for _, run := range runsOf(t, c) {
@@ -135,12 +132,7 @@ func TestShardsSurviveAKillAndASecondNightKnowsTheirFindings(t *testing.T) {
 	require.Equal(t, 2, first.Count(shards.New))
 	require.Len(t, first.Findings[0].Seen, 2, "one bug is in both scenarios")
 
-	processes, folders = night(2, buggy, 1, 2, 3, 4)
-	for _, c := range processes {
-		start := runsOf(t, c)[0]
-		require.NotNil(t, doneBy[start.TraceHash], "%v is not of the corpus", start)
-		require.NotEmpty(t, start.States)
-	}
+	_, folders = night(2, buggy, 1, 2, 3, 4)
 	second := mergeShards(t, exitcode.Failed, out, folders)
 	require.Empty(t, second.Missing)
 	require.Len(t, second.Findings, 2)

@@ -14,16 +14,14 @@ import (
 func TestACampaignEndsWhenItFindsNothingNew(t *testing.T) {
 	t.Parallel()
 	const most = 200
-	for _, strategy := range []string{"random", "guided"} {
-		code, out, problems := windtunnel(t, "sim", "stale-level", "--seed", "1", "--seeds", "200", "--parallel", "1",
-			"--strategy", strategy, "--until-quiet", "2", "--json")
-		require.Zero(t, code, problems)
-		lines := slices.Collect(strings.Lines(out))
-		runs := len(lines) - 1
-		var last struct{ Novelty planner.Novelty }
-		require.NoError(t, json.Unmarshal([]byte(lines[runs]), &last))
-		require.Positive(t, last.Novelty.Last, strategy)
-		require.GreaterOrEqual(t, runs, 3, strategy)
-		require.Less(t, runs, most, strategy)
-	}
+	code, out, problems := windtunnel(t, "sim", "stale-level", "--seed", "1", "--seeds", "200", "--parallel", "1",
+		"--strategy", "random", "--until-quiet", "2", "--json")
+	require.Zero(t, code, problems)
+	lines := slices.Collect(strings.Lines(out))
+	runs := len(lines) - 1
+	var last struct{ Novelty planner.Novelty }
+	require.NoError(t, json.Unmarshal([]byte(lines[runs]), &last))
+	require.Positive(t, last.Novelty.Last)
+	require.GreaterOrEqual(t, runs, 3)
+	require.Less(t, runs, most)
 }

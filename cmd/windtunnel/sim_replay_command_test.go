@@ -43,6 +43,7 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 		},
 		{"overdraft", nil, 1, "\n[test][./bank][-run][^TestAll$][-sim.replay=FILE]"},
 		{"TestElsewhere", nil, 2, "\n  go test PACKAGE -run '^TestElsewhere$' -sim.replay=FILE\n"},
+		{"zombies", nil, 2, "the stored failure: once\nif the scenario was one of windtunnel's own, release cd3ad208"},
 		{"somebody-elses", nil, 2, "this program has no scenario \"somebody-elses\"; `windtunnel scenarios` lists"},
 	} {
 		failure := &explore.Failure{Key: "once", Invariant: true}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,11 +20,12 @@ func TestTemplatesAndTheirPagesNeedNoLaterRelease(t *testing.T) {
 		require.NoError(t, err)
 		return string(text)
 	}
-	require.Contains(t, usesLater(t, "78240dc7")("windtunnel test --flaky TestA --seed 1"), "test --flaky")
-	require.Contains(t, usesLater(t, "80e9fd14")("kubectl wait job/a\nwindtunnel test --timeout 1m"), "test --timeout")
+	withoutFlags := usesLater(t, map[string][]string{"test": {"--seed"}})
+	require.Equal(t, []string{"test --flaky"}, withoutFlags("windtunnel test --flaky TestA --seed 1"))
+	require.Equal(t, []string{"test --timeout"}, withoutFlags("kubectl wait job/a\nwindtunnel test --timeout 1m"))
 
 	release := regexp.MustCompile(`(?m)^## ([0-9a-f]{8})$`).FindStringSubmatch(read("../../CHANGELOG.md"))[1]
-	later := usesLater(t, release)
+	later := usesLater(t, releasedCommandLine(t, release))
 	templates, err := filepath.Glob("../../deploy/*/*")
 	require.NoError(t, err)
 	require.NotEmpty(t, templates)
@@ -46,9 +46,7 @@ func TestTemplatesAndTheirPagesNeedNoLaterRelease(t *testing.T) {
 
 // usesLater returns a function that lists the commands and flags in a text that a release does not have. A flag counts
 // only if the text also names its command.
-func usesLater(t *testing.T, release string) func(text string) []string {
-	var then map[string][]string
-	require.NoError(t, json.Unmarshal(released(t, release+"/commands.json"), &then))
+func usesLater(t *testing.T, then map[string][]string) func(text string) []string {
 	now, word := commandLine(t), regexp.MustCompile(`[\w-]+`)
 	kubectlWait := regexp.MustCompile(`kubectl wait( [\w=/-]+)+`) // kubectl has a --timeout of its own.
 	return func(text string) (later []string) {

@@ -49,11 +49,6 @@ const (
 	MaxPriority   = 9
 	MaxExtensions = 5
 	MaxCriteria   = 256 << 10 // bytes
-
-	// Deprecated: use MaxPriority.
-	MostPriority = MaxPriority
-	// Deprecated: use MaxExtensions.
-	MostExtensions = MaxExtensions
 )
 
 // Fields implements wire.Message.

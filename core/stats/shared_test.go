@@ -170,19 +170,3 @@ func TestNoMergeIsLostToAnother(t *testing.T) {
 	require.Zero(t, lost.Load())
 	require.EqualValues(t, 4*3000, shared.Snapshot().Merges())
 }
-
-func TestPendingJobsListsEachJobOnceInOrder(t *testing.T) {
-	p := NewPendingJobs()
-	require.Nil(t, p.Take())
-	require.True(t, p.Add("b"))
-	require.True(t, p.Add("a"))
-	require.False(t, p.Add("b"))
-	require.True(t, p.Add("c"))
-	p.Remove("a")
-	p.Remove("nobody")
-	require.Equal(t, 2, p.Len())
-	require.Equal(t, []string{"b", "c"}, p.Take())
-	require.Zero(t, p.Len())
-	require.True(t, p.Add("b"), "taken, it can come again")
-	require.Equal(t, []string{"b"}, p.Take())
-}

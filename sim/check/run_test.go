@@ -277,6 +277,13 @@ func TestFailNowInACallbackEndsTheRun(t *testing.T) {
 	}
 }
 
+// lastFirst picks the task that became ready last.
+type lastFirst struct{ choice.Chooser }
+
+func (l lastFirst) Picker() choice.Picker { return l }
+
+func (lastFirst) Next(ready []choice.Ready, _ choice.Touched) int { return len(ready) - 1 }
+
 func TestSecondWorldUnderAPickerReplaysByItsOwnNames(t *testing.T) {
 	body := func(r *check.Run) {
 		for range 2 {
@@ -293,7 +300,7 @@ func TestSecondWorldUnderAPickerReplaysByItsOwnNames(t *testing.T) {
 	}
 	seconds := 0
 	for seed := range uint64(30) {
-		recorder := choice.NewRecorder(choice.NewPOS(seed))
+		recorder := choice.NewRecorder(lastFirst{choice.NewSeeded(seed)})
 		recorded := check.Execute(check.Settings{Name: "two worlds", Chooser: recorder}, body)
 		replayer := choice.NewReplayer(recorder.Answers(), nil)
 		replayed := check.Execute(check.Settings{Name: "two worlds", Chooser: replayer}, body)

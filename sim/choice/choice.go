@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Kind classifies a Choice, so that a strategy can select the kinds that it decides.
+// Kind classifies a Choice, so that a Chooser can select the kinds that it decides.
 type Kind uint8
 
 // The kinds.

@@ -13,7 +13,6 @@ type Ready struct {
 	Stream  *Stream // of kind Pick
 	N       uint64  // the number of the question in Stream that would draw the task's rank without a Picker
 	Arrival uint64  // numbers the tasks of a run in the order in which they became ready
-	Home    uint64  // tasks with the same home share memory, tasks with different homes do not
 }
 
 // Touched is a set of things that tasks share, hashed to 64 bits. Steps that touched disjoint sets could have

@@ -89,7 +89,7 @@ func TestReplayerAsksElsewhereWhatWasNotRecorded(t *testing.T) {
 	require.Equal(t, seeded, changed)
 }
 
-// loudest is a strategy that decides all stalls and leaves the other kinds to the chooser that it wraps.
+// loudest is a chooser that decides all stalls and leaves the other kinds to the chooser that it wraps.
 type loudest struct{ Chooser }
 
 func (s loudest) Choose(c Choice) int {

@@ -19,8 +19,8 @@ func TestScheduleOfAReplayHasItsAnswersAndTheSeedOfTheRest(t *testing.T) {
 	require.Equal(t, answers, s.Answers)
 	require.NotZero(t, s.Seed)
 
-	_, _, ok = choice.ScheduleOf(choice.NewPCT(1, 10))
-	require.False(t, ok, "PCT compares the tasks that are ready, so it has to be asked")
+	_, _, ok = choice.ScheduleOf(struct{ choice.Chooser }{choice.NewSeeded(1)})
+	require.False(t, ok, "a chooser without a Schedule method has to be asked")
 }
 
 func TestAnswersOfAnotherProcessAreRecorded(t *testing.T) {

@@ -50,11 +50,8 @@ type Campaign struct {
 	TwinEvery int
 	// Choose, if set, returns which of the open scenarios gets the next run, or -1 to end the campaign: some need more
 	// runs than others. Both are indexes in Scenarios. It is called by one goroutine at a time. Nil: the scenarios take
-	// turns. A guided campaign ignores it.
+	// turns.
 	Choose func(open []int) int
-	// Kept holds, by scenario, the runs that earlier guided campaigns kept (Guidance.Kept). A guided campaign
-	// runs these first; other campaigns ignore them.
-	Kept map[string][]Plan
 	// Each, if set, is called with every run when it ends, by one goroutine at a time.
 	Each func(Ran)
 	// NewFailure, if set, is called with the first failure of every key of a scenario while the campaign continues:
@@ -69,14 +66,6 @@ type Ran struct {
 	Index    int // from 0, within the scenario
 	Seed     uint64
 	Outcome  Outcome
-	// Orders is the number of event orders that a guided campaign had seen in this scenario one generation
-	// earlier.
-	Orders int
-	// Kept is set in one run of each generation of a guided campaign, to what Guidance.Kept would be if the campaign
-	// had ended a generation earlier. Store it, and a campaign that is killed does not lose its corpus.
-	Kept []Plan
-
-	plan Plan // how a guided run makes its choices; nil: by its seed
 }
 
 func (r Ran) blocked() bool { return r.Outcome.blocked() }
@@ -98,7 +87,6 @@ type Report struct {
 	Unknown    []string   // checks that could not decide, each once, by name
 	Unjudged   []Unjudged // the same, with the number of runs and a seed
 	Found      []Found    // in the order of their seeds; one for each key
-	Guidance   *Guidance  // nil if the campaign was not guided
 	// Diverged describes a seed that had two different traces. If it is set, nothing else in the report can be
 	// trusted.
 	Diverged *Divergence
@@ -146,11 +134,6 @@ func (c Campaign) validate() error {
 			return fmt.Errorf("campaign: Scenarios[%d] needs a Name and a Body", i)
 		}
 	}
-	for name, plans := range c.Kept {
-		if slices.ContainsFunc(plans, func(p Plan) bool { return len(p) == 0 }) {
-			return fmt.Errorf("campaign: Kept[%q] has an empty Plan", name)
-		}
-	}
 	return nil
 }
 
@@ -170,14 +153,13 @@ func (c Campaign) Explore(ctx context.Context) ([]Report, error) {
 	d.run()
 	reports := make([]Report, len(c.Scenarios))
 	for i, tally := range d.tallies {
-		reports[i] = c.report(c.Scenarios[i], d.strategies[i], tally)
-		reports[i].Guidance = tally.guide.report(reports[i].Runs)
+		reports[i] = c.report(c.Scenarios[i], tally)
 	}
 	return reports, nil
 }
 
 // report turns a tally into a report and runs each failing seed again.
-func (c Campaign) report(s Scenario, strategy Strategy, t *tally) Report {
+func (c Campaign) report(s Scenario, t *tally) Report {
 	r := Report{
 		Scenario: s.Name, Base: c.Base, Strategy: c.Strategy.Name, Runs: t.runs, Steps: t.steps,
 		Virtual: t.virtual, Reached: counts(t.reached), Faults: byName(t.faults),
@@ -196,7 +178,7 @@ func (c Campaign) report(s Scenario, strategy Strategy, t *tally) Report {
 		r.Runs = failures[0].Index + 1
 	}
 	for _, f := range failures {
-		found := rerunFound(s, strategy.forRun(f.Ran), f.Ran)
+		found := rerunFound(s, c.Strategy, f.Ran)
 		found.Times = f.times
 		r.Found = append(r.Found, found)
 	}
@@ -216,12 +198,12 @@ func rerunFound(s Scenario, strategy Strategy, first Ran) Found {
 	if found.Outcome.blocked() {
 		return found
 	}
-	found.File = NewFile(s.Name, strategy.Label(first.Seed), first.Seed, found.Outcome, found.File.Choices)
+	found.File = NewFile(s.Name, strategy.Name, first.Seed, found.Outcome, found.File.Choices)
 	return found
 }
 
 // blockedFound returns the failure of a run that was aborted, so that its choices are not known.
 func blockedFound(first Ran, strategy Strategy, o Outcome) Found {
-	file := NewFile(first.Scenario, strategy.Label(first.Seed), first.Seed, o, nil)
+	file := NewFile(first.Scenario, strategy.Name, first.Seed, o, nil)
 	return Found{Index: first.Index, Seed: first.Seed, Outcome: o, File: file}
 }

@@ -60,27 +60,25 @@ func TestFoundFailureIsRecordedWithTraceAndChoices(t *testing.T) {
 }
 
 func TestNewFailureIsReportedWhileTheCampaignContinues(t *testing.T) {
-	for _, strategy := range []explore.Strategy{explore.Random, explore.Guided} {
-		runs := 0
-		after := map[string]int{} // number of runs that had ended, by key
-		r := campaign(t, explore.Campaign{
-			Scenarios: []explore.Scenario{rare, safe}, Seeds: 2000, Parallel: 2, Collect: true, Strategy: strategy,
-			Each: func(explore.Ran) { runs++ },
-			NewFailure: func(scenario string, found explore.Found) {
-				assert.Equal(t, rare.Name, scenario)
-				key := found.Outcome.Failure.Key
-				assert.NotContains(t, after, key, "it is no longer new")
-				after[key] = runs
-				answer, err := explore.Replay(found.File, rare.Body)
-				require.NoError(t, err)
-				assert.Equal(t, explore.Identical, answer.Verdict)
-			},
-		})[0]
-		require.Len(t, after, len(r.Found))
-		require.NotEmpty(t, after)
-		for key, ended := range after {
-			assert.Less(t, ended, 4000, key)
-		}
+	runs := 0
+	after := map[string]int{} // number of runs that had ended, by key
+	r := campaign(t, explore.Campaign{
+		Scenarios: []explore.Scenario{rare, safe}, Seeds: 2000, Parallel: 2, Collect: true,
+		Each: func(explore.Ran) { runs++ },
+		NewFailure: func(scenario string, found explore.Found) {
+			assert.Equal(t, rare.Name, scenario)
+			key := found.Outcome.Failure.Key
+			assert.NotContains(t, after, key, "it is no longer new")
+			after[key] = runs
+			answer, err := explore.Replay(found.File, rare.Body)
+			require.NoError(t, err)
+			assert.Equal(t, explore.Identical, answer.Verdict)
+		},
+	})[0]
+	require.Len(t, after, len(r.Found))
+	require.NotEmpty(t, after)
+	for key, ended := range after {
+		assert.Less(t, ended, 4000, key)
 	}
 }
 
@@ -306,8 +304,6 @@ func TestBoundsAreChecked(t *testing.T) {
 		{explore.Campaign{Scenarios: one, Seeds: 1, AtLeast: -1}, "AtLeast is -1"},
 		{explore.Campaign{Scenarios: one, Seeds: 1, Parallel: -1}, "Parallel is -1"},
 		{explore.Campaign{Scenarios: []explore.Scenario{{}}, Seeds: 1}, "Scenarios[0] needs a Name and"},
-		{explore.Campaign{Scenarios: one, Seeds: 1, Kept: map[string][]explore.Plan{"x": {nil}}},
-			`Kept["x"] has an empty Plan`},
 	} {
 		_, err := c.campaign.Explore(context.Background())
 		assert.ErrorContains(t, err, c.want)

@@ -92,7 +92,6 @@ func (r Report) And(more Report) Report {
 	r.Unjudged = sumUnjudged(slices.Concat(r.Unjudged, more.Unjudged))
 	r.Found = slices.Concat(r.Found, more.Found)
 	r.Diverged = cmp.Or(r.Diverged, more.Diverged)
-	r.Guidance = r.Guidance.add(more.Guidance)
 	return r
 }
 

@@ -14,7 +14,6 @@ type Divergence struct {
 	Scenario      string
 	Index         int
 	Seed          uint64
-	Mutated       bool   // the run is a mutation made by guidance, not determined by its seed alone
 	Where         string // how the second run was made, such as "in another process"
 	First, Second uint64 // their trace hashes
 	// Event is the number, from 0, of the first event that differs, and the strings are the two events. Event
@@ -24,19 +23,12 @@ type Divergence struct {
 }
 
 func (d *Divergence) Error() string {
-	s := fmt.Sprintf("not deterministic: %s of %s has trace %016x and, %s, trace %016x",
-		d.describeRun(), d.Scenario, d.First, d.Where, d.Second)
+	s := fmt.Sprintf("not deterministic: seed %d of %s has trace %016x and, %s, trace %016x",
+		d.Seed, d.Scenario, d.First, d.Where, d.Second)
 	if d.Event < 0 {
 		return s + "; runs with a kept trace did not show the difference: is something shared between runs?"
 	}
 	return fmt.Sprintf("%s\nfirst difference, event %d:\n  %s\n  %s", s, d.Event, d.FirstEvent, d.SecondEvent)
-}
-
-func (d *Divergence) describeRun() string {
-	if d.Mutated {
-		return fmt.Sprintf("run %d of the campaign, which guidance made,", d.Index+1)
-	}
-	return fmt.Sprintf("seed %d", d.Seed)
 }
 
 // By default, a scenario runs its first seeds twice, for about repeatedSteps steps, and then every 64th. Code
@@ -87,7 +79,7 @@ func (o Outcome) blockedBy(repetition Outcome) Outcome {
 // diverge searches for the first event that differs, in a few more runs of the seed.
 func diverge(body Body, strategy Strategy, first Ran, second uint64) *Divergence {
 	d := &Divergence{
-		Scenario: first.Scenario, Index: first.Index, Seed: first.Seed, Mutated: first.Mutated(),
+		Scenario: first.Scenario, Index: first.Index, Seed: first.Seed,
 		Where: "run again in this process",
 		First: first.Outcome.Hash, Second: second, Event: -1,
 	}

@@ -8,22 +8,18 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // dispatcher hands out runs in rounds, one per scenario and round, so that all scenarios get the same number of
 // runs. Within a scenario, runs start in the order of their seeds, so all seeds before a given run have run
 // too.
 type dispatcher struct {
-	campaign   Campaign
-	strategies []Strategy // one per scenario
-	ctx        context.Context
-	until      time.Time // zero: no limit
+	campaign Campaign
+	ctx      context.Context
+	until    time.Time // zero: no limit
 
 	mu       sync.Mutex
-	ended    *sync.Cond // signals that a run has ended
-	turn     int        // the scenario whose turn it is
+	turn     int // the scenario whose turn it is
 	tallies  []*tally
 	eachLock sync.Mutex // held around Campaign.Each
 }
@@ -43,7 +39,6 @@ type tally struct {
 	unjudged      map[string]Unjudged
 	failures      []failing
 	diverged      *Divergence
-	guide         *guide // nil if the campaign is not guided
 
 	passed, failed, unrepeated, undecided, panicked int      // see Report
 	vacuous, undone, panics                         []string // see Report
@@ -58,20 +53,15 @@ type failing struct {
 
 func newDispatcher(ctx context.Context, c Campaign) *dispatcher {
 	d := &dispatcher{campaign: c, ctx: ctx}
-	d.ended = sync.NewCond(&d.mu)
 	if c.For > 0 {
 		d.until = time.Now().Add(c.For)
 	}
-	for _, s := range c.Scenarios {
-		d.strategies = append(d.strategies, c.Strategy.For(s.Body))
+	for range c.Scenarios {
 		d.tallies = append(d.tallies, &tally{
 			reached: map[string]uint64{}, faults: map[string]Fault{}, eventually: map[string]Eventual{},
 			unjudged: map[string]Unjudged{}, highest: map[string]Highest{},
 			rare: map[string]Branch{}, siteFaults: map[string]Branch{},
 		})
-		if c.Strategy.guided {
-			d.tallies[len(d.tallies)-1].guide = newGuide(c.Kept[s.Name])
-		}
 	}
 	return d
 }
@@ -94,46 +84,35 @@ func (d *dispatcher) work() {
 	}
 }
 
-// next returns the next run and skips scenarios that have had all their runs. If the next run cannot be planned
-// before others have ended, next waits for them.
+// next returns the next run and skips scenarios that have had all their runs.
 func (d *dispatcher) next() (scenario int, ran Ran, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for {
-		scenario, ran, ok, later := d.nextReady()
-		if ok || !later {
-			return scenario, ran, ok
-		}
-		d.ended.Wait()
-	}
-}
-
-// nextReady returns the next run that can start immediately. later reports whether one will be available when other
-// runs have ended.
-func (d *dispatcher) nextReady() (scenario int, ran Ran, ok, later bool) {
 	if d.ctx.Err() != nil {
-		return 0, Ran{}, false, false
+		return 0, Ran{}, false
 	}
 	late := !d.until.IsZero() && time.Now().After(d.until)
-	if d.campaign.Choose != nil && !d.campaign.Strategy.guided {
+	if d.campaign.Choose != nil {
 		scenario = d.chosen(late)
-		if scenario < 0 {
-			return 0, Ran{}, false, false
-		}
-		return scenario, d.newRun(scenario), true, false
+	} else {
+		scenario = d.nextInTurn(late)
 	}
+	if scenario < 0 {
+		return 0, Ran{}, false
+	}
+	return scenario, d.newRun(scenario), true
+}
+
+// nextInTurn returns the next scenario that wants a run, or -1 if there is none.
+func (d *dispatcher) nextInTurn(late bool) int {
 	for range d.tallies {
-		scenario, t := d.turn, d.tallies[d.turn]
+		scenario := d.turn
 		d.turn = (d.turn + 1) % len(d.tallies)
-		switch {
-		case !d.wantsRun(t, late):
-		case t.guide != nil && !t.guide.ready():
-			later = true
-		default:
-			return scenario, d.newRun(scenario), true, false
+		if d.wantsRun(d.tallies[scenario], late) {
+			return scenario
 		}
 	}
-	return 0, Ran{}, false, later
+	return -1
 }
 
 // chosen returns the scenario that Campaign.Choose picks for the next run, or -1 if there is none.
@@ -157,13 +136,6 @@ func (d *dispatcher) newRun(scenario int) Ran {
 		Scenario: d.campaign.Scenarios[scenario].Name, Index: t.started, Seed: SeedAt(d.campaign.Base, t.started),
 	}
 	t.started++
-	if t.guide != nil {
-		ran.plan, ran.Orders = t.guide.next(ran.Seed), t.guide.orders()
-		ran.Seed = ran.plan.seed(ran.Seed)
-		if ran.Index%generation == minFresh { // the guide has just examined the generation before
-			ran.Kept = t.guide.kept()
-		}
-	}
 	return ran
 }
 
@@ -181,20 +153,19 @@ func (d *dispatcher) wantsRun(t *tally, late bool) bool {
 }
 
 func (d *dispatcher) runOne(scenario int, ran Ran) {
-	c, s, strategy := d.campaign, d.campaign.Scenarios[scenario], d.strategies[scenario].forRun(ran)
-	chooser := strategy.New(ran.Seed)
-	ran.Outcome = s.Body(chooser, false)
+	c, s := d.campaign, d.campaign.Scenarios[scenario]
+	ran.Outcome = s.Body(c.Strategy.New(ran.Seed), false)
 	var diverged *Divergence
 	if c.repeats(ran) {
-		ran.Outcome, diverged = repeat(s.Body, strategy, ran)
+		ran.Outcome, diverged = repeat(s.Body, c.Strategy, ran)
 	}
 	if c.Each != nil {
 		d.eachLock.Lock()
 		c.Each(ran)
 		d.eachLock.Unlock()
 	}
-	if d.record(scenario, ran, diverged, chooser) && c.NewFailure != nil {
-		found := rerunFound(s, strategy, ran)
+	if d.record(scenario, ran, diverged) && c.NewFailure != nil {
+		found := rerunFound(s, c.Strategy, ran)
 		found.Times = 1
 		d.eachLock.Lock()
 		defer d.eachLock.Unlock()
@@ -203,15 +174,10 @@ func (d *dispatcher) runOne(scenario int, ran Ran) {
 }
 
 // record adds a run to the tally of its scenario. It reports whether the run is the first one that failed with its key.
-func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence, chooser choice.Chooser) (newFailure bool) {
+func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence) (newFailure bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	newFailure = d.tallies[scenario].add(ran, diverged, &d.campaign)
-	if g := d.tallies[scenario].guide; g != nil {
-		g.record(ran, chooser)
-	}
-	d.ended.Broadcast()
-	return newFailure
+	return d.tallies[scenario].add(ran, diverged, &d.campaign)
 }
 
 // add reports whether the run is the first one that failed with its key.

@@ -3,8 +3,7 @@
 //	Scenario  a Body with a name; a Body is one run: choices in, an Outcome out
 //	Campaign  runs scenarios over many seeds, several at once; returns a Report for each scenario
 //	Demands   what the runs of a scenario must reach between them, and whether they did
-//	Strategy  how a seed becomes choices: Random, PCT, POS, SURW, DelayBounded, RoundRobin, a Portfolio
-//	Guided    the strategy that mutates runs which showed something new; Guidance is its result
+//	Strategy  how a seed becomes choices; a search uses Random
 //	Found     a failing seed, run again with every choice recorded and the whole trace kept
 //	File      the failure file: small, readable, and the same bytes every time
 //	Shrinking reduces a failure until every remaining choice is needed for the same key to fail

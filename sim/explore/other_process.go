@@ -61,7 +61,6 @@ func (r RerunRequest) Serve(body Body) error {
 	if err != nil {
 		return fmt.Errorf("run in another process: %w", err)
 	}
-	strategy = strategy.For(body)
 	var answers []RerunAnswer
 	for i, seed := range r.Seeds {
 		answer := RerunAnswer{Seed: seed}
@@ -93,7 +92,6 @@ func (r RerunRequest) Serve(body Body) error {
 func Elsewhere(ctx context.Context, args []string, s Scenario, strategy Strategy, seeds []uint64) (
 	*Divergence, error,
 ) {
-	strategy = strategy.For(s.Body)
 	theirs, err := RerunRequest{Scenario: s.Name, Strategy: strategy.Name, Seeds: seeds}.Send(
 		ctx, args, OtherRuntime())
 	if err != nil {

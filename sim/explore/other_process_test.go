@@ -68,7 +68,7 @@ func TestAnotherProcessShowsWhatDependsOnTheProcess(t *testing.T) {
 	require.Contains(t, d.FirstEvent, fmt.Sprint("salt ", runtime.GOMAXPROCS(0)))
 
 	request = explore.RerunRequest{Scenario: "plain", Strategy: random.Name, Seeds: seeds}
-	answers, err := request.Ask(t.Context(), args, nil)
+	answers, err := request.Send(t.Context(), args, nil)
 	require.NoError(t, err)
 	require.Equal(t, []explore.RerunAnswer{
 		{Seed: 7, Hash: bodies["plain"](random.New(7), false).Hash},

@@ -14,11 +14,6 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// searches are the strategies that search for orders of tasks. RoundRobin, the baseline, does not.
-var searches = []explore.Strategy{
-	explore.Random, explore.POS, explore.PCT, explore.SURW, explore.DelayBounded, explore.Portfolio,
-}
-
 // twice has a bug that needs two rare orders of its tasks.
 func twice(w *sim.World) {
 	n := w.AddNode("n", nil)
@@ -38,34 +33,35 @@ func twice(w *sim.World) {
 	}
 }
 
-func TestWhateverAStrategyFindsReplaysByKey(t *testing.T) {
-	for _, strategy := range searches {
-		scenario := plainWorld("twice", twice)
-		var first *explore.Found
-		for _, parallel := range []int{1, 4} {
-			r := campaign(t, explore.Campaign{
-				Scenarios: []explore.Scenario{scenario}, Strategy: strategy, Base: 5, Seeds: 5000,
-				Parallel: parallel,
-			})[0]
-			require.Nil(t, r.Diverged, strategy.Name)
-			require.Len(t, r.Found, 1, strategy.Name)
-			found := r.Found[0]
-			require.Nil(t, found.Diverged, strategy.Name)
-			if first == nil {
-				first = &found
-			}
-			assert.Equal(t, first.File, found.File, "%s, however many runs at once", strategy.Name)
-		}
-		assert.Equal(t, strategy.Label(first.Seed), first.File.Strategy)
-		answer, err := explore.Replay(first.File, scenario.Body)
-		require.NoError(t, err)
-		assert.Equal(t, explore.Identical, answer.Verdict, strategy.Name)
-		assert.Empty(t, answer.NeverAsked)
+func findTwice(t *testing.T, base uint64, seeds, parallel int) explore.Found {
+	t.Helper()
+	r := campaign(t, explore.Campaign{
+		Scenarios: []explore.Scenario{plainWorld("twice", twice)}, Base: base, Seeds: seeds, Parallel: parallel,
+	})[0]
+	require.Nil(t, r.Diverged)
+	require.Len(t, r.Found, 1)
+	require.Nil(t, r.Found[0].Diverged)
+	return r.Found[0]
+}
 
-		again := campaign(t, explore.Campaign{
-			Scenarios: []explore.Scenario{scenario}, Strategy: strategy, Base: first.Seed, Seeds: 1,
-		})[0]
-		require.Len(t, again.Found, 1, "%s: a failing seed is a base that fails at once", strategy.Name)
+func TestASeedDeterminesTheOrderOfTasks(t *testing.T) {
+	first := findTwice(t, 5, 5000, 1)
+	assert.Equal(t, "random", first.File.Strategy)
+	assert.Equal(t, first.File, findTwice(t, 5, 5000, 4).File, "however many runs at once")
+	assert.Equal(t, first.File, findTwice(t, first.Seed, 1, 1).File, "a failing seed is a base that fails at once")
+}
+
+func TestAFailureFileReplaysWhateverItsStrategy(t *testing.T) {
+	file := findTwice(t, 5, 5000, 1).File
+	for _, file.Strategy = range []string{"random", "pct", "portfolio/pos", "guided/mutant (seed 1; pick by seed 2)"} {
+		path, err := file.Write(t.TempDir())
+		require.NoError(t, err)
+		stored, err := explore.ReadFile(path)
+		require.NoError(t, err)
+		answer, err := explore.Replay(stored, plainWorld("twice", twice).Body)
+		require.NoError(t, err)
+		assert.Equal(t, explore.Identical, answer.Verdict, file.Strategy)
+		assert.Empty(t, answer.NeverAsked)
 	}
 }
 
@@ -76,45 +72,12 @@ func plainWorld(name string, program func(w *sim.World)) explore.Scenario {
 	}}
 }
 
-func TestSeedPicksFromThePortfolio(t *testing.T) {
-	labels := map[string]int{}
-	for seed := range uint64(3000) {
-		labels[explore.Portfolio.Label(seed)]++
-	}
-	assert.Len(t, labels, 3)
-	for _, name := range []string{"random", "pos", "pct"} {
-		assert.InDelta(t, 1000, labels["portfolio/"+name], 120)
-	}
-	assert.Equal(t, "pct", explore.PCT.Label(7))
-}
-
-func TestWhatRunsAreLikeIsLearntOnceFromOneOfItsOwn(t *testing.T) {
-	runs := 0
-	body := func(chooser choice.Chooser, keep bool) explore.Outcome {
-		runs++
-		return plainWorld("ten", tenAndTen).Body(chooser, keep)
-	}
-	strategy := explore.PCT.For(body)
-	assert.Zero(t, runs, "until it is needed")
-	for seed := range uint64(50) {
-		assert.Equal(t, choice.NewPCT(seed, 10+9), strategy.New(seed))
-	}
-	assert.Equal(t, 1, runs)
-	assert.Equal(t, choice.NewPCT(3, explore.UnknownDecisions), explore.PCT.New(3), "nothing was learnt")
-
-	explore.POS.For(body).New(1)
-	assert.Equal(t, 1, runs, "it does not need to know")
-}
-
-func TestStrategiesAreKnownByName(t *testing.T) {
-	for _, strategy := range append(searches, explore.RoundRobin) {
-		s, err := explore.StrategyNamed(strategy.Name)
-		require.NoError(t, err)
-		assert.Equal(t, strategy.New(5), s.New(5))
-	}
-	_, err := explore.StrategyNamed("lucky")
-	assert.EqualError(t, err, `unknown strategy "lucky"; there are `+
-		"random, portfolio, pos, pct, surw, delay, round-robin, guided")
+func TestOnlyRandomIsKnownByName(t *testing.T) {
+	s, err := explore.StrategyNamed("random")
+	require.NoError(t, err)
+	assert.Equal(t, choice.NewSeeded(5), s.New(5))
+	_, err = explore.StrategyNamed("pct")
+	assert.EqualError(t, err, `unknown strategy "pct"; the only one is random, which is the default`)
 }
 
 func TestUnknownStrategyOfATwinIsAnError(t *testing.T) {

@@ -13,18 +13,11 @@ func TestResultsAreShownInWords(t *testing.T) {
 	for want, value := range map[string]fmt.Stringer{
 		"linearizable": explore.Linearizable, "not linearizable": explore.NotLinearizable, "unknown": explore.Undecided,
 
-		"2 states, 3 watermarks and 4 orders first": explore.News{Runs: 1, States: 2, Watermarks: 3, Orders: 4},
-
 		`"h" was not judged in time in 1 run, such as seed 7`:  explore.Unjudged{Name: "h", Runs: 1, Seed: 7},
 		`"h" was not judged in time in 2 runs, such as seed 7`: explore.Unjudged{Name: "h", Runs: 2, Seed: 7},
 	} {
 		require.Equal(t, want, value.String())
 	}
-}
-
-func TestAWatermarkNamesASeedOnlyIfThatReproducesIt(t *testing.T) {
-	require.Equal(t, "seed 7", explore.Highest{Seed: 7, Index: 2}.Whose())
-	require.Equal(t, "run 3, which guidance made", explore.Highest{Seed: 7, Index: 2, Mutated: true}.Whose())
 }
 
 func TestAFailureIsGoneOnlyIfTheReplayFollowedItsFile(t *testing.T) {

@@ -18,8 +18,6 @@ type Highest struct {
 	Watermark
 	Seed  uint64
 	Index int // of the run, from 0
-	// Mutated reports that guidance made the run: its seed alone does not reproduce the value.
-	Mutated bool
 }
 
 // exceeds reports whether h replaces other: the larger value wins, and among equal values the earlier run.
@@ -30,7 +28,7 @@ func (h Highest) exceeds(other Highest) bool {
 // updateWatermarks updates the highest values with the watermarks of a run.
 func (t *tally) updateWatermarks(ran Ran) {
 	for _, mark := range ran.Outcome.Watermarks {
-		h := Highest{mark, ran.Seed, ran.Index, ran.Mutated()}
+		h := Highest{mark, ran.Seed, ran.Index}
 		if known, ok := t.highest[mark.Name]; !ok || h.exceeds(known) {
 			t.highest[mark.Name] = h
 		}
@@ -48,15 +46,7 @@ func highest(marks map[string]Highest) []Highest {
 func (r Report) DescribeWatermarks() string {
 	var all []string
 	for _, h := range r.Watermarks {
-		all = append(all, fmt.Sprintf("%s %d (%s)", h.Name, h.Value, h.Whose()))
+		all = append(all, fmt.Sprintf("%s %d (seed %d)", h.Name, h.Value, h.Seed))
 	}
 	return strings.Join(all, "; ")
-}
-
-// Whose names the run that reached the value.
-func (h Highest) Whose() string {
-	if h.Mutated {
-		return fmt.Sprintf("run %d, which guidance made", h.Index+1)
-	}
-	return fmt.Sprintf("seed %d", h.Seed)
 }

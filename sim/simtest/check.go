@@ -129,9 +129,6 @@ func (f finding) reportTo(t *testing.T) {
 	if marks := f.report.DescribeWatermarks(); marks != "" {
 		t.Log("highest: " + marks)
 	}
-	if g := f.report.Guidance; g != nil {
-		t.Log("guided: " + g.Describe())
-	}
 	runs := f.account()
 	for _, line := range runs.Lines() {
 		t.Log(line)

@@ -38,7 +38,7 @@
 //
 //	-sim.seed S        the base: the first seed of every check; the others follow from it
 //	-sim.seeds N       the number of schedules of each check
-//	-sim.strategy X    how choices are made; keep the default, random, unless you compare strategies
+//	-sim.strategy X    how choices are made; the only value is random
 //	-sim.replay FILE   replay a failure instead of searching; use it with -run
 //	-sim.until N       with -sim.replay: stop after step N and print the state of every node
 //	-sim.break TEXT    the same after the first event with a text, such as 'g1 pushed'

@@ -26,14 +26,8 @@ func (s *suite) diagnose(t *testing.T, m *member) {
 	}
 }
 
-// diverged describes a divergence, with the command that explains it, if there is one.
+// diverged describes a divergence, with the command that explains it.
 func (s *suite) diverged(m *member, d *explore.Divergence) string {
-	if d.Mutated { // the doctor can only examine seeds
-		return fmt.Sprintln(d)
-	}
 	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(m.test), d.Seed)
-	if s.options.Strategy != "" {
-		next += " -sim.strategy=" + s.options.Strategy
-	}
 	return fmt.Sprintf("%v\nask why: %s\n", d, next)
 }

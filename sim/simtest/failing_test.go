@@ -206,25 +206,7 @@ func TestGoroutinesMustEndWithTheirRun(t *testing.T) {
 func TestUnknownStrategyIsAnError(t *testing.T) {
 	output, passed := goTest(t, module(t), "race", "-test.run=^TestFixtureRace$", "-sim.strategy=lucky")
 	assert.False(t, passed)
-	assert.Contains(t, output, `-sim.strategy: unknown strategy "lucky"; there are random, portfolio, pos, `)
-}
-
-func TestGuidedFailureIsReplayedFromItsFile(t *testing.T) {
-	folder := module(t)
-	output, passed := goTest(t, folder, "chain", "-test.run=^TestFixtureChain$", "-sim.strategy=random")
-	require.True(t, passed, "random order comes too seldom so far, or this proves nothing:\n%s", output)
-	output, passed = goTest(t, folder, "chain", "-test.run=^TestFixtureChain$", "-test.v",
-		"-sim.strategy=guided", "-sim.out=found")
-	require.False(t, passed, output)
-	assert.Regexp(t, `seed \d+ \(run \d+ from base 1\), strategy guided/mutant \(seed \d+; .*\), shrunk from`,
-		output)
-	assert.Regexp(t, `guided: \d+ orders of events; .* runs are kept`, output)
-
-	file := filepath.Base(theOnlyFile(t, filepath.Join(folder, "found")))
-	assert.Contains(t, output, "replay: go test . -run '^TestFixtureChain$' -sim.replay=found/"+file+"\n")
-	output, passed = goTest(t, folder, "chain", "-test.run=^TestFixtureChain$", "-sim.replay=found/"+file)
-	assert.False(t, passed)
-	assert.Contains(t, output, "replayed: identical\n")
+	assert.Contains(t, output, `-sim.strategy: unknown strategy "lucky"; the only one is random`)
 }
 
 func TestBudgetFailsInTheSubtest(t *testing.T) {

@@ -168,39 +168,6 @@ func TestFixtureFailures(t *testing.T) {
 	simtest.Budget(t, simtest.Options{Seeds: 20, Parallel: 1}, suite)
 }
 
-// chain has rounds in which three tasks race. If they arrive in one particular order of six, and did so in all
-// earlier rounds, the run reaches another state; after the last one it fails. 1 in 1,679,616 runs gets that
-// far.
-func chain(r *check.Run) {
-	w := r.World(sim.Config{Stalls: sim.Quiet()})
-	n := w.AddNode("n1", func(core.Env) {})
-	further := 0
-	var came string
-	for _, name := range []string{"a", "b", "c"} {
-		w.Workload(n, name, func(env core.Env) {
-			for round := range 8 {
-				_ = env.Sleep(env.Context(), time.Second)
-				came += name
-				if strings.HasSuffix(came, "cba") && further == round {
-					further++
-					r.Reached(fmt.Sprint("round ", further))
-				}
-				if len(came)%3 == 0 {
-					came = ""
-				}
-			}
-		})
-	}
-	w.Run()
-	require.Less(r, further, 8)
-}
-
-func TestFixtureChain(t *testing.T) {
-	if fixture("chain") {
-		simtest.CheckWith(t, simtest.Options{Seeds: 2000}, chain)
-	}
-}
-
 func FuzzFixture(f *testing.F) {
 	simtest.FuzzCheck(f, func(r *check.Run) {
 		if fixture("fuzz") {

@@ -31,7 +31,7 @@ var simFlags = struct {
 }{
 	seed:     flag.Uint64("sim.seed", 0, "the base seed of every check; 0: each check's own"),
 	seeds:    flag.Int("sim.seeds", 0, "schedules of every check; 0: each check's own number or time"),
-	strategy: flag.String("sim.strategy", "", "how choices are made; empty: each check's own (random)"),
+	strategy: flag.String("sim.strategy", "", "how choices are made; the only value is random"),
 	replay:   flag.String("sim.replay", "", "a failure file to replay instead of searching"),
 	out:      flag.String("sim.out", "", "folder for failure files; empty: -artifacts' or a temporary one"),
 	doctor:   flag.Bool("sim.doctor", false, "do not search: say why the base seed has several traces"),

@@ -24,8 +24,7 @@ type Options struct {
 	AtLeast int
 	// Parallel is the number of concurrent runs. Zero means one per core.
 	Parallel int
-	// Strategy is the name of the strategy that makes the choices; see explore.StrategyNamed. Empty means
-	// random.
+	// Strategy is how choices are made. It must be "random" or empty, which means the same.
 	Strategy string
 	// TwinEvery runs every TwinEvery-th seed twice in this process, beginning with the first. Zero means every
 	// 64th, and all of the first ones up to about 10,000 steps, which covers all runs of a small program. A

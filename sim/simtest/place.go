@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
@@ -20,14 +19,10 @@ func replayCommand(test, file string) string {
 // root.
 func seedCommand(test string, found explore.Found) string {
 	command := testCommand(test)
-	strategy, _, _ := strings.Cut(found.File.Strategy, "/")
-	switch strategy {
-	case explore.ExhaustiveName: // an exhaustive search has no seeds
+	if found.File.Strategy != explore.Random.Name { // Its seed alone does not give the run, as in an exhaustive search.
 		return command
-	case explore.Random.Name:
-		return command + fmt.Sprintf(" -sim.seed=%d -sim.seeds=1", found.Seed)
 	}
-	return command + fmt.Sprintf(" -sim.seed=%d -sim.seeds=1 -sim.strategy=%s", found.Seed, strategy)
+	return command + fmt.Sprintf(" -sim.seed=%d -sim.seeds=1", found.Seed)
 }
 
 // testCommand returns the command that runs one test of this package, to be run at the module's root.

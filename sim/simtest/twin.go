@@ -64,8 +64,7 @@ func (s *suite) confirmElsewhere(t *testing.T, m *member) []string {
 	r, strategy := m.report, s.strategy(t)
 	// Confirm only the first check with this name: the other process would run that check in place of a later one.
 	_, again := searchedBefore.LoadOrStore([2]string{m.test, r.Scenario}, true)
-	isGuided := strategy.Name == explore.Guided.Name //nolint:staticcheck // deprecated, but still supported
-	if again || len(r.Found) == 0 || isGuided || fuzzing() {
+	if again || len(r.Found) == 0 || fuzzing() {
 		return nil
 	}
 	found := r.Found[0]

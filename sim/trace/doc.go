@@ -7,7 +7,6 @@
 //	Lane      where an event happens: a node ("g1") or one of its tasks ("g1/push")
 //	Event     one thing that happened, with its step, virtual time and the event that caused it
 //	Recorder  hashes every event, and keeps none, the last n, or all
-//	Orders    which events of a node came before which, in 8 KiB: a summary of a run without its trace
 //
 // Two runs with the same hash did the same. Where two runs diverge, [FirstDifference] finds the first event
 // that differs: each kept event holds the hash of all events up to it.

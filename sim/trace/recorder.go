@@ -29,8 +29,7 @@ type Recorder struct {
 	count  uint64
 	keep   int // All, or the number of last events to keep
 	events []Event
-	oldest int     // index of the oldest event, once the ring buffer is full
-	orders *Orders // nil unless requested
+	oldest int // index of the oldest event, once the ring buffer is full
 
 	causes      []*causeBlock // a ring of the newest events; nil unless requested
 	block       *causeBlock   // the block that holds the last event
@@ -59,9 +58,6 @@ func (r *Recorder) Add(step uint64, at time.Duration, lane *Lane, kind Kind, cau
 	if r.causes != nil {
 		r.remember(cause, lane)
 	}
-	if r.orders != nil {
-		r.orders.addEvent(lane, kind, x)
-	}
 	h := choice.Mix(r.hash^uint64(at), lane.id^uint64(kind)<<56)
 	r.hash = choice.Mix(h^cause, step+x*0x9e3779b97f4a7c15+y*0xd6e8feb86659fd93)
 	if r.keep != 0 {
@@ -77,24 +73,6 @@ func (r *Recorder) AddBytes(b []byte) {
 	r.hash = hashBytes(r.hash, b)
 	if last := r.last(); last != nil {
 		last.Hash = r.hash
-	}
-}
-
-// Cover makes the recorder pass every event from now on to o. It changes no hash. If two recorders use one
-// Orders, one after the other, their events are not paired.
-func (r *Recorder) Cover(o *Orders) {
-	o.reset()
-	r.orders = o
-}
-
-// Covering reports whether events are passed to an Orders. Calls of Is are needed only then.
-func (r *Recorder) Covering() bool { return r.orders != nil }
-
-// Is identifies the last event for Orders: what is the type of a fact, or the sender of a message. Of text,
-// only the words in capitals count.
-func (r *Recorder) Is(what string, text []byte) {
-	if r.orders != nil {
-		r.orders.identify(what, text)
 	}
 }
 

@@ -37,9 +37,6 @@ func TestChoicesAreAlikeByTheirDescriptionOnly(t *testing.T) {
 func TestARecorderSaysWhatItNeeds(t *testing.T) {
 	for keep, want := range map[int]bool{0: false, 1: true, All: true} {
 		r := NewRecorder(keep)
-		require.False(t, r.Covering())
-		r.Cover(new(Orders))
-		require.True(t, r.Covering())
 		require.Equal(t, want, r.Keeping(), "keep %d", keep)
 	}
 }

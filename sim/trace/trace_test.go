@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
 // entry is one call of a Recorder.

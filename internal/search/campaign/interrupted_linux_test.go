@@ -10,7 +10,6 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/dev/interrupt"
-	"github.com/windtunnel/windtunnel/internal/search/campaign"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -18,12 +17,10 @@ import (
 // interruptedFolder is the variable that names the folder of the program that is interrupted.
 const interruptedFolder = "WINDTUNNEL_TEST_FILES"
 
-// writeAll writes what commands leave for the next one: a result, the runs of a guided campaign, and a failure.
+// writeAll writes what commands leave for the next one: a result and a failure.
 func writeAll(t *testing.T, folder, version string) {
 	t.Helper()
 	require.NoError(t, outfile.Write(filepath.Join(folder, "results.txt"), []byte(version)))
-	guided := campaign.Guided{version: {explore.Plan{{}}, explore.Plan{{}}}}
-	require.NoError(t, guided.Write(folder))
 	_, err := explore.File{
 		Format: explore.FileFormat, Scenario: "s", Failure: explore.FileFailure{Key: "k", Message: version, At: "1s"},
 		TraceHash: "0123456789abcdef", Strategy: "random", Go: "go", Arch: "arch", Choices: explore.Choices{},
@@ -43,16 +40,12 @@ func TestFilesAreWholeWhereverACommandIsKilled(t *testing.T) {
 	command.Env = append(os.Environ(), interruptedFolder+"="+folder)
 	states, err := interrupt.States(command, folder, t.TempDir())
 	require.NoError(t, err)
-	require.Greater(t, len(states), 6, "three drafts, and three files")
+	require.Greater(t, len(states), 4, "two drafts, and two files")
 	versions := []string{"old", "new"}
 	for i, state := range states {
 		text, err := os.ReadFile(filepath.Join(state, "results.txt"))
 		require.NoError(t, err)
 		require.Contains(t, versions, string(text), "state %d", i)
-		guided, err := campaign.ReadGuided(state)
-		require.NoError(t, err, "state %d", i)
-		require.Len(t, guided, 1)
-		require.Len(t, append(guided["old"], guided["new"]...), 2, "state %d", i)
 		failures, unreadable := findings.Read(state)
 		require.Empty(t, unreadable, "state %d", i)
 		require.Len(t, failures, 1, "state %d", i)

@@ -12,7 +12,7 @@ import (
 )
 
 // Table prints the coverage of each scenario, the rare branches, a table with a line per scenario, missing coverage,
-// the highest value of each watermark, the results of guidance, each failure and the totals.
+// the highest value of each watermark, each failure and the totals.
 func Table(out io.Writer, r Result) {
 	var demands []explore.Demands
 	for _, s := range r.Scenarios {
@@ -44,11 +44,6 @@ func Table(out io.Writer, r Result) {
 	for _, line := range highest(r) {
 		fmt.Fprintln(out, line)
 	}
-	for _, s := range r.Scenarios {
-		if s.Guidance != nil {
-			fmt.Fprintf(out, "%s: guided: %s\n", s.Scenario, s.Guidance.Describe())
-		}
-	}
 	conclude(out, r)
 }
 
@@ -66,7 +61,7 @@ func highest(r Result) []string {
 	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(tops)) {
 		h := tops[name]
-		lines = append(lines, fmt.Sprintf("highest %s: %d in %s (%s)", name, h.Value, where[name], h.Whose()))
+		lines = append(lines, fmt.Sprintf("highest %s: %d in %s (seed %d)", name, h.Value, where[name], h.Seed))
 	}
 	return lines
 }

@@ -29,9 +29,6 @@ type Watch struct {
 	runs           int
 	virtual        time.Duration
 	hasLine        bool // the terminal shows a progress line
-
-	orders map[string]int // number of orders of events seen, by scenario; empty unless runs are guided
-	shown  int            // number of orders in the last line
 }
 
 // state is a coverage state of a scenario.
@@ -44,7 +41,7 @@ func NewWatch(
 	w := &Watch{
 		out: out, terminal: terminal, begun: now, printed: now,
 		named: map[state]bool{}, reached: map[state]bool{},
-		orders: map[string]int{}, failures: findings.ByCause[struct{}]{Variants: true},
+		failures: findings.ByCause[struct{}]{Variants: true},
 	}
 	for scenario, d := range demands {
 		for _, name := range d.Sometimes {
@@ -58,9 +55,6 @@ func NewWatch(
 func (w *Watch) Saw(ran explore.Ran, now time.Time) {
 	w.runs++
 	w.virtual += ran.Outcome.Virtual
-	if ran.Orders > w.orders[ran.Scenario] { // runs end in another order than they begin
-		w.orders[ran.Scenario] = ran.Orders
-	}
 	for _, c := range ran.Outcome.Reached {
 		if s := (state{ran.Scenario, c.Name}); w.named[s] {
 			w.reached[s] = true
@@ -85,21 +79,11 @@ func (w *Watch) Saw(ran explore.Ran, now time.Time) {
 	fmt.Fprintln(w.out, w.line(now))
 }
 
-// line returns the progress line. It fits into 80 columns, as a line that wraps cannot be rewritten. For a guided
-// campaign, "orders 120+5" means 120 distinct orders of events up to the previous line, and 5 new ones since.
+// line returns the progress line. It fits into 80 columns, as a line that wraps cannot be rewritten.
 func (w *Watch) line(now time.Time) string {
-	years, covered := "virtual years", ""
-	if len(w.orders) > 0 {
-		all := 0
-		for _, orders := range w.orders {
-			all += orders
-		}
-		years, covered = "years", fmt.Sprintf("orders %d+%d, ", w.shown, all-w.shown)
-		w.shown = all
-	}
-	return fmt.Sprintf("%d runs, %.0f/s, %.4f %s, states %d of %d, %sfailures %d",
-		w.runs, float64(w.runs)/now.Sub(w.begun).Seconds(), float64(w.virtual)/year, years,
-		len(w.reached), len(w.named), covered, len(w.failures.All()))
+	return fmt.Sprintf("%d runs, %.0f/s, %.4f virtual years, states %d of %d, failures %d",
+		w.runs, float64(w.runs)/now.Sub(w.begun).Seconds(), float64(w.virtual)/year,
+		len(w.reached), len(w.named), len(w.failures.All()))
 }
 
 // End removes the line from the terminal.

@@ -119,11 +119,6 @@ func (m *simulation) search(ctx context.Context, r round) (a Answer) {
 	for attempt, left := 0, m.affordable(r); left > 0 && attempt < maxAttempts; attempt++ {
 		out, began := filepath.Join(r.folder, fmt.Sprint(attempt)), time.Now()
 		flags := []string{fmt.Sprint("-sim.seed=", explore.SeedAt(^r.seed, attempt+1)), fmt.Sprint("-sim.seeds=", left)}
-		if name := m.session.File.Strategy; name != explore.Random.Name {
-			if _, err := explore.StrategyNamed(name); err == nil {
-				flags = append(flags, "-sim.strategy="+name)
-			}
-		}
 		checked, _, err := m.run(ctx, out, flags...)
 		one := m.answerOf(checked, out, err)
 		a, left = a.plus(one), left-one.runs()

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -151,7 +152,7 @@ func (m Merge) Write(merged *Merged) error {
 		}
 	}
 	// What is damaged in one shard's corpus or profile must not cost the findings of all.
-	failed := errors.Join(mergeCorpora(m.Out, m.sorted()), merged.mergeProfiles(m.sorted()),
+	failed := errors.Join(planner.MergeFolders(m.Out, m.sorted()), merged.mergeProfiles(m.sorted()),
 		outfile.Fill(merged.Page(), merged.html))
 	text, err := encode(merged)
 	if err == nil {

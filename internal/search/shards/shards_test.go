@@ -2,7 +2,6 @@ package shards
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -120,35 +119,10 @@ func TestCountsAddUpOverCallsButARepeatedCallCountsOnce(t *testing.T) {
 	}, call(2))
 }
 
-func TestTheMergedCorpusIsBoundedAndTheSameInAnyOrder(t *testing.T) {
-	line := func(seed int) string { return fmt.Sprintf(`{"scenario":"a","plan":[{"seed":%d}]}`+"\n", seed) }
-	folders := []string{t.TempDir(), t.TempDir(), t.TempDir()}
-	for i, folder := range folders {
-		text := line(999)
-		for seed := range 60 {
-			text += line(100*i + seed)
-		}
-		require.NoError(t, os.WriteFile(filepath.Join(folder, "guided.jsonl"), []byte(text), 0o600))
-	}
-	merged := func() string {
-		out := t.TempDir()
-		require.NoError(t, mergeCorpora(out, folders))
-		text, err := os.ReadFile(filepath.Join(out, "guided.jsonl"))
-		require.NoError(t, err)
-		return string(text)
-	}
-	text := merged()
-	require.Equal(t, 128, strings.Count(text, "\n"))
-	require.Equal(t, 0, strings.LastIndex(text, line(999)))
-	slices.Reverse(folders)
-	require.Equal(t, text, merged())
-}
-
-// largeShard writes a shard of 130 scenarios, with 64 runs of each in its corpus, and 20 failures.
+// largeShard writes a shard of 130 scenarios with 20 failures.
 func largeShard(b *testing.B, folder string, shard Shard) {
 	r, err := Begin(folder, Search{Command: "sim", Base: 1}, shard)
 	require.NoError(b, err)
-	var corpus []byte
 	for i := range 130 {
 		ran := explore.Ran{Scenario: fmt.Sprint("scenario-", i)}
 		for j := range 10 {
@@ -156,10 +130,6 @@ func largeShard(b *testing.B, folder string, shard Shard) {
 			ran.Outcome.Faults = append(ran.Outcome.Faults, explore.Fault{Kind: fmt.Sprint("fault ", j), Injected: 1})
 		}
 		r.Saw(ran)
-		for j := range 64 {
-			corpus = fmt.Appendf(corpus, `{"scenario":%q,"plan":[{"seed":%d}]}`+"\n",
-				ran.Scenario, explore.SeedAt(shard.Base(1), j))
-		}
 		if i < 20 {
 			ran.Outcome.Failure = &explore.Failure{Key: fmt.Sprint("invariant ", i), Invariant: true}
 			file := explore.NewFile(ran.Scenario, "random", 1, ran.Outcome, explore.Choices{"a 1": 2})
@@ -171,7 +141,6 @@ func largeShard(b *testing.B, folder string, shard Shard) {
 			})
 		}
 	}
-	require.NoError(b, os.WriteFile(filepath.Join(folder, "guided.jsonl"), corpus, 0o600))
 	_, err = r.Finish(findings.Report{}, true, nil)
 	require.NoError(b, err)
 }

@@ -43,7 +43,6 @@ type Diagnosis struct {
 
 // Diagnose runs a case repeatedly. It returns nil if all runs had the same trace.
 func Diagnose(ctx context.Context, c Case) (*Diagnosis, error) {
-	c.Strategy = c.Strategy.For(check.Scenario(c.Name, c.Body).Body)
 	r, err := c.repeat(ctx)
 	if err != nil || r.agree() {
 		return nil, err

@@ -3,7 +3,6 @@
 //
 //	go run ./sim/mutate/mutants                                all of testdata/mutants
 //	go run ./sim/mutate/mutants -quick F5-merge-slot-by-slot   one, on few seeds
-//	go run ./sim/mutate/mutants -strategies random,pct,pos     by several strategies, side by side
 //	go run ./sim/mutate/mutants -score SCORE.md -resume FILE   as a page; FILE keeps what is measured
 //	go run ./sim/mutate/mutants -against SCORE.md              on few seeds; none much slower than the page
 //	go run ./sim/mutate/mutants -refresh                       propose edits for those that no longer apply
@@ -68,7 +67,7 @@ func parse(args []string, stderr io.Writer) (o options, err error) {
 	flags.IntVar(&c.Schedules, "schedules", 1000, "the most schedules a base seed")
 	flags.Uint64Var(&c.Seed, "seed", 1, "the first base seed")
 	strategies := flags.String("strategies", "",
-		"how choices are made, with commas between; the first one judges; empty: the scenarios' own")
+		"how choices are made; the only value is random")
 	flags.DurationVar(&c.Timeout, "timeout", 2*time.Minute, "the most time of one process")
 	flags.BoolVar(&o.quick, "quick", false, fmt.Sprintf("%d base seeds", mutate.QuickBases))
 	flags.BoolVar(&o.scenarios, "scenarios", false, "only the mutants that a scenario must catch")

@@ -40,7 +40,7 @@ func TestTheExitCodeSaysWhetherAllWereCaught(t *testing.T) {
 	require.Equal(t, 2, code)
 	code, _, problems = mutants(t, "-strategies", "random,luck")
 	require.Equal(t, 2, code)
-	require.Contains(t, problems, `mutants: -strategies: unknown strategy "luck"; there are random, `)
+	require.Contains(t, problems, `mutants: -strategies: unknown strategy "luck"; the only one is random`)
 }
 
 func TestRefreshRewritesTheFileForReview(t *testing.T) {

@@ -1,20 +1,22 @@
-// Apibreaks prints the changes of a module's API that break programs written for its earlier versions.
+// Apibreaks prints the changes of a module's supported API that break programs written for a release.
 //
-//	apibreaks PRESENT EARLIER...
+//	apibreaks RELEASED PRESENT
 //
-// Each argument is a folder with the source of a version. Unlike the command apidiff, whose comparison it uses, it
-// compiles nothing: it checks the types of the declarations, and skips the bodies of functions.
+// Each argument is a folder with the source of a version. The supported packages are those that its doc.go lists.
+//
+// Unlike the command apidiff, whose comparison it uses, it compiles nothing: it checks the types of the declarations,
+// and skips the bodies of functions.
 package main
 
 import (
-	"fmt"
+	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
 	"log"
 	"os"
-	"slices"
+	"path/filepath"
 	"strings"
 
 	"golang.org/x/exp/apidiff"
@@ -23,24 +25,42 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) < 3 {
-		log.Fatal("usage: apibreaks PRESENT EARLIER...")
+	if len(os.Args) != 3 {
+		log.Fatal("usage: apibreaks RELEASED PRESENT")
 	}
 	l := loader{token.NewFileSet(), map[string]*ast.File{}}
-	var present *apidiff.Module
-	for _, folder := range os.Args[1:] {
+	load := func(folder string) *apidiff.Module {
 		module, err := l.load(folder)
 		if err != nil {
 			log.Fatalf("read the API in %s: %v", folder, err)
 		}
-		if present == nil {
-			present = module
-			continue
-		}
-		if err := apidiff.ModuleChanges(module, present).TextIncompatible(os.Stdout, false); err != nil {
-			log.Fatal(err)
+		return module
+	}
+	changes := apidiff.ModuleChanges(load(os.Args[1]), load(os.Args[2]))
+	if err := changes.TextIncompatible(os.Stdout, false); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// supported returns the patterns of the packages that the doc.go of a folder lists as its supported API.
+func supported(folder string) (patterns []string, _ error) {
+	text, err := os.ReadFile(filepath.Join(folder, "doc.go"))
+	if err != nil {
+		return nil, err
+	}
+	_, section, _ := strings.Cut(string(text), "// # Supported API\n")
+	section, _, _ = strings.Cut(section, "// # ")
+	for line := range strings.Lines(section) {
+		if list, isList := strings.CutPrefix(line, "//\t"); isList {
+			for name := range strings.FieldsSeq(list) {
+				patterns = append(patterns, "./"+name)
+			}
 		}
 	}
+	if len(patterns) == 0 {
+		return nil, errors.New(`doc.go lists no packages under "Supported API"`)
+	}
+	return patterns, nil
 }
 
 // loader parses a file only once, because the versions share most of their dependencies.
@@ -49,26 +69,27 @@ type loader struct {
 	parsed    map[string]*ast.File // by path
 }
 
-// load returns the packages of the module in a folder that other modules can import.
+// load returns the supported packages of the module in a folder, without its commands.
 func (l loader) load(folder string) (*apidiff.Module, error) {
-	config := &packages.Config{
-		Dir: folder, Env: append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off"), Mode: packages.NeedName,
-	}
-	all, err := packages.Load(config, "./...")
+	patterns, err := supported(folder)
 	if err != nil {
 		return nil, err
 	}
-	var public []string
+	config := &packages.Config{
+		Dir: folder, Env: append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off"), Mode: packages.NeedName,
+	}
+	all, err := packages.Load(config, patterns...)
+	if err != nil {
+		return nil, err
+	}
+	var libraries []string
 	for _, p := range all {
-		if p.Name != "main" && !slices.Contains(strings.Split(p.PkgPath, "/"), "internal") {
-			public = append(public, p.PkgPath)
+		if p.Name != "main" {
+			libraries = append(libraries, p.PkgPath)
 		}
 	}
-	if len(public) == 0 {
-		return nil, fmt.Errorf("none of its %d packages is public", len(all))
-	}
 	config.Mode |= packages.NeedFiles | packages.NeedImports | packages.NeedDeps | packages.NeedModule
-	roots, err := packages.Load(config, public...)
+	roots, err := packages.Load(config, libraries...)
 	if err != nil {
 		return nil, err
 	}

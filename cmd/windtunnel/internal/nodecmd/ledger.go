@@ -49,10 +49,7 @@ func (l *LedgerCommand) Run(c *remote.Process) error {
 	}
 	words := l.Words
 	action, known := actions[words[0]]
-	if !known && len(words) == 1 { // for compatibility, a lone argument is a ledger to inspect
-		action, words = actions["inspect"], append([]string{"inspect"}, words...)
-	}
-	if action.run == nil || len(words) != 1+action.arguments {
+	if !known || len(words) != 1+action.arguments {
 		return exitcode.With(exitcode.Usage,
 			errors.New("ledger: want inspect DIR, verify DIR, compact DIR, drop-unfinished DIR, or backup DIR FILE"))
 	}

@@ -35,12 +35,12 @@ type SimCommand struct {
 	For       time.Duration `help:"Stop after this real time, instead of after a number of runs."`
 	Seed      uint64        `help:"Base seed; random by default. It is printed." placeholder:"N" xor:"seed"`
 	SeedOf    string        `help:"Git commit as the base seed; 12 or more digits." placeholder:"COMMIT" xor:"seed"`
-	Strategy  string        `help:"Search strategy." default:"random" hidden:""`
+	Strategy  string        `help:"Search strategy; the only one is random." default:"random" hidden:""`
 	Parallel  int           `help:"Number of runs at a time; 0 for one per core." default:"0"`
 	Race      bool          `help:"Also find data races. Rebuilds windtunnel, and uses one core."`
 	StopEarly bool          `help:"Stop at the first new failure."`
 	Shard     shards.Shard  `help:"Do part I of N of the search, for windtunnel merge." placeholder:"I/N"`
-	Out       string        `help:"Directory for report.html, failures and corpus." default:"out" placeholder:"DIR"`
+	Out       string        `help:"Directory for report.html and failures." default:"out" placeholder:"DIR"`
 	Shrink    time.Duration `help:"Maximum time to shrink each failure; 0 to keep failures as found." default:"10s"`
 	JSON      bool          `name:"json" help:"Print one line of JSON per run, with its trace_hash."`
 	Verbose   bool          `short:"v" help:"Also show what every scenario covered."`
@@ -155,11 +155,6 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 	default:
 		s.Seeds = 1000
 	}
-	if strategy.Name == explore.Guided.Name { //nolint:staticcheck // it keeps working
-		if search.Kept, err = campaign.ReadGuided(s.Out); err != nil {
-			return explore.Campaign{}, err
-		}
-	}
 	search.Seeds = (s.Seeds + len(chosen) - 1) / len(chosen)
 	for _, sc := range chosen {
 		sc.DataRaces = s.Race
@@ -177,9 +172,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	corpus := campaign.NewCorpus(s.Out, search.Kept)
 	quiet, coverage := campaign.NewQuiet(search.Scenarios, s.UntilQuiet), campaign.Covered(s.Out)
-	recorder.OnSave(corpus.Save)
 	recorder.OnSave(coverage.Save)
 	recorder.Add(shards.Demanded(demands, s.rareBranches()))
 	recorder.Add(shards.Tally{Invariants: aimedInvariants(search.Scenarios)})
@@ -192,7 +185,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	runtime.MemProfileRate = 0 // nothing reads the samples
 	defer garbage.CollectLessOften(800)()
 	started := time.Now()
-	reports, err := s.explore(c, search, demands, failures, corpus, quiet)
+	reports, err := s.explore(c, search, demands, failures, quiet)
 	if err != nil {
 		_, unwritten := recorder.Finish(findings.Report{}, true, err)
 		return exitcode.With(exitcode.NotStarted, errors.Join(err, unwritten))
@@ -206,9 +199,6 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 			Report: report, Demands: demands[report.Scenario],
 			Failures: failures.finish(search.Scenarios[i].Body, report),
 		})
-		if report.Guidance != nil {
-			corpus.Keep(report.Scenario, report.Guidance.Kept)
-		}
 	}
 	recorder.SetNovelty(quiet.Novelty())
 	_, unwritten := recorder.Finish(result.Report(), c.Ctx.Err() == nil, nil)
@@ -230,7 +220,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 // explore runs the campaign, shows its progress, and reports each new failure at once.
 func (s *SimCommand) explore(
 	c *console.Console, search explore.Campaign, demands map[string]explore.Demands, failures *simFailures,
-	corpus *campaign.Corpus, quiet *campaign.Quiet,
+	quiet *campaign.Quiet,
 ) ([]explore.Report, error) {
 	ctx, stop := context.WithCancel(c.Ctx)
 	defer stop()
@@ -245,9 +235,6 @@ func (s *SimCommand) explore(
 	search.Each = func(ran explore.Ran) {
 		failures.recorder.Saw(ran)
 		s.around.count(ran.Outcome)
-		if ran.Kept != nil {
-			corpus.Keep(ran.Scenario, ran.Kept)
-		}
 		if s.JSON {
 			printRun(c, ran)
 		} else {
@@ -297,11 +284,11 @@ func chosenScenarios(names []string) ([]*scenarios.Scenario, error) {
 	}
 	var chosen []*scenarios.Scenario
 	for _, name := range names {
-		s := scenarioNamed(all, name)
-		if s == nil {
+		at := slices.IndexFunc(all, func(s *scenarios.Scenario) bool { return s.ID == name })
+		if at < 0 {
 			return nil, fmt.Errorf("no scenario %q; %s", name, similarScenarios(all, name))
 		}
-		chosen = append(chosen, s)
+		chosen = append(chosen, all[at])
 	}
 	return chosen, nil
 }
@@ -333,7 +320,6 @@ func printRun(c *console.Console, ran explore.Ran) {
 	line := struct {
 		Scenario  string `json:"scenario"`
 		Seed      uint64 `json:"seed"`
-		Mutated   bool   `json:"mutated,omitempty"` // the seed alone does not reproduce the run
 		TraceHash string `json:"trace_hash"`
 		Steps     uint64 `json:"steps"`
 		VirtualMS int64  `json:"virtual_ms"`
@@ -346,7 +332,7 @@ func printRun(c *console.Console, ran explore.Ran) {
 		Undecided  []string      `json:"undecided,omitempty"` // checks that reached no verdict in this run
 		NotReached []account.Gap `json:"not_reached,omitempty"`
 	}{
-		ran.Scenario, ran.Seed, ran.Mutated(), fmt.Sprintf("%016x", ran.Outcome.Hash), ran.Outcome.Steps,
+		ran.Scenario, ran.Seed, fmt.Sprintf("%016x", ran.Outcome.Hash), ran.Outcome.Steps,
 		ran.Outcome.Virtual.Milliseconds(), "", "", counts.States, counts.Faults,
 		ran.Outcome.Unknown, findings.GapsOf(ran.Outcome),
 	}

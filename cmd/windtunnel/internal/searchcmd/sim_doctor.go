@@ -15,7 +15,7 @@ type DoctorCommand struct {
 	Scenario string `arg:"" help:"Scenario to run. List them with: windtunnel scenarios."`
 	Seed     uint64 `help:"First seed." default:"1"`
 	Seeds    int    `help:"Number of seeds to check. It stops at the first that has several traces." default:"3"`
-	Strategy string `help:"Search strategy." default:"random" hidden:""`
+	Strategy string `help:"Search strategy; the only one is random." default:"random" hidden:""`
 }
 
 // Help returns what --help prints besides the flags.

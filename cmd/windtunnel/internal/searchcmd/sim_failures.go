@@ -47,6 +47,11 @@ func (s *simFailures) replayKept(searched []explore.Scenario) []error {
 		return !isTest && unknown != nil && !incidents.IsID(name) &&
 			!slices.ContainsFunc(searched, func(scenario explore.Scenario) bool { return scenario.Name == name })
 	})
+	guided, err := campaign.DescribeGuided(s.Out)
+	if err != nil {
+		s.c.Problem(err)
+	}
+	fmt.Fprint(s.c.Err, guided)
 	kept, unreadable := findings.Read(s.Out)
 	kept = s.replayable(kept)
 	for _, scenario := range searched {

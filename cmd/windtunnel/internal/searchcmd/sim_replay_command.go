@@ -21,8 +21,7 @@ import (
 // replaySimtest replays a failure of a test with package simtest, by the go command.
 func (r *ReplayCommand) replaySimtest(c *console.Console, failure resolved) error {
 	if failure.test == "" {
-		return exitcode.With(exitcode.Usage, fmt.Errorf("%s: this program has no scenario %q; "+
-			"`windtunnel scenarios` lists those it has", r.Failure, failure.File.Scenario))
+		return exitcode.With(exitcode.Usage, failure.unknownScenario())
 	}
 	args := r.simtestArgs(cmp.Or(failure.location, "PACKAGE"), failure.test)
 	if settings.DetectsDataRaces(failure.File.Config) {

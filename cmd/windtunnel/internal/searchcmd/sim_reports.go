@@ -62,11 +62,8 @@ func writeReport(path string, write func(io.Writer) error) error {
 	return nil
 }
 
-// explainDivergence returns a divergence as an error, with the command that finds its cause if there is one.
+// explainDivergence returns a divergence as an error, with the command that finds its cause.
 func (s *SimCommand) explainDivergence(d *explore.Divergence) error {
-	if d.Mutated { // the doctor reproduces runs from their seed only
-		return fmt.Errorf("%s: %w", d.Scenario, d)
-	}
 	return fmt.Errorf("%s: %w\nto find the cause, run: windtunnel doctor %s --seed %d --strategy %s",
 		d.Scenario, d, d.Scenario, d.Seed, s.Strategy)
 }

@@ -1,6 +1,0 @@
-package choice
-
-// MostDepth is MaxDepth.
-//
-// Deprecated: Use MaxDepth.
-const MostDepth = MaxDepth
