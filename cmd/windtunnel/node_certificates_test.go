@@ -58,7 +58,7 @@ func startSecureCluster(t *testing.T) *secureCluster {
 		t: t, authority: filepath.Join(folder, "authority"), decisions: filepath.Join(folder, "decisions.json"),
 	}
 	s.gate = start(t, "gate", "--listen", "127.0.0.1:0", "--authority", s.authority, "--decisions", s.decisions,
-		"--web", "127.0.0.1:0")
+		"--web", "127.0.0.1:0", "--open-pages")
 	s.site = s.gate.next(t, `see (http://\S+)/`)
 	s.manager = start(t, "manager", "--datacenter", "dc", "--listen", "127.0.0.1:0", "--gate", s.gate.address,
 		"--join", "@"+s.token("manager", ""))
@@ -85,12 +85,17 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 	job := regexp.MustCompile(`\(job (\w+)\)`).FindStringSubmatch(out)[1]
 
 	events := get(t, s.site+"/jobs/"+job+"/events")
-	require.Contains(t, events, ">passed<", "a gate's pages show all jobs")
+	require.Contains(t, events, ">passed<", "open pages show all jobs")
 	jobs := get(t, s.site+"/")
 	require.Contains(t, jobs, job+" of ann")
 	require.Contains(t, jobs, `<td class="wide">dc</td><td>manager-dc</td>`)
 
-	stranger := start(t, "gate", "--listen", "127.0.0.1:0", "--authority", filepath.Join(t.TempDir(), "other"))
+	stranger := start(t, "gate", "--listen", "127.0.0.1:0", "--authority", filepath.Join(t.TempDir(), "other"),
+		"--web", "127.0.0.1:0")
+	closed, err := http.Get(stranger.next(t, `see (http://\S+)`))
+	require.NoError(t, err)
+	require.NoError(t, closed.Body.Close())
+	require.Equal(t, http.StatusForbidden, closed.StatusCode)
 	run[len(run)-1] = stranger.address + "," + s.gate.address
 	code, out, problems = windtunnel(t, append(run, "--join", ann)...)
 	require.Zero(t, code, "one of two gates refuses the client: "+out+problems)

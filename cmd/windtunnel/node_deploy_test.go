@@ -36,11 +36,15 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 			require.NoError(t, yaml.Unmarshal([]byte(document), &root), name)
 			for _, args := range argumentsIn(&root) {
 				accepted(t, name, args)
+				if slices.Contains([]string{"gate", "manager", "worker", "run"}, args[0]) {
+					hasToken := slices.Contains(args, "--join") || strings.Contains(document, "name: WINDTUNNEL_JOIN")
+					require.True(t, hasToken || slices.Contains(args, "--authority"), "%s has no certificate", args)
+				}
 				found++
 			}
 		}
 	}
-	require.Equal(t, 9+3, found)
+	require.Equal(t, 12+3, found)
 	for name, number := range map[string]int{"load-test.yml": 2, "go-tests.yml": 2, "shards.yml": 2} {
 		workflow, err := os.ReadFile(filepath.Join(deploy, "github", name))
 		require.NoError(t, err)
@@ -64,6 +68,7 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 		// The unit's comment shows the file with the other flags.
 		flags := regexp.MustCompile(`(?m)^#     (.*\n)`).FindAllSubmatch(text, -1)
 		require.NotEmpty(t, flags, unit)
+		require.Regexp(t, `#     authority: |WINDTUNNEL_JOIN=TOKEN`, string(text), unit)
 		var config []byte
 		for _, line := range flags {
 			config = append(config, line[1]...)

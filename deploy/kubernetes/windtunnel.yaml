@@ -1,8 +1,12 @@
-# A gate, and one datacenter with four workers, in the namespace windtunnel.
+# A gate, and one datacenter with four workers, in the namespace windtunnel. The gate makes the certificates, and the other
+# pods start when their tokens exist. Tokens are valid for a year.
 #
 #     kubectl apply -k deploy/kubernetes
-#     kubectl --namespace windtunnel port-forward service/windtunnel-gate 7400 8090
-#     windtunnel run JOB.yaml --gate 127.0.0.1:7400
+#     kubectl --namespace windtunnel rollout status deployment/windtunnel-gate
+#     token() { kubectl --namespace windtunnel exec deployment/windtunnel-gate -- windtunnel token "$@" --authority /data/authority --valid 8760h; }
+#     kubectl --namespace windtunnel create secret generic windtunnel-tokens --from-file=manager=<(token manager) --from-file=worker=<(token worker)
+#     kubectl --namespace windtunnel port-forward service/windtunnel-gate 7400 &
+#     WINDTUNNEL_JOIN=$(token client me) windtunnel run JOB.yaml --gate 127.0.0.1:7400
 #
 # Set the image and its version in kustomization.yml. For a second datacenter, apply the manager and the workers there,
 # with another name, and an address of the gate that they can reach.
@@ -12,8 +16,8 @@ metadata:
   name: windtunnel
 ---
 # To lose no load, a new pod must run within the time of a short outage: see docs/operating/outages.md.
-# There is no authentication between nodes: only the nodes of this namespace may connect to them. A Prometheus in another
-# namespace needs a rule of its own, for port 8090.
+# Only pods of this namespace may connect to the nodes. A Prometheus in another namespace needs a rule of its own, for
+# port 8090.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -38,7 +42,7 @@ spec:
     - {name: gate, port: 7400}
     - {name: web, port: 8090}
 ---
-# The gate's ledger, with which a new pod continues the jobs.
+# The gate's authority, and its ledger, with which a new pod continues the jobs.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -72,7 +76,7 @@ spec:
       containers:
         - name: gate
           image: windtunnel
-          args: [gate, --listen, "0.0.0.0:7400", --web, "0.0.0.0:8090", --data, /data/gate]
+          args: [gate, --listen, "0.0.0.0:7400", --web, "0.0.0.0:8090", --data, /data/gate, --authority, /data/authority]
           volumeMounts: [{name: data, mountPath: /data}]
           ports: [{containerPort: 7400}, {containerPort: 8090}]
           readinessProbe:
@@ -127,6 +131,10 @@ spec:
             - --listen=0.0.0.0:7410
             - --gate=windtunnel-gate:7400
             - --web=0.0.0.0:8090
+          env:
+            - name: WINDTUNNEL_JOIN
+              valueFrom:
+                secretKeyRef: {name: windtunnel-tokens, key: manager}
           ports: [{containerPort: 7410}, {containerPort: 8090}]
           readinessProbe:
             httpGet: {path: /readyz, port: 8090}
@@ -171,6 +179,9 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: WINDTUNNEL_JOIN
+              valueFrom:
+                secretKeyRef: {name: windtunnel-tokens, key: worker}
           ports: [{containerPort: 8090}]
           readinessProbe:
             httpGet: {path: /readyz, port: 8090}

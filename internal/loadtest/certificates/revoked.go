@@ -59,9 +59,12 @@ func parseRevoked(text []byte) (map[core.Peer]bool, error) {
 	return peers, nil
 }
 
-// check returns an error if a peer is on the list. A nil list is empty.
+// Has reports whether a peer is on the list. A nil list is empty.
+func (r *Revoked) Has(peer core.Peer) bool { return r != nil && r.file.Value()[peer] }
+
+// check returns an error if a peer is on the list.
 func (r *Revoked) check(peer core.Peer) error {
-	if r != nil && r.file.Value()[peer] {
+	if r.Has(peer) {
 		return fmt.Errorf("the certificate of %s is revoked", peer)
 	}
 	return nil

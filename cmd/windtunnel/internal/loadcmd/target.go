@@ -39,7 +39,9 @@ func (t *TargetCommand) Run(c *commandIO) error {
 	if err := cmp.Or(remote.CheckAddress("--listen", t.Listen), checkOutputs("", t.report())); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	c.WarnIfOpen(t.Listen)
+	if !remote.IsLoopback(t.Listen) {
+		fmt.Fprintf(c.Err, "windtunnel: warning: everybody who reaches %s can use this target\n", t.Listen)
+	}
 	c.StopWithReader()
 	ctx, messages, prefix := c.Ctx, c.Out, "target listens on "
 	if t.Child { // run reads the bare address

@@ -40,6 +40,8 @@ type viewFlags struct {
 	Lines  bool          `help:"Show progress as lines, as without a terminal."`
 	Settle time.Duration `help:"How long to wait for what is missing in an incomplete result." default:"3s"`
 
+	OpenPages bool `help:"Allow a --web beyond loopback, which shows the job to everybody."`
+
 	Markdown string `help:"Write a report in Markdown to this file." placeholder:"FILE"`
 	CSV      string `name:"csv" help:"Write a table for spreadsheets: a row for each second." placeholder:"FILE"`
 	// WINDTUNNEL_JUNIT names the report of sim, and WINDTUNNEL_JSON turns on the JSON of status and sim.
@@ -63,6 +65,10 @@ func (v *viewFlags) check() error {
 	if v.Web != "" {
 		if err := remote.CheckAddress("--web", web.Address(v.Web)); err != nil {
 			return err
+		}
+		if !v.OpenPages && !remote.IsLoopback(web.Address(v.Web)) {
+			return fmt.Errorf("everybody who reaches %s could see the job: give --web only a port, or pass "+
+				"--open-pages", v.Web)
 		}
 	}
 	if v.OTLP != "" {
@@ -113,7 +119,6 @@ func (v *viewFlags) openWeb(c *commandIO, name string) (close func(), err error)
 	if err != nil {
 		return nil, remote.StartFailure(err)
 	}
-	c.WarnIfOpen(web.Address(v.Web))
 	c.Printf("see %s\n", server.URL())
 	c.site = server
 	return server.Stop, nil

@@ -51,14 +51,17 @@ func (n *nodeFlags) host(
 	return cluster.Host{Log: log, TLS: c.TLS}, closeLog, nil
 }
 
+func (g *GateCommand) hasCertificate() bool { return g.Authority+g.TLSCert != "" }
+
 func (g *GateCommand) host(c *remote.Process) (cluster.Host, func(), error) {
-	revoked, err := g.revokedFlag.read(g.Authority+g.TLSCert != "")
+	revoked, err := g.revokedFlag.read(g.hasCertificate())
 	if err != nil {
 		return cluster.Host{}, nil, err
 	}
+	g.access.revoked = revoked
 	config := certificates.Config{Role: certificates.Gate, Name: g.Name, Revoked: revoked}
 	return g.nodeFlags.host(c, config, func(config certificates.Config) (*certificates.Member, error) {
-		if g.Authority+g.TLSCert == "" && g.clientFlags.isSet() {
+		if !g.hasCertificate() && g.clientFlags.isSet() {
 			return nil, errClientsUnknown
 		}
 		if g.Authority == "" {

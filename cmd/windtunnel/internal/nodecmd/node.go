@@ -37,6 +37,7 @@ type GateCommand struct {
 	remote.CertificateFlags
 	revokedFlag
 	nodeFlags
+	pagesFlag
 }
 
 // Help returns what --help prints besides the flags.
@@ -79,8 +80,8 @@ func (d dataFlag) report(c *remote.Process, jobs []gate.JobReport) {
 // nodeFlags are the flags of every node that runs in its own process.
 type nodeFlags struct {
 	StopWithin time.Duration `help:"How long a shutdown may take; what runs can end until then." default:"30s"`
-	Insecure   bool          `help:"Do not warn that connections without certificates are open to everybody."`
 	Decisions  string        `help:"Log who may do what to this file, as JSON lines." placeholder:"FILE"`
+	exposureFlags
 	webFlag
 
 	Verbose bool            `short:"v" help:"Show the node's whole log."`
@@ -91,7 +92,8 @@ type nodeFlags struct {
 func (g *GateCommand) Run(c *remote.Process) error {
 	config := gate.DefaultConfig()
 	teams, err := g.clientFlags.apply(&config)
-	err = errors.Join(err, remote.CheckAddress("--listen", g.Listen), g.ledgerFlags.check(), g.webFlag.check())
+	err = errors.Join(err, remote.CheckAddress("--listen", g.Listen), g.ledgerFlags.check(), g.webFlag.check(),
+		g.checkListen(g.Listen, g.hasCertificate()))
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -113,9 +115,9 @@ func (g *GateCommand) Run(c *remote.Process) error {
 	log := host.Log.With("node", g.Name)
 	if teams != nil {
 		go teams.Follow(c.StopNow, log, "the policy")
-		g.logins = func() *policy.Logins { return teams.Value().Logins() }
+		g.access.policy = func() *policy.Logins { return teams.Value().Logins() }
 	}
-	g.warnIfOpen(c, g.Listen)
+	g.access.isOpen = g.opensPages(g.Listen, g.Web, g.hasCertificate())
 	open := g.dataFlag.open
 	if g.Ledger != "" {
 		open = func() (ledger.Ledger, func(), error) { return g.ledgerFlags.open(log) }
@@ -184,7 +186,8 @@ type silence struct {
 
 // Run executes the command.
 func (m *ManagerCommand) Run(c *remote.Process) error {
-	err := errors.Join(remote.CheckAddress("--listen", m.Listen), remote.CheckGates(m.Gate), m.webFlag.check())
+	err := errors.Join(remote.CheckAddress("--listen", m.Listen), remote.CheckGates(m.Gate), m.webFlag.check(),
+		m.checkListen(m.Listen, m.Join+m.TLSCert != ""))
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -205,7 +208,6 @@ func (m *ManagerCommand) Run(c *remote.Process) error {
 		return err
 	}
 	defer closeLog()
-	m.warnIfOpen(c, m.Listen)
 	n, address, err := cluster.StartManager(m.Name, config, host)
 	if err != nil {
 		return remote.StartFailure(err)
@@ -238,7 +240,8 @@ func (WorkerCommand) Help() string {
 func (w *WorkerCommand) Run(c *remote.Process) error {
 	allowed, err := w.targetsFlag.rules()
 	err = errors.Join(err, w.dataFilesFlag.check(), remote.CheckAddress("--listen", w.Listen),
-		remote.CheckAddresses("--manager", w.Manager), w.webFlag.check())
+		remote.CheckAddresses("--manager", w.Manager), w.webFlag.check(),
+		w.checkListen(w.Listen, w.Join+w.TLSCert != ""))
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -258,7 +261,6 @@ func (w *WorkerCommand) Run(c *remote.Process) error {
 		return err
 	}
 	defer closeLog()
-	w.warnIfOpen(c, w.Listen)
 	n, err := cluster.StartWorker(config, allowed, w.DataFiles, host)
 	if err != nil {
 		return remote.StartFailure(err)
@@ -282,7 +284,9 @@ type UpCommand struct {
 	targetsFlag
 	dataFilesFlag
 	dataFlag
+	exposureFlags
 	webFlag
+	pagesFlag
 }
 
 // Run executes the command.
@@ -291,12 +295,13 @@ func (u *UpCommand) Run(c *remote.Process) error {
 		return exitcode.With(exitcode.Usage, fmt.Errorf("--workers is %d, must be 1 to 100", u.Workers))
 	}
 	allowed, err := u.targetsFlag.rules()
-	err = errors.Join(err, u.dataFilesFlag.check(), remote.CheckAddress("--listen", u.Listen), u.webFlag.check())
+	err = errors.Join(err, u.dataFilesFlag.check(), remote.CheckAddress("--listen", u.Listen), u.webFlag.check(),
+		u.checkListen(u.Listen, false))
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	c.QueueOutput()
-	c.WarnIfOpen(u.Listen)
+	u.access.isOpen = u.opensPages(u.Listen, u.Web, false)
 	kept, closeLedger, err := u.dataFlag.open()
 	if err != nil {
 		return err
@@ -356,12 +361,4 @@ func stopping(c *remote.Process, within time.Duration, stop func(context.Context
 		return exitcode.With(exitcode.Failed, err)
 	}
 	return nil
-}
-
-// warnIfOpen warns if others can reach a node that has no certificate.
-func (n *nodeFlags) warnIfOpen(c *remote.Process, listen string) {
-	if c.TLS == nil && !n.Insecure && !remote.IsLoopback(listen) {
-		c.WarnOfOpen(listen,
-			"give it a certificate (docs/operating/security.md), or --insecure if the network is private")
-	}
 }

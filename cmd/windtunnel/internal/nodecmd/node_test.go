@@ -1,14 +1,10 @@
 package nodecmd
 
 import (
-	"bytes"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 )
 
 func TestAGateThatListensEverywhereIsNamedByItsMachine(t *testing.T) {
@@ -23,20 +19,29 @@ func TestAGateThatListensEverywhereIsNamedByItsMachine(t *testing.T) {
 	}
 }
 
-func TestANodeThatOthersCanReachWithoutACertificateWarns(t *testing.T) {
+func TestANodeListensBeyondLoopbackOnlyWithACertificateOrTheFlag(t *testing.T) {
 	t.Parallel()
+	for _, listen := range []string{"127.0.0.1:7400", "[::1]:7400", "localhost:7400"} {
+		require.NoError(t, exposureFlags{}.checkListen(listen, false))
+	}
+	for _, listen := range []string{"0.0.0.0:7400", ":7400", "[::]:7400", "10.0.0.1:7400", "gate-1:7400"} {
+		require.ErrorContains(t, exposureFlags{}.checkListen(listen, false), "windtunnel token manager")
+		require.NoError(t, exposureFlags{}.checkListen(listen, true))
+		require.NoError(t, exposureFlags{Insecure: true}.checkListen(listen, false))
+	}
+}
+
+func TestPagesAreNoMoreOpenThanTheGate(t *testing.T) {
+	t.Parallel()
+	const local, public = "127.0.0.1:7400", "0.0.0.0:7400"
 	for _, c := range []struct {
-		listen   string
-		insecure bool
-		want     string
+		listen, pages          string
+		hasCertificate, isOpen bool
 	}{
-		{"0.0.0.0:7400", false, "0.0.0.0:7400 is open to everybody who can reach it"},
-		{":7400", false, "or --insecure if the network is private"},
-		{"0.0.0.0:7400", true, ""}, {"127.0.0.1:7400", false, ""}, {"[::1]:7400", false, ""},
+		{local, "8090", false, true}, {local, ":8090", false, false}, {public, ":8090", false, true},
+		{local, "8090", true, false}, {public, "8090", true, false}, {public, ":8090", true, false},
 	} {
-		var said bytes.Buffer
-		(&nodeFlags{Insecure: c.insecure}).warnIfOpen(&remote.Process{Console: &console.Console{Err: &said}}, c.listen)
-		require.Equal(t, c.want != "", said.Len() > 0, c.listen)
-		require.Contains(t, said.String(), c.want)
+		require.Equal(t, c.isOpen, pagesFlag{}.opensPages(c.listen, c.pages, c.hasCertificate), "%+v", c)
+		require.True(t, pagesFlag{OpenPages: true}.opensPages(c.listen, c.pages, c.hasCertificate))
 	}
 }

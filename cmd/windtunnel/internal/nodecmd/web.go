@@ -33,7 +33,7 @@ import (
 type webFlag struct {
 	Web string `help:"Serve /metrics for Prometheus here, and a gate's jobs: PORT or HOST:PORT." placeholder:"ADDR"`
 
-	logins access
+	access access
 }
 
 func (w *webFlag) check() error {
@@ -59,41 +59,40 @@ func (w *webFlag) serve(c *remote.Process, gateAt core.Address, nodes ...*cluste
 		all[i] = metrics.Of(process, n.Name(), n.Role())
 		if g, is := n.Role().(*gate.Gate); is {
 			pages = newJobPages(c, g, gateAt)
-			pages.register(mux, w.logins)
+			pages.register(mux, w.access)
 		}
 	}
-	mux.Handle("GET /metrics", w.logins.forOperators(metrics.Handler(all...)))
+	mux.Handle("GET /metrics", w.access.forMonitoring(metrics.Handler(all...)))
 	mux.Handle("GET /readyz", metrics.Ready(all...))
 	mux.HandleFunc("GET /healthz", metrics.Alive)
 	server, err := web.Start(web.Address(w.Web), mux)
 	if err != nil {
 		return nil, remote.StartFailure(err)
 	}
-	w.warnIfPublic(c, pages != nil)
 	if pages == nil {
 		c.Printf("see %smetrics\n", server.URL())
 		return server.Stop, nil
 	}
 	c.Printf("see %s\n", server.URL())
+	if remark := w.remark(); remark != "" {
+		fmt.Fprintln(c.Err, "windtunnel:", remark)
+	}
 	return func() {
 		server.Stop()
 		pages.stop()
 	}, nil
 }
 
-// warnIfPublic warns if other machines can reach the web server.
-func (w *webFlag) warnIfPublic(c *remote.Process, showsJobs bool) {
-	switch address := web.Address(w.Web); {
-	case remote.IsLoopback(address):
-	case w.logins.logins() != nil:
-		fmt.Fprintf(c.Err, "windtunnel: warning: %s has no TLS, so passwords and results cross the network in the "+
-			"clear: put a proxy with TLS in front of it (docs/operating/security.md)\n", address)
-	case showsJobs:
-		c.WarnOfOpen(address, "it shows the jobs and results of all teams; add logins to the gate's --policy "+
-			"(docs/operating/security.md)")
-	default:
-		c.WarnIfOpen(address)
+// remark returns what the operator should know about a gate's pages, or "".
+func (w *webFlag) remark() string {
+	switch hasLogins := w.access.logins() != nil; {
+	case !hasLogins && !w.access.isOpen:
+		return closedPages
+	case hasLogins && !remote.IsLoopback(web.Address(w.Web)):
+		return "warning: " + w.Web + " has no TLS, so passwords and results cross the network in the clear: put a " +
+			"proxy with TLS in front of it"
 	}
+	return ""
 }
 
 // jobPages shows the jobs of a gate. A job is followed while somebody looks at its page, like by `windtunnel follow`.

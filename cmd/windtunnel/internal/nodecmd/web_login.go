@@ -4,49 +4,68 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
 )
 
-// access returns who may open the pages of a node at the moment. If it is nil, or returns nil, everybody may.
-type access func() *policy.Logins
+// closedPages says why a gate shows no pages, and how to open them.
+const closedPages = "the pages of jobs are closed: add logins to the gate's --policy (docs/operating/security.md), " +
+	"or start it with --open-pages to show all jobs to everybody"
 
-func (a access) logins() *policy.Logins {
-	if a == nil {
-		return nil
-	}
-	return a()
+// access says who may open the pages of a node.
+type access struct {
+	policy  func() *policy.Logins // the logins at the moment; nil without a policy
+	revoked *certificates.Revoked
+	isOpen  bool // While there are no logins, everybody sees all jobs.
 }
 
-// viewer returns the client that has sent a request, or "" if no login is needed.
-func (a access) viewer(r *http.Request) (client string, ok bool) {
-	logins := a.logins()
-	if logins == nil {
-		return "", true
+func (a access) logins() *policy.Logins {
+	if a.policy == nil {
+		return nil
 	}
+	return a.policy()
+}
+
+// viewer returns the client that has sent a request, which is "" on open pages, and the status of the response.
+func (a access) viewer(r *http.Request) (client string, status int) {
+	logins := a.logins()
 	client, password, _ := r.BasicAuth() // without them, both are empty
-	return client, logins.Accepts(client, password)
+	switch {
+	case logins == nil && a.isOpen:
+		return "", http.StatusOK
+	case logins == nil:
+		return "", http.StatusForbidden
+	case !logins.Accepts(client, password), a.revoked.Has(core.Peer{Role: certificates.Client, Name: client}):
+		return "", http.StatusUnauthorized
+	}
+	return client, http.StatusOK
 }
 
 // forViewers returns a handler that asks for a login, if one is needed. A page that keeps updating ends when its login
 // does.
 func (a access) forViewers(serve func(w http.ResponseWriter, r *http.Request, client string)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		client, ok := a.viewer(r)
-		if !ok {
+		switch client, status := a.viewer(r); status {
+		case http.StatusForbidden:
+			http.Error(w, closedPages, status)
+		case http.StatusUnauthorized:
 			w.Header().Set("WWW-Authenticate", `Basic realm="windtunnel", charset="UTF-8"`)
 			http.Error(w, fmt.Sprintf("log in with a name from the logins of the gate's policy, and its password of "+
-				"at least %d characters", policy.MinPassword), http.StatusUnauthorized)
-			return
+				"at least %d characters", policy.MinPassword), status)
+		default:
+			serve(loggedIn{w, func() bool {
+				now, status := a.viewer(r)
+				return status == http.StatusOK && now == client
+			}}, r, client)
 		}
-		serve(loggedIn{w, func() bool {
-			now, ok := a.viewer(r)
-			return ok && now == client
-		}}, r, client)
 	}
 }
 
-// forOperators is like forViewers, but admits only operators. It guards the pages that show the jobs of all teams.
-func (a access) forOperators(handler http.Handler) http.HandlerFunc {
+// forMonitoring guards the metrics, which have the figures of all teams. They need a login only if there are logins,
+// and then an operator's.
+func (a access) forMonitoring(handler http.Handler) http.HandlerFunc {
+	a.isOpen = true
 	return a.forViewers(func(w http.ResponseWriter, r *http.Request, client string) {
 		if logins := a.logins(); logins != nil && !logins.IsOperator(client) {
 			http.Error(w, "this shows the jobs of all teams: log in as an operator", http.StatusForbidden)

@@ -3,10 +3,11 @@ package nodecmd
 import (
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -14,10 +15,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
-	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/remote"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
+	"github.com/windtunnel/windtunnel/internal/loadtest/certificates"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
 	"github.com/windtunnel/windtunnel/internal/loadtest/policy"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
@@ -26,9 +26,9 @@ import (
 
 func passwordOf(client string) string { return "the long password of " + client }
 
-// policyWithLogins has ann in team shop, and eva and tom in ads. root is an operator.
+// policyWithLogins has ann and sam in team shop, and eva and tom in ads. root is an operator.
 func policyWithLogins(t *testing.T, clients ...string) *policy.Policy {
-	text := []byte("operators: root\nteams: {shop: {clients: ann}, ads: {clients: [eva, tom]}}\nlogins:\n")
+	text := []byte("operators: root\nteams: {shop: {clients: [ann, sam]}, ads: {clients: [eva, tom]}}\nlogins:\n")
 	for _, client := range clients {
 		text = fmt.Appendf(text, "  %s: sha256:%x\n", client, sha256.Sum256([]byte(passwordOf(client))))
 	}
@@ -53,16 +53,21 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 	require.NoError(t, kept.Add(&results.Document{ // tom has moved since
 		Job: "j1", Name: "checkout", Owner: "tom", Team: "shop", State: "COMPLETED", Started: &now,
 	}))
-	teams, config := policyWithLogins(t, "ann", "eva", "root"), gate.DefaultConfig()
+	teams, config := policyWithLogins(t, "ann", "eva", "root", "sam"), gate.DefaultConfig()
 	config.Listen, config.Policy, config.Results = "127.0.0.1:0", teams, kept
 	node, address, err := cluster.StartGate("gate", config, cluster.Host{Log: log})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, node.Stop(t.Context())) }()
 	pages, mux := newJobPages(nil, node.Role().(*gate.Gate), address), http.NewServeMux()
 	defer pages.stop()
-	pages.register(mux, teams.Logins)
+	list := filepath.Join(t.TempDir(), "revoked")
+	require.NoError(t, os.WriteFile(list, []byte("client sam\n"), 0o600))
+	revoked, err := certificates.ReadRevoked(list)
+	require.NoError(t, err)
+	logins := access{policy: teams.Logins, revoked: revoked}
+	pages.register(mux, logins)
 	metrics := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "checkout") })
-	mux.Handle("/metrics", access(teams.Logins).forOperators(metrics))
+	mux.Handle("/metrics", logins.forMonitoring(metrics))
 	live := web.Result(func() *results.Document { return &results.Document{Job: "j1", Name: "checkout"} })
 	pages.open["j1"] = jobPage{Page: web.NewPage(live), owner: "tom", team: "shop"}
 
@@ -70,10 +75,11 @@ func TestWithLoginsATeamSeesOnlyItsOwnPages(t *testing.T) {
 		"/results": "ann root", "/results/j1": "ann root", "/jobs/j1": "ann root", "/metrics": "root", "/": "",
 	} {
 		var seenBy []string
-		for _, client := range []string{"", "ann", "eva", "root", "tom"} {
+		for _, client := range []string{"", "ann", "eva", "root", "tom", "sam"} {
 			response := httptest.NewRecorder()
 			mux.ServeHTTP(response, requestAs(client, path))
-			require.Equal(t, client == "" || client == "tom", response.Code == http.StatusUnauthorized, client+path)
+			hasNoLogin := client == "" || client == "tom" || client == "sam"
+			require.Equal(t, hasNoLogin, response.Code == http.StatusUnauthorized, client+path)
 			if strings.Contains(response.Body.String(), "checkout") {
 				seenBy = append(seenBy, client)
 			}
@@ -86,7 +92,7 @@ func TestAnOpenPageEndsWithItsLogin(t *testing.T) {
 	var teams atomic.Pointer[policy.Policy]
 	teams.Store(policyWithLogins(t, "ann"))
 	response := httptest.NewRecorder()
-	logins := access(func() *policy.Logins { return teams.Load().Logins() })
+	logins := access{policy: func() *policy.Logins { return teams.Load().Logins() }}
 	logins.forViewers(func(w http.ResponseWriter, _ *http.Request, _ string) {
 		fmt.Fprint(w, "first")
 		teams.Store(policyWithLogins(t, "eva"))
@@ -96,17 +102,22 @@ func TestAnOpenPageEndsWithItsLogin(t *testing.T) {
 	require.Equal(t, "first", response.Body.String())
 }
 
-func TestPagesBeyondLoopbackGetAWarning(t *testing.T) {
-	for _, c := range []struct {
-		flag webFlag
-		want string
-	}{
-		{webFlag{Web: "8080"}, "^$"},
-		{webFlag{Web: "0.0.0.0:8080"}, "shows the jobs and results of all teams; add logins"},
-		{webFlag{Web: ":8080", logins: policyWithLogins(t, "ann").Logins}, "has no TLS, so passwords"},
-	} {
-		var said strings.Builder
-		c.flag.warnIfPublic(&remote.Process{Console: &console.Console{Out: io.Discard, Err: &said}}, true)
-		require.Regexp(t, c.want, said.String())
-	}
+// A policy that loses its logins while the gate runs must not open the pages.
+func TestClosedPagesLeaveTheMetrics(t *testing.T) {
+	closed := access{policy: func() *policy.Logins { return nil }}
+	page, metrics := httptest.NewRecorder(), httptest.NewRecorder()
+	show := func(http.ResponseWriter, *http.Request, string) { t.Error("shown") }
+	closed.forViewers(show)(page, requestAs("ann", "/"))
+	require.Equal(t, http.StatusForbidden, page.Code)
+	require.Contains(t, page.Body.String(), "--open-pages")
+	closed.forMonitoring(http.NotFoundHandler())(metrics, requestAs("", "/metrics"))
+	require.Equal(t, http.StatusNotFound, metrics.Code)
+}
+
+func TestAGateSaysIfItsPagesAreClosedOrSendPasswordsInTheClear(t *testing.T) {
+	logins := access{policy: policyWithLogins(t, "ann").Logins}
+	require.Empty(t, (&webFlag{Web: "8080", access: logins}).remark())
+	require.Empty(t, (&webFlag{Web: ":8080", access: access{isOpen: true}}).remark())
+	require.Equal(t, closedPages, (&webFlag{Web: "8080"}).remark())
+	require.Contains(t, (&webFlag{Web: ":8080", access: logins}).remark(), "has no TLS")
 }

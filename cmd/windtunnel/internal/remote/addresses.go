@@ -39,18 +39,16 @@ func CheckAddresses(flag string, values []string) error {
 // CheckGates checks the --gate flag: one gate, or several that share a ledger.
 func CheckGates(value string) error { return CheckAddresses("--gate", strings.Split(value, ",")) }
 
-// WarnIfOpen warns if other machines can reach a listen address. Call it for servers without authentication.
-func (c *Process) WarnIfOpen(listen string) {
-	if !IsLoopback(listen) {
-		c.WarnOfOpen(listen, "see docs/operating/security.md")
-	}
-}
+// HowToSecure is the advice for a connection beyond loopback that has no certificates.
+const HowToSecure = `Give the cluster certificates:
 
-// WarnOfOpen warns that an address is open, and gives advice.
-func (c *Process) WarnOfOpen(listen, advice string) {
-	fmt.Fprintf(c.Err, "windtunnel: warning: %s is open to everybody who can reach it, "+
-		"without TLS or authentication: %s\n", listen, advice)
-}
+    windtunnel gate --listen HOST:PORT --authority DIR
+    windtunnel token manager --authority DIR --out manager.token
+    windtunnel token worker --authority DIR --out worker.token
+    windtunnel token client NAME --authority DIR --out client.token
+
+Then start each manager, worker and client with --join @FILE of its token.
+If you trust everybody on this network, pass --insecure instead.`
 
 // IsLoopback reports whether only this machine can reach an address. It also returns true for an invalid address, whose
 // error is reported when the caller listens on it.

@@ -117,14 +117,14 @@ func (f *fleet) shutDown(names ...string) {
 func (f *fleet) startGate(name string, more ...string) {
 	address := name + ":7400"
 	f.gates = append(f.gates, address)
-	f.start(name, append([]string{"gate", "--listen", address}, more...)...)
+	f.start(name, append([]string{"gate", "--listen", address, "--insecure"}, more...)...)
 }
 
 func (f *fleet) startManager(dc, name string, more ...string) {
 	address := name + ":7410"
 	f.managers[dc] = append(f.managers[dc], address)
 	f.start(name, append([]string{"manager", "--datacenter", dc, "--name", name, "--listen", address,
-		"--gate", strings.Join(f.gates, ",")}, more...)...)
+		"--insecure", "--gate", strings.Join(f.gates, ",")}, more...)...)
 }
 
 func (f *fleet) startWorker(dc, name string, more ...string) {
