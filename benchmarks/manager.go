@@ -44,7 +44,9 @@ func newFakeManager(env core.Env, gate core.Address, most int) (*fakeManager, er
 	rpc.Handle(m.node, protocol.MethodOpen, m.open)
 	rpc.HandleInline(m.node, protocol.MethodGateMarks, m.marks)
 	env.Go("rpc", func() { _ = m.node.Serve(env.Context()) })
-	hello := protocol.ManagerHello{Datacenter: datacenter, Boot: 1, Cores: relayShards}
+	hello := protocol.ManagerHello{
+		Datacenter: datacenter, Boot: 1, Cores: relayShards, Edition: protocol.Edition, Place: datacenter,
+	}
 	retries := rpc.RetryPolicy{Timeout: 5 * time.Second, First: 100 * time.Millisecond, Most: 100 * time.Millisecond}
 	err = retries.Call(env.Context(), env, func(ctx context.Context) error {
 		_, err := rpc.Call[protocol.GateHello](ctx, m.node, gate, core.High, protocol.MethodManagerRegister, &hello)

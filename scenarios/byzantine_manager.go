@@ -73,7 +73,7 @@ func (r *byzantineManager) register() {
 	registered := false
 	for r.env.Context().Err() == nil {
 		method, hello := protocol.MethodManagerRegister, wire.Message(&protocol.ManagerHello{
-			Datacenter: byzantineDatacenter, Boot: r.boot, Cores: 64, Edition: protocol.Edition,
+			Datacenter: byzantineDatacenter, Boot: r.boot, Cores: 64, Edition: protocol.Edition, Place: "byzantine",
 		})
 		if registered {
 			method, hello = protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{

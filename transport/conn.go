@@ -19,7 +19,6 @@ type conn struct {
 	net      net.Conn
 	hello    hello // the peer's hello
 	identity identity
-	turns    bool // both sides speak a version with turn frames
 	out      *outbox
 	dead     chan struct{} // closed when the connection has ended
 	ending   sync.Once
@@ -40,13 +39,11 @@ type conn struct {
 }
 
 func newConn(e *endpoint, socket net.Conn, theirs hello, who identity, dialled core.Address) *conn {
-	version, _ := commonVersion(e.hello, theirs) // the handshake has made sure that there is one
 	c := &conn{
 		endpoint: e, net: socket, hello: theirs, identity: who,
 		dialled: dialled, liveness: peers.Liveness{Dialled: dialled != ""},
-		turns: version >= versionWithTurns,
-		out:   newOutbox(e.node.config),
-		dead:  make(chan struct{}),
+		out:  newOutbox(e.node.config),
+		dead: make(chan struct{}),
 	}
 	for class := range c.window {
 		c.window[class].Store(int64(e.node.config.Window))
@@ -64,9 +61,7 @@ func (c *conn) start() {
 // TakeTurn implements peers.Connection. A turn is a sequence number that orders the connections to one peer. It is sent
 // before the first message on this connection.
 func (c *conn) TakeTurn(turn uint64) {
-	if c.turns {
-		c.out.notify(func(control *control) { control.turn = turn })
-	}
+	c.out.notify(func(control *control) { control.turn = turn })
 }
 
 // consumed counts a message that Recv took. It returns the number of bytes to grant to the peer, or 0 while they

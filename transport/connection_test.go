@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -16,6 +17,18 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/errno"
 	"github.com/windtunnel/windtunnel/transport"
 )
+
+// rawDials numbers the dials of the peers that tests play.
+var rawDials atomic.Uint64
+
+// skipTurn reads the turn frame that a node sends first on a connection.
+func skipTurn(t *testing.T, socket net.Conn) {
+	const turn, size = 9, 8
+	frame := make([]byte, 8+size)
+	_, err := io.ReadFull(socket, frame)
+	require.NoError(t, err)
+	require.Equal(t, rawFrame(turn, 0, size), frame[:8])
+}
 
 // rawHello returns the hello frame of a peer that the test plays, written byte by byte.
 func rawHello(low, high uint16, endpoint uint64, name string) []byte {
@@ -28,6 +41,7 @@ func rawHello(low, high uint16, endpoint uint64, name string) []byte {
 	payload = append(payload, byte(len(name)))
 	payload = append(payload, name...)
 	payload = append(payload, 0)
+	payload = binary.LittleEndian.AppendUint64(payload, rawDials.Add(1))
 	return rawFrame(1, 0, uint32(len(payload)), payload...)
 }
 
@@ -75,7 +89,7 @@ func TestIncompatiblePeerGetsAMessageWithBothVersions(t *testing.T) {
 	t.Run("that dials", func(t *testing.T) {
 		socket := rawDial(t, e.Addr(), rawHello(7, 9, 1, "new"))
 		answer := rawAnswer(t, socket)
-		require.Equal(t, []byte{'w', 't', 'u', 'n', 1, 0, 2, 0}, answer[:8], "the versions of this node")
+		require.Equal(t, []byte{'w', 't', 'u', 'n', 2, 0, 2, 0}, answer[:8], "the versions of this node")
 		requireEnd(t, socket)
 		require.Equal(t, uint64(1), n.Counters().Incompatible)
 	})
@@ -99,7 +113,7 @@ func TestIncompatiblePeerGetsAMessageWithBothVersions(t *testing.T) {
 		require.ErrorIs(t, err, core.ErrDefinite)
 		var incompatible *transport.IncompatibleError
 		require.ErrorAs(t, err, &incompatible)
-		require.ErrorContains(t, err, "node old speaks versions 1 to 2 of the protocol and node new 7 to 9")
+		require.ErrorContains(t, err, "node old speaks versions 2 to 2 of the protocol and node new 7 to 9")
 	})
 }
 
@@ -109,8 +123,8 @@ func TestStrangersAreTurnedAway(t *testing.T) {
 		"speaks HTTP":     []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
 		"hello too long":  rawFrame(1, 0, 1<<20),
 		"message first":   rawFrame(rawWhole, 0, 1, 'x'),
-		"hello cut short": rawHello(1, 1, 1, "peer")[:20],
-		"no name":         rawHello(1, 1, 1, ""),
+		"hello cut short": rawHello(2, 2, 1, "peer")[:20],
+		"no name":         rawHello(2, 2, 1, ""),
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, transport.Config{Name: "n", HandshakeTimeout: 20 * time.Millisecond})
@@ -130,12 +144,12 @@ func TestPeerThatBreaksTheProtocolLosesItsConnection(t *testing.T) {
 		"part of nothing":    rawFrame(part, 0, 1, 'x'),
 		"over the limit":     rawFrame(begin, 0, 200_000),
 		"begin in a message": append(rawFrame(begin, 0, 99_000), rawFrame(begin, 0, 99_000)...),
-		"second hello":       rawHello(1, 1, 5, "peer"),
+		"second hello":       rawHello(2, 2, 5, "peer"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := newRecords()
 			n := newNode(t, transport.Config{Name: "n", MessageLimit: 100_000, Log: log.logger()})
-			socket := rawDial(t, listen(t, n).Addr(), append(rawHello(1, 1, 5, "peer"), frames...))
+			socket := rawDial(t, listen(t, n).Addr(), append(rawHello(2, 2, 5, "peer"), frames...))
 			requireEnd(t, socket)
 			require.Contains(t, log.await("connection lost"), "protocol violated")
 			require.Equal(t, uint64(1), n.Counters().Violations)
@@ -151,7 +165,7 @@ func TestPeerThatIgnoresTheWindowLosesItsConnection(t *testing.T) {
 	e := listen(t, n)
 	window := 1000 + 1<<20
 	fits := window / (1000 + 64)
-	socket := rawDial(t, e.Addr(), rawHello(1, 1, 5, "peer"))
+	socket := rawDial(t, e.Addr(), rawHello(2, 2, 5, "peer"))
 	message := rawFrame(rawWhole, 3, 1000, make([]byte, 1000)...)
 	for range fits + 1 {
 		if _, err := socket.Write(message); err != nil {
@@ -221,8 +235,9 @@ func survivesPings(t *testing.T, interval time.Duration) bool {
 	const ping, pong = 3, 4
 	n := newNode(t, transport.Config{Name: "n", KeepAlive: interval})
 	e := listen(t, n)
-	socket := rawDial(t, e.Addr(), rawHello(1, 1, 5, "peer"))
+	socket := rawDial(t, e.Addr(), rawHello(2, 2, 5, "peer"))
 	rawAnswer(t, socket)
+	skipTurn(t, socket)
 	frame := make([]byte, 8)
 	for range 16 {
 		if _, err := io.ReadFull(socket, frame); err != nil {
@@ -278,18 +293,19 @@ func TestAnswersGoToTheNodeThatConnectedLast(t *testing.T) {
 func TestReconnectingPeerReplacesItsOldConnection(t *testing.T) {
 	n := newNode(t, transport.Config{Name: "n"})
 	e := listen(t, n)
-	first := rawDial(t, e.Addr(), rawHello(1, 1, 5, "peer"))
+	first := rawDial(t, e.Addr(), rawHello(2, 2, 5, "peer"))
 	rawAnswer(t, first)
 	_, err := first.Write(rawFrame(rawWhole, 0, 1, '1'))
 	require.NoError(t, err)
 	receive(t, e, "1")
-	second := rawDial(t, e.Addr(), rawHello(1, 1, 5, "peer"))
+	second := rawDial(t, e.Addr(), rawHello(2, 2, 5, "peer"))
 	rawAnswer(t, second)
 	requireEnd(t, first)
 	_, err = second.Write(rawFrame(rawWhole, 0, 1, '2'))
 	require.NoError(t, err)
 	receive(t, e, "2")
 	send(t, e, "peer", "answer")
+	skipTurn(t, second)
 	frame := make([]byte, 8+len("answer"))
 	_, err = io.ReadFull(second, frame)
 	require.NoError(t, err)

@@ -61,7 +61,7 @@ func TestHelloOfALaterVersionIsUnderstood(t *testing.T) {
 	require.Equal(t, plainHello(), got)
 }
 
-func TestHelloOfTheFirstVersionIsUnderstood(t *testing.T) {
+func TestHelloOfVersion1IsReadSoThatItsVersionsCanBeNamed(t *testing.T) {
 	whole := plainHello().append(nil)
 	got, err := parseHello(whole[:len(whole)-dialSize-len(helloEnd)])
 	require.NoError(t, err)
@@ -98,14 +98,13 @@ func TestMalformedHelloIsRefused(t *testing.T) {
 	}
 }
 
-func TestNodesAgreeOnTheHighestCommonVersion(t *testing.T) {
-	for _, c := range []struct{ low, high, peerLow, peerHigh, want uint16 }{
+func TestNodesNeedACommonVersion(t *testing.T) {
+	for _, c := range []struct{ low, high, peerLow, peerHigh, common uint16 }{
 		{1, 1, 1, 1, 1}, {1, 3, 2, 5, 3}, {2, 5, 1, 3, 3}, {1, 2, 3, 4, 0}, {3, 4, 1, 2, 0}, {2, 2, 1, 9, 2},
 	} {
 		mine := hello{low: c.low, high: c.high, name: "a"}
-		got, err := commonVersion(mine, hello{low: c.peerLow, high: c.peerHigh, name: "b"})
-		require.Equal(t, c.want, got)
-		require.Equal(t, c.want == 0, err != nil)
+		err := checkVersions(mine, hello{low: c.peerLow, high: c.peerHigh, name: "b"})
+		require.Equal(t, c.common == 0, err != nil)
 		if err != nil {
 			require.ErrorContains(t, err, "node a speaks versions")
 			require.ErrorContains(t, err, "and node b")

@@ -8,10 +8,8 @@ import (
 // The versions of the protocol that this code speaks. The hello itself, and the reject that responds to it, are
 // the same in every version: fields may be added at the end, and unknown ones are skipped.
 const (
-	versionLow  = 1
+	versionLow  = 2
 	versionHigh = 2
-
-	versionWithTurns = 2 // from this version on a connection carries turn frames
 )
 
 const helloMagic = "wtun"
@@ -29,7 +27,7 @@ type hello struct {
 	window    uint32 // initial window of each class, in bytes
 	name      string
 	role      string
-	dial      uint64 // the dialler's number for this dial, from 1; 0 from the accepting side, and in version 1
+	dial      uint64 // the dialler's number for this dial, from 1; 0 from the accepting side
 }
 
 const (
@@ -75,7 +73,7 @@ func parseHello(b []byte) (hello, error) {
 		}
 		*text, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
 	}
-	if len(b) >= dialSize {
+	if len(b) >= dialSize { // a hello of version 1 has none, and is refused by its version
 		h.dial = binary.LittleEndian.Uint64(b)
 	}
 	return h, h.check()
@@ -108,11 +106,10 @@ func (e *IncompatibleError) Error() string {
 		e.Node, e.NodeLow, e.NodeHigh, e.Peer, e.PeerLow, e.PeerHigh)
 }
 
-// commonVersion returns the highest version that both speak, or an *IncompatibleError.
-func commonVersion(mine, theirs hello) (uint16, error) {
-	version := min(mine.high, theirs.high)
-	if version < max(mine.low, theirs.low) {
-		return 0, &IncompatibleError{mine.name, theirs.name, mine.low, mine.high, theirs.low, theirs.high}
+// checkVersions returns an *IncompatibleError unless two nodes speak a common version.
+func checkVersions(mine, theirs hello) error {
+	if min(mine.high, theirs.high) < max(mine.low, theirs.low) {
+		return &IncompatibleError{mine.name, theirs.name, mine.low, mine.high, theirs.low, theirs.high}
 	}
-	return version, nil
+	return nil
 }

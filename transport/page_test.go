@@ -16,7 +16,7 @@ func TestTheProtocolPageHasTheNumbersOfTheCode(t *testing.T) {
 		fmt.Sprintf("| %d | ping |", kindPing), fmt.Sprintf("| %d | pong |", kindPong),
 		fmt.Sprintf("| %d | window |", kindWindow), fmt.Sprintf("| %d | whole |", kindWhole),
 		fmt.Sprintf("| %d | begin |", kindBegin), fmt.Sprintf("| %d | part |", kindPart),
-		fmt.Sprintf("| %d | turn |", kindTurn), fmt.Sprintf("| %d | `4fca5a1c` |", versionHigh),
+		fmt.Sprintf("| %d | turn |", kindTurn), fmt.Sprintf("The protocol has version %d.", versionHigh),
 		fmt.Sprintf("costs its length and %d bytes", messageCost),
 	} {
 		require.Contains(t, string(page), line)

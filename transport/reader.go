@@ -113,7 +113,7 @@ func (r *reader) frame() error {
 // before them.
 func (r *reader) turn(h header) error {
 	b := make([]byte, turnSize)
-	if !r.conn.turns || h.length != turnSize || r.conn.turn != 0 {
+	if h.length != turnSize || r.conn.turn != 0 {
 		return fmt.Errorf("%w: a turn out of place", errProtocol)
 	}
 	if _, err := io.ReadFull(r.source, b); err != nil {

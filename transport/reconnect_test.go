@@ -43,17 +43,13 @@ func (g greeted) attach(e *endpoint) error {
 }
 
 func TestAConnectionAttachedLateDoesNotReplaceTheLaterOne(t *testing.T) {
-	for name, dials := range map[string][2]uint64{"of a node of today": {1, 2}, "of a node of version 1": {0, 0}} {
-		t.Run(name, func(t *testing.T) {
-			e, _ := pair(t)
-			first, second := greetFrom(t, e, dials[0]), greetFrom(t, e, dials[1])
-			require.NoError(t, second.attach(e))
-			current := e.peers.Find("peer")
-			require.ErrorIs(t, first.attach(e), errReplaced)
-			require.Same(t, current, e.peers.Find("peer"))
-			require.Equal(t, uint64(1), e.node.Counters().ConnectionsReplaced)
-		})
-	}
+	e, _ := pair(t)
+	first, second := greetFrom(t, e, 1), greetFrom(t, e, 2)
+	require.NoError(t, second.attach(e))
+	current := e.peers.Find("peer")
+	require.ErrorIs(t, first.attach(e), errReplaced)
+	require.Same(t, current, e.peers.Find("peer"))
+	require.Equal(t, uint64(1), e.node.Counters().ConnectionsReplaced)
 }
 
 // A reader that has read messages and delivers them late must not do so after messages of the connection that

@@ -78,7 +78,7 @@ func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 func TestResultsHaveTheFieldsOfTheReleasedVersion(t *testing.T) {
 	var r protocol.JobResult
 	var s protocol.JobStatus
-	for line := range strings.Lines(string(released(t, "4fca5a1c/messages.jsonl"))) {
+	for line := range strings.Lines(string(released(t, "cd3ad208/messages.jsonl"))) {
 		var m struct {
 			Message string
 			Bytes   []byte

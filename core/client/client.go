@@ -175,7 +175,7 @@ func (c *Client) Status(ctx context.Context, job string) (protocol.JobStatus, er
 }
 
 // List returns the newest jobs that the client may see, at most limit; 0 for as many as a gate lists. It asks like
-// Status. A gate of an earlier version responds with rpc.UnknownMethod.
+// Status.
 func (c *Client) List(ctx context.Context, limit uint32) (protocol.JobList, error) {
 	list, err := call[protocol.JobList](ctx, c, protocol.MethodList, &protocol.ListRequest{Limit: limit})
 	if err != nil {
@@ -185,8 +185,8 @@ func (c *Client) List(ctx context.Context, limit uint32) (protocol.JobList, erro
 }
 
 // Kept lists the newest results that the gate has archived for jobs with the given name, or for all jobs if name is "".
-// It returns at most limit results; 0 means the gate's maximum. Like Status, it does not retry. An older gate responds
-// with rpc.UnknownMethod, and a gate that keeps no results with rpc.NotFound.
+// It returns at most limit results; 0 means the gate's maximum. Like Status, it does not retry. A gate that keeps no
+// results responds with rpc.NotFound.
 func (c *Client) Kept(ctx context.Context, name string, limit uint32) (protocol.KeptList, error) {
 	in := &protocol.KeptRequest{Name: name, Limit: limit}
 	list, err := call[protocol.KeptList](ctx, c, protocol.MethodKept, in)
@@ -235,9 +235,8 @@ func (c *Client) Cancel(ctx context.Context, job, reason string) (protocol.Cance
 }
 
 // Change asks the gate to change the load of a running job, and retries like Cancel; it is made at most once. Without a
-// Key, it chooses one. The error is the gate's refusal (rpc.NotFound, rpc.Invalid, rpc.Conflict, rpc.NotPermitted;
-// rpc.UnknownMethod from a gate of an earlier version), or the error of the last try. It matches core.ErrIndefinite if
-// the change may still take effect.
+// Key, it chooses one. The error is the gate's refusal (rpc.NotFound, rpc.Invalid, rpc.Conflict, rpc.NotPermitted),
+// or the error of the last try. It matches core.ErrIndefinite if the change may still take effect.
 func (c *Client) Change(ctx context.Context, change protocol.Change) (protocol.Changed, error) {
 	var answer protocol.Changed
 	if change.Key == 0 {

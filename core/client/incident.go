@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// StatusWithIncident is Status with the job's incident record, which is nil from a gate of an earlier version. The gate
+// StatusWithIncident is Status with the job's incident record. The gate
 // also responds while it cannot write its ledger, so a restart may undo what this status says.
 func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.JobStatus, error) {
 	request := &protocol.StatusRequest{Job: job, Incident: true, Interim: measured.WantsInterim(ctx)}

@@ -38,55 +38,6 @@ func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 	})
 }
 
-func TestAManagerOfAnOldEditionGetsNothingThatItWouldIgnore(t *testing.T) {
-	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			s.oldManager = true
-			job := s.submit("k", func(spec *protocol.JobSpec) { spec.Workflows[0].Target.Redirects = 1 }).Job
-			require.Contains(r, s.status(job).Message, "would ignore http.redirects of workflow wf: upgrade")
-		})
-	})
-}
-
-// A manager of edition 0 takes the first part of an adoption for the whole.
-func TestAManagerOfAnOldEditionAdoptsAJobInOneMessage(t *testing.T) {
-	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			s.oldManager = true
-			s.submit("k", func(spec *protocol.JobSpec) {
-				w := spec.Workflows[0]
-				w.Cores, w.Target.Method, w.Target.Body = 1, "POST", make([]byte, load.MaxBody-1<<12)
-				spec.Workflows = nil
-				for _, name := range []string{"a", "b", "c"} {
-					w.Name = name
-					spec.Workflows = append(spec.Workflows, w)
-				}
-			})
-			s.register(8)
-			s.sleep(time.Second)
-			require.Len(r, s.adopted, 1)
-			require.Len(r, s.adopted[0].Shares, 3)
-		})
-	})
-}
-
-// A released manager ignores what a later version has added to a job.
-func TestAnOlderManagerGetsNoRemainderThatItWouldRunDifferently(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		old := check.Draw(r, "an older manager has replaced it", true, false)
-		play(r, nil, func(s *stage) {
-			job := s.submit("k", func(spec *protocol.JobSpec) {
-				spec.Workflows[0].Target.Redirects, spec.Workflows[0].Plan.Duration = 1, time.Minute
-			}).Job
-			s.oldManager = old
-			s.register(8)
-			closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
-			require.NoError(r, err)
-			require.Equal(r, !old, closed.Next)
-		})
-	})
-}
-
 // The manager may know nothing of the cancel, and must not start the load.
 func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
 	type state struct{ hasLedger, isCancelled bool }

@@ -127,7 +127,7 @@ var gateRequests = []gateRequest{
 		return &protocol.Change{Job: job, Key: 1, Rate: load.PerSecond(20)}
 	}},
 	{protocol.MethodManagerRegister, func(_, _ string) wire.Message {
-		return &protocol.ManagerHello{Datacenter: "dc", Boot: 7, Cores: 4, Edition: protocol.Edition}
+		return new(hello("dc", 7))
 	}},
 	{protocol.MethodManagerHeartbeat, func(_, _ string) wire.Message {
 		return &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: 4, Free: 4}
@@ -144,7 +144,7 @@ var gateRequests = []gateRequest{
 		return &protocol.Refused{Stream: streamIn(job), Worker: "w", Incarnation: 9}
 	}},
 	{protocol.MethodNextAttempt, func(job, _ string) wire.Message {
-		return &protocol.NextAttempt{Stream: streamIn(job), Token: 1, Worker: "v", Incarnation: 3, Cores: 1}
+		return &protocol.NextAttempt{Stream: streamIn(job), Token: 1, Worker: "v", Incarnation: 3, Cores: 1, Term: 1}
 	}},
 	{protocol.MethodResult, func(job, _ string) wire.Message {
 		return &protocol.Result{

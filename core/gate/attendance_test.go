@@ -94,7 +94,7 @@ func TestTimeInWhichTheGateStoodStillDoesNotCount(t *testing.T) {
 	})
 }
 
-func TestAJobOfAnOlderClientMayBeLeftAlone(t *testing.T) {
+func TestAJobWithoutCancelUnattendedMayBeLeftAlone(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {

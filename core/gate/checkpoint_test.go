@@ -19,7 +19,7 @@ func TestAManagerLearnsThatTheLedgerCannotBeWritten(t *testing.T) {
 		playOn(r, disk, nil, func(s *stage) {
 			s.register(7)
 			disk.Faults.Full = 1000
-			hello := protocol.ManagerHello{Datacenter: "dc", Boot: 8, Cores: 4}
+			hello := hello("dc", 8)
 			_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &hello)
 			require.Error(r, err, "the gate tries for as long as the manager waits")
 			_, err = call[protocol.GateHello](s, protocol.MethodManagerRegister, &hello)
@@ -50,7 +50,7 @@ func TestEachManagerStopsTheLoadOfACancellationThatCannotBeStored(t *testing.T) 
 			job := s.job().Job
 			s.cancelUnsaved(disk, job)
 			for i := range 2 { // the second manager registers after the job's end, which is not stored yet
-				hello := protocol.ManagerHello{Datacenter: "dc", Boot: uint64(8 + i), Cores: 4}
+				hello := hello("dc", uint64(8+i))
 				_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &hello)
 				require.ErrorIs(r, err, rpc.Busy)
 				s.sleep(time.Second)

@@ -20,7 +20,6 @@ type counters struct {
 	submitsRefused     atomic.Uint64
 	marksUnsent        atomic.Uint64
 	stopsDropped       atomic.Uint64
-	managersDisplaced  atomic.Uint64
 	replayDropped      atomic.Uint64
 
 	commits writes
@@ -51,7 +50,6 @@ func (c *counters) list() []role.Counter {
 		{Name: "results_stale", Count: &c.ResultsStale},             // with an old token
 		{Name: "marks_unsent", Count: &c.marksUnsent},               // acknowledgements
 		{Name: "values_refused", Count: &c.ValuesRefused},           // provided values over their bounds
-		{Name: "managers_displaced", Count: &c.managersDisplaced},   // replaced managers of protocol version 1
 		{Name: "stops_dropped", Count: &c.stopsDropped},             // too many cancellations waited for the ledger
 		{Name: "jobs_unattended", Count: &c.Unattended},             // cancelled because no client followed
 		{Name: "replay_dropped", Count: &c.replayDropped},           // pushes that a returning client cannot get

@@ -16,9 +16,9 @@ import (
 // result wait is 30 s. It returns once the attempts are open.
 func (s *stage) threeCenters() (job string) {
 	for _, dc := range []string{"a", "b", "c"} {
-		_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister,
-			&protocol.ManagerHello{Datacenter: dc, Boot: 7, Cores: 4, Edition: protocol.Edition})
+		reply, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, new(hello(dc, 7)))
 		require.NoError(s.run, err)
+		s.term = reply.Term // the same in all three
 	}
 	spec := goodJob()
 	spec.Datacenters = []string{"a", "b", "c"}

@@ -70,6 +70,7 @@ func TestManagersThatHoldCoresLearnThatAJobWaits(t *testing.T) {
 			s.register(7)
 			later, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &protocol.ManagerHello{
 				Datacenter: "elsewhere", Boot: 8, Cores: 4, Edition: protocol.Edition, Heartbeat: time.Minute,
+				Place: "p",
 			})
 			require.NoError(r, err)
 			s.fullFrom = later.Incarnation

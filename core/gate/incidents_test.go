@@ -105,7 +105,8 @@ var incidents = []struct {
 	}, counts{"submits_refused": 2}, nil},
 	{"requests are invalid", func(s *stage, job string, _ *memory.Disk) {
 		for _, hello := range []protocol.ManagerHello{
-			{Boot: 1}, {Datacenter: "dc"}, {Datacenter: "dc", Boot: 1, Place: strings.Repeat("x", maxPlace+1)},
+			hello("", 1), hello("dc", 0), {Datacenter: "dc", Boot: 1, Edition: protocol.Edition},
+			{Datacenter: "dc", Boot: 1, Edition: protocol.Edition, Place: strings.Repeat("x", maxPlace+1)},
 		} {
 			require.ErrorIs(s.run, s.send(protocol.MethodManagerRegister, &hello), rpc.Invalid)
 		}
@@ -115,13 +116,12 @@ var incidents = []struct {
 	}, counts{}, nil},
 	{"a displaced manager returns", func(s *stage, job string, _ *memory.Disk) {
 		s.register(8)
-		old := &protocol.ManagerHello{Datacenter: "dc", Boot: 7}
-		require.ErrorIs(s.run, s.send(protocol.MethodManagerRegister, old), rpc.Conflict)
+		require.True(s.run, s.register(7).Standby)
 		beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerHeartbeat, beat), rpc.NotFound)
 		s.say(streamIn(job), 1, 0, 3)
 		require.Zero(s.run, s.status(job).Totals)
-	}, counts{"managers_displaced": 1, "relays_unregistered": 1}, []string{"INFO manager registered"}},
+	}, counts{"relays_unregistered": 1}, []string{"INFO manager registered"}},
 	{"entries are of an unknown job", func(s *stage, _ string, _ *memory.Disk) {
 		s.say(streamIn("gone"), 1, 0, 3)
 		want := []protocol.Mark{{Stream: streamIn("gone"), Worker: "w", Incarnation: 9, Ended: true}}
@@ -156,7 +156,7 @@ var incidents = []struct {
 		disk.Faults.Full = 1000
 		s.say(streamIn(job), 1, 0, 3)
 		s.sleep(4500 * time.Millisecond)
-		other := &protocol.ManagerHello{Datacenter: "other", Boot: 1}
+		other := new(hello("other", 1))
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerRegister, other), rpc.Busy)
 		s.register(7) // The ledger has this one already.
 		after, _ := s.program.Commits()

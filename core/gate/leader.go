@@ -22,9 +22,8 @@ const (
 	maxDisplaced = 16
 	// maxPlace bounds the length of a manager's place, in bytes.
 	maxPlace = 512
-	// defaultGateTimeout is the gate timeout of managers that do not report theirs, and maxGateTimeout what a manager
-	// may have.
-	defaultGateTimeout, maxGateTimeout = 30 * time.Second, 24 * time.Hour
+	// maxGateTimeout bounds the gate timeout that a manager reports.
+	maxGateTimeout = 24 * time.Hour
 	// driftMargin allows for clock drift: a duration that another node measures may take 1/driftMargin longer.
 	driftMargin = 10
 )
@@ -38,20 +37,13 @@ func (m *members) known(datacenter string) *manager {
 	return m.stored[datacenter]
 }
 
-// wasDisplaced reports whether the sender of hello was replaced by another manager, and is of a version too old to
-// stand by. Such a sender must not lead again, or the two managers would keep replacing each other.
-func (m *members) wasDisplaced(hello *protocol.ManagerHello) bool {
-	x := m.known(hello.Datacenter)
-	return x != nil && hello.Place == "" && slices.Contains(x.Displaced, hello.Boot)
-}
-
 // standsBy reports whether the sender of hello must wait because another manager leads its datacenter. The sender takes
 // over as soon as the leader leaves or is lost. It takes over at once if it is a new process in the leader's place, or
-// if the leader is too old to report a place. It also does if the leader has not found this gate yet and workers wait
+// if the ledger has no place of the leader. It also does if the leader has not found this gate yet and workers wait
 // for the sender: after a gate failover, their load would stop before the leader counts as lost.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
 	x := m.known(hello.Datacenter)
-	if x == nil || x.Boot == hello.Boot || hello.Place == "" || x.Place == "" || x.leaving || now > m.lostAfter(x) {
+	if x == nil || x.Boot == hello.Boot || x.Place == "" || x.leaving || now > m.lostAfter(x) {
 		return false
 	}
 	if x.incarnation == 0 && hello.WorkersWait {
@@ -63,7 +55,7 @@ func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool 
 // lostAfter returns when a standby may replace a silent manager: lostHeartbeats intervals after its last message. Its
 // workers are still running then, because they tolerate a longer silence.
 func (m *members) lostAfter(x *manager) core.Instant {
-	if x.heartbeat <= 0 {
+	if x.heartbeat <= 0 { // it is known only from the ledger
 		return x.lastMessage.Add(2 * m.silence)
 	}
 	return x.lastMessage.Add(lostHeartbeats * min(x.heartbeat, maxHeartbeat))
@@ -78,7 +70,7 @@ const lostHeartbeats = 6
 func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant) {
 	if l.Boot != 0 && l.Boot != hello.Boot {
 		l.Displaced = append(l.Displaced, l.Boot)
-		if hello.Place != "" && l.Place != "" && !peers.ProvesEnd(hello.Place, l.Place) {
+		if l.Place != "" && !peers.ProvesEnd(hello.Place, l.Place) {
 			l.earlier = max(l.earlier, lastMessage.Add(l.GateTimeout+l.GateTimeout/driftMargin))
 		}
 	}
@@ -87,10 +79,7 @@ func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant
 	if l.Boot != hello.Boot {
 		l.Term, l.stored = l.Term+1, false
 	}
-	l.Boot, l.Place, l.GateTimeout = hello.Boot, hello.Place, defaultGateTimeout
-	if hello.GateTimeout > 0 {
-		l.GateTimeout = min(hello.GateTimeout, maxGateTimeout)
-	}
+	l.Boot, l.Place, l.GateTimeout = hello.Boot, hello.Place, min(max(hello.GateTimeout, 0), maxGateTimeout)
 }
 
 // restore records which manager led a datacenter under the previous gate.

@@ -34,7 +34,6 @@ func TestWhichManagerLeads(t *testing.T) {
 		{"another one, when the leader is shutting down", helloFrom("b", 8), second, true, false},
 		{"the leader's next process", helloFrom("a", 8), second, false, false},
 		{"one that led before, in the same place", helloFrom("a", 6), second, false, true},
-		{"one of the first release", helloFrom("", 8), second, false, false},
 	} {
 		m := members{silence: 3 * time.Second}
 		m.register("a:1", helloFrom("a", 6), 0)
@@ -45,7 +44,7 @@ func TestWhichManagerLeads(t *testing.T) {
 	m, hello := members{silence: 3 * time.Second}, helloFrom("b", 8)
 	require.False(t, m.standsBy(&hello, 0), "nobody leads")
 	m.register("a:1", helloFrom("", 7), 0)
-	require.False(t, m.standsBy(&hello, 0), "an older manager may be its own earlier process")
+	require.False(t, m.standsBy(&hello, 0), "a leader that was stored without a place may be its earlier process")
 }
 
 func TestATermHasOneLeaderAndTheEarlierOnesStopAnsweringInTime(t *testing.T) {
@@ -67,7 +66,7 @@ func TestATermHasOneLeaderAndTheEarlierOnesStopAnsweringInTime(t *testing.T) {
 	require.Equal(t, []uint64{7, 9}, x.Displaced)
 }
 
-func TestTheHostNameOfAReleasedManagerDoesNotShortenTheWait(t *testing.T) {
+func TestAHostNameAloneDoesNotShortenTheWait(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x := m.register("a:1", helloFrom("debian 0.0.0.0:7410", 7), second)
 	m.register("b:1", helloFrom("debian 0.0.0.0:7410", 8), 2*second)

@@ -96,6 +96,7 @@ func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
 			request := s.closeOf(job, "wf")
 			next := func(worker string) (protocol.NextOpened, error) {
 				return call[protocol.NextOpened](s, protocol.MethodNextAttempt, &protocol.NextAttempt{
+					Term:   s.term,
 					Stream: request.Stream, Token: 1, Worker: worker, Incarnation: 3, Cores: 1,
 				})
 			}
@@ -134,6 +135,7 @@ func TestASuccessorBeginsWhereThePlanIsOnceTheLedgerHasIt(t *testing.T) {
 			began := s.env.Now().Add(closed.Left - 3*time.Second)
 			disk.Faults.Latency = 2 * time.Second
 			next, err := call[protocol.NextOpened](s, protocol.MethodNextAttempt, &protocol.NextAttempt{
+				Term:   s.term,
 				Stream: request.Stream, Token: 1, Worker: "v", Incarnation: 3, Cores: 1,
 			})
 			require.NoError(r, err)
@@ -476,6 +478,7 @@ func TestEachSuccessorBeginsWhereThePlanIs(t *testing.T) {
 				_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
 				require.NoError(r, err)
 				next, err := call[protocol.NextOpened](s, protocol.MethodNextAttempt, &protocol.NextAttempt{
+					Term:   s.term,
 					Stream: request.Stream, Token: 1, Worker: request.Worker, Incarnation: request.Incarnation,
 				})
 				require.NoError(r, err)

@@ -40,7 +40,6 @@ type manager struct {
 	level       backpressure.Level
 	cores, free uint32
 	edition     uint32           // of the jobs that it understands
-	older       string           // ManagerHeartbeat.Older of the last heartbeat
 	leaving     bool             // it accepts no new work
 	arrival     jobclock.Arrival // of its last heartbeat
 	profile     *job.ManagerProfile
@@ -103,8 +102,7 @@ func (m *members) publish(x *manager) {
 	leaders := map[string]job.Manager{}
 	maps.Copy(leaders, m.leaders)
 	leaders[x.datacenter] = job.Manager{
-		Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Older: x.older, Profile: x.profile,
-		Arrival: x.arrival,
+		Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Profile: x.profile, Arrival: x.arrival,
 	}
 	m.leaders = leaders
 }
@@ -143,7 +141,7 @@ func (m *members) room(datacenter string, now core.Instant) queue.Room {
 	if x == nil || x.leaving || now > m.absentAfter(x) {
 		return queue.Room{}
 	}
-	return queue.Room{There: true, Cores: x.cores, Apart: !protocol.SharesCores(x.edition)}
+	return queue.Room{There: true, Cores: x.cores}
 }
 
 // levelOf returns the current level of a datacenter, which is NONE after a long silence of its manager.

@@ -16,7 +16,7 @@ import (
 const second = core.Instant(time.Second)
 
 func hello(dc string, boot uint64) protocol.ManagerHello {
-	return protocol.ManagerHello{Datacenter: dc, Boot: boot, Cores: 4}
+	return protocol.ManagerHello{Datacenter: dc, Boot: boot, Cores: 4, Edition: protocol.Edition, Place: "p"}
 }
 
 func TestAManagerKeepsItsIncarnationUntilItRestarts(t *testing.T) {
@@ -88,7 +88,7 @@ func TestAManagerIsAbsentAfterThreeOfItsOwnHeartbeats(t *testing.T) {
 		heartbeat   time.Duration
 		absentAfter core.Instant
 	}{
-		{0, 3 * second}, // an older manager
+		{0, 3 * second},
 		{time.Second / 2, 3 * second},
 		{10 * time.Second, 30 * second},
 		{24 * time.Hour, 180 * second},
@@ -129,10 +129,9 @@ func TestAManagerWhosePlaceWasTakenDoesNotTakeItBack(t *testing.T) {
 	m := members{silence: time.Second}
 	old, other := hello("dc-a", 7), hello("dc-a", 8)
 	m.register("a:1", old, 0)
-	require.False(t, m.wasDisplaced(&old))
+	require.False(t, m.standsBy(&other, 0))
 	m.register("a:2", other, 0)
-	require.True(t, m.wasDisplaced(&old))
-	require.False(t, m.wasDisplaced(&other))
+	require.True(t, m.standsBy(&old, 0))
 	for i := range maxDisplaced + 5 {
 		m.register("a:1", hello("dc-a", uint64(100+i)), 0)
 	}

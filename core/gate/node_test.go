@@ -28,15 +28,15 @@ const gateAt = core.Address("g:1")
 
 // stage is a gate, and a peer whose script plays both manager and client.
 type stage struct {
-	oldManager bool // its manager is of edition 0
-	run        *check.Run
-	gate       *sim.Node
-	peer       *sim.Node
-	seen       roletest.Recorder
-	failure    error // that Run may return
-	program    *Gate // that the node runs
-	env        core.Env
-	node       *rpc.Node
+	term    uint64 // in the response to the last registration
+	run     *check.Run
+	gate    *sim.Node
+	peer    *sim.Node
+	seen    roletest.Recorder
+	failure error // that Run may return
+	program *Gate // that the node runs
+	env     core.Env
+	node    *rpc.Node
 
 	pushed []uint64     // numbers, in order of arrival
 	deaf   bool         // pushes are not answered
@@ -272,19 +272,17 @@ func (s *stage) submit(key string, change func(*protocol.JobSpec)) protocol.Subm
 }
 
 func (s *stage) register(boot uint64) protocol.GateHello {
-	manager := protocol.ManagerHello{Datacenter: "dc", Boot: boot, Cores: 4, Edition: protocol.Edition}
-	if s.oldManager {
-		manager.Edition = 0
-	}
-	hello, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &manager)
+	manager := hello("dc", boot)
+	reply, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &manager)
 	require.NoError(s.run, err)
-	return hello
+	s.term = reply.Term
+	return reply
 }
 
 func (s *stage) closeOf(job, workflow string) *protocol.CloseStream {
 	return &protocol.CloseStream{
 		Stream: stats.Stream{Job: job, Datacenter: "dc", Workflow: workflow, Attempt: 1},
-		Token:  1, Worker: "w", Incarnation: 9, Reason: "dead",
+		Token:  1, Worker: "w", Incarnation: 9, Reason: "dead", Term: s.term,
 	}
 }
 

@@ -20,11 +20,14 @@ func checkHello(in *protocol.ManagerHello) error {
 	if err := job.CheckName("datacenter", in.Datacenter); err != nil {
 		return err
 	}
+	if in.Edition < protocol.MinEdition {
+		return protocol.Unsupported("the manager of datacenter " + in.Datacenter)
+	}
 	if in.Boot == 0 {
 		return errors.New("boot: 0, must be drawn at boot")
 	}
-	if len(in.Place) > maxPlace {
-		return fmt.Errorf("place: %d bytes, the most is %d", len(in.Place), maxPlace)
+	if in.Place == "" || len(in.Place) > maxPlace {
+		return fmt.Errorf("place: %d bytes, must be 1 to %d", len(in.Place), maxPlace)
 	}
 	return nil
 }
@@ -93,10 +96,6 @@ func (t *term) admitManager(
 	if answer.Standby {
 		return answer, nil, nil
 	}
-	if t.members.wasDisplaced(in) {
-		t.counters.managersDisplaced.Add(1)
-		return nil, nil, rpc.Errorf(rpc.Conflict, "another manager of datacenter %s has registered", in.Datacenter)
-	}
 	if x := t.members.known(in.Datacenter); x != nil && x.Boot != 0 && x.Boot != in.Boot && x.Boot != outlived {
 		return nil, nil, rivalError{x.Boot}
 	}
@@ -157,7 +156,7 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 			if x.recordCores(in) {
 				t.queue.RoomChanged()
 			}
-			x.older, x.arrival = in.Older, jobclock.Arrival{Stamp: in.Stamp, At: t.env.Now()}
+			x.arrival = jobclock.Arrival{Stamp: in.Stamp, At: t.env.Now()}
 			t.members.publish(x)
 			t.members.updateProfile(x, in)
 		}

@@ -22,9 +22,21 @@ func TestALateRegistrationOfACrashedManagerReplacesNobody(t *testing.T) {
 		crashed, err := rpc.New(s.env, endpoint, rpc.Config{}) // it responds to nothing
 		require.NoError(r, err)
 		require.NoError(r, rpc.Notify(s.env.Context(), crashed, gateAt, core.Critical, protocol.MethodManagerRegister,
-			&protocol.ManagerHello{Datacenter: "dc", Boot: 6}))
+			new(hello("dc", 6))))
 		s.sleep(time.Minute)
 		beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}
 		require.NoError(r, s.send(protocol.MethodManagerHeartbeat, beat))
+	})
+}
+
+func TestAManagerFromBeforeTheLastReleaseIsRefused(t *testing.T) {
+	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		manager := hello("other", 8)
+		manager.Edition = protocol.MinEdition - 1
+		err := s.send(protocol.MethodManagerRegister, &manager)
+		require.ErrorIs(r, err, rpc.Invalid)
+		require.ErrorContains(r, err, protocol.Unsupported("the manager of datacenter other").Error())
+		manager.Edition = protocol.MinEdition
+		require.NoError(r, s.send(protocol.MethodManagerRegister, &manager))
 	})
 }

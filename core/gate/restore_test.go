@@ -388,7 +388,7 @@ func TestAJobForAllDatacentersWaitsForThoseThatTheLedgerHas(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		returns := check.Draw(r, "the second datacenter returns", true, false)
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {
-			second := protocol.ManagerHello{Datacenter: "second", Boot: 7, Cores: 4, Edition: protocol.Edition}
+			second := hello("second", 7)
 			registerSecond := func() {
 				_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &second)
 				require.NoError(r, err)

@@ -39,7 +39,7 @@ func beginStart(h *handle, start *job.Start, restoredAt core.Instant) {
 	s := &starter{handle: h, start: start, wake: h.env.NewSignal(), restoredAt: restoredAt}
 	s.queued = &queue.Start{
 		Job: &h.Job, Workflow: h.view.Load().Spec.Workflows[start.Workflows[0]].Name, Nth: start.Workflows[0],
-		Needs: queue.Needs{Shared: start.Cores, Apart: start.Apart}, HoldsCores: start.Involved, Wake: s.wake.Notify,
+		Cores: start.Cores, HoldsCores: start.Involved, Wake: s.wake.Notify,
 	}
 	h.locked(func() { h.queue.Add(s.queued) })
 	h.env.Go("job/"+h.ID+"/start/"+s.queued.Workflow, s.run)

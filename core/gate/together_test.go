@@ -45,19 +45,15 @@ func TestWorkflowsThatDoNotWaitForEachOtherStartTogether(t *testing.T) {
 func TestAJobThatDoesNotFitDoesNotStartAndSaysWhatItNeeds(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		old   bool
 		cores []uint32
 		want  string
 	}{
-		{"cores of their own", false, []uint32{3, 2, 1},
+		{"cores of their own", []uint32{3, 2, 1},
 			"5 cores are needed at once in datacenter dc, which has 4"},
-		{"shared cores", false, []uint32{1, 1, 1, 1, 1, 1}, ""},
-		{"a manager that does not share them", true, []uint32{1, 1, 1, 1, 1, 1},
-			"6 cores are needed at once in datacenter dc, which has 4"},
+		{"shared cores", []uint32{1, 1, 1, 1, 1, 1}, ""},
 	} {
 		simtest.CheckWith(t, once, func(r *check.Run) {
 			play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
-				s.oldManager = c.old
 				job := s.parallel(c.cores...)
 				if c.want == "" {
 					require.Equal(r, protocol.JobRunning, s.status(job).State, c.name)

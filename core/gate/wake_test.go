@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -13,9 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
 	"github.com/windtunnel/windtunnel/core/ledger/memory"
-	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -307,6 +304,7 @@ func TestANewLeaderLearnsHowLongTheEarlierOneMayRespondAlsoFromTheNextGate(t *te
 				GateTimeout: time.Minute,
 			})
 			require.NoError(r, err)
+			s.term = hello.Term
 			return hello
 		}
 		registerAt("first", 1)
@@ -324,18 +322,6 @@ func TestANewLeaderLearnsHowLongTheEarlierOneMayRespondAlsoFromTheNextGate(t *te
 		s.gate.Restart()
 		s.sleep(time.Second)
 		require.NotContains(r, disk.Records(), "manager/dc", "no job awaits the datacenter")
-	})
-}
-
-func TestAChangeIsRefusedWhileAHeartbeatNamesAnOlderWorker(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
-		job := s.job().Job
-		for _, older := range []string{"w", ""} {
-			beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: 4, Older: older}
-			require.NoError(r, s.send(protocol.MethodManagerHeartbeat, beat))
-			err := s.send(protocol.MethodChange, &protocol.Change{Job: job, Key: 1, Action: load.Pause})
-			require.Equal(r, older != "", errors.Is(err, rpc.Conflict), "%v", err)
-		}
 	})
 }
 
@@ -380,7 +366,7 @@ func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
 func TestAStartThatHasCoresIsNotOvertakenWhileItWaitsForMore(t *testing.T) {
 	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
-		far := &protocol.ManagerHello{Datacenter: "far", Boot: 7, Cores: 4, Edition: protocol.Edition}
+		far := new(hello("far", 7))
 		require.NoError(r, s.send(protocol.MethodManagerRegister, far))
 		s.fullFrom = 2
 		both, urgent := submission("both"), submission("urgent")

@@ -14,7 +14,7 @@
 //	job/ID/state    everything else of the job: state, workflows, splits, attempts, results, and the accounting with
 //	                each stream's next entry and the windows that may still change; written when it has changed
 //	job/ID/push/N   push number N, written once
-//	job/ID/changed  exists once its load was changed, so that older gates do not continue it
+//	job/ID/changed  exists once its load was changed
 //	key/KEY         an idempotency key whose job is forgotten; with certificates, a line break and the job follow KEY
 //
 // # What is stored before it is promised

@@ -75,10 +75,10 @@ type managerRequest struct {
 
 var managerRequests = []managerRequest{
 	{protocol.MethodWorkerRegister, func(_, worker string) wire.Message {
-		return &protocol.WorkerHello{Worker: worker, Incarnation: 1, Cores: 2}
+		return new(workerHello(worker, 1, 2))
 	}},
 	{protocol.MethodWorkerRegister + ", of several", func(_, worker string) wire.Message {
-		return &protocol.WorkerHello{Worker: worker, Incarnation: 1, Cores: 2, Several: true}
+		return &protocol.WorkerHello{Worker: worker, Incarnation: 1, Cores: 2, Several: true, Edition: protocol.Edition}
 	}},
 	{protocol.MethodWorkerHeartbeat, func(_, worker string) wire.Message {
 		return &protocol.WorkerHeartbeat{Worker: worker, Incarnation: 1}

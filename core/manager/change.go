@@ -1,11 +1,8 @@
 package manager
 
 import (
-	"strings"
-
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
-	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
 // planChanges returns the changes of the share's plan. Any task may call it.
@@ -41,15 +38,4 @@ func (s *share) edition() uint32 {
 	workflow.Plan.Changes = s.planChanges()
 	edition, _ := workflow.Needs()
 	return edition
-}
-
-// older lists the workers whose version cannot follow plan changes, one name per line, for the heartbeat to the gate.
-func (m members) older() string {
-	var names []string
-	for _, x := range m {
-		if x.edition < protocol.ChangeEdition {
-			names = append(names, x.name)
-		}
-	}
-	return strings.Join(names, "\n")
 }

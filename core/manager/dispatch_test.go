@@ -22,7 +22,7 @@ func TestAWorkerThatHasJustCrashedGetsNoJob(t *testing.T) {
 			require.NoError(r, err)
 			s.env.Go("serve a", func() { _ = other.Serve(s.env.Context()) })
 			_, err = rpc.Call[protocol.ManagerReply](s.env.Context(), other, "m:1", core.High,
-				protocol.MethodWorkerRegister, &protocol.WorkerHello{Worker: "a", Incarnation: 7, Cores: 2})
+				protocol.MethodWorkerRegister, new(workerHello("a", 7, 2)))
 			require.NoError(r, err)
 			split, err := s.dispatch("before", 1, 5)
 			require.NoError(r, err)
@@ -34,5 +34,19 @@ func TestAWorkerThatHasJustCrashedGetsNoJob(t *testing.T) {
 			require.NoError(r, err)
 			require.Equal(r, "w", split.Shards[0].Worker)
 		})
+	})
+}
+
+func TestNodesFromBeforeTheLastReleaseAreRefused(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		worker := workerHello("x", 7, 1)
+		worker.Edition = protocol.MinEdition - 1
+		err := s.send(protocol.MethodWorkerRegister, &worker)
+		require.ErrorContains(r, err, protocol.Unsupported("worker x").Error())
+		dispatch := dispatchOf("j", 1, 5)
+		dispatch.Owner = nil
+		require.ErrorContains(r, s.send(protocol.MethodDispatch, dispatch), protocol.Unsupported("the gate").Error())
+		all, free := s.program.Cores()
+		require.Equal(r, []uint32{2, 2}, []uint32{all, free})
 	})
 }

@@ -149,7 +149,7 @@ func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 // While the gate's disk is full, it does not answer the registration of a new manager.
 func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
 	playAll(t, stage{late: true, unanswered: true}, func(r *check.Run, s *stage) {
-		hello := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2}
+		hello := workerHello("w", 1, 2)
 		hello.Streams = []stats.Stream{streamOf("j"), streamOf("k")}
 		s.hello(hello)
 		for range 3 {

@@ -48,9 +48,6 @@ func (m *Manager) gateLoop() {
 			interval /= frequentHeartbeats
 		}
 		switch {
-		case errors.Is(err, rpc.Conflict):
-			m.commands.MustDo(m.stopReplaced)
-			return
 		case err != nil && gate.registered() && rpc.IsPermanent(err):
 			gate.standing = gate.after(registrationDue) // the gate is new, or has forgotten this manager
 			continue
@@ -151,11 +148,10 @@ func (m *Manager) callGate(link *gateLink, sent core.Instant) (hello protocol.Ga
 				WorkersWait: m.callers.areWaiting(sent, &m.config),
 			})
 	}
-	older, _ := m.workers.older.Load().(string)
 	return rpc.Call[protocol.GateHello](ctx, m.node, gate, core.Critical,
 		protocol.MethodManagerHeartbeat, &protocol.ManagerHeartbeat{
 			Datacenter: m.config.Datacenter, Boot: m.boot, Level: backpressure.Level(m.level.Load()),
-			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(), Older: older,
+			Cores: m.cores.Load(), Free: m.free.Load(), Leaving: m.draining.Load(),
 			Workers: m.workers.count(), Absences: m.workers.absences.published.Load(), Stamp: uint64(sent),
 		})
 }

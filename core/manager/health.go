@@ -22,6 +22,10 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 			in.Cores))
 		return
 	}
+	if in.Edition < protocol.MinEdition {
+		r.Fail(rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("worker "+in.Worker)))
+		return
+	}
 	m.registrations.Answer(r, func() { m.admit(in, r, 0) })
 }
 

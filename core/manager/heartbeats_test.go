@@ -28,7 +28,7 @@ func TestWorkersLeaveRoomForDispatches(t *testing.T) {
 		}},
 		{"registration", func(s *stage) error {
 			_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister,
-				&protocol.WorkerHello{Worker: "x", Incarnation: 1, Cores: 1})
+				new(workerHello("x", 1, 1)))
 			if errors.Is(err, rpc.Busy) {
 				return nil // it registers again
 			}

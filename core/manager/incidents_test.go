@@ -165,11 +165,6 @@ var incidents = []struct {
 		"INFO another manager leads: this one stands by datacenter=dc", "INFO this manager leads datacenter=dc",
 		"INFO job adopted job=j attempts=2",
 	}},
-	{"another manager has registered", stage{ends: ErrDisplaced}, func(s *stage) {
-		s.conflict = true
-		s.sleep(2 * time.Second)
-		require.Empty(s.run, s.manager.Tasks())
-	}, counts{}, []string{"ERROR manager ends: another of its datacenter has registered datacenter=dc"}},
 	{"it shuts down", stage{}, func(s *stage) {
 		s.manager.Stop()
 		s.sleep(time.Second)
@@ -258,7 +253,7 @@ func TestWorkersAndFormerWorkersAreBounded(t *testing.T) {
 			m.members = append(m.members, &member{name: fmt.Sprintf("%05d", i), incarnation: 1})
 			m.rememberFormer(m.members[i])
 		}
-		hello := &protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 1}
+		hello := new(workerHello("w", 1, 1))
 		require.ErrorIs(r, s.send(protocol.MethodWorkerRegister, hello), rpc.Busy)
 		require.Len(r, m.members, maxWorkers)
 		m.rememberFormer(&member{name: m.former[0].name, incarnation: 1, answeredAt: 7})

@@ -25,7 +25,7 @@ type job struct {
 	deadline atomic.Int64                // core.Instant; it may be extended while tasks start the job's attempts
 	state    atomic.Uint32               // jobActive, jobEnded or jobForgotten; other tasks read it, too
 	timing   atomic.Pointer[timing]      // set before it has a share
-	owner    atomic.Pointer[stops.Owner] // nil if the job came from an older gate
+	owner    atomic.Pointer[stops.Owner] // nil if only its end is known
 	shares   []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had

@@ -17,14 +17,6 @@ func (m *Manager) awaitLeave() {
 	})
 }
 
-// stopReplaced stops a manager that was replaced in its datacenter: the new leader has its jobs.
-func (m *Manager) stopReplaced() {
-	m.standing = m.standing.after(toldReplaced)
-	m.env.Log().Error("manager ends: another of its datacenter has registered", "datacenter",
-		m.config.Datacenter)
-	m.stop()
-}
-
 // leave stops the manager when its shutdown has nothing left to wait for, or its time is over.
 func (m *Manager) leave(now core.Instant) {
 	if !m.leaving.Begun() {

@@ -95,12 +95,12 @@ func TestAWorkersNameIsItsNewestProcess(t *testing.T) {
 		s.sleep(2 * time.Second)
 		s.alive = false
 		old := s.answered
-		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 2, Cores: 2})
+		s.hello(workerHello("w", 2, 2))
 		_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat,
 			&protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1})
 		require.ErrorIs(r, err, rpc.Conflict)
 		_, err = call[protocol.ManagerReply](s, protocol.MethodWorkerRegister,
-			&protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2})
+			new(workerHello("w", 1, 2)))
 		require.ErrorIs(r, err, rpc.Conflict, "it does not win it back")
 		s.sleep(time.Second)
 		require.Len(r, s.closed, 1, "at once")
@@ -305,7 +305,7 @@ func TestAnOldProcessDoesNotTakeItsNameBack(t *testing.T) {
 		s.register(1)
 		s.sleep(certain + 2*time.Second)
 		s.register(2)
-		old := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2}
+		old := workerHello("w", 1, 2)
 		_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &old)
 		require.ErrorIs(r, err, rpc.Conflict)
 		s.register(2)

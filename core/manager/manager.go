@@ -2,7 +2,6 @@ package manager
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -15,9 +14,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/peers"
 )
-
-// ErrDisplaced is returned when the gate knows a later manager of the same datacenter.
-var ErrDisplaced = errors.New("another manager of the datacenter has registered")
 
 // Manager is a running manager. New returns one that listens. Run serves until the node is requested to stop, and
 // then until what runs here has ended or Config.StopWithin is over; the next manager continues the rest.
@@ -174,8 +170,7 @@ func (m *Manager) handle(node *rpc.Node) {
 // Addr returns the address that workers dial.
 func (m *Manager) Addr() core.Address { return m.node.Addr() }
 
-// Run serves until the node is requested to stop and the shutdown has finished. It returns ErrDisplaced if another
-// manager has replaced this one.
+// Run serves until the node is requested to stop and the shutdown has finished.
 func (m *Manager) Run() error {
 	defer m.stop()
 	m.env.Go("manager", m.loop)
@@ -183,11 +178,8 @@ func (m *Manager) Run() error {
 	m.env.Go("relay", m.relayLoop)
 	m.env.Go("leave", m.awaitLeave)
 	err := m.node.Serve(m.ctx)
-	switch {
-	case m.ctx.Err() == nil:
+	if m.ctx.Err() == nil {
 		return fmt.Errorf("manager: %w", err)
-	case m.standing.phase == replaced:
-		return fmt.Errorf("manager of %s: %w", m.config.Datacenter, ErrDisplaced)
 	}
 	m.env.Log().Info("manager stopped", "counters", role.CounterGroup(m.Counters()...))
 	return nil // shutdown was requested

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -35,8 +36,7 @@ type stage struct {
 	node    *rpc.Node
 	seen    roletest.Recorder
 	world   sim.Config
-	ends    error // that Run may return
-	alive   bool  // the worker sends heartbeats
+	alive   bool // the worker sends heartbeats
 
 	answered core.Instant // when the last answered heartbeat was sent
 	closed   []core.Instant
@@ -72,7 +72,6 @@ type stage struct {
 	given                uint64              // the manager's incarnation, if it is not 1
 	slowRun              time.Duration       // how long the worker takes to respond to a run request
 	level                backpressure.Level  // of the gate
-	conflict             bool                // the gate refuses heartbeats, because another manager has registered
 	gateBoot             uint64              // of the gate's responses to heartbeats, if it is not 3
 	opened               protocol.NextOpened // Plan and Ahead in the response to a request for a successor
 	pulse                jobclock.Pulse      // of the gate's responses to heartbeats
@@ -104,7 +103,7 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 		m, err := New(s.seen.Wrap(env, w.Now), config)
 		require.NoError(r, err)
 		s.program = m
-		require.ErrorIs(r, m.Run(), s.ends)
+		require.NoError(r, m.Run())
 	})
 	s.peer = w.AddNode("p", func(core.Env) {})
 	w.Workload(s.peer, "script", func(env core.Env) {
@@ -151,8 +150,6 @@ func (s *stage) handle() {
 			}
 			switch {
 			case s.gateSilent:
-			case s.conflict:
-				r.Fail(rpc.Conflict)
 			case s.replaced:
 				r.Fail(rpc.NotFound)
 			default:
@@ -246,8 +243,14 @@ func (s *stage) register(incarnation uint64) {
 }
 
 func (s *stage) hello(hello protocol.WorkerHello) {
+	hello.Edition = protocol.Edition
 	_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &hello)
 	require.NoError(s.run, err)
+}
+
+// workerHello returns the registration of a worker of this release.
+func workerHello(name string, incarnation uint64, cores uint32) protocol.WorkerHello {
+	return protocol.WorkerHello{Worker: name, Incarnation: incarnation, Cores: cores, Edition: protocol.Edition}
 }
 
 // second registers another worker, which stays alive.
@@ -283,6 +286,7 @@ func (s *stage) dispatch(job string, cores, token uint64) (protocol.Split, error
 func dispatchOf(job string, cores, token uint64) *protocol.Dispatch {
 	return &protocol.Dispatch{
 		Job: job, Token: token, GateBoot: 3, Windows: stats.DefaultConfig(), Deadline: 10 * time.Minute,
+		Owner: &stops.Owner{},
 		Workflow: protocol.WorkflowSpec{
 			Name: "wf", Engine: "scripted", Cores: uint32(cores),
 			Plan: load.Plan{Rate: load.PerSecond(10), Duration: time.Minute},

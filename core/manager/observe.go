@@ -21,7 +21,6 @@ func (m *Manager) Ready() error {
 // workers counts the workers by state.
 type workers struct {
 	live, suspected, lost, leaving atomic.Uint64
-	older                          atomic.Value // a string, for heartbeats
 	absences                       absences
 }
 
@@ -39,7 +38,6 @@ func (w *workers) set(all members) {
 			n.live++
 		}
 	}
-	w.older.Store(all.older())
 	w.live.Store(n.live)
 	w.suspected.Store(n.suspected)
 	w.lost.Store(n.lost)

@@ -20,7 +20,7 @@ func (s *stage) registerCrashed() {
 	node, err := rpc.New(s.env, endpoint, rpc.Config{})
 	require.NoError(s.run, err)
 	require.NoError(s.run, rpc.Notify(s.env.Context(), node, "m:1", core.Critical, protocol.MethodWorkerRegister,
-		&protocol.WorkerHello{Worker: "w", Incarnation: 9, Cores: 2}))
+		new(workerHello("w", 9, 2))))
 }
 
 func TestALateRegistrationOfACrashedWorkerDisplacesNobody(t *testing.T) {

@@ -27,9 +27,6 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 		{"a plan that was split too often", rpc.Invalid, func(in *protocol.Dispatch) {
 			in.Workflow.Plan.Shares = make([]load.Share, load.MaxShares)
 		}},
-		{"workers that are too old", rpc.Invalid, func(in *protocol.Dispatch) {
-			in.Workflow.Plan = load.WithUsers(load.Stage{From: 1, To: 1, For: time.Minute})
-		}},
 	} {
 		t.Run(refusal.why, func(t *testing.T) {
 			playAll(t, stage{}, func(r *check.Run, s *stage) {

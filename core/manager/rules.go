@@ -386,9 +386,7 @@ func (r *rules) ignores(x *member, s stats.Stream) bool {
 
 // describeStanding says whether the manager leads and knows all jobs.
 func (r *rules) describeStanding() string {
-	phases := [...]string{
-		joining: "joining", standby: "a standby", leading: "leading", rejoining: "rejoining", replaced: "replaced",
-	}
+	phases := [...]string{joining: "joining", standby: "a standby", leading: "leading", rejoining: "rejoining"}
 	return fmt.Sprintf("the manager is %s and expects the jobs %v", phases[r.m.standing.phase], r.m.expected)
 }
 

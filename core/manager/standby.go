@@ -27,9 +27,9 @@ func (m *Manager) standBy() {
 }
 
 // beginTerm prepares for leading. Workers that do not register may have got responses from earlier managers until
-// leadsSince. An older gate, which may replace a newer one, has no terms: every manager that it responds to leads.
+// leadsSince.
 func (m *Manager) beginTerm(hello *protocol.GateHello) {
-	if m.standing.phase != standby && (hello.Term == 0 || m.term == hello.Term && m.gateBoot == hello.GateBoot) {
+	if m.standing.phase != standby && m.term == hello.Term && m.gateBoot == hello.GateBoot {
 		return
 	}
 	if m.term != 0 && m.term != hello.Term && m.gateBoot == hello.GateBoot {

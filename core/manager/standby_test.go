@@ -16,7 +16,7 @@ import (
 func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 	set := stage{late: true, leads: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute}
 	playAll(t, set, func(r *check.Run, s *stage) {
-		hello := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2}
+		hello := workerHello("w", 1, 2)
 		hello.Several = check.Draw(r, "it knows several managers", true, false)
 		_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &hello)
 		require.ErrorIs(r, err, rpc.NotOwner)
@@ -35,16 +35,6 @@ func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 			require.Equal(r, uint64(2), next.Term)
 			require.GreaterOrEqual(r, s.nextAt[i].Sub(leads), earlier+certain, "an earlier leader may have answered w")
 		}
-	})
-}
-
-func TestAManagerThatStoodByLeadsWhenAnOlderGateAnswersIt(t *testing.T) {
-	playAll(t, stage{late: true, leads: &protocol.GateHello{GateBoot: 3, Standby: true}}, func(r *check.Run, s *stage) {
-		s.leads = &protocol.GateHello{GateBoot: 4, Incarnation: 1} // without a term
-		s.sleep(2 * time.Second)
-		hello := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2}
-		_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &hello)
-		require.NoError(r, err)
 	})
 }
 
@@ -174,7 +164,7 @@ func TestTheLoadOfWorkersThatHaveCertainlyEndedContinuesAtOnce(t *testing.T) {
 		configure: func(c *Config) { c.WorkersEnded = true },
 	}
 	playAll(t, set, func(r *check.Run, s *stage) {
-		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 2, Cores: 2}) // a new process of the name
+		s.hello(workerHello("w", 2, 2)) // a new process of the name
 		s.adoptNow(s.adoption())
 		s.sleep(time.Second)
 		require.Len(r, s.nexts, 2)

@@ -8,7 +8,6 @@ const (
 	standby                // another manager leads; this one registers again at every heartbeat
 	leading                // it is registered, and the gate has named the jobs of earlier managers
 	rejoining              // it leads and registers again; the response may replace what it knows
-	replaced               // another manager has its jobs, and it stops; this may follow any phase
 )
 
 // standing is the state of a manager towards the gate. The gate task sees each event first, and has the manager's task
@@ -26,15 +25,12 @@ const (
 	registrationAnswered
 	heartbeatAnswered
 	toldToStandBy
-	toldReplaced
 	gateTimedOut
 )
 
 // after returns the standing after an event.
 func (s standing) after(e gateEvent) standing {
 	switch {
-	case s.phase == replaced || e == toldReplaced:
-		return standing{phase: replaced}
 	case e == registrationAnswered:
 		return standing{phase: leading}
 	case e == toldToStandBy:

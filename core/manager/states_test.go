@@ -8,19 +8,18 @@ import (
 
 func TestThePhaseAfterEachEvent(t *testing.T) {
 	events := [...]gateEvent{
-		registrationDue, registrationAnswered, heartbeatAnswered, toldToStandBy, toldReplaced, gateTimedOut,
+		registrationDue, registrationAnswered, heartbeatAnswered, toldToStandBy, gateTimedOut,
 	}
 	for from, row := range [...][len(events)]phase{
-		joining:   {joining, leading, joining, standby, replaced, joining},
-		standby:   {standby, leading, standby, standby, replaced, standby},
-		leading:   {rejoining, leading, leading, standby, replaced, leading},
-		rejoining: {rejoining, leading, rejoining, standby, replaced, rejoining},
-		replaced:  {replaced, replaced, replaced, replaced, replaced, replaced},
+		joining:   {joining, leading, joining, standby, joining},
+		standby:   {standby, leading, standby, standby, standby},
+		leading:   {rejoining, leading, leading, standby, leading},
+		rejoining: {rejoining, leading, rejoining, standby, rejoining},
 	} {
 		for i, e := range events {
 			for _, lost := range []bool{false, true} {
 				// Every answer of the gate ends its loss, and a new registration does not.
-				want := standing{row[i], row[i] != replaced && (e == gateTimedOut || lost && e == registrationDue)}
+				want := standing{row[i], e == gateTimedOut || lost && e == registrationDue}
 				require.Equal(t, want, standing{phase(from), lost}.after(e), "phase %d, event %d", from, e)
 			}
 		}
@@ -29,7 +28,7 @@ func TestThePhaseAfterEachEvent(t *testing.T) {
 
 func TestOnlyALeaderKnowsItsJobs(t *testing.T) {
 	for p, want := range [...]struct{ knowsJobs, registered bool }{
-		joining: {}, standby: {}, leading: {true, true}, rejoining: {true, false}, replaced: {},
+		joining: {}, standby: {}, leading: {true, true}, rejoining: {true, false},
 	} {
 		s := standing{phase: phase(p)}
 		require.Equal(t, want.knowsJobs, s.knowsJobs(), "phase %d", p)

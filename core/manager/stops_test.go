@@ -26,7 +26,8 @@ func TestAWorkerPassesOnOnlyOrdersThatAGateHasSigned(t *testing.T) {
 		passesOn := func(o stops.Order) bool {
 			peer.SetIdentity("p", "worker")
 			reply, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &protocol.WorkerHello{
-				Worker: "w", Incarnation: 1, Cores: 2, Stops: &stops.List{Orders: []stops.Order{o}},
+				Edition: protocol.Edition,
+				Worker:  "w", Incarnation: 1, Cores: 2, Stops: &stops.List{Orders: []stops.Order{o}},
 			})
 			require.NoError(r, err)
 			s.sleep(10 * time.Millisecond)
@@ -54,7 +55,8 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 		s.env.Go("worker", func() { _ = worker.Serve(s.env.Context()) })
 		s.gateSilent = true
 		_, err = call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &protocol.WorkerHello{
-			Worker: "w", Incarnation: 1, Cores: 2,
+			Edition: protocol.Edition,
+			Worker:  "w", Incarnation: 1, Cores: 2,
 			Stops: &stops.List{Orders: []stops.Order{{Job: "j", Permitted: true}}},
 		})
 		require.NoError(r, err)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/internal/progress"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
@@ -54,21 +53,12 @@ func (m *Manager) startSuccessors(now core.Instant) {
 		case !m.synced():
 			return false
 		}
-		x := m.members.spare(a.successorEdition())
+		x := m.members.spare(a.share.edition())
 		if x != nil {
 			m.openSuccessor(a, x)
 		}
 		return x != nil
 	})
-}
-
-// successorEdition returns the edition that a worker needs to run the remainder of the attempt. An older worker would
-// start the iterations of users again.
-func (a *attempt) successorEdition() uint32 {
-	if a.shard.Plan.Iterations > 0 {
-		return max(a.share.edition(), progress.Edition)
-	}
-	return a.share.edition()
 }
 
 // untilSuccessor returns the time until a waiting attempt may continue elsewhere, or has nothing left to run.

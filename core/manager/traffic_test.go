@@ -182,14 +182,12 @@ func TestTheGateLearnsAtOnceOfMoreCoresAndOfTheShutdown(t *testing.T) {
 			return []uint32{s.beatIn.Cores, s.beatIn.Free}
 		}
 		require.Equal(r, []uint32{2, 2}, told())
-		require.Equal(r, "w", s.beatIn.Older)
 		s.start("j", 1)
 		require.Equal(r, []uint32{2, 2}, told(), "fewer free cores can wait")
 		all, free := s.program.Cores()
 		require.Equal(r, []uint32{2, 1}, []uint32{all, free})
-		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 3, Leaving: true, Edition: protocol.Edition})
+		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 3, Leaving: true})
 		require.Equal(r, []uint32{5, 1}, told())
-		require.Equal(r, "w", s.beatIn.Older)
 		require.Equal(r, counts{"live": 1, "leaving": 1}, roletest.Counts(s.program.Workers()))
 		s.ended("j")
 		require.Equal(r, []uint32{5, 2}, told())
@@ -342,19 +340,6 @@ func TestASuccessorGetsThePlanWithWhichTheGateHasOpenedIt(t *testing.T) {
 		last := s.runs[len(s.runs)-1]
 		require.Equal(r, pause, last.Plan.Changes)
 		require.Equal(r, []uint64{2, 9, 77}, []uint64{uint64(last.Stream.Attempt), last.Ahead, last.Stamp})
-	})
-}
-
-func TestASuccessorOfAChangedPlanNeedsAWorkerThatFollowsChanges(t *testing.T) {
-	playExact(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
-		s.start("j", 1)
-		require.NoError(r, s.open(pause))
-		s.cutOff()
-		s.sleep(time.Second)
-		require.Empty(r, s.nexts)
-		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 1, Edition: protocol.Edition})
-		s.sleep(moment)
-		require.Equal(r, "x", s.nexts[0].Worker)
 	})
 }
 

@@ -21,14 +21,13 @@ type Adopt struct {
 	Shares   []AdoptedShare
 	More     bool // further shares of the job follow in another message, because they do not fit in one
 	// Manager is the incarnation of the manager that is to take the job. Any other one refuses the message, which was
-	// delayed on its way: the gate's state has changed since. 0, as from older gates: any.
+	// delayed on its way: the gate's state has changed since.
 	Manager uint64
-	// Ended means that the job has ended, or is about to: nothing is started for it. Older gates only say so in a later
-	// message.
+	// Ended means that the job has ended, or is about to: nothing is started for it.
 	Ended  bool
 	Clock  jobclock.Reading
 	WarmUp time.Duration // of the job
-	Owner  *stops.Owner  // of the job; nil from older nodes
+	Owner  *stops.Owner  // of the job
 }
 
 // Fields implements wire.Message.

@@ -24,7 +24,7 @@ type Dispatch struct {
 	Manager  uint64        // as in Adopt
 	Clock    jobclock.Reading
 	WarmUp   time.Duration // of the job
-	Owner    *stops.Owner  // of the job; nil from older nodes
+	Owner    *stops.Owner  // of the job
 }
 
 // Fields implements wire.Message.
@@ -45,10 +45,9 @@ func (m *Dispatch) Fields(c *wire.Coder) {
 type Split struct {
 	Shards []Shard
 	// Silence is how long a worker may run an attempt without an acknowledged heartbeat. The gate keeps it and returns
-	// it in an Adopt, so that a manager with another configuration waits as long. 0: the worker's own setting.
+	// it in an Adopt, so that a manager with another configuration waits as long. 0: the manager's own setting.
 	Silence time.Duration
-	// Cancelled means that there are no shards, because the job was cancelled, as in Result. Older gates refuse a split
-	// without shards.
+	// Cancelled means that there are no shards, because the job was cancelled, as in Result.
 	Cancelled bool
 }
 
@@ -86,8 +85,8 @@ type Open struct {
 	Workflow string
 	Attempts []Attempt
 	Changes  []load.Change  // all so far: the longer of two lists is the newer one
-	Measure  *measured.Rule // nil if the job keeps no measured totals, and from older nodes
-	Ended    bool           // the job has ended since, so no load may start; false from older nodes
+	Measure  *measured.Rule // nil if the job keeps no measured totals
+	Ended    bool           // the job has ended since, so no load may start
 }
 
 // Fields implements wire.Message.
@@ -133,13 +132,13 @@ type Run struct {
 	// 0 in a first attempt.
 	Elapsed time.Duration
 	Stamp   uint64 // of the worker's newest heartbeat that its manager has received
-	// Silence is as in Split. 0, as from older managers: the worker's own setting.
+	// Silence is as in Split.
 	Silence time.Duration
 	Ahead   uint64 // as in load.Assignment
 	Clock   jobclock.Reading
 	WarmUp  time.Duration  // of the job
 	Measure *measured.Rule // as in Open
-	Owner   *stops.Owner   // of the job; nil from older nodes
+	Owner   *stops.Owner   // of the job
 }
 
 // Fields implements wire.Message.

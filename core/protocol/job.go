@@ -142,8 +142,7 @@ type Submit struct {
 	Key  string // 1 to 128 bytes, chosen by the client
 	Spec JobSpec
 	// CancelUnattended ends the job CANCELLED when no client has followed it for this long, counted from its
-	// acceptance: 1 s to 24 h. 0, as from older clients: never. A known key keeps the value of its first
-	// submission.
+	// acceptance: 1 s to 24 h. 0: never. A known key keeps the value of its first submission.
 	CancelUnattended time.Duration
 }
 

@@ -10,23 +10,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-func TestAJobNeedsTheHighestEditionOfItsWorkflows(t *testing.T) {
-	var plain protocol.WorkflowSpec
-	closed := protocol.WorkflowSpec{Plan: load.Plan{Closed: true}}
-	changed := protocol.WorkflowSpec{Plan: load.Plan{Changes: []load.Change{{Action: load.Pause}}}}
-	for want, workflows := range map[uint32][]protocol.WorkflowSpec{
-		0: {plain}, 1: {plain, closed}, protocol.ChangeEdition: {closed, changed, plain},
-	} {
-		require.Equal(t, want, (&protocol.JobSpec{Workflows: workflows}).Needs())
-	}
-}
-
-func TestWorkflowsShareCoresFromTheSecondEditionOn(t *testing.T) {
-	for edition, want := range []bool{false, false, true, true} {
-		require.Equal(t, want, protocol.SharesCores(uint32(edition)), "edition %d", edition)
-	}
-}
-
 func TestAWorkflowsRequestsFollowFromItsPlanAndSteps(t *testing.T) {
 	open := load.Plan{Rate: load.PerSecond(10), Duration: time.Second}
 	endless := load.WithUsers(load.Stage{From: 2, To: 2, For: time.Minute})
@@ -52,18 +35,5 @@ func TestAWorkflowsRequestsFollowFromItsPlanAndSteps(t *testing.T) {
 		n, known := w.Requests()
 		require.Equal(t, c.requests, n, name)
 		require.Equal(t, c.requests > 0, known, name)
-	}
-}
-
-func TestDecodedValuesAndPartsOfHeadersNeedTheFourthEdition(t *testing.T) {
-	for _, provided := range []load.Provide{
-		{Name: "a", Cookie: "id", Decode: "url"}, {Name: "a", Header: "Location", Pattern: "[0-9]+"},
-	} {
-		step := load.Step{Target: load.Target{Provide: []load.Provide{provided}}}
-		for _, target := range []load.Target{step.Target, {Iteration: &load.Iteration{Steps: []load.Step{step}}}} {
-			edition, key := (&protocol.WorkflowSpec{Target: target}).Needs()
-			require.EqualValues(t, 4, edition)
-			require.Equal(t, "provide.a", key)
-		}
 	}
 }

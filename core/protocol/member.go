@@ -16,17 +16,16 @@ type ManagerHello struct {
 	Datacenter string
 	Boot       uint64 // random, chosen at boot: distinguishes a restarted manager from a reconnected one
 	Cores      uint32
-	// Heartbeat is the interval at which the manager sends heartbeats. 0, as from older managers: the gate's setting.
+	// Heartbeat is the interval at which the manager sends heartbeats.
 	Heartbeat time.Duration
 	Edition   uint32 // of the jobs that it understands: see Edition
 	// Place names the machine and the address of the manager. While the manager of another place leads the datacenter,
-	// this one stands by; one of the same place replaces its earlier process. Empty, as from older managers: it leads
-	// at once, whoever led before.
+	// this one stands by; one of the same place replaces its earlier process.
 	Place string
 	// GateTimeout is how long it responds to its workers although no gate responds to it.
 	GateTimeout time.Duration
 
-	// The number of its workers, and its settings, are only for incident records. Older managers report none.
+	// The number of its workers, and its settings, are only for incident records.
 	Workers                         uint32
 	Dead, Grace, GateTimeoutSetting time.Duration
 	// GateSilence is the time since a gate last responded to it as the leader; 0: never. It dates a gate's outage in
@@ -68,7 +67,7 @@ type GateHello struct {
 	// workers and no jobs, and registers again at every heartbeat until it leads.
 	Standby bool
 	// Term, in the response to a registration, counts how often another process began to lead the datacenter. A manager
-	// that led in an earlier term must forget what it knows of jobs. 0, as from older gates: there is only one manager.
+	// that led in an earlier term must forget what it knows of jobs.
 	Term uint64
 	// Earlier is how long, from now on, earlier managers of the datacenter may still respond to workers.
 	Earlier time.Duration
@@ -97,9 +96,7 @@ type ManagerHeartbeat struct {
 	Cores      uint32
 	Free       uint32 // free cores, on workers that accept new work
 	Leaving    bool   // shutdown was requested: it accepts no new work
-	// Older names its workers with an edition before ChangeEdition, one a line.
-	Older   string
-	Workers uint32 // as in ManagerHello
+	Workers    uint32 // as in ManagerHello
 	// Absences has, as its Events, the workers that were recently silent, were lost or have left; nil without any.
 	// Their times are Unix milliseconds of the manager's wall clock. It is a pointer, not a slice, so that heartbeats
 	// stay comparable with ==.
@@ -116,7 +113,7 @@ func (m *ManagerHeartbeat) Fields(c *wire.Coder) {
 	wire.Enum(c, 4, &m.Cores)
 	wire.Enum(c, 5, &m.Free)
 	c.Bool(6, &m.Leaving)
-	c.String(7, &m.Older)
+	// 7 is retired.
 	wire.Enum(c, 8, &m.Workers)
 	wire.Optional(c, 9, &m.Absences)
 	c.Uint64(20, &m.Stamp)
@@ -195,7 +192,7 @@ type ManagerReply struct {
 	Level      backpressure.Level
 	Unknown    bool // not registered, or with another incarnation: register again
 	// Heartbeat is the interval at which the worker is to send heartbeats. Silence is how long it may go without an
-	// acknowledged one before its load must have stopped. 0, as from older managers: the worker's own settings.
+	// acknowledged one before its load must have stopped.
 	Heartbeat time.Duration
 	Silence   time.Duration
 	// NoGate means that no gate has responded to the manager for too long: load that started before this heartbeat was

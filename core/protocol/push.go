@@ -261,10 +261,9 @@ type JobResult struct {
 	// Requests are the requests of all arrivals in the totals, if some are iterations, which send several; otherwise
 	// nil.
 	Requests *stats.Requests
-	// Incident is what has happened to the job until its end; nil from older gates.
+	// Incident is what has happened to the job until its end; nil if a ledger has stored the result without it.
 	Incident *incident.Record
-	// Measured has the totals after the warm-up. It is nil unless JobSpec.Measure is set, every gate that had the job
-	// supports that field, and the totals fit in the message.
+	// Measured has the totals after the warm-up. It is nil unless JobSpec.Measure is set and they fit in the message.
 	Measured *measured.Totals
 	Clocks   []jobclock.Offset // of the first workers whose wall clocks were off
 }
@@ -275,8 +274,8 @@ func (m *JobResult) HasIterations() bool {
 		slices.ContainsFunc(m.Workflows, func(w WorkflowResult) bool { return w.HasIterations() })
 }
 
-// InRequests returns the job's measurements per request, not per iteration. A result from an older gate lacks what that
-// gate did not measure. The returned value shares memory with m.
+// InRequests returns the job's measurements per request, not per iteration. A stored result without Requests has only
+// what its steps show. The returned value shares memory with m.
 func (m *JobResult) InRequests() stats.Requests {
 	if m.Requests != nil {
 		return *m.Requests

@@ -33,25 +33,40 @@ func TestMessagesOfTheReleasedVersionAreUnderstood(t *testing.T) {
 		recordMessages(t)
 		return
 	}
-	for _, version := range []string{"afa659d", "4fca5a1c", "f39a7f30", "e6bd2031", "ce261851"} {
-		text, err := os.ReadFile(filepath.Join("..", "..", "testdata", "released", version, "messages.jsonl"))
-		require.NoError(t, err)
-		for line := range strings.Lines(string(text)) {
-			var old recorded
-			require.NoError(t, json.Unmarshal([]byte(line), &old))
-			t.Run(version+"/"+old.Message, func(t *testing.T) { old.requireUnderstood(t, known[old.Message]) })
-		}
+	text, err := os.ReadFile(filepath.Join("..", "..", "testdata", "released", lastRelease, "messages.jsonl"))
+	require.NoError(t, err)
+	for line := range strings.Lines(string(text)) {
+		var old recorded
+		require.NoError(t, json.Unmarshal([]byte(line), &old))
+		t.Run(old.Message, func(t *testing.T) { old.requireUnderstood(t, known[old.Message]) })
 	}
 }
+
+// retired is a text field that the last release has, but needs no node to read or to send. Its number stays unused.
+type retired struct {
+	name   string
+	number int
+	value  string
+}
+
+func (f *retired) Fields(c *wire.Coder) { c.String(f.number, &f.value) }
+
+var retiredFields = map[string]retired{"ManagerHeartbeat": {name: "Older", number: 7}}
 
 func (r recorded) requireUnderstood(t *testing.T, m wire.Message) {
 	require.NotNil(t, m, "messages() lists every message")
 	m = reflect.New(reflect.TypeOf(m).Elem()).Interface().(wire.Message)
 	require.NoError(t, wire.Unmarshal(r.Bytes, m))
-	require.Equal(t, r.Bytes, wire.Marshal(m), "the same value has the same bytes")
+	want, values := r.Bytes, decode(t, r.Fields).(map[string]any)
+	if f, ok := retiredFields[r.Message]; ok {
+		require.NoError(t, wire.Unmarshal(r.Bytes, &f))
+		want = bytes.Replace(want, wire.Marshal(&f), nil, 1)
+		delete(values, f.name)
+	}
+	require.Equal(t, want, wire.Marshal(m), "the same value has the same bytes")
 	fields, err := json.Marshal(m)
 	require.NoError(t, err)
-	contains(t, "", decode(t, r.Fields), decode(t, fields))
+	contains(t, "", values, decode(t, fields))
 }
 
 func decode(t *testing.T, data []byte) (value any) {

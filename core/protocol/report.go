@@ -147,13 +147,12 @@ type CloseStream struct {
 	// Stopped means that the worker itself reported that it has stopped. Counted is what it had done.
 	Stopped bool
 	Counted stats.Counts
-	// Term is the one in which the manager leads: see GateHello. A request of an earlier term is refused; 0, as from
-	// older managers, is not checked.
+	// Term is the one in which the manager leads: see GateHello. A request of an earlier term is refused.
 	Term uint64
 	// CutOff means that the worker has stopped because it got no responses. It is only for incident records.
 	CutOff bool
-	// Elapsed is how much of the shard's plan has elapsed at least, by the manager's monotonic clock; 0 from older
-	// managers. A gate that has restored the job has only its wall clock for the time in which no gate ran.
+	// Elapsed is how much of the shard's plan has elapsed at least, by the manager's monotonic clock. A gate that
+	// has restored the job has only its wall clock for the time in which no gate ran.
 	Elapsed time.Duration
 }
 
@@ -245,7 +244,7 @@ type Result struct {
 	Attempts      []AttemptEnd
 	Provided      []load.Value // by the first shard that provided any
 	// Cancelled means that a gate had the load stopped because the job was cancelled. The receiving gate may not know
-	// that, if its predecessor could not store the cancellation. Older gates see only that the load was stopped early.
+	// that, if its predecessor could not store the cancellation.
 	Cancelled bool
 }
 

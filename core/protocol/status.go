@@ -44,7 +44,7 @@ type JobStatus struct {
 	MaxWait   time.Duration // that it may wait in all
 	Criteria  string        // the criteria of the JobSpec; only in the response to a StatusRequest
 	// Requests are the requests of Totals, without their times, if some arrivals are iterations, which send several;
-	// otherwise, and from older gates, nil. See InRequests.
+	// otherwise nil. See InRequests.
 	Requests *stats.Requests
 	// PlannedRequests is how many requests the iterations of the plan send if all succeed; 0: not known.
 	PlannedRequests uint64

@@ -20,7 +20,7 @@ const (
 	reply
 	refusal
 	cancellation
-	preloadedRequest // refers to preloaded parts; a separate kind, so that older nodes drop it
+	preloadedRequest // refers to preloaded parts
 )
 
 // frame is the content of one message. Fields that a kind does not need are zero and take no bytes: a request

@@ -22,20 +22,15 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-// conversation is what two nodes of a released version sent over one TCP connection: a call with 100 bytes and
+// conversation is what two nodes of the last release sent over one TCP connection: a call with 100 bytes and
 // its answer, and one with 33,000.
 type conversation struct{ Caller, Callee []byte }
 
-func eachConversation(t *testing.T, test func(*testing.T, conversation)) {
-	for _, version := range []string{"afa659d", "4fca5a1c"} {
-		t.Run(version, func(t *testing.T) {
-			data, err := os.ReadFile(filepath.Join("..", "..", "testdata", "released", version, "conversation.json"))
-			require.NoError(t, err)
-			var c conversation
-			require.NoError(t, json.Unmarshal(data, &c))
-			test(t, c)
-		})
-	}
+func releasedConversation(t *testing.T) (c conversation) {
+	data, err := os.ReadFile(filepath.Join("..", "..", "testdata", "released", "cd3ad208", "conversation.json"))
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(data, &c))
+	return c
 }
 
 // The kinds of frames of package transport that matter here.
@@ -85,10 +80,7 @@ func TestACallerOfTheReleasedVersionIsAnswered(t *testing.T) {
 		recordConversation(t)
 		return
 	}
-	eachConversation(t, requireAnswered)
-}
-
-func requireAnswered(t *testing.T, old conversation) {
+	old := releasedConversation(t)
 	callee := transportPair(t).serve("callee", echoInline)
 	socket, err := net.Dial("tcp", string(callee.Addr()))
 	require.NoError(t, err)
@@ -100,19 +92,16 @@ func requireAnswered(t *testing.T, old conversation) {
 	require.Equal(t, frames(t, bytes.NewReader(old.Callee), framesEach)[1:], got[1:])
 }
 
-// requireHello checks what a node of the first released version, which speaks version 1 only, reads in a hello.
+// requireHello checks what a node of the last release reads in a hello.
 func requireHello(t *testing.T, frame []byte, name string) {
 	payload := frame[8:]
 	require.Equal(t, "wtun", string(payload[:4]))
-	require.EqualValues(t, 1, binary.LittleEndian.Uint16(payload[4:]), "the lowest version that is spoken")
+	require.EqualValues(t, 2, binary.LittleEndian.Uint16(payload[4:]), "the lowest version that is spoken")
 	require.Equal(t, append([]byte{byte(len(name))}, name...), payload[24:][:1+len(name)])
 }
 
 func TestACalleeOfTheReleasedVersionIsUnderstood(t *testing.T) {
-	eachConversation(t, requireUnderstood)
-}
-
-func requireUnderstood(t *testing.T, old conversation) {
+	old := releasedConversation(t)
 	theirs := frames(t, bytes.NewReader(old.Callee), framesEach)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)

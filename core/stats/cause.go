@@ -23,7 +23,7 @@ const (
 const (
 	// OtherCauses is the cause of arrivals that ended in more than MaxCauses different ways.
 	OtherCauses = "other causes"
-	// NoCause is the cause of arrivals without a reported one: a worker of an older version counted them.
+	// NoCause is the cause of arrivals without a reported one: their engine set none, or a ledger has stored none.
 	NoCause = "cause not reported"
 )
 
@@ -54,7 +54,7 @@ func (c *Cause) Fields(w *wire.Coder) {
 }
 
 // Causes lists how arrivals ended, each cause once. For each outcome the counts add up to the Counts of the same
-// arrivals, unless a worker of an older version reported some of them.
+// arrivals, unless some have none: see NoCause.
 type Causes []Cause
 
 // countUpTo adds n arrivals to their cause and returns it, so that the caller can add an example to a new one. The list
@@ -125,14 +125,10 @@ func (c *Counts) byOutcome() [outcomes]uint64 {
 	}
 }
 
-// checkAgainst returns why the list cannot belong to counts, or nil. The list may lack causes, as the lists of older
-// workers do.
+// checkAgainst returns why the list cannot belong to counts, or nil. The list may lack causes.
 func (c Causes) checkAgainst(counts *Counts) error {
 	sums, fits := c.byOutcome()
 	for outcome, counted := range counts.byOutcome() {
-		if Outcome(outcome) == Interrupted {
-			counted += counts.NotSent[Cancelled] // an older manager relays interrupted arrivals as cancelled
-		}
 		if !fits || sums[outcome] > counted {
 			return fmt.Errorf("%w: causes of %d arrivals are %v, must be at most the %d counted",
 				ErrInvalid, sums[outcome], Outcome(outcome), counted)
@@ -141,8 +137,7 @@ func (c Causes) checkAgainst(counts *Counts) error {
 	return nil
 }
 
-// Missing returns how many arrivals of counts have no cause in the list: 0 unless a worker of an older version
-// counted some of them, or an engine set no cause.
+// Missing returns how many arrivals of counts have no cause in the list: see NoCause.
 func (c Causes) Missing(counts Counts) (n uint64) {
 	sums, _ := c.byOutcome()
 	for outcome, counted := range counts.byOutcome() {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -128,7 +129,7 @@ func TestCausesOfANewerVersionAreLeftOut(t *testing.T) {
 	require.Equal(t, newer[1:], merged)
 }
 
-func TestAnOlderWorkersEntriesHaveNoCause(t *testing.T) {
+func TestEntriesMayLackCauses(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
 	require.Equal(t, Applied, c.Apply(s.report(0, 3), testSource, at(0)).Result)

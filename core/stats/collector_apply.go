@@ -86,10 +86,8 @@ func (c *Collector) checkNext(s *stream, e *Entry) (planned uint64, err error) {
 			ErrInvalid, e.N, s.id)
 	}
 	cumulative := s.cumulative
-	// Compare only the arrivals. An older manager drops the other counts, such as bytes, from the entries that it
-	// relays. If a newer manager replaces it during the job, those cumulative counts exceed the sum of the deltas.
 	cumulative.plus(&e.Delta)
-	if cumulative.arrivals() != e.Cumulative.arrivals() {
+	if cumulative != e.Cumulative {
 		return 0, fmt.Errorf("%w: entry %d of %v: cumulative counts are (%v), must be (%v) and (%v)",
 			ErrInvalid, e.N, s.id, e.Cumulative, s.cumulative, e.Delta)
 	}

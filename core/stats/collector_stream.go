@@ -115,9 +115,6 @@ func (c *Collector) Answer(a Statement, source Source) error {
 		known = s.statement
 	}
 	more, ok := a.Cumulative.Sub(known)
-	if !ok { // compare only the arrivals: an older manager drops the other counts
-		more, ok = a.Cumulative.arrivals().Sub(known.arrivals())
-	}
 	if !ok {
 		return fmt.Errorf("%w: response for %v: %v is less than the %v known",
 			ErrStream, a.Stream, a.Cumulative, known)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
@@ -117,19 +118,6 @@ func TestAnEntryThatDoesNotFitBreaksItsStream(t *testing.T) {
 			require.EqualValues(t, 1, r1.Sum.Broken)
 		})
 	}
-}
-
-// A manager of an older version drops the counts that it does not know, until a newer one replaces it.
-func TestCountsThatAnOlderManagerDroppedDoNotBreakTheirStream(t *testing.T) {
-	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
-	require.Equal(t, Applied, c.Apply(s.report(0, 1), testSource, testStart).Result)
-	two := s.report(0, 1)
-	two.Delta.BytesSent, two.Cumulative.BytesSent = 100, 250
-	require.Equal(t, Applied, c.Apply(two, testSource, testStart).Result)
-	accounting := c.Books()
-	require.Equal(t, Counts{OK: 2, BytesSent: 100}, accounting.Applied)
-	require.Equal(t, accounting.Applied, accounting.Accounts[0].Applied)
 }
 
 func TestNothingComesAfterTheFinalEntry(t *testing.T) {

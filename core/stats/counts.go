@@ -60,7 +60,7 @@ type Counts struct {
 	Reused        uint64 // requests that were sent over a connection that existed before
 
 	// Started is how many requests were sent, each counted when it was sent; the other fields count a request when it
-	// ends. It is 0 from workers of an older version.
+	// ends.
 	Started uint64
 }
 
@@ -94,12 +94,6 @@ func (c Counts) NotSentByReason() iter.Seq2[Reason, uint64] {
 		}
 		yield(NoResources, c.NoResources)
 	}
-}
-
-// arrivals returns only the counts of arrivals, without the fields from Followed on, as older nodes relay them.
-func (c Counts) arrivals() Counts {
-	c.NotSent[Cancelled] += c.Interrupted
-	return Counts{OK: c.OK, Failed: c.Failed, Unknown: c.Unknown, NotSent: c.NotSent, NoResources: c.NoResources}
 }
 
 // Planned returns how many arrivals of the plan these counts account for.
@@ -205,8 +199,7 @@ func (c Counts) String() string {
 }
 
 // Fields implements wire.Message. A peer can send counts whose sum exceeds 64 bits: Entry.Validate and Add refuse them.
-// Older nodes do not know Interrupted, so on the wire the cancelled count includes the interrupted arrivals. That keeps
-// the sums and error rates of older nodes right.
+// On the wire and in ledgers, the cancelled count includes the interrupted arrivals.
 func (c *Counts) Fields(w *wire.Coder) {
 	w.Uint64(1, &c.OK)
 	w.Uint64(2, &c.Failed)

@@ -22,14 +22,14 @@ type Entry struct {
 	Final    bool      // it is the last entry of its stream
 	Merged   uint32    // how many other cut entries were merged into this one; over 0 only under backpressure
 	Span     uint32    // how many windows before K the oldest merged entry belongs to
-	Causes   Causes    // of Delta; empty from a worker of an older version
+	Causes   Causes    // of Delta
 	Steps    Steps     // since the entry before; an iteration's steps may be in earlier entries than the iteration
 	Requests *Requests // the requests of iterations since the previous entry: see Tally
 	Failures Failures  // examples of the causes
 	Followed Followed
 
 	// Divided means that the worker has separated the measured requests from the others, such as warm-up requests. It
-	// is false if the entry comes from or through an older worker or manager.
+	// is false if the job keeps no measured totals.
 	Divided  bool
 	At       Time   // by the job's clock, when a divided entry was cut
 	Measured *Tally // as in Tally

@@ -21,9 +21,6 @@ type OutboxConfig struct {
 	// ResendAfter is the time without a new durable entry after which all entries are sent again: 10 ms to 1
 	// minute.
 	ResendAfter time.Duration
-	// Separate is a range of windows, first and last. A window in this range is merged with the previous window only if
-	// there is no other way to keep the bounds.
-	Separate [2]int64
 	// Divided is set in every entry: see Entry.
 	Divided bool
 }

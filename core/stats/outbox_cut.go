@@ -138,17 +138,10 @@ func (o *Outbox) exceeds(entries []*Entry) bool {
 	return o.config.Memory > 0 && memoryOf(entries) > o.config.Memory/2
 }
 
-// mergeOldest merges the oldest two unsent entries that need not stay separate, or else the oldest two.
+// mergeOldest merges the oldest two unsent entries.
 func (o *Outbox) mergeOldest() {
-	at, separate := 0, o.config.Separate
-	for i := range len(o.unsent) - 1 {
-		if before, k := o.unsent[i].K, o.unsent[i+1].K; k == before || k < separate[0] || before >= separate[1] {
-			at = i
-			break
-		}
-	}
-	o.unsent[at+1] = merged(o.unsent[at], o.unsent[at+1])
-	o.unsent = slices.Delete(o.unsent, at, at+1)
+	o.unsent[1] = merged(o.unsent[0], o.unsent[1])
+	o.unsent = slices.Delete(o.unsent, 0, 1)
 	o.counters.EntriesMerged++
 }
 

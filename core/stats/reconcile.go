@@ -55,7 +55,7 @@ type Line struct {
 	Open       uint32 // attempts that are neither closed nor final
 	Broken     uint32 // attempts with an invalid entry
 
-	// Users without a number of iterations are planned in user-milliseconds. Older gates leave these fields 0.
+	// Users without a number of iterations are planned in user-milliseconds.
 	UserTime        uint64
 	UserTimeLost    uint64        // no worker has run the users, or has reported what they did
 	UserTimeStalled uint64        // their worker stood still, for a second or more at a time

@@ -82,7 +82,7 @@ func (t *Tally) InRequests() Requests {
 // HasIterations reports whether arrivals consist of several requests.
 func (t *Tally) HasIterations() bool { return t.Requests != nil || len(t.Steps) > 0 }
 
-// requestsOf returns the requests of iterations, or nil if each arrival is one request. Older workers report only
+// requestsOf returns the requests of iterations, or nil if each arrival is one request. Early ledgers have only
 // steps. Each step then counts as one request, with its service time (from send to end) as its latency.
 func requestsOf(reported *Requests, steps Steps) *Requests {
 	if reported != nil || len(steps) == 0 {

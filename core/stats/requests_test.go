@@ -47,14 +47,14 @@ func TestARequestCountsOnceWhereverItsStepIsCounted(t *testing.T) {
 	require.EqualValues(t, 1, sum.InRequests().Counts.OK)
 }
 
-func TestWorkersOfAnOlderVersionReportRequestsAsSteps(t *testing.T) {
-	older, newer := iteration(), iteration()
-	older.Requests, older.Counts.Started = nil, 0
-	for i := range older.Steps {
-		older.Steps[i].Counts.Started = 0
+func TestStoredStepsWithoutRequestsCountAsRequests(t *testing.T) {
+	stored, reported := iteration(), iteration()
+	stored.Requests, stored.Counts.Started = nil, 0
+	for i := range stored.Steps {
+		stored.Steps[i].Counts.Started = 0
 	}
-	require.EqualValues(t, 2, older.InRequests().Counts.OK)
-	for _, order := range [][]*Tally{{&older, &newer}, {&newer, &older}} {
+	require.EqualValues(t, 2, stored.InRequests().Counts.OK)
+	for _, order := range [][]*Tally{{&stored, &reported}, {&reported, &stored}} {
 		var sum Tally
 		for _, part := range order {
 			require.True(t, sum.Merge(part))
@@ -65,15 +65,15 @@ func TestWorkersOfAnOlderVersionReportRequestsAsSteps(t *testing.T) {
 	}
 }
 
-// released are counts as a node of the released version reads and relays them.
-type released struct{ Unknown, Cancelled uint64 }
+// encoded are two fields of counts, as on the wire and in ledgers.
+type encoded struct{ Unknown, Cancelled uint64 }
 
-func (r *released) Fields(c *wire.Coder) {
+func (r *encoded) Fields(c *wire.Coder) {
 	c.Uint64(3, &r.Unknown)
 	c.Uint64(6, &r.Cancelled)
 }
 
-func TestInterruptedRequestsAreNoErrorsForAnOlderVersionEither(t *testing.T) {
+func TestInterruptedRequestsAreNoErrors(t *testing.T) {
 	var tally Tally
 	tally.Sent(Sample{Outcome: Interrupted, Cause: "stopped", Latency: time.Hour})
 	tally.Sent(Sample{Outcome: Unknown, Cause: "timeout", Latency: time.Minute})
@@ -82,11 +82,8 @@ func TestInterruptedRequestsAreNoErrorsForAnOlderVersionEither(t *testing.T) {
 	require.EqualValues(t, 2, tally.Counts.Sent())
 	require.EqualValues(t, 1, tally.Counts.Errors())
 
-	var old released
+	var old encoded
 	require.NoError(t, wire.Unmarshal(wire.Marshal(&tally.Counts), &old))
-	require.Equal(t, released{Unknown: 1, Cancelled: 1}, old)
-	var relayed Counts
-	require.NoError(t, wire.Unmarshal(wire.Marshal(&old), &relayed))
-	require.Equal(t, tally.Counts.arrivals(), relayed.arrivals(), "the accounts still balance")
-	require.NoError(t, tally.Causes.checkAgainst(&relayed))
+	require.Equal(t, encoded{Unknown: 1, Cancelled: 1}, old)
+
 }

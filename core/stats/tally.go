@@ -62,7 +62,7 @@ type Measures struct {
 	SendLag Sketch
 	Phases  *PhaseTimes // of Service; nil if they were not measured
 
-	// The sketches below have only some samples, and none from nodes of an older version.
+	// The sketches below have only some samples.
 
 	// Stalls has Sample.Stalled of the samples that were in flight while their worker stood still. Their times may be
 	// too long by that much.
@@ -196,7 +196,7 @@ func (t *Tally) Request(s Sample) {
 }
 
 // requests returns Requests, which the first step or request creates. Without Requests, the tally would seem to come
-// from an older version, which counts only steps.
+// from a ledger that has only steps: see requestsOf.
 func (t *Tally) requests() *Requests {
 	if t.Requests == nil {
 		t.Requests = &Requests{}

@@ -14,7 +14,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
-	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 // The reasons for which an attempt may send no more requests.
@@ -85,9 +84,6 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	}
 	config := stats.DefaultOutboxConfig(run.Stream, run.Windows)
 	config.Divided = run.Measure != nil
-	if !config.Divided {
-		config.Separate = warmUpEnd(&run, clock.At(time.Duration(now)))
-	}
 	config.Memory = maxBuffered
 	config.Sent, config.Unsent, config.ResendAfter = w.config.Buffer, w.config.Buffer, w.config.Resend
 	outbox, err := stats.NewOutbox(config, clock, time.Duration(now))
@@ -121,20 +117,6 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 		w.commands.MustDo(func() { a.finish(err) }) // must not be lost: nothing else would cut the last entry
 	})
 	return nil
-}
-
-// startSpread is how many windows the start of a job's load may be away from the start of an attempt's plan.
-const startSpread = 4
-
-// warmUpEnd returns the range of windows in which the job's warm-up may end, for an attempt that starts now. A gate of
-// an older release tells warm-up requests from measured requests only by their windows, so it cannot split an entry
-// that has both.
-func warmUpEnd(run *protocol.Run, now stats.Time) [2]int64 {
-	if run.WarmUp <= 0 || run.Windows.Size <= 0 {
-		return [2]int64{}
-	}
-	k := run.Windows.Index(now.Add(-run.Elapsed)) + measured.Windows(run.WarmUp, run.Windows.Size)
-	return [2]int64{k - startSpread, k + startSpread}
 }
 
 func (a *attempt) provide(v load.Value) {

@@ -134,7 +134,7 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 // stopped.
 func (w *Worker) adoptTimes(c *connection, reply *protocol.ManagerReply) {
 	if reply.Heartbeat <= 0 || reply.Silence <= 0 {
-		return // an older manager, which must be configured with the same times
+		return // an interval of 0 would flood the manager
 	}
 	own := w.config.Dead + w.config.Grace
 	interval := min(reply.Heartbeat, reply.Silence/minHeartbeats) // or one slow reply would stop the load

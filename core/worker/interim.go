@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
@@ -53,7 +52,7 @@ func (w *Worker) gatherInterim(now core.Instant) (due []measured.Interim) {
 		if at, ok := a.interimAt(now); !ok || at > now {
 			continue
 		}
-		owner, from := cmp.Or(a.run.Owner, &stops.Owner{}), max(a.began, a.tally.WarmUpEnd)
+		owner, from := a.run.Owner, max(a.began, a.tally.WarmUpEnd)
 		due = append(due, measured.Interim{
 			Stream: a.run.Stream, Client: owner.Client, Group: owner.Group, Waiting: a.soFar.waiting.Clone(),
 			Part: measured.Part{

@@ -45,21 +45,16 @@ func TestHeartbeatsAreOftenEnoughForEveryLease(t *testing.T) {
 }
 
 func TestHowLongLoadRunsWithoutAnAnswerIsTheManagersDecision(t *testing.T) {
-	for _, silence := range []time.Duration{0, 3 * time.Second, 25 * time.Second} {
+	for _, silence := range []time.Duration{3 * time.Second, 25 * time.Second} {
 		playAll(t, func(r *check.Run, s *stage) {
-			own := DefaultConfig()
 			request := s.request(time.Minute)
 			request.Silence = silence
 			s.callRun(request)
 			s.sleep(2 * time.Second)
 			s.deaf = true
 			s.sleep(40 * time.Second)
-			want := silence
-			if want == 0 { // an older manager
-				want = own.Dead + own.Grace
-			}
-			require.Less(r, s.released.Sub(s.lastReport), want, "not one request later")
-			require.Greater(r, s.released.Sub(s.lastReport), want-time.Second, "and until then it ran")
+			require.Less(r, s.released.Sub(s.lastReport), silence, "not one request later")
+			require.Greater(r, s.released.Sub(s.lastReport), silence-time.Second, "and until then it ran")
 		})
 	}
 }

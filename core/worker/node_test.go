@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/internal/registration"
 	"github.com/windtunnel/windtunnel/core/internal/roletest"
+	"github.com/windtunnel/windtunnel/core/internal/stops"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -202,6 +203,7 @@ func (s *stage) request(d time.Duration) *protocol.Run {
 		Plan:    load.Plan{Rate: load.PerSecond(10), Duration: d},
 		Target:  load.Target{Method: "GET", URL: "http://target/", Timeout: time.Second},
 		Windows: stats.DefaultConfig(), Deadline: time.Hour, Stamp: max(s.beat.Stamp, s.hello.Stamp),
+		Silence: DefaultConfig().Dead + DefaultConfig().Grace, Owner: &stops.Owner{},
 	}
 }
 

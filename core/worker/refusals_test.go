@@ -50,7 +50,10 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		{"windows out of bounds", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Windows.Size = 1 })
 		}},
-		{"for a former process", protocol.MethodRun, rpc.NotFound, func(s *stage) wire.Message {
+		{"of a manager from before the last release", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
+			return another(s, func(run *protocol.Run) { run.Owner = nil })
+		}},
+		{"for an earlier process", protocol.MethodRun, rpc.NotFound, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Incarnation++ })
 		}},
 		{"too long on its way", protocol.MethodRun, rpc.Busy, func(s *stage) wire.Message {

@@ -32,6 +32,9 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 		return none, rpc.Errorf(rpc.NotFound, "worker %s: incarnation %d is gone", w.config.Name,
 			run.Incarnation)
 	}
+	if run.Owner == nil { // a manager reports no edition to its workers, but every supported one names the owner
+		return none, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the manager of worker "+w.config.Name))
+	}
 	if a := w.find(run.Stream); a != nil && run.Token < a.run.Token {
 		return none, w.stale(run.Stream.Job, run.Token)
 	} else if a != nil {
@@ -71,9 +74,6 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 // Its age counts from the newest heartbeat that the manager had received when it sent the request.
 func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	now, silence := w.env.Now(), run.Silence
-	if silence <= 0 {
-		silence = w.config.Dead + w.config.Grace
-	}
 	if now.Sub(core.Instant(run.Stamp)) >= silence {
 		return nil, rpc.Errorf(rpc.Busy, "worker %s: the order was too long on its way", w.config.Name)
 	}

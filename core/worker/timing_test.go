@@ -319,9 +319,9 @@ func TestAnExpiredLeaseStopsAnEngineThatSleeps(t *testing.T) {
 		s.start(time.Minute)
 		s.deaf = true
 		s.sleep(16 * time.Second)
-		require.ErrorIs(r, s.call(protocol.MethodRun, &protocol.Run{
-			Stream: streamOf("k", 0), Incarnation: s.incarnation, Stamp: s.beat.Stamp,
-		}), rpc.Busy, "nothing starts without a lease")
+		another := s.request(time.Minute)
+		another.Stream = streamOf("k", 0)
+		require.ErrorIs(r, s.call(protocol.MethodRun, another), rpc.Busy, "nothing starts without a lease")
 		s.deaf = false
 		s.sleep(2 * time.Second)
 		want := []fact.StopReached{{Stream: testStream, Why: "no manager responded for too long"}}

@@ -25,7 +25,7 @@ type Arrival struct {
 	At    core.Instant // when it arrived, by the receiver's monotonic clock
 }
 
-// Reading is the time of a job at the arrival of a heartbeat. It is zero in messages of older nodes.
+// Reading is the time of a job at the arrival of a heartbeat.
 type Reading struct {
 	Stamp            uint64 // of the heartbeat
 	Earliest, Latest stats.Time

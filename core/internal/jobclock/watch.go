@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Pulse is a node's monotonic clock at its response to a heartbeat. It is zero in the responses of older nodes.
+// Pulse is a node's monotonic clock at its response to a heartbeat.
 type Pulse struct {
 	Source uint64 // identifies the clock: pulses of different sources cannot be compared
 	At     core.Instant

@@ -8,9 +8,6 @@ package progress
 
 import "encoding/binary"
 
-// Edition is the first protocol.Edition whose nodes understand these counts.
-const Edition = 5
-
 // Users has the number of iterations of each user.
 type Users []uint32
 

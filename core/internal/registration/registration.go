@@ -11,7 +11,7 @@ import (
 )
 
 // NoGate is the code with which a manager refuses a worker because no gate responds to the manager. No other refusal
-// of a registration or a heartbeat has it. Older workers treat it like any refusal, and go to another manager.
+// of a registration or a heartbeat has it.
 const NoGate = rpc.NotFound
 
 // methodPing has no handler. The refusal of an unknown method shows that a process is alive, whatever its version.

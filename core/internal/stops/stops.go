@@ -84,8 +84,7 @@ func (o Order) IsOfGate(manager core.Endpoint) bool {
 	return ok && signer.Role == "gate"
 }
 
-// Binds reports whether the order's client may cancel a job of an owner. The owner is nil if an older node has handed
-// out the job.
+// Binds reports whether the order's client may cancel a job of an owner. The owner is nil if it is not known.
 func (o Order) Binds(of *Owner) bool {
 	return o.Permitted ||
 		of != nil && (of.Client == "" || of.Client == o.By.Client || of.Group != "" && of.Group == o.By.Group)

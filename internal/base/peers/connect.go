@@ -23,15 +23,10 @@ func (t *Table[C]) NextDial() uint64 {
 
 // Greet records the hello of a peer that dialled this endpoint. It must be called before that hello is answered:
 // the peer uses the connection, and dials again when it is lost, only after the answer. So the connection is
-// known to be older than the next one, however late it is attached. dial is the peer's number for the dial, or 0
-// if the peer does not number its dials; then the order of the calls of Greet is used.
+// known to be older than the next one, however late it is attached. dial is the peer's number for the dial.
 func (t *Table[C]) Greet(id uint64, name string, dial uint64) Greeting[C] {
 	p := t.peer(id, name)
 	p.handshakes++
-	if dial == 0 {
-		p.hellos++
-		dial = p.hellos
-	}
 	return Greeting[C]{Peer: p, direction: accepted, dial: dial}
 }
 

@@ -29,7 +29,6 @@ type half struct {
 	underway []int // sent at the other half, not yet received here
 	fenced   bool
 	ended    bool
-	numbered bool // turns are reported to the peer
 	peerTurn uint64
 }
 
@@ -38,9 +37,7 @@ func (h *half) TakeTurn(turn uint64) {
 		panic("a second turn")
 	}
 	h.turn = turn
-	if h.numbered {
-		h.other.peerTurn = turn
-	}
+	h.other.peerTurn = turn
 }
 
 // handshake is a dial whose steps may be delayed. The acceptor may attach at any time after its answer.
@@ -55,11 +52,10 @@ type handshake struct {
 type network struct {
 	sides      [2]*side
 	handshakes []*handshake
-	numbered   bool
 }
 
-func newNetwork(numbered bool) *network {
-	n := &network{numbered: numbered}
+func newNetwork() *network {
+	n := &network{}
 	for i := range n.sides {
 		n.sides[i] = &side{id: uint64(i) + 1, table: New[*half](8)}
 	}
@@ -70,7 +66,7 @@ func (n *network) dial(from, to *side) {
 	if from.dialling != nil || from.knows != nil && from.knows.Current() != nil {
 		return // already dialling or connected
 	}
-	near, far := &half{numbered: n.numbered}, &half{numbered: n.numbered}
+	near, far := &half{}, &half{}
 	near.other, far.other = far, near
 	shake := &handshake{from: from, to: to, near: near, number: from.table.NextDial()}
 	from.dialling = shake
@@ -81,11 +77,7 @@ func (n *network) dial(from, to *side) {
 func (n *network) step(shake *handshake, acceptor bool) {
 	switch {
 	case shake.accepted == nil:
-		number := shake.number
-		if !n.numbered {
-			number = 0
-		}
-		greeting := shake.to.table.Greet(shake.from.id, "dialler", number)
+		greeting := shake.to.table.Greet(shake.from.id, "dialler", shake.number)
 		shake.accepted = &greeting
 	case !shake.answered && !acceptor:
 		shake.answered = true
@@ -220,12 +212,10 @@ func (n *network) recovers(t *rapid.T, bothDial bool) {
 }
 
 func TestMessagesOfAPeerAreAdmittedInTheOrderOfSending(t *testing.T) {
-	for name, bothDial := range map[string]bool{
-		"both sides dial": true, "one side dials, and numbers neither dials nor turns": false,
-	} {
+	for name, bothDial := range map[string]bool{"both sides dial": true, "one side dials": false} {
 		t.Run(name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
-				n := newNetwork(bothDial)
+				n := newNetwork()
 				n.run(t, bothDial)
 				n.recovers(t, bothDial)
 			})

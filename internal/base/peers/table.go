@@ -37,7 +37,6 @@ type Peer[C Connection] struct {
 
 	accepted, dialled C
 	lastDial          [2]uint64 // latest dial that was attached, by direction
-	hellos            uint64    // hellos of a peer that does not number its dials
 	current           C         // carries messages to the peer
 
 	// Inbound orders the peer's messages. The owner of the Table may guard it with another lock.

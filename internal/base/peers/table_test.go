@@ -23,16 +23,12 @@ func accept(t *testing.T, table *Table[*line], id uint64, name string, dial uint
 }
 
 func TestALateOlderConnectionIsRefused(t *testing.T) {
-	for name, dials := range map[string][2]uint64{"numbered": {7, 8}, "not numbered": {0, 0}} {
-		t.Run(name, func(t *testing.T) {
-			table := New[*line](8)
-			older := table.Greet(1, "a", dials[0])
-			_, newer := accept(t, table, 1, "a", dials[1])
-			_, ok := table.Attach(older, new(line))
-			require.False(t, ok)
-			require.Same(t, newer, table.Find("a"))
-		})
-	}
+	table := New[*line](8)
+	older := table.Greet(1, "a", 7)
+	_, newer := accept(t, table, 1, "a", 8)
+	_, ok := table.Attach(older, new(line))
+	require.False(t, ok)
+	require.Same(t, newer, table.Find("a"))
 }
 
 func TestALateOlderConnectionIsRefusedAfterTheNewerHasEnded(t *testing.T) {

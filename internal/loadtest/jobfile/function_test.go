@@ -32,9 +32,6 @@ func TestAStepHasAnInterval(t *testing.T) {
 	w := &job.Spec.Workflows[0]
 	require.Equal(t, 5*time.Minute, w.Target.Iteration.Steps[0].Every)
 	require.True(t, w.Target.Iteration.RowPerUser())
-	edition, key := w.Needs()
-	require.EqualValues(t, 5, edition)
-	require.Equal(t, "steps.every", key)
 
 	for step, want := range map[string]string{
 		"{name: a, every: 0s}, {name: b}":             "must be over 0s",

@@ -19,9 +19,6 @@ values: {at: "${now.iso+1h}"}`)
 	require.Equal(t, steps.Name, w.Engine)
 	require.True(t, w.Target.Iteration.Generated)
 	require.Equal(t, []load.Value{{Name: "at", Value: "${now.iso+1h}"}}, w.Target.Iteration.Defined)
-	edition, key := w.Needs()
-	require.EqualValues(t, 2, edition, "the released version would send the text")
-	require.Equal(t, "generated values", key)
 
 	byFlags, err := Request{URL: "http://h/", Rate: "1/s", For: "1s", Body: "n=${counter}"}.Job()
 	require.NoError(t, err)
@@ -38,8 +35,8 @@ func TestValuesOfTheJobComeBeforeGeneratedOnes(t *testing.T) {
 	} {
 		job, err := parseWithFile(t, "uuid\n7\n", lines)
 		require.NoError(t, err, name)
-		edition, _ := job.Spec.Workflows[0].Needs()
-		require.Less(t, edition, uint32(2), name)
+		iteration := job.Spec.Workflows[0].Target.Iteration
+		require.False(t, iteration != nil && iteration.Generated, name)
 	}
 	job, err := Parse("f", []byte("name: a\ntarget: http://h\nworkflows:\n"+
 		"  - {name: w, after: [now], rate: 1/s, duration: 1s, http: {url: '/${now.iso}'}}\n"+

@@ -3,7 +3,6 @@ package loadcmd
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"text/tabwriter"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/client"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/protocol"
-	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
@@ -37,8 +35,6 @@ func (l *ListCommand) Run(c *commandIO) error {
 	return l.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		list, err := gateClient.List(ctx, l.Limit)
 		switch {
-		case errors.Is(err, rpc.UnknownMethod):
-			return fmt.Errorf("the gate at %s is of an earlier version, which lists no jobs", l.Gate)
 		case err != nil:
 			return err
 		case l.JSON:

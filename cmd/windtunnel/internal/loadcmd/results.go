@@ -100,10 +100,7 @@ func (f *gateFlags) fetchKept(c *commandIO, job string) (file []byte, err error)
 
 func keptFailure(err error) error {
 	var refusal *rpc.RemoteError
-	switch {
-	case errors.Is(err, rpc.UnknownMethod):
-		return errors.New("the gate is of an earlier version, which keeps no results")
-	case errors.Is(err, rpc.NotFound) && errors.As(err, &refusal):
+	if errors.Is(err, rpc.NotFound) && errors.As(err, &refusal) {
 		return remote.Sentence(refusal.Detail, err)
 	}
 	return err

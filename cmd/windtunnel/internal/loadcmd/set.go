@@ -112,9 +112,6 @@ func changeJob(
 	switch {
 	case err == nil && len(answer.Workflows) == 0:
 		return []string{"the workflows that have not started are " + change.Action.String() + "d"}, nil
-	case errors.Is(err, rpc.UnknownMethod):
-		err = remote.Sentence(fmt.Sprintf("the gate at %s has an older version of windtunnel, "+
-			"which cannot change a job: upgrade the gate", gate), err)
 	case errors.As(err, &refused) && (refused.Code == rpc.Conflict || refused.Code == rpc.Invalid):
 		err = remote.Sentence(refused.Detail, err)
 	case refused == nil && errors.Is(err, core.ErrIndefinite):

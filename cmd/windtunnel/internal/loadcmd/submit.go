@@ -122,8 +122,8 @@ func untilDecided(ctx context.Context, submit func() (protocol.Submitted, error)
 	}
 }
 
-// refuseOldGate cancels a job if its gate is too old to know one of the job's settings. The gate would ignore the
-// setting, and run a different load.
+// refuseOldGate cancels a job if its gate is from before the last release, or does not know one of the job's settings.
+// The gate would ignore the setting, and run a different load.
 func refuseOldGate(
 	ctx context.Context, gate core.Address, submitter *client.Client, submitted protocol.Submitted,
 	spec protocol.JobSpec,
@@ -135,7 +135,10 @@ func refuseOldGate(
 		}
 		err := fmt.Errorf("the gate at %s has an older version of windtunnel, which ignores %s of workflow %s: "+
 			"upgrade the gate", gate, key, spec.Workflows[i].Name)
-		if _, failed := submitter.Cancel(ctx, submitted.Job, "its gate ignores "+key); failed != nil {
+		if submitted.Edition < protocol.MinEdition {
+			err = protocol.Unsupported("the gate at " + string(gate))
+		}
+		if _, failed := submitter.Cancel(ctx, submitted.Job, "its gate must be upgraded"); failed != nil {
 			err = fmt.Errorf("%w. Job %s could not be cancelled: %w",
 				err, submitted.Job, remote.GateFailure(gate, failed))
 		}

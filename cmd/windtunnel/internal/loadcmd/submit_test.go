@@ -87,7 +87,7 @@ func TestAnInterruptCancelsAJobThatMayHaveBeenAccepted(t *testing.T) {
 		if len(g.submits) == 2 {
 			r.Fail(rpc.Busy)
 		} else {
-			r.Reply(&protocol.Submitted{Job: "j1"})
+			r.Reply(&protocol.Submitted{Job: "j1", Edition: protocol.Edition})
 		}
 	}}
 	require.Regexp(t, "may have accepted the job.*interrupt again.*\n.*job j1 is cancelled\n$", g.run(t))
@@ -126,4 +126,23 @@ func TestAnInterruptEndsASubmissionThatHasReachedNoGate(t *testing.T) {
 	_, err = (&RunCommand{Connect: time.Hour}).runAt(c, p, protocol.JobSpec{Name: "n"}, threshold.Set{}, nil)
 	require.Equal(t, exitcode.Cancelled, c.ExitCode(err))
 	require.Equal(t, "windtunnel: interrupted before the gate at 127.0.0.1:0 accepted the job\n", said.String())
+}
+
+func TestAGateFromBeforeTheLastReleaseIsRefused(t *testing.T) {
+	var said strings.Builder
+	c := NewIO(&console.Console{Ctx: t.Context(), Out: new(strings.Builder), Err: &said})
+	const nobody = "127.0.0.1:0" // nothing can listen there
+	submitter, stop, err := c.StartClient(nobody, slog.New(slog.DiscardHandler), 0)
+	require.NoError(t, err)
+	defer stop()
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	spec := protocol.JobSpec{Workflows: []protocol.WorkflowSpec{{Name: "w"}}}
+	job := protocol.Submitted{Job: "j1", Edition: protocol.MinEdition}
+	require.NoError(t, refuseOldGate(ended, nobody, submitter.Client, job, spec))
+	job.Edition--
+	err = refuseOldGate(ended, nobody, submitter.Client, job, spec)
+	require.ErrorContains(t, err, protocol.Unsupported("the gate at "+nobody).Error())
+	require.ErrorContains(t, err, "Job j1 could not be cancelled")
+	require.Equal(t, exitcode.Usage, c.ExitCode(err))
 }

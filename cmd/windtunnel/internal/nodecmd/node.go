@@ -232,8 +232,7 @@ type WorkerCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (WorkerCommand) Help() string {
-	return "--heartbeat, --dead and --grace of the manager apply to its workers. Those of a worker are used only " +
-		"with a manager of an earlier version."
+	return "--heartbeat, --dead and --grace of the manager apply to its workers. A worker warns if its own differ."
 }
 
 // Run executes the command.

@@ -93,8 +93,8 @@ func (a *Accounting) Fields(c *wire.Coder) {
 	restored.Publish(&a.Totals.shared)
 }
 
-// LaterFields visits fields 25 to 27 of a job's stored state. An older gate drops them, so the totals after the
-// warm-up are either complete or missing.
+// LaterFields visits fields 25 to 27 of a job's stored state. In a ledger without them, the totals after the
+// warm-up are missing.
 func (a *Accounting) LaterFields(c *wire.Coder) {
 	totals := a.measured
 	wire.Optional(c, 25, &totals)

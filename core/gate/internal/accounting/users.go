@@ -20,11 +20,7 @@ func (a *Accounting) followUsers(e *stats.Entry) {
 	if !o.plan.Uncounted() {
 		return
 	}
-	reached := f.Reached
-	if reached == 0 { // an older worker or manager reports only the window
-		reached = o.from + a.config.Windows.End(e.K).Sub(a.clock.at(o.at))
-	}
-	o.followed.Reached = max(o.followed.Reached, reached)
+	o.followed.Reached = max(o.followed.Reached, f.Reached)
 	o.followed.Stalled = max(o.followed.Stalled, f.Stalled)
 	o.followed.LongestStall = max(o.followed.LongestStall, f.LongestStall)
 }
@@ -49,7 +45,7 @@ func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream)
 		p.UserTimeStalled += min(o.followed.Stalled, p.UserTime)
 		p.LongestStall = max(p.LongestStall, o.followed.LongestStall)
 		began := max(o.from, o.began)
-		isKnown := o.followed.Reached > 0 || account.Last == 0 // an older gate has not stored it
+		isKnown := o.followed.Reached > 0 || account.Last == 0 // ledgers of early releases lack it
 		if account.Closed && !account.Final && isKnown {
 			p.UserTimeLost += usertime.Between(plan, max(began, o.followed.Reached), resumed)
 		}

@@ -25,24 +25,22 @@ func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.S
 }
 
 func TestUsersAreLostBetweenTwoAttempts(t *testing.T) {
-	for name, f := range map[string]stats.Followed{"a worker": {Reached: 10 * time.Second}, "an older worker": {}} {
-		b, stream, plan := openUsers(t, 0, f)
-		lost := func() uint64 {
-			var p stats.Plan
-			b.PlanUsers(&p, plan, stream)
-			require.EqualValues(t, 120_000, p.UserTime)
-			return p.UserTimeLost
-		}
-		require.Zero(t, lost(), name)
-		_, _, err := b.Close(stream, source, start.Add(20*time.Second), 0, "lost")
-		require.NoError(t, err)
-		require.EqualValues(t, 100_000, lost(), name)
-
-		successor := shard
-		successor.Plan, stream.Attempt = plan, 2
-		require.NoError(t, b.Open(stream, successor, start.Add(25*time.Second), 25*time.Second))
-		require.EqualValues(t, 30_000, lost(), name)
+	b, stream, plan := openUsers(t, 0, stats.Followed{Reached: 10 * time.Second})
+	lost := func() uint64 {
+		var p stats.Plan
+		b.PlanUsers(&p, plan, stream)
+		require.EqualValues(t, 120_000, p.UserTime)
+		return p.UserTimeLost
 	}
+	require.Zero(t, lost())
+	_, _, err := b.Close(stream, source, start.Add(20*time.Second), 0, "lost")
+	require.NoError(t, err)
+	require.EqualValues(t, 100_000, lost())
+
+	successor := shard
+	successor.Plan, stream.Attempt = plan, 2
+	require.NoError(t, b.Open(stream, successor, start.Add(25*time.Second), 25*time.Second))
+	require.EqualValues(t, 30_000, lost())
 }
 
 func TestIterationsContinueOnlyIfTheirCountsAreKnown(t *testing.T) {
@@ -54,7 +52,7 @@ func TestIterationsContinueOnlyIfTheirCountsAreKnown(t *testing.T) {
 	}{
 		"a handover":          {done, 1, 9},
 		"a crash":             {"", 0, 0},
-		"an older worker":     {"", 1, 0},
+		"no counts":           {"", 1, 0},
 		"some entries lacked": {done, 2, 0},
 	} {
 		b, stream, _ := openUsers(t, 5, stats.Followed{Done: c.done})

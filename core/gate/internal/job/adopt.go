@@ -10,12 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// The maximum size of the shares in one adoption request, in bytes; every single share fits. Managers of edition 0
-// assume that the first request has the whole job, so they get maxWholeAdoption, nearly a full message.
-const (
-	maxAdoption      = core.DefaultMessageLimit / 2
-	maxWholeAdoption = core.DefaultMessageLimit / 64 * 63
-)
+// maxAdoption is the maximum size of the shares in one adoption request, in bytes; every single share fits.
+const maxAdoption = core.DefaultMessageLimit / 2
 
 // apply sends the job's state in a datacenter to the new manager, which owns the shares from here on. Shares with a
 // complete result are left out: the new manager does not know how they ended, so it could only make their results
@@ -34,9 +30,6 @@ func (e ManagerReplaced) apply(j *Job) {
 		}
 	}
 	limit := maxAdoption
-	if manager.Edition == 0 {
-		limit = maxWholeAdoption
-	}
 	if j.config.Rare("gate/one-share-an-adoption") {
 		limit = 0
 	}

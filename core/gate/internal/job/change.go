@@ -174,27 +174,6 @@ func (j *Job) checkChange(w *workflow, c load.Change) error {
 	if worker := j.workerWithoutRest(w); worker != "" {
 		return fmt.Errorf("worker %s has no request of it left to send, and ends its part", worker)
 	}
-	for _, x := range w.all() {
-		if err := j.checkShare(x); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// checkShare returns why the nodes that run a share would not follow a change, or nil.
-func (j *Job) checkShare(x *share) error {
-	manager := j.now.Managers[x.datacenter]
-	if x.isAwaited() && manager.Incarnation != 0 && manager.Edition < protocol.ChangeEdition {
-		return fmt.Errorf("the manager of datacenter %s has an older version of windtunnel: upgrade it", x.datacenter)
-	}
-	for stream := range x.streams {
-		account := j.accounting.Of(stream)
-		worker := account.Source.Worker
-		if !account.Closed && slices.Contains(strings.Split(manager.Older, "\n"), worker) {
-			return fmt.Errorf("worker %s has an older version of windtunnel: upgrade it", worker)
-		}
-	}
 	return nil
 }
 

@@ -104,12 +104,6 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 			table := rows.Table{Columns: []string{"a"}, Count: 400, Once: true}
 			p.Spec.Workflows[0].Target.Iteration = &load.Iteration{Rows: table}
 		}},
-		"the manager of datacenter dc has an older version": {change: pause, prepare: func(b *rig) {
-			b.world.Managers["dc"] = Manager{Incarnation: 1, Edition: protocol.ChangeEdition - 1}
-		}},
-		"worker w has an older version": {change: pause, prepare: func(b *rig) {
-			b.world.Managers["dc"] = Manager{Incarnation: 1, Edition: protocol.Edition, Older: "v\nw"}
-		}},
 		"it was changed 100 times": {change: faster, prepare: func(b *rig) {
 			for range load.MaxChanges {
 				_ = b.set(faster)

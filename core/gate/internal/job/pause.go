@@ -1,9 +1,7 @@
 package job
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -40,22 +38,10 @@ func (j *Job) changesLaterWorkflows(in *protocol.Change) bool {
 		slices.ContainsFunc(j.workflows, func(w workflow) bool { return !w.isOpened() && w.phase != phaseDecided })
 }
 
-// inheritPause pauses a workflow that is about to be opened, if the job is paused. It gives up the shares whose
-// manager or workers are too old to support a pause.
+// inheritPause pauses a workflow that is about to be opened, if the job is paused.
 func (j *Job) inheritPause(w *workflow) {
 	if !j.pause.on || w.phase == phaseDecided {
 		return
-	}
-	for _, x := range w.all() {
-		manager := j.now.Managers[x.datacenter]
-		isOlder := func(s protocol.Shard) bool { return slices.Contains(strings.Split(manager.Older, "\n"), s.Worker) }
-		if x.refused != "" {
-			continue
-		}
-		if manager.Edition < protocol.ChangeEdition || slices.ContainsFunc(x.split.Shards, isOlder) {
-			j.giveUp(x, fmt.Errorf("a node of datacenter %s has an older version of windtunnel, which would ignore "+
-				"the job's pause: upgrade it", x.datacenter))
-		}
 	}
 	c := protocol.WorkflowChange{
 		Workflow: w.spec.Name, Change: load.Change{Action: load.Pause}, Key: j.pause.keys[len(j.pause.keys)-1],

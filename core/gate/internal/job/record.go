@@ -59,7 +59,7 @@ type Silence struct {
 	Ended      time.Duration // time since the manager returned, included in For; 0 if it is still absent
 }
 
-// beginHistory begins a record, unless the job has one. partial means that an older gate had the job.
+// beginHistory begins a record, unless the job has one. partial means that the ledger has the job without one.
 func (j *Job) beginHistory(partial bool) {
 	s, ms := j.spec, incident.MillisOf
 	j.history.acceptedAt, j.history.profiles = j.acceptedAt, make([]*ManagerProfile, len(s.Datacenters))

@@ -63,7 +63,7 @@ func TestAFullRecordDropsLevelsFirst(t *testing.T) {
 	require.Equal(t, incident.WorkerLost, r.Events[3].Kind)
 }
 
-func TestAJobOfAnOlderGateGetsAPartialRecord(t *testing.T) {
+func TestAJobStoredWithoutARecordGetsAPartialRecord(t *testing.T) {
 	b := running(t, nil)
 	b.history = history{}
 	b.restart()

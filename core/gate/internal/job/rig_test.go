@@ -136,11 +136,16 @@ func (b *rig) stream() stats.Stream {
 }
 
 func (b *rig) closing() *protocol.CloseStream {
-	return &protocol.CloseStream{Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Reason: "dead"}
+	return &protocol.CloseStream{
+		Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Reason: "dead",
+		Term: b.world.Managers["dc"].Term,
+	}
 }
 
 func (b *rig) successor() *protocol.NextAttempt {
-	return &protocol.NextAttempt{Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Cores: 2}
+	return &protocol.NextAttempt{
+		Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Cores: 2, Term: b.world.Managers["dc"].Term,
+	}
 }
 
 func (b *rig) result(end protocol.EndState) *protocol.Result {

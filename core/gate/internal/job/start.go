@@ -19,7 +19,6 @@ type Start struct {
 	Workflows []int   // by their positions in the job
 	Shares    []Share // in the same order of datacenters for all jobs, so that no two wait for each other's cores
 	Cores     uint32  // cores that the start needs in each datacenter
-	Apart     uint32  // replaces Cores in a datacenter whose manager cannot let workflows share cores
 	Involved  bool    // managers may have allocated cores for the start at the request of the previous gate
 }
 
@@ -62,7 +61,7 @@ func (j *Job) describe(s *Start) {
 	var shares []*share
 	for _, i := range s.Workflows {
 		w := &j.workflows[i]
-		s.Cores, s.Apart = s.Cores+w.spec.OwnCores(), s.Apart+w.spec.Cores
+		s.Cores += w.spec.OwnCores()
 		for _, x := range w.all() {
 			s.Involved = s.Involved || x.involved
 			if x.refused == "" {
@@ -78,7 +77,6 @@ func (j *Job) describe(s *Start) {
 	}
 	if len(j.datacenters((*share).isOpened)) == 0 {
 		s.Cores = jobspec.Cores(j.spec.Workflows, (*protocol.WorkflowSpec).OwnCores)
-		s.Apart = jobspec.Cores(j.spec.Workflows, func(w *protocol.WorkflowSpec) uint32 { return w.Cores })
 	}
 	s.Cores = max(s.Cores, 1)
 }

@@ -38,7 +38,6 @@ type Now struct {
 type Manager struct {
 	Incarnation, Term uint64
 	Edition           uint32           // of the jobs that it understands
-	Older             string           // as in protocol.ManagerHeartbeat
 	Arrival           jobclock.Arrival // of its last heartbeat
 
 	Profile *ManagerProfile // never changed; nil until it has registered

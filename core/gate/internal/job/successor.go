@@ -20,9 +20,9 @@ func (j *Job) checkToken(token uint64) error {
 }
 
 // checkTerm refuses a request of a manager that no longer leads its datacenter: it does not know what its successor has
-// done since. Older managers have no term and are not checked.
+// done since.
 func (j *Job) checkTerm(datacenter string, term uint64) error {
-	if term == 0 || j.now.Managers[datacenter].Term == term {
+	if j.now.Managers[datacenter].Term == term {
 		return nil
 	}
 	return rpc.Errorf(rpc.Busy, "another manager leads datacenter %s", datacenter)
@@ -90,9 +90,7 @@ func (j *Job) mayHaveSuccessor(stream stats.Stream) (may bool, left time.Duratio
 		return false, 0
 	}
 	plan, elapsed := j.accounting.ResumeAt(stream, j.now.Time)
-	remainder := x.spec
-	remainder.Plan.Done = plan.Done
-	edition, _ := remainder.Needs()
+	edition, _ := x.spec.Needs()
 	if m := j.now.Managers[stream.Datacenter]; m.Incarnation != 0 && m.Edition < edition {
 		return false, 0 // the new manager is too old to understand the workflow, and would run a different load
 	}

@@ -103,9 +103,9 @@ func (q *Queue) missing(s *Start, datacenter string) string {
 		return fmt.Sprintf("waiting for datacenter %s, which has no manager", datacenter)
 	case r.Cores == 0:
 		return fmt.Sprintf("waiting for a worker to join: datacenter %s has no workers", datacenter)
-	case r.Cores < s.Needs.in(r):
+	case r.Cores < s.Cores:
 		return fmt.Sprintf("waiting for workers to join: %d cores are needed at once in datacenter %s, which has %d",
-			s.Needs.in(r), datacenter, r.Cores)
+			s.Cores, datacenter, r.Cores)
 	}
 	return ""
 }

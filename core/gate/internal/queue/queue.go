@@ -50,7 +50,7 @@ type Start struct {
 	Job        *Job
 	Workflow   string // name of the first workflow
 	Nth        int    // position of Workflow in the job
-	Needs      Needs  // in each of the job's datacenters
+	Cores      uint32 // that it needs at once in each of the job's datacenters
 	HoldsCores bool   // some datacenter has allocated cores, so later starts cannot overtake this start
 	Wake       func() // is called when its turn, or what it waits for, may have changed
 
@@ -64,22 +64,10 @@ type Start struct {
 	changed   bool // the last call of updateTurns changed more than its place
 }
 
-// Needs is how many cores a start needs at once: Shared if workflows may share cores, Apart under older managers.
-type Needs struct{ Shared, Apart uint32 }
-
-// in returns how many cores a start needs in a datacenter.
-func (n Needs) in(r Room) uint32 {
-	if r.Apart {
-		return n.Apart
-	}
-	return n.Shared
-}
-
 // Room is what a datacenter has, in use or not.
 type Room struct {
 	There bool // its manager accepts new work
 	Cores uint32
-	Apart bool // its manager gives every workflow cores of its own
 }
 
 // wait is what a start waits for.
@@ -202,7 +190,7 @@ func before(a, b *Start) int {
 // waits returns what a start waits for, given the targets of running jobs and the claims of earlier starts.
 func (s *Start) waits(running, earlier claims, roomIn func(string) Room) wait {
 	for _, dc := range s.Job.Datacenters {
-		if r := roomIn(dc); !r.There || r.Cores < s.Needs.in(r) {
+		if r := roomIn(dc); !r.There || r.Cores < s.Cores {
 			return waitDatacenter
 		}
 	}

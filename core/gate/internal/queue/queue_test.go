@@ -14,7 +14,7 @@ import (
 // line returns a start of a job of its own.
 func line(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
 	j := &Job{ID: string(rune('a' + order)), Order: order, Priority: priority, Datacenters: datacenters}
-	return &Start{Job: j, Workflow: "wf", Needs: Needs{Shared: cores}, Wake: func() {}}
+	return &Start{Job: j, Workflow: "wf", Cores: cores, Wake: func() {}}
 }
 
 // roomy returns a queue with four cores in every datacenter.

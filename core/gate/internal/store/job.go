@@ -19,8 +19,7 @@ const (
 	planRecord  = "/plan"
 	stateRecord = "/state"
 	pushRecords = "/push/"
-	// changedRecord exists once the job's load was changed. Older gates, which would ignore that, refuse a job with a
-	// record that they do not know.
+	// changedRecord exists once the job's load was changed. It has no content.
 	changedRecord = "/changed"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Format is the version of the records. It rises when an older gate would misread them.
+// Format is the version of the records. It rises when the last release would misread them.
 const Format = 1
 
 // The keys of the ledger, or their prefixes.
@@ -71,7 +71,7 @@ func (k *Key) Removal() ledger.Change { return ledger.Change{Key: k.record(), De
 type Leader struct {
 	Term        uint64 // counts how often another process began to lead
 	Boot        uint64
-	Place       string        // empty for an older manager, which cannot stand by
+	Place       string        // empty in ledgers of the first release
 	GateTimeout time.Duration // how long the manager keeps responding to workers while no gate responds
 	Displaced   []uint64      // boot ids of the managers that it replaced
 	Earlier     time.Duration // how long displaced managers may still respond to workers, from this write on

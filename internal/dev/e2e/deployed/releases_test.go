@@ -14,57 +14,38 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/audit"
 )
 
-// released returns the program of a released version. The variable RELEASES names a folder with the sources of
+// released returns the program of the last release. The variable RELEASES names a folder with the sources of
 // releases, which `.ci/run clusters` extracts from the git history.
-func released(t *testing.T, commit string) string {
+func released(t *testing.T) string {
 	folder := os.Getenv("RELEASES")
-	program := filepath.Join(folder, commit, "cmd", "windtunnel")
+	program := filepath.Join(folder, lastRelease, "cmd", "windtunnel")
 	if _, err := os.Stat(program); folder == "" || err != nil {
-		t.Skipf("RELEASES names no folder with the released version %s", commit)
+		t.Skipf("RELEASES names no folder with the release %s", lastRelease)
 	}
 	return program
 }
 
-func TestNodesOfTheFirstReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "afa659d")) }
+// lastRelease is the release whose nodes work with these.
+const lastRelease = "cd3ad208"
 
-func TestNodesOfTheSecondReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "4fca5a1c")) }
-
-func TestNodesOfTheFourthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "0a92090c")) }
-
-func TestNodesOfTheFifthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "78240dc7")) }
-
-func TestNodesOfTheSixthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "f39a7f30")) }
-
-func TestNodesOfTheSeventhReleaseWorkWithOurs(t *testing.T) {
-	worksWithOurs(t, released(t, "e6bd2031"))
-}
-
-func TestNodesOfTheEighthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "80e9fd14")) }
-
-func TestNodesOfTheNinthReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "40cd897c")) }
-
-func TestNodesOfTheLatestReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t, "ce261851")) }
+func TestNodesOfTheLastReleaseWorkWithOurs(t *testing.T) { worksWithOurs(t, released(t)) }
 
 // The gate, which stores the jobs, is upgraded while a job with steps is running.
 func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
-	for _, commit := range []string{"4fca5a1c", "dec3f642"} {
-		t.Run(commit, func(t *testing.T) {
-			program := released(t, commit)
-			f := newFleet(t)
-			for _, role := range []string{"gate", "manager", "worker"} {
-				f.programs[role] = program
-			}
-			f.startGate("gate", "--data", "/data")
-			f.startDatacenters("dc-a")
-			job := f.run(jobWithSteps + lenient).loaded()
-			time.Sleep(5 * time.Second)
-			f.nodes["gate"].Kill()
-			delete(f.programs, "gate")
-			f.restart("gate")
-			r := job.result(whole, "COMPLETED")
-			require.Equal(t, [2]uint64{120, 120}, [2]uint64{r.Requests, f.target.total()})
-		})
+	program := released(t)
+	f := newFleet(t)
+	for _, role := range []string{"gate", "manager", "worker"} {
+		f.programs[role] = program
 	}
+	f.startGate("gate", "--data", "/data")
+	f.startDatacenters("dc-a")
+	job := f.run(jobWithSteps + lenient).loaded()
+	time.Sleep(5 * time.Second)
+	f.nodes["gate"].Kill()
+	delete(f.programs, "gate")
+	f.restart("gate")
+	r := job.result(whole, "COMPLETED")
+	require.Equal(t, [2]uint64{120, 120}, [2]uint64{r.Requests, f.target.total()})
 }
 
 const jobWithSteps = `name: shop
@@ -94,12 +75,10 @@ func worksWithOurs(t *testing.T, program string) {
 		}
 		play("old "+role, alone, (*fleet).survivesFailures)
 		play("new "+role, others, (*fleet).survivesFailures)
-		if role == "gate" { // the first released gate keeps no jobs
-			play("upgrade after the gate", others, (*fleet).restartsAll)
-		} else {
-			play("upgrade of each "+role, alone, (*fleet).restartsAll)
-		}
+		play("upgrade of each "+role, alone, (*fleet).restartsAll)
 	}
+	all := map[string]string{"gate": program, "manager": program, "worker": program, "run": program}
+	play("upgrade of the whole cluster", all, (*fleet).restartsAll)
 }
 
 const mixedJob = `name: mixed
@@ -135,8 +114,8 @@ func (f *fleet) survivesFailures() {
 
 // Only the gate of a cluster with certificates is upgraded. Without a policy its clients may do what they could before:
 // use any priority and datacenter, and their own jobs, but not the jobs of others.
-func TestClientsOfTheSecondReleaseKeepTheirRights(t *testing.T) {
-	program := released(t, "4fca5a1c")
+func TestClientsOfTheLastReleaseKeepTheirRights(t *testing.T) {
+	program := released(t)
 	f := newFleet(t)
 	for command := range strings.FieldsSeq("gate manager worker run list status follow cancel") {
 		f.programs[command] = program

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
 // The target sees each change, also when the gate loses its power as soon as it has confirmed one.
@@ -34,21 +32,4 @@ func TestTheRateOfAJobIsChanged(t *testing.T) {
 	require.Equal(t, r.Planned, r.Requests)
 	require.Equal(t, r.Requests, f.target.total())
 	require.Len(t, f.target.counts(), int(r.Requests), "no number is used twice")
-}
-
-func TestReleasedNodesKeepAJobFromBeingChanged(t *testing.T) {
-	for _, role := range []string{"gate", "manager", "worker"} {
-		t.Run(role, func(t *testing.T) {
-			program := released(t, "4fca5a1c")
-			f := newFleet(t)
-			f.programs[role] = program
-			f.startGate("gate")
-			f.startDatacenters("dc-a")
-			job := f.run(steady(5*time.Second, "dc-a")).loaded()
-			output, code := f.launch("set", job.job(), "--pause").end()
-			require.NotEqual(t, exitcode.OK, code)
-			require.Regexp(t, role+".* older version of windtunnel", output)
-			job.completes(100)
-		})
-	}
 }

@@ -13,12 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// A manager of the first release knows neither terms nor places. It repeats whatever was not answered, also when the
-// gate was restarted meanwhile, and each report must take effect once.
-func TestAReleasedManagerMayRepeatAllThatItReports(t *testing.T) {
+// A manager repeats whatever was not answered, also when the gate was restarted meanwhile, and each report must take
+// effect once.
+func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
-			s.oldManager = true
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Workflows[0].Plan.Duration, spec.ResultWait = time.Minute, time.Minute
 			}).Job
@@ -52,7 +51,7 @@ func TestAReleasedManagerMayRepeatAllThatItReports(t *testing.T) {
 			})
 			twice(func(bool) {
 				next, err := call[protocol.NextOpened](s, protocol.MethodNextAttempt, &protocol.NextAttempt{
-					Stream: closing.Stream, Token: closing.Token, Worker: "v", Incarnation: 3, Cores: 1,
+					Stream: closing.Stream, Token: closing.Token, Worker: "v", Incarnation: 3, Cores: 1, Term: s.term,
 				})
 				require.NoError(r, err)
 				require.Equal(r, uint32(2), next.Attempt)
