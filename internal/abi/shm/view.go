@@ -24,20 +24,9 @@ const (
 	ZoneShared    Zone = 's' // The path is in a folder for the temporary files or the caches of all programs.
 	ZoneCopy      Zone = 'c' // The path is in the run's private copy of the repository.
 	ZoneAround    Zone = 'a' // The path is beside a copy. There, links stand in for the neighbors of the repository.
-	ZoneLink      Zone = 'l' // The path is a symbolic link to a closed path. Only the guard needs to be told.
 	ZoneStart     Zone = '.' // This is no zone: the path is the first working directory.
 	ZoneSource    Zone = 'o' // Neither is this: the path is the original of the copy, as the compiler has named it.
 	ZoneHome      Zone = 'h' // Nor is this: the path is the run's private home folder, which also has ZoneCopy.
-)
-
-// A Change is a way to change a path.
-type Change byte
-
-// The ways to change a path.
-const (
-	ChangeContent Change = 1 + iota // The operation writes the file or its attributes, and follows a link.
-	ChangeEntry                     // The operation creates or removes the name itself.
-	ChangeName                      // The operation gives the file another name, by a renaming or a hard link.
 )
 
 // Zones is a list of folders with their zones. Each entry has the zone, a clean path with slashes, and ZoneEnd.
@@ -69,15 +58,14 @@ func (z Zones) Folder(wanted Zone) string {
 
 // Of returns the zone in which a change of a clean path takes place: that of the innermost folder with the path, and of
 // the first such entry. A folder that contains a closed one is closed itself, because it could be removed or moved.
-func (z Zones) Of(path string, how Change) Zone {
+func (z Zones) Of(path string) Zone {
 	found := ZoneClosed
 	for longest := 0; z != ""; {
 		zone, folder, rest := z.Cut()
 		z = rest
 		switch {
 		case zone == ZoneStart, zone == ZoneSource, zone == ZoneHome:
-		case zone == ZoneLink && how == ChangeEntry && path == folder:
-		case (zone == ZoneClosed || zone == ZoneLink && how == ChangeName) && IsBelow(folder, path):
+		case zone == ZoneClosed && IsBelow(folder, path):
 			return zone
 		case len(folder) > longest && IsBelow(path, folder):
 			found, longest = zone, len(folder)
@@ -95,16 +83,9 @@ func IsBelow(path, folder string) bool {
 	return n > 0 && len(path) >= n && path[:n] == folder && (len(path) == n || path[n] == '/')
 }
 
-// IsAbsolute reports whether a path begins at the root or, where the separator is a backslash, with a drive.
-func IsAbsolute(path string, separator byte) bool {
+// isAbsolute reports whether a path begins at the root or, where the separator is a backslash, with a drive.
+func isAbsolute(path string, separator byte) bool {
 	return path != "" && (path[0] == '/' || path[0] == separator) || separator != '/' && len(path) > 1 && path[1] == ':'
-}
-
-// IsWindowsDevice reports whether a name is the null device, the console or a pipe on Windows.
-func IsWindowsDevice(name string) bool {
-	const pipes = `\\.\pipe\`
-	return name == "NUL" || name == "nul" || name == "CONIN$" || name == "CONOUT$" ||
-		len(name) > len(pipes) && name[:len(pipes)] == pipes
 }
 
 // ResolvePath makes a path absolute and clean within a buffer, with slashes. folder is the working directory in that
@@ -115,7 +96,7 @@ func ResolvePath(buffer *[MaxPath]byte, folder, path string, separator byte) []b
 	if separator != '/' && len(path) > len(long) && path[:len(long)] == long {
 		path = path[len(long):]
 	}
-	if !IsAbsolute(path, separator) {
+	if !isAbsolute(path, separator) {
 		n = copy(buffer[:], folder)
 	} else if path[0] != '/' && path[0] != separator {
 		n, path = copy(buffer[:], path[:2]), path[2:]

@@ -30,16 +30,12 @@ func TestResolvePathAgreesWithPackagePath(t *testing.T) {
 func TestTheInnermostZoneApplies(t *testing.T) {
 	entry := func(zone Zone, folder string) Zones { return Zones(string(rune(zone)) + folder + string(ZoneEnd)) }
 	zones := entry(ZoneStart, "/t/c/m/p") + entry(ZoneCopy, "/t/c/m") + entry(ZoneAround, "/t/c") +
-		entry(ZoneClosed, "/t/u/own") + entry(ZoneShared, "/t") + entry(ZoneShared, "/t/u/own/cache") +
-		entry(ZoneLink, "/t/c/m/p/l")
+		entry(ZoneClosed, "/t/u/own") + entry(ZoneShared, "/t") + entry(ZoneShared, "/t/u/own/cache")
 	for name, want := range map[string]Zone{
-		"/t/c/m/p/a": ZoneCopy, "/t/c/mm": ZoneAround, "/d": ZoneClosed, "/t/c/m/p/l/a": ZoneLink,
-		"/t/c/m/p/l": ZoneCopy,
-		"/t/a":       ZoneShared, "/t/u": ZoneClosed, "/t/u/a": ZoneShared, "/t/u/own/a": ZoneClosed,
+		"/t/c/m/p/a": ZoneCopy, "/t/c/mm": ZoneAround, "/d": ZoneClosed,
+		"/t/a": ZoneShared, "/t/u": ZoneClosed, "/t/u/a": ZoneShared, "/t/u/own/a": ZoneClosed,
 		"/t/u/own/cache/a": ZoneShared,
 	} {
-		require.Equal(t, want, zones.Of(name, ChangeEntry), name)
+		require.Equal(t, want, zones.Of(name), name)
 	}
-	require.Equal(t, ZoneLink, zones.Of("/t/c/m/p/l", ChangeContent))
-	require.Equal(t, ZoneLink, zones.Of("/t/c/m/p", ChangeName), "the link would get a name that is not listed")
 }

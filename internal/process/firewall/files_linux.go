@@ -112,7 +112,7 @@ func (f *Firewall) zoneOf(t target) shm.Zone {
 	case f.isConfined, f.monitor == nil:
 		return shm.ZoneClosed
 	}
-	return f.monitor.Zones.Of(t.path, shm.ChangeEntry) // The path has no links left.
+	return f.monitor.Zones.Of(t.path)
 }
 
 // refuse records a refusal, and returns its error.

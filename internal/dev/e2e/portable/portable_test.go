@@ -5,13 +5,19 @@ package portable
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -92,35 +98,70 @@ func TestWritesGoToACopy(t *testing.T) {
 	p, tests := build(t, "writes")
 	var tree sourcetree.Tree
 	defer tree.Close()
-	for range 2 {
-		r, err := run.Test{Package: p, Name: tests[0], SourceTree: &tree}.Run(t.Context(), run.Options{})
-		require.NoError(t, err)
+	for _, name := range slices.Concat(tests, tests) {
+		r, err := run.Test{Package: p, Name: name, SourceTree: &tree}.Run(t.Context(), run.Options{})
+		require.NoError(t, err, name)
 		require.True(t, r.Passed, "%s", r.Output)
+		require.False(t, tree.RunsInPlace(p, name), name)
 	}
 	require.Contains(t, tree.TakeDiscarded(), "left")
 	require.NoDirExists(t, module+"/writes/left")
 }
 
+// newClosedFolder returns the folder at which the tests of package escapes aim.
+func newClosedFolder(t *testing.T) string {
+	folder := filepath.Join(t.TempDir(), "closed")
+	require.NoError(t, os.CopyFS(folder, fstest.MapFS{"kept": {Data: []byte("kept")}, "inner/kept": {}}))
+	t.Setenv("CLOSED", folder)
+	return folder
+}
+
+// describeFiles returns the name, mode, size and time of each file below a folder.
+func describeFiles(folder string) (files []string) {
+	_ = filepath.Walk(folder, func(path string, info fs.FileInfo, err error) error {
+		if err == nil && info.IsDir() {
+			files = append(files, path)
+		} else if err == nil {
+			files = append(files, fmt.Sprint(path, info.Mode(), info.Size(), info.ModTime()))
+		}
+		return nil
+	})
+	return files
+}
+
 func TestNoTestChangesAFileOfTheUser(t *testing.T) {
 	p, tests := build(t, "escapes")
-	home := t.TempDir()
-	for _, name := range []string{"HOME", "USERPROFILE"} {
-		t.Setenv(name, home)
-	}
-	require.NoError(t, os.WriteFile(filepath.Join(home, "kept"), []byte("kept"), 0o600))
-	var tree sourcetree.Tree
-	defer tree.Close()
 	for _, name := range tests {
-		_, simulated := run.Test{Package: p, Name: name, SourceTree: &tree}.Run(t.Context(), run.Options{})
-		_, plain := runPlainly(t, loop.Test{Package: p, Name: name, Tree: &tree}, patience)
-		for _, err := range []error{simulated, plain} {
-			assert.Equal(t, name != "TestMissingFolder", sourcetree.Refused(err), "%s: %v", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			control := newClosedFolder(t)
+			before := describeFiles(control)
+			output, err := exec.CommandContext(t.Context(), p.Binary, "-test.v", "-test.run=^"+name+"$").Output()
+			require.NoError(t, err, "%s", output)
+			if bytes.Contains(output, []byte("--- SKIP")) {
+				t.Skipf("%s", output)
+			}
+			isHarmless := strings.HasPrefix(name, "TestHarmless")
+			require.Equal(t, isHarmless, slices.Equal(before, describeFiles(control)), "the run without the guard")
+
+			closed := newClosedFolder(t)
+			before = describeFiles(closed)
+			p.Main = closed // The main module is closed even below TMPDIR, and is not copied for this package.
+			var tree sourcetree.Tree
+			defer tree.Close()
+			r, simulated := run.Test{Package: p, Name: name, SourceTree: &tree}.Run(t.Context(), run.Options{})
+			ended, plain := runPlainly(t, loop.Test{Package: p, Name: name, Tree: &tree}, patience)
+			assert.Equal(t, before, describeFiles(closed))
+			if isHarmless {
+				require.NoError(t, errors.Join(simulated, plain))
+				require.True(t, r.Passed && ended.Passed == 1, "%s%s", r.Output, ended.Output)
+				return
+			}
+			for _, err := range []error{simulated, plain} {
+				assert.True(t, sourcetree.Refused(err), "%v", err)
+			}
+			assert.ErrorContains(t, simulated, "_test.go:")
+		})
 	}
-	require.NoDirExists(t, filepath.Join(home, "new"))
-	text, err := os.ReadFile(filepath.Join(home, "kept"))
-	require.NoError(t, err)
-	require.Equal(t, "kept", string(text))
 }
 
 func TestNoTestReachesARealServer(t *testing.T) {

@@ -218,7 +218,7 @@ func (t *Tree) DescribePrivate(p gotest.Package, test string) string {
 // IsLeftover reports whether a path is below a temporary folder that all runs of a package share, such as /tmp.
 func (t *Tree) IsLeftover(p gotest.Package, path string) bool {
 	return filepath.IsAbs(path) && isBelowAny(filepath.Dir(path), append([]string{"/dev/shm"}, usualTemporary...)) &&
-		t.open(p).zones.Of(filepath.ToSlash(path), shm.ChangeEntry) == shm.ZoneShared
+		t.open(p).zones.Of(filepath.ToSlash(path)) == shm.ZoneShared
 }
 
 func (t *Tree) noteDiscarded(path string) {

@@ -164,7 +164,7 @@ func TestTheRepositoryAndTheHomeFolderStayClosedBelowATemporaryFolder(t *testing
 	t.Setenv("PATH", "") // In a new home folder, the go command starts a child that writes telemetry after the test.
 	require.NoError(t, f.run("TestA", func(v View) Ending {
 		for path, want := range map[string]bool{"/new": true, "/m/.env": false, "/shared/s": false, "": false} {
-			require.Equal(t, want, v.Zones.Of(f.home+path, shm.ChangeContent).IsOpen(), path)
+			require.Equal(t, want, v.Zones.Of(f.home+path).IsOpen(), path)
 		}
 		return Ending{}
 	}))
@@ -198,7 +198,7 @@ func TestARepositoryThatIsTooLargeLeavesTheModuleOrNothing(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, os.Truncate(f.home+"/m/.env", maxBytes+1))
 	f.inCopy(func(v View) {
-		require.Equal(t, shm.ZoneAround, v.Zones.Of(filepath.Dir(v.Folder)+"/.env", shm.ChangeEntry))
+		require.Equal(t, shm.ZoneAround, v.Zones.Of(filepath.Dir(v.Folder)+"/.env"))
 	})
 
 	f = newFixture(t)
@@ -318,9 +318,9 @@ func TestAWorktreeIsClosedAndCopiedWithWhatBelongsToIt(t *testing.T) {
 	}
 	f.inCopy(func(v View) {
 		for _, path := range []string{"/main/.git/config", "/main/a", "/n/a"} {
-			require.False(t, v.Zones.Of(f.home+path, shm.ChangeEntry).IsOpen(), path)
+			require.False(t, v.Zones.Of(f.home+path).IsOpen(), path)
 		}
-		require.Equal(t, shm.ZoneCopy, v.Zones.Of(gitFolderOf(filepath.Dir(v.Folder))+"/config", shm.ChangeEntry))
+		require.Equal(t, shm.ZoneCopy, v.Zones.Of(gitFolderOf(filepath.Dir(v.Folder))+"/config"))
 	})
 }
 
@@ -328,7 +328,7 @@ func TestARepositoryWhoseRootIsTMPDIRIsClosedAndCopied(t *testing.T) {
 	f := newFixture(t)
 	t.Setenv("TMPDIR", f.home+"/m")
 	f.inCopy(func(v View) {
-		require.False(t, v.Zones.Of(f.home+"/m/.env", shm.ChangeEntry).IsOpen())
+		require.False(t, v.Zones.Of(f.home+"/m/.env").IsOpen())
 		require.Equal(t, []string{".env", ".git", "p"}, entriesOf(filepath.Dir(v.Folder)))
 	})
 }

@@ -126,9 +126,9 @@ func isBelowAny(path string, folders []string) bool {
 	})
 }
 
-// withoutLinks resolves the symbolic links in the part of a path that exists.
+// withoutLinks resolves the symbolic links in the part of a path that exists, and spells that part as the kernel does.
 func withoutLinks(path string) string {
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+	if resolved, err := realPath(path); err == nil {
 		return resolved
 	} else if parent := filepath.Dir(path); parent != path && path != "" {
 		return filepath.Join(withoutLinks(parent), filepath.Base(path))

@@ -5,6 +5,7 @@ package os
 
 import (
 	"internal/bytealg"
+	"internal/filepathlite"
 	shm "internal/goos"
 	"io"
 	"io/fs"
@@ -23,6 +24,23 @@ func seededIsTemporary(name string) bool
 //go:linkname seededFilePoint runtime.seededFilePoint
 //go:noescape
 func seededFilePoint(operation string, access shm.Access, name, second string)
+
+//go:linkname seededIsAboveCopy runtime.seededIsAboveCopy
+//go:noescape
+func seededIsAboveCopy(name, joined string) bool
+
+//go:linkname seededEnters runtime.seededEnters
+//go:noescape
+func seededEnters(folder string)
+
+// seededEnters is called before an open folder becomes the working directory.
+func (f *File) seededEnters() {
+	if f != nil && f.file != nil && filepathlite.IsAbs(f.name) {
+		seededEnters(f.name)
+	} else {
+		seededEnters("")
+	}
+}
 
 func seededBeforeRead(operation, name string)  { seededFilePoint(operation, shm.Reads, name, "") }
 func seededBeforeWrite(operation, name string) { seededFilePoint(operation, shm.Writes, name, "") }

@@ -1,22 +1,25 @@
 // Added to package runtime by windtunnel: the guard of files, for systems whose kernel does not enforce the zones. It
-// ends a process before that changes a closed path, and lists what it changes in a copy. See package writes.
+// ends a process before that changes a closed path, and lists what it changes in a copy. See package writes. The file
+// changes.go of each system asks the kernel which files a call reaches.
 //
-// Nothing here allocates, or is a point of the schedule.
+// Nothing here allocates, or is a point of the schedule. It runs on the system stack and may have no P, so it stores no
+// pointer outside of that stack.
 
 package runtime
 
 import (
 	shm "internal/goos"
+	"internal/stringslite"
 	"unsafe"
 )
 
-const seededMaxChanged = 1024 // entries
+// seededUnresolved stands for the path of a file that the guard cannot resolve. No zone contains it.
+const seededUnresolved = "a file whose path the system does not tell"
 
-// seededGuardState is guarded by seededView.mu.
 var seededGuardState struct {
-	changed  int // the number of entries of that kind
-	linksLen int
-	links    [64 << 10]byte // zones for the links to closed paths that the process has made
+	mu        mutex   // guards the fields, and the buffers in changes.go of each system
+	listed    uintptr // the bytes of the entries for changed paths
+	temporary [shm.MaxPath]byte
 }
 
 //go:linkname seededGuardsFiles
@@ -25,97 +28,42 @@ func seededGuardsFiles() bool {
 	return seededHasView() && (!seeded.on || seeded.run.Flags&shm.FlagGuardsFiles != 0)
 }
 
-// seededZoneOf returns the path of a name, and the zone in which a change of it takes place.
-func seededZoneOf(name string, how shm.Change) (path string, _ shm.Zone) {
-	path, isTemporary := seededLocate(name)
-	switch g := &seededGuardState; {
-	case shm.Zones(unsafe.String(&g.links[0], g.linksLen)).Of(path, how) == shm.ZoneLink:
-		return path, shm.ZoneLink
-	case isTemporary:
-		return path, shm.ZoneTemporary
+// seededZoneOf returns the zone of a path that the kernel has reported.
+func seededZoneOf(path string) shm.Zone {
+	inZones := path
+	if stringslite.HasPrefix(path, "//") { // In the zones, a network path of Windows begins with one slash.
+		inZones = path[1:]
 	}
-	return path, seededZones().Of(path, how)
+	zone := seededZones().Of(inZones)
+	if !zone.IsOpen() && shm.IsBelow(path, seededRealPath(&seededGuardState.temporary, gogetenv("TMPDIR"))) {
+		return shm.ZoneTemporary
+	}
+	return zone
 }
 
-// seededMayChange is called before a path is created, written or removed.
-//
-//go:linkname seededMayChange
-func seededMayChange(name string, how shm.Change) (may bool) {
-	if !seededGuardsFiles() || name == "" || GOOS == "windows" && shm.IsWindowsDevice(name) {
-		return true
+// seededListChange is called before an open path is changed.
+func seededListChange(path string) {
+	if seededZoneOf(path) != shm.ZoneCopy {
+		return
 	}
-	systemstack(func() {
-		lock(&seededView.mu)
-		path, zone := seededZoneOf(name, how)
-		may = zone.IsOpen()
-		if zone == shm.ZoneCopy && seededGuardState.changed < seededMaxChanged {
-			seededGuardState.changed++
-			seededRecord(shm.EntryChanged, path, "")
-		} else if zone == shm.ZoneCopy {
-			seededUses(shm.UsesUnlistedFiles)
-		}
-		unlock(&seededView.mu)
-	})
-	return may
+	seededGuardState.listed += unsafe.Sizeof(shm.Entry{}) + uintptr(len(path))
+	if seededGuardState.listed <= shm.MaxEntries/4 { // The rest is for failures and refusals.
+		seededRecord(shm.EntryChanged, path, "")
+	} else {
+		seededUses(shm.UsesUnlistedFiles)
+	}
 }
 
-// seededRefuse ends the process instead of a change. name is empty before something whose changes the guard cannot see.
+// seededRefuse ends the process instead of a change. path is empty before something whose changes the guard cannot see.
+// cgocall calls it, below which Go 1.28 prohibits write barriers, such as those in the panic of unsafe.String.
 //
 //go:linkname seededRefuse
-func seededRefuse(name string) {
+func seededRefuse(path string) {
 	systemstack(func() {
-		lock(&seededView.mu)
-		path := ""
-		if name != "" {
-			path, _ = seededLocate(name)
-		}
 		seededRecord(shm.EntryRefused, path, "")
 		if !seeded.on {
 			print("\n", shm.RefusedLine, path, "\n")
 		}
 		exit(shm.ExitRefused)
 	})
-}
-
-// seededLinksTo is called before a symbolic link is made. If it leads to a closed path, it is closed from then on.
-//
-//go:linkname seededLinksTo
-func seededLinksTo(link, target string) {
-	if !seededGuardsFiles() {
-		return
-	}
-	seededUses(shm.UsesUnlistedFiles) // A file may now change under another name.
-	fits := true
-	systemstack(func() {
-		v, g := &seededView, &seededGuardState
-		lock(&v.mu)
-		path, _ := seededLocate(link)
-		rest := g.links[g.linksLen:]
-		fits = len(path)+2 <= len(rest)
-		if fits {
-			rest[0], rest[1+copy(rest[1:], path)] = byte(shm.ZoneLink), shm.ZoneEnd
-			folder := path[:len(shm.ResolvePath(&v.temporary, path, "..", seededSeparator))]
-			resolved := shm.ResolvePath(&v.temporary, folder, target, seededSeparator)
-			_, zone := seededZoneOf(unsafe.String(&v.temporary[0], len(resolved)), shm.ChangeName)
-			if !zone.IsOpen() || len(resolved) == 0 { // The path of the root is empty.
-				g.linksLen += len(path) + 2
-			}
-		}
-		unlock(&v.mu)
-	})
-	if !fits {
-		seededRefuse(link)
-	}
-}
-
-// seededGuardsCaller reports whether the guard must judge a system call that changes a file. Package os has its own
-// hooks, which know the names of open folders. It is called on the system stack.
-func seededGuardsCaller() bool {
-	return !seededHasPrefix(seededCallerOutside("runtime.", "syscall.", "internal/"), "os.", "net.")
-}
-
-func seededGuardPath(name string, how shm.Change) {
-	if !seededMayChange(name, how) {
-		seededRefuse(name)
-	}
 }

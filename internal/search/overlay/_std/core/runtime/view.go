@@ -1,7 +1,7 @@
 // Added to package runtime by windtunnel: where the names of files lead. See shm.View.
 //
 // Nothing here is a point of the schedule, or allocates outside of a copy.
-// Paths are resolved by their names, on the system stack.
+// Paths are resolved by their names, on the system stack. The guard of files does not rely on that.
 
 package runtime
 
@@ -13,8 +13,7 @@ import (
 const seededSeparator = '/' + shm.IsWindows*('\\'-'/')
 
 var seededView struct {
-	mu        mutex // guards the fields in a process that is not seeded, whose goroutines run in parallel
-	hasMoved  bool  // the working directory is folder, and no longer the first one
+	hasMoved  bool // the working directory is folder, and no longer the first one
 	folderLen int
 
 	folder, path, temporary [shm.MaxPath]byte
@@ -79,7 +78,7 @@ func seededSourceInCopy(file string) string {
 		return file
 	}
 	zones := seededZones()
-	if source := zones.Folder(shm.ZoneSource); shm.IsBelow(file, source) && !zones.Of(file, shm.ChangeEntry).IsOpen() {
+	if source := zones.Folder(shm.ZoneSource); shm.IsBelow(file, source) && !zones.Of(file).IsOpen() {
 		return zones.Folder(shm.ZoneCopy) + file[len(source):]
 	}
 	return file
@@ -90,17 +89,12 @@ func seededSourceInCopy(file string) string {
 //
 //go:linkname seededEnters
 func seededEnters(folder string) {
-	if !seededHasView() {
+	if !seeded.on || !seededHasView() {
 		return
 	}
 	systemstack(func() {
 		v := &seededView
-		lock(&v.mu)
 		v.folderLen = copy(v.folder[:], seededResolveIn(&v.path, folder))
 		v.hasMoved = folder != ""
-		unlock(&v.mu)
-		if folder == "" {
-			seededUses(shm.UsesUnlistedFiles)
-		}
 	})
 }

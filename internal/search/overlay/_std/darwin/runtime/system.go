@@ -27,12 +27,13 @@ func seededCPUTime_trampoline()
 // seededSocketFunctions can reach a server. Packages syscall and golang.org/x/sys/unix name their trampolines alike.
 var seededSocketFunctions = [...]string{"libc_connect", "libc_sendto_", "libc_sendmsg_"}
 
-// seededGuardLibc is called before a call of the C library that may block, with the address of its trampoline.
+// seededGuardLibc is called before a call of the C library that may block, with the address of its trampoline. It
+// returns the error with which the call fails, or 0 if it may proceed.
 //
 //go:nosplit
-func seededGuardLibc(trampoline uintptr, args ...uintptr) {
+func seededGuardLibc(trampoline uintptr, args ...uintptr) (errno uintptr) {
 	if !seededIsIsolated() && !seededGuardsFiles() {
-		return
+		return 0
 	}
 	systemstack(func() {
 		name := funcname(findfunc(trampoline))
@@ -42,10 +43,9 @@ func seededGuardLibc(trampoline uintptr, args ...uintptr) {
 			}
 		}
 		if _, name, ok := stringslite.Cut(name, ".libc_"); ok && seededGuardsFiles() {
-			var first [4]uintptr
-			copy(first[:], args)
 			name, _, _ = stringslite.Cut(name, "_trampoline")
-			seededGuardFileFunction(name, first)
+			errno = seededGuardFileLibc(name, args)
 		}
 	})
+	return errno
 }

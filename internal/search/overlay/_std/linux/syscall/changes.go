@@ -6,4 +6,4 @@ import _ "unsafe"
 
 //go:linkname seededGuardFileCall runtime.seededGuardFileCall
 //go:nosplit
-func seededGuardFileCall(trap, a1, a2, a3, a4 uintptr)
+func seededGuardFileCall(trap, a1, a2, a3, a4, a5 uintptr) (errno uintptr)

@@ -1,4 +1,5 @@
-// Added to package runtime by windtunnel: changes of files that do not pass package os.
+// Added to package runtime by windtunnel: the calls of DLLs that the guard of files judges. A handle can change its
+// file only with the rights for which it was opened, so few calls on handles are listed.
 
 package runtime
 
@@ -7,67 +8,139 @@ import (
 	"unsafe"
 )
 
-// seededFileFunctions lists the functions of kernel32.dll that change the files which their first arguments name. A
-// zero stands for an argument that is no such file.
 var seededFileFunctions = [...]struct {
-	name    string
-	changes [2]shm.Change
-	address uintptr
+	library, name string
+	address       uintptr
 }{
-	{name: "CreateFileW", changes: [2]shm.Change{shm.ChangeContent}},
-	{name: "SetFileAttributesW", changes: [2]shm.Change{shm.ChangeContent}},
-	{name: "CreateDirectoryW", changes: [2]shm.Change{shm.ChangeEntry}},
-	{name: "RemoveDirectoryW", changes: [2]shm.Change{shm.ChangeEntry}},
-	{name: "DeleteFileW", changes: [2]shm.Change{shm.ChangeEntry}},
-	{name: "MoveFileW", changes: [2]shm.Change{shm.ChangeName, shm.ChangeEntry}},
-	{name: "MoveFileExW", changes: [2]shm.Change{shm.ChangeName, shm.ChangeEntry}},
-	{name: "ReplaceFileW", changes: [2]shm.Change{shm.ChangeEntry, shm.ChangeName}},
-	{name: "CopyFileW", changes: [2]shm.Change{0, shm.ChangeContent}},
-	{name: "CreateHardLinkW", changes: [2]shm.Change{shm.ChangeEntry, shm.ChangeName}},
-	{name: "CreateSymbolicLinkW", changes: [2]shm.Change{shm.ChangeEntry}},
+	{"kernel32.dll", "CreateFileW", 0}, {"kernel32.dll", "ReOpenFile", 0}, {"kernel32.dll", "SetFileAttributesW", 0},
+	{"kernel32.dll", "CreateDirectoryW", 0}, {"kernel32.dll", "RemoveDirectoryW", 0},
+	{"kernel32.dll", "MoveFileW", 0}, {"kernel32.dll", "MoveFileExW", 0}, {"kernel32.dll", "ReplaceFileW", 0},
+	{"kernel32.dll", "CopyFileW", 0}, {"kernel32.dll", "CopyFileExW", 0}, {"kernel32.dll", "CreateHardLinkW", 0},
+	{"kernel32.dll", "CreateSymbolicLinkW", 0}, {"kernel32.dll", "SetFileInformationByHandle", 0},
+	{"ntdll.dll", "NtCreateFile", 0}, {"ntdll.dll", "NtOpenFile", 0}, {"ntdll.dll", "NtSetInformationFile", 0},
+	{"kernel32.dll", "DeleteFileW", 0}, {"ws2_32.dll", "bind", 0},
 }
 
 func seededFindFileFunctions() {
+	seededFindReachFunctions()
 	for i := range seededFileFunctions {
 		f := &seededFileFunctions[i]
-		f.address = seededFunction("kernel32.dll", f.name)
+		f.address = seededFunction(f.library, f.name)
 	}
 }
 
 // seededGuardFileDLL is called on the system stack before each call of a DLL.
 func seededGuardFileDLL(call *seededCall) {
-	const writeAccess, openExisting = 0x50010116, 3 // GENERIC_WRITE, GENERIC_ALL, DELETE, and the rights FILE_WRITE_*
 	for i := range seededFileFunctions {
-		f, args := &seededFileFunctions[i], (*[5]uintptr)(unsafe.Pointer(call.args))
-		if f.address != call.function || call.n == 0 ||
-			f.name == "CreateFileW" && args[1]&writeAccess == 0 && args[4] == openExisting || !seededGuardsCaller() {
-			continue
-		}
-		var first, second [1024]byte
-		for at, how := range f.changes {
-			if how != 0 {
-				seededGuardPath(seededUTF8(first[:], args[at]), how)
-			}
-		}
-		if f.name == "CreateSymbolicLinkW" {
-			seededLinksTo(seededUTF8(first[:], args[0]), seededUTF8(second[:], args[1]))
-		} else if f.name == "CreateHardLinkW" {
-			seededUses(shm.UsesUnlistedFiles)
+		if f := &seededFileFunctions[i]; f.address == call.function && call.n > 0 {
+			var a [9]uintptr
+			copy(a[:], unsafe.Slice((*uintptr)(unsafe.Pointer(call.args)), call.n))
+			lock(&seededGuardState.mu)
+			seededGuardFileFunction(f.name, &a)
+			unlock(&seededGuardState.mu)
 		}
 	}
 }
 
-// seededUTF8 returns the beginning of a name in UTF-16.
-func seededUTF8(buffer []byte, wide uintptr) string {
-	const high, low, beyond, maxRune = 0xd800, 0xdc00, 0x10000, 4
-	n := 0
-	for unit := (*[2]uint16)(unsafe.Pointer(wide)); unit != nil && unit[0] != 0 && n+maxRune <= len(buffer); {
-		r, size := rune(unit[0]), 2
-		if high <= r && r < low && unit[1] >= low {
-			r, size = (r-high)<<10+rune(unit[1])-low+beyond, 4
+// seededWriteAccess has GENERIC_WRITE, GENERIC_ALL, MAXIMUM_ALLOWED, DELETE, WRITE_DAC, WRITE_OWNER, FILE_DELETE_CHILD,
+// and the rights FILE_WRITE_*.
+const seededWriteAccess = 0x520d0156
+
+// seededTargetPath has the path of the file that is being judged.
+var seededTargetPath [shm.MaxPath]byte
+
+func seededGuardFileFunction(function string, a *[9]uintptr) {
+	const openExisting, deleteOnClose, openLink = 3, 0x4000000, 0x200000
+	const ntOpenExisting, ntRename, ntLink, ntRenameEx, ntLinkEx, rename, renameEx = 1, 10, 11, 65, 72, 3, 22
+	buffer := &seededTargetPath
+	switch function {
+	case "CreateFileW":
+		if a[1]&seededWriteAccess != 0 || uint32(a[4]) != openExisting || a[5]&deleteOnClose != 0 {
+			seededJudge(seededReachWin32(buffer, a[0], a[5]&openLink == 0))
 		}
-		n += encoderune(buffer[n:], r)
-		unit = (*[2]uint16)(unsafe.Add(unsafe.Pointer(unit), size))
+	case "ReOpenFile":
+		if a[1]&seededWriteAccess != 0 || a[3]&deleteOnClose != 0 {
+			seededJudge(seededAskPath(buffer, a[0]))
+		}
+	case "SetFileAttributesW", "CreateDirectoryW", "RemoveDirectoryW", "DeleteFileW", "CreateSymbolicLinkW":
+		seededJudge(seededReachWin32(buffer, a[0], false))
+	case "ReplaceFileW":
+		for _, name := range a[:3] {
+			seededJudge(seededReachWin32(buffer, name, false))
+			seededJudge(seededReachWin32(buffer, name, true))
+		}
+	case "MoveFileW", "MoveFileExW", "CreateHardLinkW":
+		seededJudge(seededReachWin32(buffer, a[0], false))
+		seededJudge(seededReachWin32(buffer, a[1], false))
+	case "CopyFileW", "CopyFileExW":
+		seededJudge(seededReachWin32(buffer, a[1], true))
+	case "NtCreateFile":
+		seededGuardOpen(a[2], a[1], a[8], uint32(a[7]) != ntOpenExisting)
+	case "NtOpenFile":
+		seededGuardOpen(a[2], a[1], a[5], false)
+	case "NtSetInformationFile":
+		if class := uint32(a[4]); class == ntRename || class == ntRenameEx || class == ntLink || class == ntLinkEx {
+			seededGuardNewName(a[0], a[2], false)
+		}
+	case "SetFileInformationByHandle":
+		if class := uint32(a[1]); class == rename || class == renameEx {
+			seededGuardNewName(a[0], a[2], true)
+		}
+	case "bind":
+		seededGuardBind(a[1], uint32(a[2]))
 	}
-	return unsafe.String((*byte)(noescape(unsafe.Pointer(&buffer[0]))), n)
+}
+
+// seededJudge ends the process if a path is closed. An empty one says that the call reaches no file.
+func seededJudge(path string) {
+	if path != "" && !seededZoneOf(path).IsOpen() {
+		seededRefuse(path)
+	} else if path != "" {
+		seededListChange(path)
+	}
+}
+
+func seededGuardOpen(attributes, access, options uintptr, mayCreate bool) {
+	const deleteOnClose, byID, dontFollow = 0x1000, 0x2000, 0x1000
+	object := (*seededObject)(unsafe.Pointer(attributes))
+	switch {
+	case object == nil || object.name == nil:
+	case access&seededWriteAccess == 0 && options&deleteOnClose == 0 && !mayCreate:
+	case options&byID != 0:
+		seededJudge(seededUnresolved)
+	default:
+		follows := options&seededOpenLink == 0 && object.attributes&dontFollow == 0
+		seededJudge(seededReach(&seededTargetPath, object.root, object.name.units(), follows))
+	}
+}
+
+// seededGuardNewName judges a call that renames an open file, or gives it a hard link.
+func seededGuardNewName(handle, information uintptr, isWin32 bool) {
+	to := (*struct { // FILE_RENAME_INFORMATION
+		flags, root uintptr
+		size        uint32
+		name        uint16
+	})(unsafe.Pointer(information))
+	if to == nil {
+		return
+	}
+	seededJudge(seededAskPath(&seededTargetPath, handle))
+	switch {
+	case to.root == 0 && isWin32:
+		seededJudge(seededReachWin32(&seededTargetPath, uintptr(unsafe.Pointer(&to.name)), false))
+	case to.root == 0 && to.name != '\\': // The file stays in its folder.
+		seededUses(shm.UsesUnlistedFiles)
+	default:
+		seededJudge(seededReach(&seededTargetPath, to.root, unsafe.Slice(&to.name, to.size/2), false))
+	}
+}
+
+// seededGuardBind judges the file of a Unix socket.
+func seededGuardBind(address uintptr, size uint32) {
+	const unix, pathAt, maxSize = 1, 2, 110
+	bytes := (*[maxSize]byte)(unsafe.Pointer(address))
+	if bytes != nil && size > pathAt && bytes[0] == unix && bytes[pathAt] != 0 {
+		name := unsafe.String(&bytes[pathAt], min(size, maxSize)-pathAt)
+		seededJudge(seededReachWin32(&seededTargetPath, seededUTF16(name), false))
+	}
 }

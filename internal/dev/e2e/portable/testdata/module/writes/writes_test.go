@@ -15,3 +15,16 @@ func TestLeavesAFolder(t *testing.T) {
 		}
 	}
 }
+
+// So does this one, whose names are not relative to its working directory.
+func TestLeavesAFolderBelowARoot(t *testing.T) {
+	root, err := os.OpenRoot(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	t.Chdir(t.TempDir())
+	if err := root.Mkdir("left", 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
