@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
 // A fileCall is a system call that changes files. The int fields here and in operand are positions of arguments,
@@ -116,7 +118,7 @@ type target struct {
 }
 
 // errUnreadable is the error for a caller whose memory or descriptors this process may not read.
-var errUnreadable = errors.New("a file whose name cannot be read")
+var errUnreadable = errors.New(writes.Unreadable)
 
 // targets returns the files that a call changes. An error of type syscall.Errno is the one with which the call fails.
 func (c call) targets(change fileCall) (all []target, _ error) {

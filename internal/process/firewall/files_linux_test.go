@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
@@ -92,11 +93,34 @@ func oldCall(number uintptr, a, b string) error {
 	return nil
 }
 
+// preparations has the steps that drawSteps leaves out.
+var preparations = map[string]func(a, b string) error{
+	"mount":   func(a, b string) error { return syscall.Mount(a, b, "", syscall.MS_BIND, "") },
+	"unmount": func(a, _ string) error { return syscall.Unmount(a, 0) },
+	"descend": func(a, _ string) error { // into folders whose path is longer than PATH_MAX
+		name, err := strings.Repeat("deep", 60), os.Chdir(a)
+		for range 20 {
+			_ = os.Mkdir(name, 0o700) // It may exist.
+			err = errors.Join(err, os.Chdir(name))
+		}
+		return err
+	},
+	"fchmod-new": func(a, _ string) error {
+		return withOpen(a, syscall.O_WRONLY|syscall.O_CREAT, func(fd int) error { return syscall.Fchmod(fd, 0o755) })
+	},
+	"undumpable":  becomeUndumpable,
+	"interrupted": mkdirInterrupted,
+}
+
 // changeFiles makes steps such as "rename,a,b", and prints the result of each.
 func changeFiles(steps []string) {
 	for _, step := range steps {
 		words := strings.Split(step, ",")
-		fmt.Println(step, changes[words[0]](words[1], words[2]))
+		do, ok := changes[words[0]]
+		if !ok {
+			do = preparations[words[0]]
+		}
+		fmt.Println(step, do(words[1], words[2]))
 	}
 }
 
@@ -128,25 +152,42 @@ func statesOf(t *testing.T, top string) map[string]string {
 	return states
 }
 
-// runWriter makes some steps in the folder copy, and returns their results. Without isWatched, there is no firewall.
-func runWriter(t *testing.T, top string, steps []string, isWatched bool) (string, writes.Record) {
-	self, err := os.Executable()
-	require.NoError(t, err)
-	var out strings.Builder
-	command := &exec.Cmd{Path: self, Args: append([]string{"writer"}, steps...), Dir: top + "/copy", Stdout: &out}
-	wall, monitor := Firewall{Outside: true}, &writes.Monitor{}
+// newMonitor returns a monitor with the zones of newFiles.
+func newMonitor(top string) *writes.Monitor {
+	monitor := &writes.Monitor{}
 	for folder, zone := range map[string]shm.Zone{
 		"/copy": shm.ZoneCopy, "/shared": shm.ZoneShared, "/shared/user": shm.ZoneClosed,
 	} {
 		monitor.Zones += shm.Zones(string(rune(zone)) + top + folder + string(shm.ZoneEnd))
 	}
-	if isWatched {
-		wall.Watch(monitor)
+	return monitor
+}
+
+// newWriter returns a command that makes some steps in the folder copy, and prints their results.
+func newWriter(top string, steps ...string) *exec.Cmd {
+	return &exec.Cmd{Path: "/proc/self/exe", Args: append([]string{"writer"}, steps...), Dir: top + "/copy"}
+}
+
+// runWatched returns what a command prints, and its record. Without a monitor, there is no firewall.
+func runWatched(t *testing.T, command *exec.Cmd, monitor *writes.Monitor) (string, writes.Record) {
+	t.Helper()
+	if err := Check(); err != nil {
+		t.Skip(err)
 	}
+	var out strings.Builder
+	command.Stdout, command.Stderr = &out, &out
+	wall := Firewall{Outside: true}
+	wall.Watch(monitor)
 	require.NoError(t, wall.Start(command))
-	require.NoError(t, command.Wait())
+	err := command.Wait()
 	wall.Close()
+	require.NoError(t, err, &out)
 	return out.String(), monitor.Record()
+}
+
+func runWriter(t *testing.T, top string, steps ...string) (string, writes.Record) {
+	t.Helper()
+	return runWatched(t, newWriter(top, steps...), newMonitor(top))
 }
 
 func drawSteps(random *rand.Rand, folders ...string) (steps []string) {
@@ -161,23 +202,19 @@ func drawSteps(random *rand.Rand, folders ...string) (steps []string) {
 
 // The same steps run without the firewall in a twin folder, so the kernel says what is right.
 func TestChangesOfFilesAreRefusedOrAsWithoutTheFirewall(t *testing.T) {
-	if err := Check(); err != nil {
-		t.Skip(err)
-	}
 	refusals := 0
 	for seed := range uint64(80) {
 		steps := drawSteps(rand.New(rand.NewPCG(seed, 0)), "", "", "../shared/", "../shared/user/")
 		top, twin := newFiles(t), newFiles(t)
 		before, userBefore := statesOf(t, top+"/copy"), statesOf(t, top+"/shared/user")
-		got, record := runWriter(t, top, steps, true)
+		got, record := runWriter(t, top, steps...)
 		require.Equal(t, userBefore, statesOf(t, top+"/shared/user"), "seed %d: %s", seed, got)
 		if record.IsRefused {
 			require.Contains(t, record.Refused, top+"/shared/user", "seed %d: %s", seed, got)
 			refusals++
 		} else {
-			want, _ := runWriter(t, twin, steps, false)
-			const success = "<nil>"
-			require.Equal(t, strings.Count(want, success), strings.Count(got, success), "%s%s", want, got)
+			want, _ := runWatched(t, newWriter(twin, steps...), nil)
+			require.Equal(t, strings.Count(want, succeeded), strings.Count(got, succeeded), "%s%s", want, got)
 		}
 		after := statesOf(t, top+"/copy")
 		for _, path := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
@@ -189,13 +226,64 @@ func TestChangesOfFilesAreRefusedOrAsWithoutTheFirewall(t *testing.T) {
 }
 
 func TestAFolderAroundAClosedOneIsClosed(t *testing.T) {
-	if err := Check(); err != nil {
-		t.Skip(err)
-	}
 	top := newFiles(t)
-	_, record := runWriter(t, top, []string{"write,/dev/null,", "rename,../shared,moved"}, true)
+	_, record := runWriter(t, top, "write,/dev/null,", "rename,../shared,moved")
 	require.Equal(t, top+"/shared", record.Refused)
 	require.DirExists(t, top+"/shared/user")
+}
+
+func TestAHardLinkToAClosedFileFailsAsBetweenFileSystems(t *testing.T) {
+	top := newFiles(t)
+	const link = "link,../shared/user/f,new"
+	out, record := runWriter(t, top, link)
+	require.Contains(t, out, syscall.EXDEV.Error())
+	require.Equal(t, writes.Record{Declined: top + "/shared/user/f"}, withoutInterrupts(record))
+
+	monitor := newMonitor(top)
+	monitor.Copyable = []string{top + "/shared/user"}
+	_, record = runWatched(t, newWriter(top, link), monitor)
+	require.Equal(t, top+"/shared/user/f", record.Refused, "the next run gets a copy, in which the link works")
+	require.NoFileExists(t, top+"/copy/new")
+}
+
+// withoutInterrupts clears what the signals of Go's scheduler may have set.
+func withoutInterrupts(r writes.Record) writes.Record {
+	r.WasInterrupted = false
+	return r
+}
+
+func TestAFileBeyondTheLongestPathHasTheZoneOfItsAncestors(t *testing.T) {
+	top := newFiles(t)
+	out, record := runWriter(t, top, "descend,.,", "create,f,", "rename,f,g", "chmod,g,", "fchmod-new,h,", "remove,g,")
+	require.Equal(t, 6, strings.Count(out, succeeded), out)
+	require.False(t, record.IsRefused)
+	require.NotEmpty(t, record.Changed)
+
+	runWatched(t, newWriter(top, "descend,../shared/user,"), nil)
+	out, record = runWriter(t, top, "descend,../shared/user,", "create,f,")
+	require.Equal(t, 1, strings.Count(out, succeeded), out)
+	require.Contains(t, record.Refused, top+"/shared/user/deep")
+}
+
+func TestAWriteThroughAMountIsOneToItsSource(t *testing.T) {
+	if need.OwnMounts(t) == nil {
+		return
+	}
+	top := newFiles(t)
+	defer syscall.Unmount(top+"/shared/d", syscall.MNT_DETACH)
+	out, record := runWriter(t, top, "mount,d,../shared/d", "write,../shared/d/f,", "unmount,../shared/d,")
+	if !strings.Contains(out, "mount,d,../shared/d "+succeeded) {
+		t.Skip(out)
+	}
+	require.Equal(t, []string{top + "/copy/d/f"}, record.Changed)
+	require.True(t, record.IsIncomplete, "a mount may cover a part of the copy")
+
+	before := statesOf(t, top+"/shared/user")
+	_, record = runWriter(t, top, "mount,../shared/user/d,../shared/d", "write,../shared/d/f,")
+	require.Equal(t, top+"/shared/user/d/f", record.Refused)
+	_, record = runWriter(t, top, "remove,../shared/d/f,")
+	require.Equal(t, top+"/shared/user/d/f", record.Refused, "the mount of the earlier command is still there")
+	require.Equal(t, before, statesOf(t, top+"/shared/user"))
 }
 
 func TestToolsDoWithoutTheirOwnFiles(t *testing.T) {

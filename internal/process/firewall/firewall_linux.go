@@ -23,9 +23,10 @@ type Firewall struct {
 	thread     *thread
 	temporary  string // the TMPDIR of the command, without symbolic links
 	isConfined bool   // The command is one of package confine.
-	started    birth  // just before the command's
 
 	mu       sync.Mutex // guards the fields below
+	started  birth      // just before the command's, or the moment of Disown
+	keeper   int        // the argument of Disown, or 0
 	monitor  *writes.Monitor
 	inodes   set // The command has used the sockets with these inodes.
 	standIns set // The sockets with these inodes are bound to standInAddress.
@@ -68,7 +69,7 @@ func (f *Firewall) Start(command *exec.Cmd) (err error) {
 	if f.thread, err = takeThread(s); err != nil {
 		return err
 	}
-	f.started = latestBirth()
+	f.started = latestBirth() // Nothing else has the Firewall yet.
 	f.thread.firewall.Store(f)
 	f.thread.commands <- command
 	return <-f.thread.results
@@ -93,6 +94,17 @@ func (f *Firewall) Reset() (refused []string) {
 	defer f.mu.Unlock()
 	refused, f.refused, f.inodes, f.standIns, f.paths = f.refused, nil, nil, nil, nil
 	return refused
+}
+
+// Disown is for a command that makes one run after another. It completes the record of the latest run, and treats the
+// processes that exist now as left over from an earlier command, except keeper and its descendants.
+func (f *Firewall) Disown(keeper int) {
+	if f.thread != nil {
+		f.thread.flush()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.started, f.keeper, f.natives = latestBirth(), keeper, nil
 }
 
 // A thread has the seccomp filter, and passes it on to the commands that it starts. A filter cannot be removed, and

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -104,10 +105,10 @@ func (f *Firewall) isLeftOver(c call) bool {
 	if f.natives[thread] {
 		return false
 	}
-	for p := range c.lineage() {
-		if !p.isAfter(f.started) {
-			return true
-		}
+	lineage := slices.Collect(c.lineage())
+	if slices.ContainsFunc(lineage, func(p process) bool { return !p.isAfter(f.started) }) &&
+		!slices.ContainsFunc(lineage, func(p process) bool { return p.pid == f.keeper }) {
+		return true
 	}
 	f.natives.add(thread)
 	return false

@@ -1,9 +1,11 @@
 package firewall
 
 import (
+	"cmp"
 	"errors"
 	"path"
 	"strings"
+	"sync"
 	"syscall"
 	"unsafe"
 )
@@ -40,10 +42,20 @@ func (c call) identify(route string) (_ identity, isMountRoot bool, _ error) {
 	return identity{words[deviceAt], words[inodeAt]}, words[attributesAt]&mountRoot != 0, err
 }
 
+// closedSources has the paths of the closed files and folders that any command has bound, by their identities. A mount
+// outlasts a command that crashes, and a later command may then write through it.
+var closedSources = struct {
+	sync.Mutex
+	paths map[identity]string
+}{paths: map[identity]string{}}
+
 // recordMount remembers the source of a bind mount. It returns the error with which the call fails, or 0.
 func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	if f.sources == nil {
 		f.sources = map[identity]string{}
+	}
+	if f.monitor != nil { // The mount may cover a part of a private folder, which no later run may get then.
+		f.monitor.LoseTrack()
 	}
 	if c.number == syscall.SYS_MOUNT && c.args[3]&(syscall.MS_BIND|syscall.MS_MOVE) == 0 {
 		return 0
@@ -54,16 +66,36 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	} else if len(f.sources) == maxOwn {
 		return syscall.ENOSPC // as when there are too many mounts
 	}
-	// Without a source, the call fails, or needs none.
-	if id, _, err := c.identify(t.route); err == nil {
-		f.sources[id] = f.origin(c, t)
+	id, _, err := c.identify(t.route)
+	if err != nil { // Without a source, the call fails, or needs none.
+		return 0
+	}
+	t.path = f.origin(c, t)
+	f.sources[id] = t.path
+	if !f.zoneOf(t).IsOpen() {
+		closedSources.Lock()
+		defer closedSources.Unlock()
+		closedSources.paths[id] = t.path
 	}
 	return 0
 }
 
-// origin returns the path that a file has without the command's bind mounts.
+// sourceOf returns the path of a file that a command has bound elsewhere, or "".
+func (f *Firewall) sourceOf(id identity) string {
+	closedSources.Lock()
+	defer closedSources.Unlock()
+	return cmp.Or(f.sources[id], closedSources.paths[id])
+}
+
+func (f *Firewall) hasSources() bool {
+	closedSources.Lock()
+	defer closedSources.Unlock()
+	return len(f.sources)+len(closedSources.paths) > 0
+}
+
+// origin returns the path that a file has without the bind mounts of the commands.
 func (f *Firewall) origin(c call, t target) string {
-	if len(f.sources) == 0 || t.path == "" || strings.HasPrefix(t.path, "/proc/") {
+	if !f.hasSources() || t.path == "" || strings.HasPrefix(t.path, "/proc/") {
 		return t.path
 	}
 	at := t.place
@@ -72,7 +104,7 @@ func (f *Firewall) origin(c call, t target) string {
 	}
 	for ; ; at = (place{path.Dir(at.path), parentOf(at.route)}) {
 		id, isMountRoot, _ := c.identify(at.route) // A file that does not exist is no mount.
-		if source, ok := f.sources[id]; ok && isMountRoot {
+		if source := f.sourceOf(id); isMountRoot && source != "" {
 			return path.Join(source, t.path[len(at.path):])
 		} else if at.path == "/" {
 			return t.path

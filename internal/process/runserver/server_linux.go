@@ -170,6 +170,7 @@ func (s *server) cleanUp() (ok bool) {
 	// With ObstacleRank, the run ends before its test begins, and so leaves nothing behind.
 	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {
 		group.KillMarked(s.command, "TMPDIR="+s.folder)
+		s.wall.Disown(s.command.Process.Pid)
 	}
 	s.wall.Reset()
 	return s.waiting && s.clearFolder() == nil

@@ -19,6 +19,9 @@ import (
 // maxChanged is the number of changed paths that a monitor lists.
 const maxChanged = 100_000
 
+// Unreadable is the Record.Refused of a process whose memory or descriptors the firewall may not read.
+const Unreadable = "a file whose name cannot be read"
+
 // A Monitor collects the Record of a run. It is safe for concurrent use. A nil Monitor allows every change.
 type Monitor struct {
 	Zones shm.Zones // The run may also change its own TMPDIR.
