@@ -99,7 +99,7 @@ func TestTestsOfClustersChangeNoFileOfTheUser(t *testing.T) {
 	code, out := testCommandLine(t, "test", "./files", "--seed", "1", "--seeds", "3", "--for", "20m")
 	require.Equal(t, exitcode.NotStarted, code, "go test skips the second test, so nothing checks it: %s", out)
 	require.Contains(t, out, "files/report, went to a private copy")
-	require.Regexp(t, `not searched: \S+TestWritesByAFixedPath: it writes \S+/files/report, `, out)
+	require.Regexp(t, `not searched: \S+TestWritesByAFixedPath: it writes \S+/files/report at \S+_test.go:\d+, `, out)
 	require.NoDirExists(t, report)
 }
 

@@ -70,6 +70,9 @@ func (r Run) obstacle() string {
 	if r.RealSockets {
 		return "its sockets are real"
 	}
+	if r.Writes != nil && r.Writes.RestartsCalls { // The filter of a server does not see when a child sets a timer.
+		return "a signal has interrupted one of its system calls"
+	}
 	return r.Sharing.Obstacle
 }
 

@@ -39,7 +39,8 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 		return sourcetree.Ending{
 			HasCleanedUp: r.hasCleanedUp() || err != nil && !r.Ran && r.Nodes == 0,
 			FailsAgain:   err == nil && !r.TimedOut && !r.Passed && !t.Inexact && r.Nodes == 0,
-			HasFailed:    err == nil && !r.Passed, Writer: t.writerIn(r.Records),
+			// A run server stops a run that has started a process, but that run may have failed before.
+			HasFailed: err == nil && !r.Passed || r.Records.Has(records.Failed), Writer: t.writerIn(r.Records),
 		}
 	})
 	switch {

@@ -83,15 +83,21 @@ func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candida
 		owner := s.splitter.owner(r.Scenario)
 		failed[owner] = failed[owner] || len(r.Found) > 0 || r.Diverged != nil || r.Unjudged != nil
 	}
-	members, byName := map[string][]member{}, map[string]*candidate{}
+	// A process has one home folder, and a test that reads the user's would fail in a private one.
+	members, withOwnHome, byName := map[string][]member{}, map[string][]member{}, map[string]*candidate{}
 	for _, c := range tests {
 		if path, name := c.test.Package.Path, c.test.ScenarioName(); s.mayJoin(c) && !failed[name] {
-			members[path] = append(members[path], member{c.test.Name, c.baseline.Concurrent, c.baseline.Parallel})
+			kind := members
+			if c.test.Tree().HasPrivateHome(c.test.Package, c.test.Name) {
+				kind = withOwnHome
+			}
+			kind[path] = append(kind[path], member{c.test.Name, c.baseline.Concurrent, c.baseline.Parallel})
 			byName[name] = c
 		}
 	}
 	for _, p := range s.build.Packages {
-		for _, names := range groupsOf(members[p.Path], s.env.Base) {
+		groups := slices.Concat(groupsOf(members[p.Path], s.env.Base), groupsOf(withOwnHome[p.Path], s.env.Base))
+		for _, names := range groups {
 			group := &candidate{test: byName[p.Path+"."+names[0]].test}
 			group.test.Name = gotest.GroupOf(names...)
 			for _, name := range names {

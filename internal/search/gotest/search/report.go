@@ -217,8 +217,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 		if err != nil && test.IsHalted() {
 			return r.withoutFile(f, test, found.Found)
 		}
-		mayDiffer := test.Inexact || test.Tree().RunsInPlace(test.Package, test.Name)
-		if err != nil && r.env.ctx.Err() == nil && !mayDiffer && r.env.traits.Generator == nil {
+		if err != nil && r.env.ctx.Err() == nil && !mayDiffer(test) && r.env.traits.Generator == nil {
 			f.Remark, f.Replay = fmt.Sprintf("not shrunk: %v", err), r.learning.repeatCommand(test, found.Found)
 			return f
 		}
@@ -382,6 +381,11 @@ func (r *reducer) unreduced(test run.Test, found explore.Found) explain.Explanat
 	return e
 }
 
+// mayDiffer reports whether two runs of a test with the same choices may end differently.
+func mayDiffer(test run.Test) bool {
+	return test.Inexact || test.Tree().RunsInPlace(test.Package, test.Name)
+}
+
 // whyNotReduced says why a failure is reported as it was found.
 func (r *reducer) whyNotReduced(test run.Test) string {
 	switch {
@@ -389,7 +393,7 @@ func (r *reducer) whyNotReduced(test run.Test) string {
 		return "interrupted"
 	case r.env.Shrink == 0:
 		return "--shrink is 0"
-	case test.Inexact:
+	case mayDiffer(test):
 		return "it has not come again with fewer delays, or no time was left"
 	}
 	return "no time was left; use a longer --for"

@@ -3,6 +3,8 @@ package sourcetree
 import (
 	"errors"
 	"fmt"
+
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
 // InPlaceAdvice tells the user how to search a test that cannot run under the rule.
@@ -38,12 +40,18 @@ func (e *RefusedError) Error() string {
 		advice = "let it write below os.TempDir()"
 	}
 	switch {
+	case e.path == writes.Unreadable:
+		where = "as happens when a process changes its user"
+		advice = "run the search with the capability SYS_PTRACE"
 	case e.noCopy != nil:
 		where = fmt.Sprintf("and cannot get a private folder for that: %v", e.noCopy)
 	case e.isOf == withCopy:
 		where, advice = "by a path that leads out of its private copy", "use a path that is relative to the package"
 	case e.isOf == withHome:
-		where, advice = "by a path that leads out of its private home folder", "take the path from os.UserHomeDir()"
+		where = "by a path that leads out of its private home folder"
+		if e.child == "" { // A child may have the path from anywhere, as go install has it from GOPATH.
+			advice = "take the path from os.UserHomeDir()"
+		}
 	}
 	return fmt.Sprintf("%s writes %s%s, %s; %s, or %s", who, e.path, at, where, advice, InPlaceAdvice)
 }

@@ -3,6 +3,7 @@ package sourcetree
 import (
 	"errors"
 	"os"
+	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -51,8 +52,15 @@ func newHomes(goEnv []string) *homes {
 	if h.user == "" {
 		return h
 	}
+	var folders []string
+	if account, err := user.Current(); err == nil { // In a container, HOME often names another folder.
+		folders = append(folders, account.HomeDir)
+	}
 	for _, variable := range homeVariables {
-		if folder := os.Getenv(variable[0]); filepath.IsAbs(folder) && folder != filepath.Dir(folder) {
+		folders = append(folders, os.Getenv(variable[0]))
+	}
+	for _, folder := range folders {
+		if filepath.IsAbs(folder) && folder != filepath.Dir(folder) {
 			h.replaced = append(h.replaced, withoutLinks(folder))
 		}
 	}

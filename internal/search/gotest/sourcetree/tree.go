@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/group"
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
@@ -125,7 +126,7 @@ func (t *Tree) runIn(
 	o.Ending = process(ctx, v)
 	o.Record = v.Writes.Record()
 	o.changed = v.changedBy(o.Record)
-	if o.Refused != "" {
+	if o.Refused != "" && o.Refused != writes.Unreadable {
 		o.Refused = v.UserPaths(filepath.FromSlash(o.Refused))
 		o.needs = s.folderFor(o.Refused)
 	}
@@ -207,6 +208,11 @@ func (t *Tree) modeOf(p gotest.Package, test string) mode {
 
 // RunsInPlace reports whether the runs of a test change the user's files, so that each may see what others have left.
 func (t *Tree) RunsInPlace(p gotest.Package, test string) bool { return t.modeOf(p, test).has(inPlace) }
+
+// HasPrivateHome reports whether the runs of a test get a private home folder.
+func (t *Tree) HasPrivateHome(p gotest.Package, test string) bool {
+	return t.modeOf(p, test).has(withHome)
+}
 
 // DescribePrivate says in which private folders a test runs, and how they differ from the user's. It may be empty.
 func (t *Tree) DescribePrivate(p gotest.Package, test string) string {

@@ -1,10 +1,12 @@
 package sourcetree
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"os"
+	"os/user"
 	"path/filepath"
 	"testing"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
+	"github.com/windtunnel/windtunnel/internal/process/writes"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 )
 
@@ -266,8 +269,10 @@ func TestARefusalNamesItsLineAndGivesAdviceThatIsPossibleThere(t *testing.T) {
 		`^it writes /a, .* below os.TempDir`:                     {Writer: Writer{IsInStart: true}},
 		`^its child process sh writes /a while .* at a.go:1, `:   {Writer: Writer{Line: "a.go:1"}, child: "sh"},
 		`private home folder; take the path from os.UserHomeDir`: {isOf: withHome},
+		`private home folder; let it write below t.TempDir`:      {isOf: withHome, child: "go"},
+		`cannot be read, .* SYS_PTRACE`:                          {path: writes.Unreadable},
 	} {
-		e.path = "/a"
+		e.path = cmp.Or(e.path, "/a")
 		require.Regexp(t, want, e.Error())
 	}
 }
@@ -302,6 +307,16 @@ func TestEachRunThatWritesToTheHomeFolderBeginsWithTheSamePrivateOne(t *testing.
 	f.Close()
 	require.Empty(t, entriesOf(os.TempDir()))
 	require.Equal(t, before, state(t, f.home))
+}
+
+func TestAPrivateHomeAlsoStandsForThatOfTheAccount(t *testing.T) {
+	need.Unix(t)
+	account, err := user.Current()
+	if err != nil || !filepath.IsAbs(account.HomeDir) || account.HomeDir == "/" {
+		t.Skip("the account has no home folder")
+	}
+	t.Setenv("HOME", t.TempDir())
+	require.True(t, newHomes(nil).standsFor(withoutLinks(account.HomeDir+"/.shop")))
 }
 
 func TestAWorktreeIsClosedAndCopiedWithWhatBelongsToIt(t *testing.T) {
