@@ -23,10 +23,13 @@ const (
 	shop       = repository + "backend/shop/"
 )
 
+// home is the home folder of a writer, relative to its package shop.
+const home = "../../../../home"
+
 // userFiles has the files of a writer, relative to its package shop.
 var userFiles = []string{
 	"../.env", "notes.txt", "testdata/a.csv", "testdata/deep/b.csv", "../other/c.txt", "../../top.txt",
-	"../../../../home/settings", "../../../../home/a.csv", "../../../../home" + "/deep/b.csv", "key",
+	home + "/settings", home + "/a.csv", home + "/deep/b.csv", "key",
 }
 
 // A layout says how the repository of a writer lies among other folders.
@@ -119,7 +122,7 @@ func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	need.Compiler(t)
 	p := inModule(newWriter(t, present, plain), "CORRECT=1", "FIRST=need $REAL/settings -", "SECOND=write $REAL/new -")
 	out := p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds)
-	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings, .*--in-place`, out)
+	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings at shop/shop_test.go:\d+, .*--in-place`, out)
 	require.Regexp(t, `not searched: \S+TestSecond: it writes \S+/home/new`, out, "although it passes")
 	require.NotContains(t, out, "after the write")
 
@@ -158,7 +161,7 @@ func TestWritesGoToACopyAndReportsNameTheModule(t *testing.T) {
 	file := p.only("aside/.failures/*NamesItsFile*.json")
 	for _, text := range []string{out, p.read(file), p.expect(exitcode.Failed, "test --replay", file)} {
 		require.Contains(t, text, "aside/count.txt is lost")
-		require.NotContains(t, text, "windtunnel-copy")
+		require.NotContains(t, text, tmp, "the copies are there")
 	}
 	require.Equal(t, before, p.contents())
 	left, err := os.ReadDir(tmp)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -22,8 +23,8 @@ func TestAWriteToTheHomeFolderGoesToAPrivateOne(t *testing.T) {
 	writer.write("home/.gitconfig", "[user]\nname = Ada\n")
 	writer.write("home/go/pkg/mod/downloaded", "a module")
 	p, before := inModule(writer, "GOPATH=", "GOMODCACHE=", "CORRECT=1"), writer.contents()
-	const search = "test --seeds 3 --parallel 2 --min-searched 100 --failures .failures" + bounds
-	require.Contains(t, p.expect(exitcode.OK, search+" ./everyday --run Home"), "searched 2 of 2")
+	const search = "test --seeds 20 --parallel 2 --min-searched 100 --failures .failures" + bounds
+	require.Contains(t, p.expect(exitcode.OK, search+" ./everyday --run Home"), "searched 3 of 3")
 
 	// Each test needs the folder that the start of its package has made.
 	t.Setenv("INIT", "mkdir $HOME/init -")
@@ -42,11 +43,21 @@ func TestGitWorksInAWorktreeAndInASubmodule(t *testing.T) {
 		t.Run(string(l), func(t *testing.T) {
 			writer := newWriter(t, present, l)
 			p, before := inModule(writer), writer.contents()
-			out := p.expect(exitcode.OK, "test ./everyday --run Git --seeds 2 --failures .failures"+bounds)
+			out := p.expect(exitcode.OK, "test ./everyday --run Git --seeds 20 --failures .failures"+bounds)
 			require.Contains(t, out, "searched 2 of 2")
 			require.Equal(t, before, writer.contents())
 		})
 	}
+}
+
+func TestTheFirewallFailsNoChildByEINTR(t *testing.T) {
+	need.Compiler(t)
+	if runtime.GOARCH != "amd64" {
+		t.Skip("only amd64 can restart a call")
+	}
+	writer, ticker := newWriter(t, present, plain), filepath.Join(t.TempDir(), "ticker")
+	mustRun(t, "testdata", "cc", "-o", ticker, "ticker.c")
+	inModule(writer, "TICKER="+ticker).expect(exitcode.OK, "test ./signals --seeds 2 --parallel 1"+bounds)
 }
 
 func TestARefusalIsNeverAPass(t *testing.T) {
@@ -72,7 +83,7 @@ func TestARefusalIsNeverAPass(t *testing.T) {
 		t.Setenv("REFUSE", "start")
 		_, out := module.in(t).windtunnel(search + "LosesAnUpdate")
 		require.Regexp(t, `TestLosesAnUpdate: .*`+line, out)
-		require.Contains(t, out, "t.TempDir()")
+		require.Contains(t, out, "use a path that is relative to the package")
 	})
 	for _, place := range []string{"init", "TestMain"} {
 		t.Run("in "+place, func(t *testing.T) {
@@ -87,22 +98,15 @@ func TestARefusalIsNeverAPass(t *testing.T) {
 	}
 	t.Run("with a stored failure", func(t *testing.T) {
 		p := module.in(t)
-		defer p.remove("refused/testdata")
+		defer p.remove("refused/.failures")
 		p.expect(exitcode.Failed, search+"LosesAnUpdate")
-		file := p.only("refused/.failures/*.json")
-		name := filepath.Base(file)
-		p.write("refused/testdata/failures/"+name, p.read(file))
-		p.remove("refused/.failures")
+		name := filepath.Base(p.only("refused/.failures/*.json"))
 		t.Setenv("REFUSE", "start")
-		for range 2 { // The second search finds the failure accepted.
-			code, out := p.windtunnel(search + "LosesAnUpdate")
-			require.Contains(t, out, "state.txt")
-			if code == exitcode.Failed {
-				require.NotRegexp(t, "no failures|nothing new has failed", out)
-				require.Contains(t, out, "an update is lost")
-			}
-			p.write("refused/testdata/failures/accepted.yaml", "format: 1\naccepted:\n  "+name+": we live with it\n")
-		}
+		require.Contains(t, p.expect(exitcode.Failed, search+"LosesAnUpdate"), "an update is lost")
+		t.Setenv("CORRECT", "1")
+		require.Contains(t, p.expect(exitcode.NotStarted, search+"LosesAnUpdate"), "cannot tell")
+		p.write("refused/.failures/accepted.yaml", "format: 1\naccepted:\n  "+name+": we live with it\n")
+		require.Contains(t, p.expect(exitcode.OK, search+"LosesAnUpdate"), name)
 	})
 	t.Run("a collision names the leftover", func(t *testing.T) {
 		_, out := module.in(t).windtunnel(search + "LeavesAFolder")

@@ -25,6 +25,16 @@ func run(t *testing.T, program string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// It would fail in one process with the next test. Its goroutine makes it a candidate for that.
+func TestHomeIsOnlyRead(t *testing.T) {
+	failure := make(chan error)
+	go func() {
+		_, err := os.ReadFile(os.ExpandEnv("$HOME/settings"))
+		failure <- err
+	}()
+	must(t, <-failure)
+}
+
 func TestHomeIsNewAndEmpty(t *testing.T) {
 	must(t, os.Mkdir(os.ExpandEnv("$HOME/.shop"), 0o700))
 	if _, err := os.ReadFile(os.ExpandEnv("$HOME/settings")); err == nil {
