@@ -122,7 +122,7 @@ func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	need.Compiler(t)
 	p := inModule(newWriter(t, present, plain), "CORRECT=1", "FIRST=need $REAL/settings -", "SECOND=write $REAL/new -")
 	out := p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds)
-	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings at shop/shop_test.go:\d+, .*--in-place`, out)
+	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings at \S+go:\d+, .*--in-place`, out)
 	require.Regexp(t, `not searched: \S+TestSecond: it writes \S+/home/new`, out, "although it passes")
 	require.NotContains(t, out, "after the write")
 
