@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // MaxExchangeBody is how much of a body an engine keeps for an Exchange, in bytes. Recorders truncate the body further
@@ -26,7 +27,7 @@ func (t *Tally) explain(step string, sample *Sample) {
 	}
 	failure := stats.Failure{
 		Step: step, At: stats.Time(sample.End), Took: sample.End.Sub(sample.Sent),
-		Exchange: e.withoutCredentials(),
+		Exchange: e.Exchange,
 		Cause:    stats.Cause{Outcome: sample.Outcome, Status: uint16(sample.Status), Name: sample.Cause, Count: 1},
 	}
 	if sample.Err != nil {
@@ -90,62 +91,40 @@ func (x *examples) add(of example) bool {
 	}
 }
 
-// mask returns the exchange without secrets.
-func (e *Exchange) mask(masker masker) *Exchange {
+// mask returns the exchange without the values of some secrets.
+func (e *Exchange) mask(secrets *redact.Secrets) *Exchange {
 	if e == nil {
 		return nil
 	}
 	shown := *e
-	shown.URL = masker.Replace(e.URL)
-	shown.Before = e.Before.mask(masker)
+	shown.URL = secrets.Mask(e.URL)
+	shown.Before = e.Before.mask(secrets)
 	for _, content := range []*stats.Content{&shown.Request, &shown.Answer} {
-		content.Body = masker.Replace(content.Body)
+		content.Body = secrets.Mask(content.Body)
 		content.Headers = slices.Clone(content.Headers)
 		for i := range content.Headers {
-			content.Headers[i] = masker.Replace(content.Headers[i])
+			content.Headers[i] = secrets.Mask(content.Headers[i])
 		}
 	}
 	return &shown
 }
 
-// withoutCredentials returns the exchange with the credentials in its headers masked, because people share result
-// files. Such a header shows only the kind of credential.
-func (e *Exchange) withoutCredentials() stats.Exchange {
-	shown := e.Exchange
-	for _, content := range []*stats.Content{&shown.Request, &shown.Answer} {
-		content.Headers = slices.Clone(content.Headers)
-		for i, h := range content.Headers {
-			content.Headers[i] = withoutCredentials(h)
-		}
-	}
-	return shown
+// messages returns the request and the response, with the beginnings of their bodies.
+func (e *Exchange) messages() (request, response redact.Message) {
+	beginning := func(body string) string { return strings.ToValidUTF8(body[:min(len(body), maxRedacted)], "") }
+	return redact.Message{URL: e.URL, Headers: e.Request.Headers, Body: beginning(e.Request.Body)},
+		redact.Message{Status: int(e.Status), Headers: e.Answer.Headers, Body: beginning(e.Answer.Body)}
 }
 
-func withoutCredentials(header string) string {
-	name, value, _ := strings.Cut(header, ": ")
-	if !(Header{Name: name}).IsCredential() {
-		return header
+// hide returns the exchange without any credential.
+func (e *Exchange) hide(secrets *redact.Secrets) stats.Exchange {
+	contentOf := func(whole stats.Content, m redact.Message) stats.Content {
+		return stats.Content{Headers: m.Headers, Body: m.Body, Cut: whole.Cut || len(whole.Body) > maxRedacted}
 	}
-	switch strings.ToLower(name) {
-	case "authorization", "proxy-authorization":
-		scheme, _, hasScheme := strings.Cut(value, " ")
-		if hasScheme {
-			return name + ": " + scheme + " " + masked
-		}
-	case "cookie":
-		pairs := strings.Split(value, "; ")
-		for i, pair := range pairs {
-			cookie, _, _ := strings.Cut(pair, "=")
-			pairs[i] = cookie + "=" + masked
-		}
-		return name + ": " + strings.Join(pairs, "; ")
-	case "set-cookie":
-		pair, attributes, hasAttributes := strings.Cut(value, ";")
-		cookie, _, _ := strings.Cut(pair, "=")
-		if hasAttributes {
-			attributes = ";" + attributes
-		}
-		return name + ": " + cookie + "=" + masked + attributes
+	request, response := e.messages()
+	request, response = secrets.HideMessage(request), secrets.HideMessage(response)
+	return stats.Exchange{
+		Method: e.Method, URL: request.URL, Request: contentOf(e.Request, request),
+		Status: e.Status, Answer: contentOf(e.Answer, response),
 	}
-	return name + ": " + masked
 }

@@ -86,6 +86,7 @@ type Sample struct {
 	Active   time.Duration // how long an iteration took without its pauses; 0 for a request
 	Phases   stats.Phases  // from Sent to End; zero if they were not measured
 	Exchange *Exchange     // nil unless an ExchangeRecorder wants it
+	Values   ValueSource   // may be nil; valid only while the sample is recorded
 }
 
 // Causes that all engines name alike.

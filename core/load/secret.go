@@ -2,16 +2,16 @@ package load
 
 import (
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // MaxSecrets is the maximum number of a target's secrets.
 const MaxSecrets = 64
-
-// masked is what is shown in place of a secret.
-const masked = "***"
 
 func (t Target) validateSecrets() error {
 	if len(t.Secrets) > MaxSecrets {
@@ -38,76 +38,189 @@ func (t Target) withSecrets(lookup func(name string) (Value, bool)) func(name st
 	}
 }
 
-// Mask returns a text without the target's secrets, also where they are escaped as in JSON, URLs, forms or HTML.
-func (t Target) Mask(text string) string { return masker(t.Secrets).Replace(text) }
-
-// WithoutSecrets returns a recorder that passes everything on to another one, without the target's secrets: the
-// responses and errors that samples describe may repeat them.
-func (t Target) WithoutSecrets(to StepRecorder) StepRecorder {
-	if len(t.Secrets) == 0 {
-		return to
+// declared returns the values of the target's secrets.
+func (t Target) declared() *redact.Secrets {
+	all := redact.New()
+	for _, s := range t.Secrets {
+		all.Declare(s.Value)
 	}
-	return &maskingRecorder{to, masker(t.Secrets)}
+	return all
 }
 
-type maskingRecorder struct {
+// Mask returns a text without the target's secrets, also where they are escaped or encoded.
+func (t Target) Mask(text string) string { return t.declared().Mask(text) }
+
+// Credentials returns the target's secrets, and the credentials that its requests have as literal text.
+func (t Target) Credentials() *redact.Secrets {
+	all := t.declared()
+	for _, r := range t.Requests() {
+		m := redact.Message{URL: r.URL, Body: string(r.Body[:min(len(r.Body), maxRedacted)])}
+		for _, h := range r.Headers {
+			m.Headers = append(m.Headers, h.Name+": "+h.Value)
+		}
+		all.LearnMessage(m)
+		all.Learn(r.Proxy)
+	}
+	return all
+}
+
+// ProvidesCredential reports whether a value is a credential by its name, or by the name that it has in a response.
+func (t Target) ProvidesCredential(name string) bool {
+	for _, r := range t.Requests() {
+		for _, p := range r.Provide {
+			place := p.Pointer + p.Path
+			place = place[strings.LastIndexAny(place, "/.[")+1:]
+			if p.Name == name && (p.Cookie != "" || redact.IsSecretHeader(p.Header) || redact.IsSecretName(place)) {
+				return true
+			}
+		}
+	}
+	return redact.IsSecretName(name)
+}
+
+// maxRedacted is how much of a body is searched for credentials, in bytes. A result keeps only half of that.
+const maxRedacted = 2 * stats.MaxExchangeBody
+
+// ValueSource has the values with which a request was made.
+type ValueSource interface {
+	// EachValue calls visit with the cells of the request's row, and with the values that were defined or provided.
+	EachValue(visit func(Value))
+}
+
+// WithoutSecrets returns a recorder that passes everything on to another one, without secrets: those of the target, and
+// what is a credential by its name or form. Requests, responses and errors may repeat them anywhere.
+func (t Target) WithoutSecrets(to StepRecorder) StepRecorder {
+	return &redactingRecorder{StepRecorder: to, target: t, declared: t.declared()}
+}
+
+// WithoutDeclaredSecrets is like WithoutSecrets, but hides only t.Secrets. It is for a view in which a user debugs.
+func (t Target) WithoutDeclaredSecrets(to StepRecorder) StepRecorder {
+	return &redactingRecorder{StepRecorder: to, declared: t.declared(), onlyDeclared: true}
+}
+
+type redactingRecorder struct {
 	StepRecorder
-	masker masker
+	target       Target
+	declared     *redact.Secrets
+	onlyDeclared bool
+	credentials  atomic.Pointer[redact.Secrets] // nil until a request has failed
 }
 
 // Done implements Recorder.
-func (m *maskingRecorder) Done(s Sample) { m.StepRecorder.Done(m.mask(s)) }
+func (r *redactingRecorder) Done(s Sample) {
+	r.redact(&s)
+	r.StepRecorder.Done(s)
+}
 
 // Step implements StepRecorder.
-func (m *maskingRecorder) Step(name string, s Sample) {
-	m.StepRecorder.Step(m.masker.Replace(name), m.mask(s))
+func (r *redactingRecorder) Step(name string, s Sample) {
+	r.redact(&s)
+	r.StepRecorder.Step(r.declared.Mask(name), s)
 }
 
 // Sending implements RequestRecorder.
-func (m *maskingRecorder) Sending(step string) {
-	if to, ok := m.StepRecorder.(RequestRecorder); ok {
-		to.Sending(m.masker.Replace(step))
+func (r *redactingRecorder) Sending(step string) {
+	if to, ok := r.StepRecorder.(RequestRecorder); ok {
+		to.Sending(r.declared.Mask(step))
 	}
 }
 
 // Request implements RequestRecorder.
-func (m *maskingRecorder) Request(s Sample) {
-	if to, ok := m.StepRecorder.(RequestRecorder); ok {
-		to.Request(m.mask(s))
+func (r *redactingRecorder) Request(s Sample) {
+	if to, ok := r.StepRecorder.(RequestRecorder); ok {
+		r.redact(&s)
+		to.Request(s)
 	}
 }
 
 // Active implements RequestRecorder.
-func (m *maskingRecorder) Active(d time.Duration) {
-	if to, ok := m.StepRecorder.(RequestRecorder); ok {
+func (r *redactingRecorder) Active(d time.Duration) {
+	if to, ok := r.StepRecorder.(RequestRecorder); ok {
 		to.Active(d)
 	}
 }
 
 // WantsExchange implements ExchangeRecorder.
-func (m *maskingRecorder) WantsExchange(step string, outcome stats.Outcome, status int, cause string) bool {
-	to, ok := m.StepRecorder.(ExchangeRecorder)
-	if ok && outcome != stats.OK { // the recorder compares these with the masked texts that it has kept
-		step, cause = m.masker.Replace(step), m.masker.Replace(cause)
+func (r *redactingRecorder) WantsExchange(step string, outcome stats.Outcome, status int, cause string) bool {
+	to, ok := r.StepRecorder.(ExchangeRecorder)
+	if ok && outcome != stats.OK { // the recorder compares these with the redacted texts that it has kept
+		step, cause = r.declared.Mask(step), r.hideCause(cause, nil)
 	}
 	return ok && to.WantsExchange(step, outcome, status, cause)
 }
 
-func (m *maskingRecorder) mask(s Sample) Sample {
-	if s.Cause != "" && s.Outcome != stats.OK {
-		s.Cause = m.masker.Replace(s.Cause)
+// redact removes the secrets of a sample. Most samples have no text, and so cost nothing.
+func (r *redactingRecorder) redact(s *Sample) {
+	if s.Outcome != stats.OK {
+		s.Cause = r.hideCause(s.Cause, s.Values)
 	}
 	if s.Err != nil {
-		s.Err = &maskedError{s.Err, m.masker}
+		s.Err = &redactedError{s.Err, r, s.Values, s.Exchange}
 	}
-	s.Exchange = s.Exchange.mask(m.masker)
-	return s
+	switch {
+	case s.Exchange == nil:
+	case r.onlyDeclared:
+		s.Exchange = s.Exchange.mask(r.declared)
+	default:
+		s.Exchange = &Exchange{Exchange: s.Exchange.hide(r.secretsOf(s.Values, s.Exchange))}
+	}
 }
 
-// maskedError is an error whose text has no secrets. The text is made only if it is needed.
-type maskedError struct {
+// hideCause is called for each failed request, so it learns the request's values only if the cause has one of them.
+func (r *redactingRecorder) hideCause(cause string, values ValueSource) string {
+	if cause == "" || r.onlyDeclared {
+		return r.declared.Mask(cause)
+	}
+	if values != nil && !quotesAny(cause, values) {
+		values = nil
+	}
+	return r.secretsOf(values, nil).Hide(cause)
+}
+
+func quotesAny(text string, values ValueSource) (found bool) {
+	values.EachValue(func(v Value) { found = found || strings.Contains(text, v.Value) && !redact.IsCommon(v.Value) })
+	return found
+}
+
+// secretsOf returns the secrets of the target and of one request. Both arguments may be nil.
+func (r *redactingRecorder) secretsOf(values ValueSource, e *Exchange) *redact.Secrets {
+	all := r.credentials.Load()
+	if all == nil {
+		all = r.target.Credentials()
+		r.credentials.Store(all)
+	}
+	if values == nil && e == nil {
+		return all
+	}
+	all = all.Clone()
+	if values != nil {
+		values.EachValue(func(v Value) {
+			if r.target.ProvidesCredential(v.Name) && !redact.IsCommon(v.Value) {
+				all.Declare(v.Value)
+			}
+			all.LearnValue(v.Name, v.Value)
+		})
+	}
+	for ; e != nil; e = e.Before {
+		request, response := e.messages()
+		all.LearnMessage(request)
+		all.LearnMessage(response)
+	}
+	return all
+}
+
+// redactedError is an error whose text has no secrets. The text is made only if it is needed, while its sample is
+// recorded.
+type redactedError struct {
 	error
-	masker masker
+	recorder *redactingRecorder
+	values   ValueSource
+	exchange *Exchange
 }
 
-func (e *maskedError) Error() string { return e.masker.Replace(e.error.Error()) }
+func (e *redactedError) Error() string {
+	if e.recorder.onlyDeclared {
+		return e.recorder.declared.Mask(e.error.Error())
+	}
+	return e.recorder.secretsOf(e.values, e.exchange).Hide(e.error.Error())
+}

@@ -1,12 +1,8 @@
 package load_test
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"html"
-	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,30 +29,42 @@ func TestWhatIsRecordedHasNoSecrets(t *testing.T) {
 		Outcome: stats.Failed, Name: "no user ***", Count: 1, Example: "refused: ***",
 	}}, got.Causes)
 	require.Equal(t, "login ***", got.Steps[0].Name)
-	require.Same(t, &tally, load.Target{}.WithoutSecrets(&tally), "without secrets it costs nothing")
 }
 
-func TestEscapedSecretsAreMasked(t *testing.T) {
-	const secret = `k/7+"é <&%41😀`
-	target := load.Target{Secrets: []load.Value{{Name: "secrets.A", Value: secret}}}
-	inJSON := func(s string) string {
-		text, err := json.Marshal(s)
-		require.NoError(t, err)
-		return strings.ReplaceAll(string(text[1:len(text)-1]), "/", `\/`)
+type cells []load.Value
+
+func (c cells) EachValue(visit func(load.Value)) {
+	for _, v := range c {
+		visit(v)
 	}
-	escapes := []func(string) string{inJSON, url.QueryEscape, url.PathEscape, html.EscapeString}
-	forms := []string{
-		secret, `k\u002F7\u002b\"\u00e9 <&%41\ud83d\uDE00`, `k\x2f7+\"\xc3\xa9 <&%41😀`,
-		`k&sol;7&#43;&quot;&eacute; &#x3C;&amp;%41&#128512;`, `%6b%2f7+"%c3%a9%20<&%2541😀`,
+}
+
+func TestAWorkerHidesTheCredentialsOfARequestWhereverTheyAre(t *testing.T) {
+	target := load.Target{
+		Proxy: "http://ann:of-the-proxy@127.0.0.1:3128", Provide: []load.Provide{{Name: "t", Pointer: "/access_token"}},
 	}
-	for _, inner := range escapes {
-		for _, outer := range escapes {
-			forms = append(forms, inner(secret), outer(inner(secret)))
-		}
-	}
-	for _, form := range forms {
-		require.Equal(t, `a\/%20 ***, *** &lt;`, target.Mask(`a\/%20 `+form+", "+form+" &lt;"), form)
-	}
+	const echo = "ann: of-the-proxy, of-the-row, of-a-step, of-the-query"
+	var tally load.Tally
+	target.WithoutSecrets(&tally).Done(load.Sample{
+		Outcome: stats.Failed, Cause: "no of-the-row", Err: errors.New(echo),
+		Values: cells{
+			{Name: "user", Value: "ann"}, {Name: "Password", Value: "of-the-row"}, {Name: "t", Value: "of-a-step"},
+		},
+		Exchange: &load.Exchange{Exchange: stats.Exchange{
+			URL: "/a?api_key=of-the-query", Status: 500, Answer: stats.Content{Body: echo},
+		}},
+	})
+	var got stats.Tally
+	tally.Drain(&got)
+	require.Equal(t, "no ***", got.Causes[0].Name)
+	require.Equal(t, "ann: ***, ***, ***, ***", got.Causes[0].Example)
+	require.Equal(t, "ann: ***, ***, ***, ***", got.Failures[0].Answer.Body)
+	require.Equal(t, "/a?api_key=***", got.Failures[0].URL)
+}
+
+func TestRedactingASuccessAllocatesNothing(t *testing.T) {
+	recorder := load.Target{}.WithoutSecrets(&load.Tally{})
+	require.Zero(t, testing.AllocsPerRun(100, func() { recorder.Done(load.Sample{Status: 200}) }))
 }
 
 func TestCredentialsAreRecognizedByTheHeadersName(t *testing.T) {

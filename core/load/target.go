@@ -5,11 +5,11 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // Bounds of a target.
@@ -114,16 +114,8 @@ func (t Target) KeyPair() (pair tls.Certificate, err error) {
 type Header struct{ Name, Value string }
 
 // IsCredential reports whether the header's name suggests that it grants access, like Authorization, Cookie or
-// X-Api-Key. Results do not show its value, and redirects do not take it to another origin.
-func (h Header) IsCredential() bool {
-	name := strings.ToLower(h.Name)
-	switch name {
-	case "authorization", "proxy-authorization", "cookie", "set-cookie":
-		return true
-	}
-	words := []string{"token", "secret", "password", "api-key", "apikey", "signature", "session"}
-	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
-}
+// X-Api-Key. Redirects do not take it to another origin.
+func (h Header) IsCredential() bool { return redact.IsSecretHeader(h.Name) }
 
 // Fields implements wire.Message.
 func (t *Target) Fields(c *wire.Coder) {

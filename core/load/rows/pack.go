@@ -92,6 +92,15 @@ type Row struct{ columns, values []string }
 // NewRow returns a row with a value for every column.
 func NewRow(columns, values []string) Row { return Row{columns, values} }
 
+// All calls yield with the name and the value of each column, until that returns false.
+func (r Row) All(yield func(column, value string) bool) {
+	for i, value := range r.values[:min(len(r.values), len(r.columns))] {
+		if !yield(r.columns[i], value) {
+			return
+		}
+	}
+}
+
 // Value returns the value of a column. ok is false if there is no such column.
 func (r Row) Value(column string) (value string, ok bool) {
 	i := find(r.columns, column)

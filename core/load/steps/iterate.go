@@ -114,6 +114,7 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 		}
 		before := len(it.seen)
 		sample := it.send(step, planned)
+		sample.Values = it
 		it.record(step.name, sample, first)
 		add(&whole, sample, first)
 		first = false

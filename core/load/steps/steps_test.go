@@ -106,7 +106,7 @@ func run(t *testing.T, target load.Target, iterations uint64, provided func(load
 	plan := load.Plan{Rate: load.PerSecond(200), Duration: time.Duration(iterations) * 5 * time.Millisecond}
 	require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{
 		Plan: plan, Target: target, Provided: provided,
-	}, &tally))
+	}, target.WithoutSecrets(&tally)))
 	position, _ := tally.Drain(&counted)
 	require.Equal(t, iterations, position)
 	return counted

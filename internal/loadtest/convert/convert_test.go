@@ -13,9 +13,19 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// job parses a job file that was made.
+// setSecrets sets the variables of a job file to the values that its source had.
+func setSecrets(t *testing.T, f *File) {
+	for _, s := range f.Secrets {
+		if s.Value != "" {
+			t.Setenv(s.Name, s.Value)
+		}
+	}
+}
+
+// parse parses a job file that was made.
 func parse(t *testing.T, f *File) *jobfile.Job {
 	t.Helper()
+	setSecrets(t, f)
 	job, err := jobfile.Parse("job.yaml", f.Text)
 	require.NoError(t, err, string(f.Text))
 	return job

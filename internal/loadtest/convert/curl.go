@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // command is a curl command while it is read.
@@ -60,7 +61,7 @@ func Curl(text, folder, target string) (*File, error) {
 				return nil, fmt.Errorf("curl's option --%s: %w", g.name, err)
 			}
 		} else if g.noted {
-			c.note("not taken over: curl's option %s", strings.TrimSpace(g.name+" "+shown(g.value)))
+			c.note("not taken over: curl's option %s", strings.TrimSpace(g.name+" "+shownValue(g.name, g.value)))
 		}
 	}
 	if arguments.next {
@@ -70,6 +71,17 @@ func Curl(text, folder, target string) (*File, error) {
 		return nil, errors.New("the curl command has no URL")
 	}
 	return c.file(target)
+}
+
+// shownValue returns the value of an option for a comment, unless it is a login or a password.
+func shownValue(option, value string) string {
+	if strings.HasSuffix(option, "user") || redact.IsCredential(option, value) {
+		return redact.Hidden
+	}
+	if login, host, ok := strings.Cut(value, "@"); ok && strings.Contains(login, ":") { // A proxy needs no scheme.
+		value = redact.Hidden + "@" + host
+	}
+	return shown(value)
 }
 
 // convertedOptions are the options that a job file has keys for.
@@ -211,16 +223,11 @@ func (c *command) addHeaderLine(line string) error {
 		c.note("not taken over: the header %s, which the connection decides", name)
 	}
 	place := inHeader
-	if isSecret(name) {
+	if namesSecret(name) {
 		place = inSecret
 	}
 	c.addHeader(name, variables(value, place))
 	return nil
-}
-
-// isSecret reports whether a header usually has a secret.
-func isSecret(header string) bool {
-	return regexp.MustCompile(`(?i)auth|cookie|token|key|secret|session`).MatchString(header)
 }
 
 // curlVersion is the version that the User-Agent names, unless the command has its own.

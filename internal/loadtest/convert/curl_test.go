@@ -180,7 +180,10 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 		fmt.Fprintf(&out, "%s\n----\n%s\n\n", written, want)
 		file, err := Curl(command, "", "")
 		if assert.NoError(t, err, written) {
-			err = sendJob(t.Context(), file)
+			t.Run("", func(t *testing.T) { // The variables of a command end with its subtest.
+				setSecrets(t, file)
+				err = sendJob(t.Context(), file)
+			})
 			assert.NoError(t, err, "%s\n%s", written, file.Text)
 			assert.Equal(t, want, e.take(), "%s\n%s", written, file.Text)
 		}

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
@@ -20,8 +21,7 @@ type File struct {
 	// the name RowsFile.
 	Rows     []byte
 	RowsFile string
-	// Secrets names the environment variables that stand for the credentials of a recording, each with its first use.
-	Secrets []string
+	Secrets  []Secret // in the order of their first use
 }
 
 // job is a job file before it is written.
@@ -33,6 +33,9 @@ type job struct {
 	requests           []request // of one user, one after another, unless they share the rate
 	leftOut            int       // requests at the end for which the job has no room
 	firstLeftOut       string
+	variables          redact.Variables  // for the credentials of the source
+	known              []redact.Variable // values that the source names as secrets
+	hasExamples        bool              // The values are examples of a description, and nobody has sent them.
 }
 
 // leaveOut counts a request that is not converted because the job is full.
@@ -64,12 +67,14 @@ func (j *job) file(target string) (*File, error) {
 			r.url = r.origin + r.url
 		}
 	}
+	j.removeSecrets()
+	secrets := j.secrets()
 	text := j.text()
 	if len(text) > yamlfile.MaxBytes {
 		return nil, fmt.Errorf("%w: the job file would have %d bytes, and may have %d MiB", errTooLarge, len(text),
 			yamlfile.MaxBytes>>20)
 	}
-	return &File{Text: text}, nil
+	return &File{Text: text, Secrets: secrets}, nil
 }
 
 // text returns the job file.
@@ -143,8 +148,8 @@ func (r *request) write(out *strings.Builder, indent string) {
 	for _, s := range r.settings {
 		fmt.Fprintf(out, "%s%s: %s\n", below, s.key, s.value)
 	}
-	if r.status != 0 {
-		fmt.Fprintf(out, "%schecks: {status: %d}\n", indent, r.status)
+	if r.status != "" {
+		fmt.Fprintf(out, "%schecks: {status: %s}\n", indent, r.status)
 	}
 	if len(r.provides) > 0 {
 		fmt.Fprintf(out, "%sprovide:\n", indent)

@@ -17,6 +17,7 @@ type part struct {
 
 // setParts sends a multipart form.
 func (r *request) setParts(parts []part) {
+	r.parts = parts
 	r.set("multipart", partsInYAML(parts))
 	r.removeHeader("Content-Type") // the original header names the boundary of the original body
 }
@@ -28,6 +29,7 @@ func (r *request) setForm(parts []part) {
 		first[p.name] = i
 	}
 	slices.SortStableFunc(parts, func(a, b part) int { return first[a.name] - first[b.name] })
+	r.parts = parts
 	r.set("form", partsInYAML(parts))
 }
 

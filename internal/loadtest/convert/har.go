@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,8 +21,6 @@ type HAROptions struct {
 	Target   string // where all requests go; "": where they were recorded
 	NoStatic bool   // leave out images, scripts, style sheets, fonts and media
 	Pauses   bool   // keep the time between a response and the next request
-	// NoSecrets replaces credentials by environment variables.
-	NoSecrets bool
 }
 
 // recording is the part of a HAR file that is needed.
@@ -140,16 +139,10 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 // every response.
 func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*File, error) {
 	entries = followRedirects(entries)
-	w := stepWriter{secrets: secrets{remove: options.NoSecrets}}
-	for pass := 0; pass == 0 || pass == 1 && options.NoSecrets; pass++ {
-		// A value may be sent before the request that reveals it as a secret. The second pass knows all secrets.
-		w = stepWriter{
-			complete: complete, names: names{}, responses: newResponses(), secrets: w.secrets, jar: map[string]string{},
-		}
-		for i := range entries {
-			if err := w.add(&entries[i]); err != nil {
-				return nil, err
-			}
+	w := stepWriter{complete: complete, names: names{}, responses: newResponses(), jar: map[string]string{}}
+	for i := range entries {
+		if err := w.add(&entries[i]); err != nil {
+			return nil, err
 		}
 	}
 	j.requests, j.target, j.name = w.steps, w.steps[0].origin, nameOf(w.steps[0].origin)
@@ -157,13 +150,10 @@ func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*Fi
 		pause := entries[i+1].Started.Sub(entries[i].responded()).Round(100 * time.Millisecond)
 		j.requests[i].pause = min(max(pause, 0), load.MaxPause)
 	}
-	j.notes = append(append(j.notes, w.responses.provide(j.requests)), w.secrets.notes()...)
+	j.notes = append(j.notes, w.responses.provide(j.requests))
+	j.removeSecrets() // before share, because a basic login is a setting of its step
 	j.share(!complete)
-	file, err := j.file(options.Target)
-	if err == nil && options.NoSecrets {
-		file.Secrets = w.secrets.uses
-	}
-	return file, err
+	return j.file(options.Target)
 }
 
 // followRedirects merges two entries into one step if the first redirects to a path with a new ID, as POST /orders does
@@ -199,6 +189,22 @@ func (e *entry) leadsToNewID(next *entry) bool {
 	return slices.ContainsFunc(linkedID.FindAllString(to.Path+"/", -1), func(id string) bool {
 		return !strings.Contains(from.Path+"/", id)
 	})
+}
+
+// expectedStatus returns the statuses with which the request does what it did in the recording. A rejected login, for
+// example, often redirects from a page that was recorded with 200.
+func (e *entry) expectedStatus() string {
+	isConditional := headerOf(e.Request.Headers, "If-None-Match")+headerOf(e.Request.Headers, "If-Modified-Since") != ""
+	switch status := e.Response.Status; {
+	case status < http.StatusOK:
+		return ""
+	case status >= http.StatusBadRequest:
+		return strconv.Itoa(status)
+	case status == http.StatusNotModified, status/100 == 2 && isConditional:
+		return "[2xx, 304]"
+	default:
+		return strconv.Itoa(status/100) + "xx"
+	}
 }
 
 func (e *entry) location() string { return headerOf(e.Response.Headers, "Location") }

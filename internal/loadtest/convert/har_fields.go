@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // This file finds the named values of recorded requests, and says what their names mean.
@@ -18,6 +20,14 @@ type field struct {
 	start, end int    // The encoded value is between these offsets of its text.
 	inPath     bool
 	inList     bool
+}
+
+// isCredential reports whether a field has a secret, by its name or by the form of its value.
+func (f field) isCredential() bool {
+	if f.inPath {
+		return len(redact.Find(f.name+"/"+f.value)) > 0
+	}
+	return redact.IsCredential(f.name, f.value)
 }
 
 // urlFields returns the segments of a path, and the parameters of its query.
@@ -170,24 +180,9 @@ func resourceOf(address string) string {
 	return ""
 }
 
-var (
-	nameWord = regexp.MustCompile(`[A-Z]+s\b|[A-Z]?[a-z]+|[A-Z]+`)
-	// afterInitialism matches the boundary in a name such as APIKey, but not in IDs.
-	afterInitialism = regexp.MustCompile(`([A-Z])([A-Z](?:[a-rt-z]|s[a-z]))`)
-)
-
-// wordsOf returns the words of a name such as feed_id, feedID or X-Feed-Id, in lower case.
-func wordsOf(name string) []string {
-	words := nameWord.FindAllString(afterInitialism.ReplaceAllString(name, "$1 $2"), -1)
-	for i := range words {
-		words[i] = strings.ToLower(words[i])
-	}
-	return words
-}
-
 // isIDName reports whether a name says that its value identifies something.
 func isIDName(name string) bool {
-	words := wordsOf(name)
+	words := redact.Words(name)
 	return len(words) > 0 && slices.Contains([]string{"id", "ids", "uuid", "slug", "pk"}, words[len(words)-1])
 }
 
@@ -221,12 +216,12 @@ var plurals = [][2]string{
 // thingOf returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of feeds,
 // and for what follows /feeds/.
 func thingOf(name, parent string) string {
-	words := wordsOf(name)
+	words := redact.Words(name)
 	if isIDName(name) {
 		words = words[:len(words)-1]
 	}
 	if len(words) == 0 {
-		words = wordsOf(parent)
+		words = redact.Words(parent)
 	}
 	if len(words) == 0 {
 		return ""

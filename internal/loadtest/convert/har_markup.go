@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // markup is a page or a URL of a response, from which a job takes values by regular expressions.
@@ -83,7 +84,7 @@ func (m markup) links() (all []offer) {
 	}
 	for _, at := range linkParameter.FindAllStringSubmatchIndex(m.text, maxMatches) {
 		f := field{name: m.text[at[2]:at[3]], value: percentDecoded(m.text[at[4]:at[5]])}
-		if isTokenName.MatchString(f.name) || isSecretName(f.name) || isIDName(f.name) || isOpaque(f.value) {
+		if isTokenName.MatchString(f.name) || redact.IsSecretName(f.name) || isIDName(f.name) || isOpaque(f.value) {
 			p := pattern{before: `[?&;]` + f.name + `=`, value: parameterValue}
 			all = append(all, m.offer(f, p, at[4], decodeKey("url", f.value)))
 		}

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // offer is a value of a recorded response that a step could provide.
@@ -74,7 +76,8 @@ func offersOf(e *entry, resource string) (all []offer) {
 	}
 	for _, h := range e.Response.Headers {
 		if isTokenName.MatchString(h.Name) || strings.EqualFold(h.Name, "ETag") ||
-			isSecretName(h.Name) && !strings.EqualFold(h.Name, "Set-Cookie") || generatedValue.MatchString(h.Value) {
+			redact.IsSecretName(h.Name) && !strings.EqualFold(h.Name, "Set-Cookie") ||
+			generatedValue.MatchString(h.Value) {
 			all = append(all, offerAt("header: "+quote(h.Name), h.Name, "", h.Value))
 		}
 	}

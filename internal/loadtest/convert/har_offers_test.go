@@ -68,7 +68,7 @@ func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
 		for i := range need.Of(4, 12) {
 			next := forms[i%len(forms)]
 			recorded, fresh := next(), next()
-			file := recordingOf(t, true, "GET /a -> "+respond(recorded, next), "POST /b v="+url.QueryEscape(recorded))
+			file := recordingOf(t, "GET /a -> "+respond(recorded, next), "POST /b v="+url.QueryEscape(recorded))
 			steps := parse(t, file).Spec.Workflows[0].Target.Requests()
 			extractor, err := loadhttp.NewExtractor(steps[0].Provide)
 			require.NoError(t, err)
@@ -87,7 +87,7 @@ func TestARecordingTakesTheNewTokenFromTheNextResponse(t *testing.T) {
 }
 
 func TestAnApplicationWithOnePathGetsNamedStepsAndProvidedIDs(t *testing.T) {
-	file := recordingOf(t, true, `GET /?action=board -> 200 <a href="/?action=show&amp;task_id=7">`,
+	file := recordingOf(t, `GET /?action=board -> 200 <a href="/?action=show&amp;task_id=7">`,
 		"POST /?action=close&task_id=7 sure=7")
 	require.Contains(t, string(file.Text), "name: post-close")
 	require.Contains(t, string(file.Text), "action=close&task_id=${task_id}")

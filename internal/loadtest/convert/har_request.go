@@ -3,22 +3,22 @@ package convert
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/base/urlroute"
 )
 
-// stepWriter converts the entries of a recording, in their order. What an earlier response gave, and what is secret,
-// becomes a placeholder.
+// stepWriter converts the entries of a recording, in their order. What an earlier response gave becomes a
+// placeholder.
 type stepWriter struct {
 	// complete says that the recording has all responses, so a cookie that none has set is the client's own.
 	complete  bool
 	names     names
 	responses *responses
-	secrets   secrets
 	jar       map[string]string // the cookies that responses have set
 	steps     []request
 
@@ -39,8 +39,8 @@ func (w *stepWriter) add(e *entry) error {
 		return err
 	}
 	r := &request{origin: origin, method: cmp.Or(strings.ToUpper(e.Request.Method), "GET")}
-	w.current, w.secrets.step = r, ""
-	w.substitutions = slices.Concat(w.responses.repeated(), w.secrets.repeated())
+	w.current = r
+	w.substitutions = w.responses.repeated()
 	slices.SortStableFunc(w.substitutions, func(a, b substitution) int { return len(b.value) - len(a.value) })
 
 	path, query, hasQuery := strings.Cut(address, "?")
@@ -50,7 +50,6 @@ func (w *stepWriter) add(e *entry) error {
 		title = strings.ToLower(r.method) + strings.Join(append([]string{title}, urlroute.Selectors(address)...), "/")
 	}
 	r.name = w.names.of(title)
-	w.secrets.step = r.name
 	if hasQuery {
 		r.url += "?" + w.fill(query, pairFields(query, "&", 0, resourceOf(path), url.QueryUnescape))
 	}
@@ -63,9 +62,7 @@ func (w *stepWriter) add(e *entry) error {
 	if e.followed {
 		r.set("redirects", "1")
 	}
-	if e.Response.Status >= http.StatusBadRequest {
-		r.status = e.Response.Status
-	}
+	r.status = e.expectedStatus()
 	r.notes = append(r.notes, e.notes...)
 	if e.missing != "" {
 		r.note("not taken over: %s", e.missing)
@@ -92,15 +89,13 @@ func (w *stepWriter) addHeader(name, value string) {
 	}
 }
 
+var authScheme = regexp.MustCompile(`^[A-Za-z][\w-]* +`)
+
 // addAuthorization adds a header with credentials. The scheme, such as "Bearer", stays as literal text before the
 // token's placeholder, unless an earlier response has provided the whole value.
 func (w *stepWriter) addAuthorization(header, value string) {
 	start := 0
 	if !w.responses.gave(value) {
-		if basic, ok := w.secrets.basic(header, value); ok {
-			w.current.set("basic", quote(basic))
-			return
-		}
 		start = len(authScheme.FindString(value))
 	}
 	token := field{name: "token", value: value[start:], start: start, end: len(value)}
@@ -136,7 +131,7 @@ func (w *stepWriter) addCookies(header, list string) {
 			continue
 		}
 		f := field{name: name, value: value, start: len(pair) - len(value), end: len(pair)}
-		if len(value) >= minOpaque && !f.isCredential() {
+		if len(redact.FindInHeader(header, pair)) > 0 {
 			f.name += " cookie"
 		}
 		own = append(own, w.fill(pair, []field{f}))
@@ -152,8 +147,7 @@ func (w *stepWriter) addBody(e *entry, resource string) {
 	r, sent := w.current, &e.Request.PostData
 	fill := func(body string) string {
 		filled := w.fill(body, bodyFields(body, resource))
-		if strings.Contains(r.header("Content-Type"), "x-www-form-urlencoded") && !formBody.MatchString(body) {
-			// curl -d declares any body as a form, in which values would be percent-encoded.
+		if r.hasFalseFormType(body) {
 			return anyPlaceholder.ReplaceAllStringFunc(filled, func(p string) string { return p[:len(p)-1] + "|raw}" })
 		}
 		return filled
@@ -210,8 +204,8 @@ func (w *stepWriter) placeholderOf(f field) (string, bool) {
 			return placeholder, true
 		}
 	}
-	if f.isCredential() || w.secrets.isRepeated(f.value) {
-		return w.secrets.placeholder(f.name, f.value)
+	if f.isCredential() {
+		return "", false
 	}
 	note := ""
 	if v := w.responses.resembling(f); v != nil {

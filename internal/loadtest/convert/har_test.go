@@ -30,17 +30,14 @@ func entryOf(line string) (e entry) {
 	return e
 }
 
-func recordingOf(t *testing.T, noSecrets bool, lines ...string) *File {
+func recordingOf(t *testing.T, lines ...string) *File {
 	t.Helper()
 	var entries []entry
 	for _, line := range lines {
 		entries = append(entries, entryOf(line))
 	}
-	file, err := (&job{rate: "1/s"}).ofEntries(entries, HAROptions{NoSecrets: noSecrets}, true)
+	file, err := (&job{rate: "1/s"}).ofEntries(entries, HAROptions{}, true)
 	require.NoError(t, err)
-	for _, use := range file.Secrets {
-		t.Setenv(strings.Fields(use)[0], "value")
-	}
 	parse(t, file)
 	return file
 }
@@ -105,7 +102,7 @@ func TestIDsAndTokensAreProvidedWhereTheyMeanTheSame(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			file := recordingOf(t, true, c.lines...)
+			file := recordingOf(t, c.lines...)
 			require.Empty(t, file.Secrets)
 			for _, want := range c.want {
 				require.Contains(t, string(file.Text), want)
@@ -114,19 +111,25 @@ func TestIDsAndTokensAreProvidedWhereTheyMeanTheSame(t *testing.T) {
 	}
 }
 
-func TestAnErrorIsExpectedAgain(t *testing.T) {
-	require.Contains(t, string(recordingOf(t, true, "GET /none -> 404").Text), "checks: {status: 404}")
+func TestAStepChecksTheKindOfItsRecordedStatus(t *testing.T) {
+	for line, want := range map[string]string{
+		"GET /a -> 200": "2xx", "POST /a b=1 -> 303 | Location: /": "3xx", "GET /a -> 404": "404",
+		"GET /a -> 304": "[2xx, 304]", `GET /a | If-None-Match: "1" -> 200`: "[2xx, 304]",
+	} {
+		require.Contains(t, string(recordingOf(t, line).Text), "checks: {status: "+want+"}", line)
+	}
+	require.NotContains(t, string(recordingOf(t, "GET /a").Text), "checks", "it has had no response")
 }
 
 func TestAShortIDInALocationIsProvided(t *testing.T) {
-	file := recordingOf(t, true, "POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7")
+	file := recordingOf(t, "POST /orders {} -> 201 | Location: /orders/7", "GET /orders/7")
 	require.Contains(t, string(file.Text), "order_id: {header: Location, regex: ")
 	require.Contains(t, string(file.Text), "/orders/${order_id}")
 }
 
 func TestAGeneratedValueWithoutASourceIsMarkedOnce(t *testing.T) {
 	const line = "PUT /carts/0b1d2c3e-4f50-4a6b-8c7d-9e0f1a2b3c4d"
-	require.Equal(t, 1, strings.Count(string(recordingOf(t, true, line, line).Text), "looks generated"))
+	require.Equal(t, 1, strings.Count(string(recordingOf(t, line, line).Text), "looks generated"))
 }
 
 func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {
@@ -135,7 +138,7 @@ func TestAStepProvidesNoMoreValuesThanItMay(t *testing.T) {
 		members = append(members, fmt.Sprintf(`"v%d": "value-%04d"`, i, i))
 	}
 	all := "{" + strings.Join(members, ", ") + "}"
-	file := recordingOf(t, true, "GET /a -> 200 "+all, "POST /b "+all)
+	file := recordingOf(t, "GET /a -> 200 "+all, "POST /b "+all)
 	require.Equal(t, 64, strings.Count(string(file.Text), "{json: "))
 }
 
@@ -155,8 +158,8 @@ func TestSecretsAreLeftOut(t *testing.T) {
 		`POST / {"a": {"newPassword": "S3cret\""}}`:       `"newPassword": "${secrets.NEW_PASSWORD}"}`,
 		`POST / {"note": "it is @", "secret": "@"}`:       `"it is ${secrets.SECRET}"`,
 		`POST / {"query": "{login(password: \"@\")}"}`:    `(password: \"${secrets.PASSWORD}\")`,
-		`POST / {"db": "postgres://ann:@@h/db"}`:          `"db": "${secrets.DB}"`,
-		`POST / {"a": "eyJhbGc.eyJS3cret.c"}`:             `"a": "${secrets.A}"`,
+		`POST / {"db": "postgres://ann:@@h/db"}`:          `ann:${secrets.POSTGRES_PASSWORD}@h/db`,
+		`POST / {"a": "eyJhbGc.eyJS3cret.c"}`:             `"a": "${secrets.TOKEN}"`,
 		`POST / <a><Password>@</Password></a>`:            "<Password>${secrets.PASSWORD}<",
 		"POST / --b\r\nC: f; name=\"pw\"\r\n\r\n@\r\n--b": "${secrets.PW}",
 
@@ -173,23 +176,19 @@ func TestSecretsAreLeftOut(t *testing.T) {
 		`POST / {"pw": "@"} | Content-Type: application/x-www-form-urlencoded`: "${secrets.PW|raw}",
 	} {
 		line = strings.Replace(strings.ReplaceAll(line, "@", secret), secret+secret, secret+"@", 1)
-		file := recordingOf(t, true, "GET /first", line)
+		file := recordingOf(t, "GET /first", line)
 		require.Contains(t, string(file.Text), want, line)
 		require.NotRegexp(t, "S3cret|YW5uOlMz|UzNjcmV0", string(file.Text), line)
 		require.Len(t, file.Secrets, 1, line)
 	}
-	early := recordingOf(t, true, "PUT /settings/"+secret, "GET / | Authorization: Bearer "+secret)
+	early := recordingOf(t, "PUT /settings/"+secret, "GET / | Authorization: Bearer "+secret)
 	require.NotContains(t, string(early.Text), "S3cret", "it was sent before it was known as a secret")
-
-	kept := recordingOf(t, false, "GET / | Authorization: Bearer "+secret)
-	require.Contains(t, string(kept.Text), secret)
-	requireNote(t, kept, "--no-secrets leaves them out")
 }
 
 func TestOrdinaryValuesAreNoSecrets(t *testing.T) {
 	const body = `{"user": "password", "password": "${secrets.PASSWORD}", "author": "Ann", "max_tokens": 5, ` +
 		`"token_type": "bearer", "key": "theme", "auth": "true", "password_length": 8}`
-	file := recordingOf(t, true, "POST /tokens/5/password/change "+
+	file := recordingOf(t, "POST /tokens/5/password/change "+
 		strings.Replace(body, "${secrets.PASSWORD}", "password", 1)+" | Idempotency-Key: 0123456789abcdef")
 	require.Contains(t, string(file.Text), body)
 	require.Len(t, file.Secrets, 1)
@@ -197,14 +196,14 @@ func TestOrdinaryValuesAreNoSecrets(t *testing.T) {
 
 func TestEveryStepMayHaveTheSamePassword(t *testing.T) {
 	lines := strings.Split(strings.Repeat("GET / | Authorization: Basic YW5uOlMzY3JldA==\n", 100), "\n")
-	file := recordingOf(t, true, lines[:100]...)
+	file := recordingOf(t, lines[:100]...)
 	job, err := jobfile.Parse("job.yaml", file.Text)
 	require.NoError(t, err)
 	require.Len(t, job.Spec.Workflows[0].Target.Secrets, 2)
 }
 
 func TestOnlyCookiesThatNoResponseSetsAreWritten(t *testing.T) {
-	file := recordingOf(t, true, "POST /login a=1 -> 200 | Set-Cookie: sid=one", "GET /a | Cookie: sid=one; lang=de",
+	file := recordingOf(t, "POST /login a=1 -> 200 | Set-Cookie: sid=one", "GET /a | Cookie: sid=one; lang=de",
 		"POST /login a=2 -> 200 | Set-Cookie: sid=two", "GET /b | Cookie: sid=one")
 	require.Equal(t, 1, strings.Count(string(file.Text), "Cookie: "))
 	require.Contains(t, string(file.Text), "Cookie: lang=de\n")
@@ -217,7 +216,7 @@ func TestAnIDFillsThePathOfItsPlural(t *testing.T) {
 		"status": "statuses", "address": "addresses", "hero": "heroes", "quiz": "quizzes", "shelf": "shelves",
 		"dish": "dishes", "person": "people", "key": "keys", "alias": "aliases",
 	} {
-		file := recordingOf(t, true, "POST /v1/"+plural+` {} -> 201 {"`+singular+`": {"id": 1}}`,
+		file := recordingOf(t, "POST /v1/"+plural+` {} -> 201 {"`+singular+`": {"id": 1}}`,
 			"DELETE /v1/"+plural+"/1")
 		steps := parse(t, file).Spec.Workflows[0].Target.Iteration.Steps
 		require.Contains(t, steps[1].Target.URL, "/v1/"+plural+"/${", singular)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // responseValue is a value that a response of a recording has, such as a token, for the requests after it.
@@ -87,7 +88,7 @@ func (rs *responses) placeholder(v *responseValue) (string, bool) {
 			return "", false
 		}
 		base := v.name
-		if entity := thingOf(v.name, v.parent); isIDName(v.name) && len(wordsOf(v.name)) == 1 && entity != "" {
+		if entity := thingOf(v.name, v.parent); isIDName(v.name) && len(redact.Words(v.name)) == 1 && entity != "" {
 			base = entity + "_" + strings.TrimPrefix(v.name, "_")
 		}
 		base = cmp.Or(valueName(base), "value")
@@ -140,10 +141,11 @@ func (rs *responses) add(v *responseValue, isNew bool) {
 	if v.value == "" || len(v.value) > load.MaxValue || rs.distinct[v.value] != nil {
 		return
 	}
+	const minToken = 8 // A shorter value, such as "admin", may also be a name.
 	isNumber := !strings.ContainsFunc(v.value, isNoDigit)
 	isLong := len(v.value) >= 20 || len(v.value) >= 8 && digit.MatchString(v.value) || len(v.value) >= 5 && isNumber
 	isToken := rs.tokens[v.value] == nil &&
-		(len(v.value) >= minRepeated && !strings.Contains(v.value, " ") || isSecretName(v.name))
+		(len(v.value) >= minToken && !strings.Contains(v.value, " ") || redact.IsSecretName(v.name))
 	id := reference{entityOf(v.name, v.parent), v.value}
 	earlier, isKnown := rs.ids[id]
 	isNew = isNew && (earlier == nil || earlier.step != v.step)

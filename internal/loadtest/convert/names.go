@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 var notInName = regexp.MustCompile(`[^A-Za-z0-9_-]+`)
@@ -15,7 +17,7 @@ const maxNameLength = 48
 type names map[string]bool
 
 func (n names) of(path string) string {
-	path, _, _ = strings.Cut(path, "?")
+	path, _, _ = strings.Cut(redact.New().Hide(path), "?")
 	base := strings.Trim(notInName.ReplaceAllString(path, "-"), "-")
 	if base == "" {
 		base = "home"

@@ -22,7 +22,7 @@ func OpenAPI(data []byte, path, target string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &job{rate: "10/s", shared: true}
+	j := &job{rate: "10/s", shared: true, hasExamples: true}
 	title := a.root.field("info").field("title").text()
 	j.notes = []string{
 		"Made of the OpenAPI description of " + cmp.Or(title, "an API") + ".",

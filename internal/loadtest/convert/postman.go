@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
@@ -32,6 +33,11 @@ func Postman(data []byte, target string) (*File, error) {
 	p.job.name = cmp.Or(collection.field("info").field("name").text(), "collection")
 	p.job.name = literal(textfmt.Shorten(p.job.name, jobspec.MaxName))
 	p.addFolder(collection, inherited{})
+	for _, entry := range collection.peek("variable").items() { // A request may have a secret where no name says so.
+		if name, value := entry.peekText("key"), entry.peekText("value"); redact.IsCredential(name, value) {
+			p.job.known = append(p.job.known, redact.Variable{Name: name, Value: value})
+		}
+	}
 	if p.scope.err != nil {
 		return nil, p.scope.err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // Limits of the expansion of variables, which may contain each other.
@@ -117,7 +118,10 @@ var dynamicVariables = map[string]string{
 	"$randomEmail": "user-${counter}@example.com", "$randomExampleEmail": "user-${counter}@example.com",
 }
 
-var namesSecret = regexp.MustCompile(`(?i)token|secret|password|key`)
+// namesSecret reports whether a variable is meant for a secret. Its value is not known, so any key counts.
+func namesSecret(name string) bool {
+	return redact.IsSecretHeader(name) || strings.HasSuffix(strings.ToLower(name), "key")
+}
 
 // placeholder returns what stands for a variable in the job file; "" if nothing does.
 func (s *scope) placeholder(name string, at place) string {
@@ -142,7 +146,7 @@ func (s *scope) placeholder(name string, at place) string {
 		env := s.required.reserve(name, name)
 		s.empty = append(s.empty, env)
 		return "${env." + env + ":-" + raw + "}"
-	case at != inOrigin && at != inPath && at != inQuery && namesSecret.MatchString(name):
+	case at != inOrigin && at != inPath && at != inQuery && namesSecret(name):
 		return "${secrets." + s.required.of(name, name) + "}"
 	}
 	return "${env." + s.required.of(name, name) + raw + "}"

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 const (
@@ -46,7 +47,7 @@ type Recorder struct {
 }
 
 // NewRecorder listens on a loopback address, or on a free port if that is empty, for requests to the service at a URL.
-// It writes a line for each one to progress. Secrets are always left out of the job file.
+// It writes a line for each one to progress.
 func NewRecorder(service, address string, options HAROptions, progress io.Writer) (*Recorder, error) {
 	target, err := url.Parse(service)
 	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
@@ -71,7 +72,6 @@ func NewRecorder(service, address string, options HAROptions, progress io.Writer
 	if err != nil {
 		return nil, fmt.Errorf("--listen: %w", err)
 	}
-	options.NoSecrets = true
 	return &Recorder{
 		target: target, listener: listener, options: options, progress: progress, leftOut: map[string]int{},
 	}, nil
@@ -189,12 +189,7 @@ func (b *responseBody) text() string {
 func (e *entry) shownPath() string {
 	_, address := cutOrigin(e.Request.URL)
 	path, _, _ := strings.Cut(address, "?")
-	for _, f := range slices.Backward(urlFields(path)) {
-		if f.isCredential() {
-			path = path[:f.start] + "***" + path[f.end:]
-		}
-	}
-	return path
+	return redact.New().Hide(path)
 }
 
 // file ends the recording, and returns its job file.

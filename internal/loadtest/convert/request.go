@@ -17,9 +17,10 @@ type request struct {
 	url          string // starts with a slash
 	headers      []load.Header
 	settings     []setting // further keys under http, in their order
+	parts        []part    // of the setting form or multipart
 	notes        []string
 	pause        time.Duration
-	status       int // an error status that is expected
+	status       string // the statuses that are expected, in YAML; "": any under 400
 	weight       int
 	data         string // name of the data file
 	provides     []setting
@@ -86,6 +87,12 @@ func (r *request) header(name string) string {
 		}
 	}
 	return ""
+}
+
+// hasFalseFormType reports whether a body is declared as a form, but is none. curl -d declares any body so, and the job
+// would then percent-encode the values of its placeholders.
+func (r *request) hasFalseFormType(body string) bool {
+	return strings.Contains(r.header("Content-Type"), "x-www-form-urlencoded") && !formBody.MatchString(body)
 }
 
 func (r *request) removeHeader(name string) {

@@ -2,8 +2,8 @@ package convert
 
 import (
 	"bytes"
+	"cmp"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
@@ -14,10 +14,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// sent returns the requests of one iteration of a job, without sending them. A secret or a provided value is its name.
+// sent returns the requests of one iteration of a job, without sending them. An unknown value is its name.
 func sent(t require.TestingT, f *File, iteration uint64) (requests []*http.Request) {
-	withoutSecrets := regexp.MustCompile(`\$\{secrets\.(\w+)\}`).ReplaceAll(f.Text, []byte("$1"))
-	job, err := jobfile.Parse("job.yaml", withoutSecrets)
+	text := string(f.Text)
+	for _, s := range f.Secrets {
+		text = strings.ReplaceAll(text, "${secrets."+s.Name+"}", cmp.Or(s.Value, s.Name))
+	}
+	job, err := jobfile.Parse("job.yaml", []byte(text))
 	require.NoError(t, err, string(f.Text))
 	made := generate.NewSource("test").Iteration(iteration)
 	for _, workflow := range job.Spec.Workflows {

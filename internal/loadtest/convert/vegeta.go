@@ -56,6 +56,8 @@ func Vegeta(data []byte, rowsFile, target string) (*File, error) {
 	}
 	var rows []byte
 	if len(all) > jobspec.MaxWorkflows {
+		j.requests = all
+		j.removeSecrets()
 		if rows, all, err = rowsOf(all, rowsFile); err != nil {
 			return nil, err
 		}
@@ -148,10 +150,29 @@ func vegetaHTTP(text string, add func(r request, address string, line int) error
 // protocolVersion stands after the URL in the first line of a request, as logs have it.
 var protocolVersion = regexp.MustCompile(`\s+HTTP/[0-9.]+$`)
 
+// cutSecrets divides a URL into the parameters with secrets, and all that precedes them.
+func cutSecrets(address string) (before, secrets string) {
+	path, query, _ := strings.Cut(address, "?")
+	var hidden []string
+	path += "?"
+	for parameter := range strings.SplitSeq(query, "&") {
+		if variableUse.MatchString(parameter) {
+			hidden = append(hidden, parameter)
+		} else {
+			path += parameter + "&"
+		}
+	}
+	if len(hidden) == 0 {
+		return address, ""
+	}
+	return path, strings.Join(hidden, "&")
+}
+
 // rowsOf merges targets that differ only in their path into one request, with the paths as rows of a data file. Each
 // row also has the method: the path / is stored as an empty cell, and an empty row would be skipped.
 func rowsOf(all []request, rowsFile string) (rows []byte, merged []request, err error) {
 	first := all[0]
+	_, secrets := cutSecrets(first.url)
 	var out bytes.Buffer
 	lines := csv.NewWriter(&out)
 	_ = lines.Write([]string{"method", "path"})
@@ -163,7 +184,12 @@ func rowsOf(all []request, rowsFile string) (rows []byte, merged []request, err 
 				fmt.Errorf("%d targets with different hosts, methods, headers or bodies: a job has at most %d",
 					len(all), jobspec.MaxWorkflows)
 		}
-		_ = lines.Write([]string{r.method, strings.ReplaceAll(r.url[1:], "${!", "${")})
+		path, own := cutSecrets(r.url)
+		if own != secrets || variableUse.MatchString(path) {
+			return nil, nil, fmt.Errorf("%d targets need a data file, which must not have the credentials in their "+
+				"URLs: send the same credentials in each query, or convert at most %d", len(all), jobspec.MaxWorkflows)
+		}
+		_ = lines.Write([]string{r.method, strings.ReplaceAll(path[1:], "${!", "${")})
 	}
 	lines.Flush() // writing to memory does not fail
 	if rowsFile == "" {
@@ -171,6 +197,6 @@ func rowsOf(all []request, rowsFile string) (rows []byte, merged []request, err 
 			fmt.Errorf("%d targets need a data file: name the job file to write, and it is written beside it",
 				len(all))
 	}
-	first.url, first.data = "/${path|raw}", rowsFile
+	first.url, first.data = "/${path|raw}"+secrets, rowsFile
 	return out.Bytes(), []request{first}, nil
 }

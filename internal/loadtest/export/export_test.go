@@ -51,7 +51,7 @@ func result() *results.Document {
 }
 
 func TestMarkdownKeepsTextAsText(t *testing.T) {
-	data, err := Markdown(result())
+	data, err := MarkdownWithBodies(result())
 	require.NoError(t, err)
 	text := string(data)
 	const quoted = "``=HYPERLINK(\"http://x\")\\|**b** `c` <img src=x> @all``"

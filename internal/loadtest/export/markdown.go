@@ -11,8 +11,22 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// Markdown returns the result as a short report.
+// Markdown returns the result as a short report. It is made to be posted, so failed requests have no bodies.
 func Markdown(d *results.Document) ([]byte, error) {
+	shown := *d
+	shown.Failures = d.FirstFailures()
+	for i := range shown.Failures {
+		f := &shown.Failures[i]
+		f.Request.Content = results.Content{Headers: f.Request.Headers}
+		if f.Answer != nil {
+			f.Answer = &results.Answer{Status: f.Answer.Status, Content: results.Content{Headers: f.Answer.Headers}}
+		}
+	}
+	return MarkdownWithBodies(&shown)
+}
+
+// MarkdownWithBodies is Markdown with the bodies of failed requests and of their responses.
+func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s: %s\n\n", Code(d.Name), Verdict(d))
 	if d.Reason != "" && d.HighestRate == nil {

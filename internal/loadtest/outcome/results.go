@@ -32,6 +32,7 @@ func (e *Ending) Document() *results.Document {
 	if d.ExitCode == exitcode.OK {
 		d.UncheckedErrors, _ = e.uncheckedErrors()
 	}
+	d.Redact()
 	return d
 }
 

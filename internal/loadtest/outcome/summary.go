@@ -10,6 +10,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
@@ -220,7 +221,7 @@ func causeLines(b *strings.Builder, causes stats.Causes, outcome stats.Outcome) 
 		if cause.Example != "" && cause.Example != text {
 			text += " (" + cause.Example + ")"
 		}
-		fmt.Fprintf(b, "    %d x %s\n", cause.Count, results.OneLine(text))
+		fmt.Fprintf(b, "    %d x %s\n", cause.Count, results.OneLine(redact.New().Hide(text)))
 	}
 }
 

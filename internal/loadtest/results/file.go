@@ -127,5 +127,6 @@ func Parse(name string, data []byte) (*Document, error) {
 	case err != nil, d.Job == "" || d.State == "":
 		return nil, fmt.Errorf("%s: not a results.json of windtunnel; `windtunnel run --out FILE` writes one", name)
 	}
+	d.Redact()
 	return &d, nil
 }

@@ -31,14 +31,25 @@ func fill(t load.Target, provided func(workflow, name string) (load.Value, bool)
 	f := &filler{secrets: t.Secrets, provided: provided}
 	if t.Iteration == nil {
 		filled = f.request(t)
-		return filled, f.missing
+		return f.withTokens(filled), f.missing
 	}
 	for _, request := range requestsOf(&t) {
 		f.request(*request)
 	}
 	iteration := *t.Iteration
 	iteration.Values, t.Iteration = f.used, &iteration
-	return t, f.missing
+	return f.withTokens(t), f.missing
+}
+
+// withTokens adds the provided tokens that a target uses to its secrets, in the order of their names.
+func (f *filler) withTokens(t load.Target) load.Target {
+	byName := func(a, b load.Value) int { return strings.Compare(a.Name, b.Name) }
+	for _, v := range slices.SortedFunc(slices.Values(f.used), byName) {
+		if strings.HasSuffix(v.Name, ".token") {
+			t.Secrets = append(slices.Clip(t.Secrets), v)
+		}
+	}
+	return t
 }
 
 func (f *filler) request(t load.Target) load.Target {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // checkMessage requires that a job which has ended by itself names every datacenter that fell short, with its error.
@@ -59,7 +59,8 @@ func (a *attempt) explain(s *load.Sample) {
 		return
 	}
 	e := example{
-		url:   a.Stream.String() + "/" + strconv.Itoa(len(a.examples)),
+		// The name of a datacenter is also the token that it provides, so the URL has only a hash of the stream.
+		url:   fmt.Sprintf("/%x/%d", choice.HashString(0, a.Stream.String()), len(a.examples)),
 		ended: a.began + s.End.Sub(a.Start), took: s.End.Sub(s.Sent),
 	}
 	a.examples = append(a.examples, e)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/base/logqueue"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
@@ -45,9 +46,9 @@ func (c *Console) Printf(format string, args ...any) {
 	_, _ = io.WriteString(c.Out, Sanitize(fmt.Sprintf(format, args...))) // the reader may be gone
 }
 
-// Problem prints an error to standard error.
+// Problem prints an error to standard error. An error may quote a URL or an argument, so its credentials are hidden.
 func (c *Console) Problem(err error) {
-	text := Sanitize(fmt.Sprintf("windtunnel: %v\n", err))
+	text := Sanitize("windtunnel: " + redact.New().Hide(fmt.Sprint(err)) + "\n")
 	if c.Fold != nil {
 		text = c.Fold(text)
 	}

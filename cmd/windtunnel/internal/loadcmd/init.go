@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/loadtest/convert"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
@@ -27,7 +28,7 @@ type InitCommand struct {
 	NoStatic bool   `env:"-" name:"no-static" help:"Leave a recording's images, scripts, styles, fonts and media out."`
 	Pauses   bool   `env:"-" help:"Keep the pauses between the requests of a recording."`
 
-	NoSecrets bool `env:"-" name:"no-secrets" help:"With --har: replace credentials by variables, as --record does."`
+	NoSecrets bool `env:"-" name:"no-secrets" hidden:"" help:"Has no effect: credentials always become variables."`
 
 	Vegeta  string `env:"-" placeholder:"FILE" help:"Convert vegeta's targets, in its http or JSON format."`
 	OpenAPI string `env:"-" name:"openapi" placeholder:"FILE" help:"Convert an OpenAPI or Swagger description."`
@@ -76,8 +77,8 @@ func (i *InitCommand) check() error {
 		return errors.New("write one of " + all)
 	case i.HAR == "" && i.Host != "":
 		return errors.New("--host needs a --har FILE")
-	case i.HAR+i.Record == "" && (i.NoStatic || i.Pauses || i.NoSecrets):
-		return errors.New("--no-static, --no-secrets and --pauses need a --har FILE or a --record URL")
+	case i.HAR+i.Record == "" && (i.NoStatic || i.Pauses):
+		return errors.New("--no-static and --pauses need a --har FILE or a --record URL")
 	case i.Record == "" && i.Listen != "":
 		return errors.New("--listen needs a --record URL")
 	case i.Target != "" && len(sources) == 0:
@@ -87,9 +88,7 @@ func (i *InitCommand) check() error {
 }
 
 func (i *InitCommand) recordingOptions() convert.HAROptions {
-	return convert.HAROptions{
-		Host: i.Host, Target: i.Target, NoStatic: i.NoStatic, Pauses: i.Pauses, NoSecrets: i.NoSecrets,
-	}
+	return convert.HAROptions{Host: i.Host, Target: i.Target, NoStatic: i.NoStatic, Pauses: i.Pauses}
 }
 
 // content returns what to write.
@@ -166,7 +165,8 @@ func (i *InitCommand) record(c *commandIO) (*convert.File, error) {
 	if err != nil {
 		return nil, exitcode.With(exitcode.Usage, err)
 	}
-	messages.Printf("recording: send requests to %s instead of %s, then press Ctrl-C\n", recorder.URL(), i.Record)
+	messages.Printf("recording: send requests to %s instead of %s, then press Ctrl-C\n", recorder.URL(),
+		redact.New().Hide(i.Record))
 	return recorder.Record(c.Ctx, c.StopNow)
 }
 
@@ -197,13 +197,15 @@ func (i *InitCommand) Run(c *commandIO) error {
 			return exitcode.With(exitcode.NotWritten, err)
 		}
 	}
-	if i.File == standardOutput {
+	if i.File == standardOutput { // Its comments name the variables.
 		return nil
 	}
 	c.Printf("%s is written: edit it, then `windtunnel run %s`\n", i.File, i.File)
 	if len(made.Secrets) > 0 {
-		c.Printf("set these environment variables to the secrets that were sent:\n  %s\n",
-			strings.Join(made.Secrets, "\n  "))
+		c.Printf("set these environment variables to the secrets that were sent:\n")
+		for _, s := range made.Secrets {
+			c.Printf("  %v\n", s)
+		}
 	} else if _, err := jobfile.Read(i.File); err != nil {
 		c.Printf("it needs a correction first: %v\n", err)
 	}

@@ -32,6 +32,9 @@ func (v *viewFlags) write(c *commandIO, document *results.Document) (unwritten [
 		"--out": results.Encode, "--html": page, "--markdown": export.Markdown, "--junit": export.JUnit,
 		"--csv": export.CSV, "--json": export.Lines,
 	}
+	if v.ShowFailures {
+		formats["--markdown"] = export.MarkdownWithBodies
+	}
 	for _, o := range v.outputs() {
 		if o.path == "" {
 			continue

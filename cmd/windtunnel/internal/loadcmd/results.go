@@ -56,6 +56,11 @@ func (r *ResultsCommand) Run(c *commandIO) error {
 	if err != nil {
 		return err
 	}
+	if document, err := results.Parse(r.Job, file); err == nil { // Parse redacts. A newer format stays as it is.
+		if file, err = results.Encode(document); err != nil {
+			return err
+		}
+	}
 	if r.Out == "" {
 		_, err = c.Out.Write(file)
 	} else {

@@ -169,7 +169,7 @@ func (t *try) send(ctx context.Context, env core.Env, engine load.Engine, w prot
 			t.provided = append(t.provided, v)
 			t.values[w.Name+"."+v.Name] = v
 		},
-	}, target.WithoutSecrets(t))
+	}, target.WithoutDeclaredSecrets(t))
 	if err == nil && !t.wrong {
 		t.ended[w.Name] = true
 	}

@@ -50,7 +50,7 @@ type viewFlags struct {
 
 	OTLP string `name:"otlp" help:"Send metrics to this OpenTelemetry collector." placeholder:"URL"`
 
-	ShowFailures bool `help:"Show the first failed requests of each cause, with their responses."`
+	ShowFailures bool `help:"Show failed requests with their responses, also in --markdown."`
 	Verbose      bool `short:"v" help:"Show failed requests, all phases, and what is behind the result."`
 	Logs         bool `env:"-" help:"Show the logs of the nodes that this command runs."`
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // values are a job's context: what its completed workflows have provided, sorted by "workflow.name". The version
@@ -79,9 +80,30 @@ func (j *Job) provide(w *workflow) {
 	})
 }
 
+// withProvidedSecrets adds the credentials among some provided values to the secrets of a target. A worker cannot
+// recognize them once they are filled in.
+func (j *Job) withProvidedSecrets(t load.Target, names []string) load.Target {
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		v, _ := j.values.lookup(name)
+		isCredential := slices.ContainsFunc(j.spec.Workflows, func(w protocol.WorkflowSpec) bool {
+			own, isOwn := strings.CutPrefix(name, w.Name+".")
+			return isOwn && (w.Target.ProvidesCredential(own) || redact.IsCredential(own, v.Value))
+		})
+		if isCredential && v.Value != "" && !t.HasSecret(name) && len(t.Secrets) < load.MaxSecrets {
+			t.Secrets = append(slices.Clip(t.Secrets), v)
+		}
+	}
+	return t
+}
+
 // fillTarget fills in a workflow's target. It returns what is missing or invalid.
 func (j *Job) fillTarget(w *workflow) (wrong string) {
-	target, missing := w.shares[0].spec.Target.FillProvided(j.values.lookup)
+	var used []string
+	target, missing := w.shares[0].spec.Target.FillProvided(func(name string) (load.Value, bool) {
+		used = append(used, name)
+		return j.values.lookup(name)
+	})
+	target = j.withProvidedSecrets(target, used)
 	if missing != "" {
 		return "nothing was provided for ${" + missing + "}"
 	}

@@ -1,7 +1,6 @@
-package load
+package redact
 
 import (
-	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"html"
@@ -10,59 +9,41 @@ import (
 	"strings"
 )
 
-// masker removes secrets from texts. A target may escape any subset of a secret's characters, in several notations, so
-// the escaped forms cannot be listed. The masker decodes the text instead, and searches the result.
-type masker []Value
+// A service may escape any subset of a secret's characters, in several notations, so the escaped forms cannot be
+// listed. A search decodes the text instead.
 
 // maxEscapings is how many layers of escaping are decoded: a URL in JSON in a page has three.
 const maxEscapings = 3
 
-// span is the part text[from:to] of a text.
-type span struct{ from, to int }
-
-// Replace returns the text with asterisks in place of each secret.
-func (m masker) Replace(text string) string {
-	if len(m) == 0 {
-		return text
+// inLayers returns what search finds in a text and in its decoded forms, with the positions that it has in the text.
+func inLayers(text string, search func(layer string) []Field) []Field {
+	found := search(text)
+	if !strings.ContainsAny(text, `\%+&`) {
+		return found
 	}
-	found := m.find(text, maxEscapings)
-	if len(found) == 0 {
-		return text
+	type layer struct {
+		text    string
+		offsets []int // see escaping.decode; nil for the text itself
+		depth   int
 	}
-	slices.SortFunc(found, func(a, b span) int { return cmp.Compare(a.from, b.from) })
-	var out strings.Builder
-	done := 0
-	for _, s := range found {
-		if s.from >= done { // otherwise s overlaps the previous span, which is masked already
-			out.WriteString(text[done:s.from] + masked)
-		}
-		done = max(done, s.to)
-	}
-	return out.String() + text[done:]
-}
-
-// find returns where a text has secrets, below at most this many layers of escaping.
-func (m masker) find(text string, layers int) (found []span) {
-	for _, secret := range m {
-		for from := 0; secret.Value != ""; {
-			i := strings.Index(text[from:], secret.Value)
-			if i < 0 {
-				break
+	layers := []layer{{text: text}}
+	for i := 0; i < len(layers) && layers[i].depth < maxEscapings; i++ {
+		for _, e := range [...]escaping{backslash(), percent(), form(), entity()} {
+			outer := layers[i]
+			if !strings.Contains(outer.text, e.mark) {
+				continue
 			}
-			found = append(found, span{from + i, from + i + len(secret.Value)})
-			from += i + len(secret.Value)
-		}
-	}
-	for _, e := range escapings() {
-		if layers == 0 || !strings.Contains(text, e.mark) {
-			continue
-		}
-		decoded, offsets := e.decode(text)
-		if decoded == text {
-			continue
-		}
-		for _, s := range m.find(decoded, layers-1) {
-			found = append(found, span{offsets[s.from], offsets[s.to]})
+			decoded, offsets := e.decode(outer.text)
+			if slices.ContainsFunc(layers, func(l layer) bool { return l.text == decoded }) {
+				continue
+			}
+			for n := 0; outer.offsets != nil && n < len(offsets); n++ {
+				offsets[n] = outer.offsets[offsets[n]]
+			}
+			layers = append(layers, layer{decoded, offsets, outer.depth + 1})
+			for _, f := range search(decoded) {
+				found = append(found, Field{f.Name, f.Value, offsets[f.Start], offsets[f.End]})
+			}
 		}
 	}
 	return found
@@ -70,7 +51,7 @@ func (m masker) find(text string, layers int) (found []span) {
 
 // escaping is a notation for characters.
 type escaping struct {
-	mark     string         // a text without it needs no decoding
+	mark     string         // a text without it needs no decoding, or only that of another notation
 	escape   *regexp.Regexp // matches one escape
 	unescape func(escape string) string
 }
@@ -82,19 +63,24 @@ var (
 	htmlEscape      = regexp.MustCompile(`&#?[[:alnum:]]{1,32};`)
 )
 
-func escapings() [4]escaping {
-	return [...]escaping{
-		{`\`, backslashEscape, unescapeBackslash},
-		{"%", percentEscape, unescapeByte},
-		{"+", formEscape, unescapeByte},
-		{"&", htmlEscape, html.UnescapeString},
+func backslash() escaping { return escaping{`\`, backslashEscape, unescapeBackslash} }
+func percent() escaping   { return escaping{"%", percentEscape, unescapeByte} }
+func form() escaping      { return escaping{"+", formEscape, unescapeByte} }
+func entity() escaping    { return escaping{"&", htmlEscape, html.UnescapeString} }
+
+// plain returns a value without its escapes.
+func (e escaping) plain(value string) string {
+	if !strings.ContainsAny(value, `\%+`) {
+		return value
 	}
+	return e.escape.ReplaceAllStringFunc(value, e.unescape)
 }
 
 // decode returns a text without its escapes. offsets maps each byte of decoded, and its end, to a position in text.
 func (e escaping) decode(text string) (decoded string, offsets []int) {
 	var out strings.Builder
 	done := 0
+	offsets = make([]int, 0, len(text)+1)
 	copyUpTo := func(end int) {
 		out.WriteString(text[done:end])
 		for i := done; i < end; i++ {
