@@ -150,7 +150,10 @@ func (w *workload) hasDiskErrors() bool {
 		return possible
 	}
 	reply, err := w.c.host.Send(control.Request{Action: control.HasDiskErrors})
-	return err != nil || !reply.Absent // An older windtunnel command rejects this request, so assume disk errors then.
+	if err != nil {
+		w.c.t.Fatal(err)
+	}
+	return !reply.Absent
 }
 
 // tryFirst reports whether the first requests succeed, one after the other, before the faults end.

@@ -104,8 +104,7 @@ func (w *workload) startOperator() (wait func()) {
 }
 
 // perform runs the action at a server. It calls assert.Sometimes through a variable, because `windtunnel test` lists
-// each direct call in a binary's source as a coverage state, even for tests without actions. Released versions of the
-// command will keep doing so.
+// each direct call in a binary's source as a coverage state, even for tests without actions.
 func (a Action) perform(server string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), actionTimeout)
 	defer cancel()

@@ -25,8 +25,8 @@ func (w *workload) drawLength() time.Duration {
 		return w.longest
 	}
 	reply, err := w.c.host.Send(control.Request{Action: control.DrawLength, Min: w.shortest, Max: w.longest})
-	if err != nil { // An older windtunnel command rejects DrawLength.
-		return w.longest
+	if err != nil {
+		w.c.t.Fatal(err)
 	}
 	return reply.Delayed
 }

@@ -1,8 +1,9 @@
 // Package handshake lets the command and the library find out whether they fit. A module requires one version of the
-// packages sim/cluster and sim/ops, and any other version of the command may search its tests.
+// packages sim/cluster and sim/ops, and another version of the command may search its tests.
 //
 // The library calls Announce, which refuses a command that is too old. The command calls Check, which refuses a library
-// that is too new. Neither adds a point to a run, so failure files keep their schedules.
+// that is too new. Neither adds a point to a run, so failure files keep their schedules. A library that is too old is
+// refused before the build, by package overlay.
 //
 //simvet:outside it talks to the process that has started this one
 package handshake
@@ -18,9 +19,6 @@ import (
 
 // protocol is the version of what the library and the command say to each other. Raise it if an earlier command would
 // give a wrong verdict with this library.
-//
-//	1  the library prints its reports: 4fca5a1c, dec3f642 and 0a92090c
-//	2  it sends records: since 78240dc7, which neither announces nor checks the number
 const protocol = 2
 
 const remedy = "install the command in the version of the library: " +
@@ -55,15 +53,4 @@ func Check(log records.Log) error {
 		return ErrOldCommand
 	}
 	return nil
-}
-
-// ClusterWarnings returns a warning if the test uses an old version of package sim/cluster, and so gets fewer faults.
-// log has the records of the test process that has asked for a cluster.
-func ClusterWarnings(log records.Log) []string {
-	if log.Has(records.NeedsCluster) {
-		return nil
-	}
-	return []string{"this module has the library of 0a92090c or earlier. Unlike the command of 0a92090c, this one " +
-		"does not hit single replies with Cuts, SlowLinks and Pauses, except beside installed servers, so it may " +
-		"miss failures. Upgrade the library, and pass LostReplies, StalledReplies and PausedReaders to Disturb"}
 }

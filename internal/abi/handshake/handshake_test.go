@@ -14,13 +14,8 @@ func logOf(kind records.Kind, name string) records.Log {
 }
 
 func TestOnlyALaterProtocolIsRefused(t *testing.T) {
-	require.NoError(t, Check(records.Log{}), "released libraries announce nothing")
+	require.NoError(t, Check(records.Log{}), "a test without the library announces nothing")
 	require.NoError(t, Check(logOf(records.Protocol, strconv.Itoa(protocol))))
 	require.ErrorIs(t, Check(logOf(records.Protocol, strconv.Itoa(protocol+1))), ErrOldCommand)
 	require.ErrorIs(t, Check(logOf(records.Protocol, "2.1")), ErrOldCommand)
-}
-
-func TestALibraryWithoutRecordsIsToldAboutTheFaultsOfReplies(t *testing.T) {
-	require.Empty(t, ClusterWarnings(logOf(records.NeedsCluster, "TestA")))
-	require.Contains(t, ClusterWarnings(logOf(records.Skipped, "TestA"))[0], "StalledReplies")
 }

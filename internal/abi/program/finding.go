@@ -1,7 +1,6 @@
 package program
 
 import (
-	"cmp"
 	"encoding/json"
 	"time"
 )
@@ -39,18 +38,12 @@ const ReportVariable = "WINDTUNNEL_OPS_REPORT"
 
 // FirstFinding returns the first finding that a process has reported, if there is one.
 func FirstFinding(output []byte) (f Finding, ok bool) {
-	var begun Begun
 	_, err := ReadReports(output, func(word string, value []byte) error {
-		switch {
-		case ok:
-		case word == BeginsWord:
-			return json.Unmarshal(value, &begun)
-		case word == FindingWord:
+		if !ok && word == FindingWord {
 			ok = true
 			return json.Unmarshal(value, &f)
 		}
 		return nil
 	})
-	f.Test = cmp.Or(f.Test, begun.Test) // earlier releases of package ops name the test only in Begun
 	return f, ok && err == nil
 }

@@ -16,14 +16,13 @@ func Internal(function, file string) bool {
 	return own && !strings.HasSuffix(file, "_test.go") // the tests of sim/ops have types of their own
 }
 
-// cutPackage returns the name of a function of sim/ops or of this package without the import path. A test may be linked
-// with a released library, in which the path of this package is internal/program.
+// cutPackage returns the name of a function of sim/ops or of this package without the import path.
 func cutPackage(function string) (name string, ok bool) {
 	root := module
 	if strings.HasPrefix(function, Relocated) {
 		root = Relocated
 	}
-	for _, path := range []string{"sim/ops.", "internal/abi/program.", "internal/program."} {
+	for _, path := range []string{"sim/ops.", "internal/abi/program."} {
 		if name, ok = strings.CutPrefix(function, root+path); ok {
 			return name, true
 		}

@@ -58,8 +58,3 @@ Goroutine 8 (running) created at:
       /m/sim/ops/check_test.go:9 +0x2a
 `))
 }
-
-func TestReleasedLibrariesHaveRoles(t *testing.T) {
-	require.Equal(t, Role("goroutine 2"), RoleIn(module+"internal/program.goroutine2.func1"))
-	require.Equal(t, Then, RoleIn(module+"internal/program.then.func1"))
-}

@@ -57,7 +57,7 @@ func TestFirstFindingIsReadBack(t *testing.T) {
 	r.Report(BeginsWord, Begun{Test: "TestPool/full", Program: "Put"})
 	_, ok := FirstFinding(out.Bytes())
 	require.False(t, ok)
-	r.Report(FindingWord, Finding{Kind: Hang, Program: "Put"}) // as earlier releases do: without the test
+	r.Report(FindingWord, Finding{Kind: Hang, Test: "TestPool/full", Program: "Put"})
 	r.Report(BeginsWord, Begun{Test: "TestPool/empty", Program: "Get"})
 	r.Report(FindingWord, Finding{Kind: Leak, Test: "TestPool/empty", Program: "Get"})
 	first, ok := FirstFinding(out.Bytes())

@@ -109,7 +109,6 @@ type Log struct {
 	Deadlocked bool    // the process crashed because no goroutine could run
 	Race       []Frame // Race has the frames of the race detector's reports, each stack from the outside in.
 	Completed  int     // the number of tests without subtests that have run to their end, unskipped.
-	OldLibrary bool    // the process has an old package sim/ops, which prints its reports
 	Uses       shm.Uses
 
 	// Node is set by the host of a cluster, in the log of the test, if the end of a node has failed the run.

@@ -15,7 +15,7 @@ import (
 )
 
 // counters is the beginning of shm.Records.
-type counters struct{ EntriesLen, DumpLen, RaceLen, Deadlocked, Completed, OldLibrary, Uses uint64 }
+type counters struct{ EntriesLen, DumpLen, RaceLen, Deadlocked, Completed, Uses uint64 }
 
 var errDamaged = errors.New("they are damaged")
 
@@ -34,8 +34,7 @@ func Read(memory io.ReaderAt, offset int64) (Log, error) {
 	}
 	entries, damaged := decode(read(unsafe.Offsetof(shared.Entries), min(c.EntriesLen, shm.MaxEntries)))
 	log := Log{
-		Entries: entries, Deadlocked: c.Deadlocked != 0, Completed: int(c.Completed), OldLibrary: c.OldLibrary != 0,
-		Uses: shm.Uses(c.Uses),
+		Entries: entries, Deadlocked: c.Deadlocked != 0, Completed: int(c.Completed), Uses: shm.Uses(c.Uses),
 		Dump: string(read(unsafe.Offsetof(shared.Dump), min(c.DumpLen, shm.MaxDump))),
 		Race: stackOf(read(unsafe.Offsetof(shared.Race), min(c.RaceLen, shm.MaxRace))),
 	}

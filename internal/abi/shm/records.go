@@ -14,8 +14,6 @@ type Records struct {
 
 	Deadlocked uint64 // 1: the process has crashed because no goroutine could run
 	Completed  uint64 // the number of tests without subtests that have run to their end, and have not been skipped
-	// OldLibrary is 1 if the program has a version of package sim/ops that prints its reports.
-	OldLibrary uint64
 	Uses       Uses
 
 	// Entries has an Entry after another, each followed by its name, its text and its stack.

@@ -74,18 +74,22 @@ func withPoints(text []byte) []byte {
 // ForPackages returns the overlay with more files, in which functions of sync/atomic are points of the schedule: those
 // that the go command compiles for some packages, except in the standard library and the module cache. args are the
 // flags and patterns for go list in a folder; -test includes the tests. The files are written to scratch, and needed as
-// long as the overlay is. On Linux, the C code of these packages also gets virtual time.
+// long as the overlay is. On Linux, the C code of these packages also gets virtual time. It refuses packages that
+// link a windtunnel library from before the last release.
 func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args ...string) (Overlay, error) {
 	list := append([]string{"list", "-e", "-deps", "-json=" + listedFields}, args...)
 	packages, err := gotool.List[listedPackage](o.Command(ctx, folder, list...))
 	if err != nil {
 		return o, err
 	}
+	if err := checkLibrary(packages); err != nil {
+		return o, err
+	}
 	var files []string
 	for _, p := range packages {
 		// Skip a local clone of windtunnel's module. A downloaded copy gets no points, and both must give the same
 		// schedules.
-		isClone := p.Module.Path == "github.com/windtunnel/windtunnel" && !p.Module.Main && p.Module.Dir != ""
+		isClone := p.Module.Path == ownModule && !p.Module.Main && p.Module.Dir != ""
 		if p.Standard || isClone {
 			continue
 		}

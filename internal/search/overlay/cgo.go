@@ -16,8 +16,9 @@ type listedPackage struct {
 	Standard, DepOnly                      bool
 	GoFiles, CgoFiles, CgoLDFLAGS, Imports []string
 	Module                                 struct {
-		Path, Dir string
-		Main      bool
+		Path, Dir, Version string
+		Main               bool
+		Replace            *struct{ Version string }
 	}
 }
 

@@ -96,19 +96,13 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 func (m *simulation) close() {}
 
 func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) {
-	checked, output, err := m.run(ctx, filepath.Dir(kept.Path), "-sim.replay="+kept.Path)
-	// The released versions of package simtest report a replay only in their output.
-	says := func(v explore.Verdict) bool { return strings.Contains(output, "replayed: "+v.String()) }
+	checked, err := m.run(ctx, filepath.Dir(kept.Path), "-sim.replay="+kept.Path)
 	switch {
 	case checked != nil && cmp.Or(checked.Replayed, checked.Similar) != nil:
 		f := *verdict.CauseOf(explore.File{Failure: *cmp.Or(checked.Replayed, checked.Similar)})
 		a.add(f, m.session.isWanted(f), 0, "")
 	case checked != nil:
 		a.Account, a.Problem = checked.Account, err
-	case says(explore.Identical), says(explore.SameFailure), says(explore.Nearby):
-		a.add(*verdict.CauseOf(kept.File), true, 0, "")
-	case says(explore.OtherFailure):
-		a.add(explore.Failure{Key: "in the replay"}, false, 0, "")
 	default:
 		a.Problem = err
 	}
@@ -119,7 +113,7 @@ func (m *simulation) search(ctx context.Context, r round) (a Answer) {
 	for attempt, left := 0, m.affordable(r); left > 0 && attempt < maxAttempts; attempt++ {
 		out, began := filepath.Join(r.folder, fmt.Sprint(attempt)), time.Now()
 		flags := []string{fmt.Sprint("-sim.seed=", explore.SeedAt(^r.seed, attempt+1)), fmt.Sprint("-sim.seeds=", left)}
-		checked, _, err := m.run(ctx, out, flags...)
+		checked, err := m.run(ctx, out, flags...)
 		one := m.answerOf(checked, out, err)
 		a, left = a.plus(one), left-one.runs()
 		m.runs, m.took = m.runs+one.runs(), m.took+time.Since(began)
@@ -172,14 +166,14 @@ func (m *simulation) answerOf(checked *reportLine, out string, failed error) Ans
 type reportLine struct {
 	Scenario, Key     string
 	Runs              int
-	Account           account.Account // Released versions report none.
+	Account           account.Account
 	Replayed, Similar *explore.FileFailure
 }
 
 // run calls the test once, and returns its report of the scenario, or nil. The error has the output.
-func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *reportLine, output string, _ error) {
+func (m *simulation) run(ctx context.Context, out string, flags ...string) (*reportLine, error) {
 	if err := os.MkdirAll(out, 0o700); err != nil {
-		return nil, "", err
+		return nil, err
 	}
 	report := filepath.Join(out, "report.jsonl")
 	process := group.Test{Binary: m.binary, Args: append(flags,
@@ -195,7 +189,7 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 		},
 	})
 	if sourcetree.Unjudged(failed) {
-		return nil, "", fmt.Errorf("the test cannot run: %w", failed)
+		return nil, fmt.Errorf("the test cannot run: %w", failed)
 	} else if failed != nil {
 		failed = fmt.Errorf("the test fails: %w: %s", failed, strings.TrimSpace(output))
 	}
@@ -203,10 +197,10 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (_ *r
 	for line := range bytes.Lines(text) {
 		var checked reportLine
 		if json.Unmarshal(line, &checked) == nil && checked.Scenario == m.session.File.Scenario {
-			return &checked, output, failed
+			return &checked, failed
 		}
 	}
-	return nil, output, failed
+	return nil, failed
 }
 
 // isWithin reports whether a path is below a folder.

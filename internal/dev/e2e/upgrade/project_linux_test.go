@@ -17,7 +17,7 @@ import (
 
 const (
 	present  = "present"
-	previous = "ce261851"
+	previous = "cd3ad208"
 )
 
 // The folders of this module, and of the versions that the tests share.

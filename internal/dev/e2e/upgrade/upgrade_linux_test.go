@@ -43,7 +43,7 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 	need.Compiler(t)
 	for version, findings := range map[string]int{
-		"78240dc7": 4, "f39a7f30": 4, "e6bd2031": 4, "80e9fd14": 4, "40cd897c": 4, previous: 5,
+		"78240dc7": 4, "f39a7f30": 4, "e6bd2031": 4, "80e9fd14": 4, "40cd897c": 4, "ce261851": 5, previous: 5,
 	} {
 		p := newProject(t, sample("module"), present, present)
 		p.copy(stored(version, "merged"), "merged")
@@ -210,45 +210,22 @@ func TestALaterLibraryFailsTheSearchWithTheRemedy(t *testing.T) {
 	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+bounds), olderThanLibrary)
 }
 
-// withoutClusters returns a project that 4fca5a1c can build. The release before that one has no windtunnel test.
-func withoutClusters(t *testing.T, command, library string) project {
-	p := newProject(t, sample("module"), command, library)
-	p.write("depot_test.go", `package depot
-		import ("testing"; "github.com/windtunnel/windtunnel/sim/ops")
-		func TestType(t *testing.T) {
-			ops.Check(t, func() *Door { return &Door{closed: make(chan struct{})} }, (*Door).Close)
-		}`)
-	return p
+// The library of 0a92090c sends no records, so this command would see neither its clusters nor its findings.
+func TestAnEarlierLibraryIsRefusedWithTheRemedy(t *testing.T) {
+	need.Compiler(t)
+	p := newProject(t, sample("module"), present, "0a92090c")
+	command := exec.Command(p.command, strings.Fields("test . --seeds 1"+bounds)...)
+	command.Dir = p.folder
+	printed, _ := command.CombinedOutput() // The exit code is checked.
+	require.Equal(t, exitcode.NotStarted, command.ProcessState.ExitCode(), "%s", printed)
+	require.Contains(t, string(printed), "library from before the release "+previous+": upgrade it")
 }
 
-func TestEarlierLibrariesWork(t *testing.T) {
+// This command compiles a standard library of its own.
+func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
 	need.Full(t)
-	for _, version := range need.AtFull([]string{"0a92090c"}, []string{"0a92090c", "dec3f642"}) {
-		p := newProject(t, sample("module"), present, version)
-		// The library of dec3f642 has no WaitForPort.
-		p.write("depot_test.go", strings.Replace(p.read("depot_test.go"), ".WaitForPort(80)", "", 1))
-		out := p.expect(exitcode.Failed, "test . -v --seeds 30"+bounds)
-		require.Contains(t, out, "\n4 failures:")
-		require.Contains(t, out, "StalledReplies")
+	p := newProject(t, sample("module"), "0a92090c", present)
+	for _, test := range []string{"Type", "Cluster"} {
+		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+bounds), olderThanLibrary)
 	}
-	out := withoutClusters(t, present, "4fca5a1c").expect(exitcode.Failed, "test . --seeds 30"+bounds)
-	require.Contains(t, out, "a call panics in TestType")
-}
-
-// Each of these commands compiles a standard library of its own.
-func TestEarlierCommandsFailWithTheRemedy(t *testing.T) {
-	need.Full(t)
-	for _, version := range []string{"0a92090c", "dec3f642"} {
-		t.Run(version, func(t *testing.T) {
-			p := newProject(t, sample("module"), version, present)
-			for _, test := range []string{"Type", "Cluster"} {
-				out := p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+bounds)
-				require.Contains(t, out, olderThanLibrary)
-			}
-		})
-	}
-	t.Run("4fca5a1c", func(t *testing.T) {
-		out := withoutClusters(t, "4fca5a1c", present).expect(exitcode.NotStarted, "test . --seeds 1"+bounds)
-		require.Contains(t, out, olderThanLibrary)
-	})
 }

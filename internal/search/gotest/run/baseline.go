@@ -64,7 +64,7 @@ type Baseline struct {
 	Cluster  bool          `json:"cluster,omitempty"`  // the test has nodes that may be disturbed
 	// Servers reports that some of the test's nodes run installed servers.
 	Servers  bool     `json:"servers,omitempty"`
-	Warnings []string `json:"warnings,omitempty"` // about the test's servers and version of the library
+	Warnings []string `json:"warnings,omitempty"` // about the test's servers
 	Start    Start    `json:"start,omitzero"`
 	// OwnCluster reports that the test uses package sim/cluster, so that plain go test skips it.
 	OwnCluster   bool `json:"-"`
@@ -195,7 +195,7 @@ func (t Test) examine(ctx context.Context) Baseline {
 func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
-		Servers: len(r.Guests) > 0, Warnings: append(gotest.WarningsOf(r.Guests), r.warnings...),
+		Servers: len(r.Guests) > 0, Warnings: gotest.WarningsOf(r.Guests),
 		Start: startOf(r), UsesEthernet: r.UsesEthernet, Begins: t.begins, ReadsClock: r.ReadsClock,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0, Failure: r.Failure,
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/control"
-	"github.com/windtunnel/windtunnel/internal/abi/handshake"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
@@ -64,10 +63,9 @@ type Result struct {
 	failsAfterRefusal bool
 	declined          string // see writes.Record
 
-	short    bool     // see nodes.Run
-	specs    int      // the number of selected specs of Ginkgo
-	exits    []string // see nodes.LocalRun
-	warnings []string // warnings about the test's version of the windtunnel library
+	short bool     // see nodes.Run
+	specs int      // the number of selected specs of Ginkgo
+	exits []string // see nodes.LocalRun
 }
 
 // Unjudged returns why the run is neither a failure nor a pass, or nil.
@@ -223,15 +221,11 @@ func (GoTest) Start(ctx context.Context, t Test, p overlay.Run, o Options) (r Re
 	case !t.Cluster:
 		r.Result, err = t.startAlone(ctx, p)
 	}
-	if known := t.Cluster && t.With == nil; err != nil || !known && !verdict.NeedsCluster(r.Records) {
+	if known := t.Cluster && t.With == nil; err != nil || !known && !r.Records.Has(records.NeedsCluster) {
 		return r, err
 	}
 	if portable.On {
 		return r, portable.NeedsLinux("it starts a cluster")
-	}
-	var warnings []string
-	if verdict.NeedsCluster(r.Records) {
-		warnings = handshake.ClusterWarnings(r.Records)
 	}
 	p.Env = append(p.Env, control.TestVariable+"=1")
 	if t.model.lacks&settings.RecoveryChecks != 0 {
@@ -241,7 +235,7 @@ func (GoTest) Start(ctx context.Context, t Test, p overlay.Run, o Options) (r Re
 		p.Env = append(p.Env, control.LateEndVariable+"=1")
 	}
 	r, err = t.startNodes(ctx, p, o, nil)
-	r.OwnCluster, r.warnings = true, warnings
+	r.OwnCluster = true
 	return r, err
 }
 

@@ -1,10 +1,9 @@
 // Package verdict decides how a run of a test has ended. It is a pure function of the records that the patched runtime
 // and the patched package testing have written (package records). What the test has printed may be quoted in a message,
-// but it decides neither whether the run has failed, nor how, nor the key of the failure. There are three exceptions:
+// but it decides neither whether the run has failed, nor how, nor the key of the failure. There are two exceptions:
 //
 //   - The printed report of a data race says which of the recorded frames is the access.
 //   - plain.go looks for a known failure in the output of plain go test, which has no records.
-//   - released.go reads the messages of old releases of sim/cluster and sim/ops, which send no records.
 //
 // The first of these that applies is the failure of a run:
 //

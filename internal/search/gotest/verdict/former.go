@@ -92,6 +92,12 @@ func (s Stored) IsExit(f *explore.Failure) bool {
 
 func isNodeEnd(f *explore.Failure) bool { return !f.Invariant && nodeEndKey.MatchString(f.Key) }
 
+// HadKey reports whether a released version may have used the given key for this failure. Such versions named a
+// failure after the way in which the process ended, and knew less about its line.
+func (v Verdict) HadKey(key string) bool {
+	return v.Failure != nil && (key == v.Failure.Key || slices.Contains(v.formerKeys, key))
+}
+
 // FormerKeys returns the keys that the version of the file may have given to the failure of a run with an output.
 func (s Stored) FormerKeys(v Verdict, output []byte) []string {
 	switch {

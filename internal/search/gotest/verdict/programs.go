@@ -10,7 +10,7 @@ import (
 )
 
 // ProgramReports returns what ops.Check has reported in a run, for program.ReadReports.
-func ProgramReports(r overlay.Result) []byte { return reportsIn(withReleasedLibraries(r).Entries) }
+func ProgramReports(r overlay.Result) []byte { return reportsIn(r.Records.Entries) }
 
 func reportsIn(entries []records.Entry) (reports []byte) {
 	for _, entry := range entries {

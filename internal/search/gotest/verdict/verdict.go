@@ -72,7 +72,7 @@ type judge struct {
 
 // Of returns the verdict of a run of a test of a package.
 func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
-	j := judge{pkg: p, run: r, log: withReleasedLibraries(r)}
+	j := judge{pkg: p, run: r, log: r.Records}
 	v := Verdict{Skipped: skips(j.log), PlaysPrograms: playsPrograms(j.log)}
 	v.LeftAt = j.leftAt()
 	v.Throttled = j.log.Has(records.Throttled)

@@ -41,7 +41,7 @@ func TestEachEndHasItsKey(t *testing.T) {
 func TestOutputNeverChangesAVerdict(t *testing.T) {
 	pieces := []string{
 		panicDump, deadlockDump, "fatal error: x\n", raceWarning, "found unexpected goroutines", "SIGQUIT: quit\n",
-		"    y_test.go:3: logged\n", "--- FAIL: TestY (0.00s)\n", "PASS\n", releasedBrokenMark + `"a" at 1: "b"`,
+		"    y_test.go:3: logged\n", "--- FAIL: TestY (0.00s)\n", "PASS\n",
 		"\nwindtunnel ops: check \"TestX\"\n", "\nSummarizing 1 Failure:\n  [FAIL] it\n  /m/y_test.go:25\n", "\n",
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -131,22 +131,6 @@ func TestFailuresOfProgramsNameTheProgram(t *testing.T) {
 
 	hang := reported(program.FindingWord, program.Finding{Kind: program.Hang, Test: "TestX", Program: "Put"})
 	require.Equal(t, "a call never returns in TestX", failureOf(failing(hang, errorAt(14, "hangs"))).Key)
-}
-
-func TestReleasedLibrariesAreUnderstood(t *testing.T) {
-	byCluster := func(kind records.Kind, function, text string) records.Entry {
-		return records.Entry{Kind: kind, Text: text, Stack: []records.Frame{{Function: module + function}}}
-	}
-	require.True(t, NeedsCluster(failing(byCluster(records.Skipped, "sim/cluster.New", "")).Records))
-	require.False(t, NeedsCluster(failing(byCluster(records.Skipped, "sim/simtest.New", "")).Records))
-
-	broken := "x_test.go:1: " + releasedBrokenMark + `"one leader" at 5: "a and b"`
-	f := failureOf(failing(byCluster(records.Failed, "sim/cluster.(*Cluster).broken", broken)))
-	require.Equal(t, explore.Failure{Key: "one leader", Invariant: true, Message: "a and b", At: 5, Who: "test"}, *f)
-
-	r := overlay.Result{Passed: true, Output: []byte("\nwindtunnel ops: check \"TestX\"\n")}
-	r.Records.OldLibrary = true
-	require.True(t, Of(queue, r, Rules{}).PlaysPrograms)
 }
 
 func TestSkipsHaveTheFirstLineOfTheirReason(t *testing.T) {

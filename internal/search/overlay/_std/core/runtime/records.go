@@ -209,18 +209,3 @@ func (*Frames) SeededExempt(exempt bool) {
 	gp := getg()
 	gp.seeded.exempt, gp.seeded.included = exempt, !exempt
 }
-
-// seededProcs replaces GOMAXPROCS. Released versions of package sim/ops call it with negative numbers, which change
-// nothing in an ordinary program, in place of the methods above.
-func seededProcs(n int) int {
-	const exempt, include, steps = -0x5eed0, -0x5eed1, -0x5eed2
-	var host *Frames
-	switch n {
-	case steps:
-		return host.SeededSteps()
-	case exempt, include:
-		seeded.run.Records.OldLibrary = 1
-		host.SeededExempt(n == exempt)
-	}
-	return int(gomaxprocs)
-}

@@ -1,0 +1,42 @@
+package overlay
+
+import (
+	"errors"
+	"strings"
+
+	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
+)
+
+// ownModule is the path of windtunnel's module.
+const ownModule = "github.com/windtunnel/windtunnel"
+
+// lastRelease is the version of the oldest library whose tests this command judges.
+const lastRelease = "v0.0.0-20270105100752-cd3ad2087ff4"
+
+var errOldLibrary = errors.New("this module requires a windtunnel library from before the release cd3ad208: " +
+	"upgrade it with `go get " + ownModule + "@latest`, or update the folder that replaces it")
+
+// checkLibrary returns errOldLibrary if a build links windtunnel's simulation packages from before the last release.
+func checkLibrary(packages []listedPackage) error {
+	for _, p := range packages {
+		if p.isOldLibrary() {
+			return errOldLibrary
+		}
+	}
+	return nil
+}
+
+func (p listedPackage) isOldLibrary() bool {
+	// A folder has no version. Only the libraries that announce no protocol have this package, and the tests of
+	// these would pass unchecked.
+	if p.ImportPath == ownModule+"/internal/program" {
+		return true
+	}
+	version := p.Module.Version
+	if p.Module.Replace != nil {
+		version = p.Module.Replace.Version
+	}
+	return p.Module.Path == ownModule && strings.HasPrefix(p.ImportPath, ownModule+"/sim") &&
+		module.IsPseudoVersion(version) && semver.Compare(version, lastRelease) < 0
+}

@@ -1,0 +1,33 @@
+package overlay
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
+	const before, after = "v0.0.0-20270104120000-ce2618510000", "v0.0.0-20270106000000-0123456789ab"
+	version := func(v string) string { return fmt.Sprintf(`"Version": %q`, v) }
+	for _, c := range []struct {
+		path, module string
+		want         error
+	}{
+		{"sim/cluster", version(before), errOldLibrary},
+		{"sim/cluster", version(lastRelease), nil},
+		{"sim/cluster", version(after), nil},
+		{"sim/ops", version("v1.0.0"), nil},
+		{"sim/ops", `"Main": true`, nil},
+		{"sim/ops", version(before) + `, "Replace": {"Path": "../windtunnel"}`, nil},
+		{"sim/ops", version(after) + `, "Replace": {` + version(before) + `}`, errOldLibrary},
+		{"internal/program", version("v0.0.0") + `, "Replace": {"Path": "../windtunnel"}`, errOldLibrary},
+		{"core/rpc", version(before), nil}, // a service that does not talk to the command
+	} {
+		var p listedPackage
+		listed := fmt.Sprintf(`{"ImportPath": "%s/%s", "Module": {"Path": %[1]q, %[3]s}}`, ownModule, c.path, c.module)
+		require.NoError(t, json.Unmarshal([]byte(listed), &p))
+		require.Equal(t, c.want, checkLibrary([]listedPackage{{ImportPath: "fmt"}, p}), listed)
+	}
+}
