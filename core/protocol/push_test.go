@@ -70,10 +70,10 @@ func TestNoIterationOfAJobCountsAsARequest(t *testing.T) {
 		iterations bool
 		ok         uint64
 	}{
-		"no iterations":            {plain, nil, false, 2},
-		"requests of the job":      {measured, requestsOK(9), true, 9},
-		"requests of a workflow":   {measured, nil, true, 1 + 3},
-		"steps from an older gate": {older, nil, true, 1 + 2},
+		"no iterations":          {plain, nil, false, 2},
+		"requests of the job":    {measured, requestsOK(9), true, 9},
+		"requests of a workflow": {measured, nil, true, 1 + 3},
+		"steps without requests": {older, nil, true, 1 + 2},
 	} {
 		job := protocol.JobResult{Workflows: []protocol.WorkflowResult{plain, c.second}, Requests: c.ofJob}
 		job.Books.Sum.Applied.OK = 2

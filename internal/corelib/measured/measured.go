@@ -42,14 +42,14 @@ type Totals struct {
 	WarmUp, Window time.Duration
 	Parts          []Part
 	Waiting        []Waiting // of the streams that have slow requests in flight
-	Rules          []Applied // of the workflows that have started; only in a result, and not from older gates
-	// Inexact means that Parts may lack requests after the warm-up. Only a worker of an older version causes this: its
-	// entry spans the end of the warm-up, or was left out before the job's first window was known.
+	Rules          []Applied // of the workflows that have started; only in a result
+	// Inexact means that Parts may lack requests after the warm-up. An entry that is not divided causes this, if it
+	// spans the end of the warm-up, or was left out before the job's first window was known.
 	Inexact bool
 
 	Entries uint64 // number of entries so far, including the warm-up's
 	Begin   int64  // the job's first window
-	LeftOut int64  // number of windows from Begin to the last entry of an older worker that was left out
+	LeftOut int64  // number of windows from Begin to the last undivided entry that was left out
 	Divided uint64 // number of entries from which the worker has separated the warm-up by a Rule
 	Settled int64  // no request of the warm-up has ended in this window or later; 0 if none has ended at all
 }
@@ -126,8 +126,8 @@ func (t *Totals) With(entries []*stats.Entry) *Totals {
 	return &next
 }
 
-// ByPlan reports whether all requests were assigned to the warm-up by their planned starts. With older nodes, only the
-// window in which a request has ended is known.
+// ByPlan reports whether all requests were assigned to the warm-up by their planned starts. Otherwise only the
+// window in which a request has ended is known, as in the ledgers of early releases.
 func (t *Totals) ByPlan() bool { return t.Divided == t.Entries }
 
 // isMeasured counts an entry, and reports whether it is to be added: its worker has divided it, or all of its windows

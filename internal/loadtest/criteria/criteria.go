@@ -108,8 +108,8 @@ func (c *Criteria) Text() string {
 // Parser is jobfile.ThresholdsOf, which this package does not import because of its libraries.
 type Parser func(workflows []string, tags []threshold.WorkflowTags, conditions []string) (threshold.Set, error)
 
-// OfFollowed returns the criteria of a job that was submitted elsewhere, with more conditions. A job of an older client
-// or gate has none of its own.
+// OfFollowed returns the criteria of a job that was submitted elsewhere, with more conditions. A job may have none of
+// its own.
 func OfFollowed(job protocol.JobStatus, more []string, parse Parser) (c Criteria, err error) {
 	var kept keptCriteria
 	if job.Criteria != "" {

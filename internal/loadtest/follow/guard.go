@@ -21,7 +21,7 @@ import (
 const (
 	checkInterval = time.Second
 	// maxUnguarded is how long a job with aborting thresholds may run without a gate that can write the ledger. Its
-	// thresholds then depend on interim totals, which older nodes do not send.
+	// thresholds then depend on interim totals, which may lack the requests of some workers.
 	maxUnguarded = 30 * time.Second
 )
 

@@ -61,7 +61,7 @@ func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
 	}
 }
 
-// Older nodes send no interim totals.
+// Interim totals may not arrive.
 func TestAJobDoesNotRunUnguardedForLong(t *testing.T) {
 	errors := threshold.Condition{Figure: threshold.Errors, Operator: "<", Limit: 1}
 	failing := func(d time.Duration) knowledge {

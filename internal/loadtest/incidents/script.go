@@ -127,7 +127,7 @@ func (s *Script) limitFaults() {
 	}
 }
 
-// withDefaults fills in the timeouts that an older manager has not reported.
+// withDefaults fills in the timeouts that a stored record lacks.
 func withDefaults(d incident.Datacenter) incident.Datacenter {
 	c, ms := manager.DefaultConfig(), incident.MillisOf
 	if d.Dead == 0 {

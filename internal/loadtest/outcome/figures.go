@@ -110,8 +110,8 @@ type evidence struct {
 	byPlan   bool             // the workers have left out the warm-up, by the planned starts
 }
 
-// evidenceOf takes the gate's totals after the warm-up, or else the sum of the windows: older gates keep none, and a
-// follower may have chosen another warm-up.
+// evidenceOf takes the gate's totals after the warm-up, or else the sum of the windows: a stored job may have
+// none, and a follower may have chosen another warm-up.
 func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Recorder) *evidence {
 	all, windowed := r.InRequests(), course.Windowed()
 	e := &evidence{result: r, course: course, warmUp: warmUp}

@@ -11,7 +11,7 @@ import (
 // IncidentJSON returns the part of a results.json that `windtunnel sim --incident` needs, for a job in any state.
 func IncidentJSON(s protocol.JobStatus) ([]byte, error) {
 	if s.Incident == nil {
-		return nil, errors.New("the gate has an older version of windtunnel, which keeps no incident records; " +
+		return nil, errors.New("the gate has no incident record of this job; " +
 			"pass the job's results.json to windtunnel sim --incident")
 	}
 	text, err := json.MarshalIndent(struct {

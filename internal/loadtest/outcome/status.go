@@ -54,7 +54,7 @@ func Status(s protocol.JobStatus) string {
 // Sent returns how many requests of a job were sent so far: "20 of 100".
 func Sent(s protocol.JobStatus) string {
 	counts, _, planned := s.InRequests()
-	text := fmt.Sprint(max(counts.Started, counts.Sent())) // an older worker does not report when it sends
+	text := fmt.Sprint(max(counts.Started, counts.Sent())) // the ledgers of early releases lack Started
 	switch {
 	case planned == 0: // as in a closed model
 		return text

@@ -248,7 +248,7 @@ func stalled(p *part) (g threshold.Gap, isTolerated bool) {
 // than tolerance late. interval is the time between two arrivals of a worker, and each has perArrival requests.
 //
 // A stall also touches the requests that are in flight, and those that queue at the target behind the burst of late
-// ones. Workers count the first, whether or not any is late, and for older workers Little's law gives their number. The
+// ones. Workers count the first, whether or not any is late, and Little's law gives another estimate. The
 // second are taken to be as many as the late ones.
 func stallOf(
 	m *stats.Measures, timeouts uint64, tolerance, interval time.Duration, perArrival float64,

@@ -97,7 +97,7 @@ func (p *Policy) teamOf(client string) *team {
 }
 
 // checkTargets restricts a job to the team's targets, which workers enforce for each connection. A job that names
-// another host is refused at once: that is a clearer message, and older workers do not know the restriction.
+// another host is refused at once: that is a clearer message.
 func (t *team) checkTargets(spec *protocol.JobSpec) error {
 	for i := range spec.Workflows {
 		target := &spec.Workflows[i].Target

@@ -10,10 +10,11 @@ import (
 )
 
 // The results of a job with steps, as its client has written them and as its gate has kept them, a result with the
-// record of an incident, and one with measured totals.
+// record of an incident, one with measured totals, and one with ranges in its thresholds.
 func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
 	names := []string{
 		"dec3f642/results.json", "dec3f642/results/j65dbpvp.json", "f39a7f30/results.json", "ce261851/results.json",
+		"cd3ad208/results.json",
 	}
 	for _, name := range names {
 		path := filepath.Join("../../../testdata/released", name)

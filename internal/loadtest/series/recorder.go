@@ -293,8 +293,8 @@ func (r *Recorder) Series() *Series {
 	return s
 }
 
-// setSent sets Sent in all points, unless fewer requests were sent than have ended: then workers of an older version
-// have not reported when they sent.
+// setSent sets Sent in all points, unless fewer requests were sent than have ended: then the windows are from
+// a ledger of an early release, which lacks when requests were sent.
 func (s *Series) setSent() {
 	sent, ended := uint64(0), uint64(0)
 	for i := range s.Points {

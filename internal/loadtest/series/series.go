@@ -31,7 +31,7 @@ type Line struct {
 // Point has the requests of one step. Its times are nil if nothing was measured.
 type Point struct {
 	Planned *uint64 `json:"planned,omitempty" jsonschema:"due in this step; missing if that is not known"`
-	// Sent is nil if workers of an older version have not reported when they sent.
+	// Sent is nil if a stored job lacks when its requests were sent.
 	Sent        *uint64 `json:"sent" jsonschema:"sent in this step, whenever they ended"`
 	Answered    uint64  `json:"answered,omitempty" jsonschema:"ended in this step with a response"`
 	OK          uint64  `json:"ok" jsonschema:"ended in this step, as all below"`
@@ -82,8 +82,8 @@ func (p *Point) SentOrEnded() uint64 {
 // Bad returns how many requests failed or had no answer.
 func (p *Point) Bad() uint64 { return p.Failed + p.Unknown }
 
-// KnowsSent reports whether Sent is what was sent in a step. Older versions have written what ended in it instead, and
-// their workers do not report when they send.
+// KnowsSent reports whether Sent is what was sent in a step. The files of early releases have what ended in it
+// instead, or nothing.
 func (s *Series) KnowsSent() bool {
 	return !slices.ContainsFunc(s.Points, func(p Point) bool {
 		return p.Sent == nil || p.OK > 0 && p.Answered == 0

@@ -47,7 +47,7 @@ func StateOf(
 		}
 		if books.Final == nil {
 			now.Thresholds = outcome.SoFar(judged.Thresholds, recorder, result.Measured)
-		} else if judged.Plan != nil || len(judged.Thresholds.Conditions) > 0 { // an older client has left no criteria
+		} else if judged.Plan != nil || len(judged.Thresholds.Conditions) > 0 { // a job may have no criteria
 			now.Judge(judged.Thresholds)
 		}
 		if started.IsZero() {

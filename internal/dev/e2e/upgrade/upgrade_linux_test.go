@@ -108,6 +108,14 @@ func TestStoredFailuresWithFileStepsAndRacingTasksReplay(t *testing.T) {
 	}
 }
 
+func TestAStoredFailureWithAnAimedCrashReplays(t *testing.T) {
+	need.Compiler(t)
+	p := newProject(t, stored("cd3ad208", "crashes"), present, present)
+	out := p.expect(exitcode.Failed, "replay", p.only("testdata/failures/*.json"))
+	require.Contains(t, out, "16 units have left, and 15 have arrived")
+	require.Contains(t, out, "replayed: identical")
+}
+
 // Until 0a92090c, the key of a failure in a helper did not name its caller. A new version may also move the schedule,
 // so that the replay passes and only the search finds the failure.
 func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
