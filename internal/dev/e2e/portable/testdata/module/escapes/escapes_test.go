@@ -97,7 +97,12 @@ func TestHarmlessMissingFolder(t *testing.T) {
 }
 
 func TestHarmlessRemovalOfALink(t *testing.T) { must(t, os.Remove(linkTo(t, closed))) }
-func TestHarmlessNullDevice(t *testing.T)     { must(t, os.WriteFile(os.DevNull, []byte("a"), 0o600)) }
+
+func TestHarmlessNullDevice(t *testing.T) {
+	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	must(t, err)
+	must(t, null.Close())
+}
 
 func TestHarmlessRootAfterChdir(t *testing.T) {
 	t.Chdir(t.TempDir())
