@@ -31,6 +31,7 @@ linters:
         - (io.Closer).Close
         - (*github.com/windtunnel/windtunnel/internal/simlib/db/mysql.Session).Close
         - (*os.File).Close
+        - (*os.Root).Close
         - (net.Conn).Close
         - (net.Listener).Close
         - (*text/tabwriter.Writer).Flush
