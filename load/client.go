@@ -2,16 +2,15 @@ package load
 
 import (
 	"cmp"
-	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"fmt"
+	"errors"
+	"io"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 
 	"github.com/windtunnel/windtunnel/core/load"
 	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
@@ -20,67 +19,33 @@ import (
 // defaultRedirects is how many redirects User.HTTP follows unless the workflow has a number. It is net/http's.
 const defaultRedirects = 9
 
-// settings apply the keys under http of a workflow to User.HTTP. Package jobfile warns of the keys that are not
-// applied.
+// settings are the keys under http and checks of a workflow, with the values of an iteration. They apply to User.HTTP.
+// Package jobfile warns of the keys that do not.
 type settings struct {
-	target      load.Target
-	origin      string // of the target; only its requests get the workflow's headers
-	checks      checks
-	connections *http.Transport
+	load.Target
+	origin string // of the target; only its requests get the workflow's headers
 }
 
-// newSettings returns the settings of a valid target, for a maximum of iterations in flight.
-func newSettings(t load.Target, inFlight int) *settings {
-	s := &settings{target: t, checks: newChecks(t.Checks), connections: newTransport(t, inFlight)}
+// newSettings returns the settings of a valid target.
+func newSettings(t load.Target) settings {
+	t.Headers = slices.DeleteFunc(slices.Clone(t.Headers), func(h load.Header) bool {
+		return strings.EqualFold(h.Name, "Content-Type") && len(t.Body)+len(t.Uploads) > 0 // of a body that is not sent
+	})
+	t.Body, t.Uploads, t.Provide = nil, nil, nil
+	s := settings{Target: t}
 	if u, err := url.Parse(t.URL); err == nil {
 		s.origin = originOf(u)
 	}
-	s.target.Headers = slices.DeleteFunc(slices.Clone(t.Headers), func(h load.Header) bool {
-		// net/http asks for gzip itself, and decompresses the response only then. The workflow's body is not sent.
-		return strings.EqualFold(h.Name, "Accept-Encoding") && strings.Contains(h.Value, "gzip") ||
-			strings.EqualFold(h.Name, "Content-Type") && len(t.Body) > 0
-	})
 	return s
 }
 
-func newTransport(t load.Target, inFlight int) *http.Transport {
-	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: inFlight, MaxConnsPerHost: int(t.Connections),
-		DisableKeepAlives: t.NoKeepAlive, TLSClientConfig: newTLSConfig(t), Protocols: &http.Protocols{},
-		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, t.ConnectTo(address))
-		},
+// of returns the settings with the values of a user's iteration. In a workflow without a data file or values of its
+// own, the gate has replaced all placeholders.
+func (s settings) of(user *User) settings {
+	if s.Iteration == nil || len(s.Headers)+len(s.Checks) == 0 {
+		return s
 	}
-	transport.Protocols.SetHTTP1(t.Version != load.HTTP2)
-	transport.Protocols.SetHTTP2(t.Version != load.HTTP1)
-	transport.Protocols.SetUnencryptedHTTP2(t.Version == load.HTTP2)
-	if proxy, err := url.Parse(t.Proxy); err == nil && t.Proxy != "" {
-		transport.Proxy = http.ProxyURL(proxy)
-	}
-	return transport
-}
-
-func newTLSConfig(t load.Target) *tls.Config {
-	config := &tls.Config{InsecureSkipVerify: t.Insecure}
-	if own, err := t.KeyPair(); err == nil {
-		config.Certificates = []tls.Certificate{own}
-	}
-	if len(t.CA) > 0 {
-		system, _ := x509.SystemCertPool() // nil on a system without certificates
-		config.RootCAs = cmp.Or(system, x509.NewCertPool())
-		config.RootCAs.AppendCertsFromPEM(t.CA)
-	}
-	return config
-}
-
-// headersOf returns the workflow's headers with the values of an iteration. In a workflow without a data file or values
-// of its own, the gate has replaced all placeholders.
-func (s *settings) headersOf(user *User) []load.Header {
-	iteration := s.target.Iteration
-	if iteration == nil || len(s.target.Headers) == 0 {
-		return s.target.Headers
-	}
-	values := slices.Clip(iteration.Values)
+	values := slices.Clip(s.Iteration.Values)
 	lookup := func(name string) (load.Value, bool) {
 		if user.row != nil {
 			if value, ok := user.row.Value(name); ok {
@@ -92,46 +57,96 @@ func (s *settings) headersOf(user *User) []load.Header {
 		}
 		return load.Value{}, false
 	}
-	for _, v := range iteration.Defined {
+	for _, v := range s.Iteration.Defined {
 		value, _ := v.Define(lookup) // the gate has refused a job with a placeholder that has no value
 		values = append(values, value)
 	}
-	filled, _ := load.Target{Headers: s.target.Headers}.FillStep(lookup)
-	return filled.Headers
+	s.Target, _ = s.FillStep(lookup)
+	return s
 }
 
-// addHeaders adds the headers that a request to the target lacks. It does not change the request's map.
-func (s *settings) addHeaders(r *http.Request, headers []load.Header) {
-	if len(headers) == 0 || originOf(r.URL) != s.origin {
-		return
-	}
-	own := r.Header
-	r.Header = make(http.Header, len(own)+len(headers))
-	for _, h := range headers {
-		if !strings.EqualFold(h.Name, "Host") {
-			r.Header.Add(h.Name, h.Value)
-		} else if r.Host == "" || r.Host == r.URL.Host {
-			r.Host = h.Value
+var errHeader = errors.New("a header has a character that HTTP does not allow")
+
+// target returns a function's request as a job file would describe it, and closes its body. It follows no redirects:
+// http.Client does, so that a function can have its own rules for them.
+func (s *settings) target(r *http.Request) (t load.Target, err error) {
+	t = s.Target
+	shown := *r.URL
+	shown.User = nil // http.Client has made a header of it
+	t.Method, t.URL, t.Redirects = cmp.Or(r.Method, http.MethodGet), shown.String(), 0
+	t.Headers, t.NoKeepAlive = s.headers(r), t.NoKeepAlive || r.Close
+	if r.Body != nil {
+		defer r.Body.Close()
+		if t.Body, err = io.ReadAll(r.Body); err != nil {
+			return t, err
 		}
 	}
-	maps.Copy(r.Header, own)
+	if len(t.Body) > load.MaxBody { // saves another copy
+		t.Body, t.Uploads = nil, []load.Upload{{Content: t.Body}}
+	}
+	if slices.ContainsFunc(t.Headers, func(h load.Header) bool {
+		return !httpguts.ValidHeaderFieldName(h.Name) || !httpguts.ValidHeaderFieldValue(h.Value)
+	}) || !httpguts.ValidHeaderFieldName(t.Method) {
+		return t, errHeader
+	}
+	if s.isStream(r) {
+		t.Version, t.Retries = load.HTTP1, 0
+		t.Checks = slices.DeleteFunc(slices.Clone(t.Checks), func(k load.Check) bool {
+			return k.Kind != load.CheckStatus && k.Kind != load.CheckHeader && k.Kind != load.CheckTime
+		})
+	}
+	return t, nil
 }
 
-// newClient returns a User.HTTP.
-func (s *settings) newClient(transport http.RoundTripper, jar http.CookieJar) *http.Client {
-	return &http.Client{Transport: transport, Jar: jar, CheckRedirect: s.checkRedirect}
+// headers returns the workflow's headers that a request to the target lacks, and then its own.
+func (s *settings) headers(r *http.Request) (all []load.Header) {
+	hasHost := r.Host != "" && r.Host != r.URL.Host
+	if hasHost {
+		all = append(all, load.Header{Name: "Host", Value: r.Host})
+	}
+	if len(s.Headers) > 0 && originOf(r.URL) == s.origin {
+		for _, h := range s.Headers {
+			if r.Header.Values(h.Name) == nil && (!hasHost || !strings.EqualFold(h.Name, "Host")) {
+				all = append(all, h)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Header)) {
+		switch http.CanonicalHeaderKey(name) {
+		case "Host", "Content-Length", "Transfer-Encoding", "Trailer": // net/http ignores them, too
+		default:
+			for _, value := range r.Header[name] {
+				all = append(all, load.Header{Name: name, Value: value})
+			}
+		}
+	}
+	return all
 }
+
+// isStream reports whether a request asks for a response without an end: server-sent events, or another protocol.
+func (s *settings) isStream(r *http.Request) bool {
+	isEvents := strings.Contains(r.Header.Get("Accept"), "text/event-stream") && s.Version != load.HTTP2
+	return isEvents || r.Header.Get("Upgrade") != ""
+}
+
+// The errors of redirects have the texts of the causes in job files.
+var (
+	errTooManyHops = errors.New("too many redirects")
+	errOtherHost   = errors.New("redirect to another host: not followed")
+)
 
 // checkRedirect applies the workflow's limits, and keeps credentials at their origin. net/http would take them to
 // another port, and from https to http.
 func (s *settings) checkRedirect(next *http.Request, via []*http.Request) error {
-	if most := int(cmp.Or(s.target.Redirects, defaultRedirects)); len(via) > most {
-		return fmt.Errorf("stopped after %d redirects", len(via))
+	if len(via) > int(cmp.Or(s.Redirects, defaultRedirects)) {
+		return errTooManyHops
 	}
 	isNext := func(host string) bool { return strings.EqualFold(host, next.URL.Hostname()) }
-	if hosts := s.target.RedirectHosts; len(hosts) > 0 && !isNext(via[0].URL.Hostname()) &&
-		!slices.ContainsFunc(hosts, isNext) {
-		return fmt.Errorf("redirect to %s, which is not in redirect_hosts", next.URL.Hostname())
+	if len(s.RedirectHosts) > 0 && !isNext(via[0].URL.Hostname()) && !slices.ContainsFunc(s.RedirectHosts, isNext) {
+		return errOtherHost
+	}
+	if via[0].Header.Get("Referer") == "" {
+		next.Header.Del("Referer") // net/http adds it, but a job file sends no header that it does not name
 	}
 	if slices.ContainsFunc(via, func(r *http.Request) bool { return originOf(r.URL) != originOf(next.URL) }) {
 		maps.DeleteFunc(next.Header, func(name string, _ []string) bool {

@@ -11,8 +11,8 @@
 // The program is a worker. It joins a cluster, and runs the workflows of jobs that have "function: checkout".
 // docs/load/workloads-in-go.md is the manual.
 //
-// An iteration that returns an error has failed, and is counted under the error's text. One that ends with a
-// timeout is unknown. A panic fails its iteration only.
+// An iteration has failed if one of its requests or steps has, or if it returns an error, which is counted under its
+// text. One that ends with a timeout is unknown. A panic fails its iteration only.
 //
 //simvet:outside it runs functions of users on the machine's clock
 package load

@@ -8,14 +8,17 @@ import (
 	"net/url"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/load/datafile"
+	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
+	"github.com/windtunnel/windtunnel/core/load/rows"
+	"github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/errno"
+	"github.com/windtunnel/windtunnel/internal/corelib/sockets"
 )
 
 // Causes that this package sets itself.
@@ -24,8 +27,6 @@ const (
 	causePanic       = "the function panicked"
 	causeTimeout     = "timeout of the function, outside of user.HTTP"
 	causeStepTimeout = "timeout of the step, outside of user.HTTP"
-	causeNoRow       = "no row of the data file is left"
-	causeAbandoned   = "the function ended before the answer"
 )
 
 // engine is a load.Engine that runs a function for each arrival.
@@ -39,83 +40,54 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 	if err := a.Validate(); err != nil {
 		return err
 	}
-	template := User{base: a.Target.URL, env: env}
-	recorder, _ := to.(load.RequestRecorder)
-	explains, _ := to.(load.ExchangeRecorder)
-	iteration := a.Target.Iteration
-	var table datafile.Rows
-	if iteration != nil && !iteration.Rows.IsZero() {
-		opened, err := datafile.Open(&iteration.Rows, e.files)
-		if err != nil {
-			return err
-		}
-		defer opened.Close()
-		table = opened
+	recorder, countsRequests := to.(load.RequestRecorder)
+	if !countsRequests {
+		return errors.New("a function needs a recorder that counts requests")
 	}
-	settings := newSettings(a.Target, a.InFlight())
-	defer settings.connections.CloseIdleConnections()
+	release, err := sockets.Reserve(&a)
+	if err != nil {
+		return err
+	}
+	defer release()
 	// Not a child of ctx: iterations in flight when ctx ends still get the drain time.
 	flying, abandon := context.WithCancel(context.Background())
 	defer abandon()
-	var sessions []session
-	var usual pace
-	if a.Plan.Closed {
-		sessions = make([]session, a.Plan.Users())
+	r := newRunner(flying, env, e.function, a, recorder)
+	defer r.client.Close()
+	if i := a.Target.Iteration; i != nil && !i.Rows.IsZero() {
+		if r.rows, err = datafile.Open(&i.Rows, e.files); err != nil {
+			return err
+		}
+		defer r.rows.Close()
 	}
-	return arrivals.Run(ctx, env, a, to, func(arrival arrivals.Arrival) {
-		user, own := template, &session{}
-		if a.Plan.Closed {
-			own = &sessions[arrival.User]
-		}
-		user.Iteration, user.State = arrival.Number, own.state
-		if recorder != nil {
-			user.requests = &requests{env: env, to: recorder, explains: explains, checks: &settings.checks}
-		}
-		if table != nil {
-			cause := causeNoRow
-			if row, ok := iteration.Rows.Row(arrival.Number); ok {
-				read, err := table.Row(row)
-				user.row, cause = &read, ""
-				if err != nil {
-					cause = firstLine(err)
-				}
-			}
-			if cause != "" {
-				now := env.Now()
-				user.requests.done(to, load.Sample{
-					Planned: arrival.Planned, Sent: now, End: now, Outcome: stats.Failed, Cause: cause,
-				})
-				arrival.PauseAfter(time.Second) // there is nothing else to do for this user
-				return
-			}
-		}
-		if own.jar == nil {
-			own.jar = newJar()
-		}
-		running, end := context.WithCancel(flying)
-		defer end()
-		user.HTTP = settings.newClient(&bound{running, settings, settings.headersOf(&user), user.requests}, own.jar)
-		sample := e.iterate(running, &user, a.Target.Timeout)
-		own.state, sample.Planned = user.State, arrival.Planned
-		user.requests.done(to, sample)
-		if a.Plan.Closed {
-			arrival.PauseAfter(usual.pauseAfter(sample.Outcome, sample.End.Sub(sample.Sent)))
-		}
-	}, abandon)
+	return arrivals.Run(ctx, env, a, to, func(arrival arrivals.Arrival) { _ = r.iterate(arrival) }, abandon)
 }
 
-// iterate runs the function for a user, and returns how it ended.
-func (e engine) iterate(ctx context.Context, user *User, timeout time.Duration) load.Sample {
-	limited := newLimit(ctx, timeout)
-	defer limited.timer.Stop()
-	if user.requests != nil {
-		user.requests.limit = limited
+// runner is one run of an engine. All of its iterations share it.
+type runner struct {
+	flying   context.Context // ends when iterations in flight are given up
+	env      core.Env
+	function Function
+	plan     load.Plan
+	settings settings
+	client   *loadhttp.Client
+	to       load.RequestRecorder
+	rows     datafile.Rows // nil without a data file
+	sessions []session     // of the users of a closed plan
+	usual    pace
+}
+
+// newRunner returns a runner, whose client must be closed. Functions are their user's own code, so they may connect to
+// any host.
+func newRunner(
+	flying context.Context, env core.Env, function Function, a load.Assignment, to load.RequestRecorder,
+) *runner {
+	r := &runner{flying: flying, env: env, function: function, plan: a.Plan, settings: newSettings(a.Target), to: to}
+	r.client, _ = loadhttp.NewClient(flying, env, loadhttp.Config{MaxIdle: load.MaxInFlight}) // the config is valid
+	if a.Plan.Closed {
+		r.sessions = make([]session, a.Plan.Users())
 	}
-	sample := load.Sample{Sent: user.env.Now()}
-	err := e.call(limited, user)
-	sample.End = user.env.Now()
-	judge(limited.expiring, err, &sample)
-	return sample
+	return r
 }
 
 // session is what a user of a closed plan keeps from one iteration to the next.
@@ -124,13 +96,64 @@ type session struct {
 	state any
 }
 
+// iterate runs the function for an arrival, records the iteration, and returns the function's error.
+func (r *runner) iterate(arrival arrivals.Arrival) error {
+	ctx, giveUp := context.WithCancel(r.flying)
+	limited := newLimit(ctx, r.settings.Timeout)
+	defer limited.timer.Stop()
+	whole := load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
+	counts := &requests{env: r.env, to: r.to, limit: limited, lag: whole.Sent.Sub(whole.Planned)}
+	counts.explains, _ = r.to.(load.ExchangeRecorder)
+	all, own := counts.begin(), &session{}
+	if r.plan.Closed {
+		own = &r.sessions[arrival.User]
+	}
+	user := &User{Iteration: arrival.Number, State: own.state, base: r.settings.URL, requests: counts}
+	var err error
+	if user.row, err = r.rowOf(arrival); err == nil {
+		transport := &bound{iteration: ctx, settings: r.settings.of(user), client: r.client, requests: counts}
+		if r.plan.Closed && r.settings.OwnConnections {
+			transport.owner = arrival.User + 1
+		}
+		if own.jar == nil {
+			own.jar = newJar()
+		}
+		user.HTTP = transport.newClient(own.jar)
+		err = r.call(limited, user)
+	}
+	whole.End, own.state = r.env.Now(), user.State
+	judge(limited.expiring, err, &whole)
+	counts.end(all, whole, giveUp)
+	if r.plan.Closed {
+		arrival.PauseAfter(r.usual.pauseAfter(whole.Outcome, whole.End.Sub(whole.Sent)))
+	}
+	return err
+}
+
+// rowOf returns the row of an arrival, or nil if there is no data file.
+func (r *runner) rowOf(arrival arrivals.Arrival) (*rows.Row, error) {
+	if r.rows == nil {
+		return nil, nil
+	}
+	iteration, number := r.settings.Iteration, arrival.Number
+	if r.plan.Closed && iteration.RowPerUser() {
+		number = r.plan.Number(uint64(arrival.User))
+	}
+	index, ok := iteration.Rows.Row(number)
+	if !ok {
+		return nil, errors.New(steps.CauseNoRow)
+	}
+	row, err := r.rows.Row(index)
+	return &row, err
+}
+
 var errPanic = errors.New(causePanic)
 
 // errGone is the error of a function that has called runtime.Goexit, as FailNow of Go's tests does.
 var errGone = errors.New("the function ended its goroutine")
 
 // call runs the function and turns a panic into an error. It uses a new goroutine, which runtime.Goexit may end.
-func (e engine) call(ctx context.Context, user *User) error {
+func (r *runner) call(ctx context.Context, user *User) error {
 	ended := make(chan error, 1)
 	go func() {
 		err := errGone
@@ -140,12 +163,12 @@ func (e engine) call(ctx context.Context, user *User) error {
 			}
 			ended <- err
 		}()
-		err = e.function(ctx, user)
+		err = r.function(ctx, user)
 	}()
 	return <-ended
 }
 
-// judge records how a function, a step or a request ended.
+// judge records how a function or a step ended.
 func judge(ctx context.Context, err error, sample *load.Sample) {
 	var refused *url.Error
 	var system syscall.Errno
@@ -156,8 +179,6 @@ func judge(ctx context.Context, err error, sample *load.Sample) {
 	switch {
 	case err == nil:
 		sample.Outcome, sample.Cause = stats.OK, causeCompleted
-	case errors.Is(err, timeoutError{}):
-		sample.Outcome, sample.Cause = stats.Unknown, load.CauseTimeout
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		sample.Outcome, sample.Cause = stats.Unknown, causeTimeout
 	case ctx.Err() != nil:

@@ -13,15 +13,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // onVirtualTime runs one iteration with a timeout of 10 s. Its target responds to each request after 4 s.
 func onVirtualTime(t *testing.T, checks []load.Check, f Function) (counted stats.Tally) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSettings(load.Target{Checks: checks}, 1)
-		s.connections.DisableKeepAlives, s.connections.Proxy = true, nil
-		s.connections.DialContext = func(context.Context, string, string) (net.Conn, error) {
+		var tally load.Tally
+		a := load.Assignment{Target: load.Target{URL: "http://127.0.0.1", Timeout: 10 * time.Second, Checks: checks}}
+		a.Target.NoKeepAlive = true
+		r := newRunner(t.Context(), machine{booted: time.Now()}, f, a, &tally)
+		defer r.client.Close()
+		r.client.Dial = func(context.Context, string, string) (net.Conn, error) {
 			client, server := net.Pipe()
 			go func() {
 				defer server.Close()
@@ -32,11 +36,7 @@ func onVirtualTime(t *testing.T, checks []load.Check, f Function) (counted stats
 			}()
 			return client, nil
 		}
-		var tally load.Tally
-		env := machine{booted: time.Now().Add(-time.Second)}
-		user := &User{base: "http://127.0.0.1", env: env, requests: &requests{env: env, to: &tally, checks: &s.checks}}
-		user.HTTP = s.newClient(&bound{t.Context(), s, nil, user.requests}, nil)
-		user.requests.done(&tally, engine{function: f}.iterate(t.Context(), user, 10*time.Second))
+		_ = r.iterate(arrivals.Arrival{})
 		tally.Drain(&counted)
 	})
 	return counted

@@ -20,6 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/rows"
+	"github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
@@ -156,7 +157,7 @@ func TestNoFunctionRunsWithoutItsRow(t *testing.T) {
 	require.NoError(t, err)
 	table.Once = true
 	got := runWith(t, table, "http://127.0.0.1/", time.Minute, func(context.Context, *User) error { return nil })
-	require.Equal(t, map[string]uint64{causeCompleted: 2, causeNoRow: 48}, causes(got.Causes))
+	require.Equal(t, map[string]uint64{causeCompleted: 2, steps.CauseNoRow: 48}, causes(got.Causes))
 }
 
 func TestRequestsAreCountedAsTheServerReceivesThem(t *testing.T) {
@@ -334,8 +335,10 @@ func TestAFailedRequestHasItsAnswer(t *testing.T) {
 	f := counted.Failures[0]
 	require.Equal(t, "POST "+server.URL+"/pay", f.Method+" "+f.URL)
 	require.Equal(t, stats.Content{
-		Headers: []string{"Host: " + strings.TrimPrefix(server.URL, "http://"), "Content-Type: text/plain"},
-		Body:    "7 EUR",
+		Headers: []string{
+			"Host: " + strings.TrimPrefix(server.URL, "http://"), "Content-Length: 5", "Content-Type: text/plain",
+		},
+		Body: "7 EUR",
 	}, f.Request)
 	require.EqualValues(t, http.StatusPaymentRequired, f.Status)
 	require.Equal(t, "no money left\n", f.Answer.Body)

@@ -1,16 +1,16 @@
 package load
 
 import (
-	"context"
-	"errors"
-	"io"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
+	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/corelib/itinerary"
 )
 
 // requests counts what one iteration sends: each request of User.HTTP, and each step that sends none of these, because
@@ -22,140 +22,140 @@ type requests struct {
 	env      core.Env
 	to       load.RequestRecorder
 	explains load.ExchangeRecorder // nil if the recorder wants no exchanges
-	checks   *checks
 	limit    *limit
+	inFlight sync.WaitGroup // requests of User.HTTP, and their streams
 
-	mu     sync.Mutex // a function may send requests from several goroutines
-	open   []*exchange
-	sent   int // requests of User.HTTP so far
-	counts int // requests that were recorded
-	failed bool
-	ended  bool // the iteration has ended: what still runs is not counted
-
-	paused      time.Duration // the time in User.Pause so far
-	lastFailure *exchange     // the latest of the recorded requests of User.HTTP that have failed
+	mu       sync.Mutex    // a function may send requests from several goroutines
+	lag      time.Duration // by which the iteration has started late; 0 once its first request has taken that over
+	open     []*exchange   // not recorded yet
+	scopes   []*scope      // the iteration, and then the steps that it is in
+	recorded int
+	ended    bool // the function has returned: nothing more is sent
 }
 
 // exchange is one request of User.HTTP, with the redirects that it follows.
 type exchange struct {
-	load.Sample
-	request  *http.Request // the latest request in the chain of redirects; answer is its response
-	answer   *http.Response
-	body     *excerpt // of the response; nil if it is not kept
-	finished bool     // the response was read
-	number   int      // the value of requests.sent after its start
+	loadhttp.Answer                // zero until the first response or failure
+	response        *http.Response // the latest one; nil while it is awaited, or if there is none
+	isWaiting       bool
+	scopes          []*scope
 }
 
-// start counts a request that is being sent. It returns the exchange that it belongs to, and what is left of the
-// timeout. The exchange is nil if the function's own time is over, so that the request is not sent.
-func (r *requests) start(request *http.Request) (*exchange, time.Duration) {
-	now := r.env.Now()
+// scope sums up the requests of a step or an iteration.
+type scope struct {
+	sent    int           // requests of User.HTTP
+	paused  time.Duration // in User.Pause
+	traffic load.Sample
+	last    load.Sample // the first request that has failed, or else the latest one
+}
+
+func (s *scope) hasFailed() bool { return s.last.Outcome != stats.OK }
+
+func (s *scope) add(request *load.Sample) {
+	itinerary.AddTraffic(&s.traffic, request)
+	if !s.hasFailed() {
+		s.last = *request
+	}
+}
+
+func newScope() *scope { return &scope{last: load.Sample{Outcome: stats.OK}} }
+
+// start counts a request that is about to be sent, and returns how to send it. If it follows a redirect, it continues
+// that exchange, with what is left of its timeout. The exchange is nil after the end of the iteration; otherwise the
+// caller must call answered, and inFlight.Done.
+func (r *requests) start(redirect *http.Response, target *load.Target) (*exchange, loadhttp.Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.limit.hasExpired() && request.Context().Err() != nil {
-		return nil, 0
+	call := loadhttp.Call{Planned: r.env.Now(), Keep: loadhttp.MaxKept, Exchanges: r.explains}
+	if r.ended {
+		return nil, call
 	}
 	r.limit.suspend()
-	r.sent++
-	if request.Response != nil { // the request follows a redirect
-		for _, e := range r.open {
-			if e.answer == request.Response {
-				e.Followed++
-				e.finished, e.request, e.body = false, request, nil
-				return e, r.wait(e, 0)
-			}
-		}
+	r.inFlight.Add(1)
+	if e := r.redirectedBy(redirect); e != nil {
+		e.isWaiting, e.response = true, nil
+		target.Timeout -= call.Planned.Sub(e.Sent)
+		call.Planned = e.Planned
+		return e, call
 	}
-	r.recordFinished()
-	e := &exchange{Sample: load.Sample{Planned: now, Sent: now, Counted: true}, request: request, number: r.sent}
+	r.recordOpen(func(e *exchange) bool { return !e.isWaiting && !e.mayRedirect() })
+	e := &exchange{isWaiting: true, scopes: slices.Clone(r.scopes)}
+	for _, s := range r.scopes {
+		s.sent++
+	}
 	r.open = append(r.open, e)
-	if !r.ended {
-		r.to.Sending("")
+	call.Planned, call.Counts, r.lag = call.Planned.Add(-r.lag), r.to, 0
+	return e, call
+}
+
+// mayRedirect reports whether http.Client may continue the exchange.
+func (e *exchange) mayRedirect() bool {
+	return e.response != nil && e.Status/100 == 3 && e.Header.Get("Location") != ""
+}
+
+// redirectedBy returns the exchange whose latest response this is, or nil. Called under the lock.
+func (r *requests) redirectedBy(response *http.Response) *exchange {
+	i := slices.IndexFunc(r.open, func(e *exchange) bool { return e.response == response })
+	if response == nil || i < 0 {
+		return nil
 	}
-	return e, r.limit.timeout
+	return r.open[i]
 }
 
-// wait adds to the time of a request, and returns what is left of its timeout. Called under the lock.
-func (r *requests) wait(e *exchange, d time.Duration) (left time.Duration) {
-	e.End = max(e.End, e.Sent).Add(d)
-	r.checks.judgeTime(&e.Sample)
-	return r.limit.timeout - e.End.Sub(e.Sent)
-}
-
-// resent counts that a request is sent again.
-func (r *requests) resent(e *exchange) {
+// answered notes how a request has ended.
+func (r *requests) answered(e *exchange, answer *loadhttp.Answer, response *http.Response) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	e.Resent++
-}
-
-// answered records the header of a response, or why there is none, after a wait. It returns what is left of the
-// timeout.
-func (r *requests) answered(
-	ctx context.Context, e *exchange, waited stats.Phases, answer *http.Response, err error,
-) time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	e.answer, e.finished = answer, err != nil
-	if err != nil {
-		e.Status = 0
-		judge(ctx, err, &e.Sample)
-	} else {
-		r.checks.judgeHeader(&e.Sample, answer)
-		e.Phases.Transfer++ // A transfer shows that there was a response, also if the function then rejects it.
-	}
-	e.Phases.Connect, e.Phases.FirstByte = e.Phases.Connect+waited.Connect, e.Phases.FirstByte+waited.FirstByte
-	return r.wait(e, waited.Connect+waited.FirstByte)
-}
-
-// read records a wait for the body of a response, and returns what is left of the timeout. err is io.EOF if the body
-// was read to its end, or closed.
-func (r *requests) read(ctx context.Context, e *exchange, waited time.Duration, err error) time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if e.finished {
-		return r.limit.timeout
-	}
-	e.finished, e.Phases.Transfer = err != nil, e.Phases.Transfer+waited
-	// A function may cancel a response that it does not need to its end, such as a stream of events.
-	isDropped := errors.Is(err, context.Canceled) && ctx.Err() == nil
-	if err != nil && !errors.Is(err, io.EOF) && !isDropped && e.Outcome == stats.OK {
-		judge(ctx, err, &e.Sample)
-	}
-	return r.wait(e, waited)
-}
-
-// recordFinished records the requests that have ended. Called under the lock.
-func (r *requests) recordFinished() {
-	rest := r.open[:0]
-	for _, e := range r.open {
-		if !e.finished {
-			rest = append(rest, e)
-			continue
-		}
-		r.record(r.explain(e))
-		if e.Outcome != stats.OK && (r.lastFailure == nil || e.number > r.lastFailure.number) {
-			r.lastFailure = e
-		}
-	}
-	r.open = rest
-}
-
-// record records a request. Called under the lock.
-func (r *requests) record(s load.Sample) {
-	if r.ended {
+	before := e.Sample
+	e.Answer, e.response, e.isWaiting = *answer, response, false
+	if before.Status == 0 {
 		return
 	}
-	r.counts++
-	r.failed = r.failed || s.Outcome != stats.OK
-	r.to.Request(s)
+	itinerary.EndLike(&e.Sample, &answer.Sample, true) // it has followed a redirect
+	itinerary.AddTraffic(&e.Sample, &before)
+	if answer.Connected+answer.Reused > 0 {
+		e.Followed++
+	}
+	p := &e.Phases
+	p.Lookup, p.Connect, p.TLS = p.Lookup+before.Phases.Lookup, p.Connect+before.Phases.Connect, p.TLS+before.Phases.TLS
+	p.FirstByte += before.Phases.FirstByte + answer.Sent.Sub(before.End)
+	p.Transfer += before.Phases.Transfer
+	e.Sent, e.Counted = before.Sent, before.Counted
 }
 
-// soFar returns how many requests of User.HTTP were sent, and how long the user has paused.
-func (r *requests) soFar() (sent int, paused time.Duration) {
+// refuse fails the request whose redirect is not followed.
+func (r *requests) refuse(redirect *http.Response, why error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.sent, r.paused
+	if e := r.redirectedBy(redirect); e != nil {
+		e.fail(&load.Sample{Outcome: stats.Failed, Cause: why.Error()})
+	}
+}
+
+// fail gives a request a failure. It keeps the status, and so the response time.
+func (e *exchange) fail(like *load.Sample) {
+	e.Outcome, e.Cause, e.Err, e.Exchange = like.Outcome, like.Cause, like.Err, nil
+	e.Explain()
+}
+
+// recordOpen records the open requests that are over. Called under the lock.
+func (r *requests) recordOpen(isOver func(*exchange) bool) {
+	r.open = slices.DeleteFunc(r.open, func(e *exchange) bool {
+		if !isOver(e) {
+			return false
+		}
+		r.record(&e.Sample, e.scopes)
+		return true
+	})
+}
+
+// record records a request, and adds it to the steps and the iteration that it belongs to. Called under the lock.
+func (r *requests) record(request *load.Sample, of []*scope) {
+	r.recorded++
+	r.to.Request(*request)
+	for _, s := range of {
+		s.add(request)
+	}
 }
 
 // beginPause keeps a pause of up to d out of the timeout and of response times. Call end when the pause is over.
@@ -167,83 +167,90 @@ func (r *requests) beginPause(d time.Duration) (end func()) {
 		r.limit.extend(took - d)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.paused += took
+		for _, s := range r.scopes {
+			s.paused += took
+		}
 	}
 }
 
-// step records the end of a step. before is the number of requests that User.HTTP had sent when the step began. A step
-// that has sent no such request counts as one request itself. Any other step fails if one of its requests has.
-func (r *requests) step(name string, before int, s load.Sample) {
+// begin begins the iteration, or a step.
+func (r *requests) begin() *scope {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := newScope()
+	r.scopes = append(r.scopes, s)
+	return s
+}
+
+// endStep records a step. sample says how its code has ended, and includes its pauses.
+func (r *requests) endStep(name string, s *scope, sample load.Sample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ended {
 		return
 	}
-	if r.sent == before {
-		r.to.Step(name, s)
-		r.record(s)
-		return
+	r.scopes = slices.DeleteFunc(r.scopes, func(other *scope) bool { return other == s })
+	sample.End = max(sample.End.Add(-s.paused), sample.Sent)
+	if s.sent == 0 {
+		sample.Planned, r.lag = sample.Planned.Add(-r.lag), 0
+		r.record(&sample, r.scopes)
+	} else {
+		r.conclude(s, &sample)
 	}
-	r.blame(s)
-	if e := r.failedSince(before); e != nil && s.Outcome == stats.OK {
-		s.Outcome, s.Status, s.Cause, s.Err = e.Outcome, e.Status, e.Cause, e.Err
-	}
-	r.to.Step(name, s)
+	r.to.Step(name, sample)
 }
 
-// failedSince returns a request that has failed, and was sent after a number of others, or nil. Called under the lock.
-func (r *requests) failedSince(before int) *exchange {
+// conclude gives a step or an iteration the traffic of its requests, and the outcome of the first that has failed. If
+// only its code has failed, that has found the latest response wrong. Called under the lock.
+func (r *requests) conclude(s *scope, sample *load.Sample) {
+	sum := *s
+	var latest *exchange
 	for _, e := range r.open {
-		if e.number > before && e.Outcome != stats.OK {
-			return e
+		if !e.isWaiting && slices.Contains(e.scopes, s) {
+			sum.add(&e.Sample)
+			latest = e
 		}
 	}
-	if e := r.lastFailure; e != nil && e.number > before {
-		return e
+	switch {
+	case sum.hasFailed() && sample.Cause != causePanic, sample.Outcome == stats.OK && s.sent > 0:
+		itinerary.EndLike(sample, &sum.last, true)
+	case sum.hasFailed(), sample.Outcome == stats.OK:
+	case sample.Outcome == stats.Interrupted: // The load was stopped while the function was thinking.
+	case latest != nil:
+		latest.fail(sample)
+		sample.Status = latest.Status
+	default:
+		r.record(sample, r.scopes)
 	}
-	return nil
+	itinerary.AddTraffic(sample, &sum.traffic)
 }
 
-// blame gives the latest request the failure s of the function, which has found the response wrong. It does nothing if
-// a request has already failed. Called under the lock.
-func (r *requests) blame(s load.Sample) {
-	for _, e := range r.open {
-		r.failed = r.failed || e.Outcome != stats.OK
-	}
-	// If the load was stopped while the function was thinking, its latest request has still had a good response.
-	isWrong := s.Outcome != stats.OK && s.Outcome != stats.Interrupted
-	if last := len(r.open) - 1; isWrong && !r.failed && last >= 0 {
-		e := &r.open[last].Sample
-		e.Outcome, e.Status, e.Cause, e.Err = s.Outcome, 0, s.Cause, s.Err
-		r.failed = true
-	}
-}
-
-// done records the end of an iteration, after the rest of its requests. r may be nil.
-func (r *requests) done(to load.Recorder, whole load.Sample) {
-	if r != nil {
-		r.end(whole)
-		whole.Counted = true // the iteration's requests are already counted
-	}
-	to.Done(whole)
-}
-
-func (r *requests) end(whole load.Sample) {
+// end records the iteration, after the rest of its requests. whole says how the function has ended. giveUp must end the
+// requests that the function has left behind.
+func (r *requests) end(s *scope, whole load.Sample, giveUp func()) {
+	r.mu.Lock()
+	r.ended = true
+	r.mu.Unlock()
+	giveUp()
+	r.inFlight.Wait()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.blame(whole)
-	for _, e := range r.open {
-		if e.End == 0 { // a goroutine of the function still waits for the response
-			e.End, e.Outcome, e.Cause = whole.End, stats.Unknown, causeAbandoned
-			if whole.Outcome == stats.Interrupted {
-				e.Outcome, e.Cause = whole.Outcome, whole.Cause
-			}
-		}
-		r.record(r.explain(e))
+	active := whole
+	active.End = max(whole.End.Add(-s.paused), whole.Sent)
+	switch {
+	case r.recorded+len(r.open) == 0:
+		r.record(&active, nil)
+	case r.recorded == 0 && len(r.open) == 1 && r.open[0].Outcome == stats.NotSent:
+		itinerary.EndLike(&whole, &r.open[0].Sample, false) // It counts as an arrival that was not sent.
+	default:
+		r.conclude(s, &active)
+		r.recordOpen(func(*exchange) bool { return true })
+		itinerary.EndLike(&whole, &active, true)
+		itinerary.AddTraffic(&whole, &active)
 	}
-	if r.counts == 0 || whole.Outcome != stats.OK && whole.Outcome != stats.Interrupted && !r.failed {
-		whole.End = max(whole.End.Add(-r.paused), whole.Sent)
-		r.record(whole)
+	if whole.Outcome != stats.NotSent && whole.Outcome != stats.Interrupted {
+		whole.Active = max(active.End.Sub(active.Sent), 1)
 	}
-	r.ended, r.open = true, nil
+	whole.Counted = true // each of its requests is counted on its own
+	r.to.Done(whole)
 }

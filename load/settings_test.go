@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -62,19 +61,6 @@ func inStep(paths ...string) Function {
 	}
 }
 
-func TestARequestThatNetHTTPRepeatsCountsAsResent(t *testing.T) {
-	var received atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		if received.Add(1) == 2 {
-			panic(http.ErrAbortHandler)
-		}
-	}))
-	defer server.Close()
-	counted := runOnce(t, load.Target{URL: server.URL}, inStep("/", "/")).Requests.Counts
-	require.EqualValues(t, received.Load(), counted.Sent()+counted.Resent)
-	require.EqualValues(t, 2, counted.Sent())
-}
-
 func TestAStepHasTheOutcomeOfItsRequests(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
@@ -96,7 +82,7 @@ func TestAStepHasTheOutcomeOfItsRequests(t *testing.T) {
 		"good":                {paths: []string{"/", "/moved"}},
 		"the last fails":      {paths: []string{"/", "/broken"}, cause: "status 500"},
 		"the first fails":     {paths: []string{"/broken", "/", "/"}, cause: "status 500"},
-		"a truncated body":    {paths: []string{"/cut"}, cause: "unexpected EOF"},
+		"a truncated body":    {paths: []string{"/cut"}, cause: "answer cut off"},
 		"an expected status":  {paths: []string{"/broken"}, checks: status("5xx")},
 		"another status":      {paths: []string{"/"}, checks: status("201"), cause: "status 200"},
 		"after its redirects": {paths: []string{"/moved"}, checks: status("200")},
@@ -185,7 +171,7 @@ func TestRedirectsHaveTheWorkflowsLimits(t *testing.T) {
 	}))
 	defer server.Close()
 	target := load.Target{URL: server.URL, Redirects: 1, RedirectHosts: []string{"login.invalid"}}
-	for path, want := range map[string]string{"/1": "completed", "/2": "stopped after", "/away": "redirect_hosts"} {
-		require.Contains(t, runOnce(t, target, inStep(path)).Causes[0].Name, want)
+	for path, want := range map[string]string{"/1": "200", "/2": "too many", "/away": "another host"} {
+		require.Contains(t, runOnce(t, target, inStep(path)).Causes[0].String(), want)
 	}
 }

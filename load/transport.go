@@ -1,122 +1,169 @@
 package load
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptrace"
-	"sync/atomic"
-	"time"
+	"strings"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	loadhttp "github.com/windtunnel/windtunnel/core/load/http"
+	"github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// timeoutError ends a request of User.HTTP that has used up the workflow's timeout.
-type timeoutError struct{}
-
-func (timeoutError) Error() string { return "no response within http.timeout" }
-func (timeoutError) Timeout() bool { return true }
-func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
-
-// bound is the http.RoundTripper of one iteration. It applies the workflow's settings, counts requests, and cancels
-// them when the iteration ends. That includes requests without the iteration's context, as from HTTP.Get.
+// bound is the http.RoundTripper of one iteration. It has each request sent and judged by the client of job files, and
+// gives it up when the iteration ends. That includes requests without the iteration's context, as from HTTP.Get.
 type bound struct {
 	iteration context.Context
-	settings  *settings
-	headers   []load.Header
-	requests  *requests // nil: they are not counted, and have no timeout
+	settings  settings
+	client    *loadhttp.Client
+	owner     uint32 // see loadhttp.Call.User
+	requests  *requests
+}
+
+// newClient returns a User.HTTP.
+func (b *bound) newClient(jar http.CookieJar) *http.Client {
+	return &http.Client{Transport: b, Jar: jar, CheckRedirect: func(next *http.Request, via []*http.Request) error {
+		err := b.settings.checkRedirect(next, via)
+		if err != nil {
+			b.requests.refuse(next.Response, err)
+		}
+		return err
+	}}
 }
 
 // RoundTrip implements http.RoundTripper.
-func (b *bound) RoundTrip(original *http.Request) (*http.Response, error) {
-	ctx, cancel := context.WithCancelCause(withoutConsulting(original.Context()))
-	context.AfterFunc(b.iteration, func() { cancel(nil) }) // the iteration's context always ends
-	r := original.WithContext(ctx)
-	b.settings.addHeaders(r, b.headers)
-	if b.requests == nil {
-		return b.settings.connections.RoundTrip(r)
-	}
-	e, left := b.requests.start(r)
-	if e == nil { // the request's context has ended, so the transport only closes its body
-		return b.settings.connections.RoundTrip(r)
-	}
-	w := &waiter{bound: b, ctx: ctx, exchange: e, timer: time.AfterFunc(left, func() { cancel(timeoutError{}) })}
-	answer, waited, err := b.send(r, e)
-	w.timer.Stop()
-	err = w.explain(err)
-	w.left = b.requests.answered(b.iteration, e, waited, answer, err)
-	if err != nil {
+func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
+	target, invalid := b.settings.target(r)
+	own := withoutConsulting(r.Context())
+	if err := cmp.Or(own.Err(), b.iteration.Err()); err != nil {
 		return nil, err
 	}
-	if _, isUpgraded := answer.Body.(io.Writer); isUpgraded { // another protocol follows
-		b.requests.read(b.iteration, e, 0, io.EOF)
-		b.requests.limit.restart()
-		return answer, nil
+	e, call := b.requests.start(r.Response, &target)
+	if e == nil {
+		return nil, context.Canceled
 	}
-	b.requests.keepBody(e, answer)
-	w.body, answer.Body = answer.Body, w
-	return answer, nil
-}
-
-// send sends a request, and returns the phases until the header of its response. Connect includes the lookup and TLS.
-// net/http repeats an idempotent request if a reused connection ends without a response. That is counted in e.
-func (b *bound) send(r *http.Request, e *exchange) (*http.Response, stats.Phases, error) {
-	env := b.requests.env
-	began := env.Now()
-	var connect atomic.Int64 // negative until there is a connection
-	connect.Store(-1)
-	trace := &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) {
-		if connect.Load() >= 0 {
-			b.requests.resent(e)
-		}
-		if c.Reused {
-			connect.Store(0)
-		} else {
-			connect.Store(int64(env.Now().Sub(began)))
-		}
-	}}
-	answer, err := b.settings.connections.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
-	took, connecting := env.Now().Sub(began), time.Duration(connect.Load())
-	if connecting < 0 {
-		connecting = took
+	ctx, cancel := context.WithCancel(own)
+	stop := context.AfterFunc(b.iteration, cancel)
+	release := sync.OnceFunc(func() {
+		stop()
+		cancel()
+		b.requests.inFlight.Done()
+	})
+	call.Context, call.User, call.Stream = ctx, b.owner, b.settings.isStream(r)
+	answer := b.send(call, target, invalid)
+	if answer.Outcome == stats.Unknown && errors.Is(own.Err(), context.DeadlineExceeded) {
+		answer.Cause = load.CauseTimeout
 	}
-	return answer, stats.Phases{Connect: connecting, FirstByte: took - connecting}, err
+	response := responseOf(&answer, r)
+	b.requests.answered(e, &answer, response)
+	switch {
+	case response == nil:
+		release()
+		return nil, &requestError{answer.Cause, answer.Err}
+	case answer.Stream != nil:
+		s := &stream{answer.Stream, release}
+		context.AfterFunc(ctx, func() { s.Close() })
+		response.Body = s
+		b.requests.limit.restart() // for another protocol
+	default:
+		release()
+	}
+	return response, nil
 }
 
-// waiter is the body of a response. The request's time and its timeout run only while the function waits for the
-// target, and not while it thinks with the body still open.
-type waiter struct {
-	*bound
-	ctx      context.Context // of the request
-	exchange *exchange
-	body     io.ReadCloser
-	timer    *time.Timer   // cancels the request
-	left     time.Duration // of the timeout
+// send sends a request, unless it is invalid.
+func (b *bound) send(call loadhttp.Call, target load.Target, invalid error) (answer loadhttp.Answer) {
+	if invalid == nil {
+		call.Request, invalid = loadhttp.NewRequest(target)
+	}
+	if invalid == nil {
+		return b.client.Do(call)
+	}
+	if field, is := errors.AsType[*load.FieldError](invalid); is && field.Field == "url" {
+		invalid = errors.New("the URL must have " + field.Want) // its text may have secrets
+	}
+	now := b.requests.env.Now()
+	answer.Sample = load.Sample{
+		Planned: call.Planned, Sent: now, End: now, Outcome: stats.Failed, Cause: steps.CauseInvalid, Err: invalid,
+	}
+	return answer
 }
 
-// Read implements io.Reader.
-func (w *waiter) Read(p []byte) (int, error) {
-	began := w.requests.env.Now()
-	w.timer.Reset(w.left)
-	n, err := w.body.Read(p)
-	w.timer.Stop()
-	err = w.explain(err)
-	w.left = w.requests.read(w.iteration, w.exchange, w.requests.env.Now().Sub(began), err)
-	return n, err
+var errPartOfBody = errors.New("the body is cut off, longer than http.max_answer, or cannot be decompressed")
+
+// responseOf returns the response to a request, or nil if it has none.
+func responseOf(a *loadhttp.Answer, r *http.Request) *http.Response {
+	if !a.Answered {
+		return nil
+	}
+	response := &http.Response{
+		Status: fmt.Sprint(a.Status, " ", http.StatusText(a.Status)), StatusCode: a.Status, Header: a.Header.Clone(),
+		Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, ContentLength: -1, Request: r,
+	}
+	if a.IsHTTP2 {
+		response.Proto, response.ProtoMajor, response.ProtoMinor = "HTTP/2.0", 2, 0
+	}
+	body, isWhole := a.Body, a.Whole
+	// As with net/http, a function that asks for an encoding itself gets the body as it has arrived.
+	if len(body) > 0 && a.Header.Get("Content-Encoding") != "" && r.Header.Get("Accept-Encoding") == "" {
+		body = a.Decoded()
+		isWhole, response.Uncompressed = body != nil, true
+		response.Header.Del("Content-Encoding")
+		response.Header.Del("Content-Length")
+	}
+	response.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body), failingReader{}))
+	if isWhole {
+		response.Body, response.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	}
+	if r.Method == http.MethodHead {
+		_, _ = fmt.Sscan(a.Header.Get("Content-Length"), &response.ContentLength) // it may be missing
+	}
+	return response
+}
+
+// failingReader follows the part of a body that was read.
+type failingReader struct{}
+
+func (failingReader) Read([]byte) (int, error) { return 0, errPartOfBody }
+
+// stream is the body of a response that has no end.
+type stream struct {
+	io.ReadWriteCloser
+	release func()
 }
 
 // Close implements io.Closer.
-func (w *waiter) Close() error {
-	w.requests.read(w.iteration, w.exchange, 0, io.EOF)
-	return w.body.Close()
+func (s *stream) Close() error {
+	defer s.release()
+	return s.ReadWriteCloser.Close()
 }
 
-// explain returns a timeoutError in place of the error that the timeout has caused.
-func (w *waiter) explain(err error) error {
-	if err != nil && !errors.Is(err, io.EOF) && errors.Is(context.Cause(w.ctx), timeoutError{}) {
-		return timeoutError{}
+// requestError says why a request has no response.
+type requestError struct {
+	cause string
+	err   error // may be nil
+}
+
+func (e *requestError) Error() string {
+	if e.err == nil {
+		return e.cause
 	}
-	return err
+	return e.cause + ": " + e.err.Error()
+}
+
+func (e *requestError) Unwrap() error { return e.err }
+
+// Timeout lets url.Error report a timeout.
+func (e *requestError) Timeout() bool { return strings.HasPrefix(e.cause, "timeout") }
+
+// Is makes a timeout match context.DeadlineExceeded.
+func (e *requestError) Is(target error) bool {
+	return e.Timeout() && errors.Is(context.DeadlineExceeded, target)
 }

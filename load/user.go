@@ -2,12 +2,14 @@ package load
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/arrivals"
 	"github.com/windtunnel/windtunnel/core/load/rows"
 )
 
@@ -22,21 +24,21 @@ import (
 type Function func(ctx context.Context, user *User) error
 
 // User is the user of an iteration. Only the goroutine of the iteration may use it. With a rate, each iteration has a
-// new user. With a fixed number of users, each user keeps its State and its cookies between iterations.
+// new user. With a fixed number of users, each user keeps its State, cookies, connections and row.
 type User struct {
 	// Iteration is the number of the iteration over all workers, from 0. No other iteration of the workflow has it.
 	Iteration uint64
-	// HTTP is a client with a cookie jar of its own. All users share the connections. After a redirect to another
-	// scheme, host or port, it does not send headers like Authorization. The workflow's settings of connections apply
-	// to it, as do its headers, its timeout and its checks of status, headers and time.
+	// HTTP is a client with a cookie jar of its own. Its requests are sent, checked and counted like those of a job
+	// file, with the workflow's settings and headers. It reads a response to its end before it returns it, unless the
+	// request has an Upgrade header or accepts text/event-stream. After a redirect to another scheme, host or port, it
+	// does not send headers like Authorization.
 	HTTP *http.Client
 	// State is what the user's last iteration has left here, such as the token of a login. It is nil in the first one.
 	State any
 
 	base     string
 	row      *rows.Row // nil without a data file
-	env      core.Env
-	requests *requests // nil if they are not counted
+	requests *requests
 }
 
 // URL returns the job's target with a path: "/cart".
@@ -54,33 +56,26 @@ func (u *User) Value(column string) string {
 }
 
 // Step runs a part of the iteration, and counts it under a name, with response times and causes of its own. It returns
-// what do returns. The step counts as failed if do returns an error, or one of its requests fails. A workflow may have
-// up to 32 names.
+// what do returns. The step counts as failed if do returns an error, or one of its requests fails, and then so does its
+// iteration. A workflow may have up to 32 names.
 func (u *User) Step(ctx context.Context, name string, do func(ctx context.Context) error) error {
-	if u.requests == nil {
-		return do(ctx)
-	}
-	start, wasExpired := u.env.Now(), u.requests.limit.hasExpired()
-	before, pausedBefore := u.requests.soFar()
+	start, wasExpired, scope := u.requests.env.Now(), u.requests.limit.hasExpired(), u.requests.begin()
 	u.requests.limit.restart()
 	err := do(ctx)
 	u.requests.limit.suspend()
-	_, paused := u.requests.soFar()
-	sample := load.Sample{Planned: start, Sent: start, End: max(u.env.Now().Add(pausedBefore-paused), start)}
+	sample := load.Sample{Planned: start, Sent: start, End: u.requests.env.Now()}
 	judge(withoutConsulting(ctx), err, &sample)
 	if sample.Cause == causeTimeout && !wasExpired {
 		sample.Cause = causeStepTimeout
 	}
-	u.requests.step(name, before, sample)
+	u.requests.endStep(name, scope, sample)
 	return err
 }
 
 // Pause lets the user think for d. The pause counts in the time of the iteration, but in no timeout and no response
 // time, also inside a step. If ctx ends earlier, Pause returns its error.
 func (u *User) Pause(ctx context.Context, d time.Duration) error {
-	if u.requests != nil {
-		defer u.requests.beginPause(max(d, 0))()
-	}
+	defer u.requests.beginPause(max(d, 0))()
 	ctx = withoutConsulting(ctx)
 	select {
 	case <-time.After(d):
@@ -93,10 +88,20 @@ func (u *User) Pause(ctx context.Context, d time.Duration) error {
 // Try runs one iteration of a function against a target, like "http://127.0.0.1:8080", without a cluster and without
 // counting it: for tests of the function.
 func Try(ctx context.Context, target string, function Function) error {
-	settings := newSettings(load.Target{URL: target}, 0)
-	defer settings.connections.CloseIdleConnections()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	user := &User{base: target, HTTP: settings.newClient(&bound{iteration: ctx, settings: settings}, newJar())}
-	return engine{function: function}.call(ctx, user)
+	a := load.Assignment{Target: load.Target{URL: target, Timeout: load.MaxTimeout}}
+	r := newRunner(ctx, clock{began: time.Now()}, function, a, &load.Tally{})
+	defer r.client.Close()
+	return r.iterate(arrivals.Arrival{})
 }
+
+// clock has the parts of core.Env that an iteration uses.
+type clock struct {
+	core.Env
+	began time.Time
+}
+
+// Now implements core.Env.
+func (c clock) Now() core.Instant { return core.Instant(time.Since(c.began)) }
+
+// Log implements core.Env.
+func (clock) Log() *slog.Logger { return slog.New(slog.DiscardHandler) }

@@ -80,7 +80,7 @@ func (o *order) checkIteration(i int, iteration *load.Iteration) error {
 					continue
 				}
 				if why := o.unprovidedIn(i, iteration, name); why != "" {
-					return errorAt(at+".http."+part.key, "${%s}: %s", name, why)
+					return errorAt(at+"."+part.key, "${%s}: %s", name, why)
 				}
 			}
 		}

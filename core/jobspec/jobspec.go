@@ -217,7 +217,7 @@ func targetError(at string, t *load.Target, err error) error {
 		return errorAt(at+".http", "%v", err)
 	}
 	key, name := cmp.Or(field.List, field.Field), field.Entry
-	if strings.HasPrefix(key, "checks") || strings.HasPrefix(key, "values") {
+	if group, _, _ := strings.Cut(key, "."); slices.Contains([]string{"checks", "values", "data", "steps"}, group) {
 		return errorAt(at+"."+key, "%s: must be %s", field.Value, field.Want)
 	}
 	switch key {
@@ -229,8 +229,6 @@ func targetError(at string, t *load.Target, err error) error {
 			key += "." + name
 		}
 		return errorAt(key, "%s: must be %s", field.Value, field.Want)
-	case "data", "steps", "steps.name", "steps.pause":
-		return errorAt(at+"."+key, "%s: must be %s", field.Value, field.Want)
 	}
 	return errorAt(at+".http."+key, "%s: must be %s", field.Value, field.Want)
 }

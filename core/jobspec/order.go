@@ -124,15 +124,19 @@ func (o *order) checkPlaceholders() error {
 			}
 			continue
 		}
+		if t.ReadsWithValues() {
+			return errorAt(workflowField(i), "a check or a provided value has a placeholder, which would be taken as "+
+				"text: submit the job with the same version of windtunnel as the gate has")
+		}
 		for _, part := range partsOf(t) {
 			for _, name := range part.of.Placeholders() {
 				if why := o.unprovided(i, name); why != "" {
-					return errorAt(workflowField(i)+".http."+part.key, "${%s}: %s", name, why)
+					return errorAt(workflowField(i)+"."+part.key, "${%s}: %s", name, why)
 				}
 			}
 			for _, name := range unusable {
 				if mentions(part.of, "${"+name+".") {
-					return errorAt(workflowField(i)+".http."+part.key,
+					return errorAt(workflowField(i)+"."+part.key,
 						"${%s.…}: values of a workflow can only be used "+
 							"if its name has no other characters than letters, digits, '.', '_' and '-': "+
 							"rename it", name)
@@ -143,18 +147,23 @@ func (o *order) checkPlaceholders() error {
 	return nil
 }
 
-// part is a part of a request that may have placeholders, with its key under http.
+// part is a part of a request that may have placeholders, with its key in a job file.
 type part struct {
 	key string
 	of  load.Target
 }
 
 func partsOf(t *load.Target) []part {
-	return []part{
-		{"url", load.Target{URL: t.URL}},
-		{"headers", load.Target{Headers: t.Headers}},
-		{"body", load.Target{Body: t.Body}},
+	parts := []part{
+		{"http.url", load.Target{URL: t.URL}},
+		{"http.headers", load.Target{Headers: t.Headers}},
+		{"http.body", load.Target{Body: t.Body, Uploads: t.Uploads}},
+		{"provide", load.Target{Provide: t.Provide}},
 	}
+	for _, k := range t.Checks {
+		parts = append(parts, part{k.Key(), load.Target{Checks: []load.Check{k}}})
+	}
+	return parts
 }
 
 // unusableNames returns the workflows whose name does not work in a placeholder: it would be sent as text.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -15,8 +16,8 @@ import (
 const (
 	MaxChecks = 16
 	MaxCheck  = 1024 // bytes of Name and Want
-	// MaxChecked is how many bytes of a body, decompressed, are checked.
-	MaxChecked = 1 << 20
+	// MaxChecked is the longest body that can be checked, in bytes, also after it is decompressed.
+	MaxChecked = MaxAnswer
 )
 
 // CheckKind is the part of a response to which a Check applies.
@@ -39,6 +40,9 @@ type Check struct {
 	Kind CheckKind
 	Name string // of a CheckJSON, CheckNoJSON or CheckHeader
 	Want string // for CheckJSON and CheckHeader, empty accepts any value
+
+	// Written is the check with its placeholders, if Target.FillStep has replaced some. It is not transmitted.
+	Written *Check
 }
 
 // Fields implements wire.Message.
@@ -48,8 +52,12 @@ func (k *Check) Fields(c *wire.Coder) {
 	c.String(3, &k.Want)
 }
 
-// Failure returns what results show for responses that do not meet the check. It is at most 100 bytes long.
+// Failure returns what results show for responses that do not meet the check. It is at most 100 bytes long, and
+// has placeholders instead of their values.
 func (k Check) Failure() string {
+	if k.Written != nil {
+		k = *k.Written
+	}
 	switch k.Kind {
 	case CheckStatus:
 		return "check: status is not " + k.shown(60)
@@ -97,21 +105,22 @@ func (t Target) validateChecks() error {
 	if len(t.Checks) > MaxChecks {
 		return invalid("checks", len(t.Checks), "at most 16")
 	}
+	filled := standIn().checks(t.Checks)
 	for i, k := range t.Checks {
-		if err := k.validate(); err != nil {
+		if err := filled[i].validate(); err != nil {
 			return err
 		}
 		for _, other := range t.Checks[:i] {
 			if other == k {
-				return invalid(k.field(), quote(k.Want), "each check once")
+				return invalid(k.Key(), quote(k.Want), "each check once")
 			}
 		}
 	}
 	return nil
 }
 
-// field returns the key of the check in a job file.
-func (k Check) field() string {
+// Key returns the key of the check in a job file.
+func (k Check) Key() string {
 	names := [...]string{"status", "body", "matches", "json", "headers", "time", "without_body", "without_json"}
 	if int(k.Kind) >= len(names) {
 		return "checks"
@@ -120,8 +129,9 @@ func (k Check) field() string {
 }
 
 func (k Check) validate() (err error) {
-	if len(k.Name)+len(k.Want) > MaxCheck {
-		return invalid(k.field(), len(k.Name)+len(k.Want), "at most 1024 bytes")
+	written := cmp.Or(k.Written, &k)
+	if size := len(written.Name) + len(written.Want); size > MaxCheck {
+		return invalid(k.Key(), size, "at most 1024 bytes")
 	}
 	want := ""
 	switch k.Kind {
@@ -130,18 +140,18 @@ func (k Check) validate() (err error) {
 		want = "a status, or several, like 200, 2xx or 200-299"
 	case CheckBody, CheckNoBody:
 		if k.Want == "" {
-			return invalid(k.field(), `""`, "a text")
+			return invalid(k.Key(), `""`, "a text")
 		}
 	case CheckMatches:
 		_, err = regexp.Compile(k.Want)
 		want = "a regular expression, as Go's package regexp has them"
 	case CheckJSON, CheckNoJSON:
 		if k.Name != "" && !strings.HasPrefix(k.Name, "/") {
-			return invalid(k.field(), quote(k.Name), "a place in the body, like /user/name")
+			return invalid(k.Key(), quote(k.Name), "a place in the body, like /user/name")
 		}
 	case CheckHeader:
 		if !isToken(k.Name) {
-			return invalid(k.field(), quote(k.Name), "a header name")
+			return invalid(k.Key(), quote(k.Name), "a header name")
 		}
 	case CheckTime:
 		var limit time.Duration
@@ -150,10 +160,10 @@ func (k Check) validate() (err error) {
 		}
 		want = "1ms to 10m"
 	default:
-		return invalid(k.field(), fmt.Sprint("kind ", k.Kind), "a check that this version knows")
+		return invalid(k.Key(), fmt.Sprint("kind ", k.Kind), "a check that this version knows")
 	}
 	if err != nil {
-		return invalid(k.field(), quote(k.Want), want)
+		return invalid(k.Key(), quote(k.Want), want)
 	}
 	return nil
 }

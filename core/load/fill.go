@@ -1,28 +1,34 @@
 package load
 
 import (
-	"bytes"
-	"encoding/json"
+	"encoding/base64"
+	"math"
+	"regexp"
 	"slices"
 	"strings"
 )
 
 // Placeholders returns the names that occur as "${name}" or "${name|raw}" in the target's URL, header values and
 // body, each once, in order of occurrence.
-func (t Target) Placeholders() []string { return t.names(placeholder) }
+func (t Target) Placeholders() (names []string) {
+	t.fill(placeholder, collect(&names), false)
+	return names
+}
 
 // Fill returns the target with its placeholders replaced by the values from lookup, and the first name that has
 // none; placeholders without a value stay as they are. A name consists of letters, digits, '_', '-' and '.'.
 //
-//	${name}      the value, encoded for its context
-//	${name|raw}  the unchanged value
-//	${!name}     the text ${name}: the '!' is removed, and nothing is replaced
+//	${name}         the value, encoded for its context
+//	${name|raw}     the unchanged value
+//	${name|number}  the value with the type of a JSON number; one that is no number counts as missing
+//	${!name}        the text ${name}: the '!' is removed, and nothing is replaced
 //
 // With TypedBody, "${name}" as a whole value of a JSON body becomes the value with its type: 60 rather than "60".
 //
-// Encoded for its context means: percent-encoded in a form and in the path and query of the URL; with JSON's
-// escapes in a string of a JSON body; unchanged anywhere else. The Content-Type determines whether a body is a form
-// or JSON; without one, a body is JSON if it begins with '{' or '['.
+// Encoded for its context means: percent-encoded in a form and in the path and query of the URL; escaped in XML and
+// in a string of a JSON body; unchanged anywhere else. The Content-Type of a body, or of a part of it, determines its
+// kind; without one, a body is JSON if it begins with '{' or '[', and XML if it begins with '<'. An Authorization
+// header like "Basic ${user}:${password}" is encoded in base64 once it is filled.
 //
 // Values are not searched for placeholders, so Fill must be called only once. A URL, header or body that grows beyond
 // its size limit is truncated, but stays over the limit, so Validate refuses the target.
@@ -43,14 +49,21 @@ func (t Target) FillIteration(lookup func(name string) (string, bool)) (filled T
 	return t.FillStep(texts(lookup))
 }
 
-// FillStep is like Fill for the requests of an Iteration. A name may be any text, like the column titles of a data
-// file. So nothing that looks like a placeholder is sent by mistake; write "${!" to send a literal "${".
+// FillStep is like Fill for the requests of an Iteration, and also fills their Checks and Provide. A name may be any
+// text, like the column titles of a data file. So nothing that looks like a placeholder is sent by mistake; write "${!"
+// to send a literal "${".
 func (t Target) FillStep(lookup func(name string) (Value, bool)) (filled Target, missing string) {
-	return t.fill(placeholderOfIteration, lookup, false)
+	f := filler{parse: placeholderOfIteration, lookup: lookup}
+	f.request(&t)
+	t.Checks, t.Provide = f.checks(t.Checks), f.provides(t.Provide)
+	return t, f.missing
 }
 
-// IterationPlaceholders is like Placeholders for the requests of an Iteration.
-func (t Target) IterationPlaceholders() []string { return t.names(placeholderOfIteration) }
+// IterationPlaceholders is like Placeholders for the requests of an Iteration, with their Checks and Provide.
+func (t Target) IterationPlaceholders() (names []string) {
+	t.FillStep(collect(&names))
+	return names
+}
 
 // FillKnown replaces only the placeholders that isKnown selects by the text between "${" and "}", without a "|raw" at
 // its end. The result can still be passed to Fill: placeholders within the inserted values are escaped as "${!name}",
@@ -72,48 +85,23 @@ func placeholderOfIteration(inside string) (name string, raw, valid bool) {
 	return name, raw, name != "" && !strings.ContainsAny(name, "{\n")
 }
 
-func (t Target) names(parse parser) (names []string) {
-	t.fill(parse, func(name string) (Value, bool) {
-		if !slices.Contains(names, name) {
-			names = append(names, name)
+// collect returns a lookup that finds nothing, and adds each new name to a list.
+func collect(names *[]string) func(name string) (Value, bool) {
+	return func(name string) (Value, bool) {
+		if !slices.Contains(*names, name) {
+			*names = append(*names, name)
 		}
 		return Value{}, false
-	}, false)
-	return names
+	}
 }
 
-// fill replaces placeholders. partial means that the result will be filled again.
+// fill replaces the placeholders in what is sent. partial means that the result will be filled again.
 func (t Target) fill(
 	parse parser, lookup func(name string) (Value, bool), partial bool,
 ) (filled Target, missing string) {
-	find := func(name string) (Value, bool) {
-		value, ok := lookup(name)
-		if !ok && missing == "" {
-			missing = name
-		}
-		return value, ok
-	}
-	filled = t
-	f := filler{parse: parse, lookup: find, partial: partial}
-	filled.URL = f.fill(t.URL, &inURL{}, MaxURL)
-	filled.Headers = make([]Header, len(t.Headers))
-	for i, h := range t.Headers {
-		filled.Headers[i] = Header{h.Name, f.fill(h.Value, inText{}, MaxHeader)}
-	}
-	if len(t.Body) > 0 {
-		body := string(t.Body)
-		if t.TypedBody {
-			body = f.unquoted(body)
-		}
-		filled.Body = []byte(f.fill(body, t.inBody(), MaxBody))
-	}
-	return filled, missing
-}
-
-// place is the context in which values are inserted, while a text is read from start to end.
-type place interface {
-	skip(text string)          // processes text without placeholders
-	encode(value Value) string // encodes a value for the current position
+	f := filler{parse: parse, lookup: lookup, partial: partial}
+	f.request(&t)
+	return t, f.missing
 }
 
 // maxPlaceholder is how many bytes after a "${" are searched for the "}". It exceeds the longest name. Without this
@@ -125,7 +113,118 @@ type filler struct {
 	parse   parser
 	lookup  func(name string) (Value, bool)
 	partial bool // the text will be filled again: "${!" is kept, and a "${" in an inserted value is escaped as "${!"
+
+	missing string // the first name without a value
 }
+
+// request replaces the placeholders in what t sends. It does not change the slices that t had.
+func (f *filler) request(t *Target) {
+	t.URL = f.fill(t.URL, &inURL{}, MaxURL)
+	headers := make([]Header, len(t.Headers))
+	for i, h := range t.Headers {
+		headers[i] = Header{h.Name, f.fill(h.Value, inText{}, MaxHeader)}
+		if !f.partial && h.IsBasicTemplate() {
+			headers[i].Value = basic + base64.StdEncoding.EncodeToString([]byte(headers[i].Value[len(basic):]))
+		}
+	}
+	if len(t.Body) > 0 || len(t.Uploads) > 0 {
+		at, body := t.inBody(), string(t.Body)
+		if t.TypedBody {
+			body = f.unquoted(body)
+		}
+		t.Body, t.Uploads = []byte(f.fill(body, at, MaxBody)), slices.Clone(t.Uploads)
+		for i := range t.Uploads {
+			t.Uploads[i].After = []byte(f.fill(string(t.Uploads[i].After), at, MaxBody))
+		}
+	}
+	t.Headers = headers
+}
+
+const basic = "Basic "
+
+// IsBasicTemplate reports whether the header has a user and a password with placeholders, which are yet to be encoded.
+func (h Header) IsBasicTemplate() bool {
+	return strings.HasPrefix(h.Value, basic) && strings.EqualFold(h.Name, "Authorization") &&
+		strings.Contains(h.Value, ":") && strings.Contains(h.Value, "${")
+}
+
+// checks returns checks with their placeholders replaced.
+func (f *filler) checks(written []Check) []Check {
+	if !slices.ContainsFunc(written, Check.isTemplate) {
+		return written
+	}
+	filled := slices.Clone(written)
+	for i := range filled {
+		k, want := &filled[i], place(inText{})
+		if k.Kind == CheckMatches {
+			want = inPattern{}
+		}
+		if k.isTemplate() {
+			k.Name, k.Want, k.Written = f.whole(k.Name, inPointer{}), f.whole(k.Want, want), &written[i]
+		}
+	}
+	return filled
+}
+
+// provides returns selections of values with their placeholders replaced.
+func (f *filler) provides(written []Provide) []Provide {
+	if !slices.ContainsFunc(written, Provide.isTemplate) {
+		return written
+	}
+	filled := slices.Clone(written)
+	for i := range filled {
+		p := &filled[i]
+		p.Header, p.Cookie = f.whole(p.Header, inText{}), f.whole(p.Cookie, inText{})
+		p.Pointer, p.Path = f.whole(p.Pointer, inPointer{}), f.whole(p.Path, &inPath{})
+		p.Pattern = f.whole(p.Pattern, inPattern{})
+	}
+	return filled
+}
+
+func (k Check) isTemplate() bool { return anyIsTemplate(k.Name, k.Want) }
+
+func (p Provide) isTemplate() bool {
+	return anyIsTemplate(p.Header, p.Cookie, p.Pointer, p.Path, p.Pattern)
+}
+
+func anyIsTemplate(texts ...string) bool {
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, "${") })
+}
+
+// ReadsWithValues reports whether the Checks or Provide of a request have placeholders or their escapes. Only an
+// Iteration replaces these.
+func (t *Target) ReadsWithValues() bool {
+	return slices.ContainsFunc(t.Checks, Check.isTemplate) || slices.ContainsFunc(t.Provide, Provide.isTemplate)
+}
+
+// standIn returns a filler whose value is valid wherever a placeholder is, so that the text around it can be validated.
+func standIn() *filler {
+	return &filler{parse: placeholderOfIteration, lookup: func(string) (Value, bool) {
+		return Value{Value: "200"}, true
+	}}
+}
+
+// asNumber ends a placeholder whose value is sent as a number.
+const asNumber = "|number"
+
+var jsonNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?$`)
+
+// value returns the value of a placeholder, and notes the first that has none.
+func (f *filler) value(placeholder string) (Value, bool) {
+	name, isNumber := strings.CutSuffix(placeholder, asNumber)
+	value, ok := f.lookup(name)
+	if ok && isNumber {
+		name, value.Value, value.JSON = placeholder, strings.TrimPrefix(strings.TrimSpace(value.Value), "+"), true
+		ok = jsonNumber.MatchString(value.Value)
+	}
+	if !ok && f.missing == "" {
+		f.missing = name
+	}
+	return value, ok
+}
+
+// whole is fill for a short text that must not be truncated.
+func (f *filler) whole(text string, at place) string { return f.fill(text, at, math.MaxInt) }
 
 // fill stops when inserted values have made the text longer than limit: a text that repeats a placeholder could become
 // a thousand times as long.
@@ -163,7 +262,7 @@ func (f *filler) fill(text string, at place, limit int) string {
 			continue
 		}
 		text = rest[len(inside)+1:]
-		value, ok := f.lookup(name)
+		value, ok := f.value(name)
 		if !ok {
 			copied("${" + inside + "}")
 			continue
@@ -199,7 +298,7 @@ func (f *filler) unquoted(text string) string {
 		follows := strings.TrimLeft(after, " \t\r\n")
 		isValue := closed && !strings.HasSuffix(before, `\`) && !strings.HasPrefix(follows, ":")
 		if isValue && valid && !raw {
-			if value, ok := f.lookup(name); ok && value.JSON {
+			if value, ok := f.value(name); ok && value.JSON {
 				out.WriteString("${" + inside + "}")
 				text = rest[len(inside)+len(`}"`):]
 				continue
@@ -220,111 +319,5 @@ func placeholder(inside string) (name string, raw, valid bool) {
 	if !formed || form == "raw" {
 		return name, formed, true
 	}
-	return inside, false, strings.Contains(name, ".") && !strings.ContainsFunc(form, notInName)
-}
-
-// inBody returns the context of the body, by its Content-Type.
-func (t Target) inBody() place {
-	for _, h := range t.Headers {
-		if !strings.EqualFold(h.Name, "Content-Type") {
-			continue
-		}
-		switch kind := strings.ToLower(h.Value); {
-		case strings.Contains(kind, "json"):
-			return &inJSON{}
-		case strings.Contains(kind, "x-www-form-urlencoded"):
-			return inForm{}
-		}
-		return inText{}
-	}
-	start := bytes.TrimLeft(t.Body, " \t\r\n")
-	if bytes.HasPrefix(start, []byte("{")) || bytes.HasPrefix(start, []byte("[")) {
-		return &inJSON{}
-	}
-	return inText{}
-}
-
-// inText is a context in which values are not encoded.
-type inText struct{}
-
-func (inText) skip(string)               {}
-func (inText) encode(value Value) string { return value.Value }
-
-type inForm struct{}
-
-func (inForm) skip(string)               {}
-func (inForm) encode(value Value) string { return percentEncoded(value.Value) }
-
-// inURL begins with the scheme and host, where nothing can be percent-encoded: a value there may include the path. A
-// URL without them begins with the path.
-type inURL struct {
-	host   string // the text so far, until the path begins
-	inPath bool
-}
-
-func (u *inURL) skip(text string) {
-	if u.inPath {
-		return
-	}
-	u.host += text
-	_, rest, found := strings.Cut(u.host, "://")
-	u.inPath = found && strings.ContainsAny(rest, "/?#") || strings.HasPrefix(u.host, "/")
-}
-
-func (u *inURL) encode(value Value) string {
-	if u.inPath {
-		return percentEncoded(value.Value)
-	}
-	u.skip(value.Value)
-	return value.Value
-}
-
-// percentEncoded encodes all characters except the unreserved ones (RFC 3986, 2.3).
-func percentEncoded(s string) string {
-	const hex = "0123456789ABCDEF"
-	var out strings.Builder
-	for i := range len(s) {
-		if c := s[i]; isUnreserved(c) {
-			out.WriteByte(c)
-		} else {
-			out.WriteByte('%')
-			out.WriteByte(hex[c>>4])
-			out.WriteByte(hex[c&15])
-		}
-	}
-	return out.String()
-}
-
-func isUnreserved(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-._~", c) >= 0
-}
-
-// inJSON tracks whether the position is in a string of a JSON text.
-type inJSON struct{ inString, escaped bool }
-
-func (j *inJSON) skip(text string) {
-	for i := range len(text) {
-		switch {
-		case j.escaped:
-			j.escaped = false
-		case text[i] == '\\':
-			j.escaped = j.inString
-		case text[i] == '"':
-			j.inString = !j.inString
-		}
-	}
-}
-
-func (j *inJSON) encode(value Value) string {
-	if !j.inString {
-		if value.JSON && value.Value == "" { // a data file stores null as an empty value
-			return "null"
-		}
-		return value.Value // a number, or a whole JSON value
-	}
-	var out strings.Builder
-	encoder := json.NewEncoder(&out)
-	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value.Value) // encoding a string cannot fail
-	return strings.TrimSuffix(strings.TrimPrefix(out.String(), `"`), "\"\n")
+	return inside, false, "|"+form == asNumber || strings.Contains(name, ".") && !strings.ContainsFunc(form, notInName)
 }

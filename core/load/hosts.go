@@ -17,7 +17,7 @@ func (t Target) validateHosts() error {
 		}
 	}
 	for _, host := range t.RedirectHosts {
-		if host == "" || strings.ContainsAny(host, ":/ ") {
+		if host == "" || strings.ContainsAny(host, ":/ {") {
 			return invalid("redirect_hosts", quote(host), "the name of a host, like login.example.com")
 		}
 	}
@@ -38,8 +38,9 @@ func splitResolve(entry string) (from string, to netip.Addr, ok bool) {
 	host, rest, _ := strings.Cut(entry, ":")
 	port, address, _ := strings.Cut(rest, ":")
 	to, err := netip.ParseAddr(strings.Trim(address, "[]"))
-	return strings.ToLower(host) + ":" + port, to, err == nil && host != "" && port != "" && port[0] != '0' &&
-		len(port) <= 5 && !strings.ContainsFunc(port, func(r rune) bool { return r < '0' || r > '9' })
+	return strings.ToLower(host) + ":" + port, to, err == nil && host != "" && !anyIsTemplate(host) &&
+		port != "" && port[0] != '0' && len(port) <= 5 &&
+		!strings.ContainsFunc(port, func(r rune) bool { return r < '0' || r > '9' })
 }
 
 // ConnectTo returns the address to which requests for a host and port go: that address itself unless Resolve has

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,13 @@ import (
 const (
 	MaxSteps = 256 // package stats counts the first 32 separately
 	MaxPause = 10 * time.Minute
+	MaxTries = 1000 // of a step that is repeated
+)
+
+// The values of Iteration.RowPer.
+const (
+	PerUser      = "user"
+	PerIteration = "iteration"
 )
 
 // FunctionPrefix begins the names of engines that run functions in Go: see package load at the root.
@@ -40,6 +48,9 @@ type Iteration struct {
 	// Defined are values that the iteration has from its start. Each may use earlier defined values, and any
 	// placeholder except the values of steps. A value that is exactly "${name}" keeps the JSON type of name.
 	Defined []Value
+	// RowPer says who takes a new row in a closed plan: PerUser or PerIteration. "": each user if a step is taken only
+	// Once, otherwise each iteration.
+	RowPer string
 }
 
 // Step is one request of an iteration.
@@ -49,11 +60,18 @@ type Step struct {
 	Pause  time.Duration // after the response
 	Spread Spread        // of the Pause, which is then the mean
 	// Once is set for a step that each user of a closed plan takes only until it has succeeded, such as a login. The
-	// user keeps what it provides, one row of the data file, and the Defined values.
+	// user keeps what it provides, and the Defined values.
 	Once bool
 	Tags []Tag // in addition to those of the workflow
 	// Every has a user take a Once step again when its last success began this long ago, as to renew a token. 0: never.
 	Every time.Duration
+	// Tries is how often the step is sent at most, with TryPause in between, until its response meets its checks and
+	// has its values. 0: it is not repeated.
+	Tries    uint32
+	TryPause time.Duration
+	// RenewOn has statuses, in the form of a CheckStatus. If a later step fails with one of them, the user takes this
+	// step again, and then the later one. "": none.
+	RenewOn string
 }
 
 // Fields implements wire.Message.
@@ -64,6 +82,7 @@ func (i *Iteration) Fields(c *wire.Coder) {
 	c.Bool(4, &i.Generated)
 	c.Uint64(5, &i.Seed)
 	wire.List(c, 6, &i.Defined)
+	c.String(7, &i.RowPer)
 }
 
 // Fields implements wire.Message.
@@ -75,6 +94,9 @@ func (s *Step) Fields(c *wire.Coder) {
 	wire.Nested(c, 5, &s.Spread)
 	wire.List(c, 6, &s.Tags)
 	c.Duration(7, &s.Every)
+	wire.Enum(c, 8, &s.Tries)
+	c.Duration(9, &s.TryPause)
+	c.String(10, &s.RenewOn)
 }
 
 // request is a target without an iteration, so that messages cannot be nested without end.
@@ -221,7 +243,7 @@ func (i *Iteration) ProvidedBefore(step int, name string) bool {
 
 // RowPerUser reports whether each user of a closed plan keeps one row of the data file, instead of one an iteration.
 func (i *Iteration) RowPerUser() bool {
-	return slices.ContainsFunc(i.Steps, func(s Step) bool { return s.Once })
+	return i.RowPer == PerUser || i.RowPer == "" && slices.ContainsFunc(i.Steps, func(s Step) bool { return s.Once })
 }
 
 func (i *Iteration) validate() error {
@@ -229,6 +251,9 @@ func (i *Iteration) validate() error {
 		if err := i.Rows.Validate(); err != nil {
 			return invalid("data", err, "a smaller table")
 		}
+	}
+	if i.RowPer != "" && i.RowPer != PerUser && i.RowPer != PerIteration {
+		return invalid("data.per", quote(i.RowPer), PerUser+" or "+PerIteration)
 	}
 	if err := i.validateDefined(); err != nil {
 		return err
@@ -253,9 +278,25 @@ func (i *Iteration) validate() error {
 		if s.Every < 0 || s.Every > MaxDuration || s.Every > 0 && !s.Once {
 			return invalid("steps.every", s.Every, "at most 720h, and 0 for a step of each iteration")
 		}
-		if err := s.Spread.validate("steps.pause", s.Pause, MaxPause); err != nil {
+		if err := cmp.Or(s.Spread.validate("steps.pause", s.Pause, MaxPause), s.validateLogic()); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// validateLogic checks the fields that let a user send a step again.
+func (s *Step) validateLogic() error {
+	if s.Tries > MaxTries {
+		return invalid("steps.repeat.tries", s.Tries, "at most 1000")
+	}
+	if s.TryPause < 0 || s.TryPause > MaxPause {
+		return invalid("steps.repeat.pause", s.TryPause, "0 to 10m")
+	}
+	statuses, err := Check{Want: s.RenewOn}.Statuses()
+	isOther := func(r StatusRange) bool { return r.First < 300 || r.Last > 499 }
+	if s.RenewOn != "" && (err != nil || slices.ContainsFunc(statuses, isOther)) {
+		return invalid("steps.renew_on", quote(s.RenewOn), "statuses from 300 to 499, like 401 or [401, 403]")
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ type Target struct {
 	Method  string // "GET"
 	URL     string // absolute, http or https, as users write it: see ParseURL
 	Headers []Header
-	Body    []byte
+	Body    []byte        // up to the first of the Uploads, if there are any
 	Timeout time.Duration // from sending to the last byte of the response; 1 ms to MaxTimeout
 	Provide []Provide     // values to extract from the responses
 
@@ -72,6 +72,11 @@ type Target struct {
 	// TypedBody is set if Body is JSON, and a placeholder that forms a whole JSON value keeps the type of its value:
 	// 60 rather than "60". See Fill.
 	TypedBody bool
+	Uploads   []Upload // the rest of the body; only an engine that runs iterations reads the files
+
+	// OwnConnections gives each user of a closed plan connections of its own, except for requests with a maximum of
+	// Connections. The steps of an iteration use the OwnConnections of the iteration's target.
+	OwnConnections bool
 
 	// Iteration is set if an arrival does more than send this one fixed request. Then only an engine that runs
 	// iterations can run the target.
@@ -122,6 +127,7 @@ func (t *Target) Fields(c *wire.Coder) {
 	t.requestFields(c)
 	wire.Optional(c, 30, &t.Iteration)
 	wire.List(c, 31, &t.Secrets)
+	c.Bool(32, &t.OwnConnections)
 }
 
 // requestFields are the fields of a single request: 1 to 29.
@@ -147,6 +153,7 @@ func (t *Target) requestFields(c *wire.Coder) {
 	c.String(19, &t.Proxy)
 	wire.Enum(c, 20, &t.Retries)
 	c.Strings(21, &t.Allowed)
+	wire.List(c, 22, &t.Uploads)
 }
 
 // Fields implements wire.Message.
@@ -175,7 +182,7 @@ func (t Target) Validate() error {
 	if len(t.Provide) > MaxProvides {
 		return invalid("provide", len(t.Provide), "at most 64")
 	}
-	for i, p := range t.Provide {
+	for i, p := range standIn().provides(t.Provide) {
 		if err := p.validate(); err != nil {
 			return err
 		}
@@ -248,10 +255,7 @@ func (t *Target) ValidateContent() error {
 			return err
 		}
 	}
-	if len(t.Body) > MaxBody {
-		return invalid("body", len(t.Body), "at most 1048576 bytes")
-	}
-	return nil
+	return t.validateBody()
 }
 
 // validateCA refuses text without a valid certificate, and certificates that would have no effect.

@@ -44,6 +44,9 @@ type Provide struct {
 	// Decode names the escapes that are removed from the value: "html" for character references such as &#43;, "url"
 	// for percent-encoding, or "" for none.
 	Decode string
+	// Random takes an element of a list instead of the list or its first element: of the results of Path, the matches
+	// of Pattern, or the array that Pointer or Path selects. Only an engine that runs iterations draws one.
+	Random bool
 }
 
 // Fields implements wire.Message.
@@ -55,6 +58,7 @@ func (p *Provide) Fields(c *wire.Coder) {
 	c.String(5, &p.Cookie)
 	c.String(6, &p.Pattern)
 	c.String(7, &p.Decode)
+	c.Bool(8, &p.Random)
 }
 
 func (p Provide) validate() error {
@@ -80,6 +84,9 @@ func (p Provide) validate() error {
 	}
 	if p.Pointer != "" && p.Pointer[0] != '/' {
 		return invalidEntry("provide", p.Name, quote(p.Pointer), "a JSON pointer, such as /user/token")
+	}
+	if p.Random && p.Pointer+p.Path+p.Pattern == "" {
+		return invalidEntry("provide", p.Name, quote(given), "json or regex, to pick a value from a list")
 	}
 	return p.validateSyntax()
 }

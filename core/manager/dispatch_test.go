@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -48,5 +49,17 @@ func TestNodesFromBeforeTheLastReleaseAreRefused(t *testing.T) {
 		require.ErrorContains(r, s.send(protocol.MethodDispatch, dispatch), protocol.Unsupported("the gate").Error())
 		all, free := s.program.Cores()
 		require.Equal(r, []uint32{2, 2}, []uint32{all, free})
+	})
+}
+
+func TestAWorkerOfTheLastReleaseGetsNoJobThatItWouldMisread(t *testing.T) {
+	playExact(t, stage{}, func(r *check.Run, s *stage) {
+		worker := workerHello("x", 7, 1)
+		worker.Edition = protocol.MinEdition
+		require.NoError(r, s.send(protocol.MethodWorkerRegister, &worker))
+		dispatch := dispatchOf("j", 3, 5)
+		dispatch.Workflow.Target.Checks = []load.Check{{Kind: load.CheckNoBody, Want: "Exception"}}
+		require.ErrorContains(r, s.send(protocol.MethodDispatch, dispatch),
+			"worker x has an older version of windtunnel, which would ignore")
 	})
 }

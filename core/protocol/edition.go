@@ -1,13 +1,23 @@
 package protocol
 
-import "fmt"
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/core/load"
+)
 
 // Edition is the edition of jobs that nodes of this release understand. They report it when they register, and gates
 // when a job is submitted. Nodes ignore fields that they do not know, so a job must not be given to a node of a lower
 // edition than it needs: it would send another load than the job says.
 //
 //	5  the jobs of release cd3ad208
-const Edition = 5
+//	6  users have their own connections and rows, repeat steps and log in again; more texts have placeholders; uploads
+//	   are large; checks read whole bodies
+const Edition = 6
 
 // MinEdition is the edition of the last release. A cluster upgrades from one release to the next, so a node of a lower
 // edition is refused.
@@ -35,5 +45,56 @@ func (m *JobSpec) Needs() (edition uint32) {
 // Needs returns the edition that a node needs to run the workflow. Above MinEdition, key is the key of a job file that
 // a node of a lower edition would ignore.
 func (m *WorkflowSpec) Needs() (edition uint32, key string) {
-	return MinEdition, ""
+	key = m.needsOfUsers()
+	for _, request := range m.Target.Requests() {
+		key = cmp.Or(key, needsOfRequest(request))
+	}
+	if key == "" {
+		return MinEdition, ""
+	}
+	return 6, key
+}
+
+// needsOfUsers returns what the users of the workflow need edition 6 for, or "".
+func (m *WorkflowSpec) needsOfUsers() string {
+	if i := m.Target.Iteration; i != nil {
+		switch without := (load.Iteration{Steps: i.Steps}); {
+		case slices.ContainsFunc(i.Steps, func(s load.Step) bool { return s.Tries > 1 }):
+			return "steps.repeat"
+		case slices.ContainsFunc(i.Steps, func(s load.Step) bool { return s.RenewOn != "" }):
+			return "steps.renew_on"
+		case m.Plan.Closed && i.RowPerUser() != without.RowPerUser():
+			return "data.per"
+		case slices.ContainsFunc(i.Defined, func(v load.Value) bool { return strings.Contains(v.Value, asNumber) }):
+			return "|number"
+		}
+	}
+	isCrowd := func(s load.Stage) bool { return max(s.From, s.To) > 1 }
+	if m.Target.OwnConnections && m.Plan.Closed && slices.ContainsFunc(m.Plan.Stages, isCrowd) {
+		return "the users' own connections"
+	}
+	return ""
+}
+
+const asNumber = "|number}"
+
+// needsOfRequest returns what a request needs edition 6 for, or "".
+func needsOfRequest(t *load.Target) string {
+	hasNumber := func(h load.Header) bool { return strings.Contains(h.Value, asNumber) }
+	switch {
+	case t.ReadsWithValues():
+		return "the placeholders in checks or provide"
+	case slices.ContainsFunc(t.Checks, func(k load.Check) bool { return k.Kind == load.CheckNoBody }):
+		return "all but the first MiB of a body in checks.without_body"
+	case slices.ContainsFunc(t.Provide, func(p load.Provide) bool { return p.Random }):
+		return "provide.pick"
+	case slices.ContainsFunc(t.Headers, load.Header.IsBasicTemplate):
+		return "the placeholders in http.basic"
+	case len(t.Uploads) > 0:
+		return "the large files"
+	case strings.Contains(t.URL, asNumber), bytes.Contains(t.Body, []byte(asNumber)),
+		slices.ContainsFunc(t.Headers, hasNumber):
+		return "|number"
+	}
+	return ""
 }

@@ -114,7 +114,7 @@ func (m *WorkflowSpec) HasIterations() bool {
 }
 
 // Requests returns how many requests the workflow sends if all succeed. known is false if that depends on a function,
-// or on how fast the target responds.
+// or on how the target responds.
 func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 	arrivals := m.Plan.Arrivals()
 	switch {
@@ -125,6 +125,8 @@ func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 	}
 	for _, s := range m.Target.Iteration.Steps {
 		switch {
+		case s.Tries > 1, s.RenewOn != "":
+			return 0, false
 		case !s.Once || !m.Plan.Closed:
 			n += arrivals
 		case s.Every > 0:

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -42,17 +43,12 @@ func fill(v reflect.Value, next *uint64) {
 	case **stats.Tally: // a measured part has no such part of its own
 		*x = &stats.Tally{Counts: stats.Counts{OK: *next}}
 		return
-	case *load.Step: // its target has no steps and secrets of its own
-		fill(reflect.ValueOf(&x.Name).Elem(), next)
-		fill(reflect.ValueOf(&x.Pause).Elem(), next)
-		fill(reflect.ValueOf(&x.Spread).Elem(), next)
-		fill(reflect.ValueOf(&x.Tags).Elem(), next)
-		target := reflect.ValueOf(&x.Target).Elem()
-		for i := range target.NumField() {
-			if name := target.Type().Field(i).Name; name != "Iteration" && name != "Secrets" {
-				fill(target.Field(i), next)
-			}
-		}
+	case *load.Step: // its target has only the fields of a single request
+		fillExcept(v, next, "Target")
+		fillExcept(reflect.ValueOf(&x.Target).Elem(), next, "Iteration", "Secrets", "OwnConnections")
+		return
+	case *load.Check, *load.Upload: // workers set these fields
+		fillExcept(v, next, "Written", "Content")
 		return
 	}
 	switch v.Kind() {
@@ -60,9 +56,7 @@ func fill(v reflect.Value, next *uint64) {
 		v.Set(reflect.New(v.Type().Elem()))
 		fill(v.Elem(), next)
 	case reflect.Struct:
-		for i := range v.NumField() {
-			fill(v.Field(i), next)
-		}
+		fillExcept(v, next)
 	case reflect.Array:
 		for i := range v.Len() {
 			fill(v.Index(i), next)
@@ -84,6 +78,14 @@ func fill(v reflect.Value, next *uint64) {
 		v.SetUint(1 + *next%3)
 	default:
 		v.SetUint(*next)
+	}
+}
+
+func fillExcept(v reflect.Value, next *uint64, names ...string) {
+	for i := range v.NumField() {
+		if !slices.Contains(names, v.Type().Field(i).Name) {
+			fill(v.Field(i), next)
+		}
 	}
 }
 

@@ -55,6 +55,7 @@ const (
 	causeNoPorts     = "no free port on the load generator"
 	causeNoMemory    = "no memory for connections on the load generator"
 	causeNoneFree    = "no connection was free: the maximum of connections was in use"
+	causeGivenUp     = "given up before the answer"
 	causeNoHTTP2     = "the target does not speak HTTP/2"
 	causeGoAway      = "connection ended by the target (GOAWAY)"
 

@@ -2,6 +2,9 @@ package http
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,7 +20,8 @@ type checks struct {
 	all        []condition
 	needBody   bool
 	needHeader bool
-	anyStatus  bool // a CheckStatus replaces the rule that a status of 400 or more fails
+	anyStatus  bool  // a CheckStatus replaces the rule that a status of 400 or more fails
+	invalid    error // why a check cannot be made with the values of its placeholders
 }
 
 // condition is a check that is ready for use.
@@ -27,13 +31,14 @@ type condition struct {
 	statuses []load.StatusRange
 	pattern  *regexp.Regexp
 	limit    time.Duration
+	anyValue bool // no value was written; a placeholder whose value is empty asks for an empty text
 }
 
 // newChecks prepares the checks of a valid target.
 func newChecks(of []load.Check) *checks {
 	c := &checks{}
 	for _, k := range of {
-		ready := condition{Check: k, failure: k.Failure()}
+		ready := condition{Check: k, failure: k.Failure(), anyValue: cmp.Or(k.Written, &k).Want == ""}
 		var err error
 		switch k.Kind {
 		case load.CheckStatus:
@@ -49,9 +54,13 @@ func newChecks(of []load.Check) *checks {
 		case load.CheckHeader:
 			c.needHeader = true
 		}
-		if err == nil { // Validate has refused checks with errors
-			c.all = append(c.all, ready)
+		if k.Want == "" && !ready.anyValue && k.Kind != load.CheckJSON {
+			err = errors.New("empty, which every response contains")
 		}
+		if err != nil {
+			c.invalid = &load.FieldError{Field: "checks", Value: err.Error(), Want: "other values for " + ready.failure}
+		}
+		c.all = append(c.all, ready)
 	}
 	return c
 }
@@ -87,8 +96,14 @@ func (c *patternCache) compile(text string) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
+// isFilled reports whether a check had placeholders.
+func isFilled(k load.Check) bool { return k.Written != nil }
+
 // judge sets the outcome of a response, and the cause if it does not meet a check.
 func (c *checks) judge(got *Answer) {
+	got.Answered = true
+	got.MayBeEarly = (got.Status < 400 || got.Status == http.StatusNotFound || c.acceptsStatus(got.Status)) &&
+		!slices.ContainsFunc(c.all, func(k condition) bool { return k.isLate(got) })
 	if got.Status >= 400 && !c.anyStatus {
 		got.Outcome = stats.Failed
 		return
@@ -125,6 +140,10 @@ func (k *condition) hasStatus(status int) bool {
 	})
 }
 
+func (k *condition) isLate(got *Answer) bool {
+	return k.Kind == load.CheckTime && got.End.Sub(got.Planned) > k.limit
+}
+
 func (k *condition) hasHeader(got *Answer) bool {
 	return slices.ContainsFunc(got.Header.Values(k.Name), func(value string) bool {
 		return strings.Contains(value, k.Want)
@@ -148,6 +167,9 @@ func (k *condition) isMet(got *Answer, document *document) (bool, error) {
 		return k.hasStatus(got.Status), nil
 	case load.CheckBody, load.CheckNoBody, load.CheckMatches:
 		found, err := k.search(document)
+		if !found || k.Kind == load.CheckMatches { // the rest of a long body could change the result
+			_, err = document.wholeText()
+		}
 		return found == (k.Kind != load.CheckNoBody), err
 	case load.CheckNoJSON:
 		value, found, err := document.at(k.Name)
@@ -155,11 +177,11 @@ func (k *condition) isMet(got *Answer, document *document) (bool, error) {
 	case load.CheckJSON:
 		value, found, err := document.at(k.Name)
 		isNull := value.JSON && value.Value == "null"
-		return found && (value.Value == k.Want || k.Want == "" && !isNull), err
+		return found && (value.Value == k.Want || k.anyValue && !isNull), err
 	case load.CheckHeader:
 		return k.hasHeader(got), nil
 	case load.CheckTime:
-		return got.End.Sub(got.Planned) <= k.limit, nil
+		return !k.isLate(got), nil
 	}
 	return true, nil
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-func TestAnAnswerMustMeetItsChecks(t *testing.T) {
+// serveUser serves a JSON document in several forms.
+func serveUser(t *testing.T) string {
 	const body = `{"user": {"name": "Ann", "id": 7, "groups": []}, "none": null}`
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
@@ -26,15 +27,20 @@ func TestAnAnswerMustMeetItsChecks(t *testing.T) {
 			defer packed.Close()
 			_, _ = io.WriteString(packed, body)
 			if r.URL.Path == "/long-gzip" {
-				_, _ = io.WriteString(packed, strings.Repeat(" ", load.MaxChecked))
+				_, _ = io.WriteString(packed, strings.Repeat(" ", 2<<20)+"Exception")
 			}
 			return
-		case "/long":
-			_, _ = io.WriteString(w, body+strings.Repeat(" ", load.MaxChecked))
+		case "/long", "/beyond-max-answer":
+			_, _ = io.WriteString(w, body+strings.Repeat(" ", 2<<20))
 			return
 		}
 		_, _ = io.WriteString(w, body)
 	})
+	return url
+}
+
+func TestAnAnswerMustMeetItsChecks(t *testing.T) {
+	url := serveUser(t)
 	for _, c := range []struct {
 		path  string
 		check load.Check
@@ -56,7 +62,12 @@ func TestAnAnswerMustMeetItsChecks(t *testing.T) {
 		{"/", load.Check{Kind: load.CheckJSON, Name: "/none"}, "check: the body has no /none"},
 		{"/", load.Check{Kind: load.CheckJSON, Name: "/user/id", Want: "8"},
 			`check: the body has no /user/id with "8"`},
-		{"/long", load.Check{Kind: load.CheckJSON, Name: "/user"}, "check: " + errLongBody.Error()},
+		{"/long", load.Check{Kind: load.CheckJSON, Name: "/user"}, ""},
+		{"/long-gzip", load.Check{Kind: load.CheckNoBody, Want: "Exception"}, `check: the body contains "Exception"`},
+		{"/beyond-max-answer", load.Check{Kind: load.CheckBody, Want: "Ann"}, ""},
+		{"/beyond-max-answer", load.Check{Kind: load.CheckNoBody, Want: "Bob"}, "check: " + errLongBody.Error()},
+		{"/beyond-max-answer", load.Check{Kind: load.CheckMatches, Want: " $"}, "check: " + errLongBody.Error()},
+		{"/beyond-max-answer", load.Check{Kind: load.CheckJSON, Name: "/user"}, "check: " + errLongBody.Error()},
 		{"/", load.Check{Kind: load.CheckNoBody, Want: "Bob"}, ""},
 		{"/gzip", load.Check{Kind: load.CheckNoBody, Want: "Ann"}, `check: the body contains "Ann"`},
 		{"/", load.Check{Kind: load.CheckNoJSON, Name: "/errors"}, ""},
@@ -67,7 +78,12 @@ func TestAnAnswerMustMeetItsChecks(t *testing.T) {
 		{"/", load.Check{Kind: load.CheckHeader, Name: "X-Id"}, "check: the answer has no X-Id"},
 		{"/", load.Check{Kind: load.CheckTime, Want: "10m"}, ""},
 	} {
-		s := clientFor(t, url+c.path, func(target *load.Target) { target.Checks = []load.Check{c.check} })
+		s := clientFor(t, url+c.path, func(target *load.Target) {
+			target.Checks = []load.Check{c.check}
+			if c.path == "/beyond-max-answer" {
+				target.MaxAnswer = 1000
+			}
+		})
 		got := s.client.Do(Call{Request: s.request, Planned: s.client.env.Now()})
 		var sum stats.Tally
 		sum.Sent(got.Measured())

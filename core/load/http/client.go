@@ -2,6 +2,7 @@ package http
 
 import (
 	"context"
+	"io"
 	"net"
 	"net/http"
 	"sync"
@@ -22,8 +23,9 @@ type Client struct {
 	ctx    context.Context // ends when requests in flight are given up
 	env    core.Env
 	config Config
-	dial   dialer
-	pause  func(n int) time.Duration // the wait before the nth resend of a request
+	// Dial makes the connections. A test may replace it before the first call.
+	Dial  dialer
+	pause func(n int) time.Duration // the wait before the nth resend of a request
 	// firstRetry is the wait before the first of load.Target.Retries. The wait doubles with each retry.
 	firstRetry time.Duration
 
@@ -55,10 +57,18 @@ type Call struct {
 	// StatusOnly is set if the caller needs no header, and no body without Keep. Most responses are then cheaper to
 	// read.
 	StatusOnly bool
+	// User is the number, from 1, of a user with connections of its own. With 0, or with load.Target.Connections, the
+	// request uses those that all calls share.
+	User uint32
+	// Context gives up the request when it ends, except that a connection in progress is made first. It may be nil.
+	Context context.Context
+	// Stream ends the call with the header of the response, and leaves the rest to Answer.Stream. The request must ask
+	// for HTTP/1.1, and have no retries, redirects or checks of the body.
+	Stream bool
 }
 
 // MaxKept is the maximum of Call.Keep.
-const MaxKept = 1 << 20
+const MaxKept = load.MaxChecked
 
 // Answer is how a call ended. Its Sample is complete, ready for a load.Recorder.
 type Answer struct {
@@ -66,6 +76,19 @@ type Answer struct {
 	Header http.Header // nil without a response, and possibly with Call.StatusOnly
 	Body   []byte      // the first bytes of the body, as received: see Call.Keep and Decoded
 	Whole  bool        // Body is the whole body
+	// Stream is the body of the response to a Call.Stream, or the connection after status 101. It must be closed.
+	Stream   io.ReadWriteCloser
+	IsHTTP2  bool
+	Answered bool // a response has arrived and was judged by the checks, so it is the reason of any failure
+	// MayBeEarly is set if a failure of the response may only mean that it was asked for too early. It has come in
+	// time, and with status 404, one under 400, or one that the checks accept.
+	MayBeEarly bool
+	// Pick selects the element for each load.Provide.Random: from 0 for the first one to below 1. The caller sets it.
+	Pick float64
+
+	user     uint32          // from the Call, like the next two fields
+	ctx      context.Context // may be nil
+	isStream bool
 	// redirects are the cookies that the responses before this one have set.
 	redirects []*http.Cookie
 	counts    load.RequestRecorder // from the Call, like the next two fields
@@ -103,7 +126,7 @@ func NewClientFor(ctx context.Context, env core.Env, config Config, a load.Assig
 
 func newClient(ctx context.Context, env core.Env, config Config, dial dialer) *Client {
 	c := &Client{
-		ctx: ctx, env: env, config: config, dial: dial, pause: pauseBeforeResend,
+		ctx: ctx, env: env, config: config, Dial: dial, pause: pauseBeforeResend,
 		firstRetry: 100 * time.Millisecond,
 		open:       map[*connection]struct{}{}, origins: map[originKey]*origin{},
 	}
@@ -132,6 +155,7 @@ func (c *Client) do(call *Call, got *Answer) {
 	got.Planned, got.Sent = call.Planned, c.env.Now()
 	got.counts, got.exchanges, got.step, got.checks = call.Counts, call.Exchanges, call.Step, checks
 	got.keep, got.noHeader = call.Keep, call.StatusOnly && !checks.needHeader
+	got.user, got.ctx, got.isStream = call.User, call.Context, call.Stream
 	if checks.needBody {
 		got.keep = load.MaxChecked
 	}
@@ -150,6 +174,7 @@ func (c *Client) do(call *Call, got *Answer) {
 func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 	deadline := time.Now().Add(call.Request.target.Timeout)
 	next, jar := call.Request, call.Jar
+	got.Answered, got.MayBeEarly = false, false
 	for hop := uint32(0); ; hop++ {
 		got.sent = next.withJar(jar)
 		f := c.deliver(got.sent, &deadline, got)
@@ -197,14 +222,15 @@ func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 // before the request was written uses up no resend: that can happen many times, and each such connection has carried at
 // least one request.
 func (c *Client) deliver(r *Request, deadline *time.Time, got *Answer) *failure {
-	o := c.originOf(r)
-	defer o.users.Add(-1)
+	shared := c.originOf(r)
+	defer shared.users.Add(-1)
+	o := shared.ofUser(got.user)
 	f := c.tryUntilWritten(r, o, deadline, false, got)
 	wasWritten := false
 	for n := 0; f != nil && n < f.resends; n++ {
 		at := time.Now().Add(c.pause(n))
 		if !at.Before(*deadline) || n > 0 && o.await(nil, at, f) != f {
-			return c.unlessStopped(f)
+			return c.unlessStopped(f, got)
 		}
 		wasWritten = wasWritten || f.written
 		f = c.tryUntilWritten(r, o, deadline, true, got)
@@ -247,6 +273,9 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 		got.Counted = true
 		got.counts.Sending(got.step)
 	}
+	if got.ctx != nil {
+		carrier = watch(got.ctx, carrier)
+	}
 	body, f := carrier.send(r, *deadline, got)
 	if got.Connected == connected && (f == nil || f.written) {
 		got.Reused++
@@ -254,7 +283,11 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 	if f != nil {
 		got.End = c.env.Now()
 		carrier.release(false, &got.Sample)
-		return c.unlessStopped(f)
+		return c.unlessStopped(f, got)
+	}
+	if got.isStream {
+		got.End, got.Stream = c.env.Now(), detach(carrier, body, r.target.Timeout, got)
+		return nil
 	}
 	whole, err := true, error(nil)
 	if body != nil {
@@ -268,15 +301,18 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 	got.Phases.Transfer += got.End.Sub(got.begun)
 	carrier.release(whole, &got.Sample)
 	if err != nil && (got.Status < 400 || r.checks.acceptsStatus(got.Status)) { // otherwise the status is the cause
-		return c.unlessStopped(unanswered(err, true))
+		return c.unlessStopped(unanswered(err, true), got)
 	}
 	return nil
 }
 
-// unlessStopped returns f, or the failure of a stopped load if that is the reason.
-func (c *Client) unlessStopped(f *failure) *failure {
-	if c.ctx.Err() != nil {
+// unlessStopped returns f, or the failure of a stopped load or a call that was given up, if that is the reason.
+func (c *Client) unlessStopped(f *failure, got *Answer) *failure {
+	switch {
+	case c.ctx.Err() != nil:
 		return stopped(f.written)
+	case got.isGivenUp():
+		return givenUp(got.ctx.Err(), f.written)
 	}
 	return f
 }

@@ -117,7 +117,7 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.
 		return nil, stopped(false) // interrupt may have set an earlier deadline just before
 	}
 	c.writtenBefore, c.allowed = c.tcp.written.Load(), maxHeader
-	if err := c.write(r.text); err != nil && c.tcp.written.Load() == c.writtenBefore {
+	if err := c.write(r); err != nil && c.tcp.written.Load() == c.writtenBefore {
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return nil, unconnected(err) // connecting took all the time
 		}
@@ -170,7 +170,7 @@ func (c *connection) takeBrief(r *Request, got *Answer) bool {
 
 // mayBeUnread reports whether a target that responded with this status may have stopped reading the request, although
 // the kernel has accepted the whole write.
-func (r *Request) mayBeUnread(status int) bool { return len(r.text) > writtenAtOnce && status >= 400 }
+func (r *Request) mayBeUnread(status int) bool { return r.isLong() && status >= 400 }
 
 // unanswered returns the failure of a request without a response. A target that closed the connection before any
 // part of the request had arrived has certainly not processed it.
@@ -195,6 +195,7 @@ func (c *connection) unanswered(err error) *failure {
 
 // release implements carrier.
 func (c *connection) release(whole bool, to *load.Sample) {
+	c.finishWriting()
 	// What follows a response must not be taken for the next one (RFC 9112, 6.3). After a short response it is in the
 	// reader's buffer.
 	isShort := c.tcp.received.Load()-c.tcp.reported.received < readerSize
@@ -221,29 +222,31 @@ func (c *connection) isHTTP2() bool {
 
 // write writes a request. A long one is written while its response is read, because a target may respond early and
 // then stop reading.
-func (c *connection) write(text []byte) error {
-	if len(text) <= writtenAtOnce {
-		_, err := c.Write(text)
+func (c *connection) write(r *Request) error {
+	if !r.isLong() {
+		_, err := c.Write(r.text)
 		return err
 	}
 	c.writing = make(chan error, 1)
 	go func(done chan<- error) {
-		_, err := c.Write(text)
+		parts := append(net.Buffers{r.text}, r.uploads()...)
+		_, err := parts.WriteTo(c.Conn)
 		done <- err
 	}(c.writing)
 	return nil
 }
 
-// isReusable reports whether the connection can carry another request, after the response was read to its end.
-func (c *connection) isReusable() bool {
+// finishWriting waits until the bytes of a long request are counted. It breaks off a write that is still in progress.
+func (c *connection) finishWriting() {
 	if c.writing != nil {
-		select {
-		case err := <-c.writing:
-			c.writing = nil
-			c.last = c.last || err != nil
-		default:
-			return false
-		}
+		_ = c.SetWriteDeadline(time.Unix(1, 0)) // the next request sets its own
+		err := <-c.writing
+		c.writing, c.last = nil, c.last || err != nil
 	}
-	return !c.last && c.reader.Buffered() == 0
 }
+
+// abort implements carrier.
+func (c *connection) abort() { c.tcp.Conn.Close() }
+
+// isReusable reports whether the connection can carry another request, after the response was read to its end.
+func (c *connection) isReusable() bool { return !c.last && c.reader.Buffered() == 0 }

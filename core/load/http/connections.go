@@ -121,7 +121,7 @@ func (c *Client) connect(ctx context.Context, o *origin, to *load.Sample) (*conn
 // dialTCP makes a connection, and adds how long the lookup of the name and the rest took.
 func (c *Client) dialTCP(ctx context.Context, address string, to *stats.Phases) (net.Conn, error) {
 	begun := c.env.Now() // without a name to look up, connecting begins at once
-	tcp, err := c.dial(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+	tcp, err := c.Dial(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		DNSDone: func(httptrace.DNSDoneInfo) {
 			looking := begun
 			begun = c.env.Now()

@@ -28,7 +28,8 @@
 // # Connections
 //
 // To one origin (scheme, host and port) there are never more connections than requests in flight, or than
-// load.Target.Connections. Connections to the 1,000 origins used last are kept. A request that has to wait
+// load.Target.Connections, except that each Call.User has its own.
+// Connections to the 1,000 origins used last are kept. A request that has to wait
 // because of that maximum waits for the target, which holds all connections. So the wait is part of the phase Connect,
 // but does not count in the timeout. A request that has waited for as long as its timeout fails.
 //

@@ -76,7 +76,9 @@ func TestAbsenceCountsOnlyInABodyThatWasRead(t *testing.T) {
 		"no content":        {response("", nil, true), noErrors, ""},
 		"HEAD":              {response("gzip", nil, true), noException, ""},
 		"long and bad":      {response("gzip", halfOfGzip(t, "Exception"), false), noException, noException.Failure()},
-		"long and good":     {response("gzip", halfOfGzip(t, "Welcome"), false), noException, ""},
+		"long and good so far": {
+			response("gzip", halfOfGzip(t, "Welcome"), false), noException, "check: " + errLongBody.Error(),
+		},
 	} {
 		require.Equal(t, c.want, causeOf(c.got, c.check), name)
 	}

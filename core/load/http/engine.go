@@ -74,7 +74,7 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 	}
 	defer client.Close()
 	if e.dial != nil {
-		client.dial = e.dial
+		client.Dial = e.dial
 	}
 	if err := client.CheckTarget(ctx, request); err != nil {
 		return err

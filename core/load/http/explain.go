@@ -2,9 +2,7 @@ package http
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -61,31 +59,15 @@ func (a *Answer) describe() stats.Exchange {
 		Request: stats.Content{Headers: r.headerLines()},
 	}
 	out.Request.Body, out.Request.Cut = textOf(r.target.Body)
+	if len(r.target.Uploads) > 0 {
+		if len(r.target.Body) == 0 {
+			out.Request.Body, _ = textOf(r.target.Uploads[0].Content)
+		}
+		out.Request.Cut = true
+	}
 	if a.Status != 0 {
 		a.parseHeader()
 		out.Answer = contentOf(a.Header, a.Body, a.Whole)
-	}
-	return out
-}
-
-// Describe converts a net/http request and its response, which may be nil, to an exchange. part is what was read of
-// the response's body, and whole reports whether that is all of it.
-func Describe(request *http.Request, answer *http.Response, part []byte, whole bool) stats.Exchange {
-	shown := *request.URL
-	shown.User = nil
-	out := stats.Exchange{Method: request.Method, URL: shown.String(), Request: stats.Content{
-		Headers: append([]string{"Host: " + cmp.Or(request.Host, shown.Host)}, lines(request.Header)...),
-	}}
-	if request.GetBody != nil {
-		if body, err := request.GetBody(); err == nil {
-			sent, _ := io.ReadAll(io.LimitReader(body, load.MaxExchangeBody+1))
-			out.Request.Body, out.Request.Cut = textOf(sent)
-			body.Close()
-		}
-	}
-	if answer != nil {
-		out.Status = uint16(answer.StatusCode) //nolint:gosec // three digits
-		out.Answer = contentOf(answer.Header, part, whole)
 	}
 	return out
 }

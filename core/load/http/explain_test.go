@@ -210,19 +210,3 @@ func TestAnAnswerIsExplainedAgainWhenItsOutcomeChanges(t *testing.T) {
 	a.Explain()
 	require.Nil(t, a.Exchange, "no recorder wants it")
 }
-
-func TestARequestOfNetHTTPIsDescribedWithoutItsPassword(t *testing.T) {
-	request, err := http.NewRequest("POST", "http://ann:secret@shop.example/cart?n=1", strings.NewReader("apple"))
-	require.NoError(t, err)
-	request.Header = http.Header{"B": {"2"}, "A": {"1"}}
-	want := stats.Exchange{Method: "POST", URL: "http://shop.example/cart?n=1", Request: stats.Content{
-		Headers: []string{"Host: shop.example", "A: 1", "B: 2"}, Body: "apple",
-	}}
-	require.Equal(t, want, Describe(request, nil, nil, false))
-
-	response := &http.Response{StatusCode: http.StatusConflict, Header: http.Header{"C": {"3"}}}
-	for _, whole := range []bool{true, false} {
-		want.Status, want.Answer = 409, stats.Content{Headers: []string{"C: 3"}, Body: "sold", Cut: !whole}
-		require.Equal(t, want, Describe(request, response, []byte("sold"), whole))
-	}
-}

@@ -86,18 +86,21 @@ func (w *extraction) from(document *document) (value load.Value, ok bool, err er
 	case w.Header != "":
 		value.Value, ok = got.header(w.Header)
 		if ok && w.pattern != nil {
-			value.Value, ok = match(w.pattern, []byte(value.Value))
+			value.Value, ok = w.match([]byte(value.Value), got.Pick)
 		}
 	case w.Cookie != "":
 		value.Value, ok = got.cookie(w.Cookie)
 	case w.pattern != nil:
 		text, err = document.wholeText()
-		value.Value, ok = match(w.pattern, text)
+		value.Value, ok = w.match(text, got.Pick)
 	case w.path != nil:
 		text, err = document.wholeText()
-		value, ok = first(w.path, text)
+		value, ok = w.selectIn(text, got.Pick)
 	default:
 		value, ok, err = document.at(w.Pointer)
+		if ok && w.Random {
+			value, ok = pickIn(value, got.Pick)
+		}
 	}
 	value.Name = w.Name
 	if !value.JSON {
@@ -120,8 +123,13 @@ func withoutEscapes(value, encoding string) string {
 }
 
 // match returns the first group of a regular expression, or all that it matches if it has none.
-func match(pattern *regexp.Regexp, body []byte) (string, bool) {
-	groups := pattern.FindSubmatch(body)
+func (w *extraction) match(body []byte, at float64) (string, bool) {
+	var groups [][]byte
+	if w.Random {
+		groups, _ = pick(w.pattern.FindAllSubmatch(body, -1), at)
+	} else {
+		groups = w.pattern.FindSubmatch(body)
+	}
 	switch {
 	case len(groups) == 0:
 		return "", false
@@ -131,15 +139,42 @@ func match(pattern *regexp.Regexp, body []byte) (string, bool) {
 	return string(groups[1]), true
 }
 
-// first returns the first result of a JSONPath that is a string, number or boolean, or else the first one.
-func first(path *jsonpath.Path, body []byte) (value load.Value, ok bool) {
+// pick returns the element at a fraction of a list, if it has one.
+func pick[T any](list []T, at float64) (element T, ok bool) {
+	if len(list) == 0 {
+		return element, false
+	}
+	return list[int(at*float64(len(list)))], true
+}
+
+// pickIn returns the element at a fraction of a JSON array, if the value is one and has elements.
+func pickIn(array load.Value, at float64) (value load.Value, ok bool) {
+	var elements []json.RawMessage
+	if !array.JSON || json.Unmarshal([]byte(array.Value), &elements) != nil || len(elements) == 0 {
+		return value, false
+	}
+	element, _ := pick(elements, at)
+	return valueAt(element, "")
+}
+
+// selectIn returns the first result of the JSONPath that is a string, number or boolean, or else the first one. With
+// Random, it picks among the results, or in the only one if that is an array.
+func (w *extraction) selectIn(body []byte, at float64) (value load.Value, ok bool) {
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()
 	var root any
 	if decoder.Decode(&root) != nil {
 		return value, false
 	}
-	for node := range path.Select(root).All() {
+	results := w.path.Select(root)
+	if w.Random && len(results) > 0 {
+		if array, is := results[0].([]any); is && len(results) == 1 {
+			results = array
+		}
+		node, ok := pick(results, at)
+		return valueOf(node), ok
+	}
+	for node := range results.All() {
 		switch node.(type) {
 		case string, json.Number, bool:
 			return valueOf(node), true

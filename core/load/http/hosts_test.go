@@ -46,7 +46,7 @@ func TestAHostCanHaveAnotherAddress(t *testing.T) {
 		target.Resolve = []string{"EXAMPLE.com:" + port + ":127.0.0.1"}
 		require.NoError(t, target.Validate())
 	})
-	s.client.dial = onlyTo(server.Listener.Addr().String())
+	s.client.Dial = onlyTo(server.Listener.Addr().String())
 	require.Equal(t, load.Sample{Status: 200}, s.exchange())
 	require.Equal(t, []string{"example.com example.com:" + port}, names)
 

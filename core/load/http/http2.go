@@ -181,14 +181,17 @@ type stream struct {
 	sent    core.Instant
 	done    sync.WaitGroup
 
-	id     uint32 // 0 until the request is written
-	unsent []byte // the rest of the request's body
-	window int64  // flow control: bytes of unsent that may be sent now
+	id      uint32   // 0 until the request is written
+	unsent  []byte   // the rest of the present part of the request's body
+	uploads [][]byte // the parts after it
+	window  int64    // flow control: bytes of unsent that may be sent now
 
 	keep     int   // bytes of the response's body to keep
 	received int64 // bytes of the response's body so far
 	length   int64 // the response's Content-Length; -1 if it has none
 
+	entered  bool // send has passed it to the connection
+	aborted  bool
 	ended    bool
 	failure  *failure
 	bodyErr  error // why the body is not complete
@@ -205,9 +208,13 @@ func (st *stream) send(r *Request, deadline time.Time, got *Answer) (body io.Rea
 	st.request, st.got, st.sent = r, got, client.env.Now()
 	st.done.Add(1)
 	s.mu.Lock()
-	if s.closed.Load() {
+	st.entered = true
+	switch {
+	case st.aborted:
+		s.end(st, unconnected(context.Canceled))
+	case s.closed.Load():
 		s.end(st, s.tooLate())
-	} else {
+	default:
 		s.queued = append(s.queued, st)
 		s.work.Signal()
 	}
@@ -215,6 +222,7 @@ func (st *stream) send(r *Request, deadline time.Time, got *Answer) (body io.Rea
 	timeout := time.AfterFunc(time.Until(deadline), st.expire)
 	st.done.Wait()
 	timeout.Stop()
+	got.IsHTTP2 = true
 	if st.bodyErr != nil {
 		return io.MultiReader(bytes.NewReader(got.Body), failingReader{st.bodyErr}), nil
 	}
@@ -240,12 +248,27 @@ func (st *stream) expire() {
 		_ = s.framer.WritePing(false, [8]byte{})
 		s.work.Signal()
 	}
+	s.giveUp(st, os.ErrDeadlineExceeded)
+}
+
+// abort implements carrier.
+func (st *stream) abort() {
+	st.on.mu.Lock()
+	defer st.on.mu.Unlock()
+	st.aborted = true
+	if st.entered && !st.ended {
+		st.on.giveUp(st, context.Canceled)
+	}
+}
+
+// giveUp ends a stream whose request no longer waits. Called under the lock.
+func (s *shared) giveUp(st *stream, why error) {
 	if st.id == 0 {
-		s.end(st, unconnected(os.ErrDeadlineExceeded))
+		s.end(st, unconnected(why))
 		return
 	}
 	s.reset(st)
-	s.breakOff(st, os.ErrDeadlineExceeded)
+	s.breakOff(st, why)
 }
 
 // release implements carrier.

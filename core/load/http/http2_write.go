@@ -102,11 +102,20 @@ func (s *shared) collect() {
 			if n <= 0 {
 				break
 			}
-			_ = s.framer.WriteData(st.id, n == int64(len(st.unsent)), st.unsent[:n])
-			st.unsent, st.window, s.window = st.unsent[n:], st.window-n, s.window-n
+			_ = s.framer.WriteData(st.id, n == int64(len(st.unsent)) && len(st.uploads) == 0, st.unsent[:n])
+			st.window, s.window = st.window-n, s.window-n
+			st.setUnsent(st.unsent[n:])
 		}
 		return len(st.unsent) == 0
 	})
+}
+
+// setUnsent notes what is left of the present part of the body, and continues with the next part if nothing is.
+func (st *stream) setUnsent(rest []byte) {
+	st.unsent = rest
+	if len(rest) == 0 && len(st.uploads) > 0 {
+		st.unsent, st.uploads = st.uploads[0], st.uploads[1:]
+	}
 }
 
 // open makes frames of the header of a request.
@@ -124,7 +133,8 @@ func (s *shared) open(st *stream) {
 	for _, field := range s.header {
 		_ = s.encoder.WriteField(field)
 	}
-	st.id, st.unsent, st.window = s.nextID, st.request.target.Body, s.streamWindow
+	st.id, st.uploads, st.window = s.nextID, st.request.uploads(), s.streamWindow
+	st.setUnsent(st.request.target.Body)
 	s.nextID += 2
 	s.streams[st.id] = st
 	part := s.block.Next(frameSize)
@@ -150,7 +160,7 @@ func (r *Request) appendFields(fields []hpack.HeaderField) []hpack.HeaderField {
 		add(":path", r.url.RequestURI())
 	}
 	if r.hasLength() {
-		add("content-length", strconv.Itoa(len(r.target.Body)))
+		add("content-length", strconv.Itoa(r.length()))
 	}
 	for _, h := range r.target.Headers {
 		switch name := strings.ToLower(h.Name); {

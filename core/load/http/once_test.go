@@ -115,7 +115,7 @@ func TestARequestThatCouldNotBeSentAgainIsNotCountedAsResent(t *testing.T) {
 	require.Equal(t, stats.OK, s.exchange().Outcome)
 	<-closed
 	s.origin.idle[0].idleSince = time.Now().Add(time.Hour) // prevents the check whether it is closed
-	s.client.dial = func(context.Context, string, string) (net.Conn, error) {
+	s.client.Dial = func(context.Context, string, string) (net.Conn, error) {
 		return nil, dialError(syscall.ECONNREFUSED)
 	}
 	second := s.exchange()
@@ -154,7 +154,7 @@ func TestConnectionsAreLeftAloneWhenTheirTimeIsNearlyOver(t *testing.T) {
 	})
 	s := testClient(t, url)
 	o := s.origin
-	o.closesAfter = time.Hour
+	o.closesAfter.Store(int64(time.Hour))
 	idle := func(times ...time.Duration) {
 		o.client.Close()
 		o.idle = nil
@@ -180,7 +180,7 @@ func TestConnectionsAreLeftAloneWhenTheirTimeIsNearlyOver(t *testing.T) {
 	require.Nil(t, take())
 	idle(121*time.Minute, 40*time.Minute)
 	require.NotNil(t, take(), "the oldest is still open: the target does not close them after an hour")
-	require.Zero(t, o.closesAfter)
+	require.Zero(t, o.closesAfter.Load())
 }
 
 func TestARequestThatWasReadIsNeverSentAgain(t *testing.T) {
@@ -381,8 +381,8 @@ func TestRequestsThatWaitForAConnectionFailWithIt(t *testing.T) {
 	one := clientFor(t, server.URL, func(*load.Target) {})
 	const requests = 20
 	var dialed atomic.Int64
-	dial, waiting := one.client.dial, make(chan struct{})
-	one.client.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+	dial, waiting := one.client.Dial, make(chan struct{})
+	one.client.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 		dialed.Add(1)
 		<-waiting
 		return dial(ctx, network, address)
@@ -405,7 +405,7 @@ func TestTheNumberOfOriginsIsBounded(t *testing.T) {
 	c, err := NewClient(t.Context(), newMachine(), Config{})
 	require.NoError(t, err)
 	defer c.Close()
-	c.dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
+	c.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(url, "http://"))
 	}
 	const hosts = maxOrigins + 20

@@ -22,6 +22,8 @@ type carrier interface {
 	// release returns the connection, and adds to a sample what was transferred. whole reports that the response was
 	// read to its end.
 	release(whole bool, to *load.Sample)
+	// abort makes send and the reads of its body fail. Any goroutine may call it, also before send.
+	abort()
 }
 
 // origin manages the connections of one run to one scheme, host and port.
@@ -43,9 +45,11 @@ type origin struct {
 	waiting  turns            // requests that wait for a connection
 	timerSet bool             // a timer will wake the next waiting request: see wait
 	dropped  []*connection    // closed by unlock
-	// closesAfter is the shortest idle time after which the target closed a connection; 0 if it closed none.
-	closesAfter time.Duration
-	swept       time.Time // when the oldest idle connections were last checked
+	// closesAfter is the shortest idle time after which the target closed a connection, in nanoseconds; 0 if it closed
+	// none. The origins of all users share it, so that not each of them has to lose a request to learn it.
+	closesAfter *atomic.Int64
+	ofUsers     map[uint32]*origin // by Call.User; each has the connections of one user
+	swept       time.Time          // when the oldest idle connections were last checked
 }
 
 // making is a connection in progress that several requests wait for, because they can probably share it.
@@ -67,7 +71,7 @@ type originKey struct {
 }
 
 func newOrigin(c *Client, r *Request) *origin {
-	o := &origin{client: c, originKey: r.origin}
+	o := &origin{client: c, originKey: r.origin, closesAfter: new(atomic.Int64)}
 	o.version = o.wanted
 	if r.url.Scheme == "https" {
 		o.tls = trust(r.target)
@@ -76,6 +80,24 @@ func newOrigin(c *Client, r *Request) *origin {
 		o.version = load.HTTP1
 	}
 	return o
+}
+
+// ofUser returns the origin with the connections of a Call.User.
+func (o *origin) ofUser(user uint32) *origin {
+	if user == 0 || o.connections > 0 {
+		return o
+	}
+	o.mu.Lock()
+	defer o.unlock()
+	if o.ofUsers == nil {
+		o.ofUsers = map[uint32]*origin{}
+	}
+	if o.ofUsers[user] == nil {
+		o.ofUsers[user] = &origin{
+			client: o.client, originKey: o.originKey, tls: o.tls, version: o.version, closesAfter: o.closesAfter,
+		}
+	}
+	return o.ofUsers[user]
 }
 
 // unlock releases the lock. Connections that were dropped under it are closed afterwards, because that can take long.
@@ -228,15 +250,15 @@ func (o *origin) takeIdle() *connection {
 		last := len(o.idle) - 1
 		c := o.idle[last]
 		c.idleFor = now.Sub(c.idleSince)
-		if o.closesAfter > 0 && c.idleFor >= o.closesAfter/2 {
-			if now.Sub(o.idle[0].idleSince) < 2*o.closesAfter {
+		if closesAfter := time.Duration(o.closesAfter.Load()); closesAfter > 0 && c.idleFor >= closesAfter/2 {
+			if now.Sub(o.idle[0].idleSince) < 2*closesAfter {
 				return nil
 			}
 			if !hasNothingToRead(o.idle[0].tcp.Conn) {
 				o.dropOldest()
 				continue
 			}
-			o.closesAfter = 0
+			o.closesAfter.Store(0)
 		}
 		o.idle[last], o.idle = nil, o.idle[:last]
 		if c.idleFor < trustedIdle || hasNothingToRead(c.tcp.Conn) {
@@ -265,13 +287,16 @@ func (o *origin) dropAll() {
 	for _, s := range o.shared {
 		o.drop(s.connection)
 	}
-	o.idle, o.shared = nil, nil
+	for _, own := range o.ofUsers {
+		own.dropAll()
+	}
+	o.idle, o.shared, o.ofUsers = nil, nil, nil
 }
 
 // closedAfter records that the target closed a connection after an idle time. Called under the lock.
 func (o *origin) closedAfter(idle time.Duration) {
-	if o.closesAfter == 0 || idle < o.closesAfter {
-		o.closesAfter = idle
+	if known := o.closesAfter.Load(); known == 0 || int64(idle) < known {
+		o.closesAfter.Store(int64(idle))
 	}
 }
 

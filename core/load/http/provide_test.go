@@ -141,8 +141,9 @@ func TestValuesAreFoundInCompressedAnswers(t *testing.T) {
 		require.Equal(t, map[string]string{"token": "t1"},
 			provided(t, url, load.Provide{Name: "token", Pointer: "/token"}), encoding)
 	}
-	bomb := encoded(strings.Repeat(" ", 1<<20)+body, "gzip")
-	for encoding, answer := range map[string]string{"gzip": bomb, "br": "no brotli", "compress": body} {
+	bomb := strings.Repeat(encoded(strings.Repeat(" ", MaxKept/64), "gzip"), 64) + encoded(body, "gzip")
+	require.Nil(t, new(response("gzip", []byte(bomb), true)).Decoded())
+	for encoding, answer := range map[string]string{"br": "no brotli", "compress": body} {
 		url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Encoding", encoding)
 			_, _ = io.WriteString(w, answer)

@@ -105,7 +105,7 @@ func TestAProxyLeadsToAllowedTargetsOnly(t *testing.T) {
 	rules, err := targets.Parse([]string{"127.0.0.2"})
 	require.NoError(t, err)
 	s := clientFor(t, server.URL, func(target *load.Target) { target.Proxy = p.URL })
-	s.client.config.Targets, s.client.dial = &rules, func(context.Context, string, string) (net.Conn, error) {
+	s.client.config.Targets, s.client.Dial = &rules, func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("it should not connect")
 	}
 	require.Equal(t, causeNotAllowed, s.exchange().Cause)

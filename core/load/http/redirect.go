@@ -57,7 +57,7 @@ func (r *Request) redirected(header http.Header, status int, hop uint32) (*Reque
 	}
 	isPost := next.Method == http.MethodPost && status <= http.StatusFound
 	if isPost || status == http.StatusSeeOther && next.Method != http.MethodHead {
-		next.Method, next.Body = http.MethodGet, nil
+		next.Method, next.Body, next.Uploads = http.MethodGet, nil, nil
 		next.Headers = slices.DeleteFunc(next.Headers, func(h load.Header) bool {
 			return len(h.Name) > 8 && strings.EqualFold(h.Name[:8], "Content-")
 		})

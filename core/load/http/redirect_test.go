@@ -71,10 +71,10 @@ func TestAStopBetweenRedirectsIsAnInterruption(t *testing.T) {
 	s := testClient(t, url)
 	s.request.target.Redirects = 1
 	ctx, stop := context.WithCancel(t.Context())
-	dial := s.client.dial
+	dial := s.client.Dial
 	s.client.ctx = ctx
-	s.client.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		s.client.dial = func(context.Context, string, string) (net.Conn, error) {
+	s.client.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		s.client.Dial = func(context.Context, string, string) (net.Conn, error) {
 			stop()
 			return nil, context.Canceled
 		}
@@ -93,8 +93,8 @@ func TestAShortageBetweenRedirectsIsNotSent(t *testing.T) {
 	})
 	s := testClient(t, url)
 	s.request.target.Redirects = 5
-	dial, hops := s.client.dial, 0
-	s.client.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+	dial, hops := s.client.Dial, 0
+	s.client.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 		hops++
 		if hops > 2 {
 			return nil, dialError(syscall.EMFILE)

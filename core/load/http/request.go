@@ -23,7 +23,7 @@ type Request struct {
 	origin  originKey
 	address string // host and port, to connect to
 	host    string // the Host header: the target's, or that of the URL
-	text    []byte // the whole request, for HTTP/1.1
+	text    []byte // the request for HTTP/1.1, without its uploads
 	checks  *checks
 }
 
@@ -34,7 +34,14 @@ func NewRequest(t load.Target) (*Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return requestTo(u, t, newChecks(t.Checks))
+	checks := newChecks(t.Checks)
+	if checks.invalid != nil {
+		return nil, checks.invalid
+	}
+	if i := slices.IndexFunc(t.Uploads, func(u load.Upload) bool { return u.Content == nil }); i >= 0 {
+		return nil, &load.FieldError{Field: "body", Value: t.Uploads[i].Path, Want: "a file that was read"}
+	}
+	return requestTo(u, t, checks)
 }
 
 // Refill returns the request to a target that differs from that of r only by the values of its placeholders. It is
@@ -43,7 +50,13 @@ func (r *Request) Refill(t *load.Target) (*Request, error) {
 	if err := t.ValidateContent(); err != nil {
 		return nil, err
 	}
-	u := r.url
+	u, checks := r.url, r.checks
+	if slices.ContainsFunc(t.Checks, isFilled) {
+		checks = newChecks(t.Checks)
+	}
+	if checks.invalid != nil {
+		return nil, checks.invalid
+	}
 	if t.URL != r.target.URL {
 		var err error
 		if u, err = load.ParseURL(t.URL); err != nil {
@@ -51,10 +64,10 @@ func (r *Request) Refill(t *load.Target) (*Request, error) {
 		}
 	}
 	if u.Scheme != r.url.Scheme || u.Host != r.url.Host || t.Proxy != "" && proxyOf(*t) != r.origin.proxy {
-		return requestTo(u, *t, r.checks)
+		return requestTo(u, *t, checks)
 	}
 	refilled := &Request{
-		target: *t, url: u, origin: r.origin, address: r.address, host: hostOf(t.Headers, r.host), checks: r.checks,
+		target: *t, url: u, origin: r.origin, address: r.address, host: hostOf(t.Headers, r.host), checks: checks,
 	}
 	refilled.text = refilled.write()
 	return refilled, nil
@@ -203,7 +216,7 @@ func (r *Request) write() []byte {
 		add("Connection: close\r\n")
 	}
 	if r.hasLength() {
-		add("Content-Length: ", strconv.Itoa(len(r.target.Body)), "\r\n")
+		add("Content-Length: ", strconv.Itoa(r.length()), "\r\n")
 	}
 	for _, h := range r.target.Headers {
 		if !strings.EqualFold(h.Name, "Host") && !r.isForProxy(h) {
@@ -221,5 +234,25 @@ func (r *Request) hasLength() bool {
 	case http.MethodPost, http.MethodPut, http.MethodPatch:
 		return true
 	}
-	return len(r.target.Body) > 0
+	return r.length() > 0
 }
+
+// length returns the size of the body in bytes.
+func (r *Request) length() int {
+	n := len(r.target.Body)
+	for i := range r.target.Uploads {
+		n += len(r.target.Uploads[i].Content) + len(r.target.Uploads[i].After)
+	}
+	return n
+}
+
+// uploads returns the parts of the body after load.Target.Body, none of them empty. All requests share their bytes.
+func (r *Request) uploads() (parts [][]byte) {
+	for i := range r.target.Uploads {
+		parts = append(parts, r.target.Uploads[i].Content, r.target.Uploads[i].After)
+	}
+	return slices.DeleteFunc(parts, func(part []byte) bool { return len(part) == 0 })
+}
+
+// isLong reports whether a socket may not take the request at once.
+func (r *Request) isLong() bool { return len(r.text) > writtenAtOnce || len(r.target.Uploads) > 0 }

@@ -12,7 +12,7 @@ import (
 // try, and the time and traffic of all tries.
 func (c *Client) retry(call *Call, got *Answer) {
 	for n := range call.Request.target.Retries {
-		if !got.mayRetry() || !c.sleep(c.firstRetry<<n) {
+		if !got.mayRetry() || got.isGivenUp() || !c.sleep(c.firstRetry<<n) {
 			return
 		}
 		failed := *got
@@ -24,7 +24,7 @@ func (c *Client) retry(call *Call, got *Answer) {
 		if got.Outcome == stats.NotSent { // an earlier try was sent, so report that try's outcome
 			got.Outcome, got.Reason, got.Cause, got.Err = failed.Outcome, failed.Reason, failed.Cause, failed.Err
 			got.Status, got.Header, got.Body = failed.Status, failed.Header, failed.Body
-			got.head = failed.head
+			got.head, got.Whole, got.Answered = failed.head, failed.Whole, failed.Answered
 			return
 		}
 		got.Resent++

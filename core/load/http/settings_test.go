@@ -73,8 +73,8 @@ func TestTheMaximumOfConnectionsIsKept(t *testing.T) {
 		s := clientFor(t, server.URL, func(target *load.Target) {
 			target.Insecure, target.Connections, target.Timeout = true, maximum, time.Minute
 		})
-		dial := s.client.dial
-		s.client.dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		dial := s.client.Dial
+		s.client.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := dial(ctx, network, address)
 			if n := open.Add(1); n > maxOpen.Load() {
 				maxOpen.Store(n)

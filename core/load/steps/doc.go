@@ -10,6 +10,10 @@
 //
 // A step that lacks a value which a later step needs has failed, whatever its status.
 //
+// A step with load.Step.Tries is sent until it succeeds, and each try is a request. The tries are recorded when the
+// last one has ended, because they are OK only if that one is. A request that makes the user log in again
+// (load.Step.RenewOn) is OK, and its repetition decides.
+//
 // Requests without placeholders are built once, others once for each iteration.
 //
 //simvet:outside it sends real requests; simulated workers use the scripted engine

@@ -2,6 +2,7 @@ package steps
 
 import (
 	"context"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
@@ -9,14 +10,15 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/datafile"
 	"github.com/windtunnel/windtunnel/core/load/http"
 	"github.com/windtunnel/windtunnel/internal/corelib/itinerary"
+	"github.com/windtunnel/windtunnel/internal/corelib/sockets"
 )
 
 // Name is the name under which workers offer the engine.
 const Name = "steps"
 
-// Engine runs iterations. Each run has its own connections, which all of its users share.
+// Engine runs iterations. Each run has its own connections: see load.Target.OwnConnections.
 type Engine struct {
-	// DataFiles is where data files are that are too large to be sent with a job. Set it before the first run.
+	// DataFiles is where the files are that are too large to be sent with a job. Set it before the first run.
 	DataFiles datafile.Folder
 
 	config http.Config
@@ -35,6 +37,11 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 	if err := a.Validate(); err != nil {
 		return err
 	}
+	release, err := sockets.Reserve(&a)
+	if err != nil {
+		return err
+	}
+	defer release()
 	r, err := newRun(env, a, to, e.DataFiles)
 	if err != nil {
 		return err
@@ -73,17 +80,21 @@ func newRun(env core.Env, a load.Assignment, to load.Recorder, files datafile.Fo
 		r.users = make([]user, a.Plan.Users())
 		for i := range r.users {
 			r.users[i].number, r.users[i].way = a.Plan.Number(uint64(i)), itinerary.New(r.steps)
+			if a.Target.OwnConnections {
+				r.users[i].owner = uint32(i) + 1
+			}
 		}
 	}
 	r.requests, _ = to.(load.RequestRecorder)
 	r.explains, _ = to.(load.ExchangeRecorder)
-	if r.plan, err = prepare(a.Target); err != nil {
+	if r.plan, err = prepare(a.Target, files); err != nil {
 		return nil, err
 	}
 	r.several = r.plan[0].name != ""
 	if iteration := a.Target.Iteration; iteration != nil {
 		r.values, r.defined, r.generated = iteration.Values, iteration.Defined, generated(&a.Target)
-		r.perUser = a.Plan.Closed && iteration.RowPerUser()
+		r.rowPerUser = a.Plan.Closed && iteration.RowPerUser()
+		r.keepsDefined = a.Plan.Closed && slices.ContainsFunc(r.steps, func(s load.Step) bool { return s.Once })
 		if !iteration.Rows.IsZero() {
 			r.table = &iteration.Rows
 			if r.rows, err = datafile.Open(r.table, files); err != nil {

@@ -43,12 +43,14 @@ type run struct {
 	several      bool                  // the arrivals are iterations: each has steps
 	provided     *provided
 	users        []user // of a closed plan; each is used by one goroutine at a time
-	perUser      bool   // a user keeps its row and its defined values, because it takes some steps only once
+	rowPerUser   bool   // a user keeps its row
+	keepsDefined bool   // a user keeps its defined values, because it takes some steps only once
 }
 
 // user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new one.
 type user struct {
 	number uint64 // of the user, over all workers
+	owner  uint32 // the http.Call.User of its requests
 	jar    http.Jar
 	now    iteration // the current iteration; reused to avoid allocations
 	way    itinerary.User
@@ -71,6 +73,10 @@ type iteration struct {
 	seen []provision // the defined values, then the values that steps have provided so far
 	made generate.Iteration
 	at   time.Time // the time of the current request, for generated values
+
+	whole   load.Sample   // the iteration so far
+	hasSent bool          // a request was tried
+	paused  time.Duration // in all
 }
 
 // provision is a value that a step has provided.
@@ -88,56 +94,114 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 	u := r.userOf(arrival)
 	it := &u.now
 	*it = iteration{run: r, user: u, seen: append(it.seen[:0], u.seen...), made: r.source.Iteration(arrival.Number)}
-	whole := load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
+	it.whole = load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
 	if cause := it.takeRow(arrival.Number); cause != "" {
-		whole.End, whole.Outcome, whole.Cause = whole.Sent, stats.Failed, cause
-		it.record("", whole, true)
-		r.done(whole, 0)
+		it.whole.End, it.whole.Outcome, it.whole.Cause = it.whole.Sent, stats.Failed, cause
+		it.record("", it.whole)
+		it.done()
 		arrival.PauseAfter(invalidPause)
 		return
 	}
 	it.define()
-	planned, first, pause, paused := arrival.Planned, true, time.Duration(0), time.Duration(0)
+	pause := time.Duration(0)
 	for i := range r.plan {
-		step := &r.plan[i]
 		if r.steps[i].Once && !u.way.Takes(i, r.env.Now().Add(pause)) {
 			continue
 		}
-		if !first {
-			begun := r.env.Now()
-			if pause > 0 && r.env.Sleep(r.iterationCtx, pause) != nil { // the drain time ended during the pause
-				whole.Outcome, whole.Status, whole.Cause = stats.Interrupted, 0, load.CauseStopped
-				break
-			}
-			planned = r.env.Now()
-			paused += planned.Sub(begun)
+		if !it.wait(pause) {
+			break
 		}
-		before := len(it.seen)
-		sample := it.send(step, planned)
-		sample.Values = it
-		it.record(step.name, sample, first)
-		add(&whole, sample, first)
-		first = false
-		if sample.Outcome != stats.OK {
-			pause = u.way.Failed(i, sample.End, &it.made)
-			if sample.Cause == CauseInvalid {
+		var ok bool
+		if pause, ok = it.take(i, true); !ok {
+			pause = u.way.Failed(i, r.env.Now(), &it.made)
+			if it.whole.Cause == CauseInvalid {
 				pause = max(pause, invalidPause)
 			}
 			break
 		}
-		pause = u.way.Succeeded(i, sample.Sent, &it.made)
-		if r.steps[i].Once {
-			u.keep(it.seen[before:])
-		}
 	}
-	whole.End = r.env.Now()
-	r.done(whole, paused)
+	it.whole.End = r.env.Now()
+	it.done()
 	arrival.PauseAfter(pause) // the time after the last response is not part of the iteration
 }
 
-// record records how a request ended, if the arrivals are iterations. If the first one was not sent, nothing of the
+// wait pauses within the iteration. If the drain time ends meanwhile, it interrupts the iteration and returns false.
+func (it *iteration) wait(pause time.Duration) bool {
+	if pause <= 0 {
+		return true
+	}
+	begun := it.run.env.Now()
+	if it.run.env.Sleep(it.run.iterationCtx, pause) != nil {
+		it.whole.Outcome, it.whole.Status, it.whole.Cause = stats.Interrupted, 0, load.CauseStopped
+		return false
+	}
+	it.paused += it.run.env.Now().Sub(begun)
+	return true
+}
+
+// take sends step i until it has succeeded or may not be sent again, and returns the pause after a success. mayRenew
+// lets the user log in again for it, once.
+func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
+	step, name := &it.run.steps[i], it.run.plan[i].name
+	var early []load.Sample // the tries whose outcome depends on that of the last one
+	var sample load.Sample
+	for goesOn := true; goesOn; {
+		before := len(it.seen)
+		var mayBeEarly bool
+		sample, mayBeEarly = it.send(i)
+		sample.Values = it
+		var logins []int
+		if mayRenew && sample.Outcome == stats.Failed {
+			logins = it.user.way.Renews(i, sample.Status)
+		}
+		switch {
+		case len(logins) > 0:
+			mayRenew = false
+			itinerary.Excuse(&sample)
+			it.record(name, sample)
+			goesOn = it.renew(logins)
+		case sample.Outcome == stats.Failed && mayBeEarly && len(early)+1 < int(step.Tries):
+			sample.Exchange = nil // that of the last try explains a failure
+			early = append(early, sample)
+			it.add(&sample)
+			goesOn = it.wait(step.TryPause)
+		default:
+			it.record(name, sample)
+			ok, goesOn = sample.Outcome == stats.OK, false
+			if ok && step.Once {
+				it.user.keep(it.seen[before:])
+			}
+		}
+	}
+	for k := range early {
+		itinerary.Settle(&early[k], it.whole.Outcome)
+		it.report(name, early[k], true)
+	}
+	if !ok {
+		return 0, false
+	}
+	return it.user.way.Succeeded(i, sample.Sent, &it.made), true
+}
+
+// renew takes earlier steps again, without their pauses, until one fails.
+func (it *iteration) renew(steps []int) bool {
+	for _, i := range steps {
+		if _, ok := it.take(i, false); !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// record counts how a request has ended, on its own and in its iteration.
+func (it *iteration) record(step string, sample load.Sample) {
+	it.report(step, sample, it.hasSent)
+	it.add(&sample)
+}
+
+// report counts a request on its own, if the arrivals are iterations. If the first one was not sent, nothing of the
 // iteration was: the arrival counts as not sent.
-func (it *iteration) record(step string, sample load.Sample, first bool) {
+func (it *iteration) report(step string, sample load.Sample, hasSent bool) {
 	to := it.run.requests
 	if to == nil || !it.run.several {
 		return
@@ -146,21 +210,32 @@ func (it *iteration) record(step string, sample load.Sample, first bool) {
 		to.Step(step, sample)
 		sample.Exchange = nil // already recorded with the step
 	}
-	if !first || sample.Outcome != stats.NotSent {
+	if hasSent || sample.Outcome != stats.NotSent {
 		to.Request(sample)
 	}
 }
 
-// done records the end of an arrival. paused is the sum of its pauses, which Sample.Active excludes.
-func (r *run) done(whole load.Sample, paused time.Duration) {
-	if r.requests != nil && r.several {
-		whole.Counted = true                               // each of its requests was counted when it was sent
-		whole.Phases, whole.Exchange = stats.Phases{}, nil // they are recorded with its last request
+// add adds a request to its iteration, which ends like its last request.
+func (it *iteration) add(request *load.Sample) {
+	if it.hasSent {
+		itinerary.AddTraffic(&it.whole, request)
+		itinerary.EndLike(&it.whole, request, true)
+	} else {
+		it.whole, it.hasSent = *request, true
+	}
+}
+
+// done records the end of the arrival.
+func (it *iteration) done() {
+	whole := &it.whole
+	if it.run.requests != nil && it.run.several {
+		whole.Counted = true                               // each of its requests is counted on its own
+		whole.Phases, whole.Exchange = stats.Phases{}, nil // they are recorded with its requests
 		if whole.Outcome != stats.NotSent && whole.Outcome != stats.Interrupted {
-			whole.Active = max(whole.End.Sub(whole.Sent)-paused, 1)
+			whole.Active = max(whole.End.Sub(whole.Sent)-it.paused, 1)
 		}
 	}
-	r.to.Done(whole)
+	it.run.to.Done(*whole)
 }
 
 // takeRow reads the iteration's row of the data file, if the job has one. It returns the cause of a failure, or "".
@@ -168,7 +243,7 @@ func (it *iteration) takeRow(number uint64) (cause string) {
 	if it.run.table == nil {
 		return ""
 	}
-	if it.run.perUser {
+	if it.run.rowPerUser {
 		number = it.user.number
 	}
 	row, ok := it.run.table.Row(number)
@@ -194,7 +269,7 @@ func (it *iteration) define() {
 		value, _ := v.Define(it.value)
 		it.seen = append(it.seen, provision{Value: value})
 	}
-	if it.run.perUser {
+	if it.run.keepsDefined {
 		it.user.seen = slices.Clone(it.seen)
 	}
 }
@@ -207,70 +282,61 @@ func (r *run) userOf(arrival arrivals.Arrival) *user {
 	return &r.users[arrival.User]
 }
 
-// add adds a step to the sample of its iteration, which ends like its last step.
-func add(whole *load.Sample, step load.Sample, first bool) {
-	before := *whole
-	*whole = step
-	whole.Planned, whole.Sent = before.Planned, before.Sent
-	if first {
-		whole.Sent = step.Sent
+// send sends the request of step i with the iteration's values. mayBeEarly is http.Answer.MayBeEarly.
+func (it *iteration) send(i int) (sample load.Sample, mayBeEarly bool) {
+	step, planned := &it.run.plan[i], it.whole.Planned
+	if it.hasSent {
+		planned = it.run.env.Now()
 	}
-	whole.Followed += before.Followed
-	whole.Resent += before.Resent
-	whole.BytesSent += before.BytesSent
-	whole.BytesReceived += before.BytesReceived
-	whole.Connected += before.Connected
-	whole.Reused += before.Reused
-	if !first && step.Outcome == stats.NotSent {
-		// An earlier step was sent, so the iteration as a whole cannot count as NotSent.
-		whole.Outcome = stats.Failed
-		if step.Reason == stats.Cancelled {
-			whole.Outcome = stats.Interrupted
-		}
-	}
-}
-
-// send sends the request of a step with the iteration's values.
-func (it *iteration) send(step *prepared, planned core.Instant) load.Sample {
-	request := step.request
+	request, extractor := step.request, step.extractor
 	if request == nil {
 		var err error
 		it.at = time.Now()
-		if request, err = step.fill(it.value); err != nil {
+		if request, extractor, err = step.fill(it.value); err != nil {
 			now := it.run.env.Now()
 			return load.Sample{
 				Planned: planned, Sent: now, End: now, Outcome: stats.Failed, Cause: CauseInvalid, Err: err,
-			}
+			}, false
 		}
 	}
 	call := http.Call{
-		Request: request, Planned: planned, StatusOnly: step.extractor == nil || !step.extractor.NeedsHeader(),
-		Counts: it.run.requests, Step: step.name, Exchanges: it.run.explains,
+		Request: request, Planned: planned, StatusOnly: extractor == nil || !extractor.NeedsHeader(),
+		Step: step.name, Exchanges: it.run.explains, User: it.user.owner,
 	}
-	if it.run.users != nil || len(it.run.plan) > 1 { // otherwise no request would send the cookies back
+	if it.run.steps[i].Tries <= 1 { // A try is recorded late, and must not seem to hang until then.
+		call.Counts = it.run.requests
+	}
+	if it.run.users != nil || len(it.run.plan) > 1 || it.run.steps[i].Tries > 1 { // otherwise no cookie is sent back
 		call.Jar = &it.user.jar
 	}
-	if step.extractor != nil {
+	if extractor != nil {
 		call.Keep = maxSearched
 	}
 	answer := it.run.client.Do(call)
-	if step.extractor == nil || answer.Outcome != stats.OK {
-		return answer.Sample
+	if extractor != nil && answer.Outcome == stats.OK {
+		it.extract(step, extractor, &answer)
 	}
-	found := step.extractor.From(answer)
+	return answer.Sample, answer.MayBeEarly
+}
+
+// extract keeps the values that a response provides, and fails it if it lacks one that a later step needs.
+func (it *iteration) extract(step *prepared, extractor *http.Extractor, answer *http.Answer) {
+	if step.picks {
+		answer.Pick = it.made.Fraction()
+	}
+	found := extractor.From(*answer)
 	it.run.provided.add(found)
 	for _, v := range found {
 		it.seen = append(it.seen, provision{step.name, v})
 	}
 	for _, name := range step.needed {
-		if _, ok := it.provided(step.name + "." + name); !ok {
+		if !slices.ContainsFunc(found, func(v load.Value) bool { return v.Name == name }) {
 			answer.Outcome, answer.Cause = stats.Failed, CauseNoValue
-			answer.Err = fmt.Errorf("%s: %w", step.name, step.extractor.WhyNot(answer, name))
+			answer.Err = fmt.Errorf("%s: %w", step.name, extractor.WhyNot(*answer, name))
 			answer.Explain()
-			break
+			return
 		}
 	}
-	return answer.Sample
 }
 
 // maxSearched is how much of a body is searched for values, in bytes.

@@ -2,10 +2,12 @@ package steps
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/load/datafile"
 	"github.com/windtunnel/windtunnel/core/load/generate"
 	"github.com/windtunnel/windtunnel/core/load/http"
 )
@@ -16,22 +18,25 @@ type prepared struct {
 	target    load.Target
 	request   *http.Request                // nil if the step has placeholders: fill then builds each request
 	first     atomic.Pointer[http.Request] // the first request that fill has built; the template for later requests
-	extractor *http.Extractor
-	needed    []string // values that later steps need
+	extractor *http.Extractor              // nil if the step provides nothing, or selects it by placeholders
+	picks     bool                         // a provided value is a random element of a list
+	needed    []string                     // values that later steps need
 }
 
 // prepare prepares the steps of a valid target.
-func prepare(t load.Target) ([]prepared, error) {
+func prepare(t load.Target, files datafile.Folder) ([]prepared, error) {
+	t = t.Clone()
+	if err := readUploads(t.Requests(), files); err != nil {
+		return nil, err
+	}
 	iteration := t.Iteration
 	t.Iteration = nil
 	if iteration == nil || len(iteration.Steps) == 0 {
 		only := []prepared{{target: t}}
-		err := only[0].build()
-		// The gate has already replaced the placeholders, so any remaining "${...}" is literal text.
-		if iteration == nil && err == nil {
-			only[0].request, err = http.NewRequest(t)
+		if iteration == nil { // The gate has replaced the placeholders, so any remaining "${...}" is literal text.
+			return only, only[0].fix(t)
 		}
-		return only, err
+		return only, only[0].build()
 	}
 	plan := make([]prepared, len(iteration.Steps))
 	for i, s := range iteration.Steps {
@@ -48,18 +53,34 @@ func prepare(t load.Target) ([]prepared, error) {
 	return plan, nil
 }
 
+// build makes what is the same in all iterations.
 func (p *prepared) build() (err error) {
-	if len(p.target.Provide) > 0 {
-		if p.extractor, err = http.NewExtractor(p.target.Provide); err != nil {
-			return err
-		}
-	}
+	p.picks = slices.ContainsFunc(p.target.Provide, func(v load.Provide) bool { return v.Random })
 	if len(p.target.IterationPlaceholders()) == 0 {
 		// turns the escape ${!name} into ${name}
 		filled, _ := p.target.FillIteration(func(string) (string, bool) { return "", false })
+		return p.fix(filled)
+	}
+	if selects := (load.Target{Provide: p.target.Provide}); !selects.ReadsWithValues() {
+		p.extractor, err = newExtractor(p.target.Provide)
+	}
+	return err
+}
+
+// fix lets each iteration send the same request.
+func (p *prepared) fix(filled load.Target) (err error) {
+	if p.extractor, err = newExtractor(filled.Provide); err == nil {
 		p.request, err = http.NewRequest(filled)
 	}
 	return err
+}
+
+// newExtractor returns nil if no value is wanted.
+func newExtractor(wanted []load.Provide) (*http.Extractor, error) {
+	if len(wanted) == 0 {
+		return nil, nil
+	}
+	return http.NewExtractor(wanted)
 }
 
 // generated returns the expressions of an iteration, by the names of their placeholders.
@@ -73,21 +94,32 @@ func generated(t *load.Target) map[string]generate.Expression {
 	return found
 }
 
-// fill returns the request with the values of an iteration.
-func (p *prepared) fill(lookup func(name string) (load.Value, bool)) (*http.Request, error) {
+// fill returns the request with the values of an iteration, and the extractor for its response, if it needs one.
+func (p *prepared) fill(
+	lookup func(name string) (load.Value, bool),
+) (request *http.Request, extractor *http.Extractor, err error) {
 	filled, missing := p.target.FillStep(lookup)
-	if missing != "" {
-		return nil, &load.FieldError{Field: "${" + missing + "}", Value: "no value", Want: "a value"}
+	if strings.HasSuffix(missing, "|number") {
+		return nil, nil, &load.FieldError{Field: "${" + missing + "}", Value: "no number", Want: "one like 7 or 12.50"}
+	} else if missing != "" {
+		return nil, nil, &load.FieldError{Field: "${" + missing + "}", Value: "no value", Want: "a value"}
+	}
+	extractor = p.extractor
+	if extractor == nil {
+		if extractor, err = newExtractor(filled.Provide); err != nil {
+			return nil, nil, err
+		}
 	}
 	if first := p.first.Load(); first != nil {
-		return first.Refill(&filled)
+		request, err = first.Refill(&filled)
+		return request, extractor, err
 	}
 	if err := filled.ValidateFilled(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	request, err := http.NewRequest(filled)
+	request, err = http.NewRequest(filled)
 	p.first.Store(request)
-	return request, err
+	return request, extractor, err
 }
 
 // provided passes on the first value of each name, for later workflows.

@@ -32,7 +32,7 @@ func TestARequestThatTheGateHasFilledIsNotFilledAgain(t *testing.T) {
 	written := load.Target{Method: "GET", URL: "http://127.0.0.1/${!user}/${!!name}"}
 	filled, missing := written.FillProvided(func(string) (load.Value, bool) { return load.Value{}, false })
 	require.Empty(t, missing)
-	plan, err := prepare(filled)
+	plan, err := prepare(filled, "")
 	require.NoError(t, err)
 	want, err := http.NewRequest(filled)
 	require.NoError(t, err)

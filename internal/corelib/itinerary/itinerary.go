@@ -7,11 +7,13 @@
 package itinerary
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/load/generate"
+	"github.com/windtunnel/windtunnel/core/stats"
 )
 
 // User is one user's way through the steps, over all of its iterations.
@@ -58,4 +60,61 @@ func (u *User) Failed(i int, now core.Instant, random *generate.Iteration) (paus
 		}
 	}
 	return pause
+}
+
+// Renews returns the steps that the user takes again because step i has failed with a status, in their order. They no
+// longer count as taken, so one that fails now is also taken in the next iteration.
+func (u *User) Renews(i, status int) (steps []int) {
+	has := func(r load.StatusRange) bool { return r.First <= status && status <= r.Last }
+	for k := range i {
+		if u.steps[k].RenewOn == "" {
+			continue
+		}
+		if statuses, _ := (load.Check{Want: u.steps[k].RenewOn}).Statuses(); slices.ContainsFunc(statuses, has) {
+			steps = append(steps, k)
+			if u.taken != nil {
+				u.taken[k].ok = false
+			}
+		}
+	}
+	return steps
+}
+
+// Settle gives an early try of a repeated step its outcome, once that of the last try is known. The try is OK if the
+// step has succeeded in the end. Otherwise it remains a failure: the tries of a target that never succeeds must not
+// lower the error rate.
+func Settle(early *load.Sample, last stats.Outcome) {
+	switch last {
+	case stats.OK:
+		Excuse(early)
+	case stats.Interrupted:
+		early.Outcome, early.Status, early.Cause, early.Err = last, 0, load.CauseStopped, nil
+	default:
+	}
+}
+
+// Excuse makes a request OK whose response has failed in a way that the job expects.
+func Excuse(s *load.Sample) { s.Outcome, s.Cause, s.Err, s.Exchange = stats.OK, "", nil, nil }
+
+// AddTraffic adds what a request has transferred to the sample of the step or iteration that it belongs to.
+func AddTraffic(to, of *load.Sample) {
+	to.Followed += of.Followed
+	to.Resent += of.Resent
+	to.BytesSent += of.BytesSent
+	to.BytesReceived += of.BytesReceived
+	to.Connected += of.Connected
+	to.Reused += of.Reused
+}
+
+// EndLike gives an iteration or a step the outcome of one of its requests. hasSent says whether it has sent another
+// request, so that it cannot count as not sent.
+func EndLike(whole, request *load.Sample, hasSent bool) {
+	whole.Outcome, whole.Reason, whole.Status = request.Outcome, request.Reason, request.Status
+	whole.Cause, whole.Err = request.Cause, request.Err
+	if hasSent && request.Outcome == stats.NotSent {
+		whole.Outcome = stats.Failed
+		if request.Reason == stats.Cancelled {
+			whole.Outcome = stats.Interrupted
+		}
+	}
 }

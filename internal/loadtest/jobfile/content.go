@@ -75,7 +75,7 @@ const usualRedirects = 10
 
 // body reads the body of a request.
 func (r *reader) body(path string, n yamlfile.Node, to content) (err error) {
-	if len(to.target.Body) > 0 {
+	if len(to.target.Body)+len(to.target.Uploads) > 0 {
 		return n.Errorf(path, "there is another body: write one of body, json, form, multipart and body_file")
 	}
 	var kind string
@@ -87,25 +87,18 @@ func (r *reader) body(path string, n yamlfile.Node, to content) (err error) {
 		kind = "application/x-www-form-urlencoded"
 		to.target.Body, err = r.form(path, n)
 	case asMultipart:
-		kind, to.target.Body, err = r.multipart(path, n)
+		kind, err = r.multipart(path, n, to.target)
 	case asFile:
 		text, isText := n.Text()
 		if !isText {
 			return n.Errorf(path, "must be the path of a file")
 		}
 		kind = typeOf(text)
-		to.target.Body, err = r.sentFile(path, n, text)
+		err = r.sendFile(path, n, text, load.MaxBody, bodyOf{to.target})
 	}
 	r.imply("", http.MethodPost)
 	r.imply("Content-Type", kind)
 	return err
-}
-
-// sentFile returns the content of a file that is a part of a request.
-func (r *reader) sentFile(path string, n yamlfile.Node, name string) ([]byte, error) {
-	var data fileContent
-	err := r.file(path, n, name, &data)
-	return literalUnlessText(data), err
 }
 
 // literalUnlessText escapes each "${" in a binary file, such as a picture, so that it is not read as a placeholder.
@@ -145,15 +138,20 @@ func (r *reader) form(path string, n yamlfile.Node) ([]byte, error) {
 		if i > 0 {
 			out.WriteByte('&')
 		}
-		out.WriteString(url.QueryEscape(f.Name) + "=")
-		at := 0
-		for _, found := range placeholder.FindAllStringIndex(f.Value, -1) {
-			out.WriteString(url.QueryEscape(f.Value[at:found[0]]) + f.Value[found[0]:found[1]])
-			at = found[1]
-		}
-		out.WriteString(url.QueryEscape(f.Value[at:]))
+		out.WriteString(queryEscaped(f.Name) + "=" + queryEscaped(f.Value))
 	}
 	return []byte(out.String()), nil
+}
+
+// queryEscaped encodes a text for a form, except for its placeholders.
+func queryEscaped(text string) string {
+	var out strings.Builder
+	at := 0
+	for _, found := range placeholder.FindAllStringIndex(text, -1) {
+		out.WriteString(url.QueryEscape(text[at:found[0]]) + text[found[0]:found[1]])
+		at = found[1]
+	}
+	return out.String() + url.QueryEscape(text[at:])
 }
 
 // typeOf returns the content type of a file by its name.
@@ -167,15 +165,12 @@ func typeOf(name string) string {
 
 // authorize adds the header of basic or bearer authentication.
 func (r *reader) authorize(text string, to credentials) error {
-	if to.scheme == "Basic" {
-		if !strings.Contains(text, ":") {
-			return errors.New("must be USER:PASSWORD")
-		}
-		for _, found := range placeholder.FindAllString(text, -1) {
-			if !r.environment.is(found[len("${"):]) {
-				return errors.New("values of workflows cannot be encoded here: use bearer, or an Authorization header")
-			}
-		}
+	if to.scheme == "Basic" && !strings.Contains(text, ":") {
+		return errors.New("must be USER:PASSWORD")
+	}
+	// Credentials with a value that is not known yet are encoded when they are sent: see load.Target.Fill.
+	isLater := func(found string) bool { return !r.environment.is(found[len("${"):]) }
+	if to.scheme == "Basic" && !slices.ContainsFunc(placeholder.FindAllString(text, -1), isLater) {
 		inserted, secret, err := r.environment.insert(text)
 		if err != nil {
 			return err
@@ -216,12 +211,7 @@ func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
 		items = []yamlfile.Node{n}
 	}
 	if to.kind == load.CheckStatus && isList { // a list of statuses is one check that accepts any of them
-		var all []string
-		for _, item := range items {
-			text, _ := item.Text()
-			all = append(all, text)
-		}
-		add("", strings.Join(all, ", "))
+		add("", joined(items))
 		return nil
 	}
 	for _, item := range items {
@@ -243,6 +233,16 @@ func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
 		add("", text)
 	}
 	return nil
+}
+
+// joined returns a list of texts as one, with commas.
+func joined(items []yamlfile.Node) string {
+	var all []string
+	for _, item := range items {
+		text, _ := item.Text()
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
 }
 
 // parseVersion parses "2", "1.1", "HTTP/2" and "h2".

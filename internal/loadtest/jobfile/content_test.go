@@ -144,7 +144,6 @@ func TestMistakesInARequestAreExplained(t *testing.T) {
 		{"http: {json: {a: .inf}}", `http.json: ".inf": no number that JSON has: put it in quotes to send a text`},
 		{"http: {json: {zip: 01067}}", `http.json: "01067": put it in quotes to send a text`},
 		{"http: {basic: ann}", "http.basic: must be USER:PASSWORD"},
-		{`http: {basic: "a:${login.id}"}`, "http.basic: values of workflows cannot be encoded here"},
 		{"http: {basic: 'a:b', bearer: c}", "http.bearer: write one of basic and bearer"},
 		{"http: {body_file: none}", "none: " + syscall.ENOENT.Error()},
 		{"http: {multipart: {a: {name: b}}}", "http.multipart.a: must be a text, or {file: PATH}"},

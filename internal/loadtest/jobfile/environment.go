@@ -135,7 +135,14 @@ func (e *environment) fill(at string, t *load.Target) (err error) {
 	if len(t.Headers) > 0 {
 		t.Headers = load.Target{Headers: t.Headers}.FillKnown(e.is, find("headers")).Headers
 	}
-	t.Body = load.Target{Headers: t.Headers, Body: t.Body}.FillKnown(e.is, find("body")).Body
+	body := load.Target{Headers: t.Headers, Body: t.Body, Uploads: t.Uploads, TypedBody: t.TypedBody}
+	body = body.FillKnown(e.is, find("body"))
+	t.Body, t.Uploads = body.Body, body.Uploads
+	for _, name := range t.IterationPlaceholders() {
+		if err == nil && e.is(name) && strings.HasPrefix(name, ofEnvironment) { // it has not become a number
+			err = &jobspec.Error{Field: at + ".http", Text: "${" + name + "|number}: must be a number, like 7 or 12.50"}
+		}
+	}
 	return err
 }
 

@@ -16,14 +16,14 @@ func parseWithKeys(keys, thresholds string) (*Job, error) {
 }
 
 func TestSettingsThatAFunctionIgnoresAreNamed(t *testing.T) {
-	job, err := parseWithKeys("function: buy, http: {insecure: true, retries: 2, redirects: 0, compressed: true}, "+
+	job, err := parseWithKeys("function: buy, http: {insecure: true, retries: 2, redirects: 0, body: a}, "+
 		"checks: {status: 200, body: Thanks}", "")
 	require.NoError(t, err)
 	var keys []string
 	for _, warning := range job.Warnings {
 		keys = append(keys, strings.Fields(warning)[2])
 	}
-	require.Equal(t, []string{"http.redirects", "http.retries", "checks.body"}, keys)
+	require.Equal(t, []string{"http.body", "http.redirects"}, keys)
 }
 
 func TestAStepHasAnInterval(t *testing.T) {

@@ -216,6 +216,9 @@ func (j *Job) complete(loadless bool) error {
 		}
 		t := &w.Target
 		j.generate(w)
+		if err := j.completeUsers(workflowAt(i), w); err != nil {
+			return err
+		}
 		for n, request := range t.Requests() {
 			at := workflowAt(i)
 			if request != t {

@@ -222,11 +222,11 @@ var requestKeys = []key[workflow]{
 		text: "a body as a browser's form sends it, by POST",
 	}, {
 		name: "http.multipart", to: func(w *workflow) any { return content{&w.Target, asMultipart} },
-		example: "{photo: {file: a.png}}", without: "none", bounds: upTo(load.MaxBody, " bytes"),
+		example: "{photo: {file: a.png}}", without: "none", bounds: upTo(load.MaxUpload>>20, " MiB a file"),
 		text: "a form with files, by POST; a list has several parts of one name",
 	}, {
 		name: "http.body_file", to: func(w *workflow) any { return content{&w.Target, asFile} },
-		example: "order.xml", without: "none", bounds: upTo(load.MaxBody, " bytes"),
+		example: "order.xml", without: "none", bounds: upTo(load.MaxUpload>>20, " MiB"),
 		text: "a file with the body, relative to the job file; by POST",
 	}, {
 		name: "http.basic", to: func(w *workflow) any { return credentials{&w.Target, "Basic"} },
@@ -283,8 +283,8 @@ var requestKeys = []key[workflow]{
 		example: "false", def: "true", text: "false: a new connection for every request",
 	}, {
 		name: "http.connections", to: func(w *workflow) any { return &w.Target.Connections }, example: "50",
-		without: "as many as are needed", bounds: upTo(load.MaxInFlight, ""),
-		text: "maximum for each worker core; waiting for one is response time",
+		without: "each of the users has its own; with a rate, as many as are needed",
+		bounds:  upTo(load.MaxInFlight, ""), text: "a pool for each worker core; waiting for one is response time",
 	}, {
 		name: "http.max_answer", to: func(w *workflow) any { return &w.Target.MaxAnswer }, example: "1000000",
 		without: "67108864 bytes", bounds: upTo(load.MaxAnswer, ""),
@@ -332,6 +332,10 @@ var dataKeys = []key[workflow]{
 		def: rows.InOrder.String(), bounds: rows.InOrder.String() + " or " + rows.Shuffled.String(),
 		text: "which row the next request gets, over all workers",
 	}, {
+		name: "data.per", to: func(w *workflow) any { return &w.data.per }, example: load.PerIteration,
+		without: "`user`, but `iteration` with `repeat: false`", bounds: load.PerUser + " or " + load.PerIteration,
+		text: "with users: each keeps its row, or takes a new one in each pass",
+	}, {
 		name: "data.repeat", to: func(w *workflow) any { return &w.data.repeat }, example: "false", def: "true",
 		text: "start again after the last row; false: every row is used once",
 	}, {
@@ -345,8 +349,8 @@ var dataKeys = []key[workflow]{
 		name: "data.encoding", to: func(w *workflow) any { return (*word)(&w.data.options.Encoding) },
 		example: "windows-1252", without: "UTF-8 or UTF-16", text: "of files that old programs have saved",
 	}, {
-		name: "data.keep_commas", to: func(w *workflow) any { return &w.data.options.KeepCommas }, example: "true",
-		def: "false", text: "do not read 12,50 as 12.50 where semicolons separate values",
+		name: "data.keep_commas", to: func(w *workflow) any { return &w.data.options.KeepCommas }, example: "false",
+		def: "true", text: "false: read 12,50 as 12.50 where semicolons separate values",
 	},
 }
 

@@ -9,14 +9,15 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// multipart returns the form for a mapping from names to a part or a list of parts. It also accepts a list of such
-// mappings, in which a name can recur after other names.
-func (r *reader) multipart(path string, n yamlfile.Node) (kind string, body []byte, err error) {
-	var out bytes.Buffer
-	to := multipart.NewWriter(&out)
+// multipart gives a target the form for a mapping from names to a part or a list of parts, and returns its content
+// type. It also accepts a list of such mappings, in which a name can recur after other names.
+func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind string, err error) {
+	body := bodyOf{t}
+	to := multipart.NewWriter(body)
 	boundary := to.Boundary()
 	groups, isList := n.Items()
 	if !isList {
@@ -24,11 +25,11 @@ func (r *reader) multipart(path string, n yamlfile.Node) (kind string, body []by
 	}
 	for _, group := range groups {
 		if !group.IsMapping() {
-			return "", nil, group.Errorf(path, "must be names with a text or a file each, like {photo: {file: a.png}}")
+			return "", group.Errorf(path, "must be names with a text or a file each, like {photo: {file: a.png}}")
 		}
 		pairs, err := group.Pairs()
 		if err != nil {
-			return "", nil, withPath(path, err)
+			return "", withPath(path, err)
 		}
 		for _, p := range pairs {
 			parts, isList := p.Value.Items()
@@ -36,31 +37,44 @@ func (r *reader) multipart(path string, n yamlfile.Node) (kind string, body []by
 				parts = []yamlfile.Node{p.Value}
 			}
 			for _, part := range parts {
-				if err := r.part(join(path, p.Key), part, p.Key, to); err != nil {
-					return "", nil, err
+				if err := r.part(join(path, p.Key), part, p.Key, to, body); err != nil {
+					return "", err
 				}
 			}
 		}
 	}
 	if err := to.Close(); err != nil {
-		return "", nil, n.Errorf(path, "%v", err)
+		return "", n.Errorf(path, "%v", err)
 	}
 	// The same file gives the same job: the boundary follows from the content.
-	sum := sha256.Sum256(bytes.ReplaceAll(out.Bytes(), []byte(boundary), nil))
-	own := "windtunnel-" + hex.EncodeToString(sum[:16])
-	return "multipart/form-data; boundary=" + own, bytes.ReplaceAll(out.Bytes(), []byte(boundary), []byte(own)), nil
+	sum := sha256.New()
+	for _, text := range body.texts() {
+		sum.Write(bytes.ReplaceAll(*text, []byte(boundary), nil))
+	}
+	for _, upload := range t.Uploads {
+		sum.Write(upload.SHA256)
+	}
+	own := "windtunnel-" + hex.EncodeToString(sum.Sum(nil)[:16])
+	for _, text := range body.texts() {
+		*text = bytes.ReplaceAll(*text, []byte(boundary), []byte(own))
+	}
+	return "multipart/form-data; boundary=" + own, nil
 }
+
+// laterParts is the room that a file leaves in a body for the parts after it, in bytes.
+const laterParts = 16 << 10
 
 const partForm = "must be a text, or {file: PATH} or {text: TEXT} with name and type if needed"
 
 // part writes a part of a form: a text, or {file: PATH} or {text: TEXT} with the name of a file and a type.
-func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.Writer) error {
+func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.Writer, body bodyOf) error {
 	text, isText := n.Text()
 	if !isText && !n.IsMapping() {
 		return n.Errorf(path, partForm)
 	}
-	keys, data := map[string]string{}, []byte(text)
+	keys := map[string]string{"text": text}
 	if !isText {
+		clear(keys)
 		pairs, err := n.Pairs()
 		if err != nil {
 			return withPath(path, err)
@@ -73,7 +87,7 @@ func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.
 			}
 			keys[p.Key] = text
 		}
-		if data, err = r.partData(path, n, keys); err != nil {
+		if err := r.completePart(path, n, keys); err != nil {
 			return err
 		}
 	}
@@ -81,37 +95,38 @@ func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.
 	if keys["type"] != "" {
 		header.Set("Content-Type", keys["type"])
 	}
-	part, err := to.CreatePart(header)
-	if err == nil {
-		_, err = part.Write(data)
-	}
-	if err != nil {
+	if _, err := to.CreatePart(header); err != nil {
 		return n.Errorf(path, "%v", err)
 	}
-	return nil
+	if file, isFile := keys["file"]; isFile {
+		return r.sendFile(join(path, "file"), n, file, load.MaxBody-laterParts, body)
+	}
+	_, err := body.Write([]byte(keys["text"]))
+	return err
 }
 
-// partData returns the content of a part with these keys, and adds those that follow from the name of a file.
-func (r *reader) partData(path string, n yamlfile.Node, keys map[string]string) (data []byte, err error) {
-	file, isFile := keys["file"]
-	text, isText := keys["text"]
+// completePart checks the keys of a part, and adds those that follow from the name of a file.
+func (r *reader) completePart(path string, n yamlfile.Node, keys map[string]string) error {
+	_, isFile := keys["file"]
+	_, isText := keys["text"]
 	if isFile == isText {
-		return nil, n.Errorf(path, partForm)
+		return n.Errorf(path, partForm)
 	}
 	if isText {
-		return []byte(text), nil
+		return nil
 	}
-	file, _, err = r.environment.insert(file)
+	file, _, err := r.environment.insert(keys["file"])
 	if err != nil {
-		return nil, n.Errorf(join(path, "file"), "%v", err)
+		return n.Errorf(join(path, "file"), "%v", err)
 	}
+	keys["file"] = file
 	if _, named := keys["name"]; !named {
 		keys["name"] = filepath.Base(file)
 	}
 	if _, typed := keys["type"]; !typed {
 		keys["type"] = typeOf(file)
 	}
-	return r.sentFile(join(path, "file"), n, file)
+	return nil
 }
 
 // disposition returns the header that names a part, as browsers write it. Without the name of a file, it is a text.

@@ -1,6 +1,7 @@
 package jobfile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -10,18 +11,21 @@ import (
 )
 
 // Override replaces the load of a job file for one run, such as a short try. Its fields are the values of the flags
-// --rate, --for and --users; those that are empty change nothing.
-type Override struct{ Rate, For, Users string }
+// --rate, --for, --users and --iterations; those that are empty change nothing.
+type Override struct{ Rate, For, Users, Iterations string }
 
 // parsed is an Override whose values have been read; what is 0 changes nothing.
 type parsed struct {
 	rate  load.Rate
 	takes time.Duration
 	users uint64
+
+	iterations uint32
 }
 
-// Apply overrides the load of the workflows: --rate applies to workflows with a rate, --users to workflows with users,
-// and --for to both. notes describe side effects, such as a dropped warm-up. The error names the flag.
+// Apply overrides the load of the workflows: --rate applies to workflows with a rate, --users and --iterations to
+// those with users, and --for to both.
+// notes describe side effects, such as a dropped warm-up. The error names the flag.
 func (o Override) Apply(j *Job) (notes []string, err error) {
 	p, err := o.parse()
 	if err != nil {
@@ -40,6 +44,8 @@ func (o Override) Apply(j *Job) (notes []string, err error) {
 		return nil, errors.New("--rate: this job has users, who have no rate: use --users")
 	case o.Users != "" && !closed:
 		return nil, errors.New("--users: this job has a rate, not a number of users: use --rate")
+	case o.Iterations != "" && !closed:
+		return nil, errors.New("--iterations: this job has a rate, not users who count their iterations: use --for")
 	}
 	takes := jobspec.LoadDuration(j.Spec.Workflows)
 	if j.Thresholds.WarmUp >= takes && takes > 0 {
@@ -78,6 +84,11 @@ func (o Override) parse() (p parsed, err error) {
 		}
 		p.users = users.Count
 	}
+	if o.Iterations != "" {
+		if p.iterations, err = parseNumber(o.Iterations); err != nil || p.iterations == 0 {
+			return p, fmt.Errorf("--iterations: %q: must be a whole number, at least 1", o.Iterations)
+		}
+	}
 	return p, nil
 }
 
@@ -88,7 +99,7 @@ func (p *parsed) replace(plan load.Plan) (load.Plan, error) {
 		plan.Closed && len(plan.Stages) == 1 && plan.Stages[0].From == plan.Stages[0].To
 	level := p.rate.Count
 	if plan.Closed {
-		level = p.users
+		level, plan.Iterations = p.users, cmp.Or(p.iterations, plan.Iterations)
 	}
 	if level == 0 && p.takes > 0 && !constant {
 		flag := "--rate"

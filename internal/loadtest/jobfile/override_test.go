@@ -65,6 +65,7 @@ func TestALoadIsReplacedByFlags(t *testing.T) {
 	}{
 		{ramp, Override{For: "10s"}, "workflow a has stages with their own times: add --rate to --for"},
 		{growing, Override{For: "10s"}, "workflow a has stages with their own times: add --users to --for"},
+		{constant, Override{Iterations: "3"}, "--iterations: this job has a rate"},
 		{constant, Override{Users: "2"}, "--users: this job has a rate, not a number of users: use --rate"},
 		{users, Override{Rate: "2/s"}, "--rate: this job has users, who have no rate: use --users"},
 		{users, Override{Users: "0"}, `--users: "0": must be at least 1`},
@@ -75,4 +76,10 @@ func TestALoadIsReplacedByFlags(t *testing.T) {
 		_, _, err := overridden(t, c.workflow, c.Override)
 		require.ErrorContains(t, err, c.want)
 	}
+}
+
+func TestIterationsAreOverridden(t *testing.T) {
+	job, _, err := overridden(t, "{name: a, users: 2, duration: 1m}", Override{Iterations: "3"})
+	require.NoError(t, err)
+	require.EqualValues(t, 3, job.Spec.Workflows[0].Plan.Iterations)
 }

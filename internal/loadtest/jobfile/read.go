@@ -205,6 +205,10 @@ func (r *reader) set(path string, n yamlfile.Node, to any) error {
 		return r.join(path, n, all, to)
 	case *users:
 		return r.users(path, n, to)
+	case *statuses:
+		if items, isList := n.Items(); isList {
+			text, isText = joined(items), true
+		}
 	case *stepList:
 		return r.steps(path, n, to)
 	case *[]load.Header:
@@ -394,6 +398,11 @@ func (r *reader) provides(path string, n yamlfile.Node, to *[]load.Provide) erro
 				provide.Pattern = text
 			case f.Key == "decode" && isText:
 				provide.Decode = text
+			case f.Key == "pick":
+				if text != "random" && text != "first" {
+					return f.Value.Errorf(join(path, f.Key), "%smust be first or random", quoted(f.Value))
+				}
+				provide.Random = text == "random"
 			default:
 				return f.KeyAt.Errorf(join(path, f.Key), form)
 			}

@@ -33,7 +33,7 @@ func describe[T any](keys []key[T]) []row {
 // kindOf returns the description of a value's format.
 func kindOf(to any) string {
 	switch to := to.(type) {
-	case *string, *word, *separator, *method, *[]byte:
+	case *string, *word, *statuses, *separator, *method, *[]byte:
 		return "text"
 	case *fileContent, *path:
 		return "path"

@@ -24,6 +24,8 @@ func setText(to any, text string) (err error) {
 		*to = text
 	case *word:
 		*to = word(strings.TrimSpace(text))
+	case *statuses:
+		*to = statuses(text)
 	case *path:
 		*to = path(strings.TrimSpace(text))
 	case *separator:
@@ -64,6 +66,9 @@ func setText(to any, text string) (err error) {
 
 // word is a text in which an unquoted null means that there is no value.
 type word string
+
+// statuses are a status, or a list of them.
+type statuses string
 
 // inverted is a bool that stores the negation of the value in the job file.
 type inverted bool

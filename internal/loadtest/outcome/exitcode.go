@@ -52,6 +52,13 @@ func isByGate(message string) bool {
 		strings.HasPrefix(message, "the gate was stopped")
 }
 
+// NeedsUpgrade reports whether the job has failed because a manager or worker is too old for it. Gates and managers of
+// all versions send this message.
+func (e *Ending) NeedsUpgrade() bool {
+	return e.Result.State == protocol.JobFailed &&
+		strings.Contains(e.Result.Message, "has an older version of windtunnel, which would ignore")
+}
+
 // verdict returns the exit code and its reason. Evidence against the target comes before any doubt about the run.
 func (e *Ending) verdict() (code int, reason string) {
 	r := e.Result
@@ -65,6 +72,9 @@ func (e *Ending) verdict() (code int, reason string) {
 	}
 	if why := e.targetFailure(); why != "" {
 		return exitcode.Failed, why
+	}
+	if e.NeedsUpgrade() {
+		return exitcode.Usage, r.Message
 	}
 	if isCancelled && e.Aborted != nil {
 		for i := range e.Thresholds {

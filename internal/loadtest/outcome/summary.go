@@ -148,7 +148,7 @@ func (e *Ending) discrepancies(b *strings.Builder, sum *stats.Line) {
 		{sum.Missing, "%d " + more + " are missing in the results"},
 		{sum.Excess, "%d " + more + " than planned were sent"},
 		{sum.Applied.Followed, "%d more were sent to follow redirects"},
-		{sum.Applied.Resent, "%d were sent again: certainly unprocessed, as http.retries asks, or by user.HTTP"},
+		{sum.Applied.Resent, "%d were sent again: certainly unprocessed, or as http.retries asks"},
 	} {
 		if row.n > 0 {
 			fmt.Fprintf(b, "  "+row.text+"\n", row.n)

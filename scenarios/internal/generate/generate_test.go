@@ -31,7 +31,8 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 		})
 		require.Nil(t, outcome.Failure)
 	}
-	drawn["Iteration.Values"], drawn["Plan.Done"] = true, true // only a gate sets them
+	drawn["Iteration.Values"], drawn["Plan.Done"] = true, true   // only a gate sets them
+	drawn["Check.Written"], drawn["Upload.Content"] = true, true // they are not transmitted
 	for _, field := range slices.Concat(fields(reflect.TypeFor[protocol.JobSpec](), nil),
 		fields(reflect.TypeFor[gate.Rights](), nil)) {
 		assert.True(t, drawn[field], "%s is never drawn", field)

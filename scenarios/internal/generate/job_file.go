@@ -97,6 +97,9 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 		if f.Steps[0].Once {
 			f.Steps[0].Every = check.Draw(run, "they enter again every", 0, 3*s)
 		}
+		if f.Steps[1].Spread.Width > 0 { // Users whose pauses vary also poll, and log in again.
+			f.Steps[0].RenewOn, f.Steps[2].Tries, f.Steps[2].TryPause = "401", 3, think
+		}
 	}
 	f.IsShared = f.HasTwin && f.Model != Iterations && check.Draw(run, "workflows share their load", false, true)
 	f.MaxDelay = check.Draw(run, "the generator may be late by", 10*s, 2*s, 2*s)
@@ -148,14 +151,17 @@ func (f *JobFile) workflows() []protocol.WorkflowSpec {
 	login := protocol.WorkflowSpec{Name: "login", Engine: "scripted", Cores: 1, Target: request}
 	login.Plan = load.WithUsers(load.Stage{From: 1, To: 1, For: shortDuration})
 	login.Plan.Iterations, login.Target.Provide = 1, []load.Provide{{Name: "token", Header: "X-Token"}}
+	login.Target.OwnConnections = true
 	var first []string
 	if f.HasLogin {
 		first, request.URL = []string{login.Name}, request.URL+"${login.token}"
 	}
 	workflow := func(name, team string, duration time.Duration, after []string) protocol.WorkflowSpec {
+		target := f.journey(request)
+		target.OwnConnections = f.Model.IsClosed()
 		return protocol.WorkflowSpec{
 			Name: name, Engine: "scripted", Cores: uint32(f.Cores), Plan: f.plan(duration), After: after,
-			Target: f.journey(request), Tags: []load.Tag{{Name: "team", Value: team}},
+			Target: target, Tags: []load.Tag{{Name: "team", Value: team}},
 		}
 	}
 	all := []protocol.WorkflowSpec{workflow("wf", "shop", f.Duration, first)}
@@ -207,7 +213,7 @@ func (f *JobFile) journey(request load.Target) load.Target {
 	whole.Timeout, whole.Iteration = 0, &load.Iteration{Steps: slices.Clone(f.Steps)}
 	for i, s := range f.Steps {
 		whole.Iteration.Steps[i].Target = request
-		whole.Timeout += request.Timeout + s.Pause + s.Spread.Width
+		whole.Timeout += time.Duration(max(s.Tries, 1))*(request.Timeout+s.TryPause) + s.Pause + s.Spread.Width
 	}
 	return whole
 }

@@ -131,7 +131,8 @@ func workflowText(s protocol.WorkflowSpec) string {
 	if s.Target.Iteration != nil {
 		steps = list(s.Target.Iteration.Steps, func(s load.Step) string {
 			return mapping("name", s.Name, "pause", pause(s.Pause, s.Spread), "once", s.Once && s.Every == 0,
-				"every", s.Every, "tags", tags(s.Tags))
+				"every", s.Every, "tags", tags(s.Tags), "renew_on", s.RenewOn,
+				"repeat", only(s.Tries > 0, mapping("tries", s.Tries, "pause", s.TryPause)))
 		})
 	}
 	return mapping(append(keys, "name", s.Name, "cores", s.Cores, "after", s.After, "tags", tags(s.Tags),

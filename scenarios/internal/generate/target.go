@@ -39,7 +39,7 @@ func (g *Jobs) target(after []string) load.Target {
 	t.Secrets = []load.Value{{Name: "key", Value: "12345678", JSON: true}}
 	t.Headers = []load.Header{{Name: "Content-Type", Value: "application/json"}}
 	t.Provide = append(t.Provide, load.Provide{Name: "p", Pointer: "/id"}, load.Provide{Name: "q", Path: "$.id"},
-		load.Provide{Name: "r", Cookie: "id"}, load.Provide{Name: "s", Pattern: "id", Decode: "html"})
+		load.Provide{Name: "r", Cookie: "id"}, load.Provide{Name: "s", Pattern: "id", Decode: "html", Random: true})
 	t.Checks = []load.Check{{Kind: load.CheckHeader, Name: "Server", Want: "shop"}}
 	t.Redirects, t.RedirectHosts, t.Resolve = 2, []string{"login"}, []string{"shop:80:127.0.0.1"}
 	t.Retries, t.Version, t.NoKeepAlive, t.Connections, t.MaxAnswer = 1, load.HTTP1, true, 8, 1<<20
@@ -47,7 +47,8 @@ func (g *Jobs) target(after []string) load.Target {
 	case "by a proxy":
 		t.Proxy = "http://127.0.0.1:3128"
 	case "without checks":
-		t.Insecure = true
+		t.Insecure, t.OwnConnections = true, true
+		t.Uploads = []load.Upload{{Path: "a.png", Size: 2 << 20, SHA256: []byte{1}, After: []byte{2}}}
 	default:
 		t.CA, t.Certificate = certificates()
 	}
@@ -70,6 +71,7 @@ func (g *Jobs) iterate(w *protocol.WorkflowSpec) {
 		i.Rows.File = rows.File{
 			Path: "users.csv", Size: 9000, Start: 5, Separator: ';', Places: []uint64{1}, Width: 2, Commas: []uint64{0},
 		}
+		i.RowPer = load.PerIteration
 	default:
 		first, second := w.Target, w.Target
 		first.Secrets, second.Secrets, second.Provide = nil, nil, nil
@@ -77,6 +79,7 @@ func (g *Jobs) iterate(w *protocol.WorkflowSpec) {
 			{Name: "login", Target: first, Once: w.Plan.Closed, Tags: []load.Tag{{Name: "page", Value: "login"}}},
 			{Name: "buy", Target: second, Pause: 200 * time.Millisecond, Spread: load.Spread{Width: time.Millisecond}},
 		}
+		i.Steps[0].RenewOn, i.Steps[1].Tries, i.Steps[1].TryPause = "401", 3, 100*time.Millisecond
 		if w.Plan.Closed {
 			i.Steps[0].Every = with(g, iterations, "logs in every", 0, time.Second)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/corelib/sockets"
 	"github.com/windtunnel/windtunnel/internal/loadtest/criteria"
 	"github.com/windtunnel/windtunnel/internal/loadtest/follow"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
@@ -75,8 +76,8 @@ func (r *RunCommand) job(c *commandIO) (*jobfile.Job, error) {
 		r.Job, r.URL = "", r.Job
 	}
 	f := r.requestFlags
-	load := jobfile.Override{Rate: f.Rate, For: f.For, Users: f.Users}
-	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Iterations+f.Method+f.Data != "" || len(f.Header) > 0 ||
+	load := jobfile.Override{Rate: f.Rate, For: f.For, Users: f.Users, Iterations: f.Iterations}
+	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Method+f.Data != "" || len(f.Header) > 0 ||
 		f.httpFlags != (httpFlags{})
 	if f.Iterations != "" && f.Rate+f.Stages == "" {
 		f.Users = cmp.Or(f.Users, "1")
@@ -109,7 +110,7 @@ func (r *RunCommand) job(c *commandIO) (*jobfile.Job, error) {
 			c.SplitValue(r.Job))
 	case byFlags:
 		return nil, fmt.Errorf("the request is described by %s: leave out --url and the flags about it; "+
-			"--rate, --for and --users change its load", r.Job)
+			"--rate, --for, --users and --iterations change its load", r.Job)
 	}
 	read := jobfile.Read
 	if r.Once {
@@ -214,6 +215,17 @@ func (r *RunCommand) Run(c *commandIO) error {
 
 func (r *RunCommand) report() output { return output{"--report", r.Report} }
 
+// checkSockets returns an error if this machine cannot give the users of a job their connections.
+func checkSockets(workflows []protocol.WorkflowSpec) error {
+	var highest int64
+	atOnce := jobspec.Cores(workflows, func(w *protocol.WorkflowSpec) uint32 {
+		users := sockets.Users(w.Plan, &w.Target)
+		highest = max(highest, users)
+		return uint32(users)
+	})
+	return sockets.Check(int64(atOnce), highest)
+}
+
 func (r *RunCommand) check(job *jobfile.Job) error {
 	for _, w := range job.Spec.Workflows {
 		if name, is := strings.CutPrefix(w.Engine, load.FunctionPrefix); is && r.Gate == "" && r.Program == "" {
@@ -221,6 +233,9 @@ func (r *RunCommand) check(job *jobfile.Job) error {
 				"package with --program ./PATH, or start them and name the gate with --gate "+
 				"(docs/load/workloads-in-go.md)", w.Name, name)
 		}
+	}
+	if err := checkSockets(job.Spec.Workflows); err != nil && r.Gate == "" {
+		return err
 	}
 	switch {
 	case r.Workers < 1 || r.Workers > 100:

@@ -47,8 +47,8 @@ func (j *judge) joinTries() {
 			continue
 		}
 		whole := &joined[t.at]
-		// A response may have come after the worker's timeout. For functions, see docs/load/workloads-in-go.md.
-		mayRetry := t.retries < w.Retries && j.hasStalled() || w.Function && whole.Target == plan.Drops
+		// A response may have come after the worker's timeout.
+		mayRetry := t.retries < w.Retries && j.hasStalled()
 		j.check("no request is sent twice", t.continues(w, *whole) || mayRetry, "%+v, and before it %+v", r, *whole)
 		if !follows(w, *whole) {
 			t.retries++

@@ -1,0 +1,79 @@
+package jobfile
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"unicode/utf8"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
+)
+
+// bodyOf appends to the body of a target.
+type bodyOf struct{ *load.Target }
+
+// texts returns the parts of the body that are sent with the job.
+func (b bodyOf) texts() []*[]byte {
+	all := []*[]byte{&b.Body}
+	for i := range b.Uploads {
+		all = append(all, &b.Uploads[i].After)
+	}
+	return all
+}
+
+// Write implements io.Writer.
+func (b bodyOf) Write(text []byte) (int, error) {
+	last := b.texts()[len(b.Uploads)]
+	*last = append(*last, text...)
+	return len(text), nil
+}
+
+// sendFile appends a file to a body. If the job would then carry over limit bytes of that body, workers read the file.
+func (r *reader) sendFile(path string, n yamlfile.Node, name string, limit int, to bodyOf) error {
+	at := name
+	if !filepath.IsAbs(name) {
+		at = filepath.Join(r.folder, name)
+	}
+	if at == yamlfile.StandardInput { // Standard input is reserved for the job file itself.
+		return n.Errorf(path, "must be the path of a file, not the standard input")
+	}
+	upload, err := readUpload(at)
+	if err != nil {
+		return n.Errorf(path, "%v", err)
+	}
+	for _, text := range to.texts() {
+		limit -= len(*text)
+	}
+	if len(upload.Content) <= limit {
+		if text := literalUnlessText(upload.Content); len(text) <= limit {
+			_, err := to.Write(text)
+			return err
+		}
+	}
+	if utf8.Valid(upload.Content) && placeholder.Match(upload.Content) {
+		r.warnings = append(r.warnings, name+" is sent as it is: only bodies of up to 1 MiB have placeholders")
+	}
+	to.Uploads = append(to.Uploads, upload)
+	return nil
+}
+
+func readUpload(name string) (u load.Upload, err error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return u, err
+	}
+	defer file.Close()
+	if u.Content, err = io.ReadAll(io.LimitReader(file, load.MaxUpload+1)); err != nil {
+		return u, err
+	}
+	if len(u.Content) > load.MaxUpload {
+		return u, fmt.Errorf("%s is too large: must be at most %d MiB", name, load.MaxUpload>>20)
+	}
+	sum := sha256.Sum256(u.Content)
+	u.Size, u.SHA256 = uint64(len(u.Content)), sum[:]
+	u.Path, err = filepath.Abs(name)
+	return u, err
+}
