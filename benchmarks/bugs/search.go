@@ -110,7 +110,7 @@ func (s settings) searchAgain(ctx context.Context, pkg, test string, seeds int) 
 
 // search searches the one test of a folder that the flags select.
 func (s settings) search(ctx context.Context, folder string, seed, runs int, flags ...string) (outcome, error) {
-	command := exec.CommandContext(ctx, s.windtunnel(), "test", "--json", "--for=24h", "--shrink=0",
+	command := exec.CommandContext(ctx, s.windtunnel(), "test", "--json", "--for=24h", "--shrink=0", "--no-plain",
 		fmt.Sprint("--seed=", seed), fmt.Sprint("--seeds=", runs))
 	command.Args = append(command.Args, flags...)
 	command.Dir = folder

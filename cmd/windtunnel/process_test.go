@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"flag"
 	"os"
 	"os/exec"
@@ -34,7 +35,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asCommand) != "" {
 		main()
 	}
-	if err := waitTogether(); err != nil {
+	// The plain run needs another build of each package, so only the tests of that default have it.
+	if err := errors.Join(waitTogether(), os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
 		panic(err)
 	}
 	os.Exit(m.Run())

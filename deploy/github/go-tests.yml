@@ -1,5 +1,6 @@
 # Searches the Go tests of a module for races and deadlocks: after a change those that it can affect, every night all.
-# Copy this file to .github/workflows.
+# Copy this file to .github/workflows. If the search prints a line "go test -race: ... passed", which the releases after
+# the one below do, it includes that command, and you can delete your job for it.
 name: schedules
 on:
   pull_request:

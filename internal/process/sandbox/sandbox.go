@@ -11,6 +11,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"os/exec"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
@@ -32,6 +33,9 @@ func Check() error {
 type Sandbox struct {
 	Outside bool            // The command may reach real servers.
 	Writes  *writes.Monitor // may be nil; only the firewall enforces its zones
+	Refused *[]string       // gets the result of firewall.Firewall.Close; may be nil
+	// SharesNetwork leaves out the namespace. Only then does the firewall see which real servers the command looks for.
+	SharesNetwork bool
 }
 
 // Run is a [group.Runner]. The sockets that the command and its descendants create work as usual. If the error is no
@@ -39,12 +43,12 @@ type Sandbox struct {
 func (s Sandbox) Run(command *exec.Cmd, started func()) error {
 	wall := firewall.Firewall{Outside: s.Outside}
 	wall.Watch(s.Writes)
-	defer wall.Close()
+	defer func() { *cmp.Or(s.Refused, new([]string)) = wall.Close() }()
 	err := group.RunWith(command, func(command *exec.Cmd) (err error) {
 		switch {
 		case s.Outside && (portable.On || firewall.Check() != nil):
 			err = command.Start()
-		case s.Outside:
+		case s.Outside, s.SharesNetwork && !portable.On:
 			err = wall.Start(command)
 		case portable.On:
 			command.Env = append(command.Environ(), shm.GuardVariable+"=1")

@@ -92,6 +92,11 @@ func (l *looped) repeat(
 	ctx context.Context, test loop.Test, isWanted func(loop.Ended) bool, isDone func(Answer) bool,
 ) (a Answer) {
 	err := test.Repeat(ctx, l.record.Mode, loopLimit, func(e loop.Ended) bool {
+		for _, f := range e.Failures { // A race or a crash of the plain run may come during any test.
+			if (f.Test == test.Name || f.IsCertain()) && isWanted(loop.Ended{Failure: f.Failure, Output: f.Output}) {
+				e.Failure, e.Output = f.Failure, f.Output
+			}
+		}
 		if e.Failure != nil && !isWanted(e) && l.session.isAccepted(*e.Failure) {
 			a = a.plus(Answer{Account: acceptedRuns(e.Failure.Key, 1)})
 		} else {

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/garbage"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plainrun"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/test2json"
@@ -28,6 +29,7 @@ type TestCommand struct {
 	Pattern  string        `name:"run" help:"Tests to run, as for go test." placeholder:"REGEXP" default:"."`
 	Flaky    string        `help:"Reproduce a flaky test, or the failed tests of a CI log." placeholder:"TEST|LOG"`
 	Types    bool          `help:"Generate tests of the types that are meant for concurrent use, and search those."`
+	NoPlain  bool          `help:"Only simulate, without one run of each package as by go test -race."`
 	NoLoop   bool          `help:"With --flaky: only simulate, without a loop of plain go test."`
 	For      time.Duration `help:"How long to search, in all." default:"1m"`
 	Seeds    int           `help:"Stop after this number of runs of each test." default:"1000"`
@@ -67,6 +69,7 @@ func (*TestCommand) Help() string {
 		"connections in memory. Goroutines are delayed at random, and where earlier runs had races. A failure is " +
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
+		"Each package also runs once as by go test -race, with its Examples and fuzz seeds.\n\n" +
 		"Each flag of go test works, or says what to use. docs/testing/go-tests-limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that windtunnel accept has listed with a reason are no failures.\n\n" +
@@ -119,6 +122,10 @@ func (t *TestCommand) Run(c *console.Console) error {
 func (t *TestCommand) search(c *console.Console, base uint64) error {
 	config := t.config(c, t.Shard.Base(base))
 	config.Shard = t.Shard
+	if _, areGoTests := t.suite.(search.GoTests); areGoTests && !t.NoPlain {
+		// Like go test, a search without the names of packages takes nothing from the cache.
+		config.Plain = &plainrun.Options{Timeout: t.Timeout, NoCache: t.NoCache || len(t.Packages) == 0, NoVet: t.NoVet}
+	}
 	if err := shards.CheckCoverage(t.Out); err != nil && config.Cover {
 		return exitcode.With(exitcode.Usage, err)
 	}

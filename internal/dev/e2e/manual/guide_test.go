@@ -25,7 +25,8 @@ const module = "github.com/windtunnel/windtunnel"
 // only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	need.Compiler(t)
-	environment := outside(t)
+	byDefault := append(outside(t), "WINDTUNNEL_NO_PLAIN=false")
+	environment := append(slices.Clip(byDefault), "WINDTUNNEL_NO_PLAIN="+need.AtFull("true", "false"))
 	play(t, "docs/start/install.md", t.TempDir(), environment)
 	guides := []string{
 		"docs/simulation/tutorial.md", "docs/simulation/files.md", "docs/simulation/http.md", "docs/testing/types.md",
@@ -48,7 +49,7 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 		needFlask(t)
 		play(t, "docs/testing/programs.md", t.TempDir(), environment)
 	})
-	t.Run("README.md", func(t *testing.T) { play(t, "README.md", newModule(t, "example.com/bank"), environment) })
+	t.Run("README.md", func(t *testing.T) { play(t, "README.md", newModule(t, "example.com/bank"), byDefault) })
 	t.Run("guide.md", func(t *testing.T) {
 		play(t, "cmd/windtunnel/guide.md", newModule(t, "example.com/stock"), environment)
 	})

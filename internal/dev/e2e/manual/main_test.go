@@ -1,6 +1,7 @@
 package manual_test
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,7 +20,8 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		commandFolder, err = os.MkdirTemp("", "manual")
 	}
-	if err != nil {
+	// The plain run needs another build of each package, so only the guides have it.
+	if err := errors.Join(err, os.Setenv("WINDTUNNEL_NO_PLAIN", "true")); err != nil {
 		panic(err)
 	}
 	defer os.RemoveAll(commandFolder)

@@ -31,6 +31,10 @@ func TestMain(m *testing.M) {
 	if scratch, err = os.MkdirTemp("", "windtunnel-upgrade-"); err != nil {
 		log.Fatal(err)
 	}
+	// The plain run needs another build of each package, and no seed decides what it finds.
+	if err := os.Setenv("WINDTUNNEL_NO_PLAIN", "true"); err != nil {
+		log.Fatal(err)
+	}
 	defer os.RemoveAll(scratch)
 	m.Run()
 }

@@ -67,7 +67,7 @@ type Finding struct {
 	// Native is the result of plain go test. It is nil if plain go test was not tried, and NotTried then says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
-	// Loop is set if the loop of --flaky has had the failure.
+	// Loop is set if the plain run or the loop of --flaky has had the failure.
 	Loop *Looped `json:"loop,omitempty"`
 	// Plain is the failing program of ops.Check, written as a plain Go test. If it is nil, NotWritten says why.
 	Plain      *PlainTest `json:"plain,omitempty"`
@@ -214,6 +214,8 @@ func (f Finding) title() string {
 	}
 	title := fmt.Sprintf("--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))
 	switch {
+	case f.Loop.isOnly() && f.Loop.Plain:
+		return title + ", in the plain run"
 	case f.Known && f.Runs == 0:
 		return title + ", in the replay of its file"
 	case f.Known && !f.OnlyInSearch:

@@ -13,6 +13,7 @@ type Looped struct {
 	Command   string `json:"command"`
 	Processes int    `json:"processes"` // how many processes have run the command side by side
 	settings.Rate
+	Plain bool `json:"plain_run,omitempty"` // It was the plain run of a search, which has no rate.
 
 	// Only reports that the simulation has not had the failure. The other fields are set only then.
 	Only   bool     `json:"only,omitempty"`
@@ -32,8 +33,12 @@ func (l *Looped) write(b *strings.Builder, kind Kind) {
 		b.WriteString("output:\n")
 		indent(b, l.Output)
 	}
-	fmt.Fprintf(b, "the loop has had it in %d of %s, %d at a time, of: %s\n",
-		l.Failed, textfmt.Plural(l.Runs, "run"), l.Processes, l.Command)
+	if l.Plain {
+		fmt.Fprintf(b, "the plain run has had it: %s\n", l.Command)
+	} else {
+		fmt.Fprintf(b, "the loop has had it in %d of %s, %d at a time, of: %s\n",
+			l.Failed, textfmt.Plural(l.Runs, "run"), l.Processes, l.Command)
+	}
 	indent(b, strings.Join(l.Needs, "\n"))
 	if l.Only {
 		b.WriteString("the simulation has not had this failure, so there are no delays and no replay\n")

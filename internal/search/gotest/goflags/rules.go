@@ -52,13 +52,14 @@ func rules() map[string]rule {
 	take("a? asmflags buildvcs? gcflags installsuffix ldflags mod modcacherw? modfile overlay pgo pkgdir toolexec",
 		forBuild)
 
-	add("count", rule{translate: only([]string{"1"}), advice: "a search repeats each test; for that many runs, " +
-		"write --seeds VALUE"})
+	add("count", rule{translate: only([]string{"1"}, "--no-cache"), advice: "a search repeats each test; " +
+		"for that many runs, write --seeds VALUE"})
 	add("covermode", rule{translate: only([]string{"set"}, "--cover"), advice: "a search records only whether " +
 		"a statement has run; write -covermode=set"})
 	add("shuffle", rule{translate: only([]string{"off"}), advice: "a search runs each test alone, and after the " +
 		"tests before it; use go test for other orders"})
-	add("vet", rule{translate: only([]string{"off"}), advice: "a search does not vet; use go vet"})
+	add("vet", rule{translate: only([]string{"off"}, "--no-vet"), advice: "a search has the default checks of go " +
+		"test; use go vet for others"})
 	add("buildmode", rule{translate: only([]string{"default", "exe"}), advice: "a search needs an ordinary " +
 		"executable; leave the flag out"})
 	add("compiler", rule{translate: only([]string{"gc"}), advice: "a search needs the compiler gc; leave the flag out"})

@@ -36,6 +36,9 @@ var (
 
 // read returns what the output of a process says about the test. succeeded reports that its exit code was 0.
 func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
+	if m.IsPlain() {
+		return t.readPlain(output, succeeded)
+	}
 	name := t.Name
 	if t.Package.Ginkgo {
 		name = t.top()
@@ -75,7 +78,8 @@ func (t Test) readAborted(m Mode, output string, limit time.Duration) Ended {
 	if !dumped { // The test has caught the signal, which may have made it fail.
 		before = ""
 	}
-	if m.WholePackage { // Other tests have used some of the time, so the timeout does not show that this test hangs.
+	if m.WholePackage && !m.IsPlain() {
+		// Other tests have used some of the time, so the timeout does not show that this test hangs.
 		e := t.read(m, before, false)
 		e.Lost = ""
 		return e
@@ -87,8 +91,10 @@ func (t Test) readAborted(m Mode, output string, limit time.Duration) Ended {
 // SIGKILL may be the fault of the loop: the kernel sends it when its processes need too much memory.
 func (t Test) readSignaled(m Mode, output string, signal syscall.Signal) Ended {
 	e := t.read(m, fmt.Sprintf("%ssignal: %v\n", output, signal), false)
-	if signal == syscall.SIGKILL && e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.Exits {
-		e.Failure, e.Lost = nil, "the process was killed, perhaps for lack of memory"
+	isExit := e.Failure != nil && verdict.SymptomOf(e.Failure) == verdict.Exits
+	if signal == syscall.SIGKILL && (isExit || m.IsPlain()) {
+		e.Failure, e.Failures = nil, withoutExits(e.Failures)
+		e.Lost = "the process was killed, perhaps for lack of memory"
 	}
 	return e
 }

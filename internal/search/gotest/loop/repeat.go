@@ -30,6 +30,7 @@ type Ended struct {
 	// Lost says why the last round has no result, if that may or may not be the fault of the test.
 	Lost      string
 	Took, CPU time.Duration
+	Whole     // only if Mode.IsPlain
 
 	skippedRounds int
 }
@@ -58,10 +59,17 @@ func (e Ended) Account() account.Account {
 // Run runs one process with a time limit. The error means that its end says nothing about the test.
 //
 // The limit is enforced by a signal. -test.timeout keeps the default of go test, because a test can read its deadline.
-func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, error) {
+// A process of the plain run has only the limits of go test.
+func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (e Ended, _ error) {
+	if m.IsPlain() {
+		limit = t.timeout() + time.Minute
+	}
+	var last sourcetree.View
+	var refused []string
+	defer func() { e.View, e.Refused = last, refused }()
 	var abort *time.Timer // On SIGABRT, a Go program prints its goroutines and exits.
 	var began time.Time
-	plain := sourcetree.Plain{Outside: t.Outside, Output: &tail{}}
+	plain := sourcetree.Plain{Outside: t.Outside, Output: &tail{}, Refused: &refused, SharesNetwork: t.SharesNetwork}
 	plain.Request = sourcetree.Request{Package: t.Package, Test: t.Name, Overlaps: true}
 	if m.WholePackage {
 		plain.Test = ""
@@ -70,7 +78,7 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 		if abort != nil {
 			abort.Stop()
 		}
-		began, abort, limit = time.Now(), nil, view.Limit(limit)
+		began, abort, limit, last = time.Now(), nil, view.Limit(limit), view
 		process := t.process(m, limit)
 		process.Started = func(p *os.Process) {
 			abort = time.AfterFunc(limit, func() { _ = p.Signal(syscall.SIGABRT) }) // The process may have ended.
@@ -80,8 +88,9 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 	ended, text, err := t.Tree.RunPlain(ctx, plain)
 	state, aborted := ended.State, abort != nil && !abort.Stop()
 	const cannotExecute = 126 // the exit code of the sandbox itself
-	var e Ended
 	switch {
+	case sourcetree.Refused(err) && m.IsPlain():
+		return t.readRefused(plain.Output.String(), last), err
 	case sourcetree.Unjudged(err):
 		return e, err
 	case state == nil, ctx.Err() != nil && mayBeKilled(state), state.ExitCode() == cannotExecute && !hasBegun(text):
@@ -102,11 +111,17 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (Ended, erro
 func (t Test) process(m Mode, limit time.Duration) group.Test {
 	process := group.Test{
 		Binary:  t.Package.Binary,
-		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0", "-test.timeout=10m0s"),
-		Env:     []string{"GORACE=atexit_sleep_ms=0", program.ReportVariable + "=1"},
+		Args:    append(t.arguments(m), "-test.v", "-test.fullpath", "-test.paniconexit0"),
+		Env:     []string{program.ReportVariable + "=1"},
 		Timeout: limit + 10*time.Second, // The test may catch the signal.
 	}
-	process.Args = append(process.Args, m.Args...)
+	if !m.IsPlain() { // In that second, the goroutines that tests have left may still race.
+		process.Env = append(process.Env, "GORACE=atexit_sleep_ms=0")
+	}
+	if t.Log != "" {
+		process.Args = append(process.Args, "-test.testlogfile="+t.Log)
+	}
+	process.Args = append(append(process.Args, "-test.timeout="+t.timeout().String()), m.Args...)
 	if runtime.GOOS == "windows" { // Windows has no signals.
 		process.Env = append(process.Env, fmt.Sprintf("%s=%d", shm.AbortVariable, limit))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
@@ -27,6 +28,9 @@ type Mode struct {
 	Skip         string   `json:"skip,omitempty"`  // the value of -skip
 	Args         []string `json:"args,omitempty"`  // the flags of the tests themselves
 	Spins        bool     `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
+	// Run is the value of -run in the plain run of a search, and empty in a loop. Such a process is the same as under
+	// go test, and the failures of all of its tests are read.
+	Run string `json:"run,omitempty"`
 }
 
 // Test is a test that can be repeated.
@@ -36,6 +40,10 @@ type Test struct {
 	Tags    string
 	Outside bool             // The test's processes are not isolated from real servers.
 	Tree    *sourcetree.Tree // limits their writes; may be nil
+	Timeout time.Duration    // the value of -timeout; 0: the default of go test
+	Log     string           // the file for -test.testlogfile; may be empty
+
+	SharesNetwork bool // see sandbox.Sandbox
 }
 
 // Plain returns an overlay with only the user's own -overlay from GOFLAGS, so that the go command reuses what go test
@@ -81,7 +89,10 @@ func (t Test) arguments(m Mode) []string {
 	if m.Skip != "" {
 		selected.Args = append(selected.Args, "-test.skip="+m.Skip)
 	}
-	if m.WholePackage {
+	if m.IsPlain() && m.Run != "." {
+		selected.Args = append(selected.Args, "-test.run="+m.Run)
+	}
+	if m.WholePackage || m.IsPlain() {
 		return selected.Args
 	}
 	return append([]string{"-test.run=" + selected.Pattern(), "-test.failfast"}, selected.Arguments()...)

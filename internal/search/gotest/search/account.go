@@ -218,7 +218,9 @@ func (e *Engine) shardGaps() (a account.Account) {
 
 // gaps returns what a search with these flags cannot find.
 func (c Config) gaps() (a account.Account) {
-	if !c.Race {
+	if !c.Race && c.Plain != nil {
+		a.AddGap("data races under other schedules", "--race")
+	} else if !c.Race {
 		a.AddGap("races on plain variables", "--race")
 	}
 	if !c.LongDelays {

@@ -13,11 +13,26 @@ import (
 )
 
 // reportBroken accounts for the tests that have failed in every run. Their control, plain go test, needs another build
-// of all dependencies, so it follows the search.
-func (r *roster) reportBroken() {
+// of all dependencies, so it follows the search. A test needs no control if failsPlainly reports that the plain run has
+// had its failure. That failure is then a finding, and the test is returned.
+func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool) (failed []*candidate) {
 	for _, c := range r.broken {
-		r.obstructed(c.test, r.judgeBroken(c.test, *c.baseline))
+		test, b := c.baseline.Configure(c.test), *c.baseline
+		isPrivate := test.Tree().DescribePrivate(test.Package, test.Name) != ""
+		mayBeIsolation := wantsOutside(b) || b.UsesEthernet || isPrivate
+		if !mayBeIsolation && b.Failure != nil && failsPlainly(test, b.Failure) {
+			b.Found = test.Try(r.env.ctx, explore.Choices{})
+		}
+		if b.Found == nil {
+			r.obstructed(c.test, r.judgeBroken(c.test, b))
+			continue
+		}
+		b.Obstacle = run.NoObstacle
+		r.tests[test.ScenarioName()], r.examined[test.ScenarioName()] = test, b
+		r.admitWithoutRuns(test)
+		failed = append(failed, &candidate{test: test, baseline: &b})
 	}
+	return failed
 }
 
 // judgeBroken runs plain go test for a test that fails in every simulated run, and adds the result to its baseline. If

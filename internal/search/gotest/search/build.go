@@ -27,6 +27,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/prepare"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -45,6 +46,7 @@ type Build struct {
 	Began time.Time
 
 	env       *env
+	untested  []string        // the packages of Selected that have no tests
 	cache     string          // the folder for data that calls of the command share
 	counters  *cover.Counters // nil without Cover or Watch
 	localhost *run.Localhost  // nil without Config.With
@@ -86,6 +88,11 @@ func (b *Build) findPackages(patterns []string) (err error) {
 	}
 	for i := range b.Packages {
 		b.Packages[i].Failures = b.env.Failures
+	}
+	for _, p := range b.Selected {
+		if !slices.ContainsFunc(b.Packages, func(tested gotest.Package) bool { return tested.Path == p.Path }) {
+			b.untested = append(b.untested, p.Path)
+		}
 	}
 	if err := firewall.Check(); err != nil && !b.env.Outside && !portable.On {
 		b.env.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
@@ -295,7 +302,7 @@ func (b *Build) isRemoved(scenario string) bool {
 	if at < 0 {
 		return slices.ContainsFunc(b.Packages, func(p gotest.Package) bool { return lacksTests(p, path) })
 	}
-	if b.Packages[at].Problem != "" {
+	if b.Packages[at].Problem != "" || name == verdict.OutsideOfTests {
 		return false
 	}
 	names, err := b.env.Suite.List(b.env.ctx, b.Test(b.Packages[at], ""), gotest.PatternOf(name))

@@ -59,6 +59,8 @@ type Searched struct {
 	notes  []string // see run.Baseline
 	part   bool     // the test is a subtest of a suite
 	failed bool     // the baseline or the replay of a file has failed
+
+	suspected bool // see candidate
 }
 
 // Report is what a search has found of a test.
@@ -224,6 +226,9 @@ func (s Campaign) open() *sharing {
 	return &sharing{Campaign: s, mu: &s.Knowledge.mu, ended: sync.NewCond(&s.Knowledge.mu)}
 }
 
+// suspectWeight is the factor for the time of a test that has failed in the plain run.
+const suspectWeight = 4
+
 // add adds tests between two calls of explore.
 func (s *sharing) add(tests []Searched) {
 	s.mu.Lock()
@@ -248,6 +253,9 @@ func (s *sharing) add(tests []Searched) {
 		weight := 1
 		if t.Traits.Weight != nil {
 			weight = t.Traits.Weight(t)
+		}
+		if test.suspected {
+			weight *= suspectWeight
 		}
 		s.tests = append(s.tests, contender{
 			Progress: test.Before, alone: test.Alone && !s.Exhaustive, took: test.Took, weight: weight,

@@ -3,6 +3,7 @@
 //
 //	Build      compiles the tests with the runtime overlay, and prepares their servers
 //	roster     lists the tests, and accounts for each: how much it was searched, or why it was not
+//	plainStep  runs each package once as go test -race does, and at the end adds what the simulation has not found
 //	replayer   replays the failure files that earlier searches have kept
 //	scheduler  runs each test without delays, and then under many schedules in a Campaign
 //	splitter   adds the subtests of suites as tests of their own, and checks their failures within the suite

@@ -20,6 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plainrun"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/planner"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
@@ -45,6 +46,9 @@ type Config struct {
 	Beside           bool   // the tests run in groups with the other tests of their packages that can disturb them
 	Debug            bool   // The tests are built for a debugger.
 	DebugNode        string // the node that runs in the debugger instead of the test
+
+	// Plain, if it is set, adds one plain run of each package of GoTests.
+	Plain *plainrun.Options
 
 	With  run.With // With has the servers on localhost.
 	Suite Suite    // GoTests by default
@@ -137,6 +141,7 @@ type Engine struct {
 	scheduler *scheduler
 	reducer   *reducer
 	splitter  *splitter
+	plain     *plainStep
 	result    Result
 	concluded bool // The search has come to its end, so result has all findings.
 }
@@ -157,14 +162,18 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 		env: env, build: &b, tests: tests, examined: map[string]run.Baseline{}, orders: map[string]Orders{},
 		enumerated: map[string][]explore.Found{}, passed: map[string]int{}, selected: map[string][]string{},
 	}
-	e.replayer = &replayer{env: env, recorder: e.recorder, unaccepted: map[string][]explore.Found{}}
+	withRaces := &detector{env: env, build: &b, engines: map[string]*Engine{}}
+	e.plain = &plainStep{env: env, build: &b, roster: e.roster, recorder: e.recorder, detector: withRaces}
+	e.replayer = &replayer{
+		env: env, recorder: e.recorder, detector: withRaces, unaccepted: map[string][]explore.Found{},
+	}
 	e.splitter = &splitter{
 		env: env, known: &e.replayer.known, suites: map[string]*divided{}, parts: map[string]*part{},
 		causes: map[failureID]string{},
 	}
 	e.scheduler = &scheduler{
 		env: env, build: &b, roster: e.roster, known: &e.replayer.known, knowledge: &e.learning.knowledge,
-		splitter: e.splitter, ownStarts: firstOwnStarts,
+		splitter: e.splitter, plain: e.plain, ownStarts: firstOwnStarts,
 		watch: &searchWatch{
 			env: env, recorder: e.recorder, learning: e.learning, known: &e.replayer.known, tests: tests,
 			failing: failing, noticed: map[string]bool{}, splitter: e.splitter,
@@ -179,6 +188,7 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 
 // Close ends the run servers, and removes the binaries that the engine has built.
 func (e *Engine) Close() {
+	e.plain.close()
 	e.build.pool.Close()
 	e.build.tree.Close()
 	_ = scratch.Remove(e.build.Folder)
@@ -201,6 +211,7 @@ func (e *Engine) Search() (Result, error) {
 		e.env.printAccount(printed)
 	}
 	e.list()
+	r.Other = r.Other.Plus(e.env.printFlakes(r.Plain))
 	if err == nil && !slices.ContainsFunc(r.Findings, explain.Finding.Counts) {
 		err = e.printVerdict()
 	}
@@ -244,16 +255,41 @@ func (e *Engine) searchAll() error {
 	if err := e.env.Suite.Build(e.env.ctx, e.build); err != nil {
 		return err
 	}
+	e.plain.open()
+	var err error
 	if len(e.build.Packages) == 0 {
 		e.env.printf("no test can differ since %s\n", e.env.Changed)
+	} else {
+		err = e.searchBuilt(e.build.Packages)
+	}
+	if e.concluded || e.env.Plain == nil {
+		return err
+	}
+	return e.concludePlain(err)
+}
+
+// concludePlain ends a search that has simulated no test, for the reason err, with what its plain runs show.
+func (e *Engine) concludePlain(err error) error {
+	e.result.Base = e.env.Base
+	e.plain.finish(&e.result)
+	e.recorder.recordAll(e.result)
+	if passed := e.result.Plain.Passed; errors.Is(err, errOnlyExamples) && e.result.Plain.Packages > 0 {
+		e.result.Other, e.concluded = e.result.Other.Plus(account.Account{Started: passed, Passed: passed}), true
 		return nil
 	}
-	return e.searchBuilt(e.build.Packages)
+	e.concluded = len(e.result.Findings) > 0
+	if doubts := e.result.Other.Doubts(); err == nil && doubts != "" {
+		return fmt.Errorf("the search has no verdict: %s", doubts)
+	}
+	return err
 }
 
 // searchBuilt searches the packages that have been built. It first replays the failure files of the given packages.
 func (e *Engine) searchBuilt(replayed []gotest.Package) error {
 	all, err := e.roster.listTests()
+	if err == nil || errors.Is(err, errNoPackage) || errors.Is(err, errOnlyExamples) {
+		e.plain.start()
+	}
 	if err != nil {
 		e.roster.reportSkipped()
 		if errors.Is(err, errNoPackage) && e.roster.excuseSkips() {
@@ -286,7 +322,9 @@ func (e *Engine) conclude() error {
 	e.result.Base = e.env.Base
 	e.env.printf("%s", e.build.localhost.Notices())
 	e.build.reportStarts()
-	e.roster.reportBroken()
+	for _, c := range e.roster.reportBroken(e.plain.hasFailed) {
+		e.scheduler.watch.recordBaseline(c)
+	}
 	var reports []explore.Report
 	for i := range e.roster.reports {
 		e.countFailures(&e.roster.reports[i])
@@ -325,14 +363,18 @@ func (e *Engine) conclude() error {
 	reports, ofGroups := e.withNeighbors(reports)
 	e.result.Findings = e.reducer.reportAll(reports)
 	e.result.Unwritten = e.replayer.unwritten
-	e.result.Other = e.replayer.aside.Plus(ofGroups).Plus(e.roster.examples)
+	e.result.Other = e.replayer.aside.Plus(ofGroups)
 	if len(e.result.Findings) > 0 { // The search has reported what fails.
 		e.result.Other = e.result.Other.Confirm(account.NearReplay)
 	}
+	e.plain.finish(&e.result)
 	e.roster.checkTestdata(untouched)
 	e.result.nameSubtests()
+	if e.env.traits.AreGoTests && e.plain.runner == nil {
+		e.result.Other, e.result.Unsimulated = e.result.Other.Plus(e.roster.examples), e.roster.clockGaps()
+	}
 	if e.env.traits.AreGoTests {
-		e.result.Other, e.result.Unsimulated = e.result.Other.Plus(e.result.acceptedGaps()), e.roster.clockGaps()
+		e.result.Other = e.result.Other.Plus(e.result.acceptedGaps())
 	}
 	e.concluded = true
 	e.recorder.recordSkipped(e.result)

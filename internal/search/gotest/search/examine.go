@@ -22,6 +22,7 @@ type candidate struct {
 	baseline     *run.Baseline // nil until the first run
 	admitted     bool          // the test's baseline is final, and has been accounted for
 	part         bool          // the test is a subtest of a suite
+	suspected    bool          // the test has failed in the plain run
 	before       Progress      // the progress of earlier calls
 	tookBefore   time.Duration // the length of a run without delays in earlier calls
 	limit        time.Duration // the time limit of the latest run
@@ -61,6 +62,7 @@ func (s *scheduler) candidates(all []run.Test) []*candidate {
 	candidates := make([]*candidate, len(all))
 	for i, test := range all {
 		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
+		candidates[i].suspected = s.plain.hasFailed(test, nil)
 		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
 			candidates[i].tookBefore, candidates[i].before = r.Examined.Took, r.Progress
 		}
@@ -176,12 +178,17 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 }
 
 // shuffle returns a random order of the tests, so that the next call reaches other tests if there is no time for all.
-// The tests of a package stay together, so that they can reuse its run servers. Tests that earlier calls have searched
-// come last.
+// The tests of a package stay together, so that they can reuse its run servers. Tests that have failed in the plain
+// run come first, and those that earlier calls have searched come last.
 func shuffle(tests []*candidate, seed uint64) []int {
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(len(tests))
 	rank := func(i int) uint64 { return choice.HashString(seed, tests[i].test.Package.Path) }
-	searched := func(i int) int { return min(tests[i].before.Runs, enoughAloneRuns) }
+	searched := func(i int) int {
+		if tests[i].suspected {
+			return -1
+		}
+		return min(tests[i].before.Runs, enoughAloneRuns)
+	}
 	slices.SortStableFunc(order, func(a, b int) int {
 		return cmp.Or(searched(a)-searched(b), cmp.Compare(rank(a), rank(b)))
 	})

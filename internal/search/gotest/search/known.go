@@ -54,7 +54,7 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 		switch {
 		case !k.covers(scenario):
 		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
-		case verdict.Same(k.pkg, k.seen, f):
+		case verdict.Same(k.pkg, k.seen, f), k.seen != nil && verdict.IsSwapped(k.pkg, k.seen, f):
 			return k
 		case k.seen == nil && k.stored.Is(f):
 			similar = cmp.Or(similar, k)
@@ -129,6 +129,7 @@ func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted st
 	k := &knownFailure{
 		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
 	}
+	k.stored.Guessed = k.stored.Guessed && !hasNoSchedule(kept) // Such a file has no machine model.
 	_, name, _ := TestOf(kept.File.Scenario)
 	k.finding = findingOf(run.Test{Package: p, Name: name}, k.stored.Failure, nil)
 	k.finding.File, k.finding.Accepted = kept.Path, accepted

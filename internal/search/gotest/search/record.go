@@ -74,6 +74,10 @@ func (r *recorder) record(f explain.Finding) {
 			recorded.Replayer = r.env.withFlags("windtunnel test") + r.env.replayFlags() + " --replay"
 			recorded.Flags = r.env.recheckFlags()
 			f.Replay, f.Page = "", ""
+			if f.Loop != nil && f.Loop.Only { // The file has no schedule.
+				recorded.Replayer, f.Loop = "windtunnel verify"+recorded.Flags, new(*f.Loop)
+				f.Loop.Verify = ""
+			}
 		}
 	}
 	recorded.Summary, recorded.Report = f.Summary(), f.Text()

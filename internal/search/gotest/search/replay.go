@@ -23,6 +23,7 @@ import (
 type replayer struct {
 	env        *env
 	recorder   *recorder
+	detector   *detector
 	known      knownFailures
 	lost       knownFailures              // the files whose replays did not have their failures
 	unaccepted map[string][]explore.Found // by scenario, the other failures that accepted files have met
@@ -102,11 +103,20 @@ var errNoSchedule = errors.New("only a loop of go test has had this failure; `wi
 // replayOne replays a kept failure for the search of a scenario. accepted is the user's reason for accepting the
 // failure, or empty.
 func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept, accepted string) {
-	if settings.Read(kept.File.Config).Loop != "" {
+	needsDetector := verdict.IsRace(kept.File) && !p.env.Race && p.env.traits.Generator == nil
+	switch {
+	case hasNoSchedule(kept) && p.detector.hasPlainRun: // The plain run reports the file.
+		if accepted != "" {
+			p.known = append(p.known, newKnown(test.Package, scenario, kept, accepted))
+		}
+		return
+	case hasNoSchedule(kept):
 		p.omit(kept, errNoSchedule.Error())
 		return
-	}
-	if verdict.IsRace(kept.File) && !p.env.Race && p.env.traits.Generator == nil {
+	case needsDetector && p.detector.isAvailable && settings.Read(kept.File.Config).With == "":
+		p.replayIn(p.detector.engineOf(test.Package), "its test", kept, accepted)
+		return
+	case needsDetector:
 		p.omit(kept, "a data race is found only with --race")
 		return
 	}
@@ -294,7 +304,7 @@ func (p *replayer) acceptInSubtests(part run.Test, kept findings.Kept, reason st
 	k := newKnown(part.Package, part.Package.Path+"."+topOf(part.Name), kept, reason)
 	k.unselected = true
 	p.known, p.lost = append(p.known, k), append(p.lost, k)
-	if !k.stored.MayHaveMoved() || settings.Read(kept.File.Config).Loop != "" {
+	if !k.stored.MayHaveMoved() || hasNoSchedule(kept) {
 		return
 	}
 	_, part.Name, _ = TestOf(kept.File.Scenario)

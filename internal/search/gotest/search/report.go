@@ -94,6 +94,10 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 			}) {
 				continue // A test that runs after other tests also has their failures.
 			}
+			if first := r.swappedIn(all, report.Scenario, cause); first != nil {
+				first.addSwapped(test, found, report)
+				continue
+			}
 			f := &foundFailure{Found: found, scenario: report.Scenario, runs: report.Runs}
 			at := slices.IndexFunc(all, func(first *foundFailure) bool { return f.isVariantOf(test, first) })
 			if at >= 0 {

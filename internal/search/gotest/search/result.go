@@ -42,6 +42,7 @@ type Result struct {
 	Places  planner.PlaceCounts
 	Cover   *cover.Summary // nil if code coverage was not measured
 	Flaky   []Reproduction // set by package flaky
+	Plain   PlainRuns      // the zero value without plain runs
 	// NeighborRuns counts the runs of several tests in one process. Runs does not include them.
 	NeighborRuns int
 	// Other has the runs and the gaps that are in the account of no test.
@@ -319,10 +320,11 @@ func JSON(out io.Writer, r Result) (err error) {
 		NeighborRuns int             `json:"neighbor_runs,omitempty"`
 
 		Places planner.PlaceCounts `json:"places,omitzero"`
+		Plain  PlainRuns           `json:"plain_runs,omitzero"`
 	}{
 		"end", r.Base, len(r.Tests), r.Searched(), r.Runs(), len(r.Findings), r.Took.Seconds(), r.Coverage(),
 		r.subtestCoverage(), r.Total, r.Novelty, r.Cover, r.Flaky, skipped, skippedSubtests, r.Account(),
-		r.NeighborRuns, r.Places,
+		r.NeighborRuns, r.Places, r.Plain,
 	}))
 }
 
@@ -332,7 +334,8 @@ func (r Result) Report() findings.Report {
 		Command: "windtunnel test", Took: r.Took, Account: r.Account(),
 		Properties: []junit.Property{{Name: "base seed", Value: fmt.Sprint(r.Base)}},
 		Before: fmt.Sprintf("Coverage: %s.\n\n%d runs of %d tests in %v, base seed %d.\n%s",
-			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base, r.describeInexact()),
+			r.Coverage(), r.Runs(), r.Searched(), r.Took.Round(time.Second), r.Base,
+			r.describeInexact()+r.Plain.describe()),
 	}
 	failed := map[string]bool{}
 	for _, f := range r.Findings {

@@ -45,6 +45,9 @@ type roster struct {
 
 var errNoPackage = errors.New("none of these packages can be searched")
 
+// errOnlyExamples means that the flags select nothing that can be simulated, but something that go test runs.
+var errOnlyExamples = errors.New("only Examples and fuzz targets do")
+
 // ErrUnknownFlag means that no test binary takes a flag of the user.
 var ErrUnknownFlag = errors.New("neither windtunnel test nor your tests have this flag; see windtunnel test --help")
 
@@ -90,6 +93,8 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		return nil, fmt.Errorf("%s: %w", string(unknown), ErrUnknownFlag)
 	case !usable:
 		return nil, errNoPackage
+	case len(all) == 0 && r.examples.NotReached != nil && r.env.Plain != nil:
+		return nil, fmt.Errorf("no test matches %q: %w", r.env.Pattern, errOnlyExamples)
 	case len(all) == 0 && r.env.Without != "":
 		return nil, fmt.Errorf("no %s matches %q and not %q", r.env.traits.Noun, r.env.Pattern, r.env.Without)
 	case len(all) == 0:
@@ -149,7 +154,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 			continue
 		}
 		searched = append(searched,
-			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part, b.Found != nil})
+			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part, b.Found != nil, c.suspected})
 	}
 	return searched
 }

@@ -14,6 +14,7 @@ type scheduler struct {
 	build     *Build
 	roster    *roster
 	splitter  *splitter
+	plain     *plainStep
 	watch     *searchWatch
 	known     *knownFailures
 	knowledge *Knowledge
@@ -166,6 +167,9 @@ func (s *scheduler) admit(examined []*candidate) {
 	examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
 	for _, c := range examined {
 		c.before = s.memory[c.test.Package.Path].resume(c.test.Name, *c.baseline)
+		if c.suspected {
+			c.before = Progress{}
+		}
 	}
 	searched := s.roster.admit(examined)
 	for i, test := range searched {

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/shards"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // needsOwnBuild reports whether a file contains a generated test that is none of the tests of this search.
@@ -62,18 +63,26 @@ func (p *replayer) replayInOwnBuild(kept findings.Kept, accepted string) {
 		Tree: c.Tree,
 	}, Build{Programs: &nodes.Programs{}, pool: &runserver.Pool{}})
 	defer e.Close()
+	p.replayIn(e, "its generated test", kept, accepted)
+}
+
+// replayIn replays a file with the build of another engine. noun stands for its test in a message.
+func (p *replayer) replayIn(e *Engine, noun string, kept findings.Kept, accepted string) {
 	test, err := e.testOf(kept.File)
 	if err != nil {
-		p.omit(kept, fmt.Sprintf("its generated test cannot run: %v", err))
+		p.omit(kept, fmt.Sprintf("%s cannot run: %v", noun, err))
 		return
 	}
-	own, scenario := e.replayer, test.Package.Path+"."+topOf(test.Name)
-	own.known = p.known
+	scenario := test.Package.Path + "." + topOf(lastMember(test.Name))
+	own := &replayer{
+		env: e.env, recorder: e.recorder, detector: e.replayer.detector, known: p.known,
+		unaccepted: map[string][]explore.Found{},
+	}
 	own.replayOne(test, scenario, kept, accepted)
 	if len(own.unaccepted) > 0 { // No search of this test will report that other failure.
 		own.replayOne(test, scenario, kept, "")
 	}
 	p.known, p.aside, p.omitted = own.known, p.aside.Plus(own.aside), p.omitted.Plus(own.omitted)
 	p.lost, p.unwritten = append(p.lost, own.lost...), append(p.unwritten, own.unwritten...)
-	p.env.problems = append(p.env.problems, e.env.problems...)
+	p.env.problems, e.env.problems = append(p.env.problems, e.env.problems...), nil
 }

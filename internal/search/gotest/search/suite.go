@@ -90,8 +90,12 @@ func TestOf(scenario string) (path, name string, ok bool) {
 	if path, name, ok = strings.Cut(scenario, "."); ok && strings.HasPrefix(path, GroupPrefix) {
 		return path, name, true
 	}
-	path, name, ok = strings.Cut(scenario, ".Test")
-	return path, "Test" + name, ok
+	for _, prefix := range []string{"Test", "Example", "Fuzz"} { // Only the plain run has the last two.
+		if path, name, ok = strings.Cut(scenario, "."+prefix); ok {
+			return path, prefix + name, true
+		}
+	}
+	return scenario, "Test", false
 }
 
 // GoTests is the Suite of ordinary Go tests.

@@ -7,12 +7,34 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // isVariantOf reports whether two failures of one test differ only in the operations of their programs.
 func (f *foundFailure) isVariantOf(test run.Test, other *foundFailure) bool {
 	return f.scenario == other.scenario && len(verdict.OperationsOf(f.Outcome.Failure)) > 0 &&
 		test.Same(f.Outcome.Failure, other.Outcome.Failure)
+}
+
+// swappedIn returns the data race of a package's Go tests that a failure repeats with swapped accesses, or nil.
+func (r *reducer) swappedIn(all []*foundFailure, scenario string, cause *explore.Failure) *foundFailure {
+	p := r.tests[scenario].Package
+	for _, f := range all {
+		if r.env.traits.AreGoTests && r.tests[f.scenario].Package.Path == p.Path &&
+			verdict.IsSwapped(p, f.Outcome.Failure, cause) {
+			return f
+		}
+	}
+	return nil
+}
+
+// addSwapped adds the runs in which the accesses of the data race are swapped.
+func (f *foundFailure) addSwapped(test run.Test, found explore.Found, report explore.Report) {
+	if report.Scenario == f.scenario {
+		f.Times += found.Times
+	} else if !slices.Contains(f.also, test.Name) {
+		f.also = append(f.also, test.Name)
+	}
 }
 
 // reportVariants returns a finding for each variant of a failure that no shrunk program explains. first is the finding

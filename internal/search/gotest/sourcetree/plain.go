@@ -21,8 +21,10 @@ type Plain struct {
 	Request
 	Outside bool // The process may reach real servers.
 	// LacksOverlay says that the binary was built without the overlay, also for the portable search.
-	LacksOverlay bool
-	Output       Output
+	LacksOverlay  bool
+	Output        Output
+	Refused       *[]string // see sandbox.Sandbox, also for SharesNetwork
+	SharesNetwork bool
 	// Process returns each process of the run, without its Folder, Output and Sandbox. Its time limits must have passed
 	// through View.Limit.
 	Process func(View) group.Test
@@ -45,7 +47,9 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 	unjudged := t.Run(ctx, p.Request, func(ctx context.Context, v View) Ending {
 		process := p.Process(v)
 		process.Folder, process.Temporary, process.Output = cmp.Or(v.Folder, p.Package.Folder), v.Temporary, p.Output
-		process.Sandbox = sandbox.Sandbox{Outside: p.Outside, Writes: v.Writes}.Run
+		process.Sandbox = sandbox.Sandbox{
+			Outside: p.Outside, Writes: v.Writes, Refused: p.Refused, SharesNetwork: p.SharesNetwork,
+		}.Run
 		process.Env = slices.Concat(process.Env, v.Env)
 		usesGuard := portable.On && v.Writes != nil
 		if usesGuard {

@@ -46,7 +46,8 @@ func StoredIn(p gotest.Package, file explore.File, guessed bool) Stored {
 
 // Is reports whether a failure of the present code is the stored failure.
 func (s Stored) Is(f *explore.Failure) bool {
-	return f != nil && f.Key == s.Key && (s.agrees(IdentityOf, f) || s.mayHaveMovedTo(f))
+	return f != nil &&
+		(f.Key == s.Key && (s.agrees(IdentityOf, f) || s.mayHaveMovedTo(f)) || IsSwapped(s.pkg, s.Failure, f))
 }
 
 // agrees compares the stored failure with another failure, as far as the file knows its identity.

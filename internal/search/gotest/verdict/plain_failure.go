@@ -33,9 +33,7 @@ func (r PlainRun) Failure(p gotest.Package) *explore.Failure {
 		return j.findingFailure(found)
 	}
 	if _, report, ok := strings.Cut(output, raceWarning); ok {
-		f := j.locate(DataRace, slices.DeleteFunc(framesOf(report, raceFrame), isWrapper))
-		f.Message = "data race" + clipStacks(report)
-		return f
+		return j.printedRace(report)
 	}
 	if _, report, ok := strings.Cut(output, "found unexpected goroutines"); ok { // goleak
 		f := j.locate(Leak, framesOf(strings.ReplaceAll(report, "\n        ", "\n"), stackFrame))
@@ -122,6 +120,8 @@ func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 		return PlainRun{TimedOut: true, Output: output}.Shows(s.pkg, s.Failure, nil)
 	case stored == DataRace && symptom == DataRace:
 		return s.isFirstRaceIn(output)
+	case stored == DataRace && isMapCrash(f):
+		return s.explainsMapCrash(f)
 	case stored == Leak && symptom == Leak: // goleak has its own message.
 		return s.Key == f.Key
 	case stored == LostSlot && symptom == "":
@@ -139,9 +139,8 @@ func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 // released file may have the lines of both only in its message.
 func (s Stored) isFirstRaceIn(output string) bool {
 	isReported := true
-	accesses := raceAccess.FindAllString(output, 2)
-	for _, stack := range accesses {
-		f := judge{pkg: s.pkg}.locate(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper))
+	accesses := judge{pkg: s.pkg}.raceSides(output)
+	for _, f := range accesses {
 		if s.Is(f) {
 			return true
 		}

@@ -25,6 +25,8 @@ type Facts struct {
 	ReusedCluster    bool // Earlier orders of requests have run in the same cluster.
 	LaterRound       bool // The loop of --flaky has repeated the test in one process.
 	BesideCopies     bool // That loop has run several processes of the test at the same time.
+	UnderLoad        bool // The plain run of a search has shared the machine with other runs.
+	OwnNetwork       bool // That run has had a network namespace, which has no interface but loopback.
 	// Persistent says that every run so far has failed. A control run may then pass only because it ran later, for
 	// example after a missing file has appeared. To rule that out, an unchanged run must fail again after the control
 	// run has passed.
@@ -80,6 +82,8 @@ const (
 	WithoutOthers     Control = "without other processes"
 	InNewCluster      Control = "in a new cluster"
 	FirstRound        Control = "in the first round"
+	WithoutLoad       Control = "without other runs"
+	SharedNetwork     Control = "in the machine's network"
 
 	Sequentially     Control = "one call after the other"
 	TimingCalls      Control = "timing each call" // Stands means that a call takes time.
@@ -138,6 +142,8 @@ func Judge(f Facts, results Results) Ruling {
 		excuse(f.ReusedCluster, InNewCluster, OnlyReused, false),
 		excuse(f.LaterRound, FirstRound, LoopArtifact, false),
 		excuse(f.BesideCopies, WithoutOthers, LoopArtifact, false),
+		excuse(f.UnderLoad, WithoutLoad, Flaky, false),
+		excuse(f.OwnNetwork, SharedNetwork, Environment, false),
 		Ruling{Reason: f.withoutControl()},
 		results.note(f.Generated),
 	)

@@ -51,6 +51,7 @@ const (
 
 	OtherMessage Cause = "failed with another message"
 	Accepted     Cause = "had an accepted failure"
+	Flaky        Cause = "failed in the plain run, and passed in its repetition"
 )
 
 // An Effect is what a reason means for the verdict.
@@ -94,13 +95,14 @@ func table() []row {
 
 		{Reason(Accepted), Separate, "`verify` or `bisect` has met another failure, which `accepted.yaml` lists."},
 		{Reason(OtherMessage), Separate, "`--flaky` reports this failure if it does not find the failure of the log."},
+		{Reason(Flaky), Separate, "A line `flaky` names the test. A data race or a crash never has this reason."},
 
 		{Reason(LongDelay), Caused, "The same run does not fail without the delay that has let a timeout expire. " +
 			"This is a policy, and no proof: `--long-delays` reports such failed checks."},
 		{Reason(Environment), Caused, "The same run does not fail with one of these: the present date, the real " +
-			"clock, real sockets, a new process, a start without preemption, time for the pending timers of its " +
-			"goroutines, or 20 to 100 runs of plain `go test`. A test that has always failed must also fail again " +
-			"afterwards."},
+			"clock, real sockets, the machine's network, a new process, a start without preemption, " +
+			"time for the pending timers of its goroutines, or 20 to 100 runs of plain `go test`. " +
+			"A test that has always failed must also fail again afterwards."},
 		{Reason(OnlyAlone), Caused, "The subtest does not fail in its suite, with delays at the same operations. Or " +
 			"the test passes after earlier tests, and is searched after them."},
 		{Reason(OnlyTogether), Caused, "The same run passes alone, and fails again beside the same tests."},

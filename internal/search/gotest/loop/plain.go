@@ -1,0 +1,58 @@
+package loop
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+)
+
+// Whole is what a process of the plain run has shown, beyond the test that Test.Name selects.
+type Whole struct {
+	Failures []verdict.TestFailure
+	EndedBy  string          // see verdict.PlainRun.Failures
+	View     sourcetree.View // where the process has run
+	Refused  []string        // the connections that the firewall has refused
+}
+
+// IsPlain reports whether the mode is that of the plain run of a search.
+func (m Mode) IsPlain() bool { return m.Run != "" }
+
+// timeout returns the value of -test.timeout.
+func (t Test) timeout() time.Duration { return cmp.Or(t.Timeout, 10*time.Minute) }
+
+// readPlain is Test.read for the plain run. Ended.Output is the whole output.
+func (t Test) readPlain(output string, succeeded bool) (e Ended) {
+	e.Output = output
+	e.Failures, e.EndedBy = verdict.PlainRun{Passed: succeeded, Output: output}.Failures(t.Package)
+	if at := slices.IndexFunc(e.Failures, func(f verdict.TestFailure) bool { return f.Test == t.Name }); at >= 0 {
+		e.Failure = e.Failures[at].Failure
+	} else if e.HasPassed(t.Name) {
+		e.Passed = 1
+	}
+	return e
+}
+
+// HasPassed reports whether a top-level test has passed in a process of the plain run.
+func (e Ended) HasPassed(test string) bool {
+	if test == verdict.OutsideOfTests { // What follows the tests may depend on their success, as goleak does.
+		return e.Failures == nil && e.Lost == ""
+	}
+	return strings.Contains(e.Output, "--- PASS: "+test+" (")
+}
+
+// readRefused returns the failures of a process of the plain run that has had a refusal, and whose exit code is lost.
+func (t Test) readRefused(output string, view sourcetree.View) Ended {
+	e := t.readPlain(view.UserPaths(output), false)
+	e.Failures = withoutExits(e.Failures)
+	return e
+}
+
+func withoutExits(all []verdict.TestFailure) []verdict.TestFailure {
+	return slices.DeleteFunc(all, func(f verdict.TestFailure) bool {
+		return verdict.SymptomOf(f.Failure) == verdict.Exits
+	})
+}

@@ -1,0 +1,124 @@
+package plainrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// Judge makes the control runs for a failure of a run. It returns why the failure does not count, or "". The
+// error describes a reason whose effect is Doubtful or Unchecked. Call Judge when the command runs nothing else.
+func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reason, why error) {
+	if verdict.SymptomOf(f.Failure) == verdict.DataRace {
+		return "", nil
+	}
+	facts := account.Facts{UnderLoad: !f.IsCrash()}
+	reason := account.Decide(facts, func(account.Control) account.Outcome { return run.repeat(ctx, f) })
+	if reason != "" {
+		return reason, errors.New(string(reason))
+	}
+	// The test alone shows whether its isolation matters, and not only that of another test.
+	alone := run.alone(ctx, f, true)
+	switch cause := alone.isolation(ctx); {
+	case alone.outcomeFor(f.TestFailure) != account.Gone && cause != nil:
+		return cause.reason, cause.error
+	case alone.outcomeFor(f.TestFailure) != account.Gone:
+		return "", nil
+	}
+	reason = account.Decide(account.Facts{OwnNetwork: !run.Test.Outside}, func(account.Control) account.Outcome {
+		return run.compareNetworks(ctx, f)
+	})
+	// Private folders would cause a failure each time.
+	if reason == "" && f.process.View.IsPrivate() && run.repeat(ctx, f) == account.Stands {
+		return account.Unconfirmed, errPrivate
+	}
+	return reason, nil
+}
+
+// alone runs only the test of a failure, in a network namespace or with the interfaces and the ports of the machine.
+func (r *Run) alone(ctx context.Context, f Failure, sharesNetwork bool) *process {
+	test, m := r.Test, f.Mode()
+	test.SharesNetwork = sharesNetwork
+	if names := gotest.Select(m.Run, []string{f.Test}); f.Test != verdict.OutsideOfTests && names != nil {
+		test.Name, m.Run, m.WholePackage = f.Test, gotest.PatternOf(names[0]), false
+	}
+	return start(ctx, test, m)
+}
+
+// networkRounds is the number of pairs of runs that show that a namespace causes a failure. A test that fails at random
+// shows the same with a probability of at most 0.1 %.
+const networkRounds = 5
+
+// compareNetworks returns Gone if a test always fails in a namespace, and always passes in the machine's network.
+func (r *Run) compareNetworks(ctx context.Context, f Failure) account.Outcome {
+	for range networkRounds {
+		if r.alone(ctx, f, false).outcomeFor(f.TestFailure) != account.Stands ||
+			r.alone(ctx, f, true).outcomeFor(f.TestFailure) != account.Gone {
+			return account.Stands
+		}
+	}
+	return account.Gone
+}
+
+// maxRepeats bounds the repetitions of a package, each of which may fail in a new way.
+const maxRepeats = 3
+
+// repeat runs the whole package again, because a failure may need the tests before it. The failures of one process
+// share that run.
+func (r *Run) repeat(ctx context.Context, f Failure) account.Outcome {
+	p := f.process
+	if p.earlier == maxRepeats {
+		return account.Unclear
+	}
+	if p.repeat == nil {
+		p.repeat = start(ctx, r.Test, p.mode)
+		p.repeat.earlier = p.earlier + 1
+		r.addFailures(p.repeat)
+		if r.Reason == account.NotRun && p.repeat.err == nil && p.repeat.EndedBy == "" {
+			r.setAside("", nil)
+		}
+	}
+	return p.repeat.outcomeFor(f.TestFailure)
+}
+
+// outcomeFor returns what the process shows as the control run of a failure.
+func (p *process) outcomeFor(f verdict.TestFailure) account.Outcome {
+	isSameTest := func(again verdict.TestFailure) bool { return again.Test == f.Test }
+	switch {
+	// The time limit is that of the package, so it may end another test this time.
+	case slices.ContainsFunc(p.Failures, isSameTest), isTimeout(f) && p.hasTimedOut():
+		return account.Stands
+	case p.Output != "" && p.HasPassed(f.Test):
+		return account.Gone
+	}
+	return account.Unclear
+}
+
+var errPrivate = errors.New("perhaps because tests write files, and so run in private folders; if go test passes, " +
+	sourcetree.InPlaceAdvice)
+
+// An obstacle is a way in which the protection of files and servers may have made a test fail.
+type obstacle struct {
+	error
+	reason account.Reason
+}
+
+// isolation returns how the process has differed from one of go test, or nil.
+func (p *process) isolation(ctx context.Context) *obstacle {
+	switch {
+	case p.err != nil:
+		return &obstacle{p.err, reasonOf(ctx, p.err)}
+	case len(p.Refused) > 0:
+		return &obstacle{fmt.Errorf("perhaps because of %q (see --with, --outside and --skip)", p.Refused[0]),
+			account.AfterRefusal}
+	case p.View.IsPrivate():
+		return &obstacle{errPrivate, account.Unconfirmed}
+	}
+	return nil
+}

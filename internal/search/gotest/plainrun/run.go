@@ -1,0 +1,108 @@
+package plainrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/process/portable"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// A Run is the plain run of one package.
+type Run struct {
+	Test     loop.Test // without a Name
+	IsCached bool
+	// Failures has what the processes have shown so far. Runner.Judge may append to it.
+	Failures []Failure
+	// Problem says why some or all of the tests have no result, and Reason what that means for the verdict.
+	Problem error
+	Reason  account.Reason
+
+	isEmpty bool // the package has no tests in this build
+	stop    func()
+}
+
+// A Failure is a failure of a plain run that has not been judged.
+type Failure struct {
+	verdict.TestFailure
+	process *process
+}
+
+// Mode returns how the process with the failure was run.
+func (f Failure) Mode() loop.Mode { return f.process.mode }
+
+// A process is a process of a run that has ended.
+type process struct {
+	loop.Ended
+	mode    loop.Mode
+	err     error    // see loop.Test.Run
+	repeat  *process // the next process with the same mode; nil until a failure needs it
+	earlier int      // the number of processes that this process repeats
+}
+
+func start(ctx context.Context, test loop.Test, m loop.Mode) *process {
+	ended, err := test.Run(ctx, m, 0)
+	if err == nil && ended.Lost != "" {
+		err = errors.New(ended.Lost)
+	}
+	return &process{Ended: ended, mode: m, err: err}
+}
+
+// maxEarlyEnds is the number of tests that may end their processes before the other tests are given up.
+const maxEarlyEnds = 5
+
+// runAll runs all tests, and returns the first process. If a test ends its process, the others run again without it,
+// so that an accepted crash hides nothing else.
+func (r *Run) runAll(ctx context.Context, test loop.Test, m loop.Mode) (first *process) {
+	first = start(ctx, test, m)
+	for p, ends := first, 1; ; p, ends = start(ctx, test, m), ends+1 {
+		r.addFailures(p)
+		switch {
+		case p.err != nil:
+			r.setAside(reasonOf(ctx, p.err), p.err)
+		case p.EndedBy == "":
+		case p.EndedBy == verdict.OutsideOfTests, p.hasTimedOut(), ends == maxEarlyEnds:
+			r.setAside(account.NotRun, fmt.Errorf("%s has ended the process before the other tests", p.EndedBy))
+		default:
+			m.Skip = strings.TrimPrefix(m.Skip+"|"+gotest.Exactly(p.EndedBy), "|")
+			continue
+		}
+		return first
+	}
+}
+
+// addFailures adds the failures of a process that no earlier process has had.
+func (r *Run) addFailures(p *process) {
+	known := r.Failures
+	for _, f := range p.Failures {
+		if !slices.ContainsFunc(known, func(old Failure) bool { return old.Test == f.Test && old.Key == f.Key }) {
+			r.Failures = append(r.Failures, Failure{f, p})
+		}
+	}
+}
+
+func (r *Run) setAside(reason account.Reason, problem error) { r.Reason, r.Problem = reason, problem }
+
+// reasonOf returns the reason for the error of a process.
+func reasonOf(ctx context.Context, err error) account.Reason {
+	switch {
+	case sourcetree.Refused(err):
+		return account.RefusedWrite
+	case portable.Refused(err):
+		return account.Refused
+	case ctx.Err() != nil:
+		return account.Interrupted
+	}
+	return account.NoResult
+}
+
+func isTimeout(f verdict.TestFailure) bool { return verdict.SymptomOf(f.Failure) == verdict.OutOfSteps }
+
+func (p *process) hasTimedOut() bool { return slices.ContainsFunc(p.Failures, isTimeout) }

@@ -1,0 +1,202 @@
+package plainrun
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/process/sandbox"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/sourcetree"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// Options has the flags of go test that concern only the plain run.
+type Options struct {
+	Timeout time.Duration // of each package; 0: the default of go test
+	NoCache bool          // as -count=1
+	NoVet   bool          // as -vet=off
+}
+
+// Config says what runs, and where.
+type Config struct {
+	Options
+	Mode     loop.Mode // only with Run, Skip, Short and Args
+	Tags     string
+	Outside  bool
+	Tree     *sourcetree.Tree
+	Parallel int    // packages at a time; 0: one per core
+	Folder   string // temporary, for the binaries
+	Cache    string // the folder for the records of passes
+}
+
+// A Runner makes the plain runs of one search. Only Build is safe for concurrent use.
+type Runner struct {
+	// NoDetector says why the tests are built without the race detector. It is nil if they have it.
+	NoDetector error
+
+	config  Config
+	overlay overlay.Overlay
+	cache   *cache // nil if every package must run
+	started []*Run
+	done    chan *Run
+	ended   []*Run
+}
+
+// Open returns a runner. An error says why no plain run can take place on this system.
+func Open(ctx context.Context, c Config) (_ *Runner, err error) {
+	if err := sandbox.Check(); err != nil && (!c.Outside || !c.Tree.InPlace) {
+		return nil, err
+	}
+	r := &Runner{config: c}
+	if r.overlay, err = loop.Plain(ctx); err != nil {
+		return nil, err
+	}
+	defaults := gotool.Defaults(r.overlay.Toolchain.Flags)
+	r.config.NoVet = c.NoVet || defaults.Value("vet") == "off"
+	if !c.NoCache && defaults.Value("count") == "" && len(c.Mode.Args) == 0 {
+		r.cache = openCache(ctx, c.Cache)
+	}
+	// This also compiles what the parallel builds of all packages would otherwise each compile.
+	probe := slices.Concat([]string{"build"}, r.flags(true), []string{"runtime/race", "testing"})
+	if out, err := r.overlay.Command(ctx, ".", probe...).CombinedOutput(); err != nil {
+		r.NoDetector = errors.New(gotest.LastLines(cmp.Or(string(out), err.Error()), 1))
+	}
+	m := &r.config.Mode
+	m.Race, m.WholePackage, m.Rounds, m.Processes = r.NoDetector == nil, true, 1, 1
+	return r, nil
+}
+
+func (r *Runner) flags(race bool) []string {
+	return append(gotool.Build{Overlay: r.overlay.File, Tags: r.config.Tags, Race: race}.Flags(), "-trimpath=false")
+}
+
+// compile builds and vets the tests of packages, without running them.
+func (r *Runner) compile(ctx context.Context, folder, binary string, packages ...string) error {
+	args := append([]string{"test", "-c", "-o", binary}, r.flags(r.config.Mode.Race)...)
+	if r.config.NoVet {
+		args = append(args, "-vet=off")
+	}
+	out, err := r.overlay.Command(ctx, folder, append(args, packages...)...).CombinedOutput()
+	if err == nil {
+		return nil
+	}
+	lines := slices.DeleteFunc(strings.Split(strings.TrimSpace(string(out)), "\n"), func(line string) bool {
+		return strings.HasPrefix(line, "? ") // a package without tests
+	})
+	return fmt.Errorf("%s cannot build or vet it:\n%s", r.Name(),
+		gotest.Clip(cmp.Or(strings.Join(lines, "\n"), err.Error()), 20))
+}
+
+// Name returns the go command that the runs stand for.
+func (r *Runner) Name() string {
+	if r.NoDetector != nil {
+		return "go test"
+	}
+	return "go test -race"
+}
+
+// BuildUntested returns an error if go test would fail for one of some packages that have no tests.
+func (r *Runner) BuildUntested(ctx context.Context, paths []string) error {
+	if len(paths) == 0 {
+		return nil
+	}
+	return r.compile(ctx, ".", os.DevNull, paths...)
+}
+
+// Build returns the run of a package, which Start makes.
+func (r *Runner) Build(ctx context.Context, p gotest.Package) *Run {
+	c := r.config
+	p.Binary = p.BinaryIn(c.Folder)
+	run := &Run{Test: loop.Test{Package: p, Tags: c.Tags, Outside: c.Outside, Tree: c.Tree, Timeout: c.Timeout}}
+	folder, pattern := p.Target()
+	err := r.compile(ctx, folder, p.Binary, pattern)
+	_, missing := os.Stat(p.Binary)
+	switch {
+	case err == nil, strings.Contains(err.Error(), "package "+p.Path+": build constraints exclude all Go files"):
+		run.isEmpty = missing != nil // The files may have the constraint !race.
+	case ctx.Err() != nil:
+		run.setAside(account.Interrupted, ctx.Err())
+	default:
+		run.setAside(account.BrokenPackage, err)
+	}
+	return run
+}
+
+// Start makes the runs in the background. Call it once, and Await afterwards.
+func (r *Runner) Start(ctx context.Context, runs []*Run) {
+	r.started, r.done = runs, make(chan *Run, len(runs))
+	waiting := make(chan func(), len(runs))
+	for _, run := range runs {
+		own, stop := context.WithCancel(ctx)
+		run.stop = stop
+		waiting <- func() {
+			defer stop()
+			r.execute(own, run)
+			r.done <- run
+		}
+	}
+	close(waiting)
+	for range min(cmp.Or(r.config.Parallel, runtime.GOMAXPROCS(0)), len(runs)) {
+		go func() {
+			for next := range waiting {
+				next()
+			}
+		}()
+	}
+}
+
+// Await waits until all runs have ended, or until none has ended for the time patience, unless that is 0. It returns
+// the runs that have ended, in their order. The caller may use only these.
+func (r *Runner) Await(patience time.Duration) []*Run {
+	for isQuiet := false; len(r.ended) < len(r.started) && !isQuiet; {
+		var quiet <-chan time.Time
+		if patience > 0 {
+			quiet = time.After(patience)
+		}
+		select {
+		case run := <-r.done:
+			r.ended = append(r.ended, run)
+		case <-quiet:
+			isQuiet = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(r.started), func(run *Run) bool { return !slices.Contains(r.ended, run) })
+}
+
+// Stop ends the runs of some packages, selected by their import paths.
+func (r *Runner) Stop(selects func(path string) bool) {
+	for _, run := range r.started {
+		if selects(run.Test.Package.Path) {
+			run.stop()
+		}
+	}
+}
+
+// execute makes a run, unless the cache has its pass.
+func (r *Runner) execute(ctx context.Context, run *Run) {
+	if run.isEmpty || run.Problem != nil {
+		return
+	}
+	test, entry := run.Test, r.cache.entryOf(run.Test, r.config.Mode)
+	run.IsCached = entry.hasPassed()
+	if run.IsCached {
+		return
+	}
+	test.Log = filepath.Join(filepath.Dir(test.Package.Binary), "testlog.txt")
+	began := time.Now()
+	first := run.runAll(ctx, test, r.config.Mode)
+	if run.Failures == nil && run.Problem == nil {
+		entry.store(test.Log, first.View.UserPaths, began)
+	}
+}

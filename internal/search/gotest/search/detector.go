@@ -1,0 +1,102 @@
+package search
+
+import (
+	"io"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/process/runserver"
+	"github.com/windtunnel/windtunnel/internal/search/clusterhost/nodes"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plainrun"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// detector makes simulated runs with the race detector for a search without --race. It builds a package only to replay
+// the file of a data race, or to reproduce a race of the plain run.
+type detector struct {
+	env         *env
+	build       *Build
+	hasPlainRun bool
+	isAvailable bool               // The plain run has the race detector.
+	engines     map[string]*Engine // by package
+}
+
+// engineOf returns the engine of a package, which may not have built it yet.
+func (d *detector) engineOf(p gotest.Package) *Engine {
+	if d.engines[p.Path] == nil {
+		c := d.env.Config
+		c.Suite, c.Race, c.Plain = GoTests{Packages: []string{p.Path}}, true, nil
+		c.Changed, c.Shard, c.Guidance = "", shards.Shard{}, Guidance{LongDelays: c.LongDelays}
+		d.engines[p.Path] = newEngine(d.env.ctx, c,
+			Build{Programs: &nodes.Programs{}, pool: &runserver.Pool{}, tree: d.build.tree})
+	}
+	return d.engines[p.Path]
+}
+
+func (d *detector) close() {
+	for _, e := range d.engines {
+		e.Close()
+	}
+}
+
+// The limits of the search for the races of one package. The two accesses need not coincide, so few runs are enough.
+const (
+	reproduceSeeds = 20
+	reproduceFor   = 20 * time.Second
+)
+
+// reproduce returns the findings of a short search for those failures of a plain run that are data races. It leaves out
+// what else fails, because the search has failed in any case.
+func (d *detector) reproduce(p gotest.Package, failures []plainrun.Failure) []explain.Finding {
+	var tests []string
+	for _, f := range failures {
+		tests = append(tests, f.Racing...)
+	}
+	tests = slices.DeleteFunc(tests, func(test string) bool { return !isSimulated(test) })
+	if len(tests) == 0 || d.env.Race || d.env.ctx.Err() != nil {
+		return nil
+	}
+	built := d.engineOf(p)
+	if built.build.Packages == nil && built.env.Suite.Build(d.env.ctx, built.build) != nil {
+		return nil
+	}
+	c := built.env.Config
+	c.Pattern, c.Seeds, c.For = patternOf(c.Pattern, tests), min(c.Seeds, reproduceSeeds), min(c.For, reproduceFor)
+	c.Resume, c.Leaks, c.WholeSuites, c.Recorder, c.Out = false, false, true, nil, io.Discard
+	e := newEngine(d.env.ctx, c, *built.build)
+	all, err := e.roster.listTests()
+	if err != nil {
+		return nil
+	}
+	e.scheduler.searchTests(all)
+	var reports []explore.Report
+	for i := range e.roster.reports {
+		e.roster.account(&e.roster.reports[i], nil)
+		reports = append(reports, e.roster.reports[i].Report)
+	}
+	reports, _ = e.withNeighbors(reports)
+	for i := range reports {
+		reports[i].Found = slices.DeleteFunc(reports[i].Found, func(found explore.Found) bool {
+			return verdict.SymptomOf(found.Outcome.Failure) != verdict.DataRace ||
+				!slices.ContainsFunc(failures, func(f plainrun.Failure) bool { return f.Is(p, found.Outcome.Failure) })
+		})
+	}
+	found := e.reducer.reportAll(reports)
+	d.env.problems = append(d.env.problems, e.env.problems...)
+	return found
+}
+
+// patternOf returns the part of a pattern of -run that selects some top-level tests.
+func patternOf(pattern string, tests []string) (part string) {
+	for i, name := range gotest.Select(pattern, tests) {
+		if i > 0 {
+			part += "|"
+		}
+		part += gotest.PatternOf(name)
+	}
+	return part
+}

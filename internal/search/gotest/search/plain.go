@@ -1,0 +1,219 @@
+package search
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plainrun"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/shards"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// PlainRuns says how the plain runs of a search have ended.
+type PlainRuns struct {
+	Command  string  `json:"command"` // go test, with or without -race
+	Packages int     `json:"packages"`
+	Passed   int     `json:"passed"`
+	Cached   int     `json:"cached"` // Passed includes these packages.
+	Flaky    []Flake `json:"flaky,omitempty"`
+}
+
+// A Flake is a test that has failed in the plain run, and has passed when that was repeated.
+type Flake struct {
+	Package string `json:"package"`
+	Test    string `json:"test"`
+	Key     string `json:"key"`
+}
+
+// describe returns a line about the runs, or nothing if there were none.
+func (p PlainRuns) describe() string {
+	if p.Packages == 0 {
+		return ""
+	}
+	line := fmt.Sprintf("%s: %d of %s passed", p.Command, p.Passed, textfmt.Plural(p.Packages, "package"))
+	if p.Cached > 0 {
+		line += fmt.Sprintf(" (%d cached)", p.Cached)
+	}
+	return line + "\n"
+}
+
+// plainStep adds the plain run of each package to a search. It does nothing without Config.Plain.
+type plainStep struct {
+	env      *env
+	build    *Build
+	roster   *roster
+	recorder *recorder
+	detector *detector
+
+	runner *plainrun.Runner // nil unless the runs take place
+	early  []*plainrun.Run  // the runs that have ended before the simulated runs began
+	other  account.Account  // the gaps, and the runs that have not passed
+}
+
+// open prepares the runs, or notes why there are none.
+func (s *plainStep) open() {
+	c := s.env.Config
+	if c.Plain == nil {
+		return
+	}
+	defer s.env.sayProgress(func() string { return "compiling for go test -race" + firstBuild })()
+	err := errors.New("it cannot reach the servers of --with")
+	if !c.With.IsSet() {
+		s.runner, err = plainrun.Open(s.env.ctx, plainrun.Config{
+			Options: *c.Plain, Mode: loop.Mode{Run: c.Pattern, Skip: c.Without, Short: c.Short, Args: c.Args},
+			Tags: c.Tags, Outside: c.Outside, Tree: s.build.tree, Parallel: c.Parallel,
+			Folder: filepath.Join(s.build.Folder, "plain"), Cache: filepath.Join(s.build.cache, "passed"),
+		})
+	}
+	switch {
+	case err != nil:
+		s.other.AddGap("go test -race", err.Error())
+		return
+	case s.runner.NoDetector != nil:
+		s.other.AddGap("data races", s.runner.NoDetector.Error())
+	}
+	s.detector.hasPlainRun, s.detector.isAvailable = true, s.runner.NoDetector == nil
+	for _, paths := range partOf(c.Shard, [][]string{s.build.untested}) {
+		if err := s.runner.BuildUntested(s.env.ctx, paths); err != nil && s.env.ctx.Err() == nil {
+			s.setAside(Searchable{Package: "a package without tests"}, account.BrokenPackage, err)
+		}
+	}
+}
+
+// partOf is shards.Share for work that no two shards need to do.
+func partOf[T any](shard shards.Shard, all []T) (own []T) {
+	indexes := make([]int, max(len(all), shard.Count()))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	for _, i := range shards.Share(shard, indexes) {
+		if i < len(all) {
+			own = append(own, all[i])
+		}
+	}
+	return own
+}
+
+// plainPatience is how long the simulated runs wait for the end of the next plain run. They do not share the CPUs with
+// the plain runs of most modules, and do not wait for ten minutes if a test hangs.
+const plainPatience = 30 * time.Second
+
+// start builds the packages of this shard, starts their runs, and waits while these come to their ends.
+func (s *plainStep) start() {
+	if s.runner == nil {
+		return
+	}
+	packages := slices.DeleteFunc(partOf(s.env.Shard, s.build.Packages), func(p gotest.Package) bool {
+		return p.Problem != ""
+	})
+	runs := make([]*plainrun.Run, len(packages))
+	stop := s.env.sayProgress(func() string { return "compiling for " + s.runner.Name() + firstBuild })
+	inParallel(s.env.Parallel, len(packages), func(i int) { runs[i] = s.runner.Build(s.env.ctx, packages[i]) })
+	stop()
+	s.runner.Start(s.env.ctx, runs)
+	if s.build.tree.InPlace { // A run in place would make all others wait.
+		s.early = s.await(0)
+	} else {
+		s.early = s.await(plainPatience)
+	}
+}
+
+func (s *plainStep) await(patience time.Duration) []*plainrun.Run {
+	defer s.env.sayProgress(func() string { return "running " + s.runner.Name() })()
+	return s.runner.Await(patience)
+}
+
+// close ends the runs that are left, and removes the builds with the detector.
+func (s *plainStep) close() {
+	s.detector.close()
+	if s.runner != nil {
+		s.runner.Stop(func(string) bool { return true })
+		s.runner.Await(0)
+	}
+}
+
+// hasFailed reports whether a test has failed in an early plain run. If cause is not nil, it must be that failure, or a
+// crash: go test turns some failures into panics. The plain run shows only one failure of a test, so a subtest need
+// only have failed.
+func (s *plainStep) hasFailed(test run.Test, cause *explore.Failure) bool {
+	name := gotest.NameOf(test.Name)
+	isOwn := func(f plainrun.Failure) bool {
+		if name != f.Test {
+			return topOf(name) == f.Test && strings.Contains(f.Output, "--- FAIL: "+name+" (")
+		}
+		return cause == nil || f.IsCrash() || f.Is(test.Package, cause)
+	}
+	return slices.ContainsFunc(s.early, func(r *plainrun.Run) bool {
+		return r.Test.Package.Path == test.Package.Path && slices.ContainsFunc(r.Failures, isOwn)
+	})
+}
+
+// finish waits for the runs, and adds what they show to the result of the simulation.
+func (s *plainStep) finish(r *Result) {
+	defer func() { r.Other, s.other = r.Other.Plus(s.other), account.Account{} }()
+	if s.runner == nil {
+		return
+	}
+	s.runner.Stop(func(path string) bool { return s.mayHang(*r, path) })
+	runs := s.await(0)
+	r.Plain = PlainRuns{Command: s.runner.Name(), Packages: len(runs)}
+	for _, plain := range runs {
+		hasFailed := s.report(plain, r)
+		if plain.Problem != nil {
+			s.setAside(Searchable{Package: plain.Test.Package.Path}, plain.Reason, plain.Problem)
+		} else if !hasFailed {
+			r.Plain.Passed++
+		}
+		if plain.IsCached {
+			r.Plain.Cached++
+		}
+	}
+	r.Findings = explain.Group(r.Findings)
+	s.env.printf("%s", r.Plain.describe())
+}
+
+// mayHang reports whether the simulation has already shown that a package does not pass, and that its plain run may
+// never end.
+func (s *plainStep) mayHang(r Result, path string) bool {
+	return slices.ContainsFunc(r.Findings, func(f explain.Finding) bool {
+		return f.Package == path && f.Counts() && (f.Kind == explain.Deadlock || f.Kind == explain.NoEnd)
+	}) || slices.ContainsFunc(s.roster.accounted, func(t Searchable) bool { return t.Package == path && t.inDoubt() })
+}
+
+// setAside accounts for a test or a package whose plain run has no result.
+func (s *plainStep) setAside(what Searchable, reason account.Reason, why error) {
+	if reason.Effect() != account.Doubtful {
+		if reason == account.Interrupted {
+			why = errors.New("it was stopped")
+		}
+		s.other.AddGap(s.runner.Name()+" of "+what.Name(), why.Error())
+		return
+	}
+	what.Reason, what.Account = why.Error(), account.OfAside(reason, 1)
+	s.other = s.other.Plus(what.Account)
+	s.roster.noVerdict(what)
+}
+
+// printFlakes names the flaky tests, and returns a gap for each.
+func (e *env) printFlakes(p PlainRuns) (a account.Account) {
+	for _, f := range p.Flaky {
+		name, remedy := f.Package+"."+f.Test, "repeat "+p.Command
+		if isSimulated(f.Test) {
+			remedy = "windtunnel test " + f.Package + e.withFlags(" --flaky "+f.Test)
+		}
+		e.printf("flaky: %s has failed once under %s, and then passed: %s\n  to find out why: %s\n",
+			name, p.Command, f.Key, remedy)
+		a.AddGap("why "+name+" is flaky", remedy)
+	}
+	return a
+}

@@ -1,0 +1,199 @@
+package search
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/loop"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/plainrun"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
+)
+
+// isSimulated reports whether a name of the plain run is a test that the simulation can run.
+func isSimulated(test string) bool {
+	return strings.HasPrefix(test, "Test") && test != verdict.OutsideOfTests
+}
+
+// report adds the failures of a plain run to the findings, unless these have them. It reports whether the run has a
+// failure that no control run has excused.
+func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
+	p := plain.Test.Package
+	files, excused := s.filesOf(p), 0
+	var open []plainrun.Failure
+	for i := 0; i < len(plain.Failures); i++ { // Control runs may add failures.
+		f := plain.Failures[i]
+		file := files.find(f)
+		if file != nil {
+			file.seen = f.Failure
+		}
+		isAccepted := file != nil && file.finding.Accepted != ""
+		if !isAccepted && explainPlain(r.Findings, plain, f) {
+			continue
+		}
+		var reason account.Reason
+		if !isAccepted {
+			reason = s.judge(r, plain, f)
+		}
+		switch effect := reason.Effect(); {
+		case reason != "" && (effect == account.Caused || effect == account.Separate):
+			excused++
+		case reason != "":
+		case file != nil:
+			s.addKnown(r, plain, f, file)
+		default:
+			open = append(open, f)
+		}
+	}
+	reproduced := s.detector.reproduce(p, open)
+	r.Findings, s.other = append(r.Findings, reproduced...), s.other.Plus(account.OfFailed(account.Facts{}, len(open)))
+	for _, f := range open {
+		if !explainPlain(r.Findings, plain, f) {
+			r.Findings = append(r.Findings, s.write(plain, f))
+		}
+	}
+	s.nameUnseen(files)
+	return len(plain.Failures) > excused
+}
+
+// judge makes the control runs for a failure. If it does not count, judge accounts for it, and returns the reason.
+func (s *plainStep) judge(r *Result, plain *plainrun.Run, f plainrun.Failure) account.Reason {
+	test := Searchable{Package: plain.Test.Package.Path, Test: f.Test}
+	stop := s.env.sayProgress(func() string { return "repeating " + s.runner.Name() + " of " + test.Package })
+	reason, why := s.runner.Judge(s.env.ctx, plain, f)
+	stop()
+	switch {
+	case reason == "", reason.Effect() == account.Caused:
+	case reason == account.AfterRefusal && s.roster.examined[test.Name()].UsesEthernet:
+		s.other.AddGap(s.runner.Name()+" of "+test.Name(), "only the simulation lets it connect to eth0; see --outside")
+	case reason.Effect() == account.Separate:
+		r.Plain.Flaky = append(r.Plain.Flaky, Flake{test.Package, f.Test, f.Key})
+	default:
+		s.setAside(test, reason, fmt.Errorf("it fails under %s with %s: %w", s.runner.Name(), f.Key, why))
+	}
+	return reason
+}
+
+// explainPlain reports whether one of the findings that count stands for a plain failure, and notes that there.
+func explainPlain(all []explain.Finding, plain *plainrun.Run, f plainrun.Failure) bool {
+	p := plain.Test.Package
+	at := slices.IndexFunc(all, func(other explain.Finding) bool {
+		if other.Package != p.Path || !other.Counts() || other.Failure == nil {
+			return false
+		}
+		// Real time and real random numbers may change a message, and the program of ops.Check that fails first.
+		isOwn := topOf(lastMember(other.Test)) == f.Test || slices.Contains(other.Also, f.Test)
+		isLike := other.Key == f.Key || len(other.Operations) > 0 && len(verdict.OperationsOf(f.Failure)) > 0
+		return isOwn && isLike || (isOwn || belongsToPackage(f)) && f.Is(p, other.Failure)
+	})
+	if at >= 0 && all[at].Loop == nil {
+		all[at].Loop, all[at].NotTried = &explain.Looped{Command: plain.Test.Command(f.Mode()), Plain: true}, ""
+	}
+	return at >= 0
+}
+
+// belongsToPackage reports whether a failure is the same in whichever test it is noticed. The detector reports a race
+// only once in a process, and a goroutine may crash long after its test.
+func belongsToPackage(f plainrun.Failure) bool {
+	return verdict.SymptomOf(f.Failure) == verdict.DataRace || f.IsCrash() && !verdict.InTestCode(f.Failure)
+}
+
+// plainFiles has the failure files of a package that stand for a plain failure without a replay: the accepted files,
+// and those without a schedule. The accepted files come first.
+type plainFiles []*knownFailure
+
+// filesOf returns the files of all tests of a package, also if other shards search these tests.
+func (s *plainStep) filesOf(p gotest.Package) (files plainFiles) {
+	for _, folder := range []string{p.FailureFolder(WorkingFolder()), s.env.Folder} {
+		if folder == "" {
+			continue
+		}
+		kept, _ := findings.Read(folder) // replayKept reports the errors.
+		accepted, _ := gotest.ReadAccepted(folder)
+		if folder == s.env.Folder { // The merge applies the list of this folder.
+			accepted = nil
+		}
+		for _, k := range acceptedFirst(kept, accepted) {
+			path, name, _ := TestOf(k.File.Scenario)
+			if path == p.Path && (accepted[k.Path] != "" || hasNoSchedule(k)) {
+				files = append(files, newKnown(p, path+"."+topOf(lastMember(name)), k, accepted[k.Path]))
+			}
+		}
+	}
+	return files
+}
+
+func hasNoSchedule(k findings.Kept) bool { return settings.Read(k.File.Config).Loop != "" }
+
+// find returns the file that has a failure, or nil.
+func (files plainFiles) find(f plainrun.Failure) *knownFailure {
+	for _, k := range files {
+		if (belongsToPackage(f) || k.covers(k.pkg.Path+"."+f.Test)) && k.stored.IsPlain(f.Failure, f.Output) {
+			return k
+		}
+	}
+	return nil
+}
+
+// addKnown adds the finding of a file that a plain failure matches, unless the result has it.
+func (s *plainStep) addKnown(r *Result, plain *plainrun.Run, f plainrun.Failure, file *knownFailure) {
+	if slices.ContainsFunc(r.Findings, func(other explain.Finding) bool { return other.File == file.finding.File }) {
+		return
+	}
+	finding := s.findingOf(plain, f, file.finding.File)
+	finding.Known, finding.Accepted = true, file.finding.Accepted
+	r.Findings, s.other = append(r.Findings, finding), s.other.Plus(account.OfFailed(account.Facts{}, 1))
+}
+
+// nameUnseen says which files without a schedule have not had their failures this time.
+func (s *plainStep) nameUnseen(files plainFiles) {
+	const why = "one plain run has not had it; `windtunnel verify` repeats that run"
+	for _, k := range files {
+		if k.seen != nil || k.finding.Accepted != "" {
+			continue
+		}
+		name := filepath.Base(k.finding.File)
+		s.other.AddGap("the failure of "+name, why)
+		if filepath.Dir(k.finding.File) == s.env.Folder {
+			s.env.Recorder.Stale(name, why)
+		}
+	}
+}
+
+// write returns the finding of a failure that only the plain run has had, and writes its file.
+func (s *plainStep) write(plain *plainrun.Run, f plainrun.Failure) explain.Finding {
+	test := plain.Test
+	test.Name = f.Test
+	file, err := test.File(loop.Sighting{
+		Ended: loop.Ended{Failure: f.Failure}, Mode: f.Mode(), Rate: settings.Rate{Failed: 1, Runs: 1},
+	})
+	if err != nil {
+		s.env.Warn(fmt.Errorf("verify will need --before, because the test binary was not kept: %w", err))
+	}
+	folder := cmp.Or(s.env.Folder, test.Package.FailureFolder(WorkingFolder()))
+	path, err := s.recorder.write(findings.PathIn(folder, file), file)
+	s.env.problem(err)
+	if err != nil {
+		path = ""
+	}
+	return s.findingOf(plain, f, path)
+}
+
+// findingOf returns the finding of a plain failure with a file, whose path may be empty.
+func (s *plainStep) findingOf(plain *plainrun.Run, f plainrun.Failure, path string) explain.Finding {
+	finding := findingOf(run.Test{Package: plain.Test.Package, Name: f.Test}, f.Failure, nil)
+	finding.File, finding.Times = path, 1
+	finding.Loop = &explain.Looped{Command: plain.Test.Command(f.Mode()), Plain: true, Only: true}
+	if path != "" {
+		finding.Loop.Verify = s.env.VerifyCommand(path)
+	}
+	return finding
+}

@@ -1,0 +1,146 @@
+package verdict
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// OutsideOfTests is the name of the test for a failure before the first test or after the last one.
+const OutsideOfTests = "TestMain"
+
+// wrongOutput is the key for an Example that has not printed what its comment says.
+const wrongOutput = "wrong output"
+
+// A TestFailure is a failure in a plain run of all tests of a package.
+type TestFailure struct {
+	*explore.Failure
+	Test   string   // a top-level test, an Example, a fuzz target, or OutsideOfTests
+	Racing []string // for a data race, the tests that its stacks name, and the test during which it was reported
+	Output string   // the part of the output that shows the failure
+}
+
+// IsCertain reports whether the failure is a data race or a crash, for which a busy machine is no excuse.
+func (f TestFailure) IsCertain() bool {
+	return SymptomOf(f.Failure) == DataRace || f.IsCrash()
+}
+
+// IsCrash reports whether the failure is a panic or a fatal error.
+func (f TestFailure) IsCrash() bool { return SymptomOf(f.Failure).crash() }
+
+// Is reports whether the failure is another one of the same code, as far as plain go test prints its identity.
+func (f TestFailure) Is(p gotest.Package, other *explore.Failure) bool {
+	return Stored{Failure: other, OnlyFirstLines: true, pkg: p}.IsPlain(f.Failure, f.Output)
+}
+
+var (
+	// frameLine matches the lines by which -test.v announces a test, and reports its end. They follow whatever the test
+	// has printed without a newline. Lines of a process that a test has logged are indented.
+	frameLine = regexp.MustCompile(
+		`^(\S.*?)??(=== RUN|=== CONT|=== NAME|--- PASS:|--- FAIL:|--- SKIP:) +((?:Test|Example|Fuzz)[\pL\pN_]*)`)
+	announcement = regexp.MustCompile(`(?m)^=== (RUN|PAUSE|CONT|NAME) .*\n`)
+	lastWord     = regexp.MustCompile(`^(PASS|FAIL)\r?\n`)
+	wholeRace    = regexp.MustCompile(`(?s)=+\n` + raceWarning + `(\n.*?\n)={18}\n`)
+	stackedTest  = regexp.MustCompile(`\.((?:Test|Example|Fuzz)[\pL\pN_]*)[.( \n]`)
+	stuckTest    = regexp.MustCompile(`\n\trunning tests:\n\t\t([\pL\pN_]+)`)
+)
+
+// transcript is the output of a package, divided by its top-level tests.
+type transcript struct {
+	parts  map[string]*strings.Builder // also for OutsideOfTests
+	order  []string                    // the keys of parts
+	failed []string
+	last   string // the test that owns the last line
+}
+
+func transcriptOf(output string) transcript {
+	t := transcript{parts: map[string]*strings.Builder{OutsideOfTests: {}}, order: []string{OutsideOfTests}}
+	t.last = OutsideOfTests
+	for line := range strings.Lines(output) {
+		if frame := frameLine.FindStringSubmatch(line); frame != nil {
+			if frame[1] != "" {
+				t.parts[t.last].WriteString(frame[1] + "\n")
+			}
+			if frame[2] == "--- FAIL:" {
+				t.failed = append(t.failed, frame[3])
+			}
+			t.last, line = frame[3], line[len(frame[1]):]
+		} else if lastWord.MatchString(line) {
+			t.last = OutsideOfTests
+		}
+		if t.parts[t.last] == nil {
+			t.parts[t.last], t.order = &strings.Builder{}, append(t.order, t.last)
+		}
+		t.parts[t.last].WriteString(line)
+	}
+	return t
+}
+
+// testsIn returns the tests of the transcript that some stacks name.
+func (t transcript) testsIn(stacks string) (tests []string) {
+	for _, name := range stackedTest.FindAllStringSubmatch(stacks, -1) {
+		if name[1] != OutsideOfTests && t.parts[name[1]] != nil && !slices.Contains(tests, name[1]) {
+			tests = append(tests, name[1])
+		}
+	}
+	return tests
+}
+
+// Failures returns the failures of a run of all tests of a package, which must have had -test.v and -test.fullpath.
+// There is at least one unless the run has passed. A test with a data race has no other failure. endedBy is the test
+// that has kept the process from running the others, or "".
+func (r PlainRun) Failures(p gotest.Package) (all []TestFailure, endedBy string) {
+	if r.Passed {
+		return nil, ""
+	}
+	t := transcriptOf(gotest.WithoutColors(r.Output))
+	var raced []string
+	for _, test := range t.order {
+		for _, report := range wholeRace.FindAllStringSubmatch(t.parts[test].String(), -1) {
+			racing := append(t.testsIn(report[1]), test)
+			all = append(all, TestFailure{judge{pkg: p}.printedRace(report[1]), racing[0], racing, report[0]})
+			raced = append(raced, racing...)
+		}
+	}
+	add := func(test, output string) {
+		// A crash may have cut a report short, and the detector fails each test that runs during a report.
+		output = strings.ReplaceAll(wholeRace.ReplaceAllString(output, ""), raceWarning, "")
+		f := PlainRun{Output: output}.Failure(p)
+		followsRace := strings.Contains(output, "race detected during") && f.Key == unknownKey || isMapCrash(f)
+		if _, got, ok := strings.Cut(output, "s)\ngot:\n"); ok && strings.HasPrefix(test, "Example") {
+			f = &explore.Failure{Key: wrongOutput, Message: gotest.Clip("got:\n"+strings.TrimSuffix(got, "FAIL\n"), 60)}
+		}
+		f.Message = announcement.ReplaceAllString(f.Message, "")
+		if !slices.Contains(raced, test) && (raced == nil || !followsRace) {
+			all = append(all, TestFailure{Failure: f, Test: test, Output: output})
+		}
+	}
+	for _, test := range t.failed {
+		if test != t.last {
+			add(test, t.parts[test].String()+"FAIL\n")
+		}
+	}
+	end := t.parts[t.last].String()
+	if t.last != OutsideOfTests || len(t.order) == 1 {
+		endedBy = t.culprit(end)
+	}
+	if endedBy != "" || all == nil {
+		add(cmp.Or(endedBy, OutsideOfTests), end)
+	}
+	return all, endedBy
+}
+
+// culprit returns the test that has ended the process, given the output of the test that has printed last.
+func (t transcript) culprit(end string) string {
+	dump, _ := dumpIn(end)
+	if stuck := stuckTest.FindStringSubmatch(dump); stuck != nil {
+		return stuck[1]
+	}
+	_, stacks, _ := strings.Cut(dump, "\ngoroutine ")
+	crashed, _, _ := strings.Cut(stacks, "\n\n")
+	return append(t.testsIn(crashed), t.last)[0]
+}
