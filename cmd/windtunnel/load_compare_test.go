@@ -24,7 +24,7 @@ func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space left
 func resultWith(t *testing.T, name string, code int) string {
 	run, err := results.Read(filepath.Join("..", "..", "testdata", "released", "afa659d", "results.json"))
 	require.NoError(t, err)
-	run.ExitCode = code
+	run.ExitCode, run.Rate = code, 10
 	text, err := results.Encode(run)
 	require.NoError(t, err)
 	path := filepath.Join(t.TempDir(), name)
@@ -34,7 +34,7 @@ func resultWith(t *testing.T, name string, code int) string {
 
 func TestALimitCountsMoreThanAnUnwrittenComparison(t *testing.T) {
 	file := resultWith(t, "passed.json", exitcode.OK)
-	for limit, want := range map[string]int{"max > -1%": exitcode.Failed, "max > 1%": exitcode.NotWritten} {
+	for limit, want := range map[string]int{"rate > -1%": exitcode.Failed, "max > 1%": exitcode.NotWritten} {
 		var problems bytes.Buffer
 		c := &console.Console{
 			Ctx: t.Context(), StopNow: t.Context(), Out: &bytes.Buffer{}, Err: &problems, Data: fullDisk{},

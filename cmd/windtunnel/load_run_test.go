@@ -127,7 +127,7 @@ func TestACrossedThresholdEndsTheRun(t *testing.T) {
 		require.NoError(t, err)
 		require.Contains(t, string(text), want)
 	}
-	code, out, problems = windtunnel(t, "compare", file("r.json"), file("r.json"), "--fail-if", "p50 > 1%")
+	code, out, problems = windtunnel(t, "compare", file("r.json"), file("r.json"), "--fail-if", "max > 1%")
 	require.Zero(t, code, problems)
 	require.Contains(t, out, "+0.0%")
 	code, _, problems = windtunnel(t, "compare", file("r.json"), file("r.md"))

@@ -1,7 +1,7 @@
 // Package compare compares the results of two runs.
 //
 //	Of            compares two files; a Comparison has a Line for each figure
-//	ParseLimit    parses "p99 > +10%", which Exceeded applies to a comparison
+//	ParseLimit    parses "p99 > +10%", which Judge applies to a comparison
 //
 // Two runs of the same system never have the same quantiles. So a change has an interval that contains the true one
 // with a probability of 95 %: if it includes 0, the runs may be equal. It covers what varied within the runs, not
@@ -40,6 +40,9 @@ type Line struct {
 	Change *Change
 
 	ranges [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
+	needs  uint64            // of a quantile without an interval: about how many requests of each run give one
+	// hasMoreErrors is set for a response time if clearly more requests have failed in B, which is often quick.
+	hasMoreErrors bool
 }
 
 // Change is a difference with its interval.
@@ -48,8 +51,10 @@ type Change struct {
 	Low, High *float64 // nil: too little data
 }
 
-// Clear reports whether the figures certainly differ, as far as is known.
-func (c *Change) Clear() bool { return c.Low == nil || *c.Low > 0 || *c.High < 0 }
+// Clear reports whether the data shows that the figures differ.
+func (c *Change) Clear() bool { return c != nil && c.Low != nil && (*c.Low > 0 || *c.High < 0) }
+
+func (c *Change) isClearRise() bool { return c.Clear() && c.Value > 0 }
 
 // Of compares result b with the earlier result a.
 func Of(a, b *results.Document) Comparison {
@@ -131,6 +136,11 @@ func lines(name string, a, b part) []Line {
 	for _, f := range results.TimeFigures() {
 		l := Line{Part: name, Figure: f.Name, A: f.Of(a.times), B: f.Of(b.times)}
 		l.Change = relative(l.A, l.B, a.times.Intervals[f.Name], b.times.Intervals[f.Name])
+		l.hasMoreErrors = all[0].Change.isClearRise()
+		if l.Change != nil && l.Change.Low == nil && f.Figure == threshold.Quantile && f.Quantile < 1 {
+			const beyond = 10 // requests that are slower than the quantile
+			l.needs = max(2*min(a.requests, b.requests), uint64(math.Round(beyond/(1-f.Quantile))))
+		}
 		if l.Change != nil && a.untimed+b.untimed+a.timeouts+b.timeouts > 0 {
 			l.ranges = [2]*results.Range{a.rangeOf(&f), b.rangeOf(&f)}
 		}

@@ -36,7 +36,8 @@ func simulated(random *rand.Rand, slower, failing float64) *results.Document {
 	return &results.Document{
 		Requests: all.Counts.Sent(), OK: all.Counts.OK, Failed: all.Counts.Failed, Rate: 50, Series: course.Series(),
 		Latency: results.Quantiles{
-			P50: &p50, Intervals: map[string][]float64{"p50": {float64(low) / 1e6, float64(high) / 1e6}},
+			Count: all.Counts.Sent(), P50: &p50,
+			Intervals: map[string][]float64{"p50": {float64(low) / 1e6, float64(high) / 1e6}},
 		},
 	}
 }
@@ -67,16 +68,12 @@ func TestOnlyRealChangesAreClear(t *testing.T) {
 
 func TestLimits(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
-	c := Of(simulated(random, 1, 0), simulated(random, 1.3, 0.1))
+	before, after := simulated(random, 1, 0), simulated(random, 1.3, 0.1)
 	for text, want := range map[string]bool{
 		"p50 > +10%": true, "p50>10%": true, "p50 > 50%": false, "error_rate > +5%": true, "error_rate > 20%": false,
 		"rate < -5%": false,
 	} {
-		l, err := ParseLimit(text)
-		require.NoError(t, err, text)
-		exceeded, _, err := l.Exceeded(c)
-		require.NoError(t, err, text)
-		require.Equal(t, want, exceeded, text)
+		require.Equal(t, want, judge(t, text, before, after)[0], text)
 	}
 	for text, want := range map[string]string{
 		"p99": "must be a figure and a change", "p99 > 10ms": "must be a figure",
@@ -87,18 +84,36 @@ func TestLimits(t *testing.T) {
 	}
 	l, err := ParseLimit("p99{login} > 10%")
 	require.NoError(t, err)
-	_, _, err = l.Exceeded(c)
+	_, err = Of(before, after).Judge([]Limit{l})
 	require.ErrorIs(t, err, ErrNotMeasured)
+}
 
-	slow := simulated(random, 1.3, 0)
-	slow.Workflows = []results.Workflow{{Name: "login"}}
-	l, err = ParseLimit("p50{login} > -1%")
-	require.NoError(t, err)
-	slow.Latency.Intervals = nil
-	exceeded, text, err := l.Exceeded(Of(slow, slow))
-	require.NoError(t, err, "the only workflow is the whole job")
-	require.True(t, exceeded)
-	require.Equal(t, "it is +0.0%, without an interval, so it may be chance", text)
+func TestALimitWithoutAnIntervalHasNoVerdict(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	fast, slow := simulated(random, 1, 0), simulated(random, 1.3, 0)
+	fast.Workflows, slow.Workflows = []results.Workflow{{Name: "login"}}, []results.Workflow{{Name: "login"}}
+	fast.Latency.Max, slow.Latency.Max, slow.Latency.Intervals = new(10.0), new(20.0), nil
+	for limit, want := range map[string]string{
+		"p50{login} > +10%": "each needs about 6000 requests", "p50 > +50%": "each needs about 6000 requests",
+		"max > +10%": "may be chance",
+	} {
+		v := verdictOf(t, Of(fast, slow), limit)
+		require.Empty(t, v.Exceeded)
+		require.Len(t, v.Undecided, 1)
+		require.Contains(t, v.Undecided[0], want)
+	}
+	require.Zero(t, verdictOf(t, Of(fast, slow), "max > +200%"))
+}
+
+func TestMoreErrorsAreNoPassAlthoughTheyAreQuick(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	healthy, refusing := simulated(random, 1, 0), simulated(random, 0.1, 0.96)
+	c := Of(healthy, refusing)
+	require.NotContains(t, c.Text(), "better")
+	require.Len(t, verdictOf(t, c, "p50 > +10%").Exceeded, 1)
+	require.Empty(t, verdictOf(t, c, "p50 > +10%", "error_rate > +99%").Exceeded)
+	refusing.Series = nil
+	require.Contains(t, verdictOf(t, Of(healthy, refusing), "rate < -5%").Undecided[0], "error_rate")
 }
 
 func TestPlansAreCompared(t *testing.T) {
@@ -122,7 +137,7 @@ func TestTheOldestFilesHaveNoErrorsOfWorkflows(t *testing.T) {
 	for text, want := range map[string]error{"error_rate{steady} > 1%": ErrNotMeasured, "p99{steady} > 1%": nil} {
 		l, err := ParseLimit(text)
 		require.NoError(t, err)
-		_, _, err = l.Exceeded(c)
+		_, err = c.Judge([]Limit{l})
 		require.ErrorIs(t, err, want)
 	}
 }

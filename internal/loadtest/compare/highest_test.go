@@ -21,15 +21,9 @@ func TestTwoSearchesAreComparedByTheirHighestRates(t *testing.T) {
 	require.Empty(t, Differences(before, after), "the steps have other rates, but the question is the same")
 	c := Of(before, after)
 	require.Contains(t, c.Text(), "highest_rate  200/s   150/s  -25.0%  -27.7 to -21.8%  worse")
-	limit, err := ParseLimit("highest_rate < -5%")
-	require.NoError(t, err)
-	exceeded, why, err := limit.Exceeded(c)
-	require.NoError(t, err)
-	require.True(t, exceeded)
-	require.Equal(t, "it is -25.0%", why)
-	exceeded, _, err = limit.Exceeded(Of(before, search(185, 170, 200)))
-	require.NoError(t, err)
-	require.False(t, exceeded, "the intervals overlap")
+	const limit = "highest_rate < -5%"
+	require.Equal(t, Verdict{Exceeded: []string{limit + ": it is -25.0%"}}, verdictOf(t, c, limit))
+	require.Zero(t, verdictOf(t, Of(before, search(185, 170, 200)), limit), "the intervals overlap")
 	require.Contains(t, Of(after, before).Text(), "better")
 
 	after.HighestRate.Criteria = "p99 < 2s"

@@ -55,28 +55,56 @@ func ParseLimit(text string) (Limit, error) {
 // ErrNotMeasured means that a limit is about something that one of the results does not have.
 var ErrNotMeasured = errors.New("was not measured in both runs")
 
-// Exceeded reports whether a change exceeds its limit, and is more than the variation within the runs. If it does, text
-// says by how much.
-func (l Limit) Exceeded(c Comparison) (exceeded bool, text string, err error) {
-	line := l.lineOf(c)
-	if line == nil {
-		return false, "", fmt.Errorf("%s: %w", l.Text, ErrNotMeasured)
-	}
-	if !l.isExceededBy(line.Change) {
-		return false, "", nil
-	}
-	text = "it is " + line.cells()[2]
-	if line.Change.Low == nil {
-		text += ", without an interval, so it may be chance"
-	}
-	return true, text, nil
+// Verdict is what limits say about a comparison. Each text names its limit.
+type Verdict struct {
+	Exceeded  []string // The data shows a change beyond these limits.
+	Undecided []string // The data does not suffice for these limits.
 }
 
-// Undecided says so if the requests without a response could exceed a limit on response times. Otherwise it returns "".
-func (l Limit) Undecided(c Comparison) string {
-	line := l.lineOf(c)
-	if line == nil || line.ranges[0] == nil {
+// defaultLimit applies unless a limit is about the errors of the whole job, because refusals are quick.
+var defaultLimit = Limit{Text: "error_rate > +0%, which applies unless you give another", Figure: "error_rate"}
+
+// Judge applies limits to the comparison.
+func (c Comparison) Judge(limits []Limit) (v Verdict, _ error) {
+	allErrors := defaultLimit.lineOf(c)
+	if len(limits) > 0 && allErrors != nil &&
+		!slices.ContainsFunc(limits, func(l Limit) bool { return l.lineOf(c) == allErrors }) {
+		limits = append(slices.Clip(limits), defaultLimit)
+	}
+	for _, l := range limits {
+		line := l.lineOf(c)
+		if line == nil {
+			return v, fmt.Errorf("%s: %w; only the job and its workflows are compared", l.Text, ErrNotMeasured)
+		}
+		text := l.Text + ": it is " + line.cells()[2]
+		if l.isExceededBy(line.Change) || line.Figure == "rate" && l.isBeyond(line.Change) { // A rate is a count.
+			v.Exceeded = append(v.Exceeded, text)
+		} else if doubt := l.doubt(line); doubt != "" {
+			v.Undecided = append(v.Undecided, text+", but "+doubt)
+		}
+	}
+	return v, nil
+}
+
+// doubt says why a limit that is not exceeded may not hold either, or returns "".
+func (l Limit) doubt(line *Line) string {
+	const tooShort = "the runs are too short to tell: each needs "
+	switch {
+	case l.mayBeExceededByUnanswered(line):
+		return "the requests without a response could exceed the limit"
+	case line.needs > 0:
+		return fmt.Sprintf("%sabout %d requests, over 10 s or more", tooShort, line.needs)
+	case line.Change.Low != nil || !l.isBeyond(line.Change):
 		return ""
+	case line.Figure == "error_rate":
+		return tooShort + "10 s or more"
+	}
+	return "this figure has no interval, so that may be chance"
+}
+
+func (l Limit) mayBeExceededByUnanswered(line *Line) bool {
+	if line.ranges[0] == nil {
+		return false
 	}
 	a, b := line.ranges[0], line.ranges[1]
 	ratio := b.Top() / a.Low
@@ -88,14 +116,13 @@ func (l Limit) Undecided(c Comparison) string {
 		factor := ratio / (1 + seen.Value)
 		worst.Low, worst.High = new(float64((1+*seen.Low)*factor)-1), new(float64((1+*seen.High)*factor)-1)
 	}
-	if !l.isExceededBy(&worst) {
-		return ""
-	}
-	return l.Text + ": it is " + line.cells()[2] + ", but the requests without a response could exceed the limit"
+	return l.isBeyond(&worst) && (worst.Low == nil || worst.Clear())
 }
 
-func (l Limit) isExceededBy(c *Change) bool {
-	return c.Clear() && (l.Below && c.Value < l.Change || !l.Below && c.Value > l.Change)
+func (l Limit) isExceededBy(c *Change) bool { return c.Clear() && l.isBeyond(c) }
+
+func (l Limit) isBeyond(c *Change) bool {
+	return l.Below && c.Value < l.Change || !l.Below && c.Value > l.Change
 }
 
 // lineOf returns the line that a limit is about, or nil if its figure was not measured in both runs.

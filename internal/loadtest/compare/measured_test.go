@@ -12,17 +12,15 @@ import (
 func afterColdStart(p95 float64) *results.Document {
 	return &results.Document{
 		WarmUpMS: 5000, Latency: results.Quantiles{P95: new(1500.0)},
-		Measured: &results.Measured{Latency: results.Quantiles{P95: &p95}},
+		Measured: &results.Measured{
+			Latency: results.Quantiles{P95: &p95, Intervals: map[string][]float64{"p95": {p95 - 5, p95 + 5}}},
+		},
 	}
 }
 
 func TestAWarmUpHidesNoChange(t *testing.T) {
 	before, after := afterColdStart(123), afterColdStart(543)
-	limit, err := ParseLimit("p95 > +10%")
-	require.NoError(t, err)
-	exceeded, _, err := limit.Exceeded(Of(before, after))
-	require.NoError(t, err)
-	require.True(t, exceeded)
+	require.Len(t, verdictOf(t, Of(before, after), "p95 > +10%").Exceeded, 1)
 	note, undecided := Note(before, after)
 	require.Contains(t, note, "The warm-up of 5s is left out")
 	require.False(t, undecided)

@@ -85,6 +85,8 @@ func (l *Line) direction() string {
 	switch {
 	case !l.Change.Clear():
 		return "no clear change"
+	case l.Change.Value < 0 && l.hasMoreErrors:
+		return "lower, with more errors"
 	case (l.Change.Value < 0) != (l.Figure == highestRate):
 		return "better"
 	}

@@ -8,14 +8,22 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// judge returns whether a limit is exceeded, and whether it is undecided.
+func verdictOf(t *testing.T, c Comparison, texts ...string) Verdict {
+	var limits []Limit
+	for _, text := range texts {
+		limit, err := ParseLimit(text)
+		require.NoError(t, err)
+		limits = append(limits, limit)
+	}
+	v, err := c.Judge(limits)
+	require.NoError(t, err)
+	return v
+}
+
+// judge returns whether a limit is exceeded, and whether it is undecided. It allows any errors.
 func judge(t *testing.T, text string, before, after *results.Document) [2]bool {
-	limit, err := ParseLimit(text)
-	require.NoError(t, err)
-	c := Of(before, after)
-	exceeded, _, err := limit.Exceeded(c)
-	require.NoError(t, err)
-	return [2]bool{exceeded, limit.Undecided(c) != ""}
+	v := verdictOf(t, Of(before, after), text, "error_rate > +100%")
+	return [2]bool{len(v.Exceeded) > 0, len(v.Undecided) > 0}
 }
 
 // withUnanswered returns a result with 1000 response times.
@@ -24,7 +32,7 @@ func withUnanswered(refused, timeouts uint64, ranges map[string]*results.Range) 
 		Requests: 1000 + refused, OK: 1000 - timeouts, Failed: refused, Unknown: timeouts,
 		Latency: results.Quantiles{
 			Count: 1000, Mean: new(90.0), P50: new(80.0), P90: new(85.0), P95: new(100.0), P99: new(200.0),
-			Ranges: ranges,
+			Ranges: ranges, Intervals: map[string][]float64{"p50": {79, 81}, "p95": {99, 101}},
 		},
 	}
 }
@@ -58,8 +66,8 @@ func TestAReleasedResultOfACrashPassesNoComparison(t *testing.T) {
 	healthy := *crashed
 	healthy.Measured = new(*crashed.Measured)
 	healthy.Measured.Counts = results.Counts{Requests: crashed.Measured.OK, OK: crashed.Measured.OK}
-	require.Equal(t, [2]bool{false, false}, judge(t, "p95 > +10%", &healthy, &healthy))
-	require.Equal(t, [2]bool{false, true}, judge(t, "p95 > +10%", &healthy, crashed))
+	require.Equal(t, [2]bool{false, false}, judge(t, "avg > +10%", &healthy, &healthy))
+	require.Contains(t, verdictOf(t, Of(&healthy, crashed), "p95 > +10%").Undecided[0], "without a response")
 }
 
 func TestAFailedRunWithASlowGeneratorIsNotCompared(t *testing.T) {

@@ -4,7 +4,7 @@
 // the next one, or the end with an estimate and its interval. It has no state of its own and sends nothing: the
 // command runs the steps, and the tests play them against simulated queues.
 //
-//	up       the rate doubles until a step exceeds a criterion clearly
+//	up       the rate doubles until a step exceeds a criterion; it rises further only if that rate holds again
 //	down     if the first one does already: less, until a step holds
 //	near     where it is decided, longer steps, each at the rate that says most
 //	confirm  one step of a quarter of the time, at the lower end of the interval; after a failure, 5 % lower

@@ -51,10 +51,14 @@ type Step struct {
 // Holds reports whether the step met all criteria.
 func (s Step) Holds() bool { return !s.Late && s.Bad <= s.Allowed }
 
-// fails reports whether the step exceeds a criterion by more than chance explains.
-func (s Step) fails() bool {
-	majority := s.Bad >= 2 && s.Bad > s.Requests/2
-	return !s.Holds() && !s.Late && (majority || s.Bad > s.Allowed+3*math.Sqrt(s.Allowed)+2)
+// isConclusive reports whether the step has enough requests to allow a bad one. A shorter step often holds by chance.
+func (s Step) isConclusive() bool { return s.Allowed >= 1 }
+
+// isRefutedBy reports whether the step has held by chance: it is short, and a longer one has failed at no higher rate.
+func (s Step) isRefutedBy(later []Step) bool {
+	return !s.isConclusive() && slices.ContainsFunc(later, func(l Step) bool {
+		return l.isConclusive() && !l.Late && !l.Holds() && l.Rate <= s.Rate
+	})
 }
 
 // State is what a search has found out.
@@ -97,7 +101,12 @@ func Plan(c Config, steps []Step) Decision {
 	if d.Low == 0 || d.State != Found && d.State != AllHold {
 		return d
 	}
-	return confirm(c, d, steps[short:], c.For-spent(steps))
+	d = confirm(c, d, steps[short:], c.For-spent(steps))
+	hasHeld := slices.ContainsFunc(steps, func(s Step) bool { return s.Holds() && s.isConclusive() })
+	if d.State == Unconfirmed && !hasHeld && !steps[len(steps)-1].Late {
+		d.State = NoneHolds
+	}
+	return d
 }
 
 // narrow decides on the short steps, which estimate the highest rate. It leaves time for one that confirms it.
@@ -118,7 +127,8 @@ func narrow(c Config, steps []Step) Decision {
 	case failed > 0 && held > 0:
 		near = true
 		d.Estimate = estimate(held, failed, steps)
-		d.Rate = min(nextNear(d.Estimate, held, failed, steps), 2*held)
+		d.Rate = min(nextNear(d.Estimate, held, failed, steps), 2*held, failed)
+		d.Estimate.Rate, d.Low = min(d.Estimate.Rate, failed/systematic), min(d.Low, failed/systematic)
 		if d.High < precision*d.Low {
 			d.State = Found
 		}
@@ -176,8 +186,8 @@ type bracket struct {
 }
 
 func bracketOf(steps []Step) (b bracket) {
-	for _, s := range steps {
-		if !s.Late && !s.fails() {
+	for i, s := range steps {
+		if s.Holds() && !s.isRefutedBy(steps[i+1:]) {
 			b.held = max(b.held, s.Rate)
 		}
 	}
@@ -186,7 +196,7 @@ func bracketOf(steps []Step) (b bracket) {
 		case s.Rate <= b.held:
 		case s.Late:
 			b.late, b.delays = lowest(b.late, s.Rate), b.delays+1
-		case s.fails():
+		case !s.Holds():
 			b.failed, b.failures = lowest(b.failed, s.Rate), b.failures+1
 		}
 	}
@@ -232,5 +242,5 @@ func repeatLast(steps []Step, held float64) bool {
 	if last.Late {
 		return times < 3
 	}
-	return last.fails() && last.Rate >= 1.9*held && last.Answered > 0.9*last.Rate && times < 2
+	return !last.Holds() && last.Rate >= 1.9*held && last.Answered > 0.9*last.Rate && times < 2
 }

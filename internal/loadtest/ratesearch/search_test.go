@@ -3,6 +3,7 @@ package ratesearch
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -32,8 +33,26 @@ func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 		require.LessOrEqual(t, d.Rate, c.Highest)
 		require.GreaterOrEqual(t, d.Rate, c.Lowest)
 		require.Greater(t, d.Length, d.WarmUp)
+		for i, s := range steps {
+			holdsAsMuch := func(other Step) bool { return other.Holds() && other.Rate >= s.Rate }
+			if !s.Holds() && !s.Late && !slices.ContainsFunc(steps, holdsAsMuch) {
+				require.LessOrEqual(t, d.Rate, s.Rate, "beyond step %d, which has failed", i)
+			}
+		}
 		steps = append(steps, q.run(d, random))
 	}
+}
+
+func TestATargetThatFailsSomeRequestsAtAnyRateHoldsNone(t *testing.T) {
+	c, none := config(), 0
+	c.Start, c.For = 5, time.Minute
+	for seed := range uint64(100) {
+		d, _ := search(t, c, queue{servers: 10, service: time.Millisecond, limit: time.Second, errors: 0.05}, seed)
+		if d.State == NoneHolds {
+			none++
+		}
+	}
+	require.Greater(t, none, 85, "the others are lucky in a long step")
 }
 
 // With a fixed service time, a queue holds all that its servers can do. With random arrivals and service times, the p99

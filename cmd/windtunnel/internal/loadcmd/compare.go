@@ -25,10 +25,10 @@ type CompareCommand struct {
 
 // Help returns what --help prints besides the flags.
 func (CompareCommand) Help() string {
-	return "A change is clear if its 95 % interval does not include 0. --fail-if needs a clear one, or any " +
-		"change of a figure that has no interval.\n\n" +
+	return "A change is clear if its 95 % interval does not include 0. --fail-if needs a clear one. It also fails " +
+		"for clearly more errors, unless it has a limit on error_rate.\n\n" +
 		"Exit codes: 0 compared, 1 a --fail-if applies, 2 the files cannot be compared, 6 --fail-if has no " +
-		"verdict: a run has none or no totals without its warm-up, or requests without a response may decide it."
+		"verdict: a run has none, is too short, or has requests without a response that may decide it."
 }
 
 // Run executes the command.
@@ -66,22 +66,19 @@ func (k *CompareCommand) Run(c *commandIO) error {
 		c.Printf("%s\n", why)
 	}
 	c.Printf("%s", comparison.Text())
-	var exceeded, doubts []string
-	for _, l := range limits {
-		beyond, why, err := l.Exceeded(comparison)
-		if err != nil {
-			return exitcode.With(exitcode.Usage, fmt.Errorf("--fail-if: %w", err))
-		}
-		if beyond {
-			exceeded = append(exceeded, l.Text+": "+why)
-			text += "\n❌ " + export.Code(l.Text) + ": " + why + "\n"
-		} else if doubt := l.Undecided(comparison); doubt != "" {
-			doubts = append(doubts, doubt)
-			text += "\n⚠️ " + export.Code(doubt) + "\n"
-		}
+	verdict, err := comparison.Judge(limits)
+	if err != nil {
+		return exitcode.With(exitcode.Usage, fmt.Errorf("--fail-if: %w", err))
 	}
+	for _, why := range verdict.Exceeded {
+		text += "\n❌ " + export.Code(why) + "\n"
+	}
+	for _, why := range verdict.Undecided {
+		text += "\n⚠️ " + export.Code(why) + "\n"
+	}
+	exceeded := verdict.Exceeded
 	if len(exceeded) == 0 {
-		undecided = append(undecided, doubts...)
+		undecided = append(undecided, verdict.Undecided...)
 	}
 	unwritten := c.write(markdown, []byte(text))
 	switch {
