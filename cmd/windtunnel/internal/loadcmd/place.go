@@ -1,6 +1,7 @@
 package loadcmd
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/cluster"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
@@ -45,6 +47,21 @@ func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, 
 		p.submitter, p.stops = submitter, append(p.stops, stop)
 	}
 	return p, err
+}
+
+// checkSecrets refuses to send a secret to a gate on another machine without TLS.
+func (r *RunCommand) checkSecrets(job *jobfile.Job) error {
+	gates := slices.DeleteFunc(strings.Split(r.Gate, ","), remote.IsLoopback)
+	if len(gates) == 0 || r.Insecure || r.Join+r.TLSCert != "" {
+		return nil
+	}
+	for _, w := range job.Spec.Workflows {
+		if w.Target.HasCredentials() {
+			return fmt.Errorf("workflow %s has a secret, which would cross the network to %s in the clear. %s",
+				w.Name, gates[0], remote.HowToSecure)
+		}
+	}
+	return nil
 }
 
 // localDatacenters returns the datacenters for a local job that specifies none: the datacenters that its thresholds

@@ -76,6 +76,7 @@ func (r *RunCommand) job(c *commandIO) (*jobfile.Job, error) {
 		r.Job, r.URL = "", r.Job
 	}
 	f := r.requestFlags
+	f.Insecure = f.Insecure && (r.Job == "" || r.Gate == "") // Beside a job file, the flag is about the gate.
 	load := jobfile.Override{Rate: f.Rate, For: f.For, Users: f.Users, Iterations: f.Iterations}
 	byFlags := f.URL+f.Stages+f.Arrivals+f.Pause+f.Method+f.Data != "" || len(f.Header) > 0 ||
 		f.httpFlags != (httpFlags{})
@@ -256,7 +257,8 @@ func (r *RunCommand) check(job *jobfile.Job) error {
 		return errors.New("--detach does not wait for a result: use `windtunnel follow JOB --out FILE`")
 	}
 	if r.Gate != "" {
-		if err := errors.Join(remote.CheckGates(r.Gate), r.CertificateFlags.Check(r.JoinFlag)); err != nil {
+		err := errors.Join(remote.CheckGates(r.Gate), r.CertificateFlags.Check(r.JoinFlag), r.checkSecrets(job))
+		if err != nil {
 			return err
 		}
 	}

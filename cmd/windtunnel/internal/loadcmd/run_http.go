@@ -16,7 +16,7 @@ type httpFlags struct {
 	User       string `env:"-" short:"u" placeholder:"USER:PASSWORD" help:"Basic authentication."`
 	Compressed bool   `env:"-" help:"Accept compressed responses."`
 	HTTP       string `env:"-" name:"http" placeholder:"VERSION" help:"1.1 or 2; the target chooses if left out."`
-	Insecure   bool   `env:"-" short:"k" help:"Accept any certificate."`
+	Insecure   bool   `env:"-" short:"k" help:"Accept any certificate; send secrets to a --gate without one."`
 	Cacert     string `env:"-" placeholder:"FILE" help:"Certificates to trust."`
 	Cert       string `env:"-" placeholder:"FILE" help:"A client certificate, and its key unless --cert-key is given."`
 	Key        string `env:"-" name:"cert-key" placeholder:"FILE" help:"The key of the client certificate."`
