@@ -50,15 +50,20 @@ func (t Target) declared() *redact.Secrets {
 // Mask returns a text without the target's secrets, also where they are escaped or encoded.
 func (t Target) Mask(text string) string { return t.declared().Mask(text) }
 
-// Credentials returns the target's secrets, and the credentials that its requests have as literal text.
-func (t Target) Credentials() *redact.Secrets {
+// Message returns the request with the beginning of its body, for a search for credentials.
+func (t Target) Message() redact.Message {
+	m := redact.Message{URL: t.URL, Body: string(t.Body[:min(len(t.Body), maxRedacted)])}
+	for _, h := range t.Headers {
+		m.Headers = append(m.Headers, h.Name+": "+h.Value)
+	}
+	return m
+}
+
+// credentials returns the target's secrets, and the credentials that its requests have as literal text.
+func (t Target) credentials() *redact.Secrets {
 	all := t.declared()
 	for _, r := range t.Requests() {
-		m := redact.Message{URL: r.URL, Body: string(r.Body[:min(len(r.Body), maxRedacted)])}
-		for _, h := range r.Headers {
-			m.Headers = append(m.Headers, h.Name+": "+h.Value)
-		}
-		all.LearnMessage(m)
+		all.LearnMessage(r.Message())
 		all.Learn(r.Proxy)
 	}
 	return all
@@ -186,7 +191,7 @@ func quotesAny(text string, values ValueSource) (found bool) {
 func (r *redactingRecorder) secretsOf(values ValueSource, e *Exchange) *redact.Secrets {
 	all := r.credentials.Load()
 	if all == nil {
-		all = r.target.Credentials()
+		all = r.target.credentials()
 		r.credentials.Store(all)
 	}
 	if values == nil && e == nil {

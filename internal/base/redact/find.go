@@ -54,6 +54,14 @@ func disjoint(all []Field) (kept []Field) {
 	return kept
 }
 
+// FindInValue is Find for a text that is the whole value of a name.
+func FindInValue(name, text string) []Field {
+	if hasSecretName(name, text) {
+		return []Field{{name, text, 0, len(text)}}
+	}
+	return Find(text)
+}
+
 var anyScheme = regexp.MustCompile(`^[A-Za-z][\w-]* +`)
 
 // FindInHeader is Find for the value of a header. It leaves the scheme of an authorization, and cookies that look like
@@ -75,10 +83,10 @@ func FindInHeader(name, value string) (found []Field) {
 		}
 		return found
 	}
-	if hasSecretName(name, value) || len(value) >= minOpaque && IsSecretHeader(name) {
+	if len(value) >= minOpaque && IsSecretHeader(name) {
 		return []Field{{name, value, 0, len(value)}}
 	}
-	return Find(value)
+	return FindInValue(name, value)
 }
 
 // cookies returns the cookies of a header, if it is Cookie or Set-Cookie.

@@ -32,6 +32,9 @@ func (s *Secrets) LearnMessage(m Message) {
 // HideMessage returns a message without its credentials, its cookies, and the values that s has. Call LearnMessage
 // first, for all messages that are shown together.
 func (s *Secrets) HideMessage(m Message) Message {
+	if s == nil {
+		return m
+	}
 	m.URL, m.Body = s.hide(m.URL, Find(m.URL)), s.hide(m.Body, credentials(m.Body, m.hasRemarks()))
 	m.Headers = slices.Clone(m.Headers)
 	for i, line := range m.Headers {

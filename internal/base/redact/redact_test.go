@@ -144,14 +144,28 @@ func TestVariablesStandForSecrets(t *testing.T) {
 	replaced := v.Replace(text, Find(text))
 	require.Equal(t, "a=${secrets.PASSWORD_2}&password=${secrets.PASSWORD_2}&pwd=${secrets.JOB_PWD}&token=${token}&"+
 		"db=redis://:${secrets.REDIS_PASSWORD}@h", replaced)
-	_, err := v.Expand(replaced)
+	getenv := func(name string) string { return env[name] }
+	_, err := Expand(replaced, getenv)
 	require.ErrorContains(t, err, "PASSWORD_2 is not set")
 	for _, variable := range v.All {
 		env[variable.Name] = variable.Value
 	}
-	expanded, err := v.Expand(replaced)
+	expanded, err := Expand(replaced, getenv)
 	require.NoError(t, err)
 	require.Equal(t, text, expanded)
+}
+
+func TestACommandKeepsWhatIsNoSecret(t *testing.T) {
+	for _, marked := range []string{
+		`PGPASSWORD=«a1b2c3» migrate --api-key '«d4e5f6»' --password=$PASSWORD -auth none --secret ./secret.txt`,
+		`smtp://user:«password»@mail.example mysql://ann:secret@localhost/a mysql://ann:«a%40b1»@localhost/a`,
+		`postgres://shop:shop@db/shop`,
+	} {
+		text, want := split(marked)
+		require.Equal(t, want, secretPlaceholder.ReplaceAllString(new(Variables).ReplaceInCommand(text), Hidden))
+	}
+	require.Equal(t, []string{"-v", "--token", "${secrets.TOKEN}", "--port", "8080"},
+		new(Variables).ReplaceInArguments([]string{"-v", "--token", "a1b2c3", "--port", "8080"}))
 }
 
 func FuzzADeclaredSecretIsHiddenInAnyText(f *testing.F) {

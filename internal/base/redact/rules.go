@@ -131,7 +131,7 @@ var forms = []struct {
 	{"token", []string{"eyJ"}, regexp.MustCompile(`(eyJ[\w-]+\.eyJ[\w-]*(?:\.[\w-]*)?)`)}, // a JSON Web Token
 	{"private key", []string{"PRIVATE KEY-----"}, regexp.MustCompile(
 		`(-----BEGIN [A-Z ]*PRIVATE KEY-----[\w\s+/=\\]*(?:-----END [A-Z ]*PRIVATE KEY-----)?)`)},
-	{"password", []string{"://"}, regexp.MustCompile(`(\w*)://[^/\s:@"]*:([^/\s"]+)@`)},
+	{"password", []string{"://"}, regexp.MustCompile(`(\w*)://([^/\s:@"]*):([^/\s"]+)@`)},
 	{"password", []string{"@tcp(", "@unix("}, regexp.MustCompile(`\w:([^\s:"]+)@(?:tcp|unix)\(`)}, // MySQL for Go
 	{"token", []string{"Bearer "}, regexp.MustCompile(`Bearer ([\w.~+/-]*\d[\w.~+/-]{6,}=*|[\w.~+/-]{16,}=*)`)},
 	{"token", []string{"k_live_", "k_test_", "ghp_", "gho_", "ghs_", "github_pat_", "glpat-", "xox", "AKIA"},
@@ -147,7 +147,10 @@ func byForm(text string) (found []Field) {
 		for _, m := range form.pattern.FindAllStringSubmatchIndex(text, -1) {
 			f := Field{Name: form.name, Start: m[len(m)-2], End: m[len(m)-1]}
 			f.Value = text[f.Start:f.End]
-			if isURL := form.pattern.NumSubexp() == 2; isURL {
+			if isURL := form.pattern.NumSubexp() == 3; isURL {
+				if f.Value == text[m[4]:m[5]] { // A password that is the user's name is a default.
+					continue
+				}
 				f.Name, f.Value = text[m[2]:m[3]]+" "+f.Name, percent().plain(f.Value)
 			}
 			found = append(found, f)

@@ -53,6 +53,14 @@ func (s *Secrets) Declare(values ...string) {
 	}
 }
 
+// Add adds the values of other secrets.
+func (s *Secrets) Add(other *Secrets) {
+	for _, k := range other.known {
+		s.add(k.value)
+	}
+	s.common = append(s.common, other.common...)
+}
+
 func (s *Secrets) add(value string) {
 	if IsCommon(value) || slices.ContainsFunc(s.known, func(k secret) bool { return k.value == value }) {
 		return
@@ -71,14 +79,27 @@ func (s *Secrets) learn(found []Field) {
 // LearnValue adds the value of a column or a variable if its name says that it is a secret, and else the credentials
 // within it.
 func (s *Secrets) LearnValue(name, value string) {
-	if hasSecretName(name, value) {
-		s.learn([]Field{{Value: value}})
-	}
-	s.learn(credentials(value, false))
+	s.learn(FindInValue(name, value))
 }
 
 // Learn adds the credentials of a message, a log or a statement.
 func (s *Secrets) Learn(text string) { s.learn(credentials(text, true)) }
+
+// Error returns an error whose text has no secrets. It is nil for nil.
+func (s *Secrets) Error(err error) error {
+	if s == nil || err == nil {
+		return err
+	}
+	return hiddenError{err, s}
+}
+
+type hiddenError struct {
+	cause   error
+	secrets *Secrets
+}
+
+func (e hiddenError) Error() string { return e.secrets.Hide(e.cause.Error()) }
+func (e hiddenError) Unwrap() error { return e.cause }
 
 // Mask returns a text without the values that s has.
 func (s *Secrets) Mask(text string) string { return replace(text, s.occurrences(text)) }

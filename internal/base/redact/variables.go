@@ -16,6 +16,8 @@ type Variables struct {
 	All []Variable // in the order of their first use
 	// Lookup, if it is set, finds the variables that exist already. Their names are used only for their own values.
 	Lookup func(name string) (value string, ok bool)
+	// KeepsCommon leaves a value for which IsCommon is true in its field.
+	KeepsCommon bool
 }
 
 // shellVariables are set by shells and logins. A job would send their values, although the user has set nothing.
@@ -58,8 +60,8 @@ func (v *Variables) Secrets() *Secrets {
 	return s
 }
 
-// anyPlaceholder matches a placeholder of a job file, or a variable of a shell.
-var anyPlaceholder = regexp.MustCompile(`\$\{[^!{}][^{}]*\}|^\$[A-Z_]+$`)
+// anyPlaceholder matches a placeholder of a job file.
+var anyPlaceholder = regexp.MustCompile(`\$\{[^!{}][^{}]*\}`)
 
 // Replace returns a text with variables in the place of some of its fields, and of the values that have variables
 // already. Such a value stays if it is short or a plain word, because it may also be a name. Placeholders stay, too.
@@ -69,7 +71,9 @@ func (v *Variables) Replace(text string, found []Field) string {
 		return anyPlaceholder.MatchString(f.Value) ||
 			slices.ContainsFunc(placeholders, func(at []int) bool { return f.Start < at[1] && at[0] < f.End })
 	}
-	found = slices.DeleteFunc(slices.Clone(found), touchesPlaceholder)
+	found = slices.DeleteFunc(slices.Clone(found), func(f Field) bool {
+		return touchesPlaceholder(f) || v.KeepsCommon && IsCommon(f.Value)
+	})
 	for _, f := range found {
 		v.Name(f.Name, f.Value)
 	}
@@ -93,20 +97,68 @@ func (v *Variables) repetitions(text string) (found []Field) {
 	return found
 }
 
+// ReplaceInValue is Replace for a text that is the whole value of a name.
+func (v *Variables) ReplaceInValue(name, text string) string {
+	return v.Replace(text, FindInValue(name, text))
+}
+
+// spacedFlag matches a flag of a command that has its value in the next word.
+var spacedFlag = regexp.MustCompile(`(?:^|\s)--?([\w-]+) +['"]?([^\s'"-][^\s'"]*)`)
+
+// ReplaceInCommand is Replace for a command or one of its arguments, which Expand restores exactly. It leaves variables
+// of the shell, paths, and common values other than the password for another machine.
+func (v *Variables) ReplaceInCommand(text string) string {
+	found := Find(text)
+	for _, m := range spacedFlag.FindAllStringSubmatchIndex(text, -1) {
+		if name := text[m[2]:m[3]]; IsSecretName(name) {
+			found = append(found, Field{Name: name, Start: m[4], End: m[5]})
+		}
+	}
+	for i, f := range found {
+		found[i].Value = text[f.Start:f.End]
+	}
+	return v.Replace(text, slices.DeleteFunc(found, func(f Field) bool {
+		isRemote := strings.HasPrefix(text[f.End:], "@") && !thisHost.MatchString(text[f.End:])
+		return reference.MatchString(f.Value) || IsCommon(f.Value) && !isRemote
+	}))
+}
+
+var (
+	reference = regexp.MustCompile(`^(\$[A-Z_({]|\.{0,2}/[\w.-]+(/[\w.-]+)*$)`)
+	thisHost  = regexp.MustCompile(`^@(tcp\()?(localhost|127\.0\.0\.1|\[::1\]|/|:)`)
+)
+
+// ReplaceInArguments is ReplaceInCommand for a list of arguments.
+func (v *Variables) ReplaceInArguments(args []string) []string {
+	replaced := slices.Clone(args)
+	for i, arg := range args {
+		flag := ""
+		if i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.Contains(args[i-1], "=") {
+			flag = args[i-1] + " "
+		}
+		replaced[i] = strings.TrimPrefix(v.ReplaceInCommand(flag+arg), flag)
+	}
+	return replaced
+}
+
 var secretPlaceholder = regexp.MustCompile(`\$\{secrets\.(\w+)\}`)
 
-// Expand reverses Replace with the variables of Lookup, and adds those that it uses. The error names a variable that is
-// not set.
-func (v *Variables) Expand(text string) (expanded string, err error) {
-	expanded = secretPlaceholder.ReplaceAllStringFunc(text, func(placeholder string) string {
-		name := secretPlaceholder.FindStringSubmatch(placeholder)[1]
-		value, _ := v.Lookup(name)
-		if value == "" {
-			err = cmp.Or(err, fmt.Errorf("the environment variable %s is not set: set it to the secret", name))
-		} else if !slices.Contains(v.All, Variable{name, value}) {
-			v.All = append(v.All, Variable{name, value})
+// Names returns the variables that a text uses.
+func Names(text string) (names []string) {
+	for _, m := range secretPlaceholder.FindAllStringSubmatch(text, -1) {
+		names = append(names, m[1])
+	}
+	return names
+}
+
+// Expand reverses ReplaceInCommand. The error names a variable that is not set.
+func Expand(text string, getenv func(name string) string) (string, error) {
+	for _, name := range Names(text) {
+		if getenv(name) == "" {
+			return text, fmt.Errorf("the environment variable %s is not set: set it to the secret", name)
 		}
-		return value
-	})
-	return expanded, err
+	}
+	return secretPlaceholder.ReplaceAllStringFunc(text, func(placeholder string) string {
+		return getenv(Names(placeholder)[0])
+	}), nil
 }

@@ -105,11 +105,7 @@ func (j *job) replaceInRequest(r *request) {
 
 // replaceInValue is for a text that is the whole value of a name.
 func (j *job) replaceInValue(name, text string) string {
-	found := redact.Find(text)
-	if redact.IsCredential(name, text) && (len(found) == 0 || redact.IsSecretName(name)) {
-		found = []redact.Field{{Name: name, Value: text, End: len(text)}}
-	}
-	return j.replace(text, found)
+	return j.replace(text, redact.FindInValue(name, text))
 }
 
 var encodedSecret = regexp.MustCompile(`(\$\{secrets\.\w+)\}`)

@@ -16,6 +16,7 @@ import (
 	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/message"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
@@ -41,6 +42,7 @@ type Package struct {
 	testFiles []string // the names of its files with tests
 
 	Vocabulary *message.Vocabulary // the words of Binary; nil before Build
+	Secrets    *redact.Secrets     // what reports must hide; nil if the search has neither servers nor secrets
 
 	// Main is the folder of the main module of the build. It is set if that module replaces the package's module.
 	Main string

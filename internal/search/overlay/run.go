@@ -18,6 +18,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/base/scratch"
 	"github.com/windtunnel/windtunnel/internal/process/group"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
@@ -215,6 +216,8 @@ type Result struct {
 	Choices []trace.Choice
 	// Assertions is set by whoever reads the reports of the program, in their order.
 	Assertions []Assertion
+	// Secrets has the values that a report of the run must hide. Whoever judges the run sets it; nil hides nothing.
+	Secrets *redact.Secrets
 }
 
 // Assertion is the report that an assertion of a program is true, or false, for the first time in a process.

@@ -32,9 +32,9 @@ import (
 var ErrNoSuchData = errors.New("matches no table, column or host of --node")
 
 // NoDatabaseError says that --with names no database of the service that the search can compare.
-type NoDatabaseError struct{ text string }
+type NoDatabaseError struct{ error }
 
-func (e NoDatabaseError) Error() string { return e.text }
+func (e NoDatabaseError) Unwrap() error { return e.error }
 
 // Validate finds the mistakes in the arguments and the job file before anything is started.
 func Validate(settings journey.Settings, with run.With) error {
@@ -47,8 +47,9 @@ func Validate(settings journey.Settings, with run.With) error {
 			"SQLite; let one instance start several processes")
 	}
 	_, _, noProgram := goPackages(settings)
+	_, noVariable := run.Expand(settings.Args...)
 	journeys, noJourneys := workspace.ReadJourneys(settings)
-	return cmp.Or(settings.Validate(), noServers, noProgram, noJourneys, settings.ValidateSteps(journeys))
+	return cmp.Or(settings.Validate(), noVariable, noServers, noProgram, noJourneys, settings.ValidateSteps(journeys))
 }
 
 // Build implements search.Suite. It sends each journey once, and plans its groups.
@@ -100,15 +101,15 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 func (s *suite) whyUnusable(j journey.Journey, failed error) error {
 	problem, files := s.unjudged[journey.NoDatabase], describeFailedFiles(s.failedFiles, s.isGo)
 	if failed != nil {
-		failed = fmt.Errorf("the journey %q does not work when it is sent step by step: %w%s", j.Name, failed, files)
+		failed = journeyError{j.Name, fmt.Errorf("%w%s", failed, files)}
 	}
 	switch {
 	case problem == "":
 		return failed
 	case failed == nil:
-		return NoDatabaseError{problem + files}
+		return NoDatabaseError{errors.New(problem + files)}
 	}
-	return NoDatabaseError{failed.Error() + "\nbesides, " + problem}
+	return NoDatabaseError{fmt.Errorf("%w\nbesides, %s", failed, problem)}
 }
 
 // moreWorkers returns the remedy for a service that handles one request at a time.
@@ -168,7 +169,13 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	if s.spec.Journeys, err = workspace.ReadJourneys(s.spec.Settings); err != nil {
 		return err
 	}
-	s.spec.Env = b.Config().With.Variables()
+	s.with, s.showsBodies = b.Config().With, b.Config().Verbose
+	s.spec.Env = s.with.Variables()
+	if s.spec.Settings.Args, err = run.Expand(s.spec.Settings.Args...); err != nil {
+		return err
+	}
+	b.Secrets().Add(s.with.Secrets(s.spec.Settings.Args))
+	s.spec.Journeys.AddSecrets(b.Secrets())
 	program, packages, err := goPackages(s.spec.Settings)
 	if err != nil {
 		return err

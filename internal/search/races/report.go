@@ -30,7 +30,11 @@ func (s *suite) Describe(f *explain.Finding) error {
 		return err
 	}
 	what := f.Kind.String()
-	v := s.verdictOf(f.Key)
+	v := withoutSecrets(s.verdictOf(f.Key), f.Secrets)
+	if !s.showsBodies {
+		f.Posted = v.WithoutBodies
+	}
+	f.Variables = append(f.Variables, s.with.SecretNames(s.spec.Settings.Args)...)
 	f.Rank = s.priorityOf(v)
 	if v.Rank != journey.Unranked {
 		what = v.Rank.String()
@@ -48,10 +52,11 @@ func (s *suite) Describe(f *explain.Finding) error {
 		return nil
 	}
 	path := findings.Beside(f.File, ".sh")
-	if err := outfile.Write(path, []byte(script.Curl(g.Title(), v))); err != nil {
+	text := script.Curl(g.Title(), v)
+	if err := outfile.Write(path, []byte(text)); err != nil {
 		return err
 	}
-	f.Curl = search.ShortPath(path)
+	f.Curl, f.Variables = search.ShortPath(path), append(f.Variables, journey.VariablesOf(text)...)
 	if v.Rank == journey.Unranked || f.Statements == nil { // The diagram of the cluster shows a crash better.
 		return nil
 	}

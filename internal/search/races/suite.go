@@ -37,13 +37,15 @@ import (
 
 // suite has the groups of a job file.
 type suite struct {
-	spec      journey.Spec
-	specFiles map[bool]string // where the driver reads spec, by Settings.MailTLS
-	files     []nodes.File
-	groups    []journey.Group
-	unsent    []search.Searchable    // see search.Traits
-	observed  map[string]observation // by the ID of a step
-	idle      []dbwire.Statement     // what the service sends without any request
+	spec        journey.Spec
+	specFiles   map[bool]string // where the driver reads spec, by Settings.MailTLS
+	with        run.With
+	showsBodies bool // Reports that are made to be posted have the bodies of requests and responses, too.
+	files       []nodes.File
+	groups      []journey.Group
+	unsent      []search.Searchable    // see search.Traits
+	observed    map[string]observation // by the ID of a step
+	idle        []dbwire.Statement     // what the service sends without any request
 	// oneAtATime is a step whose copies the service has handled one after the other, as a single worker does, or "".
 	oneAtATime   string
 	servesOthers bool   // the service has handled a request while another one was waiting for the database
@@ -90,6 +92,7 @@ func SuiteOf(file explore.File) search.Suite {
 func (s *suite) Traits() search.Traits {
 	return search.Traits{
 		Command: "races", Noun: "group", Narrow: "select groups with --run", Ordered: true, ShowsFirstRuns: true,
+		QuotesBodies: true,
 		// Groups take about equally long, so a shorter time limit would cut off the runs of every group.
 		MinLimit: 30 * time.Second,
 		Name:     func(group search.Searchable) string { return cmp.Or(group.Test, group.Package) },
@@ -111,7 +114,8 @@ func (s *suite) Traits() search.Traits {
 // Arguments implements search.Suite.
 func (s *suite) Arguments(_, flags string) string {
 	settings := s.spec.Settings
-	for _, word := range slices.Concat(settings.Flags(), []string{"--", settings.Program}, settings.Args) {
+	service := append([]string{"--", settings.Program}, s.with.PublicArgs(settings.Args)...)
+	for _, word := range slices.Concat(settings.Flags(), service) {
 		flags += " " + textfmt.ShellQuote(word)
 	}
 	return textfmt.ShellQuote(settings.File) + flags
@@ -128,7 +132,9 @@ func (s *suite) List(_ context.Context, _ run.Test, pattern string) (names []str
 // document implements run.Traits.Recorded.
 func (s *suite) document(t run.Test) settings.Document {
 	g, _ := s.group(t.Name)
-	return settings.Encode(journey.Recorded{Settings: s.settingsOf(t), Group: g})
+	own := s.settingsOf(t)
+	own.Args = s.with.PublicArgs(own.Args)
+	return settings.Encode(journey.Recorded{Settings: own, Group: g})
 }
 
 // settingsOf returns the settings of the search. A replay has TLS only if its file had it: TLS changes the whole run.
@@ -182,10 +188,12 @@ func (s *suite) start(
 		}
 	}
 	var causes attribution.Log
+	secrets := t.Package.Secrets.Clone()
 	if p.Describe {
-		service.Observe = causes.Note
+		service.Observe, service.Read = causes.Note, func(data []byte) { learnTraffic(secrets, data) }
 	}
 	r, err := t.StartService(ctx, p, o, service)
+	r.Secrets = secrets
 	causes.Apply(r.Records, r.Guests)
 	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
 	for _, e := range r.Records.All(records.Counted) {
@@ -203,7 +211,7 @@ func (s *suite) start(
 		}
 	}
 	for _, e := range r.Records.All(records.Gap) {
-		s.recorded.AddGap(e.Name, e.Text)
+		s.recorded.AddGap(e.Name, secrets.Hide(e.Text))
 	}
 	for _, e := range r.Records.All(records.Uncompared) {
 		s.uncompared = appendNew(s.uncompared, []string{e.Name})
@@ -212,7 +220,7 @@ func (s *suite) start(
 		s.random = appendNew(s.random, []string{e.Name})
 	}
 	for _, e := range r.Records.All(records.Unjudged) {
-		s.unjudged[e.Name] = cmp.Or(s.unjudged[e.Name], e.Text)
+		s.unjudged[e.Name] = cmp.Or(s.unjudged[e.Name], secrets.Hide(e.Text))
 	}
 	if key, v, ok := journey.ReadVerdict(r.Records); ok {
 		if _, known := s.verdicts[key]; !known || p.Describe { // The report is about the described run.

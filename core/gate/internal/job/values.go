@@ -85,10 +85,12 @@ func (j *Job) provide(w *workflow) {
 func (j *Job) withProvidedSecrets(t load.Target, names []string) load.Target {
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		v, _ := j.values.lookup(name)
-		isCredential := slices.ContainsFunc(j.spec.Workflows, func(w protocol.WorkflowSpec) bool {
-			own, isOwn := strings.CutPrefix(name, w.Name+".")
-			return isOwn && (w.Target.ProvidesCredential(own) || redact.IsCredential(own, v.Value))
-		})
+		isCredential := false
+		for w, x := range j.shares { // Only the shares have the requests of a workflow.
+			if own, isOwn := strings.CutPrefix(name, w.spec.Name+"."); isOwn {
+				isCredential = x.spec.Target.ProvidesCredential(own) || redact.IsCredential(own, v.Value)
+			}
+		}
 		if isCredential && v.Value != "" && !t.HasSecret(name) && len(t.Secrets) < load.MaxSecrets {
 			t.Secrets = append(slices.Clip(t.Secrets), v)
 		}

@@ -88,6 +88,8 @@ type Service struct {
 	Taps  []Tap
 	// Observe gets each frame before the taps do, and again when it arrives. It may be nil.
 	Observe func(Transfer)
+	// Read gets the data of each frame that Observe gets as sent, unless it is from or to a database. It may be nil.
+	Read func(data []byte)
 	// Unreachable gets each attempt of a program to connect to an address that no node has. It may be nil.
 	Unreachable func(address, port uint64)
 	// FailedFiles gets nodedisk.Disk.Failures of each program that has ended. It may be nil.

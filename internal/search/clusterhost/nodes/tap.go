@@ -43,6 +43,10 @@ func (c *cluster) observe(n *node, f frame, sent bool) {
 		c.run.Local.Service.Observe(Transfer{
 			n.Name, sent, sinceEpoch(f.At), f.Kind, f.Conn, f.Thread, f.Parent, n.program.Guest == nil, peer.database(),
 		})
+		hasDatabase := n.database().Kind != "" || peer.database().Kind != ""
+		if read := c.run.Local.Service.Read; read != nil && sent && !hasDatabase {
+			read(f.Data)
+		}
 	}
 }
 

@@ -214,6 +214,9 @@ func (f Finding) briefReproduction(b *block) {
 	if f.Page != "" && f.HasCluster() {
 		b.whole(screen.Plain, "see: "+f.Page)
 	}
+	if line := f.variables(); line != "" {
+		b.whole(screen.Plain, line)
+	}
 	if f.Replay != "" {
 		b.whole(screen.Command, "replay: "+f.Replay)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
@@ -75,6 +76,12 @@ type Finding struct {
 	File       string     `json:"file,omitempty"`
 	Replay     string     `json:"replay,omitempty"` // the command that replays the failure
 	Page       string     `json:"page,omitempty"`   // the HTML page of the failure
+	// Variables has the environment variables that stand for secrets in File and in Curl.
+	Variables []string `json:"variables,omitempty"`
+	// Secrets has the values that the finding hides. What is added to it must hide them, too.
+	Secrets *redact.Secrets `json:"-"`
+	// Posted, if it is set, replaces Message in the reports that are made to be posted. It has no bodies.
+	Posted string `json:"-"`
 
 	Anomaly      narrative.Anomaly `json:"operations,omitempty"`
 	Steps        []narrative.Step  `json:"steps,omitempty"`
@@ -121,6 +128,8 @@ func (f Finding) Evidence() string {
 
 // Describe adds the narrative of a failing run.
 func (f *Finding) Describe(a narrative.Narrative) {
+	f.Secrets = cmp.Or(a.Run.Secrets, f.Secrets)
+	f.Message, f.Stack = f.Secrets.Hide(f.Message), f.Secrets.Hide(f.Stack)
 	f.hasNodes, f.ownTimer = a.Run.Nodes > 0, a.OwnTimer
 	f.Delays, f.Machines, f.Steps, f.LastLines, f.Details = a.Delays, a.Machines, a.Steps, a.LastLines, a.Details
 	f.Statements, f.Conditions, f.Anomaly = a.Statements, a.Conditions, a.Anomaly
@@ -274,9 +283,25 @@ func (f Finding) reproduction(b *strings.Builder) {
 	if f.Page != "" {
 		fmt.Fprintf(b, "see: %s\n", f.Page)
 	}
+	writeLine(b, f.variables())
 	if f.Replay != "" {
 		fmt.Fprintf(b, "replay: %s\n", f.Replay)
 	}
+}
+
+// variables says which variables the files of the finding need, or is empty.
+func (f Finding) variables() string {
+	if len(f.Variables) == 0 {
+		return ""
+	}
+	names := slices.Compact(slices.Sorted(slices.Values(f.Variables)))
+	return "its files have variables in the place of secrets: set " + strings.Join(names, ", ")
+}
+
+// AsPosted returns the finding for Markdown, JUnit and annotations.
+func (f Finding) AsPosted() Finding {
+	f.Message = cmp.Or(f.Posted, f.Message)
+	return f
 }
 
 // withoutRunner returns a stack without the functions that run the test.

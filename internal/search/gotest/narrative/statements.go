@@ -78,6 +78,10 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // A single transaction may be long.
 	for i := range result.Shown {
 		result.Shown[i].message = f.Message
+		result.Shown[i].hide(r.Secrets)
+	}
+	for i := range result.OfRequests {
+		result.OfRequests[i].hide(r.Secrets)
 	}
 	return result
 }
@@ -278,6 +282,7 @@ func (t narrator) statementEvents(r overlay.Result, f *explore.Failure) (events 
 	for _, g := range r.Guests {
 		for _, tx := range transactionsOf(g, d) {
 			for _, s := range statementsOf(tx, tx.Client, senders) {
+				s.hide(r.Secrets)
 				shown := slices.IndexFunc(report.Shown, func(o Statement) bool {
 					return o.At == s.At && o.Server == s.Server && o.Text == s.Text
 				})

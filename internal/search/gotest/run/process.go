@@ -134,6 +134,7 @@ func (t trial) withVerdict() trial {
 	if t.test.Package.Ginkgo {
 		t.countSpecs(t.test.Name)
 	}
+	t.hideSecrets(t.test.Package.Secrets, t.process.Describe)
 	// No baseline has played these programs, so nothing says how long they should take.
 	if t.test.Programs && t.TimedOut && !t.CheckFailed && len(t.Records.Race) == 0 {
 		t.Verdict, t.Aside = verdict.Verdict{PlaysPrograms: true}, account.TimedOut

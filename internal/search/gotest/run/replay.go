@@ -88,6 +88,7 @@ func (t Test) ReplayCluster(
 
 // StoredIn returns the failure of a file, with the positions that its lines have in the package now.
 func StoredIn(p gotest.Package, file explore.File) verdict.Stored {
+	file.Failure.Message = p.Secrets.Hide(file.Failure.Message) // as in the runs with which it is compared
 	return verdict.StoredIn(p, file, HasGuessedKey(file))
 }
 

@@ -50,7 +50,7 @@ const sqliteScheme = "sqlite:"
 func (w With) values() (all []string) {
 	for _, text := range w.Servers {
 		if strings.Contains(text, ":") {
-			all = append(all, text)
+			all = append(all, expand(text))
 		} else {
 			all = append(all, strings.Split(text, ",")...)
 		}
@@ -64,6 +64,9 @@ func (w With) hasDocker() bool { return slices.Contains(w.values(), dockerServer
 func (w With) Validate() error {
 	if !w.IsSet() && (len(w.Env)+len(w.Disturb) > 0 || w.Setup != "") {
 		return errors.New("--env, --setup and --disturb need --with postgres, mysql, redis or docker")
+	}
+	if _, err := Expand(append([]string{w.Setup}, w.Servers...)...); err != nil {
+		return err
 	}
 	for _, name := range w.Disturb {
 		if _, known := faultKinds[name]; !known {
@@ -214,8 +217,8 @@ func databaseOf(u *url.URL) *dbwire.Database {
 	return db.Find(func(d *dbwire.Database) bool { return slices.Contains(d.Schemes, u.Scheme) })
 }
 
-// withoutPasswords returns w without the passwords of those servers that accept any password.
-func (w With) withoutPasswords() With {
+// withoutUnusedPasswords returns w without the passwords of those servers that accept any password.
+func (w With) withoutUnusedPasswords() With {
 	w.Servers = slices.Clone(w.Servers)
 	for i, text := range w.Servers {
 		if u, err := url.Parse(text); err == nil && databaseOf(u).AnyPassword {
@@ -254,7 +257,7 @@ func (w With) environ(env []string, servers []nodes.LocalServer) []string {
 	return env
 }
 
-// Flags returns w for a command line. Each flag has a space before it.
+// Flags returns w for a command line, without its secrets. Each flag has a space before it.
 func (w With) Flags() string {
 	var text strings.Builder
 	add := func(name string, values ...string) {
@@ -264,7 +267,8 @@ func (w With) Flags() string {
 			}
 		}
 	}
-	add("with", w.withoutPasswords().Servers...)
+	w, _ = w.public()
+	add("with", w.Servers...)
 	add("env", w.Env...)
 	add("setup", w.Setup)
 	add("disturb", strings.Join(w.Disturb, ","))

@@ -32,7 +32,7 @@ func (w With) Prepare(ctx context.Context) (*Localhost, error) {
 		return nil, fmt.Errorf("--with %w", portable.NeedsLinux("it runs installed servers"))
 	}
 	servers, _ := w.servers() // Validate has accepted the servers.
-	setup := nodes.Setup{Command: w.Setup, Folder: w.Folder, Env: w.environ(os.Environ(), servers)}
+	setup := nodes.Setup{Command: expand(w.Setup), Folder: w.Folder, Env: w.environ(os.Environ(), servers)}
 	local, err := nodes.PrepareLocal(ctx, servers, w.hasDocker(), setup)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (l *Localhost) document(p gotest.Package) settings.Document {
 	if l == nil {
 		return ""
 	}
-	w := l.withoutPasswords()
+	w, _ := l.public()
 	w.Folder = ""
 	if relative, err := filepath.Rel(p.Folder, l.Folder); err == nil && w.Setup != "" && !p.Cached {
 		w.Folder = filepath.ToSlash(relative)

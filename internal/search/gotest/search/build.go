@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 	"github.com/windtunnel/windtunnel/internal/process/firewall"
 	"github.com/windtunnel/windtunnel/internal/process/group"
@@ -49,6 +50,7 @@ type Build struct {
 	untested  []string        // the packages of Selected that have no tests
 	cache     string          // the folder for data that calls of the command share
 	counters  *cover.Counters // nil without Cover or Watch
+	secrets   *redact.Secrets // see gotest.Package.Secrets
 	localhost *run.Localhost  // nil without Config.With
 	binaries  *assertions.Binaries
 	shared    *run.SharedResults
@@ -210,8 +212,12 @@ const firstBuild = "; the first time, that includes all dependencies and takes a
 // flags returns the flags of go test for the build.
 func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Race}.Flags() }
 
+// Secrets returns what reports hide. Before the first run, a suite with servers may add its own.
+func (b *Build) Secrets() *redact.Secrets { return b.secrets }
+
 // Test returns a test with the flags of this search, whose nodes run its programs.
 func (b *Build) Test(p gotest.Package, name string) run.Test {
+	p.Secrets = b.secrets
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
@@ -228,7 +234,8 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	if b.env.Short {
 		test.Args = append(test.Args, "-test.short")
 	}
-	test.OwnArgs, test.Accepts, test.SourceTree = b.env.Args, b.env.Accepts, b.tree
+	test.Accepts, test.SourceTree = b.env.Accepts, b.tree
+	test.OwnArgs, _ = run.Expand(b.env.Args...) // prepareServers has reported a missing variable.
 	test.OutlastsOldWait = b.env.OutlastsOldWait
 	return test
 }
@@ -322,6 +329,10 @@ func lacksTests(beside gotest.Package, path string) bool {
 
 // prepareServers finds the servers of the search, if it has any, and runs their setup command.
 func (b *Build) prepareServers() (err error) {
+	if _, err := run.Expand(b.env.Args...); err != nil {
+		return err
+	}
+	b.secrets = b.env.With.Secrets(b.env.Args)
 	if !b.env.With.IsSet() {
 		return nil
 	}
@@ -329,10 +340,10 @@ func (b *Build) prepareServers() (err error) {
 		b.env.With.Folder = WorkingFolder()
 	}
 	if b.env.With.Setup != "" {
-		fmt.Fprintf(b.env.Err, "running the setup command: %s\n", b.env.With.Setup)
+		fmt.Fprintf(b.env.Err, "running the setup command: %s\n", b.secrets.Hide(b.env.With.Setup))
 	}
 	if b.localhost, err = b.env.With.Prepare(b.env.ctx); err != nil {
-		return err
+		return b.secrets.Error(err)
 	}
 	b.env.printf("%v", b.localhost)
 	return nil
@@ -355,7 +366,7 @@ func (b *Build) PrepareRecordedServers(file explore.File, p gotest.Package) erro
 	default:
 		b.env.With = recorded
 	}
-	if recorded.Folder != "" && b.env.With.Setup == recorded.Setup {
+	if recorded.Folder != "" && b.env.With.HasSetupOf(recorded) {
 		b.env.With.Folder = filepath.Join(p.Folder, filepath.FromSlash(recorded.Folder))
 	}
 	return b.prepareServers()

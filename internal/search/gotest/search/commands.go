@@ -41,7 +41,7 @@ func (t Config) Selection(packages []string) string {
 		selection = append(selection, "--changed-since="+textfmt.ShellQuote(t.Changed))
 	}
 	flags := strings.TrimSpace(t.withFlags(strings.Join(selection, " ")) + t.With.Flags())
-	return t.Suite.Arguments("", " "+flags)
+	return t.With.Secrets(t.Args).Mask(t.Suite.Arguments("", " "+flags))
 }
 
 // withFlags adds the flags that decide what a test does, but not the server flags, which failure files have.
@@ -61,7 +61,7 @@ func (t Config) withFlags(command string) string {
 	for _, flag := range t.BuildFlags {
 		add(true, "build-flag="+textfmt.ShellQuote(flag))
 	}
-	for _, arg := range t.Args {
+	for _, arg := range t.With.PublicArgs(t.Args) {
 		add(true, "arg="+textfmt.ShellQuote(arg))
 	}
 	return command

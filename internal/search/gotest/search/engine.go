@@ -243,9 +243,10 @@ func (e *Engine) SearchWith(config Config) (Result, error) {
 func (e *Engine) finish(err error) (Result, error) {
 	e.result.Tests, e.result.Problems, e.result.Took = e.roster.accounted, e.env.problems, e.scheduler.took
 	e.result.setStatuses()
+	e.result.quotesBodies = e.env.traits.QuotesBodies && !e.env.Verbose
 	screen.Status(e.env.Err, "")
 	e.build.reportFiles()
-	return e.result, errors.Join(err, e.build.programsErr(), e.build.tree.Err())
+	return e.result, e.build.secrets.Error(errors.Join(err, e.build.programsErr(), e.build.tree.Err()))
 }
 
 func (e *Engine) searchAll() error {

@@ -48,8 +48,10 @@ func (r *recorder) record(f explain.Finding) {
 	if r.env.Recorder == nil {
 		return
 	}
+	cause := causeOf(f)
+	f = f.AsPosted() // The merge makes Markdown and JUnit of the record.
 	recorded := shards.Failure{
-		Cause: causeOf(f), Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
+		Cause: cause, Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
 	if id := f.Unplaced; id != (verdict.Identity{Key: id.Key}) || len(f.Operations) > 0 {
@@ -116,6 +118,7 @@ func (r *recorder) recordEarly(test run.Test, found explore.Found, repeat string
 	}
 	f := findingOf(test, cause, nil)
 	f.Times, f.Remark, f.Replay = 1, "not shrunk: the search did not finish", repeat
+	r.env.warn(r.env.Suite.Describe(&f))
 	if !cause.Blocked {
 		found.File.Config = settings.Config{WholeMessage: true}.AddTo(found.File.Config)
 		path, err := findings.WriteNew(findings.PathIn(r.env.Folder, found.File), found.File)

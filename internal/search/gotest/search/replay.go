@@ -213,7 +213,8 @@ func (p *replayer) noteMissingFlags(kept findings.Kept) {
 	if stored.Tags != "" && stored.Tags != p.env.Tags {
 		flags += " --tags " + stored.Tags
 	}
-	if len(stored.Args) > 0 && !slices.Equal(stored.Args, p.env.Args) {
+	if len(stored.Args) > 0 && !slices.Equal(stored.Args, p.env.Args) &&
+		!slices.Equal(stored.Args, p.env.With.PublicArgs(p.env.Args)) {
 		flags += " -args " + strings.Join(stored.Args, " ")
 	}
 	if flags == "" {
@@ -239,6 +240,7 @@ func (p *replayer) replayed(test run.Test, r findings.Replayed) explain.Finding 
 func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Narrative) explain.Finding {
 	f := findingOf(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, p.env.replayCommand(r.Path)
+	f.Variables = p.env.With.SecretNames(p.env.Args)
 	findPage(&f)
 	if r.File.ShrunkFrom == 0 && len(r.File.Choices) > 0 && !p.env.Suite.IsEnumerated(r.File.Choices) {
 		f.Remark = notShrunk + "the file has the run as it was found"

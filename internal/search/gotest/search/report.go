@@ -294,7 +294,8 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 // identifying returns what each failure file needs to be replayed, and to be recognized after an edit.
 func (e *env) identifying(test run.Test, cause *explore.Failure) settings.Config {
 	places := evidence.Places(test.Package.Module, verdict.IdentityOf(test.Package, cause).Positions())
-	return settings.Config{Tags: e.Tags, Short: e.Short, Args: e.Args, Places: places, WholeMessage: true}
+	args := e.With.PublicArgs(e.Args)
+	return settings.Config{Tags: e.Tags, Short: e.Short, Args: args, Places: places, WholeMessage: true}
 }
 
 // shrink reduces a failure within a time.
@@ -317,6 +318,9 @@ func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settin
 	}
 	file := e.File
 	file.Config = stored.AddTo(file.Config)
+	if file.Failure.Invariant { // Other messages identify their failures, and have lost the secrets that all runs know.
+		file.Failure.Message = f.Secrets.Hide(file.Failure.Message)
+	}
 	folder := cmp.Or(r.env.Folder, e.Test.Package.FailureFolder(WorkingFolder()))
 	path, err := r.replayer.recorder.write(findings.PathIn(folder, file), file)
 	if err != nil {
@@ -326,7 +330,7 @@ func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settin
 	if r.env.Folder == "" {
 		r.env.warn(findings.IgnorePages(folder))
 	}
-	f.File, f.Replay = path, r.env.replayCommand(path)
+	f.File, f.Replay, f.Variables = path, r.env.replayCommand(path), r.env.With.SecretNames(r.env.Args)
 	r.keepDisks(f, e)
 	writeCluster(r.env, f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
 }
@@ -353,6 +357,7 @@ func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a narrative.
 	if a.Cluster == nil || a.Cluster.Outcome.Failure == nil {
 		return
 	}
+	kept.File.Failure.Message = f.Secrets.Hide(kept.File.Failure.Message)
 	page, err := findings.Replayed{Kept: kept, Answer: *a.Cluster}.Failure(f.Replay).WritePage()
 	if err != nil {
 		env.Warn(err)
@@ -443,6 +448,7 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 		Package: test.Package.Path, Module: test.Package.Module, Test: test.Name,
 		Kind: explain.KindOf(cause, choices), Key: cause.Key, Failure: cause, FailedIn: cause.Subtest,
 		Function: cause.Function, Message: cause.Message, Stack: cause.Stack, Inexact: test.Inexact,
+		Secrets: test.Package.Secrets,
 	}
 	f.Unplaced, f.Operations = verdict.Unplaced(test.Package, cause), verdict.OperationsOf(cause)
 	nameNeighbors(&f, records.Log{})

@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -34,8 +35,9 @@ type Result struct {
 	Unwritten []findings.Kept
 	Problems  []error // Problems has errors that fail the search, such as a file that could not be replayed.
 	// Assertions has the assertions of the programs, and the checks of clusters.
-	Assertions []assertions.Count
-	properties []assertions.Count // Assertions without the counters of the suite, such as "nothing was checked"
+	Assertions   []assertions.Count
+	properties   []assertions.Count // Assertions without the counters of the suite, such as "nothing was checked"
+	quotesBodies bool               // Report must leave out what Traits.QuotesBodies describes.
 	// Total has the counts of all calls with the same folder; nil without a folder.
 	Total   *shards.Tally
 	Novelty planner.Novelty
@@ -339,6 +341,7 @@ func (r Result) Report() findings.Report {
 	}
 	failed := map[string]bool{}
 	for _, f := range r.Findings {
+		f = f.AsPosted()
 		test := f.Package + "." + f.Test
 		c := findings.Case{
 			Class: f.Package, Name: f.Test, Verdict: findings.Failed, Kind: f.Kind.String(), Message: f.Message,
@@ -358,14 +361,21 @@ func (r Result) Report() findings.Report {
 		if t.Reason != "" {
 			c.Verdict, c.Message = findings.Skipped, t.Reason
 		}
+		if r.quotesBodies {
+			c.Message, _, _ = strings.Cut(c.Message, ": ")
+		}
 		if !failed[t.Name()] {
 			report.Cases = append(report.Cases, c)
 		}
 		report.Cases = append(report.Cases, t.skippedCases()...)
 	}
 	for _, problem := range r.Problems {
+		text := problem.Error()
+		if quoting, ok := errors.AsType[BodyError](problem); ok && r.quotesBodies {
+			text = quoting.WithoutBodies() + "; the output of the command says why"
+		}
 		report.Cases = append(report.Cases,
-			findings.Problem("windtunnel.test", "search", "problem", "the search is incomplete", problem.Error()))
+			findings.Problem("windtunnel.test", "search", "problem", "the search is incomplete", text))
 	}
 	return report
 }

@@ -60,10 +60,17 @@ type Traits struct {
 	ShowsFirstRuns bool          // the progress of first runs is printed, in place of how many tests repeat
 	AreGoTests     bool          // go test could run them, but would skip those with a cluster
 	SuggestsFlags  bool          // a search that finds nothing names the flags that it lacks
+	QuotesBodies   bool          // errors and the reasons for skipped tests may quote a response after a colon
 	HasGroups      bool          // neighboring tests also run in one process
 
 	Runs      run.Traits
 	Generator Generator // nil unless the tests are generated
+}
+
+// A BodyError quotes the body of a response, which reports that are made to be posted leave out.
+type BodyError interface {
+	error
+	WithoutBodies() string
 }
 
 // A Generator has written the tests of a Suite. Some of their runs have the race detector.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -53,6 +54,7 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 	switch {
 	case j.Key != "":
 		found.How, found.Responses, found.Mismatches = t.how, run.Responses, v.Mismatches
+		found.WithoutBodies = t.describeWithoutBodies(run, v)
 		found.Symptom = journey.SymptomOf(run.Responses, v)
 		for i, r := range found.Responses { // A page of HTML would leave no room for the rows.
 			found.Responses[i].Text, found.Responses[i].Header = fmt.Sprintf("%.2000s", r.Text), ""
@@ -69,6 +71,34 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 		records.Counted.Send(t.group.Key(journey.ResponsesDiffer), "")
 	}
 }
+
+// describeWithoutBodies returns journey.Verdict.WithoutBodies. A value at a path within a body is no body.
+func (t *groupTest) describeWithoutBodies(run equivalence.Run, v equivalence.Verdict) string {
+	var b strings.Builder
+	for i, step := range t.script.Steps {
+		fmt.Fprintf(&b, "request %d: %s: %s %s\n", i+1, step.Name, step.Request.Method, step.Path())
+		switch r := run.Responses[i]; {
+		case r.Outcome == equivalence.Declined:
+			fmt.Fprintf(&b, "  is declined: status %d\n", r.Status)
+		case r.Outcome == equivalence.Errored && r.Status != 0:
+			fmt.Fprintf(&b, "  has failed: status %d\n", r.Status)
+		case r.Status == 0:
+			fmt.Fprintf(&b, "  has failed: %.200s\n", r.Text)
+		}
+	}
+	v.Mismatches = equivalence.EditDifferences(v.Mismatches, func(d *equivalence.Difference) {
+		isMessage := d.Table == "" || d.Table == equivalence.ReadsTable ||
+			strings.HasSuffix(d.Table, standin.TableSuffix)
+		for i, text := range []*string{&d.Actual, &d.Expected} {
+			if isMessage && (d.Column == "" || strings.ContainsAny(*text, " {<\n")) {
+				*text = status.FindString(*text) + []string{"(a body)", "(another body)"}[i]
+			}
+		}
+	})
+	return strings.TrimSpace(b.String() + servicecheck.Explain(v, t.how))
+}
+
+var status = regexp.MustCompile(`^\d{3} `)
 
 // mayCancelOut reports whether the requests may undo each other, as two opposite transfers do. The plan has seen them
 // write, and all data is compared, so a race between them would show.

@@ -17,6 +17,7 @@ import (
 // Curl returns a script for sh that tries a finding of the group on a real server. In each round it prepares the state
 // and sends the requests of the group at once, until the responses have the symptom. Secrets come from the environment.
 func (s Script) Curl(title string, v Verdict) string {
+	s = s.declaringSecrets()
 	w := &curlWriter{logins: map[string]string{}}
 	scope := w.writePreparation(s.Journeys)
 	w.writeGroup(s.Steps, scope, v.Symptom.isServerError())
@@ -42,10 +43,22 @@ func (s Script) Curl(title string, v Verdict) string {
 	}
 	for _, v := range w.variables { // Within a request, a missing secret would end only a subshell.
 		if use := `"${` + v.name + `}"`; strings.HasSuffix(v.name, ":?") && strings.Contains(head+w.String(), use) {
-			head += ": " + use + "\n"
+			if line := ": " + use + "\n"; !strings.Contains(head, line) {
+				head += line
+			}
 		}
 	}
 	return head + w.String()
+}
+
+var requiredVariable = regexp.MustCompile(`(?m)^: "\$\{(\w+):\?\}"$`)
+
+// VariablesOf returns the environment variables without which a script of Curl does not start.
+func VariablesOf(script string) (names []string) {
+	for _, m := range requiredVariable.FindAllStringSubmatch(script, -1) {
+		names = append(names, m[1])
+	}
+	return names
 }
 
 // writePreparation writes the function that sends the steps before a group, and returns the values that they provide.

@@ -200,6 +200,9 @@ func (j Journey) otherFields(s suspicion, fields map[string]string, own []string
 	seen, place := maps.Clone(fields), path.Dir(own[0])
 	add := func(name, value string) {
 		name = place + "/" + path.Base(name)
+		if isLiteralCredential(name, value) {
+			value = map[bool]string{true: `"x"`, false: "x"}[strings.HasPrefix(place, "json")]
+		}
 		if seen[name] == "" {
 			v := Variant{Set: map[string]string{name: value}, Vary: []string{name}}
 			for _, dropped := range own {
@@ -244,7 +247,8 @@ func (j Journey) otherValues(fields map[string]string, own []string) (variants [
 		}
 		add(Variant{Vary: []string{name}})
 		for _, step := range j.Steps {
-			if value := step.fields()[name]; value != "" && value != fields[name] && path.Dir(name) != "path" {
+			value := step.fields()[name]
+			if value != "" && value != fields[name] && path.Dir(name) != "path" && !isLiteralCredential(name, value) {
 				add(Variant{Set: map[string]string{name: value}})
 				break
 			}

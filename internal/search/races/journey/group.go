@@ -188,6 +188,8 @@ type Verdict struct {
 	Responses  []equivalence.Response
 	Mismatches []equivalence.Mismatch
 	Symptom    Symptom
+	// WithoutBodies is the message of the failure without the bodies of requests and responses.
+	WithoutBodies string
 }
 
 // Send records the verdict and the invariant that it breaks.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 )
 
 // DescribeOutput returns what a program has printed, without secrets, as lines that follow a heading in an error
@@ -13,11 +13,9 @@ import (
 // It also keeps the first lines between them that name an error.
 func (s Spec) DescribeOutput(heading, output string) string {
 	const atEachEnd, maxErrors = 8, 4
-	var secrets []load.Value
-	for _, j := range s.Journeys {
-		secrets = append(secrets, j.Secrets...)
-	}
-	lines := slices.Collect(strings.Lines(strings.TrimSpace(load.Target{Secrets: secrets}.Mask(output))))
+	secrets := redact.New()
+	s.Journeys.AddSecrets(secrets)
+	lines := slices.Collect(strings.Lines(strings.TrimSpace(secrets.Hide(output))))
 	if len(lines) == 0 {
 		return ""
 	}

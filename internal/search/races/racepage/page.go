@@ -65,7 +65,7 @@ type row struct {
 func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
 	p := Page{Finding: f}
 	for i, step := range script.Steps {
-		p.Requests = append(p.Requests, request{Number: i + 1, Text: step.String()})
+		p.Requests = append(p.Requests, request{Number: i + 1, Text: f.Secrets.Hide(step.String())})
 		if i < len(v.Responses) {
 			p.Requests[i].Response = v.Responses[i].Text
 		}

@@ -33,6 +33,18 @@ type Difference struct {
 	Rows             Rows // empty for a response
 }
 
+// EditDifferences returns a copy of mismatches in which edit has changed each difference.
+func EditDifferences(all []Mismatch, edit func(*Difference)) []Mismatch {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Differences = slices.Clone(all[i].Differences)
+		for n := range all[i].Differences {
+			edit(&all[i].Differences[n])
+		}
+	}
+	return all
+}
+
 // Rows has the whole rows of a Difference. The cells of a row that one side lacks are nil.
 type Rows struct{ Columns, Actual, Expected []string }
 

@@ -1,0 +1,342 @@
+package main
+
+import (
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/alecthomas/kong"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
+)
+
+// Each source of secrets has a marker such as Mk7cookie4Zq, here and in testdata/secrets. No escaping changes its
+// letters, so only other encodings need a search of their own.
+var (
+	marker      = regexp.MustCompile(`Mk7[a-z]+|[a-z]+4Zq`)
+	encodedText = regexp.MustCompile(`[\w+/-]{8,}`)
+)
+
+func markerIn(text string) string {
+	all := []string{text}
+	for _, word := range encodedText.FindAllString(text, -1) {
+		word = strings.NewReplacer("-", "+", "_", "/").Replace(word)
+		for start := range 4 { // What cannot be decoded is no such encoding.
+			fromBase64, _ := base64.RawStdEncoding.DecodeString(word[start:])
+			fromHex, _ := hex.DecodeString(word[start:])
+			all = append(all, string(fromBase64), string(fromHex))
+		}
+	}
+	return marker.FindString(strings.Join(all, "\n"))
+}
+
+// secretsTests has the commands that each part of TestSecretsAreShownNowhere runs.
+var secretsTests = []struct {
+	commands string
+	run      func(*leakSearch)
+}{
+	{"run up follow status list results report compare", (*leakSearch).load},
+	{"init", (*leakSearch).initJobs},
+	{"races merge accept", (*leakSearch).races},
+	{"test replay verify", (*leakSearch).with},
+}
+
+const (
+	// commandsWithoutSecrets get none, or print no text of a job or a run. gate, manager and worker are the parts of
+	// up, and bisect prints what verify does.
+	commandsWithoutSecrets = "ops vet demo sim doctor scenarios set cancel target gate manager worker token ledger " +
+		"guide version completion bisect bisect-step"
+	// inputFlags name files that a command reads, or in which it keeps what a job needs. Each other flag with a file or
+	// a folder is an output, and leakSearch.run passes it.
+	inputFlags = "har vegeta openapi postman cacert cert cert-key tls-cert tls-key tls-ca data data-files replay " +
+		"directory failures check"
+)
+
+func TestEachCommandIsSearchedForSecretsOrHasNone(t *testing.T) {
+	known := strings.Fields(commandsWithoutSecrets)
+	for _, part := range secretsTests {
+		known = append(known, strings.Fields(part.commands)...)
+	}
+	for command := range commandLine(t) {
+		require.Contains(t, known, command, "add it to TestSecretsAreShownNowhere")
+	}
+}
+
+func TestSecretsAreShownNowhere(t *testing.T) {
+	need.Unix(t)
+	need.Long(t)
+	for _, part := range secretsTests {
+		commands := strings.Fields(part.commands)
+		t.Run(commands[0], func(t *testing.T) {
+			s := &leakSearch{T: t, folder: t.TempDir(), shown: map[string]string{}}
+			part.run(s)
+			require.Subset(t, s.commands, commands)
+			require.NoError(t, fs.WalkDir(os.DirFS(s.folder), ".", func(name string, e fs.DirEntry, err error) error {
+				if err == nil && e.Type().IsRegular() && !slices.Contains(s.inputs, name) {
+					s.shown[name] = s.read(name)
+				}
+				return err
+			}))
+			for where, text := range s.shown {
+				found := markerIn(text)
+				at := max(strings.Index(text, found), 0)
+				assert.Empty(t, found, "%s: %.300s", where, text[max(at-150, 0):])
+			}
+		})
+	}
+}
+
+// leakSearch runs commands in a folder, and collects all that they show.
+type leakSearch struct {
+	*testing.T
+	folder   string
+	inputs   []string // the files that have secrets
+	env      []string
+	commands []string
+	shown    map[string]string // by where it was shown
+}
+
+func (s *leakSearch) copyInputs(name string) {
+	source := os.DirFS(filepath.Join("testdata", "secrets", name))
+	require.NoError(s, os.CopyFS(s.folder, source))
+	s.inputs, _ = fs.Glob(source, "*") // The pattern is valid.
+}
+
+func (s *leakSearch) read(name string) string {
+	text, err := os.ReadFile(filepath.Join(s.folder, name))
+	require.NoError(s, err)
+	return string(text)
+}
+
+// outputFlags returns the flags with which a command writes all that it can, except those that it has been given or
+// that are unwanted. Each file is named like COMMAND.FLAG.
+func (s *leakSearch) outputFlags(args []string, unwanted ...string) (flags []string) {
+	parser, err := kong.New(&commands{})
+	require.NoError(s, err)
+	leaves := parser.Model.Leaves(false)
+	for _, f := range leaves[slices.IndexFunc(leaves, func(n *kong.Node) bool { return n.Name == args[0] })].Flags {
+		switch path := args[0] + "." + f.Name; {
+		case slices.Contains(strings.Fields(inputFlags), f.Name), slices.Contains(unwanted, f.Name):
+		case f.PlaceHolder == "FORMAT=FILE":
+			flags = append(flags, "--"+f.Name+"=jsonl="+path, "--"+f.Name+"=chrome="+path+"2")
+		case regexp.MustCompile(`^(FILE|DIR|FOLDER)`).MatchString(f.PlaceHolder):
+			flags = append(flags, "--"+f.Name+"="+path)
+		}
+	}
+	return flags
+}
+
+// runWithOutputs is run with all outputs, except some.
+func (s *leakSearch) runWithOutputs(code int, args []string, unwanted ...string) string {
+	return s.run(code, slices.Concat(args[:1], s.outputFlags(args, unwanted...), args[1:])...)
+}
+
+// run runs a command, and returns what it has printed. The exit code -1 stands for any.
+func (s *leakSearch) run(code int, args ...string) string {
+	s.Helper()
+	c := command(s.T, args...)
+	c.Dir, c.Env = s.folder, append(append(c.Env, "PWD="+s.folder), s.env...)
+	printed, _ := c.CombinedOutput() // The exit code is checked.
+	if code >= 0 {
+		require.Equal(s, code, c.ProcessState.ExitCode(), "%v\n%s", args, printed)
+	}
+	s.commands = append(s.commands, args[0])
+	s.shown[fmt.Sprint("command ", len(s.commands), ", ", args[0])] = string(printed)
+	return string(printed)
+}
+
+// ordinaryFailures has for some paths a status, a body, and the part of it that a report must show.
+var ordinaryFailures = map[string]struct {
+	status      int
+	body, cause string
+}{
+	"/invalid":  {400, `{"errors": {"password": ["must have 12 characters"], "mail": "invalid"}}`, "must have 12"},
+	"/expired":  {401, `{"error": "invalid_token", "token": "expired"}`, "invalid_token"},
+	"/orders/1": {404, `order 1 not found`, "order 1 not found"},
+	"/limited":  {429, `{"message": "API key is over its limit", "retry_after": 1}`, "API key is over its limit"},
+	"/crashed":  {500, `pq: duplicate key value violates "sessions_token_key"`, "sessions_token_key"},
+}
+
+// serveEchoes responds with tokens, with ordinary failures, and otherwise with the request in several encodings.
+func serveEchoes(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	_, password, _ := r.BasicAuth()
+	w.Header().Set("Set-Cookie", "sid=Mk7setcookie4Zq; Path=/")
+	w.Header().Set("Location", "/next?access_token=Mk7location4Zq")
+	switch failure, isOrdinary := ordinaryFailures[r.URL.Path]; {
+	case isOrdinary:
+		http.Error(w, failure.body, failure.status)
+	case r.URL.Path == "/login":
+		fmt.Fprint(w, `{"access_token": "Mk7access4Zq", "refresh_token": "Mk7refresh4Zq", "line": "a\nb", `+
+			`"id": "eyJhbGciOiJub25lIn0.eyJzdWIiOiJNazdqd3Q0WnEifQ.Mk7jwt4Zq"}`)
+	case strings.HasPrefix(r.URL.Path, "/away/"): // A redirect to another host is not followed.
+		other := "http://" + strings.Replace(r.Host, "127.0.0.1", "localhost", 1)
+		http.Redirect(w, r, other+r.RequestURI, http.StatusFound)
+	default:
+		echo := fmt.Sprint(r.URL, " ", r.Header, " ", password, " ", string(body))
+		plain := []byte(r.Header.Get("X-Api-Key") + password)
+		http.Error(w, fmt.Sprintf("%s\n%[1]q\n%x\n%s", echo, plain, base64.URLEncoding.EncodeToString(plain)), 503)
+	}
+}
+
+func (s *leakSearch) load() {
+	s.copyInputs("load")
+	target := httptest.NewServer(http.HandlerFunc(serveEchoes))
+	defer target.Close()
+	var mu sync.Mutex
+	collector := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		mu.Lock()
+		defer mu.Unlock()
+		assert.Empty(s, markerIn(string(body)), "metrics")
+	}))
+	defer collector.Close()
+	s.env = []string{"TARGET=" + target.URL, `DECLARED=Mk7declared4Zq&"`, "SHORT=1"}
+	// Only a run without a gate has samples, and only the built-in target a report.
+	s.runWithOutputs(-1, []string{"run", "job.yaml", "--otlp", collector.URL}, "report")
+	for _, failure := range ordinaryFailures {
+		require.Contains(s, s.read("run.out"), failure.cause)
+		require.Contains(s, s.read("run.html"), failure.cause)
+		require.NotContains(s, s.read("run.markdown")+s.read("run.junit"), failure.cause, "they have no bodies")
+	}
+
+	up := start(s.T, "up", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0", "--verbose", "--workers", "5")
+	gate := "--gate=" + regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]
+	site := up.next(s.T, `see (http://\S+)/`)
+	said := s.run(-1, "run", "job.yaml", gate, "--verbose", "--show-failures", "--markdown=bodies.md")
+	require.Contains(s, said, "its target with what was provided")
+	require.Contains(s, said, "/echo/***")
+	for _, failure := range ordinaryFailures {
+		require.Contains(s, said, failure.cause)
+	}
+	require.Contains(s, s.read("bodies.md"), "\n{")
+	s.shown["page"] = get(s.T, site)
+	page := regexp.MustCompile(`jobs/\w+`).FindString(s.shown["page"])
+	s.shown["job's page"] = get(s.T, site+"/"+page) + get(s.T, site+"/"+page+"/events") + get(s.T, site+"/metrics")
+	job := strings.TrimPrefix(page, "jobs/")
+	s.runWithOutputs(-1, []string{"follow", job, gate})
+	s.run(-1, "results", job, gate)
+	for _, format := range []string{"--json=false", "--json"} {
+		s.run(-1, "status", job, gate, format)
+		s.run(exitcode.OK, "list", gate, format)
+	}
+	s.runWithOutputs(exitcode.OK, []string{"report", "stored.json"})
+	s.runWithOutputs(-1, []string{"compare", "stored.json", "run.out", "--any-plan"})
+	require.NoError(s, up.Process.Signal(os.Interrupt))
+	rest, err := io.ReadAll(up.lines)
+	require.NoError(s, err)
+	require.Zero(s, up.stop())
+	s.commands, s.shown["nodes"] = append(s.commands, "up"), string(rest)+up.problems.String()
+}
+
+func (s *leakSearch) initJobs() {
+	s.copyInputs("init")
+	many := ""
+	for i := range 70 { // So many targets become a data file.
+		many += fmt.Sprintf("GET http://127.0.0.1/items/%d?page=2&token=Mk7query4Zq\n", i)
+	}
+	require.NoError(s, os.WriteFile(filepath.Join(s.folder, "many.txt"), []byte(many), 0o600))
+	s.inputs = append(s.inputs, "many.txt")
+	for i, source := range []string{
+		"--har shop.har", "--vegeta targets.txt", "--vegeta many.txt", "--postman postman.json",
+		"--openapi openapi.yaml",
+		"curl http://ann:Mk7url4Zq@127.0.0.1/?key=Mk7query4Zq123 -b sid=Mk7cookie4Zq -d password=Mk7form4Zq " +
+			"-H X-Api-Key:Mk7header4Zq -U ann:Mk7proxy4Zq -x ann:Mk7proxy4Zq@127.0.0.1:3128",
+		"curl http://127.0.0.1/ --oauth2-bearer Mk7header4Zq -F password=Mk7part4Zq;type=text/plain",
+	} {
+		file := fmt.Sprint(i, ".yaml")
+		said := s.run(exitcode.OK, append([]string{"init", file}, strings.Fields(source)...)...)
+		for _, use := range regexp.MustCompile(`secrets\.(\w+)`).FindAllStringSubmatch(s.read(file), -1) {
+			require.Contains(s, said, "\n  "+use[1]+" (first in ")
+		}
+	}
+	s.run(exitcode.Usage, "init", "-", "curl", "ftp://ann:Mk7url4Zq@127.0.0.1/")
+
+	target := httptest.NewServer(http.HandlerFunc(serveEchoes))
+	defer target.Close()
+	recorder := start(s.T, "init", filepath.Join(s.folder, "recorded.yaml"), "--record", target.URL)
+	get(s.T, regexp.MustCompile(`http://\S+`).FindString(recorder.said)+"/login?password=Mk7query4Zq")
+	s.shown["recorder"] = recorder.next(s.T, `(.*GET.*)`)
+	require.Zero(s, recorder.stop())
+	require.Contains(s, s.read("recorded.yaml"), "${secrets.PASSWORD}")
+}
+
+// serverFlags have the secrets of a search, which the variables of replayEnv stand for in its files.
+var (
+	serverFlags = []string{
+		"--env=INHERITED", "--env=SMTP=smtp://ann:Mk7url4Zq@mail.test", "--env=SIGNING_KEY=Mk7variable4Zq",
+		"--seed=1", "--seeds=50", "--for=1h", "--shrink=0", "--parallel=1", "--github",
+	}
+	replayEnv = []string{"SMTP=smtp://ann:Mk7url4Zq@mail.test", "SIGNING_KEY=Mk7variable4Zq", "TOKEN=Mk7argument4Zq"}
+)
+
+// failureFile returns the failure file that a command has written to its --out.
+func (s *leakSearch) failureFile(command string) string {
+	all, err := fs.Glob(os.DirFS(s.folder), command+".out/*.json")
+	require.NoError(s, err)
+	all = slices.DeleteFunc(all, func(name string) bool { return !strings.Contains(s.read(name), "trace_hash") })
+	require.Len(s, all, 1)
+	return all[0]
+}
+
+func (s *leakSearch) races() {
+	need.CC(s)
+	need.Program(s, "/usr/bin/python3")
+	s.copyInputs("races")
+	s.env = []string{"DECLARED=Mk7declared4Zq'", "INHERITED=Mk7inherited4Zq"}
+	said := s.runWithOutputs(exitcode.Failed, slices.Concat(
+		[]string{"races", "journey.yaml", "--with=sqlite:app.db", "--run=^like,like$"}, serverFlags,
+		[]string{"--", "/usr/bin/python3", "app.py", "--token", "Mk7argument4Zq"}))
+	require.Contains(s, said, "likes is 1 concurrently, but 2")
+	require.Contains(s, said, "set DECLARED, INHERITED, PASSWORD, PASSWORD_2, SIGNING_KEY, SMTP, TOKEN, X_API_KEY\n")
+	s.runWithOutputs(exitcode.Failed, []string{"merge", "races.out", "--github"})
+	for _, posted := range []string{"races.junit", "races.summary", "merge.junit", "merge.summary"} {
+		require.Contains(s, s.read(posted), "likes is 1 concurrently, but 2")
+		require.NotContains(s, s.read(posted), "a-body", posted)
+	}
+	file := s.failureFile("races")
+	require.Contains(s, s.run(exitcode.NotStarted, "test", "--replay", file), "SMTP is not set")
+	s.env = append(s.env, replayEnv...)
+	require.Contains(s, s.run(exitcode.Failed, "test", "--replay", file, "--json", "-v"), `"known":true`)
+	s.run(exitcode.OK, "accept", file, "--reason=known", "--no-replay")
+}
+
+func (s *leakSearch) with() {
+	need.Redis(s)
+	s.copyInputs("with")
+	require.NoError(s, os.WriteFile(filepath.Join(s.folder, "go.mod"), []byte("module store\n\ngo 1.25\n"), 0o600))
+	s.env = []string{"INHERITED=Mk7inherited4Zq"}
+	said := s.runWithOutputs(exitcode.Failed, slices.Concat([]string{
+		"test", ".", "--with=redis://:Mk7server4Zq@localhost", "--setup=PASSWORD=Mk7setup4Zq true", "-v",
+		"--arg=-token=Mk7argument4Zq",
+	}, serverFlags), "coverprofile")
+	require.Contains(s, said, "the store has lost [*** *** *** ***]")
+	require.Contains(s, said, "set INHERITED, PASSWORD, REDIS_PASSWORD, SIGNING_KEY, SMTP, TOKEN\n")
+	file, flags := s.failureFile("test"), []string{
+		"--with=redis://:${secrets.REDIS_PASSWORD}@localhost", "--setup=PASSWORD=${secrets.PASSWORD} true",
+		"--env=INHERITED", "--env=SMTP", "--env=SIGNING_KEY",
+	}
+	s.env = append(s.env, replayEnv...)
+	replay := append([]string{"test", "--replay", file, "--test2json"}, flags...)
+	require.Contains(s, s.run(exitcode.Usage, replay...), "PASSWORD is not set")
+	s.env = append(s.env, "REDIS_PASSWORD=Mk7server4Zq", "PASSWORD=Mk7setup4Zq")
+	s.run(exitcode.Failed, replay...)
+	s.runWithOutputs(exitcode.Failed, append([]string{"verify", file}, flags...))
+	s.run(exitcode.Failed, "test", ".", "--with=redis://:${secrets.REDIS_PASSWORD}@localhost", "--env=INHERITED",
+		"--seed=1", "--seeds=50", "--shrink=0", "--out=plain.out")
+	s.runWithOutputs(exitcode.Failed, []string{"replay", s.failureFile("plain")})
+}

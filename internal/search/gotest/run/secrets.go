@@ -1,0 +1,143 @@
+package run
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
+	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
+)
+
+// This file keeps the secrets of a command line out of reports. Failure files and printed commands have
+// ${secrets.NAME} in their place, which stands for an environment variable.
+
+// public returns w without its secrets, and the variables that have them.
+func (w With) public() (With, *redact.Variables) {
+	const minUnique = 12 // A shorter value, as in DESKTOP_SESSION=ubuntu, may have other meanings.
+	v := &redact.Variables{Lookup: os.LookupEnv}
+	for _, variable := range os.Environ() { // The shell may have put such a value on the command line.
+		if name, value, _ := strings.Cut(variable, "="); len(value) >= minUnique && redact.IsSecretName(name) {
+			v.All = append(v.All, redact.Variable{Name: name, Value: value})
+		}
+	}
+	w = w.withoutUnusedPasswords()
+	w.Env = slices.Clone(w.Env)
+	for i, variable := range w.Env {
+		name, value, hasValue := strings.Cut(variable, "=")
+		if !hasValue {
+			value = os.Getenv(name)
+		} else if v.ReplaceInCommand(variable) == variable && !slices.ContainsFunc(v.All, hasValueOf(value)) {
+			continue
+		}
+		w.Env[i], v.All = name, slices.Insert(v.All, 0, redact.Variable{Name: name, Value: value})
+	}
+	for i, server := range w.Servers {
+		w.Servers[i] = v.ReplaceInCommand(server)
+	}
+	w.Setup = v.ReplaceInCommand(w.Setup)
+	return w, v
+}
+
+func hasValueOf(value string) func(redact.Variable) bool {
+	return func(v redact.Variable) bool { return v.Value == value }
+}
+
+// HasSetupOf reports whether two values have the same setup command, of which one may have variables for its secrets.
+func (w With) HasSetupOf(other With) bool { return expand(w.Setup) == expand(other.Setup) }
+
+// PublicArgs returns the arguments of a test or a service without their secrets.
+func (w With) PublicArgs(args []string) []string {
+	_, v := w.public()
+	return v.ReplaceInArguments(args)
+}
+
+// SecretNames returns the variables that a replay needs for w and for the arguments of its test or service.
+func (w With) SecretNames(args []string) (names []string) {
+	public, v := w.public()
+	for _, variable := range public.Env {
+		if !strings.Contains(variable, "=") {
+			names = append(names, variable)
+		}
+	}
+	texts := slices.Concat(public.Servers, []string{public.Setup}, v.ReplaceInArguments(args))
+	return append(names, redact.Names(strings.Join(texts, " "))...)
+}
+
+// Secrets returns what the reports of runs with w and some arguments must hide. It is nil if there are neither servers
+// nor secrets.
+func (w With) Secrets(args []string) *redact.Secrets {
+	names := w.SecretNames(args)
+	if !w.IsSet() && len(names) == 0 {
+		return nil
+	}
+	_, v := w.public()
+	v.ReplaceInArguments(args)
+	secrets := v.Secrets()
+	for _, name := range names {
+		secrets.Declare(os.Getenv(name))
+	}
+	secrets.Learn(strings.Join(w.Servers, " "))
+	return secrets
+}
+
+// Expand returns texts with the values of their variables. The error names a variable that is not set.
+func Expand(texts ...string) (expanded []string, err error) {
+	expanded = slices.Clone(texts)
+	for i, text := range texts {
+		if expanded[i], err = redact.Expand(text, os.Getenv); err != nil {
+			return texts, err
+		}
+	}
+	return expanded, nil
+}
+
+// expand is Expand for a text that Validate has accepted.
+func expand(text string) string {
+	expanded, _ := Expand(text)
+	return expanded[0]
+}
+
+// hideSecrets removes secrets from the texts of a run that has its verdict. The message that identifies a failure loses
+// only the secrets that all runs know, but a described run learns further ones from its traffic.
+func (r *Result) hideSecrets(known *redact.Secrets, isDescribed bool) {
+	if known == nil {
+		return
+	}
+	if r.Secrets == nil {
+		r.Secrets = known.Clone()
+	}
+	if isDescribed {
+		narrative.LearnSecrets(r.Result)
+	}
+	if r.Failure != nil {
+		f := *r.Failure
+		f.Message, f.Stack = known.Hide(f.Message), known.Hide(f.Stack)
+		if f.Invariant { // Its key alone identifies it.
+			f.Message = r.Secrets.Hide(f.Message)
+		}
+		r.Failure = &f
+	}
+	hide := func(text *string) { *text = r.Secrets.Hide(*text) }
+	if !r.Passed {
+		r.Output = []byte(r.Secrets.Hide(string(r.Output)))
+	}
+	if node := r.Records.Node; node != nil {
+		hide(&node.Output)
+	}
+	for i, e := range r.Records.Entries {
+		if e.Kind == records.Gap || e.Kind == records.Unjudged {
+			hide(&r.Records.Entries[i].Text)
+		}
+	}
+	for i := range r.Skipped {
+		hide(&r.Skipped[i].Reason)
+	}
+	for i := range r.Assertions {
+		hide(&r.Assertions[i].Details)
+	}
+	for i := range r.Trace {
+		hide(&r.Trace[i].Text)
+	}
+}

@@ -1,0 +1,66 @@
+package races
+
+import (
+	"bytes"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/redact"
+	"github.com/windtunnel/windtunnel/internal/search/races/journey"
+	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
+)
+
+// learnTraffic adds the credentials that a node has written to a connection at once: a message of HTTP, or a part of
+// its body.
+func learnTraffic(secrets *redact.Secrets, data []byte) {
+	const maxSearched = 16 << 10 // bytes
+	head, body, hasHead := bytes.Cut(data[:min(len(data), maxSearched)], []byte("\r\n\r\n"))
+	lines := strings.Split(string(head), "\r\n")
+	if !hasHead || !strings.Contains(lines[0], "HTTP/1.") {
+		secrets.LearnMessage(redact.Message{Status: http.StatusBadRequest, Body: string(head)}) // It may be an error.
+		return
+	}
+	m := redact.Message{URL: lines[0], Headers: lines[1:], Body: string(body)}
+	if words := strings.Fields(lines[0]); len(words) > 1 {
+		m.Status, _ = strconv.Atoi(words[1]) // A request has its path there, and so the status 0.
+	}
+	secrets.LearnMessage(m)
+}
+
+// withoutSecrets returns a verdict whose responses and rows have no secrets.
+func withoutSecrets(v journey.Verdict, secrets *redact.Secrets) journey.Verdict {
+	hideAll := func(cells []string) []string {
+		cells = slices.Clone(cells)
+		for i := range cells {
+			cells[i] = secrets.Hide(cells[i])
+		}
+		return cells
+	}
+	v.Responses = slices.Clone(v.Responses)
+	for i, r := range v.Responses {
+		v.Responses[i].Text = secrets.HideMessage(redact.Message{Status: r.Status, Body: r.Text}).Body
+	}
+	v.Mismatches = equivalence.EditDifferences(v.Mismatches, func(d *equivalence.Difference) {
+		d.Key, d.Actual, d.Expected = secrets.Hide(d.Key), secrets.Hide(d.Actual), secrets.Hide(d.Expected)
+		d.Rows.Actual, d.Rows.Expected = hideAll(d.Rows.Actual), hideAll(d.Rows.Expected)
+	})
+	v.WithoutBodies = secrets.Hide(v.WithoutBodies)
+	return v
+}
+
+// journeyError says that a journey does not work. Its cause may quote a response.
+type journeyError struct {
+	journey string
+	cause   error
+}
+
+func (e journeyError) Error() string { return e.WithoutBodies() + ": " + e.cause.Error() }
+
+func (e journeyError) Unwrap() error { return e.cause }
+
+// WithoutBodies implements search.BodyError.
+func (e journeyError) WithoutBodies() string {
+	return "the journey " + strconv.Quote(e.journey) + " does not work when it is sent step by step"
+}
