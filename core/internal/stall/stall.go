@@ -16,13 +16,22 @@ import (
 )
 
 const (
-	// MaxInterval is the longest time for which a beat may be planned ahead. A stall between two beats goes unnoticed.
+	// MaxInterval bounds Interval.
 	MaxInterval = time.Second
 	// maxLate is how late a beat may be without a stall.
 	maxLate = 100 * time.Millisecond
 	// maxKept bounds the stalls that a Log keeps. It forgets the oldest.
 	maxKept = 1024
 )
+
+// Interval returns the longest time for which a beat may be planned ahead, in a job with windows of a size. A stall
+// between two beats goes unnoticed. With the default size, each stall of 200 ms is noticed.
+func Interval(window time.Duration) time.Duration {
+	if window > 250*time.Millisecond {
+		return MaxInterval
+	}
+	return 90 * time.Millisecond
+}
 
 // Span is a stall. It began after the beat at From and before the next one was Due, and lasted until To.
 type Span struct{ From, Due, To core.Instant }
