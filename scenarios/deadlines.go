@@ -5,9 +5,11 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/fact"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -15,7 +17,7 @@ const deadlineFamily = "timeouts and deadlines with extensions"
 
 // deadlines returns the scenarios of jobs that reach a deadline or a timeout.
 func deadlines() []*Scenario {
-	return []*Scenario{deadlineExtended(), deadlinePasses(), workflowStuck(), pausedIsNotStuck()}
+	return []*Scenario{deadlineExtended(), deadlinePasses(), workflowStuck(), stuckLoadStops(), pausedIsNotStuck()}
 }
 
 func deadlineExtended() *Scenario {
@@ -102,6 +104,40 @@ func workflowStuck() *Scenario {
 				s.audit.ExpectEndWithin(session.Job(), 20*time.Second)
 				s.mustComplete(env, c, []protocol.JobSpec{rare})
 				s.await(env, session, longEnough)
+				s.waitForRemoval(env)
+			})
+		},
+	}
+}
+
+func stuckLoadStops() *Scenario {
+	return &Scenario{
+		ID: "stuck-load-stops", Family: deadlineFamily, InWorld: true, Usual: true,
+		Line: "one of two workflows is given up as stuck: its worker is told to stop it, while the other one continues",
+		Shape: Shape{
+			Datacenters: 1, Workers: 1, Clients: 1, Cores: 4,
+			Engines: []Engine{{"hangs", load.Script{HangAt: 3}}},
+		},
+		Invariants: []string{invariant.Liveness, invariant.Conservation},
+		Sometimes:  []string{"a workflow was stuck"},
+		Body: func(s *Stage) {
+			var givenUpAt, stoppedAt time.Duration
+			s.watch(func(o sim.Observation) {
+				if f, is := o.Event.(fact.Stuck); is && f.Workflow == "wf" {
+					givenUpAt = o.At
+				}
+				if f, is := o.Event.(fact.StopReached); is && f.Stream.Workflow == "wf" && stoppedAt == 0 {
+					stoppedAt = o.At
+				}
+			})
+			s.Client(0, func(env core.Env, c *client.Client) {
+				spec := s.job("j", 4, 14*time.Second)
+				spec.Workflows, spec.Stuck = append(spec.Workflows, spec.Workflows[0]), 2*time.Second
+				spec.Workflows[0].Engine, spec.Workflows[1].Name = "hangs", "other"
+				s.await(env, s.mustSubmit(env, c, spec), longEnough)
+				if givenUpAt > 0 && (stoppedAt == 0 || stoppedAt > givenUpAt+5*time.Second) {
+					s.Run.Errorf("it was given up at %v, and its load was stopped at %v", givenUpAt, stoppedAt)
+				}
 				s.waitForRemoval(env)
 			})
 		},

@@ -106,6 +106,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 			job: j, workflow: given.Workflow, split: given.Split, opened: len(given.Attempts) > 0,
 			measure: given.Measure,
 		}
+		s.givenUp.Store(given.GivenUp)
 		j.shares = append(j.shares, s)
 		m.change(s, given.Workflow.Plan.Changes)
 		for i, shard := range given.Split.Shards {

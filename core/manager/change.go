@@ -24,6 +24,15 @@ func (m *Manager) change(s *share, changes []load.Change) {
 	}
 }
 
+// stopShare has the workers stop the load of a share that the gate has given up.
+func (m *Manager) stopShare(s *share) {
+	if !s.givenUp.Swap(true) {
+		for _, a := range s.attempts {
+			m.sendPlan(a)
+		}
+	}
+}
+
 // sendPlan sends the newest plan by repeating the request to run an attempt. A starting attempt gets the plan after its
 // worker's response, and an attempt on an unregistered worker when the worker registers.
 func (m *Manager) sendPlan(a *attempt) {

@@ -136,6 +136,9 @@ func (m *Manager) openShare(j *job, in *protocol.Open) {
 	if s != nil {
 		m.change(s, in.Changes)
 	}
+	if s != nil && in.GivenUp {
+		m.stopShare(s)
+	}
 	if s != nil && !s.opened {
 		if in.Ended {
 			m.end(j)

@@ -60,6 +60,7 @@ type share struct {
 	measure  *measured.Rule // set when it is opened, before any task starts its attempts
 	result   statement
 	changes  atomic.Pointer[[]load.Change] // of its plan; they may grow while tasks start its attempts
+	givenUp  atomic.Bool                   // by the gate: its load must stop
 }
 
 // silence is how long a worker may run an attempt of the share without an acknowledged heartbeat. A share keeps the
@@ -121,7 +122,7 @@ func (j *job) keepOpen(in *protocol.Open) {
 	i := slices.IndexFunc(j.earlyOpens, func(o *protocol.Open) bool { return o.Workflow == in.Workflow })
 	if i < 0 {
 		j.earlyOpens = append(j.earlyOpens, in)
-	} else if len(in.Changes) > len(j.earlyOpens[i].Changes) {
+	} else if in.GivenUp || len(in.Changes) > len(j.earlyOpens[i].Changes) {
 		j.earlyOpens[i] = in
 	}
 }

@@ -25,12 +25,12 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 	if m.standing.gateLost {
 		m.wakeGate.Notify() // a gate has opened this attempt, so a gate is reachable again
 	}
-	to, changes := x.address, len(a.share.planChanges())
+	to, changes, wasGivenUp := x.address, len(a.share.planChanges()), a.share.givenUp.Load()
 	m.env.Go("run/"+a.stream.String(), func() {
 		how, deadline, err := m.callRun(a, x, to)
 		m.commands.MustDo(func() {
 			m.runAnswered(a, how, deadline, err)
-			if len(a.share.planChanges()) > changes {
+			if len(a.share.planChanges()) > changes || a.share.givenUp.Load() != wasGivenUp {
 				m.sendPlan(a) // the plan was changed during the call
 			}
 		})
@@ -46,8 +46,8 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 		Cores: a.cores.Load(), Windows: a.share.job.windows, Deadline: a.share.job.endsAt().Sub(now),
 		Silence: a.share.split.Silence, Ahead: a.ahead, Measure: a.share.measure, Owner: a.share.job.owner.Load(),
 	}
-	r.Plan.Changes = a.share.planChanges()
-	if a.origin == adoptedEnded || a.share.job.ended() {
+	r.Plan.Changes, r.GivenUp = a.share.planChanges(), a.share.givenUp.Load()
+	if a.origin == adoptedEnded || a.share.job.ended() || r.GivenUp {
 		r.Deadline = min(r.Deadline, 0)
 	}
 	if a.isLater() {

@@ -52,6 +52,7 @@ type AdoptedShare struct {
 	Split    Split
 	Attempts []AdoptedAttempt // the current attempt of every shard; empty until attempts are opened
 	Measure  *measured.Rule   // as in Open, once attempts are opened
+	GivenUp  bool             // as in Open
 }
 
 // Fields implements wire.Message.
@@ -60,6 +61,7 @@ func (m *AdoptedShare) Fields(c *wire.Coder) {
 	wire.Nested(c, 2, &m.Split)
 	wire.List(c, 3, &m.Attempts)
 	wire.Optional(c, 4, &m.Measure)
+	c.Bool(5, &m.GivenUp)
 }
 
 // AdoptedAttempt is a shard's current attempt as the gate knows it.

@@ -87,6 +87,7 @@ type Open struct {
 	Changes  []load.Change  // all so far: the longer of two lists is the newer one
 	Measure  *measured.Rule // nil if the job keeps no measured totals
 	Ended    bool           // the job has ended since, so no load may start
+	GivenUp  bool           // the gate has given up the workflow, so its load must stop
 }
 
 // Fields implements wire.Message.
@@ -99,6 +100,7 @@ func (m *Open) Fields(c *wire.Coder) {
 	wire.List(c, 6, &m.Changes)
 	wire.Optional(c, 7, &m.Measure)
 	c.Bool(8, &m.Ended)
+	c.Bool(9, &m.GivenUp)
 }
 
 // Attempt is one opened attempt of a shard and the one worker whose entries count for it.
@@ -139,6 +141,7 @@ type Run struct {
 	WarmUp  time.Duration  // of the job
 	Measure *measured.Rule // as in Open
 	Owner   *stops.Owner   // of the job
+	GivenUp bool           // as in Open
 }
 
 // Fields implements wire.Message.
@@ -160,6 +163,7 @@ func (m *Run) Fields(c *wire.Coder) {
 	c.Duration(21, &m.WarmUp)
 	wire.Optional(c, 22, &m.Measure)
 	wire.Optional(c, 23, &m.Owner)
+	c.Bool(24, &m.GivenUp)
 }
 
 // Running is a worker's response: that it runs the attempt, or has run it, and how that ended.

@@ -43,6 +43,9 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 			return none, rpc.Errorf(rpc.Invalid, "worker %s: %v", w.config.Name, err)
 		}
 		a.changes.offer(run.Plan.Changes)
+		if run.GivenUp {
+			a.stop("its workflow was given up", nil)
+		}
 		return a.running(), nil
 	}
 	if how, ended := w.tombstones.find(run.Stream); ended {

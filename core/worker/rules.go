@@ -59,7 +59,8 @@ func (r *rules) beliefs() {
 		if a.stream != streamOpen {
 			continue
 		}
-		e.Believes(job, duty.Stopped, a.state == stateStopping && a.cause == nil && !e.HasOrderFor(a.run.Stream.Job))
+		isOrdered := e.HasOrderFor(a.run.Stream.Job) || a.claims.Has(duty.Stopped)
+		e.Believes(job, duty.Stopped, a.state == stateStopping && a.cause == nil && !isOrdered)
 		if a.outbox.Done() && !r.isOld(a.attempt) {
 			e.BelievesUpTo(a.claims, duty.HasEntry, a.claims.Value(duty.Sent))
 		}

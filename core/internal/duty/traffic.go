@@ -60,6 +60,8 @@ func (e *Evidence) received(request wire.Message) {
 		e.receivedOrders(in)
 	case *protocol.Stop:
 		e.Job(in.Job).show(Stopped, true)
+	case *protocol.Run:
+		e.Attempt(in.Stream).show(Stopped, in.GivenUp)
 	case *protocol.JobEnd:
 		e.Job(in.Job).show(Cancelled, in.State == protocol.JobCancelled)
 	case *protocol.Open:

@@ -61,7 +61,7 @@ func splitAdoption(adopt protocol.Adopt, limit int) (parts []*protocol.Adopt) {
 }
 
 func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
-	out := protocol.AdoptedShare{Workflow: x.spec, Split: *x.split, Measure: j.measureRule(x)}
+	out := protocol.AdoptedShare{Workflow: x.spec, Split: *x.split, Measure: j.measureRule(x), GivenUp: j.isGivenUp(x)}
 	for stream := range x.streams {
 		account := j.accounting.Of(stream)
 		a := protocol.AdoptedAttempt{

@@ -1,6 +1,8 @@
 package job
 
 import (
+	"slices"
+
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
@@ -64,7 +66,29 @@ func (j *Job) decideWorkflow(w *workflow) (decided bool) {
 		end, _ = endOfWorkflow(w.shares, true)
 	}
 	j.conclude(w, end, why)
+	j.stopGivenUp(w)
 	return true
+}
+
+// isGivenUp reports whether a share may still send load, although its workflow is decided and the job continues.
+// Otherwise the end of the job stops the load.
+func (j *Job) isGivenUp(x *share) bool {
+	w, _ := j.shareOf(x.spec.Name, x.datacenter)
+	return w.phase == phaseDecided && x.isAwaited() && j.stage == Active && j.hasUndecided()
+}
+
+// hasUndecided reports whether a workflow is not decided yet.
+func (j *Job) hasUndecided() bool {
+	return slices.ContainsFunc(j.workflows, func(w workflow) bool { return w.phase != phaseDecided })
+}
+
+// stopGivenUp stops the load of a workflow that was decided without its results.
+func (j *Job) stopGivenUp(w *workflow) {
+	for _, x := range w.all() {
+		if j.isGivenUp(x) {
+			j.promise(j.openCall(x))
+		}
+	}
 }
 
 // conclude records how a workflow ended, pushes its aggregated result, and moves it to its final state.

@@ -72,7 +72,9 @@ func (e Resume) apply(j *Job) {
 	j.checkTime()                                            // it may have run out while no gate ran
 	for i, w := range j.all() {
 		switch {
-		case w.phase == phaseBlocked || w.phase == phaseDecided:
+		case w.phase == phaseBlocked:
+		case w.phase == phaseDecided:
+			j.stopGivenUp(w)
 		case w.isOpened():
 			j.sendOpens(w)
 		case j.stage == Active:

@@ -254,7 +254,7 @@ func (j *Job) sendOpens(w *workflow) {
 func (j *Job) openCall(x *share) Call {
 	open := &protocol.Open{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec.Name, Changes: x.spec.Plan.Changes,
-		Measure: j.measureRule(x),
+		Measure: j.measureRule(x), GivenUp: j.isGivenUp(x),
 	}
 	for stream := range x.streams {
 		open.Attempts = append(open.Attempts, attemptOf(j.accounting.Of(stream)))

@@ -168,8 +168,8 @@ func (j *Job) isRunning() bool {
 	return false
 }
 
-// countsDown reports whether the deadline may count. A workflow that was given up can hold its cores until the job
-// ends, so the other workflows must not wait for cores beyond the deadline.
+// countsDown reports whether the deadline may count. A workflow that was given up holds its cores while its engine
+// hangs, so the other workflows must not wait for cores beyond the deadline.
 func (j *Job) countsDown() bool {
 	hasGivenUp, hasUndecided := false, false
 	for _, w := range j.all() {
