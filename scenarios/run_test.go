@@ -98,7 +98,9 @@ func playPlan(settings check.Settings, duration float64, change func(*runPlan)) 
 func mustPlayPlan(t *testing.T, duration float64, change func(*runPlan)) (exitCode int) {
 	t.Helper()
 	o, u := playPlan(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, duration, change)
-	require.Nil(t, o.Failure)
+	if f := o.Failure; f != nil { // The plan has default choices only, so running the test again repeats it.
+		t.Fatalf("%s, at step %d:\n%s", f.Key, f.Step, f.Message)
+	}
 	return u.exitCode
 }
 

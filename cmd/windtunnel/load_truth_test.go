@@ -77,7 +77,8 @@ func truths() []truth {
 		},
 		{
 			name: "users with steps, of whom some fail in the second", iterations: 20, paths: shop,
-			job: `workflows: [{name: buy, rate: 40/s, duration: 500ms, ` + steps + `}]`,
+			require: "error_rate < 50%",
+			job:     `workflows: [{name: buy, rate: 40/s, duration: 500ms, ` + steps + `}]`,
 			answer: func(n int, r *http.Request) int {
 				if r.URL.Path == "/cart" && n%2 == 0 {
 					return http.StatusServiceUnavailable

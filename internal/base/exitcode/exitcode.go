@@ -27,10 +27,11 @@ const (
 func All() []Meaning {
 	return []Meaning{
 		{OK, "passed"},
-		{Failed, "failed: a bug found, a threshold crossed, no request succeeded, or job FAILED"},
+		{Failed, "failed: a bug found, a threshold crossed, or no request succeeded"},
 		{Usage, "wrong usage or input; nothing was started"},
 		{NotStarted, "could not start (no gate there, address in use, ...), or a search cannot tell"},
-		{Incomplete, "incomplete: load was lost, job TIMEOUT, a result or search lacks a part, or verify cannot tell"},
+		{Incomplete, "incomplete: load was lost, job FAILED or TIMEOUT, " +
+			"a result or search lacks a part, or verify cannot tell"},
 		{NotWritten, "passed, but a result or report could not be written"},
 		{Unreliable, "no verdict: the load generator was too slow, lacked files, ports or memory, or reported late"},
 		{Crashed, "internal error; the stack is printed"},

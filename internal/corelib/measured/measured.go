@@ -157,17 +157,14 @@ func (t *Totals) isMeasured(e *stats.Entry) bool {
 	return isAfter
 }
 
-// Span returns for how long a workflow has had load after the warm-up; "" stands for all.
-func (t *Totals) Span(workflow string) time.Duration {
-	var first, last int64
-	found := false
+// Span returns for how long the parts have had load after the warm-up.
+func (t *Totals) Span() time.Duration {
+	if len(t.Parts) == 0 {
+		return 0
+	}
+	first, last := t.Parts[0].First, t.Parts[0].Last
 	for i := range t.Parts {
-		if p := &t.Parts[i]; workflow == "" || p.Workflow == workflow {
-			if !found {
-				first, last, found = p.First, p.Last, true
-			}
-			first, last = min(first, p.First), max(last, p.Last)
-		}
+		first, last = min(first, t.Parts[i].First), max(last, t.Parts[i].Last)
 	}
 	// The load begins within the first window and ends within the last, so these two count as one.
 	return time.Duration(max(last-first, 0)) * t.Window

@@ -45,6 +45,6 @@ func TestEarlierTotalsDoNotChange(t *testing.T) {
 	after := before.With([]*stats.Entry{entry("a", 14, 0)})
 	require.EqualValues(t, 1, before.Parts[0].Tally.Measures.Latency.Count())
 	require.EqualValues(t, 2, after.Parts[0].Tally.Measures.Latency.Count())
-	require.Equal(t, 4*time.Second, after.Span("wf"))
-	require.Zero(t, after.Span("other"))
+	require.Equal(t, 4*time.Second, after.Span())
+	require.Zero(t, (&Totals{}).Span())
 }

@@ -3,6 +3,8 @@ package criteria
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/jobspec"
@@ -26,15 +28,30 @@ type Criteria struct {
 func Of(spec protocol.JobSpec, thresholds threshold.Set) Criteria {
 	config := series.Config{
 		Window: spec.Windows.Size, Datacenters: spec.Datacenters, Plans: map[string]load.Plan{},
-		WarmUp: thresholds.WarmUp,
+		WarmUp: thresholds.WarmUp, After: map[string][]string{}, Steps: map[string][]series.Step{},
 	}
+	var names []string
 	for _, w := range spec.Workflows {
+		names = append(names, w.Name)
 		config.Plans[w.Name] = w.Plan
 		if len(w.After) > 0 {
-			config.Later = append(config.Later, w.Name)
+			config.Later, config.After[w.Name] = append(config.Later, w.Name), w.After
+		}
+		if !strings.HasPrefix(w.Engine, load.FunctionPrefix) {
+			config.Steps[w.Name] = stepsOf(w.Target.Iteration)
 		}
 	}
-	return Criteria{thresholds, config, outcome.Plan(spec)}
+	return Criteria{thresholds.WithDefault(names), config, outcome.Plan(spec)}
+}
+
+func stepsOf(iteration *load.Iteration) (all []series.Step) {
+	if iteration == nil || len(iteration.Steps) == 0 {
+		return []series.Step{{}}
+	}
+	for _, s := range iteration.Steps {
+		all = append(all, series.Step{Name: s.Name, Pause: s.Pause})
+	}
+	return all
 }
 
 // keptCriteria are criteria as the gate keeps them for the job's followers: protocol.JobSpec.Criteria. They are stored
@@ -48,6 +65,13 @@ type keptCriteria struct {
 	Plans       map[string][]byte  `json:"plans,omitempty"` // encoded load.Plan, by workflow
 	Later       []string           `json:"later,omitempty"` // workflows that start after others
 	Plan        []results.Plan     `json:"plan,omitempty"`
+
+	After map[string][]string      `json:"after"` // by workflow
+	Steps map[string][]series.Step `json:"steps,omitempty"`
+
+	// Default is set if the job has a default condition. If that is about the whole job, it is also the first of
+	// Require, so that followers who do not know this field reach the same verdict.
+	Default bool `json:"default_errors,omitempty"`
 }
 
 // limits returns the thresholds that every job has, by their names in a job file.
@@ -72,10 +96,14 @@ func (c *Criteria) Text() string {
 	kept := keptCriteria{
 		Limits: map[string]float64{}, WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window,
 		Datacenters: c.Recording.Datacenters, Plans: map[string][]byte{}, Plan: c.Plan,
-		Later: c.Recording.Later,
+		Later: c.Recording.Later, After: c.Recording.After, Steps: c.Recording.Steps,
 	}
 	for i := range c.Thresholds.Conditions {
 		condition := &c.Thresholds.Conditions[i]
+		kept.Default = kept.Default || condition.Default
+		if condition.Default && condition.Selector != "" {
+			continue
+		}
 		text := condition.Name + " " + condition.Bound
 		if condition.Abort {
 			text += " or abort after " + jobspec.FormatDuration(condition.After)
@@ -95,7 +123,11 @@ func (c *Criteria) Text() string {
 	}
 	text, _ := json.Marshal(kept) // all of it can be encoded
 	if len(text) > protocol.MaxCriteria {
-		kept.Plans = nil // the thresholds matter more, and some need the tags in Plan
+		kept.Steps = nil
+		text, _ = json.Marshal(kept)
+	}
+	if len(text) > protocol.MaxCriteria {
+		kept.Plans, kept.After = nil, nil // the thresholds matter more, and some need the tags in Plan
 		text, _ = json.Marshal(kept)
 	}
 	if len(text) > protocol.MaxCriteria {
@@ -107,6 +139,17 @@ func (c *Criteria) Text() string {
 
 // Parser is jobfile.ThresholdsOf, which this package does not import because of its libraries.
 type Parser func(workflows []string, tags []threshold.WorkflowTags, conditions []string) (threshold.Set, error)
+
+func tagsOf(plans []results.Plan) (tags []threshold.WorkflowTags) {
+	for _, p := range plans {
+		steps := map[string]map[string]string{}
+		for step, own := range p.StepTags {
+			steps[step] = own
+		}
+		tags = append(tags, threshold.WorkflowTags{Workflow: p.Workflow, Tags: p.Tags, Steps: steps})
+	}
+	return tags
+}
 
 // OfFollowed returns the criteria of a job that was submitted elsewhere, with more conditions. A job may have none of
 // its own.
@@ -121,13 +164,9 @@ func OfFollowed(job protocol.JobStatus, more []string, parse Parser) (c Criteria
 	for i, w := range job.Workflows {
 		workflows[i] = w.Name
 	}
-	var tags []threshold.WorkflowTags
-	for _, p := range kept.Plan {
-		steps := map[string]map[string]string{}
-		for step, own := range p.StepTags {
-			steps[step] = own
-		}
-		tags = append(tags, threshold.WorkflowTags{Workflow: p.Workflow, Tags: p.Tags, Steps: steps})
+	tags := tagsOf(kept.Plan)
+	if kept.Default {
+		kept.Require = slices.DeleteFunc(kept.Require, func(s string) bool { return s == threshold.DefaultErrors })
 	}
 	own, err := parse(workflows, tags, kept.Require)
 	if err != nil {
@@ -148,9 +187,12 @@ func OfFollowed(job protocol.JobStatus, more []string, parse Parser) (c Criteria
 		own.SendLagP99, own.Stated[sendLag] = time.Duration(stated), true
 	}
 	own.WarmUp = kept.WarmUp
+	if kept.Default {
+		own = own.WithDefault(workflows)
+	}
 	c = Criteria{own, series.Config{
 		Window: kept.Window, Datacenters: kept.Datacenters, Plans: map[string]load.Plan{}, WarmUp: kept.WarmUp,
-		Later: kept.Later,
+		Later: kept.Later, After: kept.After, Steps: kept.Steps,
 	}, kept.Plan}
 	for name, encoded := range kept.Plans {
 		var plan load.Plan

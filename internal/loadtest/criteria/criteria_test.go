@@ -37,6 +37,28 @@ workflows:
 	require.Equal(t, mine, theirs)
 }
 
+func TestFollowersHaveTheDefaultOnErrors(t *testing.T) {
+	for stated, want := range map[string]string{
+		"p95 < 1s": "error_rate", "errors{a} < 9": "error_rate{other requests}",
+	} {
+		job, err := jobfile.Parse("job.yaml", []byte(`{name: shop, target: "http://127.0.0.1:9", thresholds: ["`+stated+
+			`"], workflows: [{name: a, rate: 1/s, duration: 1s}, {name: b, after: [a], rate: 1/s, duration: 1s}]}`))
+		require.NoError(t, err)
+		mine := Of(job.Spec, job.Thresholds)
+		require.Equal(t, want, mine.Thresholds.Conditions[0].Name)
+		status := protocol.JobStatus{
+			Criteria: mine.Text(), Workflows: []protocol.WorkflowStatus{{Name: "a"}, {Name: "b"}},
+		}
+		theirs, err := OfFollowed(status, nil, jobfile.ThresholdsOf)
+		require.NoError(t, err)
+		require.Equal(t, mine.Thresholds.Conditions, theirs.Thresholds.Conditions)
+		require.Equal(t, mine.Recording.After, theirs.Recording.After)
+		theirs, err = OfFollowed(status, []string{"error_rate < 5%"}, jobfile.ThresholdsOf)
+		require.NoError(t, err)
+		require.False(t, theirs.Thresholds.Conditions[0].Default, "the follower's own threshold replaces it")
+	}
+}
+
 // Ledgers have the criteria of jobs that were submitted by earlier versions.
 func TestKeptCriteriaStayReadable(t *testing.T) {
 	status := protocol.JobStatus{
@@ -53,6 +75,7 @@ func TestKeptCriteriaStayReadable(t *testing.T) {
 	require.Equal(t, 20*time.Millisecond, c.Thresholds.SendLagP99)
 	require.Equal(t, 2*time.Second, c.Thresholds.WarmUp)
 	require.Equal(t, time.Second, c.Recording.Window)
-	_, err = OfFollowed(protocol.JobStatus{}, []string{"p95 < 1s"}, jobfile.ThresholdsOf)
-	require.NoError(t, err, "a job of an earlier version has none")
+	c, err = OfFollowed(protocol.JobStatus{Criteria: "{}"}, []string{"p95 < 1s"}, jobfile.ThresholdsOf)
+	require.NoError(t, err)
+	require.Len(t, c.Thresholds.Conditions, 1, "a job that was submitted without the default keeps its verdict")
 }

@@ -68,7 +68,7 @@ func Verdict(d *results.Document) string { return outcome.Verdict(d.ExitCode) }
 func thresholds(b *strings.Builder, all []results.Threshold) {
 	var table [][]string
 	for _, t := range all {
-		if t.Default && !t.Crossed {
+		if t.IsMinor() && !t.Crossed {
 			continue
 		}
 		mark := "✅"

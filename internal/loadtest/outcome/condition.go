@@ -37,9 +37,10 @@ func ViolatedByInterim(
 				spread = -spread
 			}
 			counted := series.MeasuredBy(totals)
-			newer := figuresOf(c, course, counted, func(of threshold.Part) figures {
-				return recent(of, counted, totals.Span(of.Workflow)+spread)
+			newer := figuresOf(c, course, counted, t.WarmUp, func(of threshold.Part) figures {
+				return recent(of, counted)
 			})
+			newer.Span = loadSoFar(c, totals) + spread
 			if newer.Span > max(spread, 0) {
 				newer.Started, f = newer.Counts.Started, &newer
 			}
@@ -64,7 +65,7 @@ func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (a
 // JudgeStep judges a step of a search for the highest rate by the range of a figure. A request that was sent more than
 // tolerance late shows a stall of the load generator.
 func JudgeStep(c *threshold.Condition, measured *series.Measured, tolerance time.Duration) results.Threshold {
-	f := recent(c.Of, measured, 0)
+	f := recent(c.Of, measured)
 	return f.judgeSoFar(c, &threshold.Set{SendLagP99: tolerance})
 }
 
@@ -80,20 +81,30 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 		var f figures
 		// a rate needs windows: workers' totals end at different times
 		if counted == nil || c.Figure == threshold.PerSecond {
-			f = figuresOf(c, course, windowed, func(of threshold.Part) figures {
-				return recent(of, windowed, spanOf(of, course, t.WarmUp))
+			f = figuresOf(c, course, windowed, t.WarmUp, func(of threshold.Part) figures {
+				return recent(of, windowed)
 			})
 			f.Started = f.Counts.Started
 		} else {
-			f = figuresOf(c, course, counted, func(of threshold.Part) figures {
-				part := recent(of, counted, totals.Span(of.Workflow))
+			f = figuresOf(c, course, counted, t.WarmUp, func(of threshold.Part) figures {
+				part := recent(of, counted)
 				part.waiting = totals.WaitingIn(of.Datacenter, of.Workflow, of.Step)
 				return part
 			})
+			f.Span = loadSoFar(c, totals)
 		}
 		all = append(all, &f)
 	}
 	return all
+}
+
+// loadSoFar returns for how long the workflows of a condition have had load after the warm-up, by the gate's totals.
+func loadSoFar(c *threshold.Condition, totals *measured.Totals) time.Duration {
+	own := *totals
+	own.Parts = slices.DeleteFunc(slices.Clone(totals.Parts), func(p measured.Part) bool {
+		return c.StepsIn(p.Workflow).IsEmpty()
+	})
+	return own.Span()
 }
 
 // judgeSoFar judges a running job, for which only the faults of the load generator are known as uncertainties. The
@@ -112,6 +123,7 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 	if f.Counts.Sent()+f.Counts.NotSent[stats.NotStarted] == 0 && !f.pooled {
 		return results.Threshold{
 			Name: c.Name, Limit: c.Bound, Crossed: true, Undecided: true, Seen: "nothing was measured yet",
+			Default: c.Default,
 		}
 	}
 	judged := p.judge(noResources, causeStall)
@@ -122,10 +134,11 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 // judge applies the one rule: a condition holds if its whole range does, is crossed if its whole range is, and is
 // otherwise undecided. The range has the uncertainties with the given causes, or all of them.
 //
-// An uncertainty that the job tolerates takes no pass away, and none turns a crossed measurement into a pass.
+// An uncertainty that the job tolerates takes no pass away, unless it may have caused the pass. None turns a crossed
+// measurement into a pass.
 func (p *part) judge(causes ...string) results.Threshold {
 	c := p.condition
-	out := results.Threshold{Name: c.Name, Limit: c.Bound, Crossed: true, Unmeasured: true}
+	out := results.Threshold{Name: c.Name, Limit: c.Bound, Crossed: true, Unmeasured: true, Default: c.Default}
 	if p.pooled {
 		out.Seen = fmt.Sprintf("not known: only the first %d steps are counted separately", stats.MaxSteps)
 		return out
@@ -139,6 +152,9 @@ func (p *part) judge(causes ...string) results.Threshold {
 		}
 		gap, isTolerated := u.find(p)
 		all = all.Plus(gap)
+		if c.WantsWorse() && (u.cause == causeStall || c.CountsLoad()) {
+			isTolerated = false
+		}
 		if isTolerated && (measured == threshold.Holds || u.code == exitcode.Incomplete && p.result.AcceptLost) {
 			continue // With accept_lost, the measured requests also decide a failure.
 		}

@@ -8,6 +8,9 @@
 //	Status     the state of a running job as text; StatusJSON as JSON
 //	State, Workflow, Problems    parts of it, for the progress lines of a running job
 //
+// A rate per second takes its duration from the plans: see series.Span. Its range is unbounded unless its part has run
+// whole, or has lost no more than the job tolerates.
+//
 // The package has no side effects and counts nothing itself: stats.Reconciliation determines whether the counts of
 // a result add up.
 package outcome

@@ -88,7 +88,7 @@ func (e *Ending) verdict() (code int, reason string) {
 		return exitcode.Incomplete, why
 	}
 	if r.State != protocol.JobCompleted && (r.State != protocol.JobPartial || !r.AcceptLost) {
-		return exitcode.Failed, "the job is " + r.State.String() + because(r.Message)
+		return exitcode.Incomplete, "the job is " + r.State.String() + because(r.Message)
 	}
 	if why := e.first(byGenerator); why != "" {
 		return exitcode.Unreliable, why
@@ -103,7 +103,8 @@ func (e *Ending) verdict() (code int, reason string) {
 		return exitcode.OK, text + ", but no threshold limits the job's errors"
 	}
 	reason = "no measured request failed"
-	if slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
+	n, _ := e.judged(e.WarmUp)
+	if n.Errors() > 0 || slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
 		reason = "all thresholds hold"
 	}
 	return exitcode.OK, cmp.Or(e.first(func(t *results.Threshold) bool { return t.Accepted }), reason)
@@ -127,10 +128,7 @@ func (e *Ending) missingLoad() string {
 	r := e.Result
 	mayLack := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0 && !r.AcceptLost
 	why := e.first(func(t *results.Threshold) bool {
-		// A job that is FAILED for a reason of its own has also ended early, and keeps its exit code.
-		isMissing := t.Undecided && codeOf(t.Cause) == exitcode.Incomplete
-		isMissing = isMissing && (r.State != protocol.JobFailed || mayLack && t.Cause != causeEnded)
-		return isMissing || mayLack && isWorkerLost(*t)
+		return t.Undecided && codeOf(t.Cause) == exitcode.Incomplete || mayLack && isWorkerLost(*t)
 	})
 	switch outage := outageOf(r); {
 	case !r.State.Terminal():
@@ -141,8 +139,8 @@ func (e *Ending) missingLoad() string {
 		return fmt.Sprintf("the time may have run out because of the cluster (%s)", outage)
 	case r.State == protocol.JobTimeout:
 		return "the time has run out, but no measurement shows a failure of the target"
-	case wasCutShort(r):
-		return "the cluster has stopped the load early, and no measurement shows a failure of the target"
+	case r.State == protocol.JobFailed:
+		return "the job is FAILED, but no measurement shows a failure of the target" + because(r.Message)
 	case why == "" && mayLack && r.Books.Incomplete(r.State == protocol.JobPartial):
 		return "load was lost, or not every planned request is accounted for"
 	}
@@ -162,6 +160,9 @@ func (e *Ending) first(is func(*results.Threshold) bool) string {
 func explain(t *results.Threshold) string {
 	if t.Meaning == "" {
 		return t.Finding()
+	}
+	if t.Unmeasured {
+		return fmt.Sprintf("%s (%s: %s)", t.Meaning, t.Condition(), t.Seen)
 	}
 	return fmt.Sprintf("%s (%s is %s, limit %s)", t.Meaning, t.Name, t.Seen, t.Limit)
 }
@@ -209,24 +210,6 @@ func (e *Ending) noSuccess() string {
 		return "no request succeeded after the warm-up"
 	}
 	return ""
-}
-
-// wasCutShort reports whether a job has failed only because of the cluster: its datacenters have stopped its load
-// before the end of the plan, as a manager does that has given the job up, or have lost the workers that it needs.
-// The latter costs no request if the job is paused, or its plan has just ended.
-func wasCutShort(r *protocol.JobResult) bool {
-	hasEnded := func(state protocol.EndState) func(protocol.WorkflowResult) bool {
-		return func(w protocol.WorkflowResult) bool {
-			return slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.State == state })
-		}
-	}
-	wasStopped := r.Books.Sum.Applied.NotSent[stats.Cancelled] > 0
-	wasLost := !r.AcceptLost && (len(r.Lost) > 0 || slices.ContainsFunc(r.Workflows, hasEnded(protocol.EndLost)))
-	return r.State == protocol.JobFailed && !slices.ContainsFunc(r.Workflows, func(w protocol.WorkflowResult) bool {
-		isExplained := w.State == protocol.EndSkipped || wasStopped && w.State == protocol.EndLost ||
-			wasLost && len(w.Datacenters) > 0 && !hasEnded(protocol.EndFailed)(w)
-		return !isExplained
-	}) && (wasStopped || wasLost)
 }
 
 // outageOf returns the first outage of the cluster that may have cost a job its time, if its time has run out.

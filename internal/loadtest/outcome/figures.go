@@ -15,6 +15,7 @@ type figures struct {
 	threshold.Known
 	generator stats.Measures // the generator's delays and stalls in the workflows that have these requests
 	waiting   stats.Sketch   // how long requests in flight have waited so far
+	span      series.Span    // from which Known.Span is
 	pooled    bool           // There are no figures, because a step is not counted separately.
 
 	unplaced stats.Counts // requests that are not in Counts, but may belong there
@@ -22,28 +23,64 @@ type figures struct {
 }
 
 // noFigures returns the figures of a part without requests.
-func noFigures(span time.Duration) figures {
-	return figures{Known: threshold.Known{Times: &stats.Sketch{}, Span: span, OnTime: 1}}
+func noFigures() figures {
+	return figures{Known: threshold.Known{Times: &stats.Sketch{}, OnTime: 1}}
 }
 
 // figuresOf returns the figures that a condition is about. The function of returns the figures of one part of the job.
 // For a condition on a tag, the result is the sum of all parts with that tag.
 func figuresOf(
+	c *threshold.Condition, course *series.Recorder, measured *series.Measured, warmUp time.Duration,
+	of func(threshold.Part) figures,
+) (f figures) {
+	switch {
+	case c.Iteration:
+		f = ofIterations(c.Of, measured)
+	case len(c.Tagged) == 0:
+		f = of(c.Of)
+	default:
+		f = ofTagged(c, course, measured, of)
+	}
+	f.span, f.Span = spanOf(c, course, measured, warmUp, f.Counts.Sent())
+	f.OnTime = 1 - f.lateShare()
+	return f
+}
+
+// lateShare returns the share of the span that late starts have added.
+func (f *figures) lateShare() float64 {
+	return min(float64(f.span.Late)/float64(max(f.span.Length, 1)), 1)
+}
+
+// spanOf returns the span of the workflows that have a condition's requests, and the duration of their rate. That is
+// longer if some of the sent requests belong to iterations of the warm-up.
+func spanOf(
+	c *threshold.Condition, course *series.Recorder, measured *series.Measured, warmUp time.Duration, sent uint64,
+) (span series.Span, duration time.Duration) {
+	var workflows []string
+	var carried float64
+	for _, name := range course.Workflows(c.Of.Step) {
+		if steps := c.StepsIn(name); !steps.IsEmpty() {
+			workflows = append(workflows, name)
+			carried += course.Carried(name, warmUp, measured.Of(c.Of.Datacenter, name).Steps, steps.Has)
+		}
+	}
+	span = course.Span(workflows, warmUp)
+	if own := float64(sent) - carried; carried > 0 && own >= 1 {
+		return span, time.Duration(float64(span.Length) * float64(sent) / own)
+	}
+	return span, span.Length
+}
+
+// ofTagged returns the sum of the parts that have a condition's tag.
+func ofTagged(
 	c *threshold.Condition, course *series.Recorder, measured *series.Measured, of func(threshold.Part) figures,
 ) figures {
-	if c.Iteration {
-		return ofIterations(c.Of, measured, of(c.Of).Span)
-	}
-	if len(c.Tagged) == 0 {
-		return of(c.Of)
-	}
-	sum, spans := noFigures(0), map[string]time.Duration{}
+	sum := noFigures()
 	add := func(workflow, step string) {
 		f := of(threshold.Part{Workflow: workflow, Datacenter: c.Of.Datacenter, Step: step})
 		sum.Counts, _ = sum.Counts.Add(f.Counts) // cannot overflow: the gate has made the same sum
 		sum.unplaced, _ = sum.unplaced.Add(f.unplaced)
 		sum.Planned, sum.untimed = sum.Planned+f.Planned, sum.untimed+f.untimed
-		spans[workflow] = max(spans[workflow], f.Span)
 		sum.Times.Merge(f.Times)
 		sum.generator.Merge(&f.generator)
 		sum.waiting.Merge(&f.waiting)
@@ -51,12 +88,12 @@ func figuresOf(
 	for _, t := range c.Tagged {
 		switch {
 		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
-			return figures{Known: noFigures(0).Known, pooled: true}
+			return figures{Known: noFigures().Known, pooled: true}
 		case !t.AllBut:
 			for _, step := range t.Steps {
 				add(t.Workflow, step)
 			}
-		case len(t.Steps) == 0:
+		case len(t.Steps) == 0, len(measured.Of("", t.Workflow).Steps) == 0:
 			add(t.Workflow, "")
 		default:
 			all := measured.Of("", t.Workflow).Steps
@@ -67,23 +104,14 @@ func figuresOf(
 			}
 		}
 	}
-	sum.Span = course.JointSpan(spans)
 	return sum
 }
 
-// spanOf returns for how long the requests of a part of a job were due, without the warm-up.
-func spanOf(of threshold.Part, course *series.Recorder, warmUp time.Duration) time.Duration {
-	if of.Step != "" {
-		return course.StepSpan(of.Workflow, of.Step, warmUp)
-	}
-	return course.Span(of.Workflow, warmUp)
-}
-
 // recent returns the figures of a part of a job so far, without the warm-up.
-func recent(of threshold.Part, measured *series.Measured, span time.Duration) figures {
+func recent(of threshold.Part, measured *series.Measured) figures {
 	sum := measured.Of(of.Datacenter, of.Workflow)
 	if of.Step != "" {
-		f := ofStep(of.Step, span, sum.Steps)
+		f := ofStep(of.Step, sum.Steps)
 		for _, t := range measured.Totals() {
 			hasStep := slices.ContainsFunc(t.Tally.Steps, func(s stats.Step) bool { return s.Name == of.Step })
 			if hasStep && of.Includes(t.Datacenter, t.Workflow) {
@@ -92,7 +120,7 @@ func recent(of threshold.Part, measured *series.Measured, span time.Duration) fi
 		}
 		return f
 	}
-	f := noFigures(span)
+	f := noFigures()
 	f.Counts, f.Times, f.generator = sum.Counts, &sum.Measures.Latency, sum.Measures
 	f.Planned = float64(f.Counts.Planned())
 	return f
@@ -127,17 +155,9 @@ func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Reco
 	return e
 }
 
-// from returns when the warm-up of a workflow, or of the job for "", ends, since the start of the first window.
-func (e *evidence) from(workflow string) time.Duration {
-	if e.byPlan && e.warmUp > 0 {
-		return e.course.WarmUpEnd(workflow, e.warmUp)
-	}
-	return e.warmUp
-}
-
 // figures returns the figures of a part of the job.
 func (e *evidence) figures(of threshold.Part) figures {
-	f := recent(of, e.measured, spanOf(of, e.course, e.from(of.Workflow)))
+	f := recent(of, e.measured)
 	counts, planned := accounted(of, e.result)
 	if !e.exact {
 		known := e.measured.Of(of.Datacenter, of.Workflow)
@@ -150,12 +170,9 @@ func (e *evidence) figures(of threshold.Part) figures {
 			for _, w := range workflowsOf(e.result, of.Workflow) {
 				steps = append(steps, w.Steps...)
 			}
-			return figures{Known: ofStep(of.Step, spanOf(of, e.course, 0), steps).Known, generator: f.generator}
+			return figures{Known: ofStep(of.Step, steps).Known, generator: f.generator}
 		}
 		return f
-	}
-	if of.Workflow == "" {
-		f.OnTime = e.course.OnTime()
 	}
 	if e.warmUp > 0 {
 		// Requests lost with a worker have no timestamp, so all count as planned after the warm-up.
@@ -243,8 +260,7 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 		l := &r.Books.Lines[i]
 		switch {
 		case !of.Includes(l.Datacenter, l.Workflow):
-		case iterate[l.Workflow]: // each iteration that is missing is at least one request
-			planned += less(l.Planned, l.Applied.Planned())
+		case iterate[l.Workflow]: // Their plan is in iterations: see countInArrivals.
 		default:
 			counts, _ = counts.Add(l.Applied)
 			planned += l.Planned
@@ -254,8 +270,8 @@ func accounted(of threshold.Part, r *protocol.JobResult) (counts stats.Counts, p
 }
 
 // ofIterations returns the figures of whole iterations, in the workflows of a part that have steps or a function.
-func ofIterations(of threshold.Part, measured *series.Measured, span time.Duration) figures {
-	f := noFigures(span)
+func ofIterations(of threshold.Part, measured *series.Measured) figures {
+	f := noFigures()
 	for _, t := range measured.Totals() {
 		if t.Tally.HasIterations() && of.Includes(t.Datacenter, t.Workflow) {
 			f.Counts, _ = f.Counts.Add(t.Tally.Counts) // cannot overflow: the gate has made the same sum
@@ -268,8 +284,8 @@ func ofIterations(of threshold.Part, measured *series.Measured, span time.Durati
 }
 
 // ofStep returns the figures of the steps that have a name.
-func ofStep(name string, span time.Duration, steps stats.Steps) figures {
-	f := noFigures(span)
+func ofStep(name string, steps stats.Steps) figures {
+	f := noFigures()
 	for i := range steps {
 		if steps[i].Name == name {
 			f.Counts, _ = f.Counts.Add(steps[i].Counts)

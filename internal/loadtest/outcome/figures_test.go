@@ -149,7 +149,7 @@ func TestTheGatesTotalsAbortAJobWithoutWindows(t *testing.T) {
 
 // abortedByErrors returns the first condition as it is after ten failed requests.
 func abortedByErrors(t threshold.Set) results.Threshold {
-	f := noFigures(time.Second)
+	f := noFigures()
 	f.Counts.Failed = 10
 	return f.judgeSoFar(&t.Conditions[0], &t)
 }
@@ -204,24 +204,13 @@ func TestATimeoutFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	require.Contains(t, e.printed(false), "because of the cluster (gate replaced)")
 }
 
-func TestLoadThatTheClusterHasCutShortDoesNotFailTheTarget(t *testing.T) {
+func TestAFailedJobFailsTheTargetOnlyByItsResponses(t *testing.T) {
 	e := withHole(true)
-	e.Result.State, e.Result.Workflows = protocol.JobFailed, []protocol.WorkflowResult{{State: protocol.EndLost}}
-	e.Result.Books.Sum.Applied.NotSent[stats.Cancelled] = 100
+	e.Result.State, e.Result.Message = protocol.JobFailed, "no worker has the function"
 	e.Judge(conditions(t, 2*time.Second, "requests > 500"))
 	require.Equal(t, exitcode.Incomplete, e.ExitCode())
-	require.Contains(t, e.printed(false), "the cluster has stopped the load early")
-	e.Result.Workflows[0].State = protocol.EndFailed
-	require.Equal(t, exitcode.Failed, e.ExitCode())
-
-	e.Result.Books.Sum.Applied.NotSent[stats.Cancelled], e.Result.Lost = 0, []protocol.LostStream{{Worker: "w"}}
-	e.Result.Workflows[0].Datacenters = []protocol.DatacenterEnd{
-		{State: protocol.EndLost}, {State: protocol.EndStopped},
-	}
-	require.Equal(t, exitcode.Incomplete, e.ExitCode(), "a paused job has lost a worker that it needs")
-	e.Result.Lost, e.Result.Workflows[0].Datacenters[1].Whole = nil, true
-	require.Equal(t, exitcode.Incomplete, e.ExitCode(), "a worker has left at the end of its plan")
-	e.Result.Workflows[0].Datacenters[0].State = protocol.EndFailed
+	require.Contains(t, e.VerdictLine(), "no measurement shows a failure of the target: no worker has the function")
+	e.Judge(conditions(t, 2*time.Second, "errors < 1"))
 	require.Equal(t, exitcode.Failed, e.ExitCode())
 }
 

@@ -26,7 +26,6 @@ type sequence struct {
 	untilDone   bool // wf has a user with a number of iterations, and an hour for them
 	side        bool // a third workflow runs all the time, and sends nothing
 	warmUp      time.Duration
-	lost        []protocol.LostStream
 }
 
 // run returns the completed job.
@@ -34,9 +33,13 @@ func (s sequence) run() *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
 	config := series.Config{
 		Window: time.Second, WarmUp: s.warmUp, Plans: map[string]load.Plan{"wf": plan, "next": plan},
+		After: map[string][]string{},
+	}
+	if s.steps {
+		config.Steps = map[string][]series.Step{"wf": {{Name: "login"}}, "next": {{Name: "login"}}}
 	}
 	if !s.independent {
-		config.Later = []string{"next"}
+		config.Later, config.After["next"] = []string{"next"}, []string{"wf"}
 	}
 	if s.untilDone {
 		config.Plans["wf"] = load.Plan{Closed: true, Iterations: 100, Duration: time.Hour}
@@ -48,7 +51,7 @@ func (s sequence) run() *Ending {
 	}
 	course, all := series.New(config), stats.Tally{}
 	r := &protocol.JobResult{
-		State: protocol.JobCompleted, Elapsed: time.Duration(len(s.seconds)) * time.Second, Lost: s.lost,
+		State: protocol.JobCompleted, Elapsed: time.Duration(len(s.seconds)) * time.Second,
 		Measured: &measured.Totals{WarmUp: s.warmUp, Window: time.Second},
 	}
 	for k, second := range s.seconds {
@@ -86,7 +89,6 @@ func (s sequence) run() *Ending {
 const withOutage = "wwwwwwwwww..........nnnnnnnnnn"
 
 func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
-	lostAtOnce := []protocol.LostStream{{Stream: stats.Stream{Workflow: "next"}, Next: "w2"}}
 	for name, c := range map[string]struct {
 		job  sequence
 		want float64
@@ -100,15 +102,15 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 		"missing windows":        {sequence{seconds: "wwwwwwwwWW..........NNNnnnnnnn"}, 10},
 		"missing iterations":     {sequence{seconds: "wwwwwWWWWW..........nnnnnnnnnn", untilDone: true}, 10},
 
-		"both were due at once": {sequence{seconds: withOutage, independent: true}, 200. / 30},
+		"both were due at once": {sequence{seconds: withOutage, independent: true}, 10},
 		"a pause":               {sequence{seconds: "wwwwwwwwww..........pppppnnnnn"}, 150. / 20},
 		"load was not sent":     {sequence{seconds: "wwwww...............nnnnnnnnnn"}, 150. / 20},
-		"a start was lost":      {sequence{seconds: withOutage, lost: lostAtOnce}, 200. / 30},
 	} {
 		e, want := c.job.run(), exitcode.Failed
 		if c.want > 9 {
 			want = exitcode.OK
-		} else if c.job.independent {
+		}
+		if name == "missing iterations" { // No plan tells for how long these users have run.
 			want = exitcode.Unreliable
 		}
 		e.Judge(conditions(t, c.job.warmUp, "rate > 9/s"))
@@ -118,24 +120,48 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 	}
 }
 
-func TestARateHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T) {
-	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+func TestARateOfUsersHasTheTimeOfAFirstEntryThatSpansSeveralWindows(t *testing.T) {
+	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", untilDone: true}.run()
 	e.Result.Measured.Begin, e.Result.Elapsed = -5, 25*time.Second
 	e.Judge(conditions(t, 0, "rate > 9/s"))
 	require.Equal(t, "8/s to 10/s", e.Thresholds[len(e.Thresholds)-1].Seen)
 }
 
-func TestARateHasTheTimeOfALostWorker(t *testing.T) {
-	for state, line := range map[protocol.JobState]stats.Line{
-		protocol.JobFailed: {Refused: stats.Counts{OK: 1}}, protocol.JobPartial: {Unknown: 1},
+func TestOnlyAWholeRunHasANarrowRate(t *testing.T) {
+	for name, c := range map[string]struct {
+		state protocol.JobState
+		lost  uint64
+		seen  string
+		want  int
+	}{
+		"tolerated loss": {protocol.JobCompleted, 1, "10/s", exitcode.OK},
+		"more loss":      {protocol.JobCompleted, 20, "0/s or more", exitcode.Incomplete},
+		"FAILED":         {protocol.JobFailed, 0, "0/s or more", exitcode.Incomplete},
 	} {
-		e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
-		r := e.Result
-		r.State, r.AcceptLost, r.Elapsed = state, true, 40*time.Second
-		r.Books.Sum.Refused, r.Books.Sum.Unknown = line.Refused, line.Unknown
-		e.Judge(conditions(t, 0, "rate > 1/s"))
-		require.InDelta(t, 5, e.Thresholds[len(e.Thresholds)-1].Range.Low, 0.1, state)
+		e, set := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run(), conditions(t, 0, "rate > 1/s")
+		e.Result.State, e.Result.Books.Lines[0].WorkerLost, set.WorkerLost = c.state, c.lost, 0.01
+		e.Judge(set)
+		require.Equal(t, c.seen, e.Thresholds[len(e.Thresholds)-1].Seen, name)
+		require.Equal(t, c.want, e.ExitCode(), name)
 	}
+}
+
+func TestLostLoadHelpsNoUpperLimitOnLoad(t *testing.T) {
+	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
+	e.Result.Books.Lines[0].WorkerLost = 1
+	e.Judge(conditions(t, 0, "requests <= 200"))
+	require.Equal(t, exitcode.Incomplete, e.ExitCode(), e.printed(false))
+}
+
+func TestAnIterationThatWasNotSentCountsWithAllItsSteps(t *testing.T) {
+	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", steps: true}.run()
+	e.Course = series.New(series.Config{Steps: map[string][]series.Step{"wf": make([]series.Step, 20)}})
+	e.Result.Workflows = []protocol.WorkflowResult{{Workflow: "wf"}, {Workflow: "next"}}
+	journeys := stats.Line{Workflow: "wf", Planned: 20, Applied: stats.Counts{OK: 10}}
+	journeys.Applied.NotSent[stats.NotStarted] = 10
+	e.Result.Books.Lines = []stats.Line{journeys, {Workflow: "next", Planned: 100, Applied: stats.Counts{OK: 100}}}
+	e.Judge(conditions(t, 0, "rate >= 90%"))
+	require.Equal(t, "60%", e.Thresholds[len(e.Thresholds)-1].Seen)
 }
 
 func TestTheRateOfAPartLeavesOutTheWaitToo(t *testing.T) {

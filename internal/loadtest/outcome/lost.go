@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
@@ -19,14 +20,16 @@ func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 		return []stats.Line{sum}
 	}
 	return slices.DeleteFunc(slices.Clone(e.Result.Books.Lines), func(l stats.Line) bool {
-		isTagged := slices.ContainsFunc(c.Tagged, func(t threshold.Tagged) bool { return t.Workflow == l.Workflow })
-		return !c.Of.Includes(l.Datacenter, l.Workflow) || len(c.Tagged) > 0 && !isTagged ||
+		return !c.Of.Includes(l.Datacenter, l.Workflow) || c.StepsIn(l.Workflow).IsEmpty() ||
 			c.Of.Step != "" && c.Of.Workflow == "" && !e.mayHaveStep(l.Workflow, c.Of.Step)
 	})
 }
 
-// mayHaveStep reports whether a workflow has a step, or has steps and no iteration that has taken them all.
+// mayHaveStep reports whether a workflow has a step. A function may have it if no iteration has run to its end.
 func (e *Ending) mayHaveStep(workflow, step string) bool {
+	if planned := e.Course.Steps(workflow); planned != nil {
+		return slices.ContainsFunc(planned, func(s series.Step) bool { return s.Name == step })
+	}
 	if w := e.resultOf(workflow); w != nil && len(w.Steps) > 0 {
 		return w.Totals.OK == 0 || slices.ContainsFunc(w.Steps, func(s stats.Step) bool { return s.Name == step })
 	}
@@ -55,6 +58,20 @@ func (p *part) arrivals() (lost, sent, planned uint64) {
 	return lost, sent, max(planned, lost)
 }
 
+// countInArrivals replaces the sent and the planned requests of a part by those that its arrivals stand for. So an
+// iteration that was not sent counts with all of its steps.
+func (p *part) countInArrivals() {
+	var sent, planned float64
+	for i := range p.result.Workflows {
+		name, own := p.result.Workflows[i].Workflow, *p
+		own.lines = slices.DeleteFunc(slices.Clone(p.lines), func(l stats.Line) bool { return l.Workflow != name })
+		_, ownSent, ownPlanned := own.arrivals()
+		n := p.requestsPerArrival(name)
+		sent, planned = sent+float64(n*float64(ownSent)), planned+float64(n*float64(ownPlanned))
+	}
+	p.Counts, p.Planned = stats.Counts{OK: uint64(sent)}, planned
+}
+
 // weighLoss applies the threshold worker_lost to a part, since half of a small workflow disappears in the load of the
 // whole job. It replaces ofJob if only the part has crossed the limit.
 func (p *part) weighLoss(ofJob *results.Threshold) {
@@ -68,25 +85,30 @@ func (p *part) weighLoss(ofJob *results.Threshold) {
 	}
 }
 
-// requestsPerArrival returns how many requests of the part one arrival of a workflow stands for. An iteration has as
-// many as the measured iterations had, and at least one for each step.
+// requestsPerArrival returns how many requests of the part one arrival of a workflow stands for: one for each planned
+// step, or as many as the measured iterations had if that is more, as for a function.
 func (p *part) requestsPerArrival(workflow string) float64 {
-	most := 1.0
 	if p.condition.Iteration {
-		return most
+		return 1
 	}
-	for i := range p.result.Workflows {
-		w := &p.result.Workflows[i]
-		if workflow != "" && w.Workflow != workflow || !w.HasIterations() {
-			continue
+	steps, planned, most := p.condition.StepsIn(workflow), 0.0, 1.0
+	for _, s := range p.course.Steps(workflow) {
+		if steps.Has(s.Name) {
+			planned++
 		}
-		sent, steps := w.InRequests().Counts.Sent(), len(w.Steps)
-		if step := p.condition.Of.Step; step != "" {
-			sent, steps = ofStep(step, 0, w.Steps).Counts.Sent(), 1
-		}
-		most = max(most, float64(steps), math.Ceil(float64(sent)/float64(max(w.Totals.Sent(), 1))))
 	}
-	return most
+	for _, w := range workflowsOf(p.result, workflow) {
+		seen, sent := 0.0, w.InRequests().Counts.Sent()
+		for i := range w.Steps {
+			if s := &w.Steps[i]; steps.Has(s.Name) {
+				seen++
+			} else {
+				sent = less(sent, s.Counts.Sent())
+			}
+		}
+		most = max(most, seen, math.Ceil(float64(sent)/float64(max(w.Totals.Sent(), 1))))
+	}
+	return max(most, planned)
 }
 
 // unsent returns the arrivals that were not sent because their worker was lost, was cut off, or never started them.

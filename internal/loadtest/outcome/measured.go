@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
 // cut is how the result of an Ending was reduced to its measured requests.
@@ -86,12 +87,20 @@ func (e *Ending) span() time.Duration {
 	if e.Course == nil {
 		return 0
 	}
-	return e.Course.Span("", e.cut.from(""))
+	if e.cut.whole == nil {
+		return e.Course.Span(e.Course.Workflows(""), 0).Length
+	}
+	sum := sumOf(e.Result)
+	_, duration := spanOf(&threshold.Condition{}, e.Course, e.cut.measured, e.cut.warmUp, sum.Applied.Sent())
+	return duration
 }
 
 // settled returns from when on the series has no response to a request of the warm-up.
 func (c *cut) settled() time.Duration {
-	from := max(c.from(""), 0) // The warm-up may have ended before the window that has arrived first.
+	from := c.warmUp
+	if c.byPlan && c.warmUp > 0 {
+		from = max(c.course.WarmUpEnd(c.warmUp), 0) // It may lie before the window that has arrived first.
+	}
 	if m := c.result.Measured; c.ofGate && m.Settled != 0 {
 		return max(from, time.Duration(m.Settled-m.Begin)*m.Window)
 	}

@@ -117,13 +117,14 @@ func (e *Ending) throughput() float64 {
 		return e.Course.Throughput()
 	}
 	if whole := e.cut.whole; whole != nil {
-		inTime := uint64(math.Round(whole.throughput() * whole.span().Seconds()))
+		inTime := uint64(math.Round(whole.throughput() * e.Course.SendingSpan(0).Seconds()))
 		measured := e.Result.InRequests() // It has no phases if all connections were refused, but also no times.
 		responses := min(series.Responses(&measured), measured.Measures.Latency.Count())
-		return perSecond(less(inTime, less(series.Responses(new(whole.Result.InRequests())), responses)), e.span())
+		inWarmUp := less(series.Responses(new(whole.Result.InRequests())), responses)
+		return perSecond(less(inTime, inWarmUp), e.Course.SendingSpan(e.cut.warmUp))
 	}
 	unwindowed := less(series.Responses(new(e.Result.InRequests())), series.Responses(new(e.Course.Windowed())))
-	return e.Course.Throughput() + perSecond(unwindowed, e.Course.Span("", 0))
+	return e.Course.Throughput() + perSecond(unwindowed, e.Course.SendingSpan(0))
 }
 
 // unwindowed returns how many requests are in the totals, but not in the series. The gate's count is in iterations for

@@ -20,7 +20,9 @@ import (
 // the steps that it names.
 func play(seconds ...string) *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 5 * time.Second}
-	course := series.New(series.Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})
+	course := series.New(series.Config{
+		Window: time.Second, Plans: map[string]load.Plan{"buy": plan}, After: map[string][]string{},
+	})
 	r := &protocol.JobResult{State: protocol.JobCompleted, Workflows: []protocol.WorkflowResult{{Workflow: "buy"}}}
 	for k, steps := range seconds {
 		part := stats.Part{Datacenter: "dc", Workflow: "buy"}
@@ -51,6 +53,8 @@ func TestTheRateOfAStepLeavesOutThePausesAroundIt(t *testing.T) {
 		seen, _ := judged(t, e, nil, "rate{step:"+step+"} >= 9/s")
 		require.Equal(t, "10/s", seen, step)
 	}
+	seen, _ := judged(t, e, nil, "rate >= 19/s")
+	require.Equal(t, "20/s", seen, "the sum of its steps")
 }
 
 func TestATagOfAPooledStepGivesNoPass(t *testing.T) {

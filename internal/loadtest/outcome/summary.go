@@ -333,11 +333,11 @@ func showDatacenters(w *protocol.WorkflowResult) bool {
 	})
 }
 
-// thresholds shows the thresholds that the user has stated; verbose adds the defaults.
+// thresholds shows the thresholds that the user has stated, and the default on errors; verbose adds the others.
 func (e *Ending) thresholds(b *strings.Builder, verbose bool) {
 	var rows []string
 	for _, t := range e.Thresholds {
-		if t.Default && !verbose {
+		if t.IsMinor() && !verbose {
 			continue
 		}
 		mark, margin := "✓", ""

@@ -44,13 +44,16 @@ func (e *Ending) Judge(t threshold.Set) {
 		c := &t.Conditions[i]
 		p := e.partOf(c, &t, known)
 		judged := p.judge()
+		if c.Default && judged.Unmeasured {
+			continue // Unlike a stated threshold, the default does not ask for requests.
+		}
 		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
 			judged.Seen += " after the warm-up"
 		}
 		if t.WarmUp > 0 && !r.State.Terminal() {
 			judged = results.Threshold{
 				Name: c.Name, Limit: c.Bound, Seen: "not known", Crossed: true, Undecided: true, Cause: causeEnded,
-				Meaning: "no result has come, and the time series may have requests of the warm-up",
+				Meaning: "no result has come, and the time series may have requests of the warm-up", Default: c.Default,
 			}
 		}
 		if whole := judged.Range; e.Aborted != nil && judged.Condition() == e.Aborted.Condition() {
@@ -60,7 +63,7 @@ func (e *Ending) Judge(t threshold.Set) {
 			p.weighLoss(&e.Thresholds[slices.IndexFunc(e.Thresholds, isWorkerLost)])
 		}
 		e.Thresholds = append(e.Thresholds, judged)
-		e.limitsErrors = e.limitsErrors || c.Selector == "" && c.CountsErrors()
+		e.limitsErrors = e.limitsErrors || c.Default || c.Selector == "" && c.CountsErrors()
 	}
 }
 

@@ -1,7 +1,6 @@
 package outcome
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -39,7 +38,6 @@ func uncertainties() []uncertainty {
 		{"interrupted", lacks, "requests were interrupted before their responses", interrupted},
 		{causeEnded, lacks, "the load ended before its plan", endedEarly},
 		{causeEnded, lacks, "no result has come, and the time series has the times of quick failures", quickFailures},
-		{causeEnded, lacks, "all iterations of a workflow have failed, perhaps before this step", unreachedStep},
 		{causeLate, unreliable, "requests are counted, but it is not known when they were sent", lateResults},
 		{"late_start", unreliable, "some load has started late, which may explain the low rate", lateStart},
 		{noResources, unreliable, "the load generator had too few files, ports or memory", lackedResources},
@@ -66,7 +64,7 @@ type part struct {
 }
 
 func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *evidence) *part {
-	p := &part{figuresOf(c, e.Course, known.measured, known.figures), c, limits, known, e.linesOf(c)}
+	p := &part{figuresOf(c, e.Course, known.measured, known.warmUp, known.figures), c, limits, known, e.linesOf(c)}
 	if c.Selector != "" {
 		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result)) // cannot overflow: the result has both
 	}
@@ -74,11 +72,8 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
 		p.untimed = less(uint64(ended), p.Times.Count())
 	}
-	if c.Of.Step != "" || len(c.Tagged) > 0 {
-		_, sent, planned := p.arrivals() // A step has no plan of its own, and gets the share of its workflow.
-		own := float64(p.Counts.Sent())
-		perArrival := min(own/float64(max(sent, 1)), p.requestsPerArrival(c.Of.Workflow))
-		p.Planned = max(p.Planned, own+float64(perArrival*float64(less(planned, sent))))
+	if c.Figure == threshold.SentRate && (e.Result.HasIterations() || len(c.Tagged) > 0) && hasShards(e.Result) {
+		p.countInArrivals()
 	}
 	p.Planned += min(p.absence().requests(p.Counts.Sent()), math.MaxUint64)
 	return p
@@ -126,20 +121,21 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	lost, _, planned := p.arrivals()
 	absent := p.absence()
 	g = threshold.Unknown(n + absent.requests(p.Counts.Sent()))
-	// An attempt without a successor may have sent until the job's end. The span of iterations assumes that, and so
-	// does the span of several workflows, which then has the waits between them.
-	isOfSeveral := p.condition.Of.Workflow == "" && len(p.result.Workflows) > 1
-	isLast := func(l protocol.LostStream) bool {
-		return l.Next == "" && cmp.Or(p.condition.Of.Workflow, l.Stream.Workflow) == l.Stream.Workflow
-	}
-	if (p.result.HasIterations() || isOfSeveral) && slices.ContainsFunc(p.result.Lost, isLast) {
-		g.Shorter = p.Span
-	}
 	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost
+	// The windows do not tell for how long users would have run without the loss of their worker.
+	if p.span.ByWindows && p.condition.Figure == threshold.PerSecond && slices.ContainsFunc(p.result.Lost, p.has) {
+		isWithin = false
+	}
+	g.Untimed = !isWithin
 	if p.condition.Figure == threshold.SentRate && slices.ContainsFunc(p.result.Lost, p.mayLackOnlyWarmUp) {
 		return g, false // The measured share takes all lost load from the time after the warm-up.
 	}
 	return g, isWithin || p.result.AcceptLost
+}
+
+// has reports whether a lost attempt is of a workflow of the part.
+func (p *part) has(l protocol.LostStream) bool {
+	return slices.ContainsFunc(p.lines, func(own stats.Line) bool { return own.Workflow == l.Stream.Workflow })
 }
 
 // mayLackOnlyWarmUp reports whether an attempt was lost in the warm-up, and another one has continued its load.
@@ -165,14 +161,12 @@ func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 // endedEarly has the rest of the plan of a job that was stopped. The responses until then are judged as they are.
 func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	r := p.result
-	if r.State != protocol.JobCompleted && (!r.Books.Balanced() || r.Books.Sum.Refused.Sent() > 0) {
-		g.Longer = max(r.Elapsed-p.warmUp-p.Span, 0) // The load was due beyond the last reports of silent workers.
-	}
+	g.Untimed = r.State != protocol.JobCompleted
 	if r.State == protocol.JobCompleted || r.State == protocol.JobPartial && r.AcceptLost {
 		return g, true
 	}
-	if !r.State.Terminal() && (p.condition.Selector != "" || p.condition.Figure == threshold.PerSecond) {
-		g.Planned = math.Inf(1) // Only a result tells the plan of a part, and for how long the load has continued.
+	if !r.State.Terminal() && (p.condition.Selector != "" || r.HasIterations()) {
+		g.Planned = math.Inf(1) // Only a result tells the plan of a part, and of iterations.
 	}
 	g.Sent = math.Inf(1)
 	return g, false
@@ -182,19 +176,6 @@ func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 func quickFailures(p *part) (g threshold.Gap, isTolerated bool) {
 	if !p.result.State.Terminal() {
 		g.Quick = float64(min(p.Counts.Errors(), p.Times.AtMost(threshold.MinTimedFailure)))
-	}
-	return g, false
-}
-
-// unreachedStep has the time of the workflows that may have a step, although none of their iterations has reached it.
-func unreachedStep(p *part) (g threshold.Gap, isTolerated bool) {
-	of := p.condition.Of
-	for i := range p.result.Workflows {
-		w := &p.result.Workflows[i]
-		hasStep := slices.ContainsFunc(w.Steps, func(s stats.Step) bool { return s.Name == of.Step })
-		if of.Step != "" && of.Workflow == "" && w.HasIterations() && w.Totals.OK == 0 && !hasStep && p.Span > 0 {
-			g.Longer += p.course.Span(w.Workflow, p.from(w.Workflow))
-		}
 	}
 	return g, false
 }
@@ -211,18 +192,14 @@ func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 			g.Slowest = float64(p.result.Measures.Latency.Max())
 		}
 	}
-	if p.hasHoles { // The first or the last windows of a workflow may be missing.
-		most := p.result.Elapsed - p.warmUp
-		if p.ofGate && p.exact { // Only the gate's totals tell idle time from missing windows.
-			most -= p.course.Idle(p.from(""))
-		}
-		g.Longer, g.Punctual = max(most-p.Span, 0), true
+	if p.hasHoles && p.span.ByWindows { // The first or the last windows of a workflow may be missing.
+		g.Longer = max(p.result.Elapsed-p.warmUp-p.span.Length, 0)
 	}
 	return g, false
 }
 
 func lateStart(p *part) (g threshold.Gap, isTolerated bool) {
-	return threshold.Gap{Shorter: p.course.StartDelay(p.condition.Of.Workflow), Punctual: true}, true
+	return threshold.Gap{Shorter: time.Duration(float64(p.Span) * p.lateShare()), Punctual: true}, true
 }
 
 // lackedResources takes no pass away, since the threshold no_resources does that.

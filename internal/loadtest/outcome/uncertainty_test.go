@@ -1,6 +1,8 @@
 package outcome
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
@@ -103,12 +106,58 @@ func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
 	require.LessOrEqual(t, e.Thresholds[len(e.Thresholds)-1].Range.Low, 10.1)
 }
 
-func TestTheLoadOfASilentWorkerWasDueUntilTheCancellation(t *testing.T) {
-	e := sequence{seconds: "wwww...."}.run()
-	e.Result.State, e.Result.Books.Sum.Open = protocol.JobCancelled, 1
-	e.Course.Callbacks().Final(*e.Result)
-	e.Judge(conditions(t, 0, "rate > 9/s"))
-	require.InDelta(t, 40./8, e.Thresholds[len(e.Thresholds)-1].Range.Low, 0.01, e.printed(false))
+func TestAStallGivesNoPassUnderALowerLimit(t *testing.T) {
+	for text, want := range map[string]int{"max >= 400ms": exitcode.Unreliable, "max < 2s": exitcode.OK} {
+		count := 0
+		e := judgedBy(t, divided(func(_ string, s *load.Sample) {
+			count++
+			if count == 500 {
+				s.Sent, s.End = s.Sent.Add(time.Second), s.End.Add(time.Second)
+			}
+		}), text)
+		require.Equal(t, want, e.ExitCode(), e.printed(false))
+	}
+}
+
+func TestATimeoutNeverPassesALimitThatItHasReached(t *testing.T) {
+	for seconds := 1; seconds <= 60; seconds++ {
+		count := 0
+		e := divided(func(_ string, s *load.Sample) {
+			count++
+			if count%5 == 0 {
+				s.Outcome, s.Status = stats.Unknown, 0
+				s.End = s.Sent.Add(time.Duration(seconds)*time.Second + time.Duration(count)*time.Microsecond)
+			}
+		})
+		require.Equal(t, exitcode.Failed, judgedBy(t, e, fmt.Sprintf("p85 < %ds", seconds)).ExitCode(), seconds)
+		require.Equal(t, exitcode.OK, judgedBy(t, e, fmt.Sprintf("p85 < %dms", 1021*seconds)).ExitCode(), seconds)
+	}
+}
+
+// Every tenth request of the workflow wf fails.
+func TestTheDefaultLimitsAllErrorsThatTheJobDoesNot(t *testing.T) {
+	const advice = ", must be < 1% by default; to allow that, add the threshold 'error_rate <= 10%'\n"
+	for stated, want := range map[string]string{
+		"p95 < 400ms":          "\nfailed: error_rate is 9.901%" + advice,
+		"errors{pay} < 1":      "\nfailed: error_rate{other requests} is 10%" + advice,
+		"errors{step:a} < 1":   "\nfailed: error_rate{other requests} is 9.901%" + advice,
+		"error_rate <= 10%":    "\npassed: all thresholds hold\n",
+		"error_rate{wf} < 11%": "\npassed: all thresholds hold\n",
+	} {
+		count := 0
+		e := divided(func(workflow string, s *load.Sample) {
+			count++
+			if workflow == "wf" && count%10 == 0 {
+				s.Outcome, s.Status = stats.Failed, 503
+			}
+		})
+		set, err := jobfile.ThresholdsOf([]string{"wf", "pay"}, nil, []string{stated})
+		require.NoError(t, err)
+		set.WarmUp = e.WarmUp
+		e.Judge(set.WithDefault([]string{"wf", "pay"}))
+		require.Equal(t, want, e.VerdictLine(), stated)
+		require.Equal(t, stated != "error_rate <= 10%", strings.Contains(e.printed(false), "(the default; "), stated)
+	}
 }
 
 func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
@@ -141,25 +190,24 @@ func TestAWorkflowThatLacksAValueFailsTheTarget(t *testing.T) {
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "p95 < 1s").Conditions[0], 0.01))
 }
 
-// Both workflows plan 10/s for 10 s. A late worker sends its half of the first one 8 s after the other worker.
+// Users are planned for 10 s. A late worker begins its half of their iterations 8 s after the other worker.
 func TestALateWorkerFailsNoRate(t *testing.T) {
-	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
+	plan := load.WithUsers(load.Stage{From: 2, To: 2, For: 10 * time.Second})
 	for isLate, want := range map[bool]int{true: exitcode.Unreliable, false: exitcode.Failed} {
-		e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn"}.run()
-		e.Course = series.New(series.Config{
-			Window: time.Second, Plans: map[string]load.Plan{"wf": plan, "next": plan}, Later: []string{"next"},
-		})
-		for k := range int64(28) {
-			p := stats.Part{Datacenter: "dc-a", Workflow: map[bool]string{true: "wf", false: "next"}[k < 18]}
+		e := sequence{seconds: "wwwwwwwwww", steps: true}.run()
+		e.Course = series.New(series.Config{Window: time.Second, Plans: map[string]load.Plan{"wf": plan}})
+		for k := range int64(18) {
+			p := stats.Part{Datacenter: "dc-a", Workflow: "wf"}
 			for range 10 {
 				p.Tally.Sent(stats.Sample{Status: 200})
+				p.Tally.Request(stats.Sample{Status: 200})
 			}
-			if isLate || k < 10 || k >= 18 { // Otherwise only the target's responses are late.
-				p.Tally.Started("")
+			p.Tally.Started("")
+			if isLate || k < 10 { // Otherwise a slow target has delayed the later steps.
+				p.Tally.Started("login")
 			}
-			e.Course.Callbacks().Windows([]stats.Window{{K: 1 + k, Revision: 1, Parts: []stats.Part{p}}})
+			e.Course.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{p}}})
 		}
-		e.Result.Measured.Parts[0].Last, e.Result.Measured.Parts[1].First = 18, 19
 		e.Course.Callbacks().Final(*e.Result)
 		e.Judge(conditions(t, 0, "rate > 8/s"))
 		require.Equal(t, want, e.ExitCode(), e.printed(false))

@@ -111,7 +111,7 @@ func pageOf(whole *results.Document) *page {
 		Live: running(d.State), Times: quantilesOf(d), Highest: highestOf(d), Notes: whole.MeasuredNotes(),
 	}
 	for i := range d.Thresholds {
-		if t := &d.Thresholds[i]; t.Crossed || !t.Default {
+		if t := &d.Thresholds[i]; t.Crossed || !t.IsMinor() {
 			p.Limits = append(p.Limits, t)
 		} else {
 			p.Held++

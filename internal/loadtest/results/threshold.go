@@ -1,6 +1,7 @@
 package results
 
 import (
+	"fmt"
 	"math"
 	"strings"
 )
@@ -34,8 +35,19 @@ func (t *Threshold) Finding() string {
 	if t.Unmeasured {
 		return t.Condition() + " does not hold: " + t.Seen
 	}
-	return t.Name + " is " + t.Seen + ", must be " + t.Bound()
+	text := t.Name + " is " + t.Seen + ", must be " + t.Bound()
+	if t.isDefaultCondition() && t.Range != nil {
+		text += fmt.Sprintf(" by default; to allow that, add the threshold 'error_rate <= %.0f%%'",
+			math.Ceil(100*t.Range.Top()))
+	}
+	return text
 }
+
+// IsMinor reports whether the threshold is a built-in limit with its default. Views leave it out while it holds.
+func (t *Threshold) IsMinor() bool { return t.Default && !t.isDefaultCondition() }
+
+// isDefaultCondition reports whether the threshold is the default on errors. Built-in limits have no operator.
+func (t *Threshold) isDefaultCondition() bool { return t.Default && t.Limit == t.Bound() }
 
 // Bound returns the limit with its operator. The built-in limits are stored without an operator, and are maxima.
 func (t *Threshold) Bound() string {
@@ -47,10 +59,14 @@ func (t *Threshold) Bound() string {
 
 // Note returns what tables show beside the value: the cause of an undecided threshold, or else the margin.
 func (t *Threshold) Note() string {
+	note := t.Margin
 	if t.Cause != "" {
-		return "undecided: " + strings.ReplaceAll(t.Cause, "_", " ")
+		note = "undecided: " + strings.ReplaceAll(t.Cause, "_", " ")
 	}
-	return t.Margin
+	if t.isDefaultCondition() {
+		return strings.TrimSuffix("the default; "+note, "; ")
+	}
+	return note
 }
 
 // Range is the lowest and the highest value that a figure can have, whatever happened to the unknown requests.

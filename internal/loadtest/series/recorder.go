@@ -22,6 +22,14 @@ type Config struct {
 	Datacenters []string             // over which the plans are split, in the job's order
 	WarmUp      time.Duration        // from the first window on; Measured leaves it out
 	Later       []string             // workflows that start after others have ended
+	After       map[string][]string  // by workflow: those others; nil if only Later is known
+	Steps       map[string][]Step    // by workflow, except for functions; a single request is a step without a name
+}
+
+// Step is a step of a workflow's plan. Ledgers store it as JSON.
+type Step struct {
+	Name  string        `json:"name,omitempty"`
+	Pause time.Duration `json:"pause,omitempty"` // after its response, on average
 }
 
 // Recorder records one job. Its methods are safe for concurrent use.
@@ -37,7 +45,6 @@ type Recorder struct {
 	started map[string]int64    // by workflow: its first window
 	last    map[string]int64    // by workflow: its last window
 	sending map[string]int64    // by workflow: the last window in which it has sent, if its workers tell
-	failed  map[string]int64    // by workflow: the first window with an error
 	iterate map[string]bool     // workflows whose arrivals are iterations
 	steps   map[place]activity  // by workflow and step
 	delays  delays              // by workflow: how far into its first window its load started
@@ -46,10 +53,10 @@ type Recorder struct {
 	completed  bool     // the job has sent all of its load
 	whole      []string // see wholeWorkflows
 	stopped    delays   // see stoppedAfter; nil until the job has ended
-	startLost  []string // workflows that have lost a worker before its first report: they may have started earlier
 	hasAllEnds bool     // last has the last window of each workflow, also if only its counts are left
 
-	rules []measured.Applied // of the result: how much of each workflow is warm-up
+	rules   []measured.Applied // of the result: how much of each workflow is warm-up
+	rulesOf time.Duration      // the job's warm-up that the rules divide
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent
@@ -75,7 +82,7 @@ func New(config Config) *Recorder {
 	return &Recorder{
 		config: config, plans: plansOf(config), ended: ended, end: sync.OnceFunc(func() { close(ended) }),
 		started: map[string]int64{}, last: map[string]int64{}, sending: map[string]int64{},
-		failed: map[string]int64{}, iterate: map[string]bool{}, steps: map[place]activity{},
+		iterate: map[string]bool{}, steps: map[place]activity{},
 		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{},
 	}
 }

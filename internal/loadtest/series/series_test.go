@@ -221,6 +221,10 @@ func TestWindowSizeFollowsFromTheClock(t *testing.T) {
 	require.Equal(t, size, windowSize(0, now))
 }
 
+func spanOf(r *Recorder, warmUp time.Duration) time.Duration {
+	return r.Span(r.Workflows(""), warmUp).Length
+}
+
 func TestLostReportsDoNotMakeTheLoadLonger(t *testing.T) {
 	r := New(Config{
 		Window: size, Plans: map[string]load.Plan{"login": {Rate: load.PerSecond(80), Duration: time.Second}},
@@ -228,7 +232,7 @@ func TestLostReportsDoNotMakeTheLoadLonger(t *testing.T) {
 	feed := r.Callbacks()
 	feed.Windows([]stats.Window{windowOf(0, 1, 10, two...)})
 	feed.Gap(protocol.Gap{Windows: []protocol.WindowCounts{{K: first + 7, Revision: 1}}})
-	require.Equal(t, time.Second, r.Span("", 0), "the rest is the wait for the last answers")
+	require.Equal(t, time.Second, spanOf(r, 0), "the rest is the wait for the last answers")
 }
 
 func TestLoadIsDueUntilItsEnd(t *testing.T) {
@@ -236,11 +240,11 @@ func TestLoadIsDueUntilItsEnd(t *testing.T) {
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 	feed := r.Callbacks()
 	feed.Windows([]stats.Window{windowOf(0, 1, 1, two[0])})
-	require.Equal(t, size, r.Span("", 0), "so far")
+	require.Equal(t, size, spanOf(r, 0), "so far")
 	feed.Final(protocol.JobResult{State: protocol.JobCancelled})
-	require.Equal(t, size, r.Span("", 0))
+	require.Equal(t, size, spanOf(r, 0))
 	feed.Final(protocol.JobResult{State: protocol.JobCompleted})
-	require.Equal(t, time.Second, r.Span("", 0), "one request in a second is no rate of 4/s")
+	require.Equal(t, time.Second, spanOf(r, 0), "one request in a second is no rate of 4/s")
 }
 
 func TestOneCauseMayHaveTwoOutcomes(t *testing.T) {
@@ -284,26 +288,31 @@ func TestWorkflowsThatWaitForEachOtherAreNotOnTime(t *testing.T) {
 	for _, c := range []struct {
 		second int64 // when the second workflow started
 		later  []string
-		want   float64
-	}{{0, nil, 1}, {1, nil, 1}, {11, nil, 0.5}, {11, []string{"b"}, 1}} {
+		want   Span
+	}{
+		{0, nil, Span{Length: 10 * time.Second}}, {1, nil, Span{Length: 10 * time.Second}},
+		{11, nil, Span{Length: 20 * time.Second, Late: 10 * time.Second}},
+		{11, []string{"b"}, Span{Length: 20 * time.Second}},
+	} {
 		r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"a": plan, "b": plan}, Later: c.later})
 		r.Callbacks().Windows([]stats.Window{
 			windowOf(0, 1, 1, place{"dc", "a", ""}), windowOf(c.second, 2, 1, place{"dc", "b", ""}),
 		})
-		require.InDelta(t, c.want, r.OnTime(), 1e-9)
+		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted})
+		require.Equal(t, c.want, r.Span(r.Workflows(""), 0))
 	}
 }
 
 // Load begins within a window, so that a second of it has five of 250 ms.
-func TestStepsMakeTheLoadLongerOnlyIfTheyGoOn(t *testing.T) {
-	plan := load.Plan{Rate: load.PerSecond(40), Duration: time.Second}
+func TestStepsOfUsersMakeTheLoadLongerOnlyIfTheyContinue(t *testing.T) {
+	plan := load.WithUsers(load.Stage{From: 3, To: 3, For: time.Second})
 	for last, want := range map[int64]time.Duration{4: time.Second, 12: 3 * time.Second} {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 		r.iterate["login"] = true
 		feed := r.Callbacks()
 		feed.Windows([]stats.Window{windowOf(0, 1, 1, two[0]), windowOf(last, 1, 1, two[0])})
 		feed.Final(protocol.JobResult{State: protocol.JobCompleted})
-		require.Equal(t, want, r.Span("", 0))
+		require.Equal(t, want, spanOf(r, 0))
 	}
 }
 
@@ -332,7 +341,7 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 		feed.Final(protocol.JobResult{
 			State: protocol.JobCancelled, Workflows: []protocol.WorkflowResult{{Workflow: "login", Totals: totals}},
 		})
-		require.Equal(t, c.want, r.Span("", 0), c.name)
+		require.Equal(t, c.want, spanOf(r, 0), c.name)
 		require.Equal(t, c.planned, *r.Series().Points[1].Planned, c.name)
 		require.InDelta(t, 40, r.Series().Rate(1, *r.Series().Points[1].Sent), 1e-9, c.name)
 	}
@@ -359,7 +368,7 @@ func TestTheSpanOfAnUnfinishedJobOutlastsItsWindows(t *testing.T) {
 		w := protocol.WorkflowResult{Workflow: "login", State: c.state, Totals: stats.Counts{OK: c.ok}}
 		w.Totals.NotSent[stats.Cancelled] = c.cancelled
 		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCancelled, Workflows: []protocol.WorkflowResult{w}})
-		require.Equal(t, c.want, r.Span("", 0), name)
+		require.Equal(t, c.want, spanOf(r, 0), name)
 	}
 }
 
@@ -368,7 +377,7 @@ func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 	waiting := stats.Part{Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{Started: 5}}}
 	r.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{waiting}}})
-	require.Equal(t, size/2, r.Span("", 0))
+	require.Equal(t, size/2, spanOf(r, 0))
 	require.InDelta(t, 40, r.Rate(), 1e-9)
 }
 
@@ -385,6 +394,6 @@ func TestAHealthyTargetAnswersAllThatIsDue(t *testing.T) {
 		}
 		feed.Final(protocol.JobResult{State: protocol.JobCompleted})
 		require.InDelta(t, 40, r.Throughput(), 1e-9)
-		require.InDelta(t, 40, float64(r.Measured().Of("", "").Counts.Sent())/r.Span("", 2*size).Seconds(), 1e-9)
+		require.InDelta(t, 40, float64(r.Measured().Of("", "").Counts.Sent())/spanOf(r, 2*size).Seconds(), 1e-9)
 	}
 }

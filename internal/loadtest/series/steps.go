@@ -7,24 +7,21 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// activity is the first and the last window in which a step of a workflow has sent.
+// activity is the last window in which a step of a workflow has sent.
 type activity struct {
-	first, last int64
-	sent        uint64 // 0 if the workers report no sends; first and last are then windows in which requests ended
+	last int64
+	sent uint64 // 0 if the workers report no sends; last is then a window in which requests ended
 }
 
-// noteSteps records in which window the steps of a part were active, and when the first one has failed.
+// noteSteps records in which window the steps of a part were active.
 func (r *Recorder) noteSteps(k int64, p *stats.Part) {
-	if first, known := r.failed[p.Workflow]; p.Tally.Counts.Errors() > 0 && (!known || k < first) {
-		r.failed[p.Workflow] = k
-	}
 	for i := range p.Tally.Steps {
 		at, sent := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started
 		switch a, known := r.steps[at]; {
 		case !known:
-			r.steps[at] = activity{k, k, sent}
+			r.steps[at] = activity{k, sent}
 		case sent > 0 || a.sent == 0:
-			r.steps[at] = activity{min(a.first, k), max(a.last, k), a.sent + sent}
+			r.steps[at] = activity{max(a.last, k), a.sent + sent}
 		}
 	}
 }
@@ -42,44 +39,35 @@ func (r *Recorder) uncountSteps(w *stats.Window) {
 	}
 }
 
-// StepSpan is like Span for the requests of one step. A step sends for as long as iterations begin, or longer if they
-// are slowed down on their way to it. The time of the steps before and after it does not count.
-func (r *Recorder) StepSpan(workflow, step string, without time.Duration) time.Duration {
+// Steps returns the planned steps of a workflow, or nil if they are not known.
+func (r *Recorder) Steps(workflow string) []Step { return r.config.Steps[workflow] }
+
+// Carried returns how many requests of some steps of a workflow belong to iterations that have begun in the warm-up.
+// They are measured, but they are no load of the Span. steps has the measured requests of all steps.
+//
+// A step is due later than its iteration by the pauses and the response times before it, so it is measured for that
+// much longer.
+func (r *Recorder) Carried(
+	workflow string, warmUp time.Duration, steps stats.Steps, has func(step string) bool,
+) (n float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	span := func(workflow string, begin, end time.Duration) time.Duration {
-		if !r.isWhole(workflow) && r.table != nil {
-			end = min(end, r.newest())
-		}
-		return r.dueBetween(max(begin, without), end)
+	if _, started := r.started[workflow]; !started || r.config.Plans[workflow].Closed {
+		return 0
 	}
-	spans, begun := map[string]time.Duration{}, map[string]int64{} // A plan may begin without load.
-	for at, a := range r.steps {
-		if first, known := begun[at.workflow]; !known || a.first < first {
-			begun[at.workflow] = a.first
+	due := r.due(workflow, false)
+	warming := min(max(r.warmUpOf(workflow, warmUp), due.from), due.to) - due.from
+	var lead time.Duration
+	for _, planned := range r.config.Steps[workflow] {
+		if i := slices.IndexFunc(steps, func(s stats.Step) bool { return s.Name == planned.Name }); i >= 0 {
+			if longer := min(lead, warming); longer > 0 && has(planned.Name) {
+				n += float64(steps[i].Counts.Sent()) * float64(longer) / float64(due.to-due.from-warming+longer)
+			}
+			lead += steps[i].Service.Mean()
 		}
+		lead += planned.Pause
 	}
-	for at, a := range r.steps {
-		if at.step != step || workflow != "" && at.workflow != workflow {
-			continue
-		}
-		from, to := r.due(at.workflow, false)
-		length := max(to-from, r.since(a.last)-r.since(a.first))
-		offset := r.since(a.first) - r.since(begun[at.workflow])
-		// The first iterations may have failed before they reached the step, or only the counts of their windows are
-		// left. Then its last request tells the offset.
-		failed, hasFailed := r.failed[at.workflow]
-		if gap, hasGap := r.started[""]; hasFailed && failed <= a.first || hasGap && gap < a.first {
-			offset = min(offset, max(r.since(a.last+1)-length-from, 0))
-		}
-		from += offset
-		spans[at.workflow] = span(at.workflow, from, from+length)
-	}
-	if len(spans) == 0 { // no window has the step
-		begin, end := r.due(workflow, true)
-		return span(workflow, begin, end)
-	}
-	return r.jointSpan(spans)
+	return n
 }
 
 // IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has that, but not the step.

@@ -1,7 +1,6 @@
 package series
 
 import (
-	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
 func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
@@ -29,31 +29,52 @@ func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
 	require.EqualValues(t, 2, counts["0"])
 }
 
-// A plan of 10 s has a warm-up of 5 s. Iterations reach the step at once, but no window of the first 4 s shows it.
-func TestAStepIsDueBeforeItsFirstRequest(t *testing.T) {
-	started := func(steps ...string) stats.Part {
-		p := stats.Part{Workflow: "buy"}
-		for _, step := range steps {
-			p.Tally.Started(step)
-		}
-		return p
-	}
-	failed, whole := started("login"), started("login", "pay")
-	failed.Tally.Sent(stats.Sample{Outcome: stats.Failed})
-	whole.Tally.Sent(stats.Sample{})
-	for name, early := range map[string][]stats.Part{
-		"there are no iterations": slices.Repeat([]stats.Part{started()}, 4),
-		"the iterations fail":     slices.Repeat([]stats.Part{failed}, 4),
-		"only counts are left":    {started("login"), {}, {}, {}},
+// The workflow buy has the steps login and pay, and browse has neither. No window shows the step pay.
+func TestTheSpanComesFromThePlans(t *testing.T) {
+	const s = time.Second
+	constant := load.Plan{Rate: load.PerSecond(1), Duration: 10 * s}
+	idle, busy := load.Stage{For: 6 * s}, load.Stage{From: 10, To: 10, For: 3 * s}
+	for name, c := range map[string]struct {
+		buy          load.Plan
+		step         string
+		warmUp, want time.Duration
+	}{
+		"the job":               {constant, "", 0, 20 * s},
+		"a step":                {constant, "pay", 0, 10 * s},
+		"after the warm-up":     {constant, "pay", 4 * s, 6 * s},
+		"a late first stage":    {load.WithStages(s, idle, busy), "pay", 4 * s, 3 * s},
+		"an idle last stage":    {load.WithStages(s, busy, idle), "pay", 0, 3 * s},
+		"an idle stage between": {load.WithStages(s, busy, idle, busy), "pay", 0, 12 * s},
 	} {
-		plan := load.Plan{Rate: load.PerSecond(1), Duration: 10 * time.Second}
-		r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})
-		for k, p := range slices.Concat(early, slices.Repeat([]stats.Part{whole}, 6)) {
-			r.Callbacks().Windows([]stats.Window{{K: int64(k), Revision: 1, Parts: []stats.Part{p}}})
-		}
-		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted})
-		require.Equal(t, 5*time.Second, r.StepSpan("buy", "pay", r.WarmUpEnd("buy", 5*time.Second)), name)
+		r := New(Config{
+			Window: s, WarmUp: c.warmUp, After: map[string][]string{},
+			Plans: map[string]load.Plan{"buy": c.buy, "browse": {Rate: load.PerSecond(1), Duration: 20 * s}},
+			Steps: map[string][]Step{"buy": {{Name: "login"}, {Name: "pay"}}, "browse": {{}}},
+		})
+		r.iterate["buy"] = true
+		parts := []stats.Part{{Workflow: "buy"}, {Workflow: "browse"}}
+		r.Callbacks().Windows([]stats.Window{{K: 0, Revision: 1, Parts: parts}, {K: 30, Revision: 1, Parts: parts}})
+		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted, Measured: &measured.Totals{
+			WarmUp: c.warmUp, Rules: []measured.Applied{{Workflow: "buy", Rule: measured.Rule{WarmUp: c.warmUp}}},
+		}})
+		require.Equal(t, Span{Length: c.want}, r.Span(r.Workflows(c.step), c.warmUp), name)
 	}
+}
+
+// Two iterations begin in each of 20 s, and pay 6 s later. After a warm-up of 10 s, pay is measured for 16 s.
+func TestRequestsOfTheWarmUpsIterationsAreCarried(t *testing.T) {
+	const s = time.Second
+	r := New(Config{
+		Window: s, WarmUp: 10 * s, Plans: map[string]load.Plan{"buy": {Rate: load.PerSecond(2), Duration: 20 * s}},
+		Steps: map[string][]Step{"buy": {{Name: "login", Pause: 6 * s}, {Name: "pay"}}},
+	})
+	r.Callbacks().Windows([]stats.Window{{K: 0, Revision: 1, Parts: []stats.Part{{Workflow: "buy"}}}})
+	r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted, Measured: &measured.Totals{
+		WarmUp: 10 * s, Rules: []measured.Applied{{Workflow: "buy", Rule: measured.Rule{WarmUp: 10 * s}}},
+	}})
+	steps := stats.Steps{{Name: "login", Counts: stats.Counts{OK: 20}}, {Name: "pay", Counts: stats.Counts{OK: 32}}}
+	require.InDelta(t, 12, r.Carried("buy", 10*s, steps, func(string) bool { return true }), 1e-9)
+	require.Zero(t, r.Carried("buy", 10*s, steps, func(step string) bool { return step == "login" }))
 }
 
 // Iterations begin for 4 s, and send their second step 3 s later. The last window comes again with a late entry.
@@ -71,5 +92,5 @@ func TestARevisedWindowShowsNoLateWorker(t *testing.T) {
 		}
 		r.Callbacks().Windows([]stats.Window{{K: k, Revision: 1 + uint32(n/7), Parts: []stats.Part{p}}})
 	}
-	require.Zero(t, r.StartDelay("buy"))
+	require.Zero(t, r.lateWorker("buy"))
 }

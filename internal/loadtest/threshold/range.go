@@ -11,7 +11,7 @@ import (
 // Known is what was measured of the part of a job that a Condition is about.
 type Known struct {
 	Counts  stats.Counts
-	Planned float64       // requests; an estimate for a step, and for users who did not run
+	Planned float64       // requests; an estimate for users who did not run
 	Started uint64        // requests that were sent, ended or not; only for the rate of a job that runs
 	Times   *stats.Sketch // response times; never nil
 	Span    time.Duration // for how long load was due
@@ -39,6 +39,7 @@ type Gap struct {
 
 	Shorter, Longer time.Duration // by how much the span may differ
 	Punctual        bool          // Known.OnTime may be too low
+	Untimed         bool          // nothing tells for how long the load was due
 }
 
 // MinTimedFailure is how long a request without a response must take to have a response time: see load.Tally.
@@ -64,6 +65,7 @@ func (g Gap) Plus(o Gap) Gap {
 	g.Touched, g.Inflation, g.Excused = g.Touched+o.Touched, max(g.Inflation, o.Inflation), g.Excused+o.Excused
 	g.Quick += o.Quick
 	g.Shorter, g.Longer, g.Punctual = g.Shorter+o.Shorter, g.Longer+o.Longer, g.Punctual || o.Punctual
+	g.Untimed = g.Untimed || o.Untimed
 	return g
 }
 
@@ -124,7 +126,11 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 	mostErrors := failed + g.Failed + g.Outcomes
 	switch c.Figure {
 	case Quantile, Mean:
-		return c.timeRange(k.Times, g)
+		r := c.timeRange(k.Times, g)
+		if c.Figure == Quantile && c.LimitsTime() && n.Unknown > 0 {
+			return Range{c.withTimeouts(r.Low, k.Times), c.withTimeouts(r.High, k.Times)}
+		}
+		return r
 	case ErrorRate:
 		return between(share(fewestErrors, mostOK), share(mostErrors, ok))
 	case SuccessRate:
@@ -139,13 +145,13 @@ func (c *Condition) Range(k *Known, g Gap) Range {
 		if g.Punctual {
 			onTime = 1
 		}
-		if planned == 0 && g.Sent > 0 { // The plan of a step is estimated from its requests.
+		if planned == 0 && g.Sent > 0 { // Only their reports tell what users have planned.
 			return Range{0, 1}
 		}
 		return between(float64(sent/(planned+g.Planned)*k.OnTime), float64(min((sent+g.Sent)/planned, 1)*onTime))
 	case PerSecond:
 		switch hasSpan := k.Span+g.Longer > 0; {
-		case g.Sent > 0 && (!hasSpan || math.IsInf(g.Planned, 1)): // nothing tells for how long they were due
+		case g.Untimed, g.Sent > 0 && !hasSpan:
 			return Range{0, math.Inf(1)}
 		case !hasSpan:
 			return Range{math.NaN(), math.NaN()}
@@ -200,6 +206,16 @@ func (c *Condition) timeRange(times *stats.Sketch, g Gap) Range {
 		high = c.atRank(times, highRank)
 	}
 	return Range{min(low, high), high}
+}
+
+// withTimeouts returns a quantile as the upper edge of its bin if the limit lies in between. Timeouts end just after a
+// round time that is often the limit, too, and the middle of their bin may lie below that.
+func (c *Condition) withTimeouts(quantile float64, times *stats.Sketch) float64 {
+	edge := min(quantile/(1-stats.RelativeError), float64(times.Max()))
+	if c.allows(quantile) && !c.allows(edge) {
+		return edge
+	}
+	return quantile
 }
 
 // rank returns the nearest rank of the condition's quantile among n values, from 1, as stats.Sketch.Quantile does.

@@ -46,6 +46,7 @@ type Condition struct {
 	Iteration bool
 
 	Selector string // the text between its braces, from which Resolve finds Of
+	Default  bool   // the job does not state it; see Set.WithDefault
 }
 
 // Figure is what a Condition compares with its limit.
@@ -77,6 +78,12 @@ func (p Part) Includes(datacenter, workflow string) bool {
 // LimitsTime reports whether the condition is a maximum for response times.
 func (c *Condition) LimitsTime() bool {
 	return (c.Figure == Quantile || c.Figure == Mean) && strings.HasPrefix(c.Operator, "<")
+}
+
+// WantsWorse reports whether the condition asks for long times, many errors or little load. An outage of the load
+// generator helps to meet such a condition.
+func (c *Condition) WantsWorse() bool {
+	return strings.HasPrefix(c.Operator, "<") == (c.CountsLoad() || c.Figure == SuccessRate)
 }
 
 // CountsLoad reports whether the condition is about how much was sent, and not about the responses.

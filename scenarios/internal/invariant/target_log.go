@@ -135,15 +135,10 @@ func (l *targetLog) figure(t generate.Threshold, requests []*Request) bounds {
 	case threshold.Requests:
 		return bounds{n, n}
 	case threshold.PerSecond:
-		span := l.span(t)
-		if operator, _ := t.Bound(); operator[0] == '<' { // A late worker may help to keep a maximum.
-			span.high = max(span.high, (l.last - l.first + 2*l.file.Window + time.Second).Seconds())
-		}
+		span := l.span(t, l.file.Model.IsClosed() || l.file.WarmUp > 0)
 		return bounds{n / span.high, n / max(span.low, 1e-9)}
 	case threshold.SentRate:
-		sent := l.sentShare(t, false)
-		// A missing iteration counts as one request, and those that began in the warm-up add their last requests.
-		sent.high = 1 - (1-sent.high)/float64(len(l.file.Steps)+1)
+		sent := l.sentShare(t, false, true)
 		if l.file.Model.IsClosed() && !l.isCompleted { // The plan of users ends with their job.
 			sent.high = 1
 		}
@@ -165,11 +160,9 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		if r.Status == 0 && r.Takes < time.Second && r.Outcome != stats.Interrupted {
 			continue // A quick failure without a response has no response time.
 		}
-		// A delay beyond send_lag_p99 and a stall beyond a window must not cross a maximum, but may reach a minimum.
-		own, seen := r.Takes, r.Takes+r.Late+r.Unread
-		if operator, _ := t.Bound(); operator[0] == '<' {
-			seen = r.Takes + min(r.Late, l.file.MaxDelay) + min(r.Unread, l.file.Window+100*time.Millisecond)
-		}
+		// A delay beyond send_lag_p99 and a stall beyond a window must decide no threshold.
+		own := r.Takes
+		seen := r.Takes + min(r.Late, l.file.MaxDelay) + min(r.Unread, l.file.Window+100*time.Millisecond)
 		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" { // The time of a step counts from its send.
 			own += r.Late
 		}
@@ -205,58 +198,62 @@ func timeOf(figure generate.Figure, times []float64) (mean float64) {
 	return mean
 }
 
-// span returns for how many seconds the load of a threshold was due after the warm-up. A plan that is cut short ends
-// at some time after its last request, and iterations may last beyond their plan.
-func (l *targetLog) span(t generate.Threshold) (sum bounds) {
-	const onTime = time.Second     // A worker that starts this much after the others is not late.
-	byStart := map[string]bounds{} // Workflows that wait for the same one run at the same time.
-	for _, w := range l.covered(t) {
-		var lastBegun, lastEnded time.Duration
+// span returns for how many seconds the load of a threshold was due after the warm-up. That is its plan, unless the
+// job is cut short or its users have a number of iterations. With tail, it may include the time of the last iterations.
+func (l *targetLog) span(t generate.Threshold, tail bool) (longest bounds) {
+	const onTime = time.Second  // A worker that starts this much after the others is not late.
+	ends := map[string]bounds{} // by workflow, with those before it
+	covered := l.covered(t)
+	slices.SortStableFunc(covered, func(a, b protocol.WorkflowSpec) int { return l.depth(&a) - l.depth(&b) })
+	for _, w := range covered {
+		low, high := w.Plan.Duration, w.Plan.Duration
+		if !l.isCompleted || w.Plan.Iterations > 0 {
+			low = 0
+		}
+		hasTail := tail && len(l.file.Steps) > 0
+		if hasTail { // Iterations of the warm-up send measured requests, too.
+			high += min(l.warmUp(&w), w.Target.Timeout)
+		}
 		for _, r := range l.requests {
-			if r.Stream.Workflow == w.Name {
-				lastEnded = max(lastEnded, r.Planned+r.Late+r.Takes+r.Unread)
-				if r.IsFirst && cmp.Or(t.Datacenter, r.Stream.Datacenter) == r.Stream.Datacenter {
-					lastBegun = max(lastBegun, r.Planned)
-				}
+			if r.Stream.Workflow == w.Name && r.IsFirst {
+				low = max(low, r.Planned-l.file.Window)
+			}
+			if r.Stream.Workflow == w.Name && hasTail {
+				high = max(high, r.Planned+r.Late+w.Target.Timeout+l.file.Window+onTime)
 			}
 		}
-		isWhole := !w.Plan.Closed && !w.Plan.Changed() && l.sentShare(t, false).low >= 1
-		if t.Step == "" && t.Team == "" && isWhole && !l.file.HasSequel { // A sequel starts with the last response.
-			lastBegun, lastEnded = w.Plan.Duration, lastEnded*time.Duration(min(len(l.file.Steps), 1))
+		before := ends[cmp.Or(append(w.After, "")...)]
+		end := bounds{
+			before.low + max(low-l.warmUp(&w), 0).Seconds(), before.high + max(high-l.warmUp(&w), 0).Seconds(),
 		}
-		if w.Name == "twin" && t.Workflow == "" && l.file.HasSequel { // A sequel may begin before the twin ends.
-			lastBegun = 0
-		}
-		slack, after := l.file.Window+l.iterationSlack(t, &w), cmp.Or(append(w.After, "")...)
-		before := byStart[after]
-		b := bounds{
-			max((lastBegun - l.warmUp(&w) - slack).Seconds(), before.low),
-			max((max(w.Plan.Duration, lastEnded) - l.warmUp(&w) + slack + onTime).Seconds(), before.high),
-		}
-		byStart[after] = b
-		sum = bounds{sum.low + b.low - before.low, sum.high + b.high - before.high}
-	}
-	return sum
-}
-
-// iterationSlack returns by how much the period of a threshold's requests may differ from that of their iterations.
-func (l *targetLog) iterationSlack(t generate.Threshold, w *protocol.WorkflowSpec) (longest time.Duration) {
-	for _, r := range l.iterations {
-		if r.Stream.Workflow == w.Name && (t.Step != "" || t.Team != "" || w.Plan.Closed) {
-			longest = max(longest, r.Takes)
-		}
+		ends[w.Name], longest = end, bounds{max(longest.low, end.low), max(longest.high, end.high)}
 	}
 	return longest
 }
 
+// depth returns how many workflows run before a workflow.
+func (l *targetLog) depth(w *protocol.WorkflowSpec) int {
+	i := slices.IndexFunc(l.workflows, func(o protocol.WorkflowSpec) bool { return slices.Contains(w.After, o.Name) })
+	if i < 0 {
+		return 0
+	}
+	return 1 + l.depth(&l.workflows[i])
+}
+
 // sentShare returns which share of the load of a threshold was sent after the warm-up: of the arrivals, or of the time
-// of users who have no number of iterations. With byTime, it takes the time of all users.
-func (l *targetLog) sentShare(t generate.Threshold, byTime bool) bounds {
+// of users who have no number of iterations. With byTime, it takes the time of all users. With bySteps, an arrival
+// counts once for each of its steps.
+func (l *targetLog) sentShare(t generate.Threshold, byTime, bySteps bool) bounds {
 	var planned float64
 	var sent bounds
 	for _, w := range l.covered(t) {
 		if byTime {
 			w.Plan.Iterations = 0
+		}
+		weight := 1.0
+		if steps := generate.Steps(&w.Target); bySteps {
+			isOther := func(s load.Step) bool { return !t.Covers(&w, s) }
+			weight = float64(len(slices.DeleteFunc(slices.Clone(steps), isOther)))
 		}
 		parts, _ := w.Plan.Split(slices.Repeat([]uint32{1}, len(l.file.Datacenters))) // the weights are valid
 		for i, dc := range l.file.Datacenters {
@@ -265,7 +262,8 @@ func (l *targetLog) sentShare(t generate.Threshold, byTime bool) bounds {
 				if !w.Plan.Changed() { // A worker that follows a pause late sends more than the plan has.
 					ran.high = min(ran.high, due)
 				}
-				planned, sent = planned+due, bounds{sent.low + min(ran.low, due), sent.high + ran.high}
+				planned += float64(weight * due)
+				sent = bounds{sent.low + float64(weight*min(ran.low, due)), sent.high + float64(weight*ran.high)}
 			}
 		}
 	}

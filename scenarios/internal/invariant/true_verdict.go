@@ -1,7 +1,6 @@
 package invariant
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,7 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/compare"
+	loadtest "github.com/windtunnel/windtunnel/internal/loadtest/outcome"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -44,17 +45,35 @@ func (c *trueVerdict) End() error {
 		seen := c.audit.logOf(x.job, x.file)
 		var err error
 		for i, line := range x.conditions() {
-			err = cmp.Or(err, x.checkLine(seen, x.file.Thresholds[i], &line))
+			t := x.file.Thresholds[i]
+			if wrong := x.checkLine(seen, t, seen.measured(t), &line); wrong != nil && err == nil {
+				err = fmt.Errorf("for its %s, %w", figureInWords(t.Figure), wrong)
+			}
 		}
-		err = errors.Join(err, x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
+		err = errors.Join(err, x.checkDefault(seen), x.checkCode(seen), x.checkPauses(seen), x.checkCompared(seen))
 		if err == nil && !c.audit.tookRareBranches() { // rare branches may lose windows, and delay anything
 			err = errors.Join(x.checkDecided(seen), x.checkSeries(seen), x.checkClocks(seen), x.checkWarmUps(seen))
 		}
 		if err != nil {
-			return fmt.Errorf("job %s has exit code %d, but %w", x.job, x.document.ExitCode, err)
+			// Findings are told apart by their words, so the exit code and the figure are also in words.
+			code := x.document.ExitCode
+			return fmt.Errorf("job %s has exit code %d, %s, but %w", x.job, code, loadtest.Verdict(code), err)
 		}
 	}
 	return nil
+}
+
+func figureInWords(f generate.Figure) string {
+	name := [...]string{
+		threshold.Quantile: "quantile", threshold.Mean: "mean", threshold.ErrorRate: "error rate",
+		threshold.SuccessRate: "success rate", threshold.SentRate: "share of the planned requests",
+		threshold.PerSecond: "rate per second", threshold.Errors: "number of errors",
+		threshold.Requests: "number of requests",
+	}[f.Kind]
+	if f.OfIterations() {
+		return name + " of iterations"
+	}
+	return name
 }
 
 func (a *Audit) tookRareBranches() bool {
@@ -77,9 +96,41 @@ func (x *exit) conditions() []results.Threshold {
 	return x.document.Thresholds[len(x.document.Thresholds)-len(x.file.Thresholds):]
 }
 
+// defaultLine returns the line of the default threshold on errors, or nil.
+func (x *exit) defaultLine() *results.Threshold {
+	for i, line := range x.document.Thresholds {
+		if line.Default && strings.HasPrefix(line.Name, "error_rate") {
+			return &x.document.Thresholds[i]
+		}
+	}
+	return nil
+}
+
+// checkDefault requires the threshold error_rate < 1% for the requests whose errors the job file does not limit.
+func (x *exit) checkDefault(seen *targetLog) error {
+	isLimited := map[*Request]bool{}
+	for _, t := range x.file.Thresholds {
+		if k := t.Figure.Kind; k == threshold.Errors || k == threshold.ErrorRate || k == threshold.SuccessRate {
+			t.Datacenter = ""
+			for _, r := range seen.measured(t) {
+				isLimited[r] = true
+			}
+		}
+	}
+	_, limitsAll := x.file.Limits["failed"]
+	t := generate.Threshold{Figure: generate.Named("error_rate"), Limit: 1}
+	rest := slices.DeleteFunc(seen.measured(t), func(r *Request) bool { return limitsAll || isLimited[r] })
+	if line := x.defaultLine(); line != nil {
+		return x.checkLine(seen, t, rest, line)
+	}
+	if len(rest) > 0 && x.document.ExitCode == exitcode.OK && !x.MayLose {
+		return fmt.Errorf("no threshold limits the errors of %d requests", len(rest))
+	}
+	return nil
+}
+
 // checkLine requires that the range of a threshold has the true value, and that its verdict is true of that value.
-func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Threshold) error {
-	requests := seen.measured(t)
+func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Request, line *results.Threshold) error {
 	truth := seen.figure(t, requests)
 	mayHold, mayCross := truth.judge(t)
 	// Load that a late change has displaced counts as lost, although the target has had it.
@@ -89,7 +140,7 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Th
 			unknown++
 		}
 	}
-	isAccepted := x.file.Settings.AcceptLost && (unknown > 0 || seen.sentShare(t, false).low < 1)
+	isAccepted := x.file.Settings.AcceptLost && (unknown > 0 || seen.sentShare(t, false, false).low < 1)
 	isTolerated := unknown > 0 && unknown <= x.file.Limit("worker_lost")*float64(len(seen.requests))
 	switch r := line.Range; {
 	case r != nil && truth != unmeasured && (r.Low > truth.high*(1+1e-9) || r.Top() < truth.low*(1-1e-9)):
@@ -100,7 +151,7 @@ func (x *exit) checkLine(seen *targetLog, t generate.Threshold, line *results.Th
 		}
 	case r == nil && !line.Undecided && !line.Unmeasured:
 		return fmt.Errorf("%q is decided by %s, but has no range", t, line.Seen)
-	case line.Undecided, isAccepted, line.Unmeasured && (len(requests) == 0 || seen.span(t).low == 0):
+	case line.Undecided, isAccepted, line.Unmeasured && (len(requests) == 0 || seen.span(t, false).low == 0):
 	case line.Crossed && !mayCross:
 		return fmt.Errorf("%q is crossed with %s, and the target has had %v", t, line.Seen, truth)
 	case !line.Crossed && !mayHold && !isTolerated:
@@ -117,7 +168,7 @@ func (x *exit) checkCode(seen *targetLog) error {
 	isCrossed := func(line results.Threshold) bool { return line.Crossed && !line.Undecided }
 	measured := seen.measured(whole)
 	isFailure := len(measured) > 0 && !slices.ContainsFunc(measured, isOK) ||
-		slices.ContainsFunc(x.conditions(), isCrossed)
+		slices.ContainsFunc(x.conditions(), isCrossed) || x.defaultLine() != nil && isCrossed(*x.defaultLine())
 	counts := seen.counts
 	notStarted, errors := float64(counts.NotSent[stats.NotStarted]), float64(counts.Errors())
 	switch d := x.document; d.ExitCode {
@@ -133,17 +184,17 @@ func (x *exit) checkCode(seen *targetLog) error {
 		least := 0.999 - x.file.Limit("worker_lost") - min(x.file.Limit("no_resources"), float64(counts.NoResources))
 		for _, t := range append(slices.Clip(x.file.Thresholds), whole) {
 			// Users who were there all the time may have had no time for all their iterations.
-			sent := max(seen.sentShare(t, false).high, seen.sentShare(t, x.file.Model.IsClosed()).high)
+			sent := max(seen.sentShare(t, false, false).high, seen.sentShare(t, x.file.Model.IsClosed(), false).high)
 			if sent < least && !x.file.Settings.AcceptLost && notStarted == 0 && !isEarly {
 				return fmt.Errorf("the target has had %.0f%% of the load of %q", 100*sent, t)
 			}
 		}
 	case exitcode.Failed:
 		planned := float64(counts.Planned())
-		// With accept_lost, code 1 replaces 4 if the job states worker_lost, or has lost all its workers.
+		// With accept_lost, code 1 replaces 4 if the job states worker_lost.
 		_, limitsLoss := x.file.Limits["worker_lost"]
 		isFailure = isFailure || len(measured) == 0 || d.OK == 0 && d.Failed+d.Unknown > 0 && x.MayLose ||
-			x.file.Settings.AcceptLost && (x.MayLose || x.LateChange) && (limitsLoss || !seen.isCompleted)
+			x.file.Settings.AcceptLost && (x.MayLose || x.LateChange) && limitsLoss
 		if !isFailure && errors <= x.file.Limit("failed")*planned && notStarted <= x.file.Limit("not_started")*planned {
 			return fmt.Errorf("all thresholds hold at the target; it is %s %s", d.State, d.Message)
 		}
@@ -219,7 +270,7 @@ func (x *exit) checkDecided(seen *targetLog) error {
 			x.Waits && (line.Cause == "late_start" || line.Cause == "late_results" && x.isAbortedBy(&line))
 	}
 	switch code := x.document.ExitCode; {
-	case code == exitcode.Unreliable && slices.ContainsFunc(x.conditions(), isExplained):
+	case code == exitcode.Unreliable && slices.ContainsFunc(x.document.Thresholds, isExplained):
 	case code == exitcode.OK, code == exitcode.Failed, x.MayLose:
 	case isStopped && code == exitcode.Cancelled:
 	case code == exitcode.Unreliable && (x.Holes && !x.file.AllowsHoles || x.Stalls || seen.counts.NoResources > 0):
@@ -277,7 +328,7 @@ func (x *exit) checkThroughput(seen *targetLog) error {
 			responses.low++
 		}
 	}
-	span := all.span(generate.Threshold{})
+	span := all.span(generate.Threshold{}, true)
 	least, most := responses.low/max(span.high, (x.at-seen.first).Seconds()), responses.high/max(span.low, 1e-9)
 	// A worker that stands still reports its latest responses in a later window.
 	if found := x.document.Throughput; span.low > 2 && (found < least && !x.Pauses || found > most) {

@@ -68,7 +68,7 @@ func (j *judge) truthOf(t plan.Threshold, v view) truth {
 	from, until := j.warmUpEnd()
 	for _, r := range j.Log {
 		term, counts := termOf(t, r)
-		if !counts || r.At > v.until || r.At < from {
+		if !counts || r.At > v.until || r.At < from || t.Figure == defaultFigure && j.isLimited(r) {
 			continue
 		}
 		x.possible++
@@ -128,7 +128,7 @@ func termOf(t plan.Threshold, r Request) (term float64, counts bool) {
 	switch t.Figure {
 	case "errors":
 		return failed, true
-	case "error_rate":
+	case "error_rate", defaultFigure:
 		return failed - t.Limit/100, true
 	case "rate", "requests":
 		return -1, true

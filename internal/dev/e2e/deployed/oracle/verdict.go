@@ -11,6 +11,20 @@ import (
 
 const cancelled = 130
 
+// defaultFigure is the error rate of the requests whose errors no threshold of the plan limits.
+const defaultFigure = "default"
+
+func defaultThreshold() plan.Threshold { return plan.Threshold{Figure: defaultFigure, Limit: 1} }
+
+// isLimited reports whether a threshold of the plan limits the errors of a request's step, in any datacenter.
+func (j *judge) isLimited(r Request) bool {
+	return slices.ContainsFunc(j.Plan.Thresholds, func(t plan.Threshold) bool {
+		t.Datacenter = ""
+		_, counts := termOf(t, r)
+		return counts && strings.HasPrefix(t.Figure, "error")
+	})
+}
+
 func (j *judge) checkEnd() {
 	stop, isStopped := j.stop()
 	j.check("the command ends", j.Ended < Patience, "it was killed after %d s", Patience)
@@ -40,6 +54,8 @@ func (j *judge) checkPass() {
 		x := j.truthOf(t, v)
 		j.check("exit code 0 means that each threshold holds", x.canHold() && x.possible > 0, "%v", x)
 	}
+	rest := j.truthOf(defaultThreshold(), v)
+	j.check("exit code 0 means that few other requests have failed", rest.canHold(), "%v", rest)
 	if !j.isChanged() && !j.Plan.AcceptLost {
 		j.checkLoad()
 	}
@@ -57,6 +73,8 @@ func (j *judge) checkFailure() {
 		x := j.truthOf(t, wholeRun())
 		isCrossed, truths = isCrossed || x.canBeCrossed() || j.mayHaveEndedEarly(t), append(truths, x)
 	}
+	rest := j.truthOf(defaultThreshold(), wholeRun())
+	isCrossed = isCrossed || rest.possible > 0 && (rest.high >= 0 || j.mayHaveEndedEarly(rest.threshold))
 	j.check("exit code 1 means that a threshold is crossed", isCrossed, "the job is %s: %v", j.result.State, truths)
 }
 

@@ -22,6 +22,7 @@
 
 - name: failed-functions-keep-their-pace
   workflows: [{users: 4, lasts: 10, pause: 0.7, function: true}]
+  thresholds: [{figure: error_rate, limit: 100}]
   episodes: [{target: drops}, {target: slow, lasts: 4}]
   expect: {code: 0}
 

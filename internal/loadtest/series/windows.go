@@ -1,0 +1,205 @@
+package series
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core/load"
+	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/corelib/measured"
+)
+
+// This file places the plans among the windows. All times are since the start of the first window.
+
+// loadEnd returns when the last arrival of any workflow was due. With tail, it is when the last request was sent.
+func (r *Recorder) loadEnd(tail bool) (end time.Duration) {
+	r.updateDelays()
+	for _, name := range r.workflows("") {
+		end = max(end, r.since(r.started[name])+r.delay(name)+r.elapsed(name, tail))
+	}
+	return end
+}
+
+// delay returns how long after the start of its first window the load of a workflow has started.
+func (r *Recorder) delay(workflow string) time.Duration {
+	if delay, known := r.delays[workflow]; known {
+		return delay
+	}
+	if _, known := r.config.Plans[workflow]; known {
+		return r.config.Window / 2
+	}
+	return 0
+}
+
+// elapsed returns how much of a workflow's plan has run. With tail, it adds the time in which the last iterations were
+// still sending.
+func (r *Recorder) elapsed(workflow string, tail bool) time.Duration {
+	from := r.since(r.started[workflow])
+	plan, known := r.config.Plans[workflow]
+	if !known {
+		return r.endOf(workflow) - from
+	}
+	length := plan.Duration // the last windows may be missing, because nothing ended in them
+	if plan.Iterations > 0 {
+		length = min(length, r.endOf(workflow)-from)
+	}
+	stopped, isStopped := r.stoppedAt(workflow)
+	if isStopped {
+		length = stopped
+	}
+	if tail && r.iterate[workflow] {
+		// The first and the last window are only partly loaded.
+		last := r.endOf(workflow) - r.config.Window
+		if sent := max(r.sending[workflow], r.sending[""]); sent > 0 { // A late worker also reports a pause late.
+			last = min(last, r.since(sent))
+		}
+		length = max(length, last-from)
+	}
+	if !isStopped && !r.isWhole(workflow) {
+		return min(length, r.newest()-from-r.delay(workflow))
+	}
+	return length
+}
+
+// stoppedAt returns for how long a workflow had load, if it was stopped early and that is known.
+func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool) {
+	elapsed, known = r.stopped[workflow]
+	if !known || r.sending[workflow] == 0 {
+		return 0, false
+	}
+	// Requests that wait for a connection are cancelled, too. Then more was due than was sent.
+	if last := r.since(r.sending[workflow]) - r.since(r.started[workflow]) - r.delays[workflow]; elapsed <= last {
+		elapsed = last + r.config.Window/2
+	}
+	return elapsed, true
+}
+
+// isWhole reports whether a workflow has run to the end of its plan, which may be later than its last window.
+func (r *Recorder) isWhole(workflow string) bool {
+	return r.completed || slices.Contains(r.whole, workflow)
+}
+
+// wholeWorkflows returns the workflows that have completed, or have sent all their arrivals before a stop came.
+// Nothing has stopped a PARTIAL job, so all of its plans were due.
+func wholeWorkflows(result *protocol.JobResult, plans map[place]load.Plan) (names []string) {
+	for i := range result.Workflows {
+		w := &result.Workflows[i]
+		plan, known := plans[place{workflow: w.Workflow}]
+		if w.State == protocol.EndCompleted || result.State == protocol.JobPartial ||
+			known && !plan.Closed && w.Totals.Sent() == plan.Arrivals() {
+			names = append(names, w.Workflow)
+		}
+	}
+	return names
+}
+
+// newest returns when the newest window ends, since the begin of the first.
+func (r *Recorder) newest() time.Duration { return time.Duration(r.length()) * r.config.Window }
+
+// seriesEnd returns when the series ends, since the begin of the first window. Load ends at any moment of its last
+// window: with the rest of that window, the last point would show a lower rate than there was.
+func (r *Recorder) seriesEnd() time.Duration {
+	end := r.loadEnd(false)
+	switch rest := r.newest() - end; {
+	case r.stopped == nil || rest < 0 || rest >= r.config.Window:
+		return r.newest()
+	case rest == 0 && !r.completed && len(r.stopped) == 0: // the moment is not known, as with users
+		return end - r.config.Window/2
+	}
+	return end
+}
+
+// stoppedAfter returns for how long arrivals were due in the workflows that were stopped early. Windows cannot tell
+// that: the load ends at any moment of the last one. It is not known for users, or if arrivals are not accounted for.
+func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays {
+	all := delays{}
+	if result.State == protocol.JobCompleted {
+		return all
+	}
+	for i := range result.Workflows {
+		w := &result.Workflows[i]
+		plan, known := plans[place{workflow: w.Workflow}]
+		if rest := w.Totals.NotSent[stats.Cancelled]; known && rest > 0 && w.Totals.Planned() == plan.Arrivals() {
+			all[w.Workflow] = plan.At(plan.Arrivals() - rest)
+		}
+	}
+	return all
+}
+
+// since returns when a window begins, since the begin of the first.
+func (r *Recorder) since(k int64) time.Duration {
+	return time.Duration(k-r.table.first) * r.config.Window
+}
+
+// lateWorker returns for how long arrivals of a workflow were still sent after the end of its plan, because one of its
+// workers has started later than the others. That is 0 within startTolerance. A slow target delays no arrival.
+func (r *Recorder) lateWorker(workflow string) time.Duration {
+	// Iterations begin with the step that sends most, and stops first. A step that users take only once sends less.
+	last, most := r.sending[workflow], uint64(1)
+	for at, a := range r.steps {
+		if at.workflow == workflow && (a.sent > most || a.sent == most && a.last < last) {
+			last, most = a.last, a.sent
+		}
+	}
+	plan, known := r.config.Plans[workflow]
+	over := r.since(last) - r.since(r.started[workflow]) - plan.Duration
+	if known && last > 0 && over > startTolerance {
+		return over + r.config.Window
+	}
+	return 0
+}
+
+// endOf returns when the last window of a workflow ends, since the begin of the first. Windows of which only the counts
+// are left may be of any workflow, until the gate's totals tell the last window of each.
+func (r *Recorder) endOf(workflow string) time.Duration {
+	last := r.last[workflow]
+	if !r.hasAllEnds {
+		last = max(last, r.last[""])
+	}
+	return min(r.since(last+1), r.newest())
+}
+
+// BeginsLate reports whether the job's load has begun before the first window, whose entries then cover several.
+func (r *Recorder) BeginsLate(totals *measured.Totals) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return totals != nil && totals.Entries > 0 && r.table != nil && totals.Begin < r.table.first
+}
+
+// noteMissing takes from the gate's totals when workflows have run. They include the entries that came too late for
+// their windows.
+func (r *Recorder) noteMissing(result *protocol.JobResult) {
+	totals := result.Measured
+	if totals == nil {
+		return
+	}
+	r.hasAllEnds = result.State.Terminal() && totals.ByPlan()
+	if totals.ByPlan() {
+		r.rules, r.rulesOf = totals.Rules, totals.WarmUp
+	}
+	for i := range totals.Parts {
+		p := &totals.Parts[i]
+		r.last[p.Workflow] = max(r.last[p.Workflow], p.Last)
+		if first, known := r.started[p.Workflow]; !known || p.First < first {
+			r.started[p.Workflow] = max(p.First, r.table.first)
+		}
+	}
+}
+
+// WarmUpEnd returns from when on the requests of any workflow are measured.
+func (r *Recorder) WarmUpEnd(warmUp time.Duration) time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	end := time.Duration(math.MaxInt64)
+	for _, name := range r.workflows("") {
+		if own := r.warmUpOf(name, warmUp); own < r.elapsed(name, true) {
+			end = min(end, r.since(r.started[name])+r.delay(name)+own)
+		}
+	}
+	if end == math.MaxInt64 {
+		return warmUp
+	}
+	return end
+}
