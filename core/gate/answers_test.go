@@ -144,7 +144,7 @@ var gateRequests = []gateRequest{
 		return &protocol.Refused{Stream: streamIn(job), Worker: "w", Incarnation: 9}
 	}},
 	{protocol.MethodNextAttempt, func(job, _ string) wire.Message {
-		return &protocol.NextAttempt{Stream: streamIn(job), Token: 1, Worker: "v", Incarnation: 3, Cores: 1, Term: 1}
+		return &protocol.NextAttempt{Stream: streamIn(job), Token: 1, Worker: "v", Incarnation: 3, Cores: 1}
 	}},
 	{protocol.MethodResult, func(job, _ string) wire.Message {
 		return &protocol.Result{
@@ -353,6 +353,12 @@ func (state *gateState) answerTo(t *testing.T, request gateRequest, job string) 
 
 // answerTo makes a request, and describes the answer. After a refusal, all budgets are as before.
 func (s *stage) answerTo(method string, request wire.Message) string {
+	switch request := request.(type) {
+	case *protocol.CloseStream:
+		request.Term = s.term
+	case *protocol.NextAttempt:
+		request.Term = s.term
+	}
 	before, marks := s.program.term.Load().taken(), len(s.marks)
 	_, err := call[protocol.Taken](s, method, request)
 	var refusal *rpc.RemoteError
