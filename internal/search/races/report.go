@@ -68,7 +68,7 @@ func (s *suite) priorityOf(v journey.Verdict) int {
 	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidental) {
 		return 2*int(journey.NoRecovery) + 1
 	}
-	if v.Rank == journey.Disclosure || v.Rank == journey.DoubleGrant {
+	if v.Rank == journey.Disclosure || v.Rank == journey.DoubleGrant || v.Rank == journey.ExtraSuccess {
 		return 2*int(journey.WrongData) + 1
 	}
 	return 2 * int(v.Rank)

@@ -52,6 +52,19 @@ func TestRacesFindsALinkThatWorksTwice(t *testing.T) {
 		searchIdiom(t, 1, "login_link", "--env=RACY=1"))
 }
 
+func TestRacesFindsALostEdit(t *testing.T) {
+	need.Full(t)
+	s := newSQLiteService(t, "start_auction")
+	path := filepath.Join(s.folder, "journey.yaml")
+	journey, err := os.ReadFile(path)
+	require.NoError(t, err)
+	journey = append(journey, "  - {name: ann, http: {method: PUT, url: /edit/black}}\n"+
+		"  - {name: ben, http: {method: PUT, url: /edit/white}, checks: {status: 409}}\n"...)
+	require.NoError(t, os.WriteFile(path, journey, 0o600))
+	s.search(0, "--run=^ann,ben$"+idiomsService)
+	assert.Contains(t, s.search(1, "--run=^ann,ben$ --env=RACY=1"+idiomsService), "conflicting requests succeed")
+}
+
 func TestRacesFindsCodesAndShortTimesThatAreUsedTwice(t *testing.T) {
 	need.Full(t)
 	for steps, want := range map[string]string{

@@ -70,7 +70,7 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 // revise corrects a verdict in three cases. A throttled run counts if it was a quota that refused the request. Wrong
 // data is no finding if SKIP LOCKED may explain it: a worker that finds a row locked takes the next row, which it takes
 // in no serial order. If the data is right, revise looks for secrets and credentials that too many responses have,
-// unless a step is a deletion, which may rightly respond with the deleted data.
+// unless a step is a deletion, which may rightly respond with the deleted data. It also looks for too many successes.
 func (t *groupTest) revise(
 	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
 ) (_ equivalence.Verdict, err error) {
@@ -87,6 +87,9 @@ func (t *groupTest) revise(
 		if err == nil && v.Disclosed == "" && (v.OnlyResponses() || v.Finding == equivalence.Equivalent) {
 			v.Granted, err = serial.GrantedTwice(run, newClient)
 		}
+	}
+	if err == nil && v.OnlyResponses() && v.Disclosed == "" && v.Granted == "" && !t.group.Retries() {
+		v.ExtraSuccess, err = serial.ExceedsSuccesses(run, t.script.Contents())
 	}
 	if v.Finding != equivalence.NoOrder || v.OnlyResponses() {
 		return v, err

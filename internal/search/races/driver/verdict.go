@@ -28,6 +28,8 @@ func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, fou
 		j.Equal, j.Unchecked = true, v.Throttled || v.MayBeTimeout
 	case v.Disclosed != "":
 		found.Rank = journey.Disclosure
+	case v.ExtraSuccess:
+		found.Rank = journey.ExtraSuccess
 	case v.OnlyResponses():
 	case v.Finding == equivalence.NoOrder:
 		found.Rank = journey.WrongData

@@ -92,6 +92,19 @@ type Script struct {
 // Preparation returns the steps of the group's own journey that are sent before it.
 func (s Script) Preparation() []Step { return s.Journeys[len(s.Journeys)-1].Steps }
 
+// Contents returns a text for each of Steps, which is equal for steps that ask for the same. It has the placeholders of
+// the requests, because two browsers fill them with different tokens. Deletions are equal whatever else they send.
+func (s Script) Contents() (contents []string) {
+	for _, step := range s.Steps {
+		content := "a deletion"
+		if r := step.Request; !step.IsDeletion() {
+			content = fmt.Sprintf("%s %s %q %q", r.Method, r.URL, r.Headers, r.Body)
+		}
+		contents = append(contents, content)
+	}
+	return contents
+}
+
 // Whole returns the script that sends all steps of a journey, and has no group.
 func (all Journeys) Whole(j Journey) (s Script) {
 	for _, name := range j.After {
@@ -151,13 +164,14 @@ const (
 	Unranked // The failure is not one of a comparison. The service may have crashed, for example.
 	// Disclosure is as serious as WrongData. It comes last, so that the other ranks keep their numbers.
 	Disclosure
-	DoubleGrant // is as serious as Disclosure
+	DoubleGrant  // is as serious as Disclosure
+	ExtraSuccess // is as serious as Disclosure
 )
 
 func (r Rank) String() string {
 	return [...]string{
 		"wrong data", "server error", "no recovery", "only responses differ", "failure", "secret handed out twice",
-		"one-time request works twice",
+		"one-time request works twice", "conflicting requests succeed",
 	}[r]
 }
 

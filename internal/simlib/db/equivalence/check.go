@@ -49,6 +49,8 @@ type Verdict struct {
 	// Granted names a credential that more requests get than in any serial order. The caller sets it by
 	// Check.GrantedTwice.
 	Granted string
+	// ExtraSuccess is the result of Check.ExceedsSuccesses, which the caller sets.
+	ExtraSuccess bool
 }
 
 // DiffersIn reports whether the run differs from each serial order in one of some tables.

@@ -28,16 +28,12 @@ func (c *Check) GrantedTwice(run Run, newClient func() Client) (source string, _
 		g.ignore(Response{Text: text})
 	}
 	g.ignore(Response{Header: strings.Join(g.Headers, "")})
-	order := make([]int, len(run.Responses))
-	for i := range order {
-		order[i] = i
-	}
-	for _, order := range Permutations(order) {
+	for _, order := range run.orders() {
 		serial := c.serial(order).run
+		if serial.mayRefuseByChance() {
+			return "", c.err
+		}
 		for _, r := range serial.Responses {
-			if r.uncertain() || r.Throttled() { // A limit in time may rightly admit requests that are further apart.
-				return "", c.err
-			}
 			if !r.succeeds() {
 				g.ignore(r)
 			}

@@ -30,6 +30,10 @@ func Explain(v equivalence.Verdict, how string) string {
 		return "more requests succeed than in any serial order, and each gets its own value of " + v.Granted + "\n" +
 			describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
 	}
+	if v.ExtraSuccess {
+		return "more different requests succeed than in any serial order, so the effect of one is lost\n" +
+			describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
+	}
 	switch v.Finding {
 	case equivalence.Equivalent:
 		return Doubt(v)

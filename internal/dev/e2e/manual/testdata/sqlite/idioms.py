@@ -126,6 +126,14 @@ def login_link(sql):
     return (302, {}, f"Set-Cookie: sid={new()}", "Location: /") if use_code(sql) else (302, {}, "Location: /login")
 
 
+def edit(sql, text):
+    """Only the first edit of a version counts."""
+    with atomic(sql):
+        is_current = not sql("SELECT 1 FROM flags")
+        is_current and store(sql, text)
+    return 200 if is_current else 409, {}
+
+
 def start_auction(sql):
     sql("UPDATE auction SET ends = ?", time.time() + 60)
 
