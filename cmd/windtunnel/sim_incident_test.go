@@ -70,7 +70,11 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 		require.Equal(t, exitcode.Failed, replay.ProcessState.ExitCode(), "%s", printed)
 		require.Contains(t, string(printed), `"a job ends after its load" broken`)
 		code, out, problems := windtunnel(t, "replay", file)
-		require.Zero(t, code, "without the bug:\n%s%s", out, problems)
+		want := exitcode.OK
+		if strings.Contains(out, "replayed: cannot tell") { // The run without the bug need not ask for all choices.
+			want = exitcode.NotStarted
+		}
+		require.Equal(t, want, code, "without the bug:\n%s%s", out, problems)
 	})
 }
 

@@ -28,7 +28,7 @@ func TestReplayExportsItsTrace(t *testing.T) {
 	code, out, problems := windtunnel(t, "replay", madeUpFailure(t, recorded), "--trace", at("t.html"),
 		"--export", "jsonl="+at("latest.jsonl"), "--export", "shiviz="+at("a,b.log"),
 		"--export", "porcupine="+at("history.html"))
-	require.Zero(t, code, "%s%s", out, problems)
+	require.Equal(t, 3, code, "%s%s", out, problems)
 	require.Contains(t, out, "replayed: cannot tell")
 	require.Contains(t, out, "g1#0/nothing", "the recorded choice that no longer occurs is not named")
 

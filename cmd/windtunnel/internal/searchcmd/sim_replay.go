@@ -70,6 +70,9 @@ func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explor
 		if err := draw(wanted, f); err != nil {
 			return exitcode.With(exitcode.NotWritten, err)
 		}
+		if !replayed.Followed() {
+			return exitcode.With(exitcode.NotStarted, errUnfollowed)
+		}
 		return nil
 	}
 	if r.Explain {

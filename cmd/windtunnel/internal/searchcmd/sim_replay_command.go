@@ -74,6 +74,9 @@ func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
 	return nil
 }
 
+// errUnfollowed means that a replay has passed, but has not been the recorded run.
+var errUnfollowed = errors.New("the replay has no verdict; to confirm a fix, use windtunnel verify")
+
 // replayDoubt is called when a replay has not reproduced its failure. It returns an error if the replay is
 // inconclusive, for example because the test skipped itself, and nil if the replay counts as a pass.
 func replayDoubt(aside account.Account) error {

@@ -115,6 +115,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if err == nil {
 		err = replayDoubt(result.Other)
 	}
+	if err == nil && result.Unfollowed {
+		err = errUnfollowed
+	}
 	return t.finish(c, result, err, nil)
 }
 

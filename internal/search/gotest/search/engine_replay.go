@@ -35,7 +35,7 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 	defer func() { result.setStatuses() }()
 	if replayed.Verdict == explore.Gone {
 		runs.Passed++
-		result.Other = e.replayer.aside
+		result.Other, result.Unfollowed = e.replayer.aside, !replayed.Followed()
 		for _, line := range result.Other.Lines() {
 			e.env.printf("%s\n", line)
 		}

@@ -51,6 +51,9 @@ type Result struct {
 	Other account.Account
 	// Unsimulated has the gaps that plain go test would close. Search adds them to Other.
 	Unsimulated account.Account
+
+	// Unfollowed reports that a replay has passed, but that its file no longer fits the code or the platform.
+	Unfollowed bool `json:"-"`
 }
 
 // Reproduction is the result of --flaky for one test.
