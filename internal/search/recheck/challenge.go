@@ -74,7 +74,7 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 			return provoke.Trial{Took: verdict.Duration(r.Result)}, true
 		}
 		o.count(r, len(ran.Outcome.Unknown) == 0)
-		if r.Failure == nil && r.Aside != "" && r.Aside.Effect() == account.Caused { // see outlastsOldWait
+		if r.Failure == nil && r.Aside.Effect() == account.Tolerated { // see outlastsOldWait
 			return provoke.Trial{Fails: true, OldWait: true}, true
 		}
 		trial := provoke.Trial{Fails: r.Failure != nil, Took: verdict.Duration(r.Result)}

@@ -50,7 +50,7 @@ func TestNoFactsExcuseAFailureWithoutAControlRun(t *testing.T) {
 			return outcome
 		})
 		require.NotEqual(t, Unchecked, reason.Effect())
-		require.True(t, hasPassed || reason.Effect() != Caused)
+		require.True(t, hasPassed || reason.Effect() != Caused && reason.Effect() != Tolerated)
 		require.Equal(t, Doubtful, Decide(Facts{Doubt: facts.Doubt}, nil).Effect())
 	})
 }

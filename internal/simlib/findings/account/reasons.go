@@ -63,6 +63,8 @@ const (
 	Unchecked Effect = "checked nothing"
 	// Caused says that the run has failed, and that a Control has shown that windtunnel was the cause.
 	Caused Effect = "caused by windtunnel"
+	// Tolerated says that the run has failed, and passes without a long delay. So would a real race that needs it.
+	Tolerated Effect = "taken for a timeout"
 	// Separate says that the run has a failure that the command does not ask about, and that a search reports.
 	Separate Effect = "reported separately"
 	// Doubtful says that the run may be a failure of the test, however many other runs pass.
@@ -97,8 +99,8 @@ func table() []row {
 		{Reason(OtherMessage), Separate, "`--flaky` reports this failure if it does not find the failure of the log."},
 		{Reason(Flaky), Separate, "A line `flaky` names the test. A data race or a crash never has this reason."},
 
-		{Reason(LongDelay), Caused, "The same run does not fail without the delay that has let a timeout expire. " +
-			"This is a policy, and no proof: `--long-delays` reports such failed checks."},
+		{Reason(LongDelay), Tolerated, "The same run does not fail without the delay that has let a timeout " +
+			"expire. This is a policy, and no proof: `--long-delays` reports such failed checks."},
 		{Reason(Environment), Caused, "The same run does not fail with one of these: the present date, the real " +
 			"clock, real sockets, the machine's network, a new process, a start without preemption, " +
 			"time for the pending timers of its goroutines, or 20 to 100 runs of plain `go test`. " +

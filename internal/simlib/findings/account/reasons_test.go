@@ -19,7 +19,7 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 	require.NoError(t, err)
 	fresh, _, _ := strings.Cut(string(text), marker)
 	fresh += marker
-	for _, effect := range []Effect{Caused, Doubtful, Separate, Unchecked} {
+	for _, effect := range []Effect{Caused, Tolerated, Doubtful, Separate, Unchecked} {
 		fresh += fmt.Sprintf("\n## %s%s\n\n| reason | meaning |\n|---|---|\n",
 			strings.ToUpper(string(effect[:1])), effect[1:])
 		for _, row := range table() {
