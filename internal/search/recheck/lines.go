@@ -30,6 +30,7 @@ type tracker struct {
 
 	module  string
 	found   []move
+	entries map[int]int     // by the index of a racing line in found, the index of the watched entry of its function
 	removed []settings.Line // checks that no longer exist; other lines are not listed, as a fix may remove them
 	changed []settings.Line // checks that still exist, but fail under other conditions
 }
@@ -90,11 +91,46 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 	default:
 		t.changed = checks
 	}
+	return t.watch()
+}
+
+// watch returns a probe for each line that was found, and then for the function of each racing line in the product.
+func (t *tracker) watch() (watched []probe.Line) {
+	add := func(l settings.Line) {
+		path := filepath.Join(t.module, filepath.FromSlash(l.File))
+		watched = append(watched, probe.Line{Path: path, Number: l.Number})
+	}
 	for _, m := range t.found {
-		l := t.toReach(m)
-		watched = append(watched, probe.Line{Path: filepath.Join(module, filepath.FromSlash(l.File)), Number: l.Number})
+		add(t.toReach(m))
+	}
+	t.entries = map[int]int{}
+	for i, m := range t.found {
+		if m.from.Role != settings.Racing || gotest.IsTestFile(m.to.File) || t.toReach(m) != m.to {
+			continue
+		}
+		if entry, ok := evidence.Entry(t.module, m.to); ok {
+			t.entries[i] = len(watched)
+			add(entry)
+		}
 	}
 	return watched
+}
+
+// isAvoided reports whether the runs have called the function of a racing line, but have not reached the line. A fix
+// may rightly keep them out of a branch into which the race has led. i is an index of found.
+func (t *tracker) isAvoided(i int, reached []bool) bool {
+	entry, ok := t.entries[i]
+	return ok && !reached[i] && reached[entry]
+}
+
+// avoidedBranches returns a gap for each line that isAvoided.
+func (t *tracker) avoidedBranches(reached []bool) (a account.Account) {
+	for i, m := range t.found {
+		if t.isAvoided(i, reached) {
+			a.AddGap(describeLine(m.to), "no run takes this branch any more")
+		}
+	}
+	return a
 }
 
 // toReach returns the line that the runs must reach for a line of the failure. That is the line itself, unless it has
@@ -145,7 +181,7 @@ func (t *tracker) caveats(reached []bool) Caveats {
 		d.Changed = append(d.Changed, describeLine(l))
 	}
 	for i, m := range t.found {
-		if !reached[i] {
+		if !reached[i] && !t.isAvoided(i, reached) {
 			d.Unreached = append(d.Unreached, describeLine(t.toReach(m)))
 		}
 	}

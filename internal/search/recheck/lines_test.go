@@ -111,3 +111,19 @@ func TestARacingLineThatTheProductNoLongerCallsNeedsNoRun(t *testing.T) {
 		require.Equal(t, c.want, lines.locate(module)[0].Number, c)
 	}
 }
+
+func TestABranchThatAFixAvoidsIsOnlyAGap(t *testing.T) {
+	module := t.TempDir()
+	const source = "package a\n\nfunc Get() {\n\tif lost {\n\t\tif x := f(); x {\n\t\t}\n\t}\n}\n"
+	require.NoError(t, os.WriteFile(filepath.Join(module, "a.go"), []byte(source), 0o600))
+	racing := settings.Line{Role: settings.Racing, File: "a.go", Number: 5, Function: "Get", Text: "if x := f(); x {"}
+	lines := tracker{lines: []settings.Line{racing}}
+	require.Len(t, lines.locate(module), 2)
+
+	called, uncalled := []bool{false, true}, []bool{false, false}
+	require.True(t, lines.caveats(called).None())
+	require.Equal(t, "`if x := f(); x {` in a.go", lines.avoidedBranches(called).NotReached[0].What)
+	require.Zero(t, lines.avoidedBranches([]bool{true, true}))
+	require.Equal(t, "a\n  no run reaches `if x := f(); x {` in a.go",
+		splitClauses("a; "+lines.caveats(uncalled).String()))
+}

@@ -144,7 +144,8 @@ func (s *session) replayFile(ctx context.Context) Answer {
 // withLineCaveats adds to the answer of all runs which lines of the failure they have missed.
 func (s *session) withLineCaveats(a Answer) Answer {
 	if a.Found == nil {
-		a.Caveats = a.Caveats.Plus(s.caveats(s.reached()))
+		reached := s.reached()
+		a.Caveats, a.Account = a.Caveats.Plus(s.caveats(reached)), a.Account.Plus(s.avoidedBranches(reached))
 	}
 	return a
 }

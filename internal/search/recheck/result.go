@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"strings"
 	"time"
 
@@ -245,6 +246,19 @@ func failuresOf(all ...explore.Failure) (failures []Failure) {
 	return failures
 }
 
+// quoteOrSemicolon matches a quoted line of source, or the end of a clause.
+var quoteOrSemicolon = regexp.MustCompile("`[^`]*`|; ")
+
+// splitClauses puts each clause of a reason on a line of its own.
+func splitClauses(reason string) string {
+	return quoteOrSemicolon.ReplaceAllStringFunc(reason, func(match string) string {
+		if match == "; " {
+			return "\n  "
+		}
+		return match
+	})
+}
+
 // String returns the result for people. Its first line is the verdict.
 func (r Result) String() string {
 	const maxMessageLines = 6
@@ -256,7 +270,7 @@ func (r Result) String() string {
 	if r.Aimed.Decides {
 		b.WriteString(" only for the aimed runs")
 	}
-	fmt.Fprintf(&b, "\n  %s\n", strings.ReplaceAll(r.Reason, "; ", "\n  "))
+	fmt.Fprintf(&b, "\n  %s\n", splitClauses(r.Reason))
 	for _, f := range r.Failures {
 		message := gotest.Clip(strings.TrimSpace(f.Message), maxMessageLines)
 		fmt.Fprintf(&b, "  %s: %s\n", f.Key, strings.ReplaceAll(message, "\n", "\n    "))

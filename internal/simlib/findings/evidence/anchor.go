@@ -45,6 +45,14 @@ func FormerCaller(module string, a settings.Anchor, callee string) (_ settings.L
 	return function[0], true
 }
 
+// Entry returns the first line of the function that a line is in.
+func Entry(module string, l settings.Line) (_ settings.Line, ok bool) {
+	if function := functionIn(module, settings.Anchor{Line: l}); l.Function != "" && len(function) > 0 {
+		return function[0], true
+	}
+	return settings.Line{}, false
+}
+
 // functionIn returns the lines of an anchor's function, which may have moved to another file of its package.
 func functionIn(module string, a settings.Anchor) []settings.Line {
 	isOther := func(l settings.Line) bool { return l.Function != a.Function }
