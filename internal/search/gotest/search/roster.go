@@ -164,11 +164,13 @@ func (r *roster) noteSeen(test run.Test, b run.Baseline) {
 	r.tally.Add(b.Assertions)
 	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
 	if every, path := b.Start.OwnEvery(), test.Package.Path; b.Start.Random && every > 1 {
-		r.sayOnce("start of "+path, fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
-			"which only one seed in %d varies; those that a test draws vary with each", path, every))
+		r.sayOnce("random start", fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
+			"which only one seed in %d varies; those that a test draws vary with each "+
+			"(said only for the first such package)", path, every))
 	} else if b.Start.Concurrent && every > 1 {
-		r.sayOnce("start of "+path, path+": its start (initialization and TestMain) has goroutines, whose order "+
-			"only some seeds vary; to search that code fully, call it from a test")
+		r.sayOnce("concurrent start", path+": its start (initialization and TestMain) has goroutines, whose order "+
+			"only some seeds vary; to search that code fully, call it from a test "+
+			"(said only for the first such package)")
 	}
 	if !b.Begins.IsZero() {
 		r.sayOnce("date", test.ScenarioName()+" needs the present date, so its runs begin now and their time of day "+
