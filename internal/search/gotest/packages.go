@@ -188,6 +188,9 @@ func (p *Package) Build(ctx context.Context, o overlay.Overlay, folder string, f
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
+		if err := o.CheckCompiles(messages.String()); err != nil {
+			return err
+		}
 		reason := strings.TrimRight(cmp.Or(messages.String(), err.Error()), "\n")
 		p.Problem = "its tests do not build:\n" + Clip(reason, 20)
 	default:

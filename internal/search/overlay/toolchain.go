@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -53,12 +54,15 @@ func (t Toolchain) Replaced() (map[string]string, error) {
 	return gotool.ReadOverlay(gotool.Defaults(t.Flags).Value("overlay"), t.folder)
 }
 
+// oldestRelease is the oldest release of Go that the patches fit.
+const oldestRelease = 25
+
 // checkSupported returns an error for a platform that the patches are not made for, or a release that is too old.
 func (t Toolchain) checkSupported() error {
 	if partsOf(t.OS, portable.On) == nil || t.Arch != "amd64" && t.Arch != "arm64" {
 		return fmt.Errorf("%s/%s is not supported, only Linux, macOS and Windows on amd64 and arm64", t.OS, t.Arch)
 	}
-	if release(t.Version) < release(gotool.Releases()[0]) {
+	if release(t.Version) < oldestRelease {
 		return fmt.Errorf("%s is not supported, only %s: %s",
 			t.Version, gotool.ReleaseNames(), gotool.Remedy(t.Version))
 	}
@@ -236,6 +240,27 @@ func (o Overlay) defaultsIn(folder string) gotool.Defaults {
 func (o Overlay) BuildCommand(ctx context.Context, folder, pkg, binary string, flags ...string) *exec.Cmd {
 	return o.Command(ctx, folder, slices.Concat([]string{"test", "-c", "-vet=off"},
 		gotool.Build{Overlay: o.File}.Flags(), []string{"-o", binary}, flags, []string{pkg})...)
+}
+
+// compileError matches the beginning of the compiler's errors in a package.
+var compileError = regexp.MustCompile(`(?m)^# (\S+).*\n(.+\.(?:go|s):\d+.*)`)
+
+// CheckCompiles returns an error if the messages of a failed build show that a package which the overlay changes does
+// not compile. The toolchain is then the cause, and not the user's code.
+func (o Overlay) CheckCompiles(messages string) error {
+	changed, err := gotool.ReadOverlay(o.File, "")
+	if err != nil {
+		return err
+	}
+	for _, found := range compileError.FindAllStringSubmatch(messages, -1) {
+		for path := range changed {
+			if filepath.Dir(path) == filepath.Join(o.Toolchain.Root, "src", found[1]) {
+				return fmt.Errorf("%s is not supported: its package %s does not compile with windtunnel's patches: "+
+					"%s; %s", o.Toolchain.Version, found[1], found[2], gotool.Remedy(o.Toolchain.Version))
+			}
+		}
+	}
+	return nil
 }
 
 // Build runs BuildCommand.

@@ -178,8 +178,10 @@ func (b *Build) compile(packages []gotest.Package, folder string, flags []string
 		failed[i] = packages[i].Build(b.env.ctx, o, folder, own)
 	}
 	build(0) // Build one package first, so that the other builds find the standard library compiled.
-	inParallel(b.env.Parallel, len(packages)-1, func(i int) { build(i + 1) })
-	return errors.Join(failed...)
+	if failed[0] == nil {
+		inParallel(b.env.Parallel, len(packages)-1, func(i int) { build(i + 1) })
+	}
+	return cmp.Or(failed...)
 }
 
 func (b *Build) testBinaries() (paths []string) {
