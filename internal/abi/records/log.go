@@ -122,6 +122,8 @@ type Node struct {
 	At     time.Duration // At is the virtual time since the run began.
 	Output string        // what its latest process has printed
 	Log    Log
+	// Recovered reports that the node has not ended by itself: its HTTP server has recovered the panic in Log.Dump.
+	Recovered bool
 }
 
 // First returns the first entry that has one of the kinds. It is not ok if there is none.

@@ -185,7 +185,7 @@ func (c *cluster) await(n *node) {
 	n.next, n.result = never, &p.result
 	c.recordOutput(n, true)
 	c.checkCrash(n)
-	c.outcome.noteHandlerPanic(n)
+	c.noteHandlerPanic(n)
 	c.outcome.notePolling(n, &p.memory.Value.Polling)
 	if n.isTest() && c.run.hasLocal(n) {
 		adjustTimes(n.result, &p.memory.Value.Local)

@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"bytes"
 	"fmt"
 	"path"
 	"strings"
@@ -17,17 +16,6 @@ func (o *outcome) noteExcusedExit(n *node) {
 			"check it with Wait, or call RestartOnExit(0) before Signal to make it a failure")
 	}
 	n.excused = false
-}
-
-// noteHandlerPanic adds a gap if net/http has recovered a panic in a process that has ended. Only its log tells that.
-func (o *outcome) noteHandlerPanic(n *node) {
-	if n.output == nil {
-		return
-	}
-	text := n.printedFrom(n.outputBegins)
-	if bytes.Contains(text, []byte("http: panic serving ")) || bytes.Contains(text, []byte("http2: panic serving ")) {
-		o.addGap("a panic of an HTTP handler in "+n.Name, "net/http has recovered it: see the output of the node")
-	}
 }
 
 // notePolling records the innermost lines of a goroutine that has kept a node busy, if the node has found one.

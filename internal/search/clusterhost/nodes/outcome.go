@@ -23,6 +23,7 @@ type outcome struct {
 	err        error
 	failed     bool             // whether a node has broken an assertion or ended by itself
 	ended      *records.Node    // the node that has ended by itself, or nil
+	recovered  *records.Node    // the first node whose HTTP server has recovered a runtime error, or nil
 	results    []overlay.Result // of all processes, in the order of their ends
 	asserted   []overlay.Assertion
 	faults     []*overlay.Fault
@@ -69,6 +70,9 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		Sought: slices.Concat(test.Sought, o.sought), DockerCommand: test.DockerCommand, Records: test.Records,
 	}
 	all.Records.Node = o.ended
+	if all.Passed && o.recovered != nil {
+		all.Passed, all.Records.Node = false, o.recovered
+	}
 	all.Records.Entries = append(slices.Clip(all.Records.Entries), o.entries...)
 	for _, fault := range o.faults {
 		all.Faults = append(all.Faults, *fault)

@@ -51,7 +51,7 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 		return Race
 	case NeedsLongDelays(f, choices): // The delay may just exceed a timeout of correct code.
 		return Timing
-	case f.Blocked, s == verdict.OutOfSteps:
+	case f.Blocked, s == verdict.OutOfSteps, s == verdict.TimesOut:
 		return NoEnd
 	case f.Invariant:
 		return Broken

@@ -144,7 +144,7 @@ func cluesOf(f explain.Finding) []clue {
 		c.symptom, c.gist, c.inLibrary = "", message.Of(f.Message), strings.Contains(f.Key, "/src/testing/testing.go:")
 	case verdict.Panics, verdict.FatalError:
 		c.symptom, c.gist = verdict.Panics, message.Of(f.Message)
-	case verdict.OutOfSteps, verdict.WaitsOutside:
+	case verdict.OutOfSteps, verdict.TimesOut, verdict.WaitsOutside:
 		c.symptom = verdict.Deadlock
 	case verdict.Exits:
 		_, printed, _ := strings.Cut(f.Message, "\n")

@@ -98,7 +98,8 @@ type Baseline struct {
 
 	Failure *explore.Failure `json:"-"` // the failure of the first run, or nil
 
-	sockets bool // the test listens or dials, and could do so with real sockets
+	sockets bool          // the test listens or dials, and could do so with real sockets
+	virtual time.Duration // how long a passing run waits; see verdict.OwnDuration
 	runs    baselineRuns
 	ruling  account.Reason // why Judge has set aside the failures of this baseline, or of the baseline that it replaces
 }
@@ -278,7 +279,7 @@ func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 // measured returns the baseline with the figures of a run that has reached its end.
 func (b Baseline) measured(r Result) Baseline {
 	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
-	b.Alone = r.Alone()
+	b.Alone, b.virtual = r.Alone(), verdict.OwnDuration(r.Result)
 	if !b.Inexact {
 		b.Hash = r.Hash
 	}
@@ -374,6 +375,10 @@ func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
 	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
 	t.start, t.Inexact, t.realSockets, t.begins = b.Start, b.Inexact, b.RealSockets, b.Begins
+	// The virtual clock of an inexact test may run on while the test waits for something real.
+	if b.virtual <= GoTestTimeout && !b.Inexact {
+		t.maxVirtual = GoTestTimeout
+	}
 	if b.Programs {
 		t.hasWrongResult = new(atomic.Bool)
 	}

@@ -129,7 +129,7 @@ func (t trial) withVerdict() trial {
 		point.Stack = slices.DeleteFunc(point.Stack, inFramework)
 		t.Stacks[number] = point
 	}
-	rules := verdict.Rules{Leaks: t.test.EndsAll, Programs: t.test.Programs}
+	rules := verdict.Rules{Leaks: t.test.EndsAll, Programs: t.test.Programs, Timeout: t.test.maxVirtual}
 	t.Verdict = verdict.Of(t.test.Package, t.Result.Result, rules)
 	if t.test.Package.Ginkgo {
 		t.countSpecs(t.test.Name)

@@ -59,6 +59,9 @@ func (t Test) asRecorded(file explore.File) Test {
 		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, begins: config.Begins,
 		Races: config.Races,
 	}
+	if symptom == verdict.TimesOut {
+		t.maxVirtual = GoTestTimeout
+	}
 	if gotest.NeedsDeadline(file.Choices) && verdict.IsWrongResult(verdict.CauseOf(file)) {
 		t.LongDelays = true // The search that has written the file had that flag.
 	}

@@ -84,9 +84,10 @@ type Profile struct {
 	// NeedsLinux says why the portable search cannot replay that file. It is nil if it can.
 	NeedsLinux error
 
-	realSockets bool      // see overlay.Run.RealSockets
-	servers     bool      // some of the test's nodes run installed servers
-	begins      time.Time // see Baseline.Begins
+	maxVirtual  time.Duration // see verdict.Rules.Timeout
+	realSockets bool          // see overlay.Run.RealSockets
+	servers     bool          // some of the test's nodes run installed servers
+	begins      time.Time     // see Baseline.Begins
 	model       model
 	start       Start
 	// hasWrongResult says that a control run has confirmed a wrong result. All copies of a test with Programs share

@@ -15,17 +15,15 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
-	"github.com/windtunnel/windtunnel/internal/search/gotest/deadline"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// timeoutGaps returns a gap if a run has passed after so much virtual time that go test would have ended it. Clusters,
-// generated programs and delays until a deadline take time that go test does not.
+// timeoutGaps returns a gap if a run has passed after so much virtual time that go test would have ended it. Such a run
+// passes only if its test is inexact, or if its baseline takes as long.
 func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
-	if r.Failure == nil && verdict.Duration(r.Result) > run.GoTestTimeout &&
-		!test.Cluster && test.With == nil && !r.PlaysPrograms && !deadline.Taken(r.Result) {
+	if r.Failure == nil && verdict.OwnDuration(r.Result) > run.GoTestTimeout {
 		a.AddGap("whether "+test.Package.Path+"."+topOf(test.Name)+" times out",
 			"a run has taken over 10 minutes of virtual time; give its waits a timeout")
 	}

@@ -24,6 +24,7 @@ const (
 	Deadlock     Symptom = "deadlock"
 	Leak         Symptom = "leak"
 	OutOfSteps   Symptom = "no end"
+	TimesOut     Symptom = "timeout" // see Rules.Timeout
 	Exits        Symptom = "exit"
 	WaitsOutside Symptom = "wait in real time"
 	LostSlot     Symptom = "lost slot" // see AsLostSlot
@@ -70,7 +71,7 @@ func CauseOf(file explore.File) *explore.Failure {
 // symptomIn returns the symptom with which a key begins, if it has one.
 func symptomIn(key string) Symptom {
 	for _, s := range []Symptom{
-		Panics, FatalError, DataRace, Deadlock, Leak, OutOfSteps, Exits, WaitsOutside, LostSlot,
+		Panics, FatalError, DataRace, Deadlock, Leak, OutOfSteps, TimesOut, Exits, WaitsOutside, LostSlot,
 		ProcessCrashes, CallPanics, CallHangs, CallsLeak,
 	} {
 		rest, ok := strings.CutPrefix(key, string(s))

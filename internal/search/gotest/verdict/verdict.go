@@ -58,6 +58,8 @@ type Rules struct {
 	// Programs says that the test plays programs of package sim/ops. They leave goroutines behind, and Check reports
 	// those that are a fault of the type, so a complaint of goleak does not count.
 	Programs bool
+	// Timeout, unless it is 0, is the virtual time after which a test has failed, although it would pass later.
+	Timeout time.Duration
 }
 
 // judge has what the verdict of one process follows from.
@@ -86,6 +88,8 @@ func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 		j.describe(&v)
 	case r.Left > 0 && rules.Leaks:
 		v.Failure = j.leak()
+	case rules.Timeout > 0 && OwnDuration(r) > rules.Timeout:
+		v.Failure = j.timeout(rules.Timeout)
 	default:
 		return v
 	}
@@ -115,6 +119,10 @@ func (j judge) describe(v *Verdict) {
 		return
 	}
 	if node := j.log.Node; node != nil {
+		if node.Recovered {
+			v.Failure = j.recoveredPanic(node)
+			return
+		}
 		v.Failure, v.EndedNode = j.nodeFailure(node), node.Name
 		v.formerKeys = []string{nodeEnds(node)}
 		if SymptomOf(v.Failure) == DataRace {
@@ -232,6 +240,14 @@ func (j judge) nodeFailure(node *records.Node) *explore.Failure {
 	return f
 }
 
+// recoveredPanic describes a runtime error that the HTTP server of a node has recovered.
+func (j judge) recoveredPanic(node *records.Node) *explore.Failure {
+	f := j.ofNode(node).crash(node.Log.Dump)
+	f.Message += "\nthe node's HTTP server has recovered it, and has dropped the request"
+	f.Who, f.At = node.Name, node.At
+	return f
+}
+
 func (j judge) ofNode(node *records.Node) judge {
 	return judge{pkg: j.pkg, run: overlay.Result{Output: []byte(node.Output)}, log: node.Log}
 }
@@ -247,13 +263,4 @@ func skips(log records.Log) (all []Skip) {
 		all = append(all, Skip{entry.Name, strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")})
 	}
 	return all
-}
-
-// Duration returns the virtual time of a run until its test has ended, without the time that goroutines which it has
-// left behind get after that.
-func Duration(r overlay.Result) time.Duration {
-	if ended, ok := r.Records.First(records.Ended, records.EndedFailed); ok {
-		return min(ended.At, r.Virtual)
-	}
-	return r.Virtual
 }

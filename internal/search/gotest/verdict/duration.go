@@ -1,0 +1,46 @@
+package verdict
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/search/overlay"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// Duration returns the virtual time of a run until its test has ended, without the time that goroutines which it has
+// left behind get after that.
+func Duration(r overlay.Result) time.Duration {
+	if ended, ok := r.Records.First(records.Ended, records.EndedFailed); ok {
+		return min(ended.At, r.Virtual)
+	}
+	return r.Virtual
+}
+
+// OwnDuration returns the least part of Duration for which the test itself has waited, and not the search. It is 0 for
+// a run with nodes, generated programs or a delay until a timer fires, which may add any time.
+func OwnDuration(r overlay.Result) time.Duration {
+	if r.Nodes > 0 || playsPrograms(r.Records) {
+		return 0
+	}
+	own := Duration(r)
+	for _, d := range r.Delays {
+		if d.Point != 0 && d.Kind == overlay.Deadline {
+			return 0
+		}
+		own -= d.Kind.Stall()
+	}
+	return max(own, 0)
+}
+
+// timeout is the failure of a test that passes only after a limit.
+func (j judge) timeout(limit time.Duration) *explore.Failure {
+	f := &explore.Failure{Message: fmt.Sprintf("the test waits for %v of virtual time, but go test ends it after %v",
+		Duration(j.run).Round(time.Second), limit)}
+	TimesOut.name(f, "")
+	if ended, ok := j.log.First(records.Ended); ok {
+		f.Key += " in " + ended.Name
+	}
+	return f
+}
