@@ -1,11 +1,13 @@
 package searchcmd
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"github.com/alecthomas/kong"
 
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
@@ -15,9 +17,13 @@ func isGiven(parsed *kong.Context, flag string) bool {
 }
 
 // AfterApply relaxes the default limits: without --shrink, shrinking may exceed its time to make its minimum number of
-// runs. Without --seeds, only --for limits the runs of --flaky.
+// runs. Without --seeds, only --for limits the runs of --flaky. Without --for, an ordinary search may take as long
+// as go test.
 func (t *TestCommand) AfterApply(parsed *kong.Context) error {
 	t.overtime = !isGiven(parsed, "shrink")
+	if !isGiven(parsed, "for") && t.Flaky == "" && !t.Types {
+		t.maxFor = cmp.Or(t.Timeout, run.GoTestTimeout)
+	}
 	if t.Flaky != "" && !isGiven(parsed, "seeds") {
 		t.Seeds = math.MaxInt32
 	}

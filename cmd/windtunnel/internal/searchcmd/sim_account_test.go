@@ -101,3 +101,12 @@ func TestShrinkingGetsItsRunsUnlessItsTimeIsGiven(t *testing.T) {
 		require.Equal(t, flags == nil, test.config(&console.Console{}, 1).Overtime)
 	}
 }
+
+func TestOnlyTheDefaultTimeOfASearchGrows(t *testing.T) {
+	for flag, want := range map[string]time.Duration{"--seed=1": 10 * time.Minute, "--for=1m": 0, "--types": 0} {
+		var test TestCommand
+		_, err := kong.Must(&test).Parse([]string{flag})
+		require.NoError(t, err)
+		require.Equal(t, want, test.config(&console.Console{}, 1).MaxFor, flag)
+	}
+}

@@ -31,7 +31,7 @@ type TestCommand struct {
 	Types    bool          `help:"Generate tests of the types that are meant for concurrent use, and search those."`
 	NoPlain  bool          `help:"Only simulate, without one run of each package as by go test -race."`
 	NoLoop   bool          `help:"With --flaky: only simulate, without a loop of plain go test."`
-	For      time.Duration `help:"How long to search, in all." default:"1m"`
+	For      time.Duration `help:"How long to search. The default grows to 10m if tests need it." default:"1m"`
 	Seeds    int           `help:"Stop after this number of runs of each test." default:"1000"`
 	Seed     uint64        `help:"Base seed; random by default. It is printed." placeholder:"N" xor:"seed"`
 	SeedOf   string        `help:"Git commit as the base seed; 12 or more digits." placeholder:"COMMIT" xor:"seed"`
@@ -59,8 +59,9 @@ type TestCommand struct {
 	testGuidance
 	simReports
 
-	suite    search.Suite // set by RacesCommand; Go tests otherwise
-	overtime bool         // see search.Config
+	suite    search.Suite  // set by RacesCommand; Go tests otherwise
+	overtime bool          // see search.Config
+	maxFor   time.Duration // see search.Config
 }
 
 // Help returns what --help prints besides the flags.
@@ -161,7 +162,7 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
 		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
 		Failures: t.Failures, Overtime: t.overtime, MinSearched: t.MinDone, SuiteOf: typesearch.SuiteOf,
-		Verbose: t.Verbose, Tree: t.tree(c),
+		Verbose: t.Verbose, Tree: t.tree(c), MaxFor: t.maxFor,
 	}, c)
 	if t.JSON {
 		config.Out = config.Err

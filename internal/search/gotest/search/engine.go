@@ -60,6 +60,7 @@ type Config struct {
 	Base        uint64 // Base is the base seed.
 	Resume      bool   // continue where earlier searches have ended; otherwise Base decides all runs
 	For         time.Duration
+	MaxFor      time.Duration // If it is set, the search exceeds For, up to this time, to give each test its turn.
 	Seeds       int           // Each test gets at most this many runs.
 	MinSearched int           // the percentage of tests that should be searched
 	Parallel    int           // If it is 0, there is one run per core.

@@ -353,7 +353,9 @@ func (r *roster) unexamined(c *candidate) {
 		return
 	}
 	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
+	test.Account = r.env.withoutTurn(c)
 	if c.baseline != nil {
+		c.baseline = new(c.baseline.Plus(test.Account))
 		test.Account = c.baseline.Aside()
 	}
 	if r.env.ctx.Err() != nil {

@@ -25,6 +25,7 @@ type scheduler struct {
 	began     time.Time         // when Config.For began
 	built     time.Duration     // the time that had been spent on building programs at began
 	took      time.Duration     // the time of the campaigns
+	overtime  time.Duration     // see inOvertime
 
 	all    []*candidate // tests and subtests
 	shared *sharing     // the campaign of the candidates that were admitted
@@ -35,7 +36,7 @@ type scheduler struct {
 
 // left returns how much of the time of the search is left. Building the program of a node is no part of it.
 func (s *scheduler) left() time.Duration {
-	left := s.env.For + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
+	left := s.env.For + s.overtime + s.build.Programs.Took() - s.built + s.shared.refunded - time.Since(s.began)
 	if !s.build.Began.IsZero() && s.watch.latest.Load() != nil {
 		left -= reserveForReports(s.env.For, s.env.Shrink)
 	}
@@ -57,6 +58,7 @@ func (s *scheduler) searchTests(all []run.Test) {
 	tests := s.candidates(s.enumerate(all))
 	s.all = tests
 	s.admitAll(tests, minLastLimit)
+	s.admitLate(tests)
 	s.admitDependent(tests)
 	s.describeBaselines(tests)
 	if s.env.Beside {
@@ -84,6 +86,7 @@ func (s *scheduler) searchTests(all []run.Test) {
 	}
 	reserved := s.neighborTime(tests, limit)
 	s.search(limit-reserved, focus{})
+	s.searchLate()
 	reports := s.shared.finish(s.env.ctx)
 	s.neighbors = s.searchNeighbors(tests, reports, max(s.left(), reserved))
 	s.finish(reports)

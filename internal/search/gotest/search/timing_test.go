@@ -22,8 +22,9 @@ import (
 // timedSuite has concurrent tests whose runs take virtual time.
 type timedSuite struct {
 	singleTests
-	took map[string]time.Duration
-	each func(run.Test, overlay.Run, *run.Result) // may be nil
+	took   map[string]time.Duration
+	maxFor time.Duration
+	each   func(run.Test, overlay.Run, *run.Result) // may be nil
 }
 
 func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Options) (r run.Result, _ error) {
@@ -43,7 +44,8 @@ func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Dur
 	s.took = map[string]time.Duration{}
 	synctest.Test(t, func(t *testing.T) {
 		e = New(t.Context(), Config{
-			Suite: s, For: limit, Parallel: 1, Base: 1, Verbose: true, Out: io.Discard, Err: printed,
+			Suite: s, For: limit, MaxFor: s.maxFor, Parallel: 1, Base: 1, Verbose: true,
+			Out: io.Discard, Err: printed,
 		})
 		e.build.Packages = []gotest.Package{p}
 		var tests []run.Test
@@ -76,6 +78,19 @@ func TestSlowBaselinesWaitForTheRunsOfQuickTests(t *testing.T) {
 	require.Equal(t, 40, countWithRuns(e, enoughRuns))
 	e, _ = timedSuite{}.search(t, time.Minute, testsOf(40, 20*time.Millisecond), testsOf(1, 2*time.Second))
 	require.Equal(t, 41, countWithRuns(e, 1), "a slow test still gets its turn")
+}
+
+func TestWithoutAChosenTimeEachTestGetsItsTurn(t *testing.T) {
+	patient := timedSuite{maxFor: run.GoTestTimeout}
+	e, _ := patient.search(t, time.Minute, testsOf(100, 100*time.Millisecond), testsOf(1, 5*time.Second))
+	require.Equal(t, 101, countWithRuns(e, enoughRuns))
+	require.Less(t, e.scheduler.overtime, 6*time.Minute, "it ends with the last turn")
+
+	for maxFor, doubts := range map[time.Duration]string{0: "", run.GoTestTimeout: "1 run did not end in time"} {
+		e, _ = timedSuite{maxFor: maxFor}.search(t, time.Minute, testsOf(3, time.Millisecond), testsOf(1, time.Hour))
+		require.Equal(t, 3, countWithRuns(e, enoughRuns))
+		require.Equal(t, doubts, e.roster.accounted[0].Account.Doubts())
+	}
 }
 
 func TestFewSlowTestsShareAllTheTime(t *testing.T) {

@@ -1,0 +1,51 @@
+package search
+
+import (
+	"time"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
+)
+
+// This file lets a search go on after Config.For, until each test has had its turn or Config.MaxFor has passed.
+
+// admitLate makes the baselines for which Config.For has had no time. Each run gets half of the time that is left, so
+// that a test which never ends leaves time for the others.
+func (s *scheduler) admitLate(tests []*candidate) {
+	late := only(tests, func(c *candidate) bool { return !c.admitted && c.waits() })
+	s.inOvertime(func() {
+		s.admit(s.examine(late, func(c *candidate) time.Duration {
+			if half := s.left() / 2; half >= minFirstLimit {
+				return c.nextLimit(half, half)
+			}
+			return 0
+		}))
+	})
+}
+
+// searchLate continues the campaign until each test counts as searched.
+func (s *scheduler) searchLate() {
+	s.inOvertime(func() {
+		s.shared.othersWait = false
+		s.search(s.left(), focus{enoughWithin: enoughRuns * s.env.MaxFor})
+	})
+}
+
+// inOvertime calls work with all the time until Config.MaxFor. The time that it uses is not taken from Config.For.
+func (s *scheduler) inOvertime(work func()) {
+	if s.env.MaxFor <= s.env.For {
+		return
+	}
+	used, began := s.overtime, time.Now()
+	s.overtime = s.env.MaxFor - s.env.For
+	work()
+	s.overtime = min(used+time.Since(began), s.overtime)
+}
+
+// withoutTurn returns what to add to the account of a test whose baseline has not ended. That is no pass, unless the
+// user has chosen the time of the search.
+func (e *env) withoutTurn(c *candidate) account.Account {
+	if e.MaxFor == 0 || c.part || e.ctx.Err() != nil || c.baseline != nil && c.baseline.Aside().Doubts() != "" {
+		return account.Account{}
+	}
+	return account.OfAside(account.NoTurn, 1)
+}
