@@ -60,6 +60,11 @@ func enclosing(syntax *ast.File, file *token.File, line int) (path []ast.Stmt) {
 		}
 		var list []ast.Stmt
 		switch n := n.(type) {
+		case *ast.FuncDecl:
+			if lineOf(n.Pos()) == line && n.Body != nil && len(n.Body.List) > 0 {
+				path = []ast.Stmt{n.Body.List[0]} // A call reaches the line that declares the function.
+				return false
+			}
 		case *ast.FuncLit:
 			if lineOf(n.Pos()) < line && line < lineOf(n.End()) {
 				path = nil // Ignore the statements around a function literal: it may run long after they have ended.

@@ -36,6 +36,14 @@ func TestAProbeGoesBeforeWhatDecidesOnItsLine(t *testing.T) {
 	}
 }
 
+func TestTheFirstLineOfAFunctionIsReachedByACall(t *testing.T) {
+	const source = "package a\nfunc f(\n) {\nif x {\n}\n}\n"
+	changed, placed, err := insert([]byte(source), `import "p"`, []probe{{2, "p.Hit()"}})
+	require.NoError(t, err)
+	require.Equal(t, []bool{true}, placed)
+	require.Contains(t, string(changed), "p.Hit(); if x")
+}
+
 func TestALineOutsideOfFunctionsLeavesTheFileAlone(t *testing.T) {
 	const source = "package a\n\nvar x = 1\n"
 	changed, placed, err := insert([]byte(source), `import "p"`, []probe{{3, "p.Hit()"}, {99, "p.Hit()"}})
