@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// This file lets a search go on after Config.For, until each test has had its turn or Config.MaxFor has passed.
+// This file lets a search continue after Config.For, until each test has had its turn or Config.MaxFor has passed.
 
 // admitLate makes the baselines for which Config.For has had no time. Each run gets half of the time that is left, so
 // that a test which never ends leaves time for the others.

@@ -1,0 +1,48 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// noteSeen counts the assertions of a baseline, and prints its warnings.
+func (r *roster) noteSeen(test run.Test, b run.Baseline) {
+	r.tally.Add(b.Assertions)
+	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
+	if every, path := b.Start.OwnEvery(), test.Package.Path; b.Start.Random && every > 1 {
+		r.sayOnce("random start", fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
+			"which only one seed in %d varies; those that a test draws vary with each "+
+			"(said only for the first such package)", path, every))
+	} else if b.Start.Concurrent && every > 1 {
+		r.sayOnce("concurrent start", path+": its start (initialization and TestMain) has goroutines, whose order "+
+			"only some seeds vary; to search that code fully, call it from a test "+
+			"(said only for the first such package)")
+	}
+	if !b.Begins.IsZero() {
+		r.sayOnce("date", test.ScenarioName()+" needs the present date, so its runs begin now and their time of day "+
+			"does not vary (said only for the first such test)")
+	}
+	for _, warning := range b.Warnings {
+		r.sayOnce(warning, "warning: "+warning)
+	}
+	if b.Obstacle == run.NoObstacle && b.Remedy != "" && len(b.Skipped) == 0 { // The test passes without its server.
+		r.sayOnce(b.Remedy, fmt.Sprintf("%s may check less than it should: %s (said only for the first such test)",
+			test.ScenarioName(), b.Remedy))
+	}
+}
+
+// admitWithoutRuns lets a test count with what its baseline or its enumeration has shown.
+func (r *roster) admitWithoutRuns(test run.Test) {
+	r.reports = append(r.reports, Report{Report: explore.Report{Scenario: test.ScenarioName()}})
+}
+
+// sayOnce prints a line, unless it has already printed a line with the same topic.
+func (r *roster) sayOnce(topic, line string) {
+	if !slices.Contains(r.said, topic) {
+		r.said = append(r.said, topic)
+		r.env.printf("%s\n", line)
+	}
+}
