@@ -69,7 +69,7 @@ func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, &requestError{answer.Cause, answer.Err}
 	case answer.Stream != nil:
 		s := &stream{answer.Stream, release}
-		context.AfterFunc(ctx, func() { s.Close() })
+		context.AfterFunc(ctx, func() { _ = s.Close() })
 		response.Body = s
 		b.requests.limit.restart() // for another protocol
 	default:
@@ -165,5 +165,5 @@ func (e *requestError) Timeout() bool { return strings.HasPrefix(e.cause, "timeo
 
 // Is makes a timeout match context.DeadlineExceeded.
 func (e *requestError) Is(target error) bool {
-	return e.Timeout() && errors.Is(context.DeadlineExceeded, target)
+	return e.Timeout() && target == context.DeadlineExceeded
 }

@@ -32,7 +32,7 @@ func TestAFunctionReadsEventsAndSpeaksAnotherProtocol(t *testing.T) {
 		got := runOnce(t, load.Target{URL: server.URL}, func(ctx context.Context, user *User) error {
 			request, _ := http.NewRequestWithContext(ctx, http.MethodGet, user.URL("/"), nil)
 			request.Header.Set(name, value)
-			response, err := user.HTTP.Do(request) //nolint:bodyclose // the end of the iteration closes it
+			response, err := user.HTTP.Do(request) // the end of the iteration closes it
 			if err != nil {
 				return err
 			}

@@ -190,7 +190,8 @@ func (v Value) definition() Target { return Target{Headers: []Header{{Value: v.V
 // Define returns a defined value in an iteration, and the first name that has no value.
 func (v Value) Define(lookup func(name string) (Value, bool)) (defined Value, missing string) {
 	if inside, alone := strings.CutPrefix(v.Value, "${"); alone && strings.IndexByte(inside, '}') == len(inside)-1 {
-		if value, ok := lookup(strings.TrimSpace(inside[:len(inside)-1])); ok {
+		f := filler{lookup: lookup}
+		if value, ok := f.value(strings.TrimSpace(inside[:len(inside)-1])); ok {
 			return Value{v.Name, value.Value, value.JSON}, ""
 		}
 	}

@@ -34,6 +34,8 @@ func TestValuesInABodyAreEncodedForTheirPlace(t *testing.T) {
 	}
 	_, missing := Target{Body: []byte("${zip|number}")}.FillStep(awkward)
 	require.Equal(t, "zip|number", missing)
+	price, _ := Value{Name: "price", Value: "${n|number}"}.Define(awkward)
+	require.Equal(t, Value{Name: "price", Value: "12.50", JSON: true}, price)
 }
 
 func TestValuesInChecksAndSelectionsAreEncodedForTheirPlace(t *testing.T) {

@@ -257,17 +257,18 @@ func (it *iteration) takeRow(number uint64) (cause string) {
 	return ""
 }
 
-// define adds the values that the iteration has from its start. A name without a value stays a placeholder. A user with
-// once-only steps keeps the values of its first iteration, because later requests refer to what those steps have
-// created with them.
+// define adds the values that the iteration has from its start. One that cannot be made is left out, so a request that
+// uses it is invalid. A user with once-only steps keeps the values of its first iteration, because later requests refer
+// to what those steps have created with them.
 func (it *iteration) define() {
 	if len(it.run.defined) == 0 || len(it.user.seen) > 0 {
 		return
 	}
 	it.at = time.Now()
 	for _, v := range it.run.defined {
-		value, _ := v.Define(it.value)
-		it.seen = append(it.seen, provision{Value: value})
+		if value, missing := v.Define(it.value); missing == "" {
+			it.seen = append(it.seen, provision{Value: value})
+		}
 	}
 	if it.run.keepsDefined {
 		it.user.seen = slices.Clone(it.seen)
