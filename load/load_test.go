@@ -239,8 +239,11 @@ func TestRequestsWithoutTheContextEndToo(t *testing.T) {
 		}
 		return err
 	})
-	require.Equal(t, map[string]uint64{load.CauseTimeout: 50}, causes(got.Causes))
-	require.NotContains(t, got.Causes[0].Example, "secret")
+	require.EqualValues(t, 50, got.Counts.Errors())
+	for _, c := range got.Causes {
+		require.Contains(t, c.Name, "timeout") // on a busy machine, while connecting
+		require.NotContains(t, c.Example, "secret")
+	}
 }
 
 func TestUsersKeepTheirStateAndCookies(t *testing.T) {

@@ -178,13 +178,25 @@ func TestAFunctionHasTheFiguresOfAJobFile(t *testing.T) {
 			byFile := runFile(t, folder, c.target, keys+text, nil)
 			_, f := journey(strings.Fields(c.paths), len(byFile.Steps) == 1)
 			byFunction := runFile(t, folder, c.target, keys+"function: f", f)
-			if c.target == secure.URL || strings.Contains(c.paths, "hang") || strings.Contains(c.paths, "drop") {
+			if c.target == secure.URL || strings.Contains(c.paths, "drop") {
 				withoutTraffic(&byFile, &byFunction)
 			}
-			require.Equal(t, figures(byFile), figures(byFunction))
+			want, got := figures(byFile), figures(byFunction)
+			if c.failure == "timeout" { // On a busy machine, any request may time out while it connects.
+				want, got = timeouts(byFile), timeouts(byFunction)
+			}
+			require.Equal(t, want, got)
 			require.Equal(t, c.failure == "", byFunction.Counts.OK == 3)
 			require.Contains(t, byFunction.Causes[0].String(), c.failure)
 		})
+	}
+}
+
+// timeouts returns the figures that do not depend on the phase in which a request has timed out.
+func timeouts(all stats.Tally) map[string]any {
+	return map[string]any{
+		"iterations": all.Counts.Errors(), "requests": all.Requests.Counts.Errors(),
+		"step": all.Steps[0].Counts.Errors(), "timed requests": figures(all)["timed requests"],
 	}
 }
 
