@@ -25,6 +25,7 @@ type reader struct {
 	sharing     []int    // the workflows that share the job's load
 	weights     []uint32 // the weight of each workflow in sharing
 	warnings    []string
+	sharedFiles []*sharedFile
 	loadless    bool // loadless says that a workflow does not need a load; see ReadJourneys.
 }
 
