@@ -29,7 +29,7 @@ func (r *Recorder) Intervals(workflow string, from time.Duration, times *stats.S
 	defer r.mu.Unlock()
 	var parts []stats.Sketch
 	if r.table != nil {
-		cells := r.table.combined(place{workflow: workflow}, r.newer(0))
+		cells := r.table.combined(place{workflow: workflow}, r.newerTimes(workflow))
 		step := time.Duration(r.table.width) * r.config.Window
 		parts = batches(cells[min(int((from+step-1)/step), len(cells)):])
 	}
@@ -39,6 +39,22 @@ func (r *Recorder) Intervals(workflow string, from time.Duration, times *stats.S
 		}
 		return intervalOf(times, parts, q)
 	}
+}
+
+// newerTimes is newer(0) with only the response times of one workflow; "" stands for all. A result asks for each
+// workflow, so the times of the others must not be merged each time.
+func (r *Recorder) newerTimes(workflow string) *table {
+	t := r.table.emptyCopy()
+	for i := range r.recent {
+		w := &r.recent[i]
+		for j := range w.Parts {
+			if p := &w.Parts[j]; workflow == "" || p.Workflow == workflow {
+				c := cellOf(&p.Tally)
+				t.at(place{workflow: workflow}, w.K).latency.Merge(&c.latency)
+			}
+		}
+	}
+	return t
 }
 
 // batches merges the response times of neighbouring cells into at most maxBatches sketches, without empty ones.

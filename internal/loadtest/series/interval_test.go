@@ -1,6 +1,7 @@
 package series
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -95,4 +96,23 @@ func TestThereIsNoIntervalFromTooLittle(t *testing.T) {
 	require.False(t, ok, "the 99 % quantile of 60 requests is the slowest one")
 	_, _, ok = New(Config{}).Intervals("", 0, nil)(0.5)
 	require.False(t, ok)
+}
+
+func TestTheIntervalsOfAWorkflowCostNothingForTheOthers(t *testing.T) {
+	measure := func(workflows int) (allocations float64, high time.Duration) {
+		var parts []place
+		for i := range workflows {
+			parts = append(parts, place{datacenter: "dc-a", workflow: fmt.Sprint("w", i)})
+		}
+		r := New(Config{Window: size})
+		for k := range int64(32) {
+			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 5, parts...)})
+		}
+		return testing.AllocsPerRun(1, func() { _, high, _ = r.Intervals("w0", 0, nil)(0.5) }), high
+	}
+	alone, want := measure(1)
+	among, got := measure(64)
+	require.Less(t, among, 2*alone)
+	require.InEpsilon(t, time.Millisecond, want, 0.05)
+	require.Equal(t, want, got)
 }
