@@ -45,7 +45,7 @@ func (i *inode) truncate(size int) {
 // resize returns content with this size. It pads with zeros.
 func resize(content []byte, size int) []byte {
 	if size <= len(content) {
-		return content[:size:size]
+		return content[:size] // It keeps its capacity, so that the next append need not copy it.
 	}
 	return append(content, make([]byte, size-len(content))...)
 }

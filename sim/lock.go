@@ -64,14 +64,18 @@ func (l *locker) Unlock() {
 // lockCycle follows the owners of locks, starting with the lock that a task waits for. If this leads back to
 // the task it returns a description of the cycle, and otherwise "".
 func lockCycle(from *task) string {
-	var b strings.Builder
-	for t := from; t.lock != nil && t.lock.owner != nil; {
-		owner := t.lock.owner
-		fmt.Fprintf(&b, "%s waits for a lock that %s holds; ", t.lane.Name(), owner.lane.Name())
-		if owner == from {
-			return strings.TrimSuffix(b.String(), "; ")
+	for t := from; t.lock != nil && t.lock.owner != nil; t = t.lock.owner {
+		if t.lock.owner == from {
+			return describeLockCycle(from)
 		}
-		t = owner
 	}
 	return ""
+}
+
+func describeLockCycle(from *task) string {
+	var waits []string
+	for t := from; len(waits) == 0 || t != from; t = t.lock.owner {
+		waits = append(waits, fmt.Sprintf("%s waits for a lock that %s holds", t.lane.Name(), t.lock.owner.lane.Name()))
+	}
+	return strings.Join(waits, "; ")
 }
