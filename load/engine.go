@@ -111,6 +111,9 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 	user := &User{Iteration: arrival.Number, State: own.state, base: r.settings.URL, requests: counts}
 	var err error
 	if user.row, err = r.rowOf(arrival); err == nil {
+		if user.row != nil {
+			counts.values = (*cells)(user.row)
+		}
 		transport := &bound{iteration: ctx, settings: r.settings.of(user), client: r.client, requests: counts}
 		if r.plan.Closed && r.settings.OwnConnections {
 			transport.owner = arrival.User + 1
@@ -128,6 +131,16 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 		arrival.PauseAfter(r.usual.pauseAfter(whole.Outcome, whole.End.Sub(whole.Sent)))
 	}
 	return err
+}
+
+// cells is a row as a load.ValueSource, so that results hide its credentials.
+type cells rows.Row
+
+// EachValue implements load.ValueSource.
+func (c *cells) EachValue(visit func(load.Value)) {
+	for name, value := range (*rows.Row)(c).All {
+		visit(load.Value{Name: name, Value: value})
+	}
 }
 
 // rowOf returns the row of an arrival, or nil if there is no data file.

@@ -58,7 +58,7 @@ func runWith(t *testing.T, table rows.Table, target string, timeout time.Duratio
 		Target: load.Target{
 			Method: "GET", URL: target, Timeout: timeout, Iteration: &load.Iteration{Rows: table},
 		},
-	}, &tally))
+	}, load.Target{}.WithoutSecrets(&tally)))
 	position, _ := tally.Drain(&counted)
 	require.EqualValues(t, 50, position)
 	require.EqualValues(t, 50, counted.Counts.Planned())
@@ -150,6 +150,16 @@ func TestHowAFunctionEndsIsCounted(t *testing.T) {
 	}, causes(got.Causes))
 	require.EqualValues(t, 10, got.Counts.Unknown)
 	require.EqualValues(t, 31, got.Counts.Failed)
+}
+
+func TestTheErrorOfAFunctionHasNoPasswordOfItsRow(t *testing.T) {
+	table, err := rows.Pack([]string{"email", "password"}, [][]string{{"ann@shop.example", "Tulip-4711"}}, nil)
+	require.NoError(t, err)
+	got := runWith(t, table, "http://127.0.0.1/", time.Minute, func(_ context.Context, user *User) error {
+		return errors.New(user.Value("email") + " is refused with " + user.Value("password"))
+	})
+	require.Equal(t, map[string]uint64{"ann@shop.example is refused with ***": 50}, causes(got.Causes))
+	require.Equal(t, "ann@shop.example is refused with ***", got.Causes[0].Example)
 }
 
 func TestNoFunctionRunsWithoutItsRow(t *testing.T) {

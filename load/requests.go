@@ -22,6 +22,7 @@ type requests struct {
 	env      core.Env
 	to       load.RequestRecorder
 	explains load.ExchangeRecorder // nil if the recorder wants no exchanges
+	values   load.ValueSource      // the row of the iteration; nil without a data file
 	limit    *limit
 	inFlight sync.WaitGroup // requests of User.HTTP, and their streams
 
@@ -152,6 +153,7 @@ func (r *requests) recordOpen(isOver func(*exchange) bool) {
 // record records a request, and adds it to the steps and the iteration that it belongs to. Called under the lock.
 func (r *requests) record(request *load.Sample, of []*scope) {
 	r.recorded++
+	request.Values = r.values
 	r.to.Request(*request)
 	for _, s := range of {
 		s.add(request)
@@ -197,6 +199,7 @@ func (r *requests) endStep(name string, s *scope, sample load.Sample) {
 	} else {
 		r.conclude(s, &sample)
 	}
+	sample.Values = r.values
 	r.to.Step(name, sample)
 }
 
@@ -252,5 +255,6 @@ func (r *requests) end(s *scope, whole load.Sample, giveUp func()) {
 		whole.Active = max(active.End.Sub(active.Sent), 1)
 	}
 	whole.Counted = true // each of its requests is counted on its own
+	whole.Values = r.values
 	r.to.Done(whole)
 }

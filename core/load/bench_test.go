@@ -2,6 +2,8 @@ package load_test
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,6 +22,26 @@ func BenchmarkTally(b *testing.B) {
 			tally.Done(load.Sample{Planned: at, Sent: at, End: at + 1_000_000, Status: 200})
 		}
 	})
+}
+
+// BenchmarkRedaction reports what a sample costs without and with the removal of secrets.
+func BenchmarkRedaction(b *testing.B) {
+	page := strings.Repeat(`<a href="/a?b=1%202&amp;c=d+e" title="it\'s">text</a>`, 1000)
+	for _, s := range []load.Sample{
+		{Status: 200}, {Outcome: stats.Failed, Status: 503}, {Outcome: stats.Unknown, Cause: load.CauseTimeout},
+		{Outcome: stats.Failed, Status: 500, Exchange: &load.Exchange{
+			Exchange: stats.Exchange{Status: 500, Answer: stats.Content{Body: page}},
+		}},
+	} {
+		var tally load.Tally
+		for i, to := range []load.Recorder{&tally, load.Target{}.WithoutSecrets(&tally)} {
+			b.Run(fmt.Sprint(s.Status, []string{"/plain", "/redacted"}[i]), func(b *testing.B) {
+				for b.Loop() {
+					to.Done(s)
+				}
+			})
+		}
+	}
 }
 
 // BenchmarkScripted reports the cost of a scripted request, and how many times faster than real time one core plays

@@ -51,72 +51,86 @@ func inLayers(text string, search func(layer string) []Field) []Field {
 
 // escaping is a notation for characters.
 type escaping struct {
-	mark     string         // a text without it needs no decoding, or only that of another notation
-	escape   *regexp.Regexp // matches one escape
-	unescape func(escape string) string
+	mark string // a text without it needs no decoding, or only that of another notation
+	// first has the bytes with which an escape begins. unescape gets a text that begins with one of them, and returns
+	// the characters and the length of the escape; 0 if there is none.
+	first    string
+	unescape func(text string) (plain string, length int)
 }
 
-var (
-	backslashEscape = regexp.MustCompile(`\\u(?i:d[89ab][0-9a-f]{2}\\u)?[[:xdigit:]]{4}|\\x[[:xdigit:]]{2}|\\.`)
-	percentEscape   = regexp.MustCompile(`%[[:xdigit:]]{2}`)
-	formEscape      = regexp.MustCompile(`%[[:xdigit:]]{2}|\+`)
-	htmlEscape      = regexp.MustCompile(`&#?[[:alnum:]]{1,32};`)
-)
-
-func backslash() escaping { return escaping{`\`, backslashEscape, unescapeBackslash} }
-func percent() escaping   { return escaping{"%", percentEscape, unescapeByte} }
-func form() escaping      { return escaping{"+", formEscape, unescapeByte} }
-func entity() escaping    { return escaping{"&", htmlEscape, html.UnescapeString} }
+func backslash() escaping { return escaping{`\`, `\`, unescapeBackslash} }
+func percent() escaping   { return escaping{"%", "%", unescapeByte} }
+func form() escaping      { return escaping{"+", "%+", unescapeByte} }
+func entity() escaping    { return escaping{"&", "&", unescapeEntity} }
 
 // plain returns a value without its escapes.
 func (e escaping) plain(value string) string {
-	if !strings.ContainsAny(value, `\%+`) {
-		return value
+	if strings.ContainsAny(value, e.first) {
+		value, _ = e.decode(value)
 	}
-	return e.escape.ReplaceAllStringFunc(value, e.unescape)
+	return value
 }
 
 // decode returns a text without its escapes. offsets maps each byte of decoded, and its end, to a position in text.
 func (e escaping) decode(text string) (decoded string, offsets []int) {
-	var out strings.Builder
-	done := 0
-	offsets = make([]int, 0, len(text)+1)
-	copyUpTo := func(end int) {
-		out.WriteString(text[done:end])
-		for i := done; i < end; i++ {
-			offsets = append(offsets, i)
+	out, offsets := make([]byte, 0, len(text)), make([]int, 0, len(text)+1)
+	for at := 0; at < len(text); {
+		plain, length := "", 0
+		if c := text[at]; c == e.first[0] || c == e.first[len(e.first)-1] {
+			plain, length = e.unescape(text[at:])
 		}
-	}
-	for _, at := range e.escape.FindAllStringIndex(text, -1) {
-		copyUpTo(at[0])
-		plain := e.unescape(text[at[0]:at[1]])
-		out.WriteString(plain)
-		for range len(plain) {
-			offsets = append(offsets, at[0])
+		if length == 0 {
+			plain, length = text[at:at+1], 1
 		}
-		done = at[1]
+		for i := range len(plain) {
+			out, offsets = append(out, plain[i]), append(offsets, at)
+		}
+		at += length
 	}
-	copyUpTo(len(text))
-	return out.String(), append(offsets, len(text))
+	return string(out), append(offsets, len(text))
 }
 
+var unicodeEscape = regexp.MustCompile(`^\\u(?i:d[89ab][0-9a-f]{2}\\u)?[[:xdigit:]]{4}`)
+
 // unescapeBackslash decodes an escape of JSON, or one like \' and \x2f of JavaScript and Go.
-func unescapeBackslash(escape string) string {
-	var plain string
-	switch {
-	case len(escape) == len(`\x2f`) && escape[1] == 'x':
-		return unescapeByte(escape[1:])
-	case json.Unmarshal([]byte(`"`+escape+`"`), &plain) == nil:
-		return plain
+func unescapeBackslash(text string) (plain string, length int) {
+	if len(text) < 2 {
+		return "", 0
 	}
-	return escape[1:]
+	switch control := strings.IndexByte("bfnrt", text[1]); {
+	case control >= 0:
+		return "\b\f\n\r\t"[control : control+1], 2
+	case text[1] == 'x':
+		if plain, length = unescapeByte(text[1:]); length > 0 {
+			return plain, 1 + length
+		}
+	case text[1] == 'u':
+		escape := unicodeEscape.FindString(text[:min(len(text), len(`\ud83d\ude00`))])
+		if escape != "" && json.Unmarshal([]byte(`"`+escape+`"`), &plain) == nil {
+			return plain, len(escape)
+		}
+	}
+	return text[1:2], 2
 }
 
 // unescapeByte decodes "+", or two hexadecimal digits after a character.
-func unescapeByte(escape string) string {
-	if escape == "+" {
-		return " "
+func unescapeByte(text string) (plain string, length int) {
+	if text[0] == '+' {
+		return " ", 1
 	}
-	plain, _ := hex.DecodeString(escape[1:]) // the patterns match only digits
-	return string(plain)
+	var b [1]byte
+	if n, _ := hex.Decode(b[:], []byte(text[1:min(len(text), len("%2f"))])); n == 0 {
+		return "", 0
+	}
+	return string(b[:]), len("%2f")
+}
+
+// unescapeEntity decodes a character reference of HTML.
+func unescapeEntity(text string) (plain string, length int) {
+	const maxLength = 34
+	length = strings.IndexAny(text[1:min(len(text), maxLength)], ";& ") + 2
+	if length < len("&lt;") || text[length-1] != ';' {
+		return "", 0
+	}
+	return html.UnescapeString(text[:length]), length
 }

@@ -61,7 +61,7 @@ func containsAny(name string, parts ...string) bool {
 
 // IsSecretName reports whether a name, such as newPassword or X-Api-Key, says that its value is a secret.
 func IsSecretName(name string) bool {
-	if !containsAny(name, stems...) {
+	if len(name) < len("pw") || !containsAny(name, stems...) {
 		return false
 	}
 	words := strings.Join(Words(name), " ")
