@@ -18,6 +18,10 @@ type Config struct {
 	// Timeout is the time limit of a call whose context has no deadline from WithTimeout of this package, 1 ms to
 	// 1 h; 0 means 5 s.
 	Timeout time.Duration
+	// Grace is how long the requests in flight may take when the node is asked to stop, at most 1 h. Meanwhile new
+	// requests get the response Busy, except those of inline handlers. After it the contexts of handlers end, they get
+	// another second to respond, and the endpoint is closed. 0: Serve ends at once. See [Node.Wait].
+	Grace time.Duration
 	// Permit decides about requests and notifications of peers with a certificate. nil: all may send everything.
 	Permit Permissions
 	// Preloads lets peers use Node.Preload, by the method "rpc.preload". The Node then keeps up to 32 MiB for them,
@@ -66,6 +70,9 @@ func (c Config) validate() error {
 	if c.Timeout < minTimeout || c.Timeout > maxTimeout {
 		return fmt.Errorf("rpc: config: Timeout is %v, must be %v to %v",
 			c.Timeout, minTimeout, maxTimeout)
+	}
+	if c.Grace < 0 || c.Grace > maxTimeout {
+		return fmt.Errorf("rpc: config: Grace is %v, must be 0 to %v", c.Grace, maxTimeout)
 	}
 	return nil
 }

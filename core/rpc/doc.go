@@ -28,6 +28,8 @@
 // A handler's context passes the deadline on to the calls that the handler makes. A caller that gives up before
 // the deadline notifies the callee, best effort.
 //
+// For a graceful shutdown, set [Config].Grace and call [Node.Wait].
+//
 // A large request may need longer than its timeout on a narrow link: send it ahead with [Node.Preload].
 //
 // A reply is matched to its call by the call's id, and also by the peer if the call was addressed to a node name.

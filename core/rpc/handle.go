@@ -91,6 +91,10 @@ func (n *Node) handle(ctx context.Context, m *method, r Responder, body []byte) 
 		n.counters.busy.Add(1)
 		r.refuse(Busy, fmt.Sprintf("%d requests in flight", n.config.CallsIn))
 		return
+	case draining:
+		n.counters.busy.Add(1)
+		r.refuse(Busy, "the node stops")
+		return
 	case duplicate:
 		n.counters.duplicates.Add(1)
 		return

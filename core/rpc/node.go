@@ -25,6 +25,7 @@ type Node struct {
 	calls      calls        // outgoing
 	cancelling atomic.Int64 // tasks that send cancellations
 	requests   requests     // incoming
+	outlasting atomic.Int64 // requests that were still running when Config.Grace was over
 	preloaded  partStore
 	outgoing   outgoingParts
 	coders     coders
@@ -86,14 +87,24 @@ func (n *Node) Addr() core.Address { return n.endpoint.Addr() }
 
 // Serve receives messages until ctx ends or the endpoint is closed, and returns the reason. When it returns, the
 // contexts of handlers have ended, and waiting and later calls return core.ErrClosed. Call it once, in a task of
-// its own.
+// its own. With Config.Grace, the end of ctx only begins the grace period.
 func (n *Node) Serve(ctx context.Context) error {
 	if n.serving.Swap(true) {
 		panic("rpc: Serve called twice")
 	}
+	stop := ctx
+	if n.config.Grace > 0 {
+		ctx = context.WithoutCancel(ctx)
+	}
 	ctx, cancel := n.env.WithCancel(ctx)
 	defer n.end()
 	defer n.calls.close()
+	handlers := ctx
+	if n.config.Grace > 0 {
+		var endDrain func()
+		handlers, endDrain = n.withGrace(stop, ctx)
+		defer endDrain()
+	}
 	defer cancel()
 	var f frame
 	for {
@@ -101,7 +112,7 @@ func (n *Node) Serve(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("rpc: serve: %w", err)
 		}
-		n.receive(ctx, from, message, &f)
+		n.receive(handlers, from, message, &f)
 	}
 }
 

@@ -21,6 +21,7 @@ type requests struct {
 	mu      leaf.Mutex
 	running int // includes notifications, which cannot be cancelled
 	byKey   map[requestKey]*inbound
+	idle    core.Signal // nil until the node drains; notified when the last request has ended
 }
 
 // inbound is one request that a task is handling.
@@ -40,6 +41,7 @@ const (
 	admitted  admission = iota
 	full                // too many are being handled
 	duplicate           // the same one is being handled
+	draining            // the node stops
 )
 
 // admit registers a request, or a notification, which has no key.
@@ -48,6 +50,9 @@ func (rs *requests) admit(key requestKey, in *inbound, keyed bool) admission {
 	defer rs.mu.Unlock()
 	if keyed && rs.byKey[key] != nil {
 		return duplicate
+	}
+	if rs.idle != nil {
+		return draining
 	}
 	if rs.running == rs.bound {
 		return full
@@ -62,11 +67,23 @@ func (rs *requests) admit(key requestKey, in *inbound, keyed bool) admission {
 // release removes what admit registered.
 func (rs *requests) release(key requestKey, keyed bool) {
 	rs.mu.Lock()
-	defer rs.mu.Unlock()
 	rs.running--
 	if keyed {
 		delete(rs.byKey, key)
 	}
+	idle, running := rs.idle, rs.running
+	rs.mu.Unlock()
+	if idle != nil && running == 0 {
+		idle.Notify()
+	}
+}
+
+// drain admits no more requests, and returns how many are running. The last of them notifies idle.
+func (rs *requests) drain(idle core.Signal) (running int) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.idle = idle
+	return rs.running
 }
 
 // cancel ends the context of a request's handler, because the caller no longer waits. An unknown request has

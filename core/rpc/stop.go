@@ -1,0 +1,44 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/windtunnel/windtunnel/core"
+)
+
+// afterGrace is how long handlers may take to respond once Config.Grace is over, and their contexts have ended.
+const afterGrace = time.Second
+
+// Wait waits until Serve has returned. Call it last in the boot function of a node with Config.Grace: the process ends
+// when that function returns. The error says how many requests have outlasted the grace period.
+func (n *Node) Wait() error {
+	_ = n.env.Sleep(n.life, core.Forever) // It returns only when Serve has ended this context.
+	if late := n.outlasting.Load(); late > 0 {
+		return fmt.Errorf("rpc: stop: requests that were cancelled after %v: %d", n.config.Grace, late)
+	}
+	return nil
+}
+
+// withGrace starts the task that drains the node when stop ends. It returns the context for handlers. serving ends with
+// Serve, which calls end.
+func (n *Node) withGrace(stop, serving context.Context) (handlers context.Context, end func()) {
+	handlers, cancelHandlers := n.env.WithCancel(serving)
+	stop, end = n.env.WithCancel(stop)
+	n.env.Go("rpc/drain", func() {
+		defer cancelHandlers()
+		if _ = n.env.Sleep(stop, core.Forever); serving.Err() != nil {
+			return
+		}
+		idle := n.env.NewSignal()
+		if n.requests.drain(idle) > 0 && errors.Is(idle.Wait(serving, n.config.Grace), core.ErrElapsed) {
+			n.outlasting.Store(int64(n.requests.drain(idle)))
+			cancelHandlers()
+			_ = idle.Wait(serving, afterGrace) // A handler that ignores its context loses its response.
+		}
+		_ = n.endpoint.Close() // Unlike an exit, it delivers the last responses. It fails only if it is closed already.
+	})
+	return handlers, end
+}
