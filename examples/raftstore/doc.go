@@ -13,7 +13,8 @@
 // the clients' history is linearizable, and the invariants of invariants_test.go. The folder testdata/mutants has
 // twelve mistakes that such stores have had.
 //
-// The example leaves out what does not change how it is tested. Its members are fixed, its sessions never expire, and
-// its state must fit into one message of 4 MiB. It takes a damaged record for the end of the log, as after a crash, so
-// it does not survive a disk that corrupts synced data.
+// The example leaves out what does not change how it is tested. Its sessions never expire, and it refuses writes once
+// its state nears 4 MiB, the size of one message. Its members are fixed, so a server that has lost its disk cannot be
+// replaced: [Run] refuses an empty disk, because Raft forbids using an ID twice. It takes a damaged record for the end
+// of the log, as after a crash, so it does not survive a disk that corrupts synced data.
 package raftstore

@@ -133,7 +133,7 @@ func stateMachineSafety() observer {
 		}
 		want, known := first[fact.index]
 		if !known {
-			fact.state = &state{maps.Clone(fact.state.Values), maps.Clone(fact.state.Sessions)}
+			fact.state = &state{content: content{maps.Clone(fact.state.Values), maps.Clone(fact.state.Sessions)}}
 			first[fact.index] = fact
 		} else if fact.term != want.term || !maps.Equal(fact.state.Values, want.state.Values) ||
 			!maps.Equal(fact.state.Sessions, want.state.Sessions) {

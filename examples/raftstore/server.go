@@ -77,8 +77,8 @@ type server struct {
 	sentSnapshots []uint64              // the receivers of snapshots that are not reported to Raft yet
 }
 
-// Run serves until the context of env ends, and then returns nil. After an error, such as a failed sync, the process
-// should exit and be started again.
+// Run serves until the context of env ends, and then returns nil. The disk must have been prepared by Create. After an
+// error, such as a failed sync, the process should exit and be started again.
 func Run(env core.Env, endpoint core.Endpoint, disk core.Disk, config Config) error {
 	if err := config.Validate(); err != nil {
 		return err
@@ -117,11 +117,7 @@ func Run(env core.Env, endpoint core.Endpoint, disk core.Disk, config Config) er
 }
 
 func (s *server) recover(disk core.Disk) (err error) {
-	var voters []uint64
-	for i := range s.config.Servers {
-		voters = append(voters, uint64(i+1))
-	}
-	s.storage, err = openStorage(disk, voters)
+	s.storage, err = openStorage(disk, s.config)
 	if err != nil {
 		return err
 	}
@@ -258,16 +254,18 @@ func (s *server) apply(ready raft.Ready) error {
 	}
 	for _, e := range ready.CommittedEntries {
 		var r request
+		var refusal error
 		if len(e.Data) > 0 { // The first entry of a leader is empty.
 			if err := wire.UnmarshalStored(e.Data, wire.Plain(&r)); err != nil {
 				return fmt.Errorf("entry %d: %w", e.GetIndex(), err)
 			}
-			s.state.write(r)
+			refusal = s.state.write(r)
 		}
 		s.applied = e.GetIndex()
 		s.env.Note(applied{s.applied, e.GetTerm(), s.storage.hard.GetTerm(), s.state})
 		if c := s.waiting[r.ID]; c != nil {
 			delete(s.waiting, r.ID)
+			c.err = refusal
 			c.done.Open()
 		}
 	}

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,18 +23,40 @@ const (
 // failed sync has stored, and a second sync does not tell. Open it again.
 type storage struct {
 	*raft.MemoryStorage
+	id   uint64 // of the server; each record of the log has it
 	disk core.Disk
 	wal  *recordFile
 	hard *pb.HardState
 }
 
-// openStorage recovers the storage of a disk. On an empty disk, it begins a cluster of these voters.
-func openStorage(disk core.Disk, voters []uint64) (*storage, error) {
-	snapshot, err := readSnapshot(disk, voters)
+// ErrEmpty says that a disk has no state. The server may have voted and acknowledged writes with an earlier disk, and
+// Raft is not safe if it forgets that.
+var ErrEmpty = errors.New("the disk is empty: a server that has lost its data must not join again under its ID")
+
+// Create prepares the disk of one server of a new cluster. Never call it for a server that has been a member. It
+// returns fs.ErrExist if the disk is prepared already.
+func Create(disk core.Disk, config Config) error {
+	if err := config.Validate(); err != nil {
+		return err
+	}
+	if _, err := readSnapshot(disk, len(config.Servers)); !errors.Is(err, ErrEmpty) {
+		return cmp.Or(err, fmt.Errorf("the disk has the state of a server: %w", fs.ErrExist))
+	}
+	members := new(pb.ConfState)
+	for i := range config.Servers {
+		members.Voters = append(members.Voters, uint64(i+1))
+	}
+	first := &pb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: members}
+	return (&storage{disk: disk}).writeSnapshot(&pb.Snapshot{Metadata: first})
+}
+
+// openStorage recovers the storage of a disk.
+func openStorage(disk core.Disk, config Config) (*storage, error) {
+	snapshot, err := readSnapshot(disk, len(config.Servers))
 	if err != nil {
 		return nil, err
 	}
-	hard, entries, err := readWAL(disk)
+	hard, entries, err := readWAL(disk, config.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +66,7 @@ func openStorage(disk core.Disk, voters []uint64) (*storage, error) {
 		hard.Term, hard.Vote = meta.Term, nil
 	}
 	hard.Commit = new(max(hard.GetCommit(), meta.GetIndex()))
-	s := &storage{MemoryStorage: raft.NewMemoryStorage(), disk: disk, hard: hard}
+	s := &storage{MemoryStorage: raft.NewMemoryStorage(), id: config.ID, disk: disk, hard: hard}
 	err = errors.Join(s.ApplySnapshot(snapshot), s.SetHardState(hard), s.Append(entriesAfter(meta, entries)))
 	if err != nil {
 		return nil, err
@@ -52,13 +75,11 @@ func openStorage(disk core.Disk, voters []uint64) (*storage, error) {
 	return s, s.checkpoint()
 }
 
-func readSnapshot(disk core.Disk, voters []uint64) (*pb.Snapshot, error) {
+func readSnapshot(disk core.Disk, servers int) (*pb.Snapshot, error) {
 	records, err := readRecords(disk, snapshotName)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{
-			Index: new(uint64(1)), Term: new(uint64(1)), ConfState: &pb.ConfState{Voters: voters},
-		}}, nil
+		return nil, ErrEmpty
 	case err != nil:
 		return nil, err
 	case len(records) != 1:
@@ -68,14 +89,14 @@ func readSnapshot(disk core.Disk, voters []uint64) (*pb.Snapshot, error) {
 	if err := proto.Unmarshal(records[0], snapshot); err != nil {
 		return nil, err
 	}
-	if stored := snapshot.GetMetadata().GetConfState().GetVoters(); len(stored) != len(voters) {
-		return nil, fmt.Errorf("the disk belongs to a cluster of %d servers, not of %d", len(stored), len(voters))
+	if stored := snapshot.GetMetadata().GetConfState().GetVoters(); len(stored) != servers {
+		return nil, fmt.Errorf("the disk belongs to a cluster of %d servers, not of %d", len(stored), servers)
 	}
 	return snapshot, nil
 }
 
 // readWAL replays the write-ahead log.
-func readWAL(disk core.Disk) (hard *pb.HardState, entries []*pb.Entry, err error) {
+func readWAL(disk core.Disk, id uint64) (hard *pb.HardState, entries []*pb.Entry, err error) {
 	records, err := readRecords(disk, walName)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, err
@@ -85,6 +106,9 @@ func readWAL(disk core.Disk) (hard *pb.HardState, entries []*pb.Entry, err error
 		record := new(pb.Message)
 		if err := proto.Unmarshal(content, record); err != nil {
 			return nil, nil, err
+		}
+		if owner := cmp.Or(record.GetFrom(), id); owner != id {
+			return nil, nil, fmt.Errorf("the disk belongs to server %d, not to %d", owner, id)
 		}
 		hard = &pb.HardState{Term: record.Term, Vote: record.Vote, Commit: record.Commit}
 		for _, e := range record.Entries {
@@ -134,7 +158,7 @@ func (s *storage) save(ready raft.Ready) error {
 }
 
 func (s *storage) record(entries []*pb.Entry) *pb.Message {
-	return &pb.Message{Term: s.hard.Term, Vote: s.hard.Vote, Commit: s.hard.Commit, Entries: entries}
+	return &pb.Message{From: &s.id, Term: s.hard.Term, Vote: s.hard.Vote, Commit: s.hard.Commit, Entries: entries}
 }
 
 // compact replaces the log up to an index by a snapshot. Some of those entries stay in memory for slow followers.

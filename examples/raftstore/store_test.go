@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"testing"
 	"time"
@@ -84,7 +85,11 @@ func TestStore(t *testing.T) {
 func serve(r *check.Run, env core.Env, config Config) {
 	endpoint, err := env.Listen("tcp", ":7000")
 	require.NoError(r, err)
-	if err := Run(env, endpoint, sim.DiskOf(env), config); !errors.Is(err, sim.ErrDisk) {
+	// A simulated disk is never replaced, so an empty one belongs to a new server.
+	if err = Create(sim.DiskOf(env), config); err == nil || errors.Is(err, fs.ErrExist) {
+		err = Run(env, endpoint, sim.DiskOf(env), config)
+	}
+	if !errors.Is(err, sim.ErrDisk) {
 		r.Unreachable("a server exits only if its disk fails", "%v", err)
 	}
 	sim.Exit(env, tick)

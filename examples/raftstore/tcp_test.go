@@ -3,6 +3,7 @@ package raftstore
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"strings"
 	"testing"
 	"time"
@@ -49,11 +50,18 @@ func startCluster(t *testing.T, disks []core.Disk) (context.Context, *Client) {
 	return ctx, NewClient(env, calls, servers, time.Second)
 }
 
+func configOf(id uint64, servers int) Config {
+	return Config{Servers: make([]core.Address, servers), ID: id, Tick: tick, SnapshotEvery: snapshotEvery}
+}
+
 func TestValuesSurviveARestartOnRealDisks(t *testing.T) {
 	var disks []core.Disk
-	for range 3 {
+	for id := range uint64(3) {
 		disk, err := transport.OpenDisk(t.TempDir())
 		require.NoError(t, err)
+		_, err = openStorage(disk, configOf(id+1, 3))
+		require.ErrorIs(t, err, ErrEmpty)
+		require.NoError(t, Create(disk, configOf(id+1, 3)))
 		disks = append(disks, disk)
 	}
 	const keys = snapshotEvery + 2
@@ -72,6 +80,9 @@ func TestValuesSurviveARestartOnRealDisks(t *testing.T) {
 			require.Equal(t, fmt.Sprint("value ", i), value)
 		}
 	})
-	_, err := openStorage(disks[0], []uint64{1})
+	_, err := openStorage(disks[0], configOf(1, 1))
 	require.ErrorContains(t, err, "a cluster of 3 servers, not of 1")
+	_, err = openStorage(disks[0], configOf(2, 3))
+	require.ErrorContains(t, err, "belongs to server 1, not to 2")
+	require.ErrorIs(t, Create(disks[0], configOf(1, 3)), fs.ErrExist)
 }

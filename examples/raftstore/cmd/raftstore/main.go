@@ -1,8 +1,11 @@
 // Command raftstore runs a server of the store on a real host, or one operation as a client.
 //
+//	raftstore -servers a:7000,b:7000,c:7000 -id 1 -data /var/lib/raftstore init
 //	raftstore -servers a:7000,b:7000,c:7000 -id 1 -data /var/lib/raftstore serve
 //	raftstore -servers a:7000,b:7000,c:7000 put color blue
 //	raftstore -servers a:7000,b:7000,c:7000 get color
+//
+// Run init once for each server of a new cluster, and never for a server that has lost its folder.
 //
 // A server exits after an error of its disk, so run it under a supervisor. It checks nobody's identity: on a network
 // that you do not trust, set transport.Config.TLS.
@@ -16,6 +19,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -29,7 +33,7 @@ import (
 	"github.com/windtunnel/windtunnel/transport"
 )
 
-const usage = "usage: raftstore -servers A,B,C { -id N -data FOLDER serve | put KEY VALUE | get KEY }"
+const usage = "usage: raftstore -servers A,B,C { -id N -data FOLDER { init | serve } | put KEY VALUE | get KEY }"
 
 func main() {
 	config := raftstore.Config{Tick: 100 * time.Millisecond, SnapshotEvery: 10_000, CheckQuorum: true}
@@ -42,6 +46,8 @@ func main() {
 	}
 	var err error
 	switch args := flag.Args(); {
+	case *servers != "" && *data != "" && len(args) == 1 && args[0] == "init":
+		err = create(config, *data)
 	case *servers != "" && *data != "" && len(args) == 1 && args[0] == "serve":
 		err = serve(config, *data)
 	case *servers != "" && (len(args) == 2 && args[0] == "get" || len(args) == 3 && args[0] == "put"):
@@ -50,10 +56,36 @@ func main() {
 		fmt.Fprintln(os.Stderr, usage)
 		os.Exit(2)
 	}
+	if errors.Is(err, raftstore.ErrEmpty) {
+		err = fmt.Errorf("%w; if the whole cluster is new, run init first", err)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "raftstore:", err)
 		os.Exit(1)
 	}
+}
+
+// openFolder returns a folder as a disk, and the lock that keeps other processes out of it.
+func openFolder(folder string) (core.Disk, io.Closer, error) {
+	disk, err := transport.OpenDisk(folder)
+	if err != nil {
+		return nil, nil, err
+	}
+	lock, err := lockFolder(folder)
+	if err != nil {
+		return nil, nil, fmt.Errorf("lock %s: %w; does another server use it?", folder, err)
+	}
+	return disk, lock, nil
+}
+
+// create prepares the folder of a server of a new cluster.
+func create(config raftstore.Config, folder string) error {
+	disk, lock, err := openFolder(folder)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	return raftstore.Create(disk, config)
 }
 
 // serve runs a server until a signal arrives, or until it fails.
@@ -65,15 +97,15 @@ func serve(config raftstore.Config, folder string) error {
 	if err != nil {
 		return err
 	}
-	// Listen first, so that a server that is started twice does not touch the files of the running one.
 	endpoint, err := node.Env().Listen("tcp", string(config.Servers[config.ID-1]))
 	if err != nil {
 		return err
 	}
-	disk, err := transport.OpenDisk(folder)
+	disk, lock, err := openFolder(folder)
 	if err != nil {
 		return err
 	}
+	defer lock.Close()
 	signals, ended := make(chan os.Signal, 1), make(chan error, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	node.Start(func(env core.Env) { ended <- raftstore.Run(env, endpoint, disk, config) })
