@@ -20,6 +20,9 @@ func (b ban) importedAs(path string) violation {
 	return v
 }
 
+// clientTimeout is the only field that is banned.
+const clientTimeout = "net/http.Client.Timeout"
+
 const onceInstead = "core.Latch, or do it at boot"
 
 const (
@@ -42,7 +45,8 @@ const (
 
 // bannedSymbols returns the banned functions, methods, types and variables.
 func bannedSymbols() []ban {
-	return slices.Concat(clocks(), cancellations(), blocking(), randomnessAndRuntime(), inputAndOutput(), web())
+	return slices.Concat(clocks(), cancellations(), blocking(), randomnessAndRuntime(), inputAndOutput(), web(),
+		libraries())
 }
 
 func clocks() []ban {
@@ -139,8 +143,7 @@ func inputAndOutput() []ban {
 func web() (bans []ban) {
 	for _, name := range []string{
 		"http.Server", "http.ListenAndServe", "http.ListenAndServeTLS", "http.Serve", "http.ServeTLS",
-		"http.TimeoutHandler", "http/httptest.NewServer", "http/httptest.NewTLSServer",
-		"http/httptest.NewUnstartedServer",
+		"http/httptest.NewServer", "http/httptest.NewTLSServer", "http/httptest.NewUnstartedServer",
 	} {
 		bans = append(bans, ban{"net/" + name, "core/rpc/rpchttp.Serve", reasonScheduler})
 	}
@@ -153,7 +156,8 @@ func web() (bans []ban) {
 	for _, name := range []string{"http.DefaultServeMux", "http.Handle", "http.HandleFunc"} {
 		bans = append(bans, ban{"net/" + name, "http.NewServeMux", reasonShared})
 	}
-	return bans
+	return append(bans, ban{"net/http.TimeoutHandler", "env.WithTimeout in the handler", reasonScheduler},
+		ban{clientTimeout, "core/rpc/rpchttp.NewClient", reasonTimers})
 }
 
 // allowedSymbols returns the members of packages banned with ".*" that only compute.
@@ -188,7 +192,5 @@ func bannedImports() []ban {
 		{"google.golang.org/protobuf/encoding/prototext", "core/wire", reasonUnstable},
 		{"google.golang.org/protobuf/encoding/protojson", "core/wire", reasonUnstable},
 		{"golang.org/x/sync/...", "core.Group", reasonScheduler},
-		{"golang.org/x/time/rate", "arithmetic on env.Now", reasonClock},
-		{"github.com/google/uuid", "env.Rand", reasonRandomness},
 	}
 }

@@ -43,8 +43,9 @@ func TestEveryBanIsPlanted(t *testing.T) {
 	planted, err := os.ReadFile(filepath.FromSlash("../../../sim/simvet/testdata/src/planted/symbols.go"))
 	require.NoError(t, err)
 	for _, b := range bannedSymbols() {
-		if strings.HasPrefix(b.symbol, "log/slog.") || strings.HasSuffix(b.symbol, ".*") {
-			continue // one member represents its family
+		if strings.HasPrefix(b.symbol, "log/slog.") || strings.HasSuffix(b.symbol, ".*") ||
+			slices.Contains(libraries(), b) {
+			continue // one member represents its family, and the planted code imports no library
 		}
 		symbol := strings.NewReplacer("(", `\(`, ")", `\)`, "*", `\*`).Replace(b.symbol)
 		symbol = strings.TrimPrefix(symbol, "google.golang.org/protobuf/")

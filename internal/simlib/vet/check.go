@@ -85,7 +85,7 @@ func testTasks(p Package) (reports []report) {
 	files = slices.DeleteFunc(files, func(f *ast.File) bool { return ast.IsGenerated(f) || !isTest(p.Fset, f) })
 	var tasks []*ast.BlockStmt
 	for _, f := range files {
-		tasks = append(tasks, quickFile{f, importNames(f)}.tasks()...)
+		tasks = append(tasks, quickFile{f, importNames(f)}.tasks(f)...)
 	}
 	if len(tasks) == 0 {
 		return nil

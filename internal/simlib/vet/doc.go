@@ -4,6 +4,7 @@
 //	Check       judges a package that its caller has loaded
 //	Everything  loads one package with the go command, and judges all of its files
 //	Quick       finds the commonest mistakes without types
+//	Hints       selects those that can have caused the failure of a test
 //
 //simvet:outside it reads source files
 package vet

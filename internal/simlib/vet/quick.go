@@ -1,20 +1,25 @@
 package vet
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// Quick reads the files of a folder, with tests, and reports the commonest mistakes in the tasks of a World: native
-// timers, go statements and random numbers in functions that take a core.Env, and package variables that these
-// functions use and that are drawn when the process starts. It takes milliseconds, because it needs no types: a
-// test can name the likely cause when something is odd. [Check] finds much more.
-func Quick(folder string) []Finding {
+// Quick reads the files of a folder, with tests, and reports what makes the runs of a World differ: banned symbols and
+// go statements in the functions that take a core.Env and in those that they call, and package variables that these
+// use and that are drawn when the process starts. It takes milliseconds, because it needs no types: a test can name
+// the likely cause when something is odd. [Check] also finds locks, channels, the order of maps and shared state.
+func Quick(folder string) []Finding { return quickIn(folder, "") }
+
+// quickIn is Quick for the code that a function reaches, or for all code if function is empty.
+func quickIn(folder, function string) []Finding {
 	paths, _ := filepath.Glob(filepath.Join(folder, "*.go")) // the pattern is valid
 	q := quick{fset: token.NewFileSet(), drawn: map[string]report{}, used: map[string]bool{}}
 	var files []quickFile
@@ -26,8 +31,20 @@ func Quick(folder string) []Finding {
 	for _, f := range files {
 		q.drawnVariables(f)
 	}
+	var all, tasks []code
 	for _, f := range files {
-		q.tasks(f)
+		all = append(all, code{f, f.File})
+	}
+	if function != "" {
+		all = reachedFrom([]code{{Node: ast.NewIdent(function)}}, files)
+	}
+	for _, c := range all {
+		for _, body := range c.file.tasks(c.Node) {
+			tasks = append(tasks, code{c.file, body})
+		}
+	}
+	for _, c := range reachedFrom(tasks, files) {
+		q.examine(c)
 	}
 	for name, found := range q.drawn { // the map's order does not matter: the reports are sorted below
 		if q.used[name] {
@@ -36,7 +53,7 @@ func Quick(folder string) []Finding {
 	}
 	slices.SortFunc(q.reports, func(a, b report) int { return int(a.pos) - int(b.pos) })
 	var findings []Finding
-	for _, r := range q.reports {
+	for _, r := range slices.Compact(q.reports) {
 		position := q.fset.Position(r.pos)
 		position.Filename = filepath.Base(position.Filename)
 		findings = append(findings, r.finding(position))
@@ -61,7 +78,7 @@ func importNames(file *ast.File) map[string]string {
 	for _, spec := range file.Imports {
 		path, _ := strconv.Unquote(spec.Path.Value) // the path is valid, since the file was parsed
 		name := path[strings.LastIndexByte(path, '/')+1:]
-		if name == "v2" {
+		if len(name) > 1 && strings.TrimRight(name, "0123456789") == "v" {
 			name = filepath.Base(filepath.Dir(path))
 		}
 		if spec.Name != nil {
@@ -103,36 +120,33 @@ func (q *quick) drawnVariable(f quickFile, spec *ast.ValueSpec, i int, value ast
 	})
 }
 
-// tasks examines the functions that take a core.Env.
-func (q *quick) tasks(f quickFile) {
-	exceptions := exceptionsIn(q.fset, f.File)
-	for _, task := range f.tasks() {
-		ast.Inspect(task, func(n ast.Node) bool {
-			var found violation
-			switch n := n.(type) {
-			case *ast.Ident:
-				q.used[n.Name] = true
-			case *ast.GoStmt:
-				found = goStatement()
-			default:
-				if b, symbol, banned := f.banned(n); banned {
-					found = b.usedAs(symbol)
-				}
-			}
-			excused := found != (violation{}) && slices.ContainsFunc(exceptions, func(x *exception) bool {
-				return x.line == q.fset.Position(n.Pos()).Line
-			})
-			if found != (violation{}) && !excused {
-				q.reports = append(q.reports, report{n.Pos(), found})
-			}
-			return true
-		})
+// examine reports what is banned in code that tasks run.
+func (q *quick) examine(c code) {
+	exceptions := exceptionsIn(q.fset, c.file.File)
+	report := func(n ast.Node, found violation) {
+		line := q.fset.Position(n.Pos()).Line
+		if !slices.ContainsFunc(exceptions, func(x *exception) bool { return x.line == line }) {
+			q.reports = append(q.reports, report{n.Pos(), found})
+		}
 	}
+	ast.Inspect(c.Node, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.Ident:
+			q.used[n.Name] = true
+		case *ast.GoStmt:
+			report(n, goStatement())
+		default:
+			if b, symbol, banned := c.file.banned(n); banned {
+				report(n, b.usedAs(symbol))
+			}
+		}
+		return true
+	})
 }
 
-// tasks returns the bodies of the outermost functions that take a core.Env.
-func (f quickFile) tasks() (bodies []*ast.BlockStmt) {
-	ast.Inspect(f.File, func(n ast.Node) bool {
+// tasks returns the bodies of the outermost functions in a part of the file that take a core.Env.
+func (f quickFile) tasks(part ast.Node) (bodies []*ast.BlockStmt) {
+	ast.Inspect(part, func(n ast.Node) bool {
 		kind, body := (*ast.FuncType)(nil), (*ast.BlockStmt)(nil)
 		switch n := n.(type) {
 		case *ast.FuncDecl:
@@ -149,47 +163,68 @@ func (f quickFile) tasks() (bodies []*ast.BlockStmt) {
 	return bodies
 }
 
-func (f quickFile) isEnv(t ast.Expr) bool {
-	selector, ok := t.(*ast.SelectorExpr)
-	if !ok || selector.Sel.Name != "Env" {
-		return false
+func (f quickFile) isEnv(t ast.Expr) bool { return f.importedAs(t) == corePath+".Env" }
+
+// importedAs returns the name of what a node selects from an imported package, such as "net/http.Get", or "".
+func (f quickFile) importedAs(n ast.Node) string {
+	if selector, ok := n.(*ast.SelectorExpr); ok {
+		if of, ok := selector.X.(*ast.Ident); ok && f.imports[of.Name] != "" {
+			return f.imports[of.Name] + "." + selector.Sel.Name
+		}
 	}
-	of, ok := selector.X.(*ast.Ident)
-	return ok && f.imports[of.Name] == corePath
+	return ""
 }
 
 // corePath is the package that declares Env.
 const corePath = "github.com/windtunnel/windtunnel/core"
 
-// banned returns the ban of a native clock, timer or random number that a node of the syntax selects.
+// banned returns the ban of what a node of the syntax selects, unless that cannot make runs differ.
 func (f quickFile) banned(n ast.Node) (b ban, symbol string, banned bool) {
-	selector, ok := n.(*ast.SelectorExpr)
-	if !ok {
+	symbol = cmp.Or(f.importedAs(n), f.timeoutOfClient(n), f.methodOfLibrary(n))
+	if symbol == "" || slices.Contains(allowedSymbols(), symbol) {
 		return ban{}, "", false
 	}
-	of, ok := selector.X.(*ast.Ident)
-	if !ok || f.imports[of.Name] == "" {
-		return ban{}, "", false
+	path, all := symbol[:strings.LastIndexByte(symbol, '.')], bannedSymbols()
+	if at := slices.IndexFunc(all, func(b ban) bool { return b.symbol == symbol || b.symbol == path+".*" }); at >= 0 {
+		b, banned = all[at], true
+	} else {
+		b, banned = importBan(path)
 	}
-	path := f.imports[of.Name]
-	symbol = path + "." + selector.Sel.Name
-	if slices.Contains(allowedSymbols(), symbol) {
-		return ban{}, "", false
-	}
-	for _, b := range quickBans() {
-		if b.symbol == symbol || b.symbol == path || b.symbol == path+".*" {
-			return b, symbol, true
-		}
-	}
-	return ban{}, "", false
+	isHarmless := slices.Contains([]reason{reasonLock, reasonWait, reasonOutput, reasonCoroutine}, b.why) ||
+		strings.HasPrefix(symbol, "context.WithCancel")
+	return b, symbol, banned && !isHarmless
 }
 
-// quickBans returns the bans that Quick checks: native clocks, timers, randomness, and context cancellation other than
-// context.WithCancel. In a task, these have no effect or a nondeterministic one.
-func quickBans() []ban {
-	all := slices.Concat(clocks(), cancellations(), randomnessAndRuntime(), bannedImports())
-	return slices.DeleteFunc(all, func(b ban) bool {
-		return b.why != reasonClock && b.why != reasonTimers && b.why != reasonRandomness &&
-			(b.why != reasonCancel || strings.HasPrefix(b.symbol, "context.WithCancel"))
-	})
+// timeoutOfClient returns clientTimeout if a node is a literal of an http.Client with that field.
+func (f quickFile) timeoutOfClient(n ast.Node) string {
+	if literal, ok := n.(*ast.CompositeLit); ok && f.importedAs(literal.Type) == "net/http.Client" {
+		for _, element := range literal.Elts {
+			if field, ok := element.(*ast.KeyValueExpr); ok && types.ExprString(field.Key) == "Timeout" {
+				return clientTimeout
+			}
+		}
+	}
+	return ""
+}
+
+// methodOfLibrary returns the banned method that a node calls. Without types, that is a method of this name in a
+// library that the file imports. The Wait of a core.Signal has two arguments, and that of a core.Group none.
+func (f quickFile) methodOfLibrary(n ast.Node) string {
+	call, ok := n.(*ast.CallExpr)
+	if !ok {
+		return ""
+	}
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || f.importedAs(method) != "" || method.Sel.Name == "Wait" && len(call.Args) != 1 {
+		return ""
+	}
+	for _, spec := range f.Imports {
+		for _, b := range libraries() {
+			isOfImport := strings.HasPrefix(b.symbol, "(*"+strings.Trim(spec.Path.Value, `"`)+".")
+			if isOfImport && strings.HasSuffix(b.symbol, ")."+method.Sel.Name) {
+				return b.symbol
+			}
+		}
+	}
+	return ""
 }

@@ -43,6 +43,9 @@ func (v *checker) symbol(id *ast.Ident, stack []ast.Node) {
 		return
 	}
 	if variable, ok := obj.(*types.Var); ok && variable.IsField() {
+		if obj.Pkg().Path() == "net/http" && obj.Name() == "Timeout" {
+			v.report(id, v.symbols[clientTimeout].usedAs(clientTimeout))
+		}
 		return // http.Client has a field Transport, which is not the type http.Transport
 	}
 	name := fullName(obj)

@@ -147,7 +147,8 @@ func web(w http.ResponseWriter, r *http.Request) {
 	_ = http.ListenAndServeTLS                  // want `net/http.ListenAndServeTLS: use core/rpc/rpchttp.Serve`
 	_ = http.Serve                              // want `net/http.Serve: use core/rpc/rpchttp.Serve`
 	_ = http.ServeTLS                           // want `net/http.ServeTLS: use core/rpc/rpchttp.Serve`
-	_ = http.TimeoutHandler                     // want `net/http.TimeoutHandler: use core/rpc/rpchttp.Serve`
+	_ = http.TimeoutHandler                     // want `net/http.TimeoutHandler: use env.WithTimeout`
+	_ = http.Client{Timeout: 1}                 // want `net/http.Client.Timeout: use core/rpc/rpchttp.NewClient`
 	_ = httptest.NewServer                      // want `net/http/httptest.NewServer: use core/rpc/rpchttp.Serve`
 	_ = httptest.NewTLSServer                   // want `net/http/httptest.NewTLSServer: use core/rpc/rpchttp.Serve`
 	_ = httptest.NewUnstartedServer             // want `net/http/httptest.NewUnstartedServer: use core/rpc/rpchttp.Serve`
