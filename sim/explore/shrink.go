@@ -59,6 +59,8 @@ type Shrunk struct {
 	Asked   uint64  // number of choices that the reduced run asked for
 	Before  int     // number of non-default choices in the original
 	Runs    int     // number of runs that shrinking took
+	// IsCutShort says that a limit has ended the shrinking, so that a smaller failure may exist.
+	IsCutShort bool
 	// Flips says, for each remaining choice by key, what happens in the run without it. A choice is missing if
 	// a limit was reached before it was tried.
 	Flips map[string]Flip
@@ -77,8 +79,7 @@ func (s Shrunk) Complete() bool { return len(s.Flips) == len(s.File.Choices) }
 // Shrink searches for a smaller failure with the same key. It replaces choices by the default: in a long run first
 // all but the last ones, then whole kinds of choices, beginning with configuration and faults, then streams, then
 // single choices. Then it tries smaller answers for the remaining choices. A change is kept if the run still fails
-// with that key. If a failure has faults, and its delays cannot be removed, Shrink searches for it in new runs
-// without delays.
+// with that key. If the delays of a failure cannot be removed, Shrink searches for it in new runs with few or none.
 //
 // At the end, it tries simpler failures with the same key: a single answer, as late as possible, in a run with
 // otherwise default choices (if many choices are left, this is also tried before single ones are removed); the
@@ -112,10 +113,12 @@ func (s Shrinking) Shrink(ctx context.Context, body Body, original File) (Shrunk
 			}
 		},
 	})
+	isCutShort := isSpent(minimum.Runs, 1)
 	shrunk, err := conclude(original, minimum, body)
 	if err != nil {
 		return Shrunk{}, fmt.Errorf("shrink %s: %w", original.Scenario, err)
 	}
+	shrunk.IsCutShort = isCutShort
 	return shrunk, nil
 }
 

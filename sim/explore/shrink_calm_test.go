@@ -61,3 +61,29 @@ func TestAFailureThatNeedsManyFaultsIsReplacedByASmallerOne(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, shrunk.File.Choices, 1)
 }
+
+func TestAFailureWithoutFaultsIsLookedForInRunsWithOnlyStalls(t *testing.T) {
+	// The run fails if a task is late, in one of 32 states. Each latency changes which state that is.
+	body := func(chooser choice.Chooser, _ bool) (o explore.Outcome) {
+		late := choice.NewStream(choice.Stall, "a/work").Ask(chooser, 1000, nil)
+		delays := choice.NewStream(choice.Delay, "a>b")
+		for step := range uint64(1000) {
+			if answer := delays.Ask(chooser, 100, nil); answer != 0 {
+				o.Hash = choice.Mix(o.Hash, step<<8+uint64(answer))
+			}
+		}
+		if late > 0 && choice.Mix(o.Hash, uint64(late))%32 == 3 {
+			o.Failure = &explore.Failure{Key: "they coincide", Invariant: true}
+		}
+		return o
+	}
+	search := explore.Campaign{Scenarios: []explore.Scenario{{Name: "stall", Body: body}}, Seeds: 1000}
+	found := campaign(t, search)[0].Found[0]
+	shrunk, err := explore.Shrinking{Runs: 400}.Shrink(t.Context(), body, found.File)
+	require.NoError(t, err)
+	require.Len(t, shrunk.File.Choices, 1)
+
+	shrunk, err = explore.Shrinking{Runs: 1, Parallel: 1}.Shrink(t.Context(), body, found.File)
+	require.NoError(t, err)
+	require.True(t, shrunk.IsCutShort)
+}

@@ -105,7 +105,7 @@ the run passes without this choice: \+0\.099s g1/push is delayed by 100ms; the f
   failing run  \+0\.150s g1/level end
   passing run  \+0\.099s g1/push end
 g1/push is DELAYED .*(\n  .*)+
-seed \d+ \(run \d+ from base 1\), strategy random, shrunk from \d+ choices in \d+ runs$`, described.Text())
+seed \d+ \(run \d+ from base 1\), strategy random, shrunk from \d+ non-default choices in \d+ runs$`, described.Text())
 }
 
 func TestFailureSurvivesAnEditElsewhere(t *testing.T) {

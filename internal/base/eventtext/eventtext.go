@@ -172,3 +172,9 @@ func IsBelowWarning(line string) bool {
 
 // WrongResult is the explore.Failure.Kind of a check that has found a wrong state or history, and waits for nothing.
 const WrongResult = "wrong result"
+
+// UnreachedFaults is the entry of sim.Unchecked.Unreached for faults of which none has begun.
+const UnreachedFaults = "the faults of World.Inject"
+
+// DiskLoses begins the log line that says what a power cut has taken from a disk. Reports show it among the faults.
+const DiskLoses = "loses what was not synced: "

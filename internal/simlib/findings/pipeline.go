@@ -17,13 +17,14 @@ import (
 
 // Pipeline turns the failures of scenarios into one shrunk file for each cause. Call Replay, Search and Finish.
 type Pipeline struct {
-	Folder   string            // for new files
-	Source   string            // the folder of the scenarios' package, whose module has the lines of a failure
-	Incident settings.Document // the incident that the scenario was generated from, if any
-	Similar  int               // how many similar schedules must pass before a kept failure is gone
-	Shrink   time.Duration     // for each failing run; with 0, it stays as it was found
-	MinRuns  int               // of shrinking: see explore.Shrinking
-	Progress io.Writer         // gets a line each second while a failure is shrunk; may be nil
+	Folder     string            // for new files
+	Source     string            // the folder of the scenarios' package, whose module has the lines of a failure
+	Incident   settings.Document // the incident that the scenario was generated from, if any
+	Similar    int               // how many similar schedules must pass before a kept failure is gone
+	Shrink     time.Duration     // for each failing run; with 0, it stays as it was found
+	ShrinkFlag string            // sets Shrink
+	MinRuns    int               // of shrinking: see explore.Shrinking
+	Progress   io.Writer         // gets a line each second while a failure is shrunk; may be nil
 	// AllowUnjudged ignores a replay whose history was not judged in time.
 	AllowUnjudged bool
 	// ReplayCommand returns the command that replays a file, and SeedCommand the one for a run that has no file.
@@ -156,6 +157,9 @@ func (p *Pipeline) Finish(ctx context.Context, body explore.Body, report explore
 	return append(known, fresh...)
 }
 
+// moreShrinking is the factor by which a report suggests raising the time for shrinking.
+const moreShrinking = 12
+
 // maxShrunk is how many runs of one cause are shrunk to find the smallest.
 const maxShrunk = 3
 
@@ -179,6 +183,10 @@ func (p *Pipeline) shrink(
 			}}
 			shrinking := explore.Shrinking{For: p.Shrink, MinRuns: p.MinRuns, CPU: cputime.Used, Progress: progress.set}
 			f.File, f.Story = story.Reduce(ctx, shrinking, progress.watch(body), report.Base, found)
+			if f.Story.IsCutShort && len(f.File.Choices) > 1 {
+				f.Story.Remark = fmt.Sprintf("shrinking ran out of time, so some of these choices may not matter: "+
+					"to continue it, run the search again with %s=%v", p.ShrinkFlag, moreShrinking*p.Shrink)
+			}
 		}
 		if i == 0 || len(f.File.Choices) < len(smallest.File.Choices) {
 			smallest, from = f, found

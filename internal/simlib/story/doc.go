@@ -13,7 +13,7 @@
 //	the run passes without this choice: +14.050s g1/push is delayed by 100ms; the first difference is
 //	  failing run  +14.120s g1 deliver pressure REJECT from m-east
 //	  passing run  +14.050s g1/push note push 2 windows of j1
-//	seed 17 (run 4 from base 1), strategy random, shrunk from 212 choices in 57 runs
+//	seed 17 (run 4 from base 1), strategy random, shrunk from 212 non-default choices in 57 runs
 //	settings: datacenters=2 workers=3
 //	the last 3 of 201 events of g1, m-east:
 //	  +14.050s  g1/push     note     read level NONE, waits 150ms

@@ -70,7 +70,7 @@ func TestStoryLeadsWithTheChoicesThatMatter(t *testing.T) {
 		"  passing run  the run has ended\n",
 		"  +14.050s  step 1180, g1/push: read level NONE\n" +
 			"            3 of 20 reruns fail from before it, 20 from after it\n",
-		"shrunk from 212 choices in 57 runs\n", "events of g1, m-east:\n", "m-east → g1 LOW: loss",
+		"shrunk from 212 non-default choices in 57 runs\n", "events of g1, m-east:\n", "m-east → g1 LOW: loss",
 	} {
 		assert.Contains(t, text, described)
 	}

@@ -11,12 +11,12 @@ import (
 
 func TestTheOriginSaysWhatIsKnownOfTheChoices(t *testing.T) {
 	for want, s := range map[string]story.Story{
-		", strategy pct":                                      {},
-		" (run 3 from base 1), strategy pct":                  {Run: 3, Base: 1},
-		", strategy pct: 2 choices recorded":                  {Loud: 2},
-		", strategy pct: 2 of 9 choices were not the default": {Loud: 2, Asked: 9},
-		", strategy pct, shrunk from 5 choices":               {Loud: 2, Asked: 9, Shrunk: 5},
-		", strategy pct, shrunk from 5 choices in 40 runs":    {Shrunk: 5, Runs: 40},
+		", strategy pct":                                               {},
+		" (run 3 from base 1), strategy pct":                           {Run: 3, Base: 1},
+		", strategy pct: 2 choices recorded":                           {Loud: 2},
+		", strategy pct: 2 of 9 choices were not the default":          {Loud: 2, Asked: 9},
+		", strategy pct, shrunk from 5 non-default choices":            {Loud: 2, Asked: 9, Shrunk: 5},
+		", strategy pct, shrunk from 5 non-default choices in 40 runs": {Shrunk: 5, Runs: 40},
 	} {
 		s.Seed, s.Strategy = 7, "pct"
 		require.Equal(t, "seed 7"+want, s.Origin())

@@ -40,6 +40,7 @@ type Story struct {
 	Runs   int // number of runs that shrinking took; 0: it was done earlier
 	// Unverified is the number of remaining choices that are not known to matter.
 	Unverified int
+	IsCutShort bool                    // see explore.Shrunk
 	Choices    explore.Choices         // remaining choices of a reduced run
 	Flips      map[string]explore.Flip // result of the run without each of them, as far as known
 	Closest    *explore.Closest        // the passing run that differs least; nil: not known
@@ -74,7 +75,7 @@ func OfShrunk(base uint64, found explore.Found, shrunk explore.Shrunk, replay st
 	s := Of(base, found, replay)
 	s.Outcome, s.Asked, s.Loud = shrunk.Outcome, shrunk.Asked, len(shrunk.File.Choices)
 	s.Shrunk, s.Unverified = max(shrunk.Before, 1), shrunk.File.Unverified
-	s.Runs, s.Choices, s.Flips = shrunk.Runs, shrunk.File.Choices, shrunk.Flips
+	s.Runs, s.Choices, s.Flips, s.IsCutShort = shrunk.Runs, shrunk.File.Choices, shrunk.Flips, shrunk.IsCutShort
 	return s
 }
 
@@ -166,9 +167,9 @@ func (s Story) Origin() string {
 	text += ", strategy " + s.Strategy
 	switch {
 	case s.Shrunk > 0 && s.Runs > 0:
-		return text + fmt.Sprintf(", shrunk from %d choices in %d runs", s.Shrunk, s.Runs)
+		return text + fmt.Sprintf(", shrunk from %d non-default choices in %d runs", s.Shrunk, s.Runs)
 	case s.Shrunk > 0:
-		return text + fmt.Sprintf(", shrunk from %d choices", s.Shrunk)
+		return text + fmt.Sprintf(", shrunk from %d non-default choices", s.Shrunk)
 	case s.Asked > 0:
 		return text + fmt.Sprintf(": %d of %d choices were not the default", s.Loud, s.Asked)
 	case s.Loud > 0:
@@ -210,6 +211,7 @@ func isFault(e trace.Event) bool {
 	verb, _ := eventtext.ParseFault(e.Text)
 	// the event of a fault's beginning already says when it ends
 	return e.Kind == trace.Fault && verb != eventtext.Ends ||
+		e.Kind == trace.Log && strings.HasPrefix(e.Text, eventtext.DiskLoses) ||
 		e.Kind == trace.Clock || e.Kind == trace.Node && eventtext.ParseChange(e.Text) != eventtext.Boot
 }
 
@@ -281,7 +283,7 @@ func isListed(e trace.Event) bool {
 }
 
 func logs(b *strings.Builder, all []trace.Event) {
-	shown, total := tail(all, tailLogs, func(e trace.Event) bool { return e.Kind == trace.Log })
+	shown, total := tail(all, tailLogs, func(e trace.Event) bool { return e.Kind == trace.Log && !isFault(e) })
 	if total == 0 {
 		return
 	}

@@ -61,6 +61,21 @@ func TestACheckAtTheEndShowsWhatHappenedToItsJobAndNodes(t *testing.T) {
 	assert.NotContains(t, text, "lines logged", "the only line is shown already")
 }
 
+func TestAShortIDIsNotConfusedWithALongerOne(t *testing.T) {
+	for _, id := range []string{"c0-1", "k1", "order 1"} {
+		s := twoJobs()
+		s.add("gate/job", trace.Note, "accepted "+id)
+		s.add("gate/job", trace.Note, "refused "+id+"2")
+		for range 25 {
+			s.add("w2/load", trace.Note, "idle")
+		}
+		text := s.text(explore.Failure{Key: "ends", Invariant: true, Message: id + " never ends"})
+		assert.Contains(t, text, "what happened to "+id+", without routine events:")
+		assert.NotContains(t, text, id+"2")
+		assert.NotContains(t, text, "idle")
+	}
+}
+
 func TestTheLastEventsStayIfTheyAreOfTheFailuresJob(t *testing.T) {
 	text := twoJobs().text(explore.Failure{Key: "once", Invariant: true, Message: "job jsecond2 repeats a request"})
 	assert.Contains(t, text, "accepted jsecond2\n")

@@ -36,6 +36,7 @@ func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) 
 		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"), Incident: s.around.document(),
 		Similar: maxSimilar, Shrink: s.Shrink, MinRuns: s.minShrinkRuns, Progress: c.Err, SeedCommand: s.seedCommand,
 		ReplayCommand: func(_, path string) string { return campaign.ReplayCommand(path) },
+		ShrinkFlag:    "--shrink",
 	}}
 }
 

@@ -18,10 +18,10 @@ const (
 )
 
 // failCalmly replaces a failure with many delays by a calm one. Some failures do need their delays, so it leaves half
-// of the time to the later stages. A failure that has lost its faults is replaced only if it is very large.
+// of the time to the later stages. A failure without faults is replaced only if it is very large.
 func (s *search) failCalmly() bool {
 	timing := len(s.best.where(func(e entry) bool { return e.stream.kind > seed }))
-	if timing <= calmAbove || !s.best.hasNemesis() && (!s.hadNemesis || timing <= lateAbove) {
+	if timing <= calmAbove || !s.best.hasNemesis() && timing <= lateAbove {
 		return false
 	}
 	found, ok := s.findCalm(len(s.best), s.HalfSpent)
@@ -54,7 +54,7 @@ func (s *search) findCalm(limit int, spent func(runs int) bool) (schedule, bool)
 	environment := s.best.where(entry.isEnvironment)
 	variants := []redrawn{faultsRedrawn, kindsRedrawn}
 	if !environment.hasNemesis() {
-		variants = variants[1:]
+		variants = []redrawn{kindsRedrawn, stallsRedrawn}
 	} else if slices.ContainsFunc(s.best, func(e entry) bool { return e.stream.kind == seed }) {
 		variants = append(variants, seedsRedrawn, faultsRedrawn)
 	}
@@ -81,13 +81,14 @@ func (s schedule) hasNemesis() bool {
 
 func isOfNemesis(stream string) bool { return strings.Contains(stream, "nemesis") }
 
-// redrawn says how much a calm run draws anew. Each value includes those before it.
+// redrawn says how much a calm run draws anew.
 type redrawn int
 
 const (
 	seedsRedrawn  redrawn = iota
 	faultsRedrawn         // when and where they happen
 	kindsRedrawn          // which kinds of faults are enabled
+	stallsRedrawn         // which tasks are late; ranks and latencies, which are most of the choices, stay the default
 )
 
 // calm draws some choices anew, and answers all other questions from a schedule.
@@ -100,7 +101,8 @@ type calm struct {
 func (c calm) Choose(question choice.Choice) int {
 	switch kind := question.Kind; {
 	case kind == choice.Seed, kind == choice.Fault && c.redrawn >= faultsRedrawn,
-		kind == choice.Config && c.redrawn == kindsRedrawn && isOfNemesis(question.Stream.Label()):
+		kind == choice.Config && c.redrawn == kindsRedrawn && isOfNemesis(question.Stream.Label()),
+		kind == choice.Stall && c.redrawn == stallsRedrawn:
 		return c.random.Choose(question)
 	}
 	return c.kept.Choose(question)

@@ -4,7 +4,7 @@
 //	search.go     the order of the stages, and the runs
 //	bulk.go       first steps for a schedule with very many choices: thousands of them in one run
 //	remove.go     removes groups of choices: faults, streams, ranges, single choices
-//	calm.go       the same failure in a run with faults, but without delays
+//	calm.go       the same failure in a run with few or no delays
 //	late.go       the same failure in a run with default choices until shortly before it
 //	longwait.go   one long wait instead of many choices
 //	rename.go     the same choices for a task whose name is another random number

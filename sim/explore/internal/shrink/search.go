@@ -46,7 +46,6 @@ type Minimum struct {
 func Minimize(p Problem) Minimum {
 	s := &search{Problem: p, streams: streams{}, others: map[uint64]Result{}}
 	s.best = s.streams.schedule(p.Choices)
-	s.hadNemesis = s.best.hasNemesis()
 	s.minimize()
 	m := Minimum{Choices: s.best.byKey(), Without: map[string]Result{}, Runs: s.runs}
 	all := s.best.identity()
@@ -66,8 +65,7 @@ type search struct {
 	runs    int
 	others  map[uint64]Result // results of schedules that do not fail like the original, by identity
 
-	hadNemesis bool // the original has faults of World.Inject
-	calmRuns   int  // number of runs that findCalm has made
+	calmRuns int // number of runs that findCalm has made
 }
 
 // minimize makes the best schedule smaller until nothing helps or a limit is reached. The coarse stages come

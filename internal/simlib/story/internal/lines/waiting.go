@@ -29,7 +29,7 @@ func waiting(o explore.Outcome) (tasks, facts []trace.Site) {
 	}
 	ids := race.IDs(o.Failure.Message)
 	hasID := func(text string) bool {
-		return slices.ContainsFunc(ids, func(id string) bool { return strings.Contains(text, id) })
+		return slices.ContainsFunc(ids, func(id string) bool { return race.Names(text, id) })
 	}
 	var named []trace.Site
 	for _, s := range o.Sites {

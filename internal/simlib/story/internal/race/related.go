@@ -111,9 +111,22 @@ func IDs(text string) []string {
 	return slices.DeleteFunc(words(text), func(word string) bool { return !isID(word) })
 }
 
-// isID reports whether a word looks like a generated name, such as j69wfs14.
+// isID reports whether a word looks like a generated name, such as j69wfs14 or c0-7.
 func isID(word string) bool {
-	return len(word) >= 6 && unicode.IsLetter(rune(word[0])) && strings.ContainsFunc(word, unicode.IsDigit)
+	isNumbered := strings.HasSuffix(strings.TrimRightFunc(word, unicode.IsDigit), "-")
+	return (len(word) >= 6 || isNumbered) && unicode.IsLetter(rune(word[0])) &&
+		strings.ContainsFunc(word, unicode.IsDigit)
+}
+
+// Names reports whether a text contains an ID. A longer number is another ID: job-12 does not name job-1.
+func Names(text, id string) bool {
+	for {
+		_, rest, found := strings.Cut(text, id)
+		if !found || rest == "" || !unicode.IsDigit(rune(rest[0])) {
+			return found
+		}
+		text = rest
+	}
 }
 
 // Form returns a text without the words that contain digits: texts of one form say the same about different things.

@@ -2,6 +2,7 @@ package race
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,9 @@ import (
 
 // maxRepeats is how often a node may state the same kind of fact, at different times, before that counts as routine.
 const maxRepeats = 2
+
+// shortNames matches what a message may call a thing that has no generated ID: "j7", "job 7" or "job=7".
+const shortNames = `\b[A-Za-z]+[ =#]?\d+\b`
 
 // Subject is what a failure's message names, as far as the trace has it.
 type Subject struct {
@@ -40,20 +44,25 @@ func SubjectOf(message string, events []trace.Event) (s Subject) {
 			add(&s.Tasks, e.Lane)
 		case isFact(e):
 			for _, id := range ids {
-				if strings.Contains(e.Text, id) {
+				if Names(e.Text, id) {
 					add(&s.IDs, id)
 				}
 			}
 		}
 	}
 	s.IDs = slices.DeleteFunc(s.IDs, func(id string) bool { return slices.Contains(s.Nodes, id) })
+	if len(s.IDs) == 0 && len(s.Nodes) == 0 {
+		s.IDs = slices.DeleteFunc(regexp.MustCompile(shortNames).FindAllString(message, -1), func(name string) bool {
+			return !slices.ContainsFunc(events, func(e trace.Event) bool { return isFact(e) && Names(e.Text, name) })
+		})
+	}
 	return s
 }
 
 // HasID reports whether an event names one of the subject's IDs.
 func (s Subject) HasID(e trace.Event) bool {
 	return slices.ContainsFunc(s.IDs, func(id string) bool {
-		return strings.Contains(e.Text, id) || strings.Contains(e.Lane, id)
+		return Names(e.Text, id) || Names(e.Lane, id)
 	})
 }
 
