@@ -189,7 +189,7 @@ func (a *aimer) begin(worker string) (healed func()) {
 		if a.mayLose {
 			settle += a.audit.LossTime()
 		}
-		a.World.After(settle, "recovered", func() {
+		a.World.MaybeAfter(settle, "recovered", func() {
 			a.unsettled--
 			a.mayLose = a.mayLose && a.unsettled > 0
 		})

@@ -287,7 +287,8 @@ func TestAnOutageIsRecordedAndReproduced(t *testing.T) {
 			scenario, err := FromIncident("the file", in.Encode())
 			require.NoError(t, err)
 			report := simtest.CheckWith(t, simtest.Options{
-				Seeds: need.AtFull(2, 50), Further: 10, TwinEvery: -1, Sometimes: []string{"outcome: " + o.outcome},
+				Probed: -1,
+				Seeds:  need.AtFull(2, 50), Further: 10, TwinEvery: -1, Sometimes: []string{"outcome: " + o.outcome},
 			}, scenario.Play)
 			reached := map[string]int{}
 			for _, state := range report.Reached {
@@ -331,7 +332,7 @@ func (o outage) record(t *testing.T) (file []byte) {
 			})
 		},
 	}
-	simtest.CheckWith(t, simtest.Options{Scenario: "outage", Seeds: 1, TwinEvery: -1}, scenario.Play)
+	simtest.CheckWith(t, simtest.Options{Scenario: "outage", Seeds: 1, TwinEvery: -1, Probed: -1}, scenario.Play)
 	return file
 }
 

@@ -29,7 +29,8 @@ func TestIncidents(t *testing.T) {
 		require.NoError(t, err)
 		t.Run(s.ID, func(t *testing.T) {
 			t.Log(path)
-			simtest.CheckWith(t, simtest.Options{Scenario: s.ID, Seeds: need.Of(8, 64), TwinEvery: 64}, s.Play)
+			o := simtest.Options{Scenario: s.ID, Seeds: need.Of(8, 64), TwinEvery: 64, Probed: probed()}
+			simtest.CheckWith(t, o, s.Play)
 		})
 	}
 }
@@ -63,6 +64,7 @@ func checkRecord(t *testing.T, r incident.Record, o simtest.Options) {
 	s, err := scenarios.FromIncident("record", data)
 	require.NoError(t, err)
 	o.TwinEvery = -1
+	o.Probed = probed()
 	simtest.CheckWith(t, o, s.Play)
 }
 

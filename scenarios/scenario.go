@@ -87,7 +87,7 @@ func (sc *Scenario) Play(r *check.Run) {
 	config.CheckPublished = sc.watchesValues && check.Draw(r, "published values are checked", false, false, false, true)
 	config.SpuriousWakeUps = isGenerated && check.Draw(r, "loops are woken for no reason", false, false, true)
 	config.IgnoreRules = sc.ignoresRules || sc.DataRaces // The rules of the roles keep their state without locks.
-	config.DataRaces, config.IsTestCode = sc.DataRaces, isTestCode
+	config.DataRaces, config.IgnoreDataRaces, config.IsTestCode = sc.DataRaces, !sc.DataRaces, isTestCode
 	// The default choice is the simple network of released versions, so that their failure files replay unchanged.
 	config.Network.Realistic = sc.realistic ||
 		check.Draw(r, "the network is realistic", append([]bool{false}, slices.Repeat([]bool{true}, 31)...)...)

@@ -48,7 +48,7 @@ func TestScenarios(t *testing.T) {
 		suite = append(suite, one)
 	}
 	// Some states are reached in one run of 70. Every change draws new schedules, and must not miss them by chance.
-	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches()}
+	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches(), Probed: probed()}
 	if !isSet("sim.seeds") {
 		o.TwinEvery = need.Of(-1, 64) // At the level quick, TestRunsAreDeterministic checks determinism.
 	}
@@ -61,8 +61,11 @@ func searchDataRaces(t *testing.T) {
 		s.DataRaces = true
 		suite = append(suite, simtest.Scenario{Name: s.ID, Body: s.Play})
 	}
-	simtest.Budget(t, simtest.Options{Seeds: 1, TwinEvery: -1, Parallel: 1}, suite)
+	simtest.Budget(t, simtest.Options{Seeds: 1, TwinEvery: -1, Parallel: 1, Probed: probed()}, suite)
 }
+
+// probed returns Options.Probed. Only the night probes the scenarios: each change has simvet check their code.
+func probed() int { return need.AtFull(-1, 1) }
 
 // quickSeeds returns the number of schedules of each scenario at the level quick. A scenario gets enough schedules to
 // find its mutants from the default base seed, if that is cheap. It gets more as long as each further schedule is
@@ -130,7 +133,7 @@ func TestRunsAreDeterministic(t *testing.T) {
 	}
 	for _, s := range scenarios.All() {
 		if s.ID == "everything" || s.ID == "generated-calls" {
-			o := simtest.Options{Scenario: s.ID, Seeds: 4, TwinEvery: 1}
+			o := simtest.Options{Scenario: s.ID, Seeds: 4, TwinEvery: 1, Probed: probed()}
 			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 		}
 	}

@@ -14,17 +14,27 @@ import (
 //go:norace
 func blockedIn(w *World, lasted time.Duration) *Failure {
 	f := &Failure{Blocked: true, Step: w.step, At: w.now, Event: w.event}
-	who, frame := "the World, outside its tasks,", fmt.Sprintf("sim.(*World).loopGuarded(%p", w)
+	who := "the World, outside its tasks,"
 	if t := w.current; t != nil {
 		f.Node, f.Task = t.env.node.name, t.name
-		who, frame = "task "+t.lane.Name(), fmt.Sprintf("sim.(*task).call(%p", t)
+		who = "task " + t.lane.Name()
 	}
 	f.Key = KeyBlocked + who
-	state, stack := goroutines.Find(frame)
+	state, stack := goroutines.Find(w.runningFrame())
 	f.Stack = stack
 	f.Message = fmt.Sprintf("sim: %s has been in one step for %v: %s", who, lasted.Round(time.Millisecond),
 		whatBlocks(state, stack))
 	return f
+}
+
+// runningFrame identifies the goroutine of the present step, for goroutines.Find.
+//
+//go:norace
+func (w *World) runningFrame() string {
+	if t := w.current; t != nil {
+		return fmt.Sprintf("sim.(*task).call(%p", t)
+	}
+	return fmt.Sprintf("sim.(*World).loopGuarded(%p", w)
 }
 
 // blockers lists what a task may block in, by a function on its stack or by the state of its goroutine.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/base/detector"
 )
 
 // steadyClock is the monotonic clock of one incarnation. It starts at a virtual time, and may run fast or slow.
@@ -18,6 +19,7 @@ type wallClock struct {
 	offset time.Duration // the clock's offset from the true time, at the virtual time in the field at
 	at     time.Duration // the virtual time at which offset was exact
 	drift  int64         // rate error in parts per million: positive if fast, negative if slow
+	reads  uint64        // calls of Env.Wall
 }
 
 const million = 1_000_000
@@ -79,7 +81,11 @@ func (e *env) Now() core.Instant {
 }
 
 func (e *env) Wall() time.Time {
+	if detector.Built {
+		defer detector.Hide().Restore()
+	}
 	e.checkAlive()
+	e.node.wall.reads++
 	return e.world.config.Start.Add(e.node.wall.read(e.world.now))
 }
 

@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -43,6 +45,12 @@ type Config struct {
 	// nothing is drawn, so that a run with known timing keeps it.
 	Rare string
 
+	// AllowNative lets a run depend on what no seed controls. By default a run fails if a goroutine that is no task
+	// calls the Env, or if a task waits under a deadline of the machine's clock. Package simtest also fails a test that
+	// depends on real timers, on time.Now, or on goroutines that nobody awaits. Code that changes nothing that the
+	// tasks do, such as the goroutine of a logger, needs no option.
+	AllowNative bool
+
 	// CheckPublished fails the run if a value changes after core.Publish. It reads each such value twice, and watches
 	// the latest 64.
 	CheckPublished bool
@@ -53,15 +61,18 @@ type Config struct {
 	// IgnoreRules has core.NewRules return nil, as in production. It is for benchmarks and very large runs.
 	IgnoreRules bool
 
-	// DataRaces fails a run in which two tasks access the same memory, one of them writes, and nothing orders them in
-	// production (KeyDataRace). Messages order nothing, so memory that two nodes share is a race, too; see Unwatched.
-	// It needs go test -race, on Linux. Such Worlds run one at a time, and the process uses one core meanwhile.
-	//
-	// With or without -race, half of the runs also switch tasks after Env.Go, in Put, Take and TryTake of a
-	// core.Mailbox, and before the locks of package rpc. Do not hold a sync.Mutex there.
+	// Under go test -race on Linux, a run fails if two tasks access the same memory, one of them writes, and nothing
+	// orders them in production (KeyDataRace). Messages order nothing, so memory that two nodes share is a race, too;
+	// see Unwatched. Such Worlds run one at a time, and the process uses one core meanwhile. IgnoreDataRaces turns that
+	// off.
+	IgnoreDataRaces bool
+	// DataRaces makes that search stricter. Races in test files count, too, unless IsTestCode is set, and a pass says
+	// so if -race was missing. With or without -race, half of the runs also switch tasks after Env.Go, in Put, Take and
+	// TryTake of a core.Mailbox, and before the locks of package rpc. Do not hold a sync.Mutex there.
 	DataRaces bool
-	// IsTestCode, if set, names the files that may share memory freely, by their paths in their module. A data race
-	// is ignored if both of its lines are in such files. Workload tasks, and the tasks that they start in such files,
+	// IsTestCode names the files that may share memory freely, by their paths in their module; nil means the _test.go
+	// files, or none with DataRaces. A data race is ignored if both of its lines are in such files.
+	// Workload tasks, and the tasks that they start in such files,
 	// may hand over values of the code under test that way. So they count as ordered with each other once test code
 	// has shared memory in a run; see Unchecked.SharedAt. Until then, their races in the code under test are found.
 	IsTestCode func(file string) bool
@@ -112,6 +123,9 @@ func (c Config) withDefaults() Config {
 	if c.SlowStalls == (StallWeights{}) {
 		c.SlowStalls = StallWeights{5000, 1500, 1500, 1500, 500}
 	}
+	if c.IsTestCode == nil && !c.DataRaces {
+		c.IsTestCode = func(file string) bool { return strings.HasSuffix(file, "_test.go") }
+	}
 	if c.WorkloadBound == 0 {
 		c.WorkloadBound = defaultWorkloadBound
 	}
@@ -141,6 +155,8 @@ func (c Config) validate() error {
 		}
 	}
 	switch {
+	case c.DataRaces && c.IgnoreDataRaces:
+		return errors.New("sim: config: DataRaces and IgnoreDataRaces are both set: want at most one")
 	case c.Keep < -1:
 		return fmt.Errorf("sim: config: Keep is %d: want 0, a count, or trace.All", c.Keep)
 	case c.WorkloadBound < 0 || c.WorkloadBound > maxLimit:

@@ -89,6 +89,7 @@ func (e *env) newChild(parent context.Context) *simContext {
 	switch {
 	case up == nil:
 		c.needsPolling = parent.Done() != nil
+		e.world.rejectRealDeadline(parent)
 	case up.needsPolling:
 		c.needsPolling = true
 	}
@@ -263,9 +264,9 @@ func (t *task) waitUnder(ctx context.Context) {
 	c := simContextOf(ctx)
 	if c == nil || c.needsPolling {
 		t.done = ctx.Done()
+		w := t.env.world
+		w.rejectRealDeadline(ctx)
 		if t.done != nil && !t.polled {
-			w := t.env.world
-			w.warnOfNativeDeadline(ctx)
 			t.polled = true
 			w.polledTasks = append(w.polledTasks, t)
 			w.urgent = true

@@ -11,15 +11,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file lets Go's race detector watch the tasks of a World; see Config.DataRaces.
+// This file lets Go's race detector watch the tasks of a World; see Config.IgnoreDataRaces.
 //
 // There is one boundary: the World's goroutines are hidden from the detector, except within task.call. When a task
 // calls back into the simulator, its accesses to the World may be reported, and isInSimulator discards those reports.
 // So a new method of the simulator needs no code for the detector. A report is slow, though, so the methods that most
 // steps call hide themselves.
 
-// Unwatched calls f, whose accesses and native locks the race detector ignores; see Config.DataRaces. Use it in a task
-// for the test's own bookkeeping, such as a count of the nodes that hold a lock. In any other run it only calls f.
+// Unwatched calls f, whose accesses and native locks the race detector ignores; see Config.IgnoreDataRaces. Use it in a
+// task for the test's own bookkeeping, such as a count of the nodes that hold a lock. Without -race it only calls f.
 func Unwatched(f func()) {
 	defer detector.Hide().Restore()
 	f()
@@ -102,7 +102,8 @@ func (r *raceWatch) run() bool {
 
 func (r *raceWatch) cannotDetect(cause error) {
 	if !r.isSelfCheck {
-		cause = fmt.Errorf("sim: Config.DataRaces does not work with %s on %s/%s, so run this test without -race: %w",
+		cause = fmt.Errorf("sim: the search for data races does not work with %s on %s/%s, so run this test "+
+			"without -race, or set only Config.IgnoreDataRaces: %w",
 			runtime.Version(), runtime.GOOS, runtime.GOARCH, cause)
 	}
 	r.world.Fail(KeyConfig, cause.Error())

@@ -2,6 +2,8 @@ package sim
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/internal/simlib/frames"
@@ -47,7 +49,7 @@ func (r *raceWatch) sharingOfTest(earlier, later access) string {
 	if isTestCode == nil {
 		return ""
 	}
-	first, second := earlier.calls()[0], later.calls()[0]
+	first, second := earlier.outsideAssertions(), later.outsideAssertions()
 	if !isTestCode(first.File) {
 		first, second = second, first
 	}
@@ -55,6 +57,14 @@ func (r *raceWatch) sharingOfTest(earlier, later access) string {
 		return fmt.Sprintf("%s:%d", first.File, first.Line)
 	}
 	return ""
+}
+
+// outsideAssertions returns the line of an access, or the line that asserts if testify has made it.
+func (a access) outsideAssertions() detector.Frame {
+	calls := a.calls()
+	return calls[max(0, slices.IndexFunc(calls, func(f detector.Frame) bool {
+		return !strings.HasPrefix(f.Function, "github.com/stretchr/testify/")
+	}))]
 }
 
 // orderAfterScripts is called by a task whose step begins.

@@ -355,6 +355,26 @@ func TestDataRacesSelfCheck(t *testing.T) {
 	assert.ErrorContains(t, failing(t, Config{DataRaces: true}, func(*World, core.Env) {}), "does not work with go")
 }
 
+func TestDataRacesOutsideOfTestFilesAreFoundByDefault(t *testing.T) {
+	needDetector(t)
+	run := func(config Config, early, late func()) *Failure {
+		w := NewWorld(config)
+		w.AddNode("n", func(env core.Env) {
+			env.Go("early", early)
+			env.Go("late", func() { sleepASecond(env); late() })
+		})
+		return w.Run()
+	}
+	product := trace.NewRecorder(0)
+	use := func() { product.AddBytes([]byte("x")) }
+	require.ErrorContains(t, run(Config{}, use, use), KeyDataRace+"sim/trace/")
+	assert.Nil(t, run(Config{IgnoreDataRaces: true}, use, use))
+	seen := []int{0}
+	write := func() { seen[0]++ }
+	assert.Nil(t, run(Config{}, write, write))
+	assert.Nil(t, run(Config{}, write, func() { assert.Equal(t, []int{3}, seen) }))
+}
+
 func TestDataRacesAddFinerSteps(t *testing.T) {
 	for name, call := range map[string]func(core.Env){
 		"Go":      func(env core.Env) { env.Go("child", func() {}) },

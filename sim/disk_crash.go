@@ -5,6 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
+	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
 // What a crash may do to everything that was not synced.
@@ -36,7 +40,33 @@ func (d *Disk) losePower(power powerState) {
 	if power == powerDrawn && d.hasUnsynced() {
 		outcome += d.choose("power cut", func(int) string { return "the power cut spares some unsynced writes" }, 1, 1)
 	}
+	if w := d.node.world; outcome == crashLosesAll && w.Keeping() && d.hasUnsynced() {
+		// A log line is not hashed, so stored failures keep their traces.
+		w.trace.Log(w.step, w.now, &d.node.lane, w.event, eventtext.DiskLoses+d.describeUnsynced())
+	}
 	d.lose(outcome)
+}
+
+// describeUnsynced lists the first few changes that have not reached the disk.
+func (d *Disk) describeUnsynced() string {
+	const maxListed = 6
+	var all []string
+	for _, f := range d.files() {
+		switch writes := f.inode.writes; {
+		case len(writes) > 0:
+			all = append(all, fmt.Sprintf("%s to %s, which keeps %d of %d bytes", textfmt.Plural(len(writes), "write"),
+				f.name, len(f.inode.stored), len(f.inode.data)))
+		case !bytes.Equal(f.inode.data, f.inode.stored):
+			all = append(all, "the writes to "+f.name+" whose sync has failed")
+		}
+	}
+	for _, change := range d.names.changes {
+		all = append(all, change.describe())
+	}
+	if len(all) > maxListed {
+		all = append(all[:maxListed], fmt.Sprintf("and %d more", len(all)-maxListed))
+	}
+	return strings.Join(all, "; ")
 }
 
 func (d *Disk) hasUnsynced() bool {

@@ -32,7 +32,8 @@
 // five seconds on the real clock (Config.StepLimit) a watchdog gives up the World, and Run returns a Failure
 // that names the task.
 //
-// With Config.DataRaces and go test -race, a run also fails for a data race between its tasks.
+// A run also fails if a goroutine that is no task calls the Env, if a task waits under a deadline of the machine's
+// clock, and under go test -race for a data race between its tasks.
 //
 // sim does not promise the same trace from another build of the program. On another architecture, the
 // trace is the same unless the program's own floating-point results differ there.

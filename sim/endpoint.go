@@ -16,6 +16,7 @@ type endpoint struct {
 	env    *env
 	node   *Node
 	host   *host
+	boots  int    // of host, when the endpoint was opened
 	kind   string // "tcp" or "udp"
 	addr   core.Address
 	name   string // the name that it gives to peers: the node's name, unless SetPeerName changed it
@@ -50,7 +51,7 @@ func (n *network) listen(env *env, kind, addr string) (core.Endpoint, error) {
 	}
 	n.listened++
 	e := &endpoint{net: n, env: env, node: node, kind: kind, addr: own, name: n.peerName(node), id: n.listened}
-	e.host = node.host
+	e.host, e.boots = node.host, node.host.boots
 	if kind == "tcp" {
 		e.peers = peers.New[*conn](maxConnections)
 		e.routes = make(map[core.Address]*peer)

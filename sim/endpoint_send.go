@@ -17,6 +17,8 @@ func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sen
 		e.net.drop(p, DropBroken)
 		if e.net.config.Realistic {
 			side.sendFrame(frameLost) // The peer may respond to this frame with a TCP reset.
+		} else {
+			side.resetIfRebooted()
 		}
 		return nil
 	}
@@ -41,6 +43,25 @@ func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sen
 		return nil
 	}
 	return &core.SendError{To: to, Cause: errReset}
+}
+
+// resetIfRebooted is called after a send on a broken connection. A machine that has rebooted since it was made does not
+// know the connection, and responds with a reset.
+//
+// A search always draws the reset. It is a choice so that a failure file without it keeps its run.
+func (e *conn) resetIfRebooted() {
+	peer, l := e.other.endpoint, e.link
+	now := peer.node.host
+	if e.isReset || now.state != hostUp || now == peer.host && now.boots == peer.boots || !l.passes() {
+		return
+	}
+	stream := l.fault(&l.streams.reboot, "reboot")
+	answer := l.net.choose(stream, 2, []uint32{0, 1})
+	l.describeChoice(stream, answer, "is reset by the machine that has rebooted", nil)
+	if answer == 1 {
+		e.isReset = true
+		e.sendBreakNotice()
+	}
 }
 
 // resetOutcome says whether a message arrives although its connection breaks during Send: the sender cannot know.

@@ -65,7 +65,7 @@ func (e *env) onReturn(f func()) {
 
 // callingTask returns the calling task, for a method that may wait. For a task of a dead node it does not return.
 func (e *env) callingTask() *task {
-	e.world.heartbeat.check()
+	e.world.checkCaller()
 	t := e.world.current
 	if t == nil || t.env != e {
 		e.panicOutsideTask(t)
@@ -78,7 +78,7 @@ func (e *env) callingTask() *task {
 
 // checkAlive is callingTask for methods that do not wait: they may also be called from outside the tasks.
 func (e *env) checkAlive() {
-	e.world.heartbeat.check()
+	e.world.checkCaller()
 	if e.dead {
 		if t := e.world.current; t != nil && t.env == e {
 			t.abandon()

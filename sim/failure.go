@@ -23,7 +23,8 @@ type Failure struct {
 	// Functions names the two functions of a data race. Unlike the lines in its Key, they outlast most edits.
 	Functions string
 
-	// Blocked is set if a task blocks natively. The World was given up, and nothing else of it can be read.
+	// Blocked is set if a task blocks natively, or another goroutine calls the Env. The World was given up, and nothing
+	// else of it can be read.
 	Blocked bool
 }
 
@@ -43,7 +44,13 @@ const (
 	KeyStuck     = "no progress"     // no workload task gets anywhere; Step, At and Event say since when
 	KeyLimit     = "time limit"      // Config.Limit was exceeded
 	KeyBlocked   = "blocked: "       // a step lasts longer than Config.StepLimit
-	KeyDataRace  = "data race at "   // followed by two lines; see Config.DataRaces
+	KeyDataRace  = "data race at "   // followed by two lines; see Config.IgnoreDataRaces
+
+	// These are followed by a line; see Config.AllowNative.
+
+	KeyNoTask       = "no task at "       // a goroutine that is no task has called the Env
+	KeyRealDeadline = "real deadline at " // a task waits under a deadline of the machine's clock
+	KeyRealTimer    = "real timer at "    // a task waits for a timer of that clock; only a probe of simtest sees it
 )
 
 // Fail reports that a requirement does not hold. Only the first failure counts; the run ends after this step.

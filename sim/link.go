@@ -32,9 +32,9 @@ type link struct {
 
 // linkStreams are created on first use: most links never lose a packet.
 type linkStreams struct {
-	latency                                         [core.ClassCount]*choice.Stream
-	loss, duplicate, reorder, heldBack, reset, tail *choice.Stream
-	accept, timer                                   *choice.Stream
+	latency                                                 [core.ClassCount]*choice.Stream
+	loss, duplicate, reorder, heldBack, reset, tail, reboot *choice.Stream
+	accept, timer                                           *choice.Stream
 }
 
 // link returns a link, and creates it on first use.

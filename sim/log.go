@@ -18,6 +18,7 @@ type logHandler struct {
 }
 
 func (h *logHandler) Enabled(context.Context, slog.Level) bool {
+	h.env.world.checkCaller()
 	return h.env.world.trace.Keeping() && !h.env.dead
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 )
 
 // Run runs the World until its workload tasks have ended. Without workload tasks it runs until nothing is
@@ -23,6 +24,7 @@ func (w *World) Run() *Failure {
 	w.ran = true
 	w.rejectOutsideRun()
 	if !w.runLoop() {
+		w.tellProbe()
 		if w.config.Blocked != nil {
 			w.config.Blocked(w.blocked)
 		}
@@ -43,6 +45,7 @@ func (w *World) Run() *Failure {
 
 // runLoop returns false if the World was given up.
 func (w *World) runLoop() bool {
+	defer w.attachProbe()()
 	if w.races != nil {
 		return w.races.run()
 	}
@@ -76,6 +79,7 @@ func (w *World) Close() *Failure {
 func (w *World) runWatched(f func(done chan<- bool)) bool {
 	watched := processWatchdog.add(w)
 	defer processWatchdog.remove(watched)
+	w.abort = watched.blocked
 	for all := false; !all; {
 		done := make(chan bool, 1)
 		go f(done)
@@ -116,8 +120,10 @@ func (w *World) closeSpare() {
 // the task; those that arrive here come from a callback, a scan or an observer.
 func (w *World) loopGuarded(done chan<- bool) {
 	finished := false
+	w.looping = goroutines.Self()
 	defer func() {
 		p := recover()
+		w.looping = 0
 		if w.heartbeat.isGivenUp() {
 			w.cleanUpBlocked()
 			return
@@ -140,6 +146,9 @@ func (w *World) loopGuarded(done chan<- bool) {
 		done <- outsideTask
 	}()
 	w.loop()
+	if w.probe != nil {
+		w.probe.advance(0)
+	}
 	if w.failure == nil {
 		w.finalScan()
 	}
@@ -252,6 +261,9 @@ func (w *World) advance(due time.Duration) bool {
 
 // setTime sets the virtual time.
 func (w *World) setTime(due time.Duration) {
+	if w.probe != nil {
+		w.probe.advance(due - w.now)
+	}
 	w.now = due
 	w.instantEnd = w.step + maxStepsAtOnce
 	w.nextCheck = min(w.nextScan, w.instantEnd)

@@ -46,16 +46,29 @@ func skewWall(_ *nemesis, e *episode, node *Node) {
 		10 * time.Millisecond, 100 * time.Millisecond, time.Second, 30 * time.Second,
 	}[e.strength]
 	node.JumpWall(skew)
-	e.undo = func() { node.JumpWall(-skew) }
+	e.countWallReads(node)
+	e.undo = func() {
+		reads := e.affected()
+		e.affected = func() uint64 { return reads }
+		node.JumpWall(-skew)
+	}
+}
+
+// countWallReads makes an episode affect each later reading of a wall clock.
+func (e *episode) countWallReads(node *Node) {
+	before := node.wall.reads
+	e.affected = func() uint64 { return node.wall.reads - before }
 }
 
 func jumpWall(_ *nemesis, e *episode, node *Node) {
+	e.countWallReads(node)
 	node.JumpWall(time.Duration(e.sign()) * [strengths]time.Duration{
 		100 * time.Millisecond, time.Second, 10 * time.Second, 5 * time.Minute,
 	}[e.strength])
 }
 
 func driftWall(_ *nemesis, e *episode, node *Node) {
+	e.countWallReads(node)
 	before := node.wall.drift
 	node.DriftWall(e.sign() * [strengths]int64{50, 500, 5000, 50_000}[e.strength]) // parts per million
 	e.undo = func() { node.DriftWall(before) }

@@ -68,7 +68,7 @@ func fill(env core.Env) {
 		if err != nil {
 			continue
 		}
-		_, _ = f.WriteAt([]byte("x"), size)
+		_, _ = f.WriteAt([]byte{byte(env.Wall().Second())}, size)
 		_ = f.Sync()
 		size++
 	}
@@ -94,6 +94,19 @@ func everyFault() Faults {
 			FaultPowerCut: crashable,
 		},
 		Until: 50 * time.Second, NoSwarm: true,
+	}
+}
+
+func TestFaultsOfAClockThatNobodyReadsHaveNoEffect(t *testing.T) {
+	w := NewWorld(Config{})
+	w.AddNode("n1", nil)
+	w.Workload(w.AddNode("n2", nil), "wait", func(env core.Env) { _ = env.Sleep(env.Context(), time.Hour) })
+	require.NoError(t, w.Inject(Faults{NoSwarm: true, Intensity: 20}))
+	mustRun(t, w)
+	counts := w.FaultCounts()
+	for _, kind := range []FaultKind{FaultWallSkew, FaultWallDrift, FaultWallJump} {
+		require.Positive(t, counts[kind].Injected, kind)
+		require.Zero(t, counts[kind].Biting, kind)
 	}
 }
 

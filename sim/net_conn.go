@@ -23,6 +23,7 @@ type conn struct {
 
 	broken  bool // the connection is broken: both ends have the same value
 	noticed bool // this side has learned that it is broken
+	isReset bool // the other side has rebooted, and its reset is on the way
 
 	oldest, newest *packet // packets in transit from here, in the order of sending
 	inTransit      int     // number of packets in transit

@@ -257,7 +257,7 @@ func (n *Node) Suspend(d time.Duration) {
 	old := e.steady
 	e.steady.base, e.steady.at = old.read(n.world.now), n.world.now+d
 	e.rescheduleTimers(old)
-	n.world.After(d, n.name+" wakes up", func() {
+	n.world.MaybeAfter(d, n.name+" wakes up", func() {
 		if n.env == e {
 			n.Resume()
 		}

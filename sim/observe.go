@@ -112,12 +112,20 @@ func (w *World) finalScan() {
 	}
 }
 
-// After calls f outside the nodes after d of virtual time. The trace shows the name.
+// After calls f outside the nodes after d of virtual time. The trace shows the name. A run ends with its workloads, so
+// f may not be called; package simtest fails a test in which no run calls it.
 func (w *World) After(d time.Duration, name string, f func()) {
-	cause := w.event
 	w.addPlan(plan{name: name})
-	w.after(d, 0, func() {
+	w.MaybeAfter(d, name, func() {
 		w.planDone[plan{name: name}] = true
+		f()
+	})
+}
+
+// MaybeAfter is After for a callback that no run needs to reach, such as one that only cleans up.
+func (w *World) MaybeAfter(d time.Duration, name string, f func()) {
+	cause := w.event
+	w.after(d, 0, func() {
 		w.emitCause(&w.lane, trace.World, cause, 0, 0)
 		w.trace.AddBytes([]byte(name))
 		w.trace.Describe(name)

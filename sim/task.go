@@ -8,6 +8,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
+	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -19,6 +20,8 @@ type task struct {
 	resume func() (struct{}, bool) // resumes the task's coroutine; nil until the first step
 	swap   func(struct{}) bool     // returns to the World; false if the task is stopped instead of resumed
 	env    *env
+
+	goroutine uintptr // see checkCaller
 
 	woken    bool          // scheduled by what it waited for, not by its own timer
 	held     bool          // ready, while its node is paused
@@ -120,6 +123,7 @@ func (e *env) uniqueTaskName(name string) string {
 
 // run runs the whole task. A panic is recovered here, where its stack still exists: iter.Pull loses it.
 func (t *task) run() {
+	t.goroutine = goroutines.Self()
 	returned := false
 	defer func() {
 		w := t.env.world

@@ -5,14 +5,15 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/internal/simlib/frames"
 )
 
 // Unchecked describes what may hide a failure in a run that has passed.
 type Unchecked struct {
-	// Undone describes the workloads that have not returned, and the calls of After and Inject that were never due. If
-	// several workloads or callbacks share a name, the name is listed only if none of them is done.
-	Undone []string
+	// Undone describes the workloads that have not returned, and Unreached the calls of After and Inject that were
+	// never due. If several workloads or callbacks share a name, the name is listed only if none of them is done.
+	Undone, Unreached []string
 	// Panics describes the tasks that were stopped in a deferred call during a panic. That is no failure, because Go
 	// does not tell whether a panic has been recovered, or would be.
 	Panics []string
@@ -34,7 +35,7 @@ func (w *World) Unchecked() Unchecked {
 		switch {
 		case w.planDone[p]:
 		case p.node == nil:
-			u.Undone = append(u.Undone, `the callback "`+p.name+`" of World.After`)
+			u.Unreached = append(u.Unreached, `the callback "`+p.name+`" of World.After`)
 		default:
 			u.Undone = append(u.Undone, "the end of the workload "+p.node.name+"/"+p.name)
 		}
@@ -42,7 +43,7 @@ func (w *World) Unchecked() Unchecked {
 	if slices.ContainsFunc(w.net.nemeses, func(n *nemesis) bool {
 		return len(n.begun) == 0 && len(n.noTarget) < len(n.faults.Kinds)
 	}) {
-		u.Undone = append(u.Undone, "the faults of World.Inject")
+		u.Unreached = append(u.Unreached, eventtext.UnreachedFaults)
 	}
 	return u
 }

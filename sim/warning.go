@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"runtime"
@@ -68,14 +67,5 @@ func (w *World) warnOfNativeContext() {
 		if function != "" {
 			return
 		}
-	}
-}
-
-// warnOfNativeDeadline warns if a task waits under a context with a real-time deadline. Contexts of the Env never
-// report a Deadline.
-func (w *World) warnOfNativeDeadline(ctx context.Context) {
-	if _, timed := ctx.Deadline(); timed && w.Keeping() && ctx.Value(simKey{}) == nil {
-		w.warn(fmt.Sprintf("%s waits under a context of context.WithTimeout or WithDeadline, which %s", callerOutside(),
-			realTimeout))
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 )
 
 // heartbeat shows the watchdog that a World still finishes steps. The World reads it after each step, and writes it
@@ -59,6 +61,9 @@ var processWatchdog = &watchdog{every: 500 * time.Millisecond}
 func (d *watchdog) add(w *World) *watched {
 	w.heartbeat.state.Store(beating)
 	v := &watched{world: w, limit: w.config.StepLimit, blocked: make(chan *Failure, 1)}
+	if natives.Probed != nil { // Its timers would be on the fake clock of the probe, which has a watchdog of its own.
+		return v
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.worlds = append(d.worlds, v)

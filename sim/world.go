@@ -7,6 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/detector"
+	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -28,6 +29,10 @@ type World struct {
 	arrivals  uint64
 	resources uint64 // see resourceBit
 	current   *task  // the task that runs, nil between tasks
+
+	looping uintptr         // the goroutine of the loop; 0 before and after the run
+	abort   chan<- *Failure // see giveUp
+	probe   *probeClock     // nil except in the process of a probe
 
 	urgent     bool // something must be done before the next step
 	failure    *Failure
@@ -67,11 +72,11 @@ type World struct {
 	taps          []func(Exchange)
 	rareState     rareState
 	warnings      []string
-	races         *raceWatch // nil without Config.DataRaces, or without -race
+	races         *raceWatch // nil without -race, or with Config.IgnoreDataRaces
 	hasFinerSteps bool       // see finerPoint
 	observing     int        // number of the test's callbacks that run within the current task
 
-	unchecked Unchecked // the result of Unchecked, except for Undone, which is computed from plans
+	unchecked Unchecked // the result of Unchecked, except for what is computed from plans
 	plans     []plan    // the keys of planDone, in order
 	planDone  map[plan]bool
 }
@@ -117,9 +122,10 @@ func NewWorld(config Config) *World {
 	w.net = newNetwork(w, config.Network)
 	if config.DataRaces {
 		w.drawFinerSteps()
-		if detector.Built {
-			w.races = newRaceWatch(w)
-		}
+	}
+	watchesRaces := config.DataRaces && detector.Built || !config.IgnoreDataRaces && detector.Supported
+	if watchesRaces && natives.Probed == nil {
+		w.races = newRaceWatch(w)
 	}
 	if err != nil {
 		w.Fail(KeyConfig, err.Error())

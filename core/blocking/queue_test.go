@@ -40,7 +40,7 @@ func boundedQueue(bound int) porcupine.Model {
 // Some tasks give up: a call that returns an error must have put or taken nothing.
 func TestQueueIsLinearizableAlsoWhenTasksGiveUp(t *testing.T) {
 	report := simtest.CheckWith(t, simtest.Options{Seeds: 500}, func(r *check.Run) {
-		w := r.World(sim.Config{})
+		w := r.World(sim.Config{IgnoreDataRaces: true})
 		bound := check.Draw(r, "bound", 1, 2, 3)
 		history := r.NewHistory()
 		gaveUp := 0

@@ -171,7 +171,7 @@ func TestUnlockOfWhatIsNotLockedPanics(t *testing.T) {
 // Deferred calls of a crashed node's tasks find locks and queues in any state; none of them may hang.
 func TestCrashWhileTasksWaitAndHoldEndsThem(t *testing.T) {
 	simtest.Check(t, func(r *check.Run) {
-		w := r.World(sim.Config{})
+		w := r.World(sim.Config{IgnoreDataRaces: true})
 		boots := 0
 		node := w.AddNode("n", func(env core.Env) {
 			boots++

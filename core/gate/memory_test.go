@@ -29,7 +29,7 @@ import (
 )
 
 // once is for tests of sizes, which no interleaving affects.
-var once = simtest.Options{Seeds: 1}
+var once = simtest.Options{Seeds: 1, Probed: -1}
 
 // fillLog adds about the given number of bytes to a job's log.
 func fillLog(d *driver, bytes int) {

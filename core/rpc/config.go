@@ -18,7 +18,7 @@ type Config struct {
 	// Timeout is the time limit of a call whose context has no deadline from WithTimeout of this package, 1 ms to
 	// 1 h; 0 means 5 s.
 	Timeout time.Duration
-	// Grace is how long the requests in flight may take when the node is asked to stop, at most 1 h. Meanwhile new
+	// Grace is how long the requests in flight may take when the node shuts down, at most 1 h. Meanwhile new
 	// requests get the response Busy, except those of inline handlers. After it the contexts of handlers end, they get
 	// another second to respond, and the endpoint is closed. 0: Serve ends at once. See [Node.Wait].
 	Grace time.Duration

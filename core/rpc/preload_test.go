@@ -47,7 +47,8 @@ type uplink struct {
 }
 
 func overUplink(t *testing.T, server rpc.Config, test func(*uplink)) {
-	w, u, ran := sim.NewWorld(sim.Config{Chooser: choice.NewSeeded(1), Stalls: sim.Quiet()}), &uplink{}, false
+	config := sim.Config{Chooser: choice.NewSeeded(1), Stalls: sim.Quiet(), IgnoreDataRaces: true}
+	w, u, ran := sim.NewWorld(config), &uplink{}, false
 	require.NoError(t, w.SetLink("client", "server", sim.LinkConfig{Bandwidth: 125_000}))
 	w.AddRule("count", func(p sim.Packet) sim.Verdict {
 		u.carried, u.largest = u.carried+len(p.Body), max(u.largest, len(p.Body))

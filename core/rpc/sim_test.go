@@ -35,7 +35,8 @@ func withoutFaults(t *testing.T, build func(t assert.TestingT, w *sim.World)) {
 func simulateWith(t *testing.T, stalls sim.StallWeights, build func(t assert.TestingT, w *sim.World)) {
 	t.Helper()
 	for seed := range uint64(seeds) {
-		w := sim.NewWorld(sim.Config{Chooser: choice.NewSeeded(seed), Stalls: stalls})
+		// The tests read the counters of other nodes.
+		w := sim.NewWorld(sim.Config{Chooser: choice.NewSeeded(seed), Stalls: stalls, IgnoreDataRaces: true})
 		build(seeded{t, seed}, w)
 		if failure := w.Run(); failure != nil {
 			t.Errorf("seed %d: %v\n%s", seed, failure, failure.Stack)

@@ -29,7 +29,8 @@ func (n *Node) withGrace(stop, serving context.Context) (handlers context.Contex
 	stop, end = n.env.WithCancel(stop)
 	n.env.Go("rpc/drain", func() {
 		defer cancelHandlers()
-		if _ = n.env.Sleep(stop, core.Forever); serving.Err() != nil {
+		_ = n.env.Sleep(stop, core.Forever) // It returns only when stop has ended.
+		if serving.Err() != nil {
 			return
 		}
 		idle := n.env.NewSignal()

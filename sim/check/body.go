@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
+	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -20,6 +21,10 @@ const bodyInterval = 100 * time.Millisecond
 // body is blocked for as long as a step may last, and none of its own goroutines is active, awaitBody closes the Worlds
 // early, which runs the deferred calls. If that unblocks the body, the run fails.
 func (r *Run) awaitBody(done <-chan struct{}) {
+	if natives.Probed != nil { // A timer would be on the fake clock of the probe.
+		<-done
+		return
+	}
 	timer := time.NewTimer(bodyInterval)
 	defer timer.Stop()
 	var since time.Time // when all Worlds were first seen to have returned, or the last check of the body

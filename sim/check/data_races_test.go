@@ -31,12 +31,12 @@ func racingClients(config sim.Config) explore.Scenario {
 	})
 }
 
-func TestDataRacesAreFoundAndReplayedOnlyWithTheOption(t *testing.T) {
+func TestDataRacesAreFoundAndReplayedUnlessIgnored(t *testing.T) {
 	if !detector.Built {
 		t.Skip("it needs -race")
 	}
-	with, without := racingClients(sim.Config{DataRaces: true}), racingClients(sim.Config{})
-	without.Name = "without the option"
+	with, without := racingClients(sim.Config{DataRaces: true}), racingClients(sim.Config{IgnoreDataRaces: true})
+	without.Name = "ignored"
 	campaign := explore.Campaign{Scenarios: []explore.Scenario{with, without}, Base: 1, Seeds: 20, Parallel: 4}
 	campaign.Collect = true
 	reports, err := campaign.Explore(t.Context())

@@ -12,6 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/internal/simlib/excerpt"
 	"github.com/windtunnel/windtunnel/internal/simlib/linear"
+	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -54,7 +55,7 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 	switch {
 	case witnessed(model, operations) || guard.failure != nil:
 		judgement, panicked = Ok, guard.failure
-	case timeout < 0:
+	case timeout < 0 || natives.Probed != nil: // The fake clock of a probe stands still while porcupine computes.
 		judgement = linear.Decide(model, operations)
 		panicked = guard.failure
 	default:

@@ -65,7 +65,7 @@ func TestAfterFuncIsNamedBesideAFailure(t *testing.T) {
 		o.Failure.Message)
 }
 
-func TestNativeTimeoutIsNamedBesideAFailure(t *testing.T) {
+func TestAWaitUnderARealDeadlineFails(t *testing.T) {
 	for name, test := range map[string]struct {
 		under func(core.Env) (context.Context, context.CancelFunc)
 		want  string
@@ -78,7 +78,7 @@ func TestNativeTimeoutIsNamedBesideAFailure(t *testing.T) {
 		}, `warning: context.WithDeadline at mistakes_test.go:\d+ counts real time`},
 		"without the Env": {func(core.Env) (context.Context, context.CancelFunc) {
 			return context.WithTimeout(context.Background(), time.Hour)
-		}, `warning: mistakes_test.go:\d+ waits under a context of context.WithTimeout or WithDeadline`},
+		}, `mistakes_test.go:\d+ waits under a deadline of the machine's clock.*\nuse env.WithTimeout`},
 	} {
 		o := run(func(r *check.Run) {
 			inTask(r, func(env core.Env) {
@@ -88,7 +88,7 @@ func TestNativeTimeoutIsNamedBesideAFailure(t *testing.T) {
 			})
 		})
 		require.NotNil(t, o.Failure, name)
-		assert.Equal(t, sim.KeyDeadlock, o.Failure.Key, name)
+		assert.Regexp(t, `^real deadline at mistakes_test.go:\d+$`, o.Failure.Key, name)
 		assert.Regexp(t, test.want, o.Failure.Message, name)
 	}
 }

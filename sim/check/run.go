@@ -72,7 +72,7 @@ func (r *Run) World(config sim.Config) *sim.World {
 	r.worlds, r.heldLate = append(r.worlds, w), false
 	steps := r.steps
 	r.mu.Unlock()
-	if config.DataRaces {
+	if config.DataRaces || detector.Supported && !config.IgnoreDataRaces {
 		r.Setting(settings.DataRaces(detector.Built))
 	}
 	w.Observe(r.Observe)

@@ -28,6 +28,7 @@ func (r *Run) addUnchecked(o *explore.Outcome) {
 	for _, w := range r.worlds {
 		u := w.Unchecked()
 		o.Undone, o.Panics = append(o.Undone, u.Undone...), append(o.Panics, u.Panics...)
+		o.Unreached = append(o.Unreached, u.Unreached...)
 		o.Random, o.SharedAt = o.Random || u.Random, cmp.Or(o.SharedAt, u.SharedAt)
 	}
 }

@@ -94,8 +94,8 @@ type Report struct {
 	// should add up to it. A run is Unrepeated if its repetition had another trace, and Undecided if it has
 	// Outcome.Unknown.
 	Started, Passed, Failed, Unrepeated, Undecided int
-	// Vacuous and Undone list the entries of Outcome.Vacuous and Outcome.Undone that every run has.
-	Vacuous, Undone []string
+	// Vacuous, Undone and Unreached list the entries of those fields of Outcome that every run has.
+	Vacuous, Undone, Unreached []string
 	// Panics has up to 32 elements of Outcome.Panics, and Panicked counts the runs that have any.
 	Panics   []string
 	Panicked int
@@ -166,7 +166,8 @@ func (c Campaign) report(s Scenario, t *tally) Report {
 		Eventually: byName(t.eventually), Diverged: t.diverged, Watermarks: highest(t.highest),
 		Rare: byName(t.rare), Unknown: names(t.unjudged), Unjudged: byName(t.unjudged),
 		SiteFaults: byName(t.siteFaults), Vacuous: t.vacuous, Undone: t.undone, Panics: t.panics, Panicked: t.panicked,
-		Started: t.started, Passed: t.passed, Failed: t.failed, Unrepeated: t.unrepeated, Undecided: t.undecided,
+		Unreached: t.unreached,
+		Started:   t.started, Passed: t.passed, Failed: t.failed, Unrepeated: t.unrepeated, Undecided: t.undecided,
 	}
 	failures := t.failures
 	slices.SortFunc(failures, func(a, b failing) int { return a.Index - b.Index })

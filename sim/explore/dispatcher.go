@@ -41,7 +41,7 @@ type tally struct {
 	diverged      *Divergence
 
 	passed, failed, unrepeated, undecided, panicked int      // see Report
-	vacuous, undone, panics                         []string // see Report
+	vacuous, undone, unreached, panics              []string // see Report
 }
 
 // failing is the earliest run that failed with a key, and the number of runs that did.
@@ -185,6 +185,7 @@ func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool
 	o := ran.Outcome
 	t.vacuous = inAllRuns(t.vacuous, t.runs, o.Vacuous, 1)
 	t.undone = inAllRuns(t.undone, t.runs, o.Undone, 1)
+	t.unreached = inAllRuns(t.unreached, t.runs, o.Unreached, 1)
 	t.panics, t.panicked = inAnyRun(t.panics, o.Panics), t.panicked+min(len(o.Panics), 1)
 	t.runs++
 	switch {

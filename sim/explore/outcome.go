@@ -31,6 +31,7 @@ type Outcome struct {
 	Random   bool      // see sim.Unchecked; false after a failure
 	SharedAt string    // see sim.Unchecked; empty after a failure
 
+	Unreached  []string    // see sim.Unchecked; empty after a failure
 	SiteFaults []Branch    // faults at call sites: asked if they were possible, and taken if they were injected
 	Eventually []Eventual  // conditions that must eventually become true, in the order of their first check
 	Watermarks []Watermark // by name

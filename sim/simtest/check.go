@@ -49,6 +49,7 @@ type suite struct {
 	pipeline *findings.Pipeline
 	running  sync.Mutex // with Options.SeedCryptoRand, held by the run that uses crypto/rand
 
+	number    int            // how many checks the test has made before this one
 	isStopped bool           // a failure has stopped the search, because of -failfast
 	shrunk    map[string]int // numbers of failures, by key
 }
@@ -56,11 +57,12 @@ type suite struct {
 // member is a scenario of a suite, with what is known about it so far.
 type member struct {
 	explore.Scenario
-	play    func(*check.Run) // nil: a replay cannot stop in the middle
-	test    string           // the name of its test
-	demands explore.Demands
-	seeds   int // the maximum number of schedules; 0: no limit
-	races   raceOption
+	play     func(*check.Run)
+	test     string // the name of its test
+	demands  explore.Demands
+	seeds    int // the maximum number of schedules; 0: no limit
+	races    raceOption
+	unprobed string // why the probe has not checked the scenario, or empty
 	finding
 }
 
@@ -93,6 +95,7 @@ func (m *member) holds() bool { return len(m.failures) == 0 }
 func (s *suite) run(t *testing.T) (hasSearched bool) {
 	t.Helper()
 	switch request, isRerun := rerunRequest(t); {
+	case !s.beginCheck(t):
 	case isRerun:
 		for _, m := range s.members {
 			serve(t, request, m.Scenario)
@@ -143,9 +146,6 @@ func (f finding) reportTo(t *testing.T) {
 		fmt.Fprint(t.Output(), text)
 		t.Fail()
 	}
-	if t.Failed() || testing.Verbose() {
-		hint(t)
-	}
 }
 
 // search replays the kept failures of every scenario, and then searches the scenarios in which none has
@@ -155,6 +155,7 @@ func (s *suite) search(t *testing.T) {
 	for _, m := range s.members {
 		s.replayKept(t, m)
 	}
+	s.probe(t, s.where((*member).holds))
 	o, searched := s.options, s.where((*member).holds)
 	ctx, cancel := searchContext(t)
 	defer cancel()
@@ -218,6 +219,9 @@ func (m *member) conclude(t *testing.T) {
 	t.Helper()
 	if m.holds() {
 		m.races.addGap(&m.other)
+		if m.unprobed != "" {
+			m.other.AddGap("real timers, and goroutines that nobody awaits", m.unprobed)
+		}
 	}
 	m.failures = append(m.failures, m.leaks()...)
 	// Only options such as AllowUnjudged let a test get here without a run that has passed.

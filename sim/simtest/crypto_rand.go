@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"crypto/rand"
 	"sync"
 	"testing"
 	"testing/cryptotest"
@@ -29,6 +30,19 @@ func withSeededCryptoRand(body func(*check.Run)) func(*check.Run) {
 		// The cleanup of borrowCryptoRand restores everything. The real T would keep another cleanup for each run.
 		cryptotest.SetGlobalRandom(new(testing.T), check.DrawSeed(r, "crypto/rand"))
 		body(r)
+	}
+}
+
+// withSeededKeys returns a body for the doctor's control runs, whose process replaces rand.Reader. It also seeds the
+// functions that ignore that reader, such as ecdsa.GenerateKey, with one of the seeds for each run.
+func withSeededKeys(body explore.Body, seeds []uint64) explore.Body {
+	return func(chooser choice.Chooser, keep bool) explore.Outcome {
+		if len(seeds) > 0 {
+			reader := rand.Reader
+			cryptotest.SetGlobalRandom(new(testing.T), seeds[0])
+			rand.Reader, seeds = reader, seeds[1:]
+		}
+		return body(chooser, keep)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// raceOption remembers whether a run of a scenario has set sim.Config.DataRaces.
+// raceOption remembers whether a run of a scenario has looked for data races, or would with -race.
 type raceOption struct {
 	isSet    atomic.Bool
 	sharedAt atomic.Pointer[string] // the first explore.Outcome.SharedAt; nil if no run has one
@@ -43,7 +43,7 @@ func (r *raceOption) addGapOfBuild(a *account.Account, hasDetector, hasCoverage 
 	const what = "data races between tasks"
 	switch {
 	case hasDetector && !r.isSet.Load():
-		a.AddGap(what, "set sim.Config.DataRaces")
+		a.AddGap(what, "they need a World without Config.IgnoreDataRaces, on Linux")
 	case !hasDetector && r.isSet.Load():
 		a.AddGap(what, "run go test -race")
 	case hasDetector && hasCoverage:

@@ -35,18 +35,30 @@ func furtherRound(round, twinEvery int) (seeds, twins int) {
 // machine. Scenarios that failed are excluded: they ended before they could reach everything.
 func (s *suite) requireDemands(t *testing.T) {
 	t.Helper()
-	isUnmet := func(m *member) bool { return m.holds() && len(m.demands.Unmet(m.report)) > 0 }
+	isUnmet := func(m *member) bool { return m.holds() && len(m.unmet()) > 0 }
 	for round, left := 0, s.options.Further; left > 0 && len(s.where(isUnmet)) > 0; round++ {
 		seeds, twins := furtherRound(round, s.options.TwinEvery)
 		s.runFurther(t, s.where(isUnmet), round, min(left, seeds), twins)
 		left -= seeds
 	}
 	for _, m := range s.where(isUnmet) {
-		for _, what := range m.demands.Unmet(m.report) {
+		for _, what := range m.unmet() {
 			m.failures = append(m.failures, fmt.Sprintf("%s, in %d schedules: %s\n", m.Name, m.report.Runs, what))
 		}
 	}
 }
+
+// unmet describes the demands that no run has met, and the callbacks and faults that no run has reached.
+func (m *member) unmet() []string {
+	unmet := m.demands.Unmet(m.report)
+	for _, what := range m.report.Unreached {
+		unmet = append(unmet, "no run has reached "+what+unreachedAdvice)
+	}
+	return unmet
+}
+
+const unreachedAdvice = "; a run ends with its workloads: make one last longer, or use World.AfterWorkload " +
+	"(MaybeAfter for a callback that may be missed)"
 
 // firstRareRound is the first round of the search for rare branches. It differs from all rounds of the search
 // for unmet demands.
@@ -117,7 +129,13 @@ func (s *suite) logDemands(t *testing.T) {
 	}
 	reports, demands := s.reports(), []explore.Demands{}
 	for _, m := range s.members {
-		demands = append(demands, m.demands)
+		listed := explore.Demands{Sometimes: slices.Clone(m.demands.Sometimes), Faults: m.demands.Faults}
+		for _, state := range m.report.Reached {
+			if !slices.Contains(listed.Sometimes, state.Name) {
+				listed.Sometimes = append(listed.Sometimes, state.Name)
+			}
+		}
+		demands = append(demands, listed)
 	}
 	described := explore.DescribeDemands(reports, demands) + explore.DescribeRare(reports, s.options.Rare) +
 		explore.DescribeSiteFaults(reports)

@@ -144,7 +144,7 @@ func TestOnlyScenariosThatAskForARareBranchRunFurther(t *testing.T) {
 	var others atomic.Int64
 	simtest.Budget(t, simtest.Options{Seeds: 1, Base: 2, TwinEvery: -1, Rare: []string{"n/small"}}, []simtest.Scenario{
 		{Name: "asks", Body: func(r *check.Run) { shy(r, "shy") }},
-		{Name: "other", Body: func(r *check.Run) { others.Add(1); paused(r, time.Second) }},
+		{Name: "other", Body: func(r *check.Run) { others.Add(1); race(r, true) }},
 	})
 	require.EqualValues(t, 1, others.Load())
 }

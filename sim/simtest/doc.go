@@ -17,7 +17,8 @@
 // package and of the module that name its scenario. A kept failure passes as long as it does not return. To
 // keep a failure, put its file there.
 //
-// To find data races between tasks, set sim.Config.DataRaces and run go test -race.
+// Then it probes some seeds in another process, and fails if they depend on real timers, on time.Now or on goroutines
+// that nobody awaits; see Options.Probed. Under go test -race, it also finds data races between tasks.
 //
 // [Exhaust] runs the body once for every order in which its tasks can run, and fails if there are too many
 // orders. Use it for small programs, to prove that no order breaks them.
@@ -26,10 +27,10 @@
 // scenario of Budget, names states that some run must reach (Options.Sometimes) and kinds of fault that must
 // take effect in some run (Options.Faults). A suite names the rare branches of its program (Options.Rare), each
 // of which some run must take. If something is missing, a limited number of additional schedules is run; if it
-// is still missing, the check fails. So does a check with a check.Eventually that no run judged. If -run or a
-// flag selects only a part of a suite, the results are only reported. go test -v shows which states were
-// reached and which were not, how often each kind of fault was injected and took effect, and how many runs took
-// each rare branch.
+// is still missing, the check fails. So does a check with a check.Eventually that no run judged, or with a
+// callback of World.After or an Inject that no run reached. If -run or a flag selects only a part of a suite, the
+// results are only reported. go test -v shows which states were reached and which were not, how often each kind of
+// fault was injected and took effect, and how many runs took each rare branch.
 //
 // [Budget] distributes a given time over many scenarios; [Rapid] lets rapid draw the operations of a body;
 // [FuzzCheck] and [FuzzScenarios] let the fuzzer of go test -fuzz make the choices.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/doctor"
+	"github.com/windtunnel/windtunnel/internal/simlib/vet"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -29,5 +30,5 @@ func (s *suite) diagnose(t *testing.T, m *member) {
 // diverged describes a divergence, with the command that explains it.
 func (s *suite) diverged(m *member, d *explore.Divergence) string {
 	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(m.test), d.Seed)
-	return fmt.Sprintf("%v\nask why: %s\n", d, next)
+	return fmt.Sprintf("%v\nask why: %s\n%s", d, next, hints(m.test, vet.Divergence))
 }

@@ -2,9 +2,11 @@ package simtest
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/windtunnel/windtunnel/internal/base/eventtext"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
@@ -21,7 +23,7 @@ type ExhaustOptions struct {
 	// For limits the real time. Zero means no limit.
 	For time.Duration
 	// Partial lets a test pass although it did not try every schedule, or could not judge every history in
-	// time. By default such a test fails, because it claims to try every schedule.
+	// time, or reach a callback of World.After. By default such a test fails, because it claims to try everything.
 	Partial bool
 }
 
@@ -45,7 +47,13 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 		return explore.Exhausted{Scenario: o.Scenario}
 	}
 	s := newSuite(Options{AllowUnjudged: o.Partial})
-	m := s.add(t.Name(), Scenario{Name: o.Scenario})
+	m := s.add(t.Name(), Scenario{Name: o.Scenario, Body: body})
+	if !s.beginCheck(t) {
+		return explore.Exhausted{Scenario: o.Scenario}
+	}
+	if *simFlags.replay == "" {
+		s.probe(t, s.members)
+	}
 	done := s.exhaust(t, o, m, body)
 	if *simFlags.replay == "" {
 		m.conclude(t)
@@ -83,6 +91,8 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 	}
 	m.report.Passed = max(done.Schedules-done.Unjudged-m.report.Failed, 0)
 	t.Log(done)
+	// An exhaustive search injects no fault, and says so.
+	unreached := slices.IndexFunc(m.report.Unreached, func(s string) bool { return s != eventtext.UnreachedFaults })
 	switch {
 	case done.Found != nil:
 		m.report.Found = []explore.Found{*done.Found}
@@ -93,6 +103,9 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 		m.failures = []string{alwaysPanicsText + "Partial\n"}
 	case !done.Complete && !o.Partial:
 		m.failures = []string{fmt.Sprintf("%v; make it smaller, raise Most, or say Partial\n", done)}
+	case unreached >= 0 && !o.Partial:
+		what := m.report.Unreached[unreached]
+		m.failures = []string{"no run has reached " + what + unreachedAdvice + "; or say Partial\n"}
 	}
 	return done
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 	"github.com/windtunnel/windtunnel/internal/simlib/stop"
+	"github.com/windtunnel/windtunnel/internal/simlib/vet"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -24,6 +25,7 @@ func newSuite(o Options) *suite {
 	s := &suite{options: o, shrunk: map[string]int{}}
 	s.pipeline = &findings.Pipeline{
 		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: o.AllowUnjudged, Progress: os.Stderr,
+		ShrinkFlag:    "-sim.shrink",
 		ReplayCommand: func(scenario, path string) string { return replayCommand(s.named(scenario).test, path) },
 		SeedCommand:   func(f explore.Found) string { return seedCommand(s.named(f.File.Scenario).test, f) },
 	}
@@ -98,6 +100,7 @@ func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text str
 	case !failure.Blocked:
 		text += draw(c.Failure)
 	}
+	text += hintsFor(t, c.Story.Outcome.Failure.Key)
 	if c.Story.Shrunk > 0 && len(r.Found) > 0 {
 		m.shrinking = reportShrinking{
 			Before: len(r.Found[0].File.Choices), After: len(c.File.Choices), Unverified: c.File.Unverified,
@@ -163,9 +166,6 @@ func (s *suite) replay(t *testing.T) {
 			*simFlags.replay, file.Scenario, t.Name())
 	}
 	if point := (stop.Point{Step: *simFlags.until, Text: *simFlags.stopAt}); point.IsSet() {
-		if m.play == nil {
-			t.Fatal("-sim.until and -sim.break need a test that calls Check, CheckWith or Budget")
-		}
 		text, failed := point.Replay(file, m.play)
 		fmt.Fprint(t.Output(), text)
 		if failed {
@@ -185,7 +185,9 @@ func (s *suite) replay(t *testing.T) {
 		t.Error(err)
 	}
 	if r.Verdict == explore.Gone {
-		hint(t)
+		if !r.Followed() {
+			fmt.Fprint(t.Output(), hints(t.Name(), vet.Divergence))
+		}
 		return
 	}
 	f := r.Failure(command)

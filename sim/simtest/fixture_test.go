@@ -55,7 +55,7 @@ func race(r *check.Run, locked bool) { raised(r, 2, locked) }
 
 func TestFixtureRace(t *testing.T) {
 	if fixture("race") {
-		simtest.Check(t, func(r *check.Run) { race(r, fixture("fixed")) })
+		simtest.CheckWith(t, simtest.Options{Probed: -1}, func(r *check.Run) { race(r, fixture("fixed")) })
 	}
 }
 

@@ -12,6 +12,7 @@ func (f *finding) collectGaps(body explore.Body) explore.Body {
 		o := body(chooser, keep)
 		f.report = f.report.And(explore.Report{
 			Runs: 1, Vacuous: o.Vacuous, Undone: o.Undone, Panics: o.Panics, Panicked: min(len(o.Panics), 1),
+			Unreached: o.Unreached,
 		})
 		if o.Random {
 			f.other.AddGap("other values of env.Rand", "use Check, too")

@@ -2,28 +2,37 @@ package simtest
 
 import (
 	"fmt"
-	"sync"
+	"strings"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/vet"
+	"github.com/windtunnel/windtunnel/sim"
 )
 
 // maxHints is the maximum number of mistakes that a test names.
 const maxHints = 5
 
-// mistakesHere examines the folder of the test once, although each scenario of a suite asks.
-var mistakesHere = sync.OnceValue(func() []vet.Finding { return vet.Quick(".") })
-
-// hint prints the sources of nondeterminism, such as native timers, in the tasks of the test's folder. They may explain
-// why a run passes, fails or cannot be repeated.
-func hint(t *testing.T) {
-	t.Helper()
-	mistakes := mistakesHere()
-	for i, mistake := range mistakes {
-		if i == maxHints {
-			fmt.Fprintf(t.Output(), "and %d more: run windtunnel vet\n", len(mistakes)-i)
-			return
-		}
-		fmt.Fprintf(t.Output(), "hint: %v\n", mistake)
+// hints returns a line for each mistake in the code of a test that can cause a symptom.
+func hints(test string, symptom vet.Symptom) string {
+	var b strings.Builder
+	function, _, _ := strings.Cut(test, "/")
+	mistakes := vet.Hints(".", function, symptom)
+	for _, mistake := range mistakes[:min(len(mistakes), maxHints)] {
+		fmt.Fprintf(&b, "hint: %v\n", mistake)
 	}
+	if more := len(mistakes) - maxHints; more > 0 {
+		fmt.Fprintf(&b, "and %d more: run windtunnel vet\n", more)
+	}
+	return b.String()
+}
+
+// hintsFor returns the hints for a failure, which has none unless a native goroutine or deadline has caused it.
+func hintsFor(t testing.TB, key string) string {
+	switch {
+	case strings.HasPrefix(key, sim.KeyNoTask):
+		return hints(t.Name(), vet.NoTask)
+	case strings.HasPrefix(key, sim.KeyRealDeadline):
+		return hints(t.Name(), vet.RealDeadline)
+	}
+	return ""
 }

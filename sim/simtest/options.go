@@ -34,6 +34,9 @@ type Options struct {
 	// garbage collector and the number of cores. Zero means none. It costs an additional start of the test
 	// binary.
 	Elsewhere int
+	// Probed is the maximum number of seeds that are probed for real timers and stray goroutines before the search; see
+	// sim.Config.AllowNative. A probe also ends after 10,000 steps. Zero means 32, and a negative value none.
+	Probed int
 	// SeedCryptoRand makes crypto/rand follow the seed of each run, for libraries that draw timeouts or IDs from it.
 	// As with testing/cryptotest, that affects the whole process until the test ends. So the runs are made one at a
 	// time, and neither the test nor its parents may call t.Parallel.

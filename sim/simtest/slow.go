@@ -18,8 +18,8 @@ const slowRun = 10 * time.Second
 func announceSlow(scenario explore.Scenario, limit time.Duration, out io.Writer) explore.Scenario {
 	notice := sync.OnceFunc(func() {
 		fmt.Fprintf(out, "simtest: a run of %s has not ended after %v. If its tasks poll each other for ever, it "+
-			"continues until sim.Config.Limit, by default 24h of virtual time. Set Limit to a little more than a run "+
-			"takes: the failure then shows where each task waits.\n", scenario.Name, limit)
+			"fails when its virtual time reaches sim.Config.Limit (24h if that is 0), and then shows where each task "+
+			"waits. Otherwise it is only slow.\n", scenario.Name, limit)
 	})
 	body := scenario.Body
 	scenario.Body = func(chooser choice.Chooser, keep bool) explore.Outcome {

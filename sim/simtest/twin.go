@@ -28,7 +28,7 @@ func serve(t *testing.T, request explore.RerunRequest, scenario explore.Scenario
 	if request.Scenario != scenario.Name {
 		return
 	}
-	if err := request.Serve(scenario.Body); err != nil {
+	if err := request.Serve(withSeededKeys(scenario.Body, request.CryptoSeeds)); err != nil {
 		t.Fatal(err)
 	}
 	os.Exit(0)

@@ -23,6 +23,9 @@ type Session struct {
 	cores   int // GOMAXPROCS before the session
 }
 
+// Supported reports whether a session can begin in this build.
+const Supported = true
+
 var (
 	turn    sync.Mutex // held from Begin to End
 	session *Session   // nil outside a session

@@ -4,6 +4,9 @@ package detector
 
 import "errors"
 
+// Supported is false.
+const Supported = false
+
 // Session cannot begin in this build. See session.go for what the names of this file mean.
 type Session struct{}
 

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -46,9 +47,6 @@ func cryptoReader(answers []explore.RerunAnswer) (function, place string) {
 // different seeds do not.
 func (d *Diagnosis) judgeControl(answers []explore.RerunAnswer) {
 	function, place := cryptoReader(answers)
-	if place == "" {
-		return
-	}
 	var hashes []uint64
 	for _, answer := range answers {
 		hashes = append(hashes, answer.Hash)
@@ -58,13 +56,15 @@ func (d *Diagnosis) judgeControl(answers []explore.RerunAnswer) {
 		repeats = repeats && distinct(ofSeed) == 1
 	}
 	switch {
+	case place == "" && (!repeats || distinct(hashes) == 1):
 	case !repeats:
 		d.addEvidence("%s reads crypto/rand at %s, but runs also differ if that is seeded", function, place)
 	case distinct(hashes) == 1:
 		d.addEvidence("%s reads crypto/rand at %s, and %d runs agreed when that was seeded, even with different seeds",
 			function, place, len(hashes))
 	default:
-		d.Cause, d.Observed, d.What, d.Place = vet.Randomness, true, "crypto/rand", place
+		d.Cause, d.Observed, d.What, d.Place = vet.Randomness, true, "crypto/rand", cmp.Or(place, d.Place)
+		function = cmp.Or(function, "a function such as ecdsa.GenerateKey") // These bypass rand.Reader.
 		d.addEvidence("%s reads crypto/rand; in control runs, each of %d seeds of it gave one trace in %d runs",
 			function, controlSeeds, Times)
 		d.addEvidence("to make it follow the seed of each run, set simtest.Options.SeedCryptoRand")

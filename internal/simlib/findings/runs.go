@@ -2,6 +2,7 @@ package findings
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -17,7 +18,9 @@ func AccountOf(r explore.Report) account.Account {
 		a.SetAside(account.Inconclusive, a.Passed)
 		a.Passed = 0
 	}
-	a.NotReached = GapsOf(explore.Outcome{Faults: r.Faults, Vacuous: r.Vacuous, Undone: r.Undone, Panics: r.Panics})
+	a.NotReached = GapsOf(explore.Outcome{
+		Faults: r.Faults, Vacuous: r.Vacuous, Undone: r.Undone, Unreached: r.Unreached, Panics: r.Panics,
+	})
 	return a
 }
 
@@ -36,7 +39,7 @@ func GapsOf(o explore.Outcome) []account.Gap {
 	for _, what := range o.Vacuous {
 		a.AddGap(what, "call Hold before World.Run and Linearizable after it, and let some operation succeed")
 	}
-	for _, what := range o.Undone {
+	for _, what := range slices.Concat(o.Undone, o.Unreached) {
 		a.AddGap(what, "no run gets there: use more random runs, or longer workloads that start before World.Run")
 	}
 	return a.NotReached

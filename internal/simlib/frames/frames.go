@@ -45,13 +45,13 @@ func (l Line) Name() string { return declaredName(l.Function) }
 
 // UnderTest returns at most n lines of the code under test in a stack of runtime.Callers, the innermost first.
 func UnderTest(stack []uintptr, n int) []Line {
-	skip := func(function, file string) bool { return IsFramework(function, file) || isRPC(file) }
+	skip := func(function, file string) bool { return IsFramework(function, file) || IsRPC(file) }
 	return linesOutside(stack, n, skip)
 }
 
-// isRPC reports whether a file belongs to package rpc. A function literal of rpc.Handle has the name of the caller
+// IsRPC reports whether a file belongs to package rpc. A function literal of rpc.Handle has the name of the caller
 // into which Handle was inlined, so only its file shows its package.
-func isRPC(file string) bool {
+func IsRPC(file string) bool {
 	_, self, _, _ := runtime.Caller(0)
 	return path.Dir(file) == path.Join(self, "../../../../core/rpc") && !strings.HasSuffix(file, "_test.go")
 }

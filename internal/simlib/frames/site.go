@@ -63,7 +63,7 @@ func Caller(skip int, withRPC bool) *Site {
 func resolve(pcs []uintptr, withRPC bool) *Site {
 	// UnderTest skips more frames, which would change the site names that failure files refer to.
 	lines := linesOutside(pcs, siteDepth, func(function, file string) bool {
-		return IsFramework(function, file) && !(withRPC && isRPC(file))
+		return IsFramework(function, file) && !(withRPC && IsRPC(file))
 	})
 	if len(lines) == 0 {
 		return nil

@@ -3,8 +3,8 @@
 // A goroutine is identified by a frame on its stack: a function with the address of its first argument, such as
 // "sim.(*task).call(0xc000123456". That function must not be inlined, and must keep its argument alive.
 //
-// The runtime stops all goroutines while it writes their stacks, so this is for runs that have failed already, or
-// have stood still for seconds.
+// The runtime stops all goroutines while it writes their stacks, so that is for runs that have failed already, or
+// have stood still for seconds. Only Self is cheap.
 //
 //simvet:outside it examines the goroutines that run Worlds
 package goroutines
@@ -41,6 +41,16 @@ func Family(frame string) (state, stack string, descendants []string) {
 	return state, stack, descendants
 }
 
+// All returns the stack of each goroutine, by its number.
+func All() map[string]string {
+	stacks := map[string]string{}
+	for record := range strings.SplitSeq(allStacks(), "\n\n") {
+		g := parse(record)
+		stacks[g.id] = g.stack
+	}
+	return stacks
+}
+
 // goroutine is one record of runtime.Stack.
 type goroutine struct{ id, parent, state, stack string }
 
@@ -52,7 +62,7 @@ func parse(record string) (g goroutine) {
 	g.state, _, _ = strings.Cut(g.state, ",") // drop the duration of the wait, as in "select, 2 minutes"
 	_, g.parent, _ = strings.Cut(stack, " in goroutine ")
 	g.parent, _, _ = strings.Cut(g.parent, "\n")
-	g.stack = stack
+	g.stack = strings.TrimSuffix(stack, "\n")
 	return g
 }
 

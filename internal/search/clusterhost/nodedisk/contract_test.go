@@ -94,7 +94,7 @@ func contentsOf(folder *inode) map[string]string {
 }
 
 func crashSimulatedDisk(t require.TestingT, calls []diskCall, chooser choice.Chooser) (_, _ map[string]string) {
-	w := sim.NewWorld(sim.Config{Chooser: chooser, Stalls: sim.Quiet()})
+	w := sim.NewWorld(sim.Config{Chooser: chooser, Stalls: sim.Quiet(), IgnoreDataRaces: true})
 	n := w.AddNode("a", func(env core.Env) {
 		for _, c := range calls {
 			if err := callSimulatedDisk(sim.DiskOf(env), c); err != nil {

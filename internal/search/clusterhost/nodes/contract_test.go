@@ -111,7 +111,9 @@ func lookAtCluster(c *rig) (l look) {
 }
 
 func planInWorld(t require.TestingT, kinds []sim.FaultKind, chooser choice.Chooser) (p plan) {
-	w := sim.NewWorld(sim.Config{Chooser: chooser, Stalls: sim.Quiet(), Keep: trace.All, Start: time.Unix(0, epoch)})
+	w := sim.NewWorld(sim.Config{
+		Chooser: chooser, Stalls: sim.Quiet(), Keep: trace.All, Start: time.Unix(0, epoch), IgnoreDataRaces: true,
+	})
 	names, envs := []string{"a", "b", "c"}, map[string]core.Env{}
 	faults := sim.Faults{Kinds: kinds, Until: faultsLast, Nodes: map[sim.FaultKind][]string{}}
 	for _, name := range names {

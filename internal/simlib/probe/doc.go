@@ -1,0 +1,15 @@
+// Package probe finds out whether a simulation depends on Go's own timers, clock or goroutines.
+//
+// It runs some seeds twice in a testing/synctest bubble. In one run the bubble's clock stands still, as the machine's
+// clock nearly does in a search. In the other it follows the virtual time, and other goroutines run between the steps.
+// Code that keeps to its Env cannot tell the two apart.
+//
+// That needs another process: a timer or channel that a library keeps from a bubble is a fatal error for its next user.
+// The process runs the test up to its check again, so package readonly keeps it from repeating any side effect.
+//
+//	process.go    the request, the process and its answers
+//	compare.go    the runs in the bubble
+//	suspects.go   the lines that may have made a difference
+//
+//simvet:outside it runs Worlds in another process
+package probe

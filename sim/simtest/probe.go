@@ -1,0 +1,64 @@
+package simtest
+
+import (
+	"cmp"
+	"flag"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/simlib/probe"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+const defaultProbed = 32
+
+// checksOf has the number of checks that each running test has begun.
+var checksOf sync.Map
+
+// beginCheck numbers the check. In the process of a probe it returns false, or serves the probe and does not return.
+func (s *suite) beginCheck(t *testing.T) (shouldRun bool) {
+	earlier, isKnown := checksOf.LoadOrStore(t, 0)
+	if !isKnown {
+		t.Cleanup(func() { checksOf.Delete(t) })
+	}
+	s.number = earlier.(int)
+	checksOf.Store(t, s.number+1)
+	request, isProbe := probe.Requested()
+	if isProbe && request.Test == t.Name() && request.Check == s.number {
+		request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).play })
+	}
+	return !isProbe
+}
+
+// probe fails the scenarios that depend on timers, clocks or goroutines outside of their Worlds.
+func (s *suite) probe(t *testing.T, members []*member) {
+	t.Helper()
+	seeds := cmp.Or(s.options.Probed, defaultProbed)
+	if seeds < 0 || len(members) == 0 || records.Supported() { // Under windtunnel test, all time is virtual.
+		return
+	}
+	request := probe.Request{Test: t.Name(), Check: s.number, Base: cmp.Or(s.options.Base, defaultBase)}
+	for _, m := range members {
+		scenario := probe.Scenario{Name: m.Name, Seeds: min(seeds, cmp.Or(m.seeds, seeds))}
+		request.Scenarios = append(request.Scenarios, scenario)
+	}
+	args := rerunArgs(t.Name())
+	flag.Visit(func(f *flag.Flag) {
+		if f.Name == "test.short" || !strings.HasPrefix(f.Name, "test.") && !strings.HasPrefix(f.Name, "sim.") {
+			args = append(args, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	ctx, cancel := searchContext(t)
+	defer cancel()
+	answers := request.Send(ctx, args)
+	for i, m := range members {
+		m.unprobed = answers[i].Unchecked
+		if answers[i].Problem != "" {
+			found := explore.Found{Seed: answers[i].Seed, File: explore.File{Strategy: explore.Random.Name}}
+			m.failures = append(m.failures, answers[i].Problem+"replay: "+seedCommand(m.test, found)+"\n")
+		}
+	}
+}
