@@ -41,14 +41,16 @@ func TestMutantsStillApply(t *testing.T) {
 	}
 }
 
-func TestMutantsOfTheReplicatedStoreStillApply(t *testing.T) {
-	const root = "examples/raftstore"
-	mutants, err := mutate.Load(root + "/testdata/mutants")
-	require.NoError(t, err)
-	require.NotEmpty(t, mutants)
-	for _, m := range mutants {
-		_, err := m.Apply(root, t.TempDir())
+func TestMutantsOfThePlansAndOfTheReplicatedStoreStillApply(t *testing.T) {
+	const store = "examples/raftstore"
+	for folder, root := range map[string]string{"internal/dev/e2e/deployed": ".", store: store} {
+		mutants, err := mutate.Load(folder + "/testdata/mutants")
 		require.NoError(t, err)
+		require.NotEmpty(t, mutants)
+		for _, m := range mutants {
+			_, err := m.Apply(root, t.TempDir())
+			require.NoError(t, err)
+		}
 	}
 }
 

@@ -127,7 +127,8 @@ func (j *judge) checkComparison() {
 	j.check("compare passes only a target that is as fast as before", j.CompareCode != 0 || bad <= all/5,
 		"%d of %d requests were slow or had no response", bad, all)
 	isHealthy := j.count(func(r Request) bool { return r.Target != plan.Healthy }) == 0
-	j.check("compare passes a target that has not changed", j.CompareCode == 0 || !isHealthy,
+	isTooShort := j.CompareCode == 6 && (all < 400 || j.Ended-from < 10) // for an interval of the p95
+	j.check("compare passes a target that has not changed", j.CompareCode == 0 || isTooShort || !isHealthy,
 		"its exit code is %d", j.CompareCode)
 }
 
