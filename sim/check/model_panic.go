@@ -10,6 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -57,6 +58,13 @@ func (g *modelGuard) wrap(model porcupine.Model) porcupine.Model {
 			return model.Hash(state)
 		}
 	}
+	if object := linear.ObjectOf(model); object != nil {
+		withContext := guarded.StepContext
+		guarded.StepContext, guarded.Step = nil, func(state, input, output any) (bool, any) {
+			return withContext(context.Background(), state, input, output)
+		}
+		return object.Declare(guarded)
+	}
 	return guarded
 }
 
@@ -102,7 +110,7 @@ func (g *modelGuard) caught() *explore.Failure {
 // forReports returns a model whose Step does not panic. A report tries orders and responses that the check never tried,
 // so it can cause new panics. A step that panics counts as illegal, unless its operation has no response.
 func forReports(model porcupine.Model) porcupine.Model {
-	step := stepOf(model)
+	step, object := stepOf(model), linear.ObjectOf(model)
 	model.StepContext = nil
 	model.Step = func(state, input, output any) (legal bool, next any) {
 		defer func() {
@@ -113,5 +121,5 @@ func forReports(model porcupine.Model) porcupine.Model {
 		}()
 		return step(context.Background(), state, input, output)
 	}
-	return model
+	return object.Declare(model)
 }

@@ -17,14 +17,14 @@ import (
 )
 
 // endless judges a history for which every order would have to be tried: nobody ever wrote the value that is
-// read.
+// compared.
 func endless(r *check.Run) {
 	r.World(sim.Config{}).Run()
 	h := r.NewHistory()
 	for i := range 60 {
 		h.Call(i, model.Write[int]{Value: i + 1})
 	}
-	h.Call(60, model.Read{}).Return(-1)
+	h.Call(60, model.CompareAndSet[int]{Old: -1}).Return(true)
 	r.Linearizable("the register", model.Register(0), h, time.Millisecond)
 }
 

@@ -50,11 +50,12 @@ type Contradiction struct {
 	// and the values in their inputs.
 	Right []string
 	// States holds the states, as described by the model, that the object may have had when the response was
-	// given.
+	// given. It is empty for a long history of an [Object].
 	States []string
 }
 
-// Explain returns an account of a history. It makes at most about two million steps of the model.
+// Explain returns an account of a history. It makes at most about two million steps of the model, and sorts the
+// history of an [Object] at most about a hundred times.
 func Explain(j explore.Judged) Account {
 	var account Account
 	places := map[int64]int{}
@@ -64,28 +65,44 @@ func Explain(j explore.Judged) Account {
 			account.Denied = append(account.Denied, i)
 		}
 	}
-	parts := [][]porcupine.Operation{j.Checked}
-	if j.Model.Partition != nil {
-		parts = j.Model.Partition(j.Checked)
-	}
+	sorter := newSorter(j.Model)
 	orders := newModel(j.Model)
 	reasons := newModel(j.Model) // has its own limit of trials, and so takes no trials from orders
-	for _, checked := range parts {
+	for _, checked := range partsOf(j.Model, j.Checked) {
 		if len(checked) == 0 {
 			continue
 		}
 		operations := operationsOf(checked, j.Operations, places)
-		found := orders.search(operations)
-		part := Part{
-			Operations: indices(operations), Order: indices(found.order), Points: points(found.order),
-			Whole: found.whole,
-		}
-		if found.blocked != nil {
-			part.Broken = reasons.blame(operations, found)
-		}
-		account.Parts = append(account.Parts, part)
+		account.Parts = append(account.Parts, explainPart(operations, orders, reasons, sorter))
 	}
 	return account
+}
+
+// explainPart searches a short part and sorts a long one. Where one way fails, it takes the other.
+func explainPart(operations []operation, orders, reasons *model, s *sorter) Part {
+	isShort := len(operations) <= maxSearched
+	if !isShort {
+		if sorted, ok := s.explain(operations); ok {
+			return sorted
+		}
+	}
+	found := orders.search(operations)
+	part := newPart(operations, found)
+	if found.blocked != nil {
+		part.Broken = reasons.blame(operations, found)
+	}
+	if isShort && !part.Whole && (orders.left < 0 || reasons.left < 0) {
+		if sorted, ok := s.explain(operations); ok {
+			return sorted
+		}
+	}
+	return part
+}
+
+func newPart(operations []operation, found finding) Part {
+	return Part{
+		Operations: indices(operations), Order: indices(found.order), Points: points(found.order), Whole: found.whole,
+	}
 }
 
 // operation is an operation of a part.

@@ -3,6 +3,8 @@ package linear
 import (
 	"reflect"
 	"slices"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
 // Limits of what is reported.
@@ -13,30 +15,35 @@ const (
 
 // blame finds operations that contradict an unexplained answer, and answers that would have been right.
 func (m *model) blame(operations []operation, found finding) *Contradiction {
-	c := &Contradiction{Operation: found.blocked.index}
+	history := m.subhistoryBefore(operations, found.blocked)
+	c := history.contradiction(answers(operations, history.last()))
 	for _, state := range found.states {
 		c.States = append(c.States, m.DescribeState(state))
 	}
-	history := m.subhistoryBefore(operations, found.blocked)
-	minimal := history.minimize()
-	for _, answer := range answers(operations, history.last()) {
-		if len(history.right) < maxReported && history.answered(answer).hasOrder() {
-			history.right = append(history.right, answer)
+	return c
+}
+
+// contradiction returns the operations that contradict the response, and the candidates that would have been right.
+func (c subhistory) contradiction(candidates []any) *Contradiction {
+	minimal := c.minimize()
+	for _, answer := range candidates {
+		if len(c.right) < maxReported && c.answered(answer).hasOrder() {
+			c.right = append(c.right, answer)
 			if minimal.answered(answer).hasOrder() {
 				minimal.right = append(minimal.right, answer)
 			}
 		}
 	}
-	if len(minimal.right) < len(history.right) { // An operation is missing, such as the write of a right value.
-		if complete := history.minimize(); m.left >= 0 {
+	if len(minimal.right) < len(c.right) { // An operation is missing, such as the write of a right value.
+		if complete := c.minimize(); c.left >= 0 {
 			minimal = complete
 		}
 	}
-	c.With = indices(minimal.operations)
+	found := &Contradiction{Operation: c.subject, With: indices(minimal.operations)}
 	for _, answer := range minimal.right {
-		c.Right = append(c.Right, outputText(answer))
+		found.Right = append(found.Right, outputText(answer))
 	}
-	return c
+	return found
 }
 
 // subhistory is the set of operations called before the end of the one whose response is unexplained. Those that end
@@ -52,15 +59,21 @@ type subhistory struct {
 }
 
 func (m *model) subhistoryBefore(operations []operation, blocked *operation) subhistory {
-	c := subhistory{model: m, subject: blocked.index}
-	for _, op := range operations {
-		if op.call < blocked.end {
-			op.optional = op.end > blocked.end
-			c.operations = append(c.operations, op)
-		}
-	}
+	c := subhistory{model: m, subject: blocked.index, operations: calledBefore(operations, blocked.end)}
 	c.hasOrderAnytime = c.anytime().hasOrder()
 	return c
+}
+
+// calledBefore returns the operations that were called before a moment. Those that end after it are optional.
+func calledBefore(operations []operation, moment int64) []operation {
+	before := make([]operation, 0, len(operations))
+	for _, op := range operations {
+		if op.call < moment {
+			op.optional = op.end > moment
+			before = append(before, op)
+		}
+	}
+	return before
 }
 
 func (c subhistory) last() operation {
@@ -70,10 +83,20 @@ func (c subhistory) last() operation {
 func (c subhistory) isSubject(op operation) bool { return op.index == c.subject }
 
 // hasOrder reports whether there is an order. It returns false if the maximum number of trials is reached.
-func (c subhistory) hasOrder() bool { return c.search(c.operations).whole && c.left >= 0 }
+func (c subhistory) hasOrder() bool {
+	if c.sorter == nil {
+		return c.search(c.operations).whole && c.left >= 0
+	}
+	c.left -= len(c.operations)
+	_, judgement := c.sorter.sort(c.operations)
+	return judgement == explore.Linearizable && c.left >= 0
+}
 
 // without returns the subhistory without the operation whose response is unexplained.
 func (c subhistory) without() subhistory {
+	if c.sorter != nil { // Only its response goes: the others may need a dequeue to have taken some value.
+		return c.with(func(op *operation) { op.optional = true })
+	}
 	c.operations = slices.DeleteFunc(slices.Clone(c.operations), c.isSubject)
 	return c
 }
@@ -102,6 +125,10 @@ func (c subhistory) anytime() subhistory {
 // until none can be removed. It repeats the last stage, because an operation may become removable only after
 // another has gone.
 func (c subhistory) minimize() subhistory {
+	isKept := c.isSubject
+	if c.sorter != nil {
+		c, isKept = c.dropValues(), c.keptInQueue()
+	}
 	for size := (len(c.operations) + 1) / 2; size > 0; {
 		before := len(c.operations)
 		for end := len(c.operations); end > 0 && c.left >= 0; end -= size {
@@ -109,7 +136,7 @@ func (c subhistory) minimize() subhistory {
 			smaller := c
 			smaller.operations = slices.Clone(c.operations[:start])
 			for i := start; i < len(c.operations); i++ {
-				if i >= end || c.isSubject(c.operations[i]) {
+				if i >= end || isKept(c.operations[i]) {
 					smaller.operations = append(smaller.operations, c.operations[i])
 				}
 			}

@@ -21,25 +21,17 @@ const (
 // Its budget is about four million steps of the model, not a time, so a history always has the same judgement. Beyond
 // that it returns explore.Undecided.
 func Decide(model porcupine.Model, operations []porcupine.Operation) explore.Judgement {
+	if judgement := DecideBySorting(model, operations); judgement != explore.Undecided {
+		return judgement
+	}
 	return decide(model, operations, decideTrials+trialsPerOperation*len(operations))
 }
 
 func decide(original porcupine.Model, operations []porcupine.Operation, trials int) explore.Judgement {
-	parts := [][]porcupine.Operation{operations}
-	if original.Partition != nil {
-		parts = original.Partition(operations)
-	}
 	m := newModel(original)
 	m.left, m.deadCost = trials, trialsPerDeadState
-	for _, part := range parts {
-		all := make([]operation, len(part))
-		for i, op := range part {
-			all[i] = operation{
-				input: op.Input, output: op.Output, call: op.Call, end: op.Return, optional: op.Return == never,
-			}
-		}
-		slices.SortStableFunc(all, byCall)
-		s := m.newSearch(all)
+	for _, part := range partsOf(original, operations) {
+		s := m.newSearch(pendingAsOptional(part))
 		s.furthest = never // turns off recordProgress: Decide needs only the verdict
 		switch {
 		case s.placeAll(m.Init(), nil):
@@ -50,4 +42,23 @@ func decide(original porcupine.Model, operations []porcupine.Operation, trials i
 		}
 	}
 	return explore.Linearizable
+}
+
+func partsOf(m porcupine.Model, operations []porcupine.Operation) [][]porcupine.Operation {
+	if m.Partition == nil {
+		return [][]porcupine.Operation{operations}
+	}
+	return m.Partition(operations)
+}
+
+// pendingAsOptional returns the operations of a part in the order called. Those without an end are optional.
+func pendingAsOptional(part []porcupine.Operation) []operation {
+	all := make([]operation, len(part))
+	for i, op := range part {
+		all[i] = operation{
+			input: op.Input, output: op.Output, call: op.Call, end: op.Return, optional: op.Return == never,
+		}
+	}
+	slices.SortStableFunc(all, byCall)
+	return all
 }

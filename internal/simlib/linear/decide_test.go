@@ -73,7 +73,7 @@ func TestDecideAgreesWithPorcupine(t *testing.T) {
 				if porcupine.CheckOperations(o.model, history) {
 					want = explore.Linearizable
 				}
-				require.Equal(t, want, linear.Decide(o.model, history), "%v", history)
+				require.Equal(t, want, linear.Decide(wrapped(o.model), history), "%v", history)
 				judged[want]++
 			}
 		}))
@@ -94,7 +94,7 @@ func TestPendingWritesDoNotMultiplyTheWork(t *testing.T) {
 		for _, seen := range []int{2, 150, 101, last} {
 			h.Call(1, model.Read{}).Return(seen)
 		}
-		require.Equal(t, want, check.Linearizable(model.Register(0), h, -1), "the last read returns %d", last)
+		require.Equal(t, want, check.Linearizable(wrapped(model.Register(0)), h, -1), "the last read is %d", last)
 	}
 }
 

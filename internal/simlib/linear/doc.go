@@ -15,4 +15,6 @@
 // The search is limited by a number of trials, not by time, so a history always has the same account. If the
 // limit is reached, the account is less precise: the order is shorter, or more operations are listed than
 // necessary. Whether a history is linearizable is decided beforehand, by package check or by Decide.
+//
+// A register or a queue whose written values differ needs no search: see [Object].
 package linear

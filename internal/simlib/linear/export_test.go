@@ -1,4 +1,15 @@
 package linear
 
+import "github.com/windtunnel/windtunnel/sim/explore"
+
 // DecideWithin is Decide with a budget.
 var DecideWithin = decide
+
+// ExplainBySorting is Explain without the search, for a history of one part.
+func ExplainBySorting(j explore.Judged) (Part, bool) {
+	places := map[int64]int{}
+	for i, op := range j.Operations {
+		places[op.Called.Position] = i
+	}
+	return newSorter(j.Model).explain(operationsOf(j.Checked, j.Operations, places))
+}

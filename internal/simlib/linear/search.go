@@ -14,8 +14,9 @@ import (
 // model is a porcupine.Model that limits the number of its steps.
 type model struct {
 	porcupine.Model
-	left     int // trials left
-	deadCost int // trials that it costs to remember a state, which bounds the memory
+	left     int     // trials left
+	deadCost int     // trials that it costs to remember a state, which bounds the memory
+	sorter   *sorter // if it is not nil, it replaces the search, and each operation that it sorts costs a trial
 }
 
 func newModel(original porcupine.Model) *model {

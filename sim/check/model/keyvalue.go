@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 )
 
 // KeyValue is a store of values by key, which starts empty. Each key is checked separately.
@@ -12,6 +14,8 @@ import (
 //	Put[V]{...}      returns nothing
 //	Delete{Key}      returns nothing
 //	PutIf[V]{...}    returns a bool: whether the value was Old, and is now New
+//
+// A correct history of any length is judged if it has only Get and Put, and the values of each key differ.
 func KeyValue[V comparable]() porcupine.Model {
 	m := object(None[V](), func(value Maybe[V], input, output any) (Maybe[V], bool) {
 		switch in := input.(type) {
@@ -35,7 +39,17 @@ func KeyValue[V comparable]() porcupine.Model {
 		}
 		return nil
 	})
-	return m
+	return asRegister[Maybe[V]](m, func(input, output any) linear.Access {
+		switch in := input.(type) {
+		case Get:
+			return reads(output)
+		case Put[V]:
+			return writes(Some(in.Value), output)
+		case Delete:
+			return writes(None[V](), output)
+		}
+		return linear.Access{}
+	})
 }
 
 // Get reads the value of a key.

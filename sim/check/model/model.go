@@ -5,6 +5,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -30,6 +31,31 @@ func noOutput(output any) bool { return output == nil || lost(output) }
 func lost(output any) bool {
 	_, is := output.(check.NoAnswer)
 	return is
+}
+
+// asRegister declares that a model is a register with states of type S, which a read returns.
+func asRegister[S comparable](m porcupine.Model, access func(input, output any) linear.Access) porcupine.Model {
+	register := linear.Object{Access: access, Blank: func(initial any) (any, bool) {
+		_, ok := initial.(S)
+		return initial, ok
+	}}
+	return register.Declare(m)
+}
+
+// writes returns the access of a write. seenAs is the output of a read that sees it.
+func writes(seenAs, output any) linear.Access {
+	if !noOutput(output) {
+		return linear.Access{}
+	}
+	return linear.Access{Kind: linear.Write, Value: seenAs}
+}
+
+// reads returns the access of a read.
+func reads(output any) linear.Access {
+	if lost(output) {
+		return linear.Access{Kind: linear.LostRead}
+	}
+	return linear.Access{Kind: linear.Read, Value: output}
 }
 
 // describe returns an operation as text.

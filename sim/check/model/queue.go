@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 )
 
 // Queue is an unbounded first-in, first-out queue, which starts empty.
@@ -12,10 +14,26 @@ import (
 //	Enqueue[V]{Value}  returns nothing
 //	Dequeue{}          returns a Maybe[V]: None if the queue is empty
 //
-// A queue cannot be split into parts that are checked separately, so long histories are expensive to check.
-// With more than a few thousand operations, record their effects (check.Operation.TookEffect).
+// A correct history of any length is judged if all enqueued values differ. If they repeat, a few dozen concurrent
+// enqueues can be too many, unless you record the effects of all operations (check.Operation.TookEffect).
 func Queue[V comparable]() porcupine.Model {
-	return porcupine.Model{
+	queue := linear.Object{
+		IsQueue: true,
+		Blank: func(initial any) (any, bool) {
+			queued, ok := initial.([]V)
+			return None[V](), ok && len(queued) == 0
+		},
+		Access: func(input, output any) linear.Access {
+			switch in := input.(type) {
+			case Enqueue[V]:
+				return writes(Some(in.Value), output)
+			case Dequeue:
+				return reads(output)
+			}
+			return linear.Access{}
+		},
+	}
+	return queue.Declare(porcupine.Model{
 		Init: func() any { return []V(nil) },
 		Step: func(state, input, output any) (bool, any) {
 			queued := state.([]V)
@@ -32,7 +50,7 @@ func Queue[V comparable]() porcupine.Model {
 		},
 		Equal:             func(a, b any) bool { return slices.Equal(a.([]V), b.([]V)) },
 		DescribeOperation: describe,
-	}
+	})
 }
 
 // Enqueue adds a value at the end.

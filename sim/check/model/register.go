@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 )
 
 // Register is a single value that is read and written.
@@ -11,8 +13,11 @@ import (
 //	Read{}                 returns a V: the value written last, or initial
 //	Write[V]{Value}        returns nothing
 //	CompareAndSet[V]{...}  returns a bool: whether the value was Old, and is now New
+//
+// A correct history of any length is judged if it has no CompareAndSet, and all written values differ from each
+// other and from initial.
 func Register[V comparable](initial V) porcupine.Model {
-	return object(initial, func(value V, input, output any) (V, bool) {
+	m := object(initial, func(value V, input, output any) (V, bool) {
 		switch in := input.(type) {
 		case Read:
 			return value, matches(output, value)
@@ -25,6 +30,15 @@ func Register[V comparable](initial V) porcupine.Model {
 			return in.New, matches(output, true)
 		}
 		return value, false
+	})
+	return asRegister[V](m, func(input, output any) linear.Access {
+		switch in := input.(type) {
+		case Read:
+			return reads(output)
+		case Write[V]:
+			return writes(in.Value, output)
+		}
+		return linear.Access{}
 	})
 }
 

@@ -1,0 +1,155 @@
+package linear
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+const (
+	// maxSearched is the longest part of an Object's history for which Explain tries the search first. The search also
+	// finds the states of the object, and follows the observed effects of a history that has no order.
+	maxSearched = 200
+	// maxSorts limits the work for one contradiction, in sorts of the whole part.
+	maxSorts = 100
+	// maxNearby is how many written values are tried as the right response.
+	maxNearby = 12
+)
+
+// explain is the account of a part by sorting. ok is false if the part needs a search, or if s is nil.
+func (s *sorter) explain(operations []operation) (part Part, ok bool) {
+	if s == nil {
+		return part, false
+	}
+	order, judgement := s.decide(operations)
+	switch judgement {
+	case explore.Undecided:
+		return part, false
+	case explore.Linearizable:
+		return newPart(operations, finding{whole: true, order: copies(s.followEffects(operations, order))}), true
+	}
+	blocked := s.firstUnexplained(operations)
+	m := &model{sorter: s, left: maxTrials + maxSorts*len(operations)}
+	history := m.subhistoryBefore(operations, blocked)
+	if order, judgement = s.sort(history.without().operations); judgement == explore.Undecided {
+		return part, false
+	}
+	// From a dequeue on whose response came later, the order may disagree with that response.
+	known := slices.IndexFunc(order, func(op *operation) bool {
+		return op.optional && !op.lost && s.Access(op.input, op.output).Kind == Read
+	})
+	if known < 0 {
+		known = len(order)
+	}
+	part = newPart(operations, finding{order: copies(order[:known])})
+	part.Broken = history.contradiction(s.nearbyValues(order))
+	return part, true
+}
+
+func copies(order []*operation) []operation {
+	all := make([]operation, len(order))
+	for i, op := range order {
+		all[i] = *op
+	}
+	return all
+}
+
+// followEffects returns an order in which the operations happen at their observed effects, or else the given order.
+func (s *sorter) followEffects(operations []operation, order []*operation) []*operation {
+	if !slices.ContainsFunc(operations, func(op operation) bool { return op.effect != 0 }) {
+		return order
+	}
+	narrowed := slices.Clone(operations)
+	for i := range narrowed {
+		if op := &narrowed[i]; op.call < op.effect && op.effect <= op.end {
+			op.call, op.end = op.effect, op.effect
+		}
+	}
+	slices.SortFunc(narrowed, byCall)
+	if observed, judgement := s.sort(narrowed); judgement == explore.Linearizable {
+		return observed
+	}
+	return order
+}
+
+// firstUnexplained returns the operation at whose end the history stops having an order. There must be one.
+func (s *sorter) firstUnexplained(operations []operation) *operation {
+	byEnd := slices.Clone(operations)
+	slices.SortFunc(byEnd, func(a, b operation) int { return cmp.Compare(a.end, b.end) })
+	return &byEnd[sort.Search(len(byEnd)-1, func(i int) bool {
+		_, judgement := s.sort(calledBefore(operations, byEnd[i].end))
+		return judgement == explore.NotLinearizable
+	})]
+}
+
+// nearbyValues returns candidates for the response of a read at the end of an order: the last values of a register, or
+// the values around the head of a queue that nobody has received; and the blank value.
+func (s *sorter) nearbyValues(order []*operation) []any {
+	var written []any
+	received := map[any]bool{}
+	for _, op := range order {
+		switch access := s.Access(op.input, op.output); {
+		case access.Kind == Write:
+			written = append(written, access.Value)
+		case access.Kind == Read && s.IsQueue && !op.optional:
+			received[access.Value] = true
+		}
+	}
+	head := len(written)
+	for s.IsQueue && head > 0 && !received[written[head-1]] {
+		head--
+	}
+	before := slices.DeleteFunc(slices.Clone(written[:head]), func(v any) bool { return received[v] })
+	slices.Reverse(before)
+	behind := written[head:]
+	return slices.Concat(before[:min(len(before), maxNearby)], behind[:min(len(behind), maxNearby)], []any{s.blank})
+}
+
+// dropValues removes all operations of a value at once, as long as the others still contradict the response: first half
+// of the values, then fewer. A queue's enqueue and dequeue may be far apart, and neither can be removed alone.
+func (c subhistory) dropValues() subhistory {
+	// Reads of the blank value, and those without a response, depend on no write: each is a group of its own.
+	groups, groupOf, count := map[any]int{}, map[int]int{}, 0
+	for _, op := range c.operations {
+		access := c.sorter.Access(op.input, op.output)
+		group, known := groups[access.Value]
+		if isAlone := access.Kind == LostRead || access.Value == c.sorter.blank; isAlone || !known {
+			group, count = count, count+1
+			groups[access.Value] = group
+		}
+		groupOf[op.index] = group
+	}
+	for size := (count + 1) / 2; size > 0; size /= 2 {
+		var left []int
+		for _, op := range c.operations {
+			left = append(left, groupOf[op.index])
+		}
+		slices.Sort(left)
+		for chunk := range slices.Chunk(slices.Compact(left), size) {
+			if c.left < 0 {
+				return c
+			}
+			smaller := c
+			smaller.operations = slices.DeleteFunc(slices.Clone(c.operations), func(op operation) bool {
+				group := groupOf[op.index]
+				return chunk[0] <= group && group <= chunk[len(chunk)-1] && group != groupOf[c.subject]
+			})
+			if len(smaller.operations) < len(c.operations) && smaller.contradicts() {
+				c = smaller
+			}
+		}
+	}
+	return c
+}
+
+// keptInQueue returns a filter for the subject and, in a queue, the other operations with its value. Without them, a
+// value that was dequeued twice would look like one that was never enqueued.
+func (c subhistory) keptInQueue() func(operation) bool {
+	valueOf := func(op operation) any { return c.sorter.Access(op.input, op.output).Value }
+	value := valueOf(c.last())
+	return func(op operation) bool {
+		return c.isSubject(op) || c.sorter.IsQueue && value != c.sorter.blank && valueOf(op) == value
+	}
+}
