@@ -189,7 +189,8 @@ func serveEchoes(w http.ResponseWriter, r *http.Request) {
 	default:
 		echo := fmt.Sprint(r.URL, " ", r.Header, " ", password, " ", string(body))
 		plain := []byte(r.Header.Get("X-Api-Key") + password)
-		http.Error(w, fmt.Sprintf("%s\n%[1]q\n%x\n%s", echo, plain, base64.URLEncoding.EncodeToString(plain)), 503)
+		echo = fmt.Sprintf("%s\n%[1]q\n%x\n%s", echo, plain, base64.URLEncoding.EncodeToString(plain))
+		http.Error(w, echo, http.StatusServiceUnavailable)
 	}
 }
 
