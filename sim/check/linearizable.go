@@ -27,7 +27,8 @@ const (
 	Unknown = explore.Undecided       // the check ran out of time
 )
 
-// Linearizable reports whether model can explain the history. It first tries the order in which operations were
+// Linearizable reports whether model can explain the history. A register, store or queue of package model whose
+// written values differ is judged in O(n log n) steps. Otherwise it first tries the order in which operations were
 // observed to take effect, in time proportional to the length of the history. Only if that fails does it call
 // porcupine, which searches for an order. timeout limits porcupine, in real time; zero means no limit. With a
 // negative timeout [linear.Decide] searches instead, which has a budget of steps and copes with many operations
@@ -46,6 +47,9 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 	operations, contradicted := h.checked()
 	if contradicted != nil {
 		return Illegal, nil
+	}
+	if judgement := linear.DecideBySorting(model, operations); judgement != Unknown {
+		return judgement, nil
 	}
 	var guard modelGuard
 	model = guard.wrap(model)

@@ -58,13 +58,6 @@ func (g *modelGuard) wrap(model porcupine.Model) porcupine.Model {
 			return model.Hash(state)
 		}
 	}
-	if object := linear.ObjectOf(model); object != nil {
-		withContext := guarded.StepContext
-		guarded.StepContext, guarded.Step = nil, func(state, input, output any) (bool, any) {
-			return withContext(context.Background(), state, input, output)
-		}
-		return object.Declare(guarded)
-	}
 	return guarded
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/windtunnel/windtunnel/internal/simlib/linear"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -16,13 +15,10 @@ import (
 // which they were observed to take effect. If the model returns every response in that order, and every effect
 // lies between its operation's call and return, the order is a valid linearization. An operation without an
 // observed effect can be placed at any moment between its call and return at which the model gives its response
-// and does not change. A register or queue of package model whose written values differ needs no effects.
+// and does not change.
 //
 // The result true is a proof. The result false proves nothing: another order may exist.
 func witnessed(model porcupine.Model, operations []porcupine.Operation) bool {
-	if judgement := linear.DecideBySorting(model, operations); judgement != Unknown {
-		return judgement == Ok
-	}
 	parts := [][]porcupine.Operation{operations}
 	if model.Partition != nil {
 		parts = model.Partition(operations)

@@ -21,9 +21,6 @@ const (
 // Its budget is about four million steps of the model, not a time, so a history always has the same judgement. Beyond
 // that it returns explore.Undecided.
 func Decide(model porcupine.Model, operations []porcupine.Operation) explore.Judgement {
-	if judgement := DecideBySorting(model, operations); judgement != explore.Undecided {
-		return judgement
-	}
 	return decide(model, operations, decideTrials+trialsPerOperation*len(operations))
 }
 

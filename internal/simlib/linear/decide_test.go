@@ -73,7 +73,7 @@ func TestDecideAgreesWithPorcupine(t *testing.T) {
 				if porcupine.CheckOperations(o.model, history) {
 					want = explore.Linearizable
 				}
-				require.Equal(t, want, linear.Decide(wrapped(o.model), history), "%v", history)
+				require.Equal(t, want, linear.Decide(o.model, history), "%v", history)
 				judged[want]++
 			}
 		}))

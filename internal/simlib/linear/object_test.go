@@ -271,7 +271,7 @@ func TestACorrectQueueNeedsNoTimeForASearch(t *testing.T) {
 }
 
 func TestAnOvertakenValueIsNamed(t *testing.T) {
-	j := judgedWithin(-1, model.Queue[int](), pairsWithout(601))
+	j := judgedWithin(time.Nanosecond, model.Queue[int](), pairsWithout(601))
 	require.Equal(t, explore.NotLinearizable, j.Judgement)
 	broken := linear.Explain(j).Parts[0].Broken
 	assert.Equal(t, "dequeue by client 2 returned 602; 601 would have been correct", broken.Describe(j))

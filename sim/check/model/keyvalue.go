@@ -15,7 +15,7 @@ import (
 //	Delete{Key}      returns nothing
 //	PutIf[V]{...}    returns a bool: whether the value was Old, and is now New
 //
-// A correct history of any length is judged if it has only Get and Put, and the values of each key differ.
+// A history of any length is judged if it has only Get and Put, and the values of each key differ.
 func KeyValue[V comparable]() porcupine.Model {
 	m := object(None[V](), func(value Maybe[V], input, output any) (Maybe[V], bool) {
 		switch in := input.(type) {

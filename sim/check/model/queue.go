@@ -14,8 +14,8 @@ import (
 //	Enqueue[V]{Value}  returns nothing
 //	Dequeue{}          returns a Maybe[V]: None if the queue is empty
 //
-// A correct history of any length is judged if all enqueued values differ. If they repeat, a few dozen concurrent
-// enqueues can be too many, unless you record the effects of all operations (check.Operation.TookEffect).
+// A history of any length is judged if all enqueued values differ. If they repeat, a few dozen concurrent enqueues can
+// be too many, unless you record the effects of all operations (check.Operation.TookEffect).
 func Queue[V comparable]() porcupine.Model {
 	queue := linear.Object{
 		IsQueue: true,

@@ -14,8 +14,8 @@ import (
 //	Write[V]{Value}        returns nothing
 //	CompareAndSet[V]{...}  returns a bool: whether the value was Old, and is now New
 //
-// A correct history of any length is judged if it has no CompareAndSet, and all written values differ from each
-// other and from initial.
+// A history of any length is judged if it has no CompareAndSet, and all written values differ from each other and
+// from initial.
 func Register[V comparable](initial V) porcupine.Model {
 	m := object(initial, func(value V, input, output any) (V, bool) {
 		switch in := input.(type) {
