@@ -2,12 +2,14 @@ package sim
 
 import (
 	"errors"
+	"math/rand/v2"
 	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 func TestAWriteInsideAFileDoesNotMakeTheNextAppendCopyIt(t *testing.T) {
@@ -38,6 +40,47 @@ func TestAFileThatShrinksAndGrowsHasZeros(t *testing.T) {
 		return errors.Join(err, file.Truncate(1), file.Truncate(3), file.Sync(), d.Sync())
 	})
 	require.Equal(t, map[string]string{"a": "a\x00\x00"}, files)
+}
+
+// A write that extends a file takes the free room from this sum, and does not look at the other files.
+func TestADiskKeepsTheSumOfItsFiles(t *testing.T) {
+	for seed := range uint64(30) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		d := NewWorld(Config{Chooser: choice.NewSeeded(seed)}).AddNode("a", nil).Disk()
+		require.NoError(t, d.Configure(DiskConfig{Capacity: 3000}))
+		name := func() string { return string(rune('a' + random.IntN(3))) }
+		var open []core.File // some of them are removed or replaced
+		create := func() {
+			file, err := d.Create(name())
+			require.NoError(t, err)
+			open = append(open, file)
+		}
+		create()
+		for range 100 {
+			file := open[random.IntN(len(open))]
+			switch random.IntN(9) { // Calls may fail: a name is missing, or the disk is full.
+			case 0:
+				create()
+			case 1:
+				_ = d.Rename(name(), name())
+			case 2:
+				_ = d.Remove(name())
+			case 3:
+				_ = file.Truncate(random.Int64N(2000))
+			case 4:
+				require.NoError(t, errors.Join(file.Sync(), d.Sync()))
+			case 5:
+				d.lose(random.IntN(crashKeepsSome + 1))
+			default:
+				_, _ = file.WriteAt(make([]byte, random.IntN(1000)), random.Int64N(1000))
+			}
+			sum := 0
+			for _, file := range d.names.now {
+				sum += len(file.data)
+			}
+			require.EqualValues(t, sum, d.names.used, "seed %d", seed)
+		}
+	}
 }
 
 func TestAWaitForALockFormatsNoText(t *testing.T) {

@@ -83,14 +83,11 @@ func (d *Disk) lose(outcome int) {
 	files := d.files()
 	if outcome == crashKeepsSome {
 		d.names.store(len(d.names.changes) - d.lostNames())
-	}
-	for _, f := range files {
-		if outcome == crashKeepsSome {
+		for _, f := range files {
 			d.keepSome(f.name, f.inode, f.inode.made)
 		}
-		f.inode.data, f.inode.writes = slices.Clone(f.inode.stored), nil
 	}
-	d.names.now, d.names.changes = maps.Clone(d.names.stored), nil
+	d.names.revert(files)
 }
 
 func describeCrash(outcome int) string {

@@ -16,6 +16,7 @@ type inode struct {
 	stored []byte      // the durable content, which is left if a crash loses all unsynced writes
 	writes []diskWrite // the writes that are not durable yet, the oldest first
 	made   uint64      // writes so far
+	named  bool        // processes see it under a name, so it counts in directory.used
 }
 
 // diskWrite is one write, or one change of the size.
@@ -26,9 +27,9 @@ type diskWrite struct {
 	sectors []byte // the content of the touched sectors after the write
 }
 
+// write overwrites a part of the file, which must be long enough.
 func (i *inode) write(p []byte, offset int) {
 	end := offset + len(p)
-	i.data = resize(i.data, max(len(i.data), end))
 	copy(i.data[offset:], p)
 	from := offset - offset%sectorSize
 	to := min((end+sectorSize-1)/sectorSize*sectorSize, len(i.data))
@@ -36,10 +37,18 @@ func (i *inode) write(p []byte, offset int) {
 	i.writes = append(i.writes, diskWrite{i.made, -1, from, slices.Clone(i.data[from:to])})
 }
 
-func (i *inode) truncate(size int) {
-	i.data = resize(i.data, size)
-	i.made++
-	i.writes = append(i.writes, diskWrite{number: i.made, size: size})
+func (d *directory) truncate(file *inode, size int) {
+	d.resize(file, size)
+	file.made++
+	file.writes = append(file.writes, diskWrite{number: file.made, size: size})
+}
+
+// resize changes the size of a file that processes see.
+func (d *directory) resize(file *inode, size int) {
+	if file.named {
+		d.used += int64(size - len(file.data))
+	}
+	file.data = resize(file.data, size)
 }
 
 // resize returns content with this size. It pads with zeros.
@@ -124,6 +133,7 @@ func (f *openFile) WriteAt(p []byte, offset int64) (n int, err error) {
 		size, err := f.disk.extend(f.inode, offset+int64(len(p)))
 		n = int(max(size-offset, 0))
 		if n > 0 {
+			f.disk.names.resize(f.inode, max(len(f.inode.data), int(offset)+n))
 			f.inode.write(p[:n], int(offset))
 		}
 		return err
@@ -139,7 +149,7 @@ func (f *openFile) Truncate(size int64) error {
 	return f.perform(f.disk.writing(what, func() error {
 		_, err := f.disk.extend(f.inode, size)
 		if err == nil {
-			f.inode.truncate(int(size))
+			f.disk.names.truncate(f.inode, int(size))
 		}
 		return err
 	}))
@@ -177,13 +187,11 @@ func (d *Disk) extend(file *inode, end int64) (int64, error) {
 		return end, nil
 	}
 	if !d.full {
-		room = cmp.Or(d.config.Capacity, maxDiskCapacity)
-		for _, other := range d.names.now { //simvet:allow order: a sum
-			if other != file {
-				room -= int64(len(other.data))
-			}
+		others := d.names.used
+		if file.named {
+			others -= room
 		}
-		room = max(room, int64(len(file.data)))
+		room = max(room, cmp.Or(d.config.Capacity, maxDiskCapacity)-others)
 	}
 	if end <= room {
 		return end, nil

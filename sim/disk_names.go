@@ -17,6 +17,7 @@ type directory struct {
 	stored  map[string]*inode // the durable names, which are left if a crash loses all unsynced changes
 	changes []nameChange      // the changes that are not durable yet, the oldest first
 	made    uint64            // changes so far
+	used    int64             // bytes in the files of now
 }
 
 // nameChange removes one name (from) and creates another (to); either may be empty.
@@ -42,8 +43,36 @@ func (c nameChange) apply(names map[string]*inode) {
 func (d *directory) change(c nameChange) {
 	d.made++
 	c.number = d.made
+	d.setNamed(d.now[c.from], false)
+	d.setNamed(d.now[c.to], false)
+	d.setNamed(c.file, true)
 	c.apply(d.now)
 	d.changes = append(d.changes, c)
+}
+
+// setNamed records whether a file, which may be nil, has a name. No file has two.
+func (d *directory) setNamed(file *inode, named bool) {
+	if file == nil || file.named == named {
+		return
+	}
+	file.named = named
+	if named {
+		d.used += int64(len(file.data))
+	} else {
+		d.used -= int64(len(file.data))
+	}
+}
+
+// revert returns to the durable names and contents. files must have every file that has a name now, or a durable one.
+func (d *directory) revert(files []namedInode) {
+	for _, f := range files {
+		d.setNamed(f.inode, false)
+		f.inode.data, f.inode.writes = slices.Clone(f.inode.stored), nil
+	}
+	d.now, d.changes = maps.Clone(d.stored), nil
+	for _, file := range d.now { //simvet:allow order: a sum
+		d.setNamed(file, true)
+	}
 }
 
 // store stores the first n changes that are not stored.
@@ -87,7 +116,7 @@ func (d *Disk) Create(name string) (core.File, error) {
 		err = d.perform(d.writing("create "+name, func() error {
 			file = d.names.now[name]
 			if file != nil {
-				file.truncate(0)
+				d.names.truncate(file, 0)
 				return nil
 			}
 			file = &inode{}
