@@ -60,7 +60,7 @@ func TestEveryMessageAndBlockingCallMeetsItsFaults(t *testing.T) {
 	all := All()
 	sc := all[slices.IndexFunc(all, func(sc *Scenario) bool { return sc.ID == "generated-calls" })]
 	simtest.CheckWith(t, simtest.Options{
-		Probed:   probed(),
+		Probed:   need.AtFull(-1, 1),
 		Scenario: sc.ID, Seeds: 256, Further: 8192, TwinEvery: 64, Sometimes: slices.Concat(calls, messages),
 	}, sc.Play)
 }
