@@ -121,7 +121,7 @@ var verdictKeys = []key[Job]{
 		text: "conditions that must hold; also as a list without require",
 	}, {
 		name: "thresholds.failed", to: func(j *Job) any { return &j.Thresholds.Failed }, example: "1%", def: "100%",
-		bounds: shares, text: "requests that failed or had no response; replaces the default error_rate < 1%",
+		bounds: shares, text: "requests that failed or had no response; replaces error_rate < 1%",
 	}, {
 		name: "thresholds.not_started", to: func(j *Job) any { return &j.Thresholds.NotStarted }, example: "0.1%",
 		def: "1%", bounds: shares, text: "never sent: too many were still waiting for a response",
