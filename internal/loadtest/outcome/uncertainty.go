@@ -8,6 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
@@ -72,7 +73,9 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
 		p.untimed = less(uint64(ended), p.Times.Count())
 	}
-	if c.Figure == threshold.SentRate && (e.Result.HasIterations() || len(c.Tagged) > 0) && hasShards(e.Result) {
+	iterates := e.Result.HasIterations() || // The result does not show the steps of a workflow that never started.
+		slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Iterations })
+	if c.Figure == threshold.SentRate && (iterates || len(c.Tagged) > 0) && hasShards(e.Result) {
 		p.countInArrivals()
 	}
 	p.Planned += min(p.absence().requests(p.Counts.Sent()), math.MaxUint64)

@@ -104,7 +104,7 @@ func Accept(file, reason string) (list, earlier string, _ error) {
 	if err := lock.Lock(); err != nil {
 		return list, "", err
 	}
-	defer lock.Close()
+	defer func() { _ = lock.Close() }() // The lock also ends with the process.
 	text, err := os.ReadFile(list)
 	if errors.Is(err, fs.ErrNotExist) {
 		text = []byte("format: 1\n")
