@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/assert"
@@ -49,17 +50,17 @@ var secretsTests = []struct {
 	commands string
 	run      func(*leakSearch)
 }{
-	{"run up follow status list results report compare", (*leakSearch).load},
+	{"run gate manager worker follow status list results report compare", (*leakSearch).load},
 	{"init", (*leakSearch).initJobs},
 	{"races merge accept", (*leakSearch).races},
-	{"test replay verify", (*leakSearch).with},
+	{"test replay verify bisect", (*leakSearch).with},
 }
 
 const (
-	// commandsWithoutSecrets get none, or print no text of a job or a run. gate, manager and worker are the parts of
-	// up, and bisect prints what verify does.
-	commandsWithoutSecrets = "ops vet demo sim doctor scenarios set cancel target gate manager worker token ledger " +
-		"guide version completion bisect bisect-step"
+	// commandsWithoutSecrets get none, or print no text of a job or a run. up runs the nodes in one process, and
+	// bisect-step is a part of bisect.
+	commandsWithoutSecrets = "ops vet demo sim doctor scenarios set cancel target up token ledger guide version " +
+		"completion bisect-step"
 	// inputFlags name files that a command reads, or in which it keeps what a job needs. Each other flag with a file or
 	// a folder is an output, and leakSearch.run passes it.
 	inputFlags = "har vegeta openapi postman cacert cert cert-key tls-cert tls-key tls-ca data data-files replay " +
@@ -215,9 +216,11 @@ func (s *leakSearch) load() {
 		require.NotContains(s, s.read("run.markdown")+s.read("run.junit"), failure.cause, "they have no bodies")
 	}
 
-	up := start(s.T, "up", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0", "--verbose", "--workers", "5")
-	gate := "--gate=" + regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]
-	site := up.next(s.T, `see (http://\S+)/`)
+	kept := filepath.Join(s.folder, "kept")
+	nodes := []*node{s.startNode("gate", "--listen=127.0.0.1:0", "--web=127.0.0.1:0", "--results="+kept)}
+	gate, site := "--gate="+nodes[0].address, nodes[0].next(s.T, `see (http://\S+)/`)
+	nodes = append(nodes, s.startNode("manager", "--datacenter=dc", "--listen=127.0.0.1:0", gate))
+	nodes = append(nodes, s.startNode("worker", "--name=w", "--cores=20", "--manager="+nodes[1].address))
 	said := s.run(-1, "run", "job.yaml", gate, "--verbose", "--show-failures", "--markdown=bodies.md")
 	require.Contains(s, said, "its target with what was provided")
 	require.Contains(s, said, "/echo/***")
@@ -230,18 +233,31 @@ func (s *leakSearch) load() {
 	s.shown["job's page"] = get(s.T, site+"/"+page) + get(s.T, site+"/"+page+"/events") + get(s.T, site+"/metrics")
 	job := strings.TrimPrefix(page, "jobs/")
 	s.runWithOutputs(-1, []string{"follow", job, gate})
-	s.run(-1, "results", job, gate)
+	require.Eventually(s, func() bool {
+		_, err := os.Stat(filepath.Join(kept, job+".json"))
+		return err == nil
+	}, time.Minute, 50*time.Millisecond)
+	s.runWithOutputs(exitcode.OK, []string{"results", job, gate})
+	s.shown["kept page"] = get(s.T, site+"/results/"+job)
 	for _, format := range []string{"--json=false", "--json"} {
 		s.run(-1, "status", job, gate, format)
 		s.run(exitcode.OK, "list", gate, format)
 	}
 	s.runWithOutputs(exitcode.OK, []string{"report", "stored.json"})
 	s.runWithOutputs(-1, []string{"compare", "stored.json", "run.out", "--any-plan"})
-	require.NoError(s, up.Process.Signal(os.Interrupt))
-	rest, err := io.ReadAll(up.lines)
-	require.NoError(s, err)
-	require.Zero(s, up.stop())
-	s.commands, s.shown["nodes"] = append(s.commands, "up"), string(rest)+up.problems.String()
+	for i, n := range slices.Backward(nodes) {
+		require.NoError(s, n.Process.Signal(os.Interrupt))
+		rest, err := io.ReadAll(n.lines)
+		require.NoError(s, err)
+		n.stop()
+		s.shown[fmt.Sprint("node ", i)] = string(rest) + n.problems.String()
+	}
+}
+
+// startNode starts a node that logs all that it can.
+func (s *leakSearch) startNode(args ...string) *node {
+	s.commands = append(s.commands, args[0])
+	return start(s.T, append(args, "--verbose", "--decisions="+filepath.Join(s.folder, args[0]+".decisions"))...)
 }
 
 func (s *leakSearch) initJobs() {
@@ -337,6 +353,12 @@ func (s *leakSearch) with() {
 	s.env = append(s.env, "REDIS_PASSWORD=Mk7server4Zq", "PASSWORD=Mk7setup4Zq")
 	s.run(exitcode.Failed, replay...)
 	s.runWithOutputs(exitcode.Failed, append([]string{"verify", file}, flags...))
+	need.Git(s, s.folder, "init", "--quiet")
+	need.Git(s, s.folder, "add", "go.mod", "store_test.go")
+	need.Git(s, s.folder, "commit", "--quiet", "--message=first")
+	need.Git(s, s.folder, "commit", "--quiet", "--allow-empty", "--message=second")
+	bisect := append([]string{"bisect", file, "HEAD~", "HEAD", "--seeds=5"}, flags...)
+	require.Contains(s, s.runWithOutputs(exitcode.NotStarted, bisect), "has the failure, too")
 	s.run(exitcode.Failed, "test", ".", "--with=redis://:${secrets.REDIS_PASSWORD}@localhost", "--env=INHERITED",
 		"--seed=1", "--seeds=50", "--shrink=0", "--out=plain.out")
 	s.runWithOutputs(exitcode.Failed, []string{"replay", s.failureFile("plain")})
