@@ -118,7 +118,12 @@ func total(d *results.Document, points []series.Point, count func(*series.Point)
 
 // occurs reports whether any point has a count, also in the warm-up.
 func occurs(points []series.Point, count func(*series.Point) uint64) bool {
-	return slices.ContainsFunc(points, func(p series.Point) bool { return count(&p) > 0 })
+	for i := range points {
+		if count(&points[i]) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 func totalText(n float64) string { return "total " + grouped(uint64(math.Round(n))) }
@@ -267,14 +272,26 @@ func errorChart(d *results.Document) chart {
 		}
 		add(fmt.Sprintf("%d other causes", len(causes)-separate), "e6", others, total(d, s.Points, others))
 	}
-	if occurs(s.Points, notSent) {
-		add("not sent", "plan", notSent, total(d, s.Points, notSent))
+	if unsent := unsentWhileRunning(d); occurs(s.Points, unsent) {
+		add("not sent", "plan", unsent, total(d, s.Points, unsent))
 	}
 	if len(c.Lines) == 0 {
 		c.Empty = "No errors."
 	}
 	c.draw(width(s), perSecond())
 	return c
+}
+
+// unsentWhileRunning returns the count of a point's requests that were not sent, without the rest of a cancelled plan.
+// That rest is counted in the point of the cancellation, where it would dwarf the errors.
+func unsentWhileRunning(d *results.Document) func(*series.Point) uint64 {
+	rest, points := d.NotSent["cancelled"], d.Series.Points
+	cancelled := map[*series.Point]uint64{}
+	for i := len(points) - 1; i >= 0 && rest > 0; i-- {
+		cancelled[&points[i]] = min(points[i].NotSent, rest)
+		rest -= cancelled[&points[i]]
+	}
+	return func(p *series.Point) uint64 { return p.NotSent - cancelled[p] }
 }
 
 // groupCharts compares workflows, or datacenters: those with the most requests.

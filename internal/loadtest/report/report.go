@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -266,27 +267,33 @@ func quantilesOf(d *results.Document) (out []quantile) {
 type ending struct {
 	Name, Class string
 	Count       uint64
+	Of          uint64 // what Count is a share of, as in the summary; 0 if it is none
 	Causes      []results.Cause
 }
 
 func endingsOf(d *results.Document) (out []ending) {
 	notSent := ending{Name: "not sent", Class: "none"}
-	for name, n := range d.NotSent {
+	if d.Iterations == nil { // Iterations have no plan in requests.
+		notSent.Of = d.Planned
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.NotSent)) {
+		n := d.NotSent[name]
 		notSent.Count += n
-		if name != "no_resources" { // the causes of no_resources are listed individually
+		if n > 0 && name != "no_resources" { // the causes of no_resources are listed individually
 			notSent.Causes = append(notSent.Causes, results.Cause{Cause: reason(name), Count: n, Outcome: "not_sent"})
 		}
 	}
+	ended := d.OK + d.Failed + d.Unknown
 	for _, e := range []ending{
-		{"ok", "good", d.OK, nil}, {"failed", "bad", d.Failed, nil}, {"no response", "warn", d.Unknown, nil},
-		{"interrupted", "none", d.Interrupted, nil}, notSent,
+		{"ok", "good", d.OK, ended, nil}, {"failed", "bad", d.Failed, ended, nil},
+		{"no response", "warn", d.Unknown, ended, nil}, {"interrupted", "none", d.Interrupted, 0, nil}, notSent,
 	} {
 		if e.Count == 0 {
 			continue
 		}
 		for _, c := range d.Causes {
 			name := map[string]string{"unknown": "no response", "not_sent": "not sent"}[c.Outcome]
-			if name == e.Name || c.Outcome == e.Name {
+			if c.Count > 0 && (name == e.Name || c.Outcome == e.Name) {
 				e.Causes = append(e.Causes, c)
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/browser"
 	"github.com/windtunnel/windtunnel/internal/loadtest/report"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
 func written(t *testing.T, d *results.Document) string {
@@ -199,4 +200,19 @@ func TestThePageOfASearchShowsTheCurveAndItsKnee(t *testing.T) {
 	require.Contains(t, written(t, d), "200/s so far, between 190/s and 207/s")
 	d.HighestRate.Steps, d.HighestRate.Rate, d.HighestRate.High, d.State = nil, 0, nil, "RUNNING"
 	require.Contains(t, written(t, d), "no step has shown yet which rate holds")
+}
+
+func TestAnInterruptedRunShowsTheErrorsOfItsRequests(t *testing.T) {
+	d := &results.Document{
+		State: "CANCELLED", Planned: 6000, Requests: 100, OK: 28, Failed: 72,
+		NotSent: map[string]uint64{"cancelled": 5900, "worker_lost": 0},
+		Series: &series.Series{StepMS: 1000, LengthMS: 2000, Points: []series.Point{
+			{OK: 28, Failed: 22}, {Failed: 50, NotSent: 5900},
+		}},
+	}
+	var page strings.Builder
+	require.NoError(t, report.WriteBody(&page, d))
+	require.Contains(t, page.String(), `>failed</td><td class="n">72</td><td class="n">72 %<`)
+	require.NotContains(t, page.String(), "a worker was lost")
+	require.Equal(t, 1, strings.Count(page.String(), "not sent"), "in the table, and not in the chart of errors")
 }
