@@ -2,6 +2,7 @@ package run
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -18,7 +19,8 @@ func (w With) public() (With, *redact.Variables) {
 	const minUnique = 12 // A shorter value, as in DESKTOP_SESSION=ubuntu, may have other meanings.
 	v := &redact.Variables{Lookup: os.LookupEnv}
 	for _, variable := range os.Environ() { // The shell may have put such a value on the command line.
-		if name, value, _ := strings.Cut(variable, "="); len(value) >= minUnique && redact.IsSecretName(name) {
+		name, value, _ := strings.Cut(variable, "=")
+		if len(value) >= minUnique && redact.IsSecretName(name) && !isPath(value) {
 			v.All = append(v.All, redact.Variable{Name: name, Value: value})
 		}
 	}
@@ -38,6 +40,12 @@ func (w With) public() (With, *redact.Variables) {
 	}
 	w.Setup = v.ReplaceInCommand(w.Setup)
 	return w, v
+}
+
+// isPath reports whether a value names a file or a folder, as PWD and GOOGLE_APPLICATION_CREDENTIALS do.
+func isPath(value string) bool {
+	_, err := os.Stat(value)
+	return err == nil && filepath.IsAbs(value)
 }
 
 func hasValueOf(value string) func(redact.Variable) bool {

@@ -90,3 +90,10 @@ func TestFailureFilesKeepWithButNoSecrets(t *testing.T) {
 	_, err = WithOf(explore.File{Config: map[string]string{"with": "{"}})
 	require.ErrorContains(t, err, "damaged")
 }
+
+func TestTheWorkingFolderIsNoPassword(t *testing.T) {
+	folder := t.TempDir()
+	t.Setenv("PWD", folder)
+	t.Setenv("MYSQL_PWD", "k7f3a9c1d2e4")
+	require.Equal(t, []string{folder, "${secrets.MYSQL_PWD}"}, With{}.PublicArgs([]string{folder, "k7f3a9c1d2e4"}))
+}
