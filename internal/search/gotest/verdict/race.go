@@ -41,9 +41,10 @@ func (j judge) printedRace(report string) *explore.Failure {
 }
 
 // IsSwapped reports whether two failures are one data race with its accesses in opposite orders. first may come from a
-// failure file, whose message has the paths and the lines of another checkout.
+// failure file, whose message has the paths and the lines of another checkout. It is false for the programs
+// of ops.Check, whose other order may need other calls, and is often all that shows a further race.
 func IsSwapped(p gotest.Package, first, second *explore.Failure) bool {
-	if SymptomOf(first) != DataRace || SymptomOf(second) != DataRace {
+	if SymptomOf(first) != DataRace || SymptomOf(second) != DataRace || repeatLine.MatchString(second.Message) {
 		return false
 	}
 	sides, earlier := judge{pkg: p}.raceSides(second.Message), raceAccess.FindAllString(first.Message+"\n", 2)
