@@ -43,7 +43,7 @@ func TestAChildOfAnotherUserIsJudgedLikeAnyOther(t *testing.T) {
 	}
 	top := newFiles(t)
 	asNobody := func(script string) *exec.Cmd {
-		command := exec.Command("sh", "-c", script, top)
+		command := exec.Command("/bin/sh", "-c", script, top)
 		command.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 		return command
 	}
@@ -86,11 +86,11 @@ func TestAChildOfAnEarlierCommandChangesNothingAndBlamesNobody(t *testing.T) {
 	before := statesOf(t, top)
 	wakes, wake := newPipe(t)
 	ended, ends := newPipe(t)
-	earlier := exec.Command("sh", "-c", "(read x <&3; echo >f; echo >../shared/user/f; echo tried >&4) >&- 2>&- &")
+	earlier := exec.Command("/bin/sh", "-c", "(read x <&3; echo >f; echo >../shared/user/f; echo tried >&4) >&- 2>&- &")
 	earlier.Dir, earlier.ExtraFiles = top+"/copy", []*os.File{wakes, ends}
 	runWatched(t, earlier, newMonitor(top))
 
-	later := exec.Command("sh", "-c", "echo >&3; read x <&4; echo $x")
+	later := exec.Command("/bin/sh", "-c", "echo >&3; read x <&4; echo $x")
 	later.ExtraFiles = []*os.File{wake, ended}
 	ends.Close()
 	out, record := runWatched(t, later, newMonitor(top))
@@ -107,7 +107,7 @@ func TestADisownedChildBlamesNobodyAndItsCommandGoesOn(t *testing.T) {
 	wakes, wake := newPipe(t)
 	said, says := newPipe(t)
 	const orphan = "( (read x <&3; echo >../shared/user/f; echo >&4) & ); echo >&4; "
-	command := exec.Command("sh", "-c", orphan+"read x; echo >f")
+	command := exec.Command("/bin/sh", "-c", orphan+"read x; echo >f")
 	command.Dir, command.ExtraFiles = top+"/copy", []*os.File{wakes, says}
 	input, err := command.StdinPipe()
 	require.NoError(t, err)
@@ -164,7 +164,7 @@ func TestAnInterruptedCallIsRecordedAndCanBeRestarted(t *testing.T) {
 		self, err := os.Executable()
 		require.NoError(t, err)
 		require.NoError(t, os.Symlink(self, top+"/copy/writer"))
-		command := exec.Command("sh", "-c", "PATH=.; writer interrupted,new,../shared/user/f; exit") // a child
+		command := exec.Command("/bin/sh", "-c", "PATH=.; writer interrupted,new,../shared/user/f; exit") // a child
 		command.Dir, command.ExtraFiles = top+"/copy", []*os.File{busy, isSignalled}
 		monitor := newMonitor(top)
 		monitor.RestartsCalls = restarts
