@@ -85,7 +85,6 @@ func times(s *series.Series, points []series.Point, of func(*series.Point) *floa
 
 func sent(p *series.Point) uint64    { return p.SentOrEnded() }
 func errored(p *series.Point) uint64 { return p.Failed + p.Unknown }
-func notSent(p *series.Point) uint64 { return p.NotSent }
 func p99(p *series.Point) *float64   { return p.P99 }
 
 func answered(p *series.Point) uint64 {
