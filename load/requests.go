@@ -244,7 +244,7 @@ func (r *requests) end(s *scope, whole load.Sample, giveUp func()) {
 	case r.recorded+len(r.open) == 0:
 		r.record(&active, nil)
 	case r.recorded == 0 && len(r.open) == 1 && r.open[0].Outcome == stats.NotSent:
-		itinerary.EndLike(&whole, &r.open[0].Sample, false) // It counts as an arrival that was not sent.
+		itinerary.EndLike(&whole, &r.open[0].Sample, false) // The iteration counts as not sent.
 	default:
 		r.conclude(s, &active)
 		r.recordOpen(func(*exchange) bool { return true })

@@ -54,7 +54,7 @@ func (d *directory) resize(file *inode, size int) {
 // resize returns content with this size. It pads with zeros.
 func resize(content []byte, size int) []byte {
 	if size <= len(content) {
-		return content[:size] // It keeps its capacity, so that the next append need not copy it.
+		return content[:size] // With its capacity kept, the next append need not copy the content.
 	}
 	return append(content, make([]byte, size-len(content))...)
 }

@@ -15,7 +15,7 @@ const afterGrace = time.Second
 // Wait waits until Serve has returned. Call it last in the boot function of a node with Config.Grace: the process ends
 // when that function returns. The error says how many requests have outlasted the grace period.
 func (n *Node) Wait() error {
-	_ = n.env.Sleep(n.life, core.Forever) // It returns only when Serve has ended this context.
+	_ = n.env.Sleep(n.life, core.Forever) // Sleep returns only when Serve has ended this context.
 	if late := n.outlasting.Load(); late > 0 {
 		return fmt.Errorf("rpc: stop: requests that were cancelled after %v: %d", n.config.Grace, late)
 	}
@@ -29,7 +29,7 @@ func (n *Node) withGrace(stop, serving context.Context) (handlers context.Contex
 	stop, end = n.env.WithCancel(stop)
 	n.env.Go("rpc/drain", func() {
 		defer cancelHandlers()
-		_ = n.env.Sleep(stop, core.Forever) // It returns only when stop has ended.
+		_ = n.env.Sleep(stop, core.Forever) // Sleep returns only when stop has ended.
 		if serving.Err() != nil {
 			return
 		}

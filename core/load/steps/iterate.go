@@ -143,7 +143,7 @@ func (it *iteration) wait(pause time.Duration) bool {
 // lets the user log in again for it, once.
 func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 	step, name := &it.run.steps[i], it.run.plan[i].name
-	var early []load.Sample // the tries whose outcome depends on that of the last one
+	var early []load.Sample // the tries whose outcome depends on the last try
 	var sample load.Sample
 	for goesOn := true; goesOn; {
 		before := len(it.seen)
@@ -161,7 +161,7 @@ func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 			it.record(name, sample)
 			goesOn = it.renew(logins)
 		case sample.Outcome == stats.Failed && mayBeEarly && len(early)+1 < int(step.Tries):
-			sample.Exchange = nil // that of the last try explains a failure
+			sample.Exchange = nil // the last try explains a failure
 			early = append(early, sample)
 			it.add(&sample)
 			goesOn = it.wait(step.TryPause)

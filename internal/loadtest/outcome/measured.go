@@ -99,7 +99,7 @@ func (e *Ending) span() time.Duration {
 func (c *cut) settled() time.Duration {
 	from := c.warmUp
 	if c.byPlan && c.warmUp > 0 {
-		from = max(c.course.WarmUpEnd(c.warmUp), 0) // It may lie before the window that has arrived first.
+		from = max(c.course.WarmUpEnd(c.warmUp), 0) // The end may lie before the first window.
 	}
 	if m := c.result.Measured; c.ofGate && m.Settled != 0 {
 		return max(from, time.Duration(m.Settled-m.Begin)*m.Window)

@@ -156,7 +156,7 @@ func (r *Recorder) plannedStart(workflow string, known map[string]time.Duration)
 	}
 	known[workflow] = start // ends a cycle in a damaged Config
 	for _, before := range r.config.After[workflow] {
-		if first, started := r.started[before]; started { // It lasts until its last response.
+		if first, started := r.started[before]; started { // A workflow lasts until its last response.
 			responded := r.endOf(before) - r.config.Window - r.since(first) - r.lateWorker(before)
 			start = max(start, r.plannedStart(before, known)+max(r.elapsed(before, false), responded))
 		}

@@ -100,7 +100,7 @@ var preparations = map[string]func(a, b string) error{
 	"descend": func(a, _ string) error { // into folders whose path is longer than PATH_MAX
 		name, err := strings.Repeat("deep", 60), os.Chdir(a)
 		for range 20 {
-			_ = os.Mkdir(name, 0o700) // It may exist.
+			_ = os.Mkdir(name, 0o700) // The folder may exist.
 			err = errors.Join(err, os.Chdir(name))
 		}
 		return err

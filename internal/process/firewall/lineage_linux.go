@@ -42,7 +42,7 @@ func latestBirth() birth {
 type process struct {
 	birth
 	parent int
-	isFork bool // It still runs its parent's program.
+	isFork bool // The process still runs its parent's program.
 }
 
 func readProcess(pid int) (p process, ok bool) {

@@ -116,7 +116,7 @@ func (c *claim) takeOver() bool {
 	if cmp.Or(noFolder, noMarker) != nil || !info.IsDir() || !isOurs(info) {
 		return false
 	}
-	lock := flock.New(filepath.Join(c.ownerFolder(), lockName), flock.SetFlag(os.O_RDWR)) // It is not created.
+	lock := flock.New(filepath.Join(c.ownerFolder(), lockName), flock.SetFlag(os.O_RDWR)) // without O_CREATE
 	if locked, _ := lock.TryLock(); !locked {
 		return false
 	}

@@ -47,7 +47,7 @@ func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 	})
 	return func(result *Result) {
 		if r.EndsAtRefusal() {
-			before.Entries = append(before.Entries, result.Records.All(records.Refused)...) // They name the line.
+			before.Entries = append(before.Entries, result.Records.All(records.Refused)...) // for the writing line
 			result.Records, result.Left = before, 0
 			result.Passed, result.TimedOut, result.Exhausted, result.Spinning = false, false, false, false
 		}

@@ -19,7 +19,7 @@ func learnTraffic(secrets *redact.Secrets, data []byte) {
 	head, body, hasHead := bytes.Cut(data[:min(len(data), maxSearched)], []byte("\r\n\r\n"))
 	lines := strings.Split(string(head), "\r\n")
 	if !hasHead || !strings.Contains(lines[0], "HTTP/1.") {
-		secrets.LearnMessage(redact.Message{Status: http.StatusBadRequest, Body: string(head)}) // It may be an error.
+		secrets.LearnMessage(redact.Message{Status: http.StatusBadRequest, Body: string(head)}) // maybe an error text
 		return
 	}
 	m := redact.Message{URL: lines[0], Headers: lines[1:], Body: string(body)}

@@ -43,7 +43,7 @@ func (h grouped) scheduleRegister() (placed []placement, ok bool) {
 		place(z.write)
 		place(z.reads...)
 	}
-	for _, read := range h.lostReads { // It fits anywhere.
+	for _, read := range h.lostReads { // Such a read fits anywhere.
 		if !read.optional {
 			placed = append(placed, placement{op: read, at: read.call, deadline: read.end})
 		}

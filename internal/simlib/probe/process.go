@@ -145,7 +145,7 @@ func blockFinalizers() {
 }
 
 func respond(a Answer) {
-	text, _ := json.Marshal(a) // It has only strings and numbers.
+	text, _ := json.Marshal(a) // An Answer has only strings and numbers.
 	fmt.Fprintf(os.Stderr, "\n%s%s\n", answerPrefix, text)
 }
 

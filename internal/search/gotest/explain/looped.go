@@ -13,7 +13,7 @@ type Looped struct {
 	Command   string `json:"command"`
 	Processes int    `json:"processes"` // how many processes have run the command side by side
 	settings.Rate
-	Plain bool `json:"plain_run,omitempty"` // It was the plain run of a search, which has no rate.
+	Plain bool `json:"plain_run,omitempty"` // The plain run of a search has failed; it has no rate.
 
 	// Only reports that the simulation has not had the failure. The other fields are set only then.
 	Only   bool     `json:"only,omitempty"`

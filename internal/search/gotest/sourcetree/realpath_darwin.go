@@ -22,7 +22,7 @@ func realPath(path string) (string, error) {
 		return filepath.Join(parent, filepath.Base(path)), err
 	}
 	defer folder.Close()
-	var pinner runtime.Pinner // It keeps the buffer off the stack, which could move.
+	var pinner runtime.Pinner // keeps the buffer off the stack, which could move.
 	defer pinner.Unpin()
 	buffer := new([unix.PathMax]byte)
 	pinner.Pin(buffer)
