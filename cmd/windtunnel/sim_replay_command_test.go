@@ -54,5 +54,10 @@ func TestReplayOfATestsFailureRunsItsTest(t *testing.T) {
 		in := &console.Console{Ctx: t.Context(), Out: &shown, Err: &shown}
 		require.Equal(t, c.code, execute(in, append([]string{"replay", path}, c.flags...)), shown.String())
 		require.Contains(t, shown.String(), strings.ReplaceAll(c.want, "FILE", filepath.Join(folder, path)))
+		if c.scenario == "zombies" {
+			shown.Reset()
+			require.Equal(t, 4, execute(in, []string{"verify", path}), shown.String())
+			require.Contains(t, shown.String(), "release cd3ad208")
+		}
 	}
 }

@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/module"
@@ -13,6 +14,9 @@ const ownModule = "github.com/windtunnel/windtunnel"
 
 // lastRelease is the version of the oldest library whose tests this command judges.
 const lastRelease = "v0.0.0-20270105100752-cd3ad2087ff4"
+
+// lastReleaseFile is a file of package sim that the last release has added.
+const lastReleaseFile = "nemesis_aim.go"
 
 var errOldLibrary = errors.New("this module requires a windtunnel library from before the release cd3ad208: " +
 	"upgrade it with `go get " + ownModule + "@latest`, or update the folder that replaces it")
@@ -28,9 +32,9 @@ func checkLibrary(packages []listedPackage) error {
 }
 
 func (p listedPackage) isOldLibrary() bool {
-	// A folder has no version. Only the libraries that announce no protocol have this package, and the tests of
-	// these would pass unchecked.
-	if p.ImportPath == ownModule+"/internal/program" {
+	// A folder has no version, so its contents decide. Only libraries that announce no protocol have the first package.
+	if p.ImportPath == ownModule+"/internal/program" ||
+		p.ImportPath == ownModule+"/sim" && !slices.Contains(p.GoFiles, lastReleaseFile) {
 		return true
 	}
 	version := p.Module.Version

@@ -31,3 +31,11 @@ func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 		require.Equal(t, c.want, checkLibrary([]listedPackage{{ImportPath: "fmt"}, p}), listed)
 	}
 }
+
+func TestAFolderFromBeforeTheLastReleaseIsRefused(t *testing.T) {
+	require.FileExists(t, "../../../sim/"+lastReleaseFile)
+	folder := []listedPackage{{ImportPath: ownModule + "/sim", GoFiles: []string{"world.go"}}}
+	require.Equal(t, errOldLibrary, checkLibrary(folder))
+	folder[0].GoFiles = append(folder[0].GoFiles, lastReleaseFile)
+	require.NoError(t, checkLibrary(folder))
+}

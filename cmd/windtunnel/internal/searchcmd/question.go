@@ -42,7 +42,7 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 	case q.With.IsSet():
 		return q, fmt.Errorf("--with is only for the failure of a Go test, and %s is of a simulation", path)
 	case failure.location == "":
-		return q, fmt.Errorf("%s: %w %q", path, errNoTest, q.File.Scenario)
+		return q, fmt.Errorf("%s: %w %q; %s", path, errNoTest, q.File.Scenario, failure.whatReplays())
 	}
 	q.Package, q.Pattern, q.Source = failure.location, gotool.RunPattern(failure.test), failure.source
 	return q, nil

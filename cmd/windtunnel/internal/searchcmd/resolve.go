@@ -87,14 +87,18 @@ func resolve(path string) (r resolved, err error) {
 // unknownScenario returns the error for a failure that neither a scenario nor a test runs. It shows the failure, and
 // says what can replay it.
 func (r resolved) unknownScenario() error {
-	writer := ""
-	if r.File.Commit != "" {
-		writer = fmt.Sprintf("; commit %s wrote the file, and gives the same run", r.File.Commit)
-	}
 	return fmt.Errorf("%s: this program has no scenario %q; `windtunnel scenarios` lists those it has\n"+
-		"the stored failure: %s\n"+
-		"if the scenario was one of windtunnel's own, release cd3ad208 can replay the file%s",
-		r.Path, r.File.Scenario, cmp.Or(r.File.Failure.Message, r.File.Failure.Key), writer)
+		"the stored failure: %s\n%s",
+		r.Path, r.File.Scenario, cmp.Or(r.File.Failure.Message, r.File.Failure.Key), r.whatReplays())
+}
+
+// whatReplays names the release and the commit that can replay the failure of an unknown scenario.
+func (r resolved) whatReplays() string {
+	const release = "if the scenario was one of windtunnel's own, release cd3ad208 can replay the file"
+	if r.File.Commit == "" {
+		return release
+	}
+	return fmt.Sprintf("%s; commit %s wrote the file, and gives the same run", release, r.File.Commit)
 }
 
 // suiteOf returns the suite that runs the failure of an ordinary test, a generated test or a group of requests.
