@@ -1,5 +1,5 @@
 // Package bank has a lost update, and its correction. Its tests get PostgreSQL from testcontainers, and know nothing of
-// windtunnel. See docs/testing/containers.md.
+// windtunnel. See docs/testing/databases.md.
 package bank
 
 import "database/sql"

@@ -1,4 +1,4 @@
-# A sequential journey through the bank, for windtunnel races: see docs/testing/mysql.md.
+# A sequential journey through the bank, for windtunnel races: see docs/testing/databases.md.
 name: bank
 target: http://localhost:8080
 workflows:

@@ -21,7 +21,7 @@ type MergeCommand struct {
 func (*MergeCommand) Help() string {
 	return "Each bug is one finding, with its simplest failure file: new, known, accepted, gone (its replay " +
 		"passes) or stale (it cannot be replayed). --out also gets report.html, the corpus and the summed " +
-		"coverage. Start the next shards in copies of it. docs/simulation/ci.md has the details.\n\n" +
+		"coverage. Start the next shards in copies of it. docs/testing/ci.md has the details.\n\n" +
 		exitcode.Search().Help()
 }
 

@@ -71,7 +71,7 @@ func (*TestCommand) Help() string {
 		"reported with the delays that matter, and written to testdata/failures of its package; files there are " +
 		"replayed first.\n\n" +
 		"Each package also runs once as by go test -race, with its Examples and fuzz seeds.\n\n" +
-		"Each flag of go test works, or says what to use. docs/testing/go-tests-limits.md has the limits.\n\n" +
+		"Each flag of go test works, or says what to use. docs/testing/limits.md has the limits.\n\n" +
 		"Without a seed, a search continues where the last ended: what has changed, or is under-explored, comes " +
 		"first. Failures that windtunnel accept has listed with a reason are no failures.\n\n" +
 		exitcode.Search().Help()

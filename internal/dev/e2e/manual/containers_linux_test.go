@@ -90,7 +90,7 @@ func TestContainers(t *testing.T) {
 	t.Run("faults", own.injectsFaults)
 }
 
-// findsLostUpdate is the example of docs/testing/containers.md.
+// findsLostUpdate is the example of docs/testing/databases.md.
 func (m containerModule) findsLostUpdate(t *testing.T) {
 	reasons, files, printed := m.search(t, 1, ".", "--with=docker", "--seeds=20", "--shrink=1h")
 	require.Equal(t, map[string]string{"TestDeposit": "", "TestDepositLocked": ""}, reasons, printed)

@@ -27,7 +27,10 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	need.Compiler(t)
 	byDefault := append(outside(t), "WINDTUNNEL_NO_PLAIN=false")
 	environment := append(slices.Clip(byDefault), "WINDTUNNEL_NO_PLAIN="+need.AtFull("true", "false"))
-	play(t, "docs/start/install.md", t.TempDir(), environment)
+	install := exec.Command("go", "install", module+"/cmd/windtunnel@latest")
+	install.Dir, install.Env = t.TempDir(), environment
+	printed, err := install.CombinedOutput()
+	require.NoError(t, err, "%s", printed)
 	guides := []string{
 		"docs/simulation/tutorial.md", "docs/simulation/files.md", "docs/simulation/http.md", "docs/testing/types.md",
 		"docs/testing/regression-test.md", "docs/simulation/data-races.md",
@@ -44,16 +47,11 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 		need.Postgres(t)
 		play(t, "docs/testing/databases.md", t.TempDir(), environment)
 	})
-	t.Run("programs.md", func(t *testing.T) {
-		need.Full(t)
-		needFlask(t)
-		play(t, "docs/testing/programs.md", t.TempDir(), environment)
-	})
 	t.Run("README.md", func(t *testing.T) { play(t, "README.md", newModule(t, "example.com/bank"), byDefault) })
 	t.Run("guide.md", func(t *testing.T) {
 		play(t, "cmd/windtunnel/guide.md", newModule(t, "example.com/stock"), environment)
 	})
-	t.Run("adopting.md", func(t *testing.T) { adopt(t, environment) })
+	t.Run("getting-started.md", func(t *testing.T) { adopt(t, environment) })
 }
 
 // newModule returns the folder of a module without requirements, for a page that begins in the reader's own.
@@ -66,11 +64,11 @@ func newModule(t *testing.T, name string) string {
 // oldService is a module with an old Go version, and an older release of a module that windtunnel requires.
 const oldService = "internal/dev/e2e/manual/testdata/service"
 
-// adopt follows the page on adoption in oldService, whose requirements may gain only the module with assertions.
+// adopt follows "Getting started" in oldService, whose requirements may gain only the module with assertions.
 func adopt(t *testing.T, environment []string) {
 	folder := t.TempDir()
 	require.NoError(t, os.CopyFS(folder, os.DirFS(oldService)))
-	play(t, "docs/start/adopting.md", folder, environment)
+	play(t, "docs/start/getting-started.md", folder, environment)
 	const format = "{{.Path}} {{if .Main}}{{.GoVersion}}{{else}}{{.Version}}{{end}}"
 	list := exec.Command("go", "list", "-m", "-f", format, "all")
 	list.Dir, list.Env = folder, environment

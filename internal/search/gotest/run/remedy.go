@@ -88,7 +88,7 @@ func DescribeNotes(test string, notes []string) (lines string) {
 		lines += test + " wanted from outside: " + strings.Join(outside, ", ") + "\n"
 	}
 	if len(lacking) > 0 {
-		lines += test + " uses what is not simulated (docs/testing/machine.md): " + strings.Join(lacking, ", ") + "\n"
+		lines += test + " uses what is not simulated (docs/testing/limits.md): " + strings.Join(lacking, ", ") + "\n"
 	}
 	return lines
 }

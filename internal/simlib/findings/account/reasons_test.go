@@ -30,7 +30,7 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 		}
 	}
 	fresh += "\n## Notes of generated tests\n\nEach of these reasons makes a failure of `--types` a " +
-		"[note](../testing/generated-tests.md), whose effect is `cannot tell`.\n\n"
+		"[note](../testing/types.md#generated-tests), whose effect is `cannot tell`.\n\n"
 	for _, note := range notes() {
 		require.Equal(t, Doubtful, note.Effect())
 		fresh += fmt.Sprintf("- `%s`\n", note)

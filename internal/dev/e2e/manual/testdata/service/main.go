@@ -1,4 +1,4 @@
-// Command shop is the service of docs/start/adopting.md. It sells its only item to each request.
+// Command shop is the service of docs/start/getting-started.md. It sells its only item to each request.
 package main
 
 import (
