@@ -96,6 +96,8 @@ func (s *starter) requestSplit(share job.Share) (*protocol.Split, error) {
 		case errors.Is(err, errNoManager) && s.mayReturn(datacenter):
 			_ = s.wake.Wait(s.life, queuePollInterval)
 			continue
+		case errors.Is(err, rpc.Invalid):
+			return nil, fmt.Errorf("datacenter %s %w: %s", datacenter, job.ErrInvalid, role.Reason(err))
 		case rpc.IsPermanent(err), errors.Is(err, core.ErrTooLarge):
 			return nil, fmt.Errorf("datacenter %s refused: %s", datacenter, role.Reason(err))
 		}

@@ -49,6 +49,19 @@ func TestAJobThatADatacenterRefusesForGoodDoesNotWaitForIt(t *testing.T) {
 	})
 }
 
+func TestAResultSaysWhetherADatacenterRefusedTheJobAsInvalid(t *testing.T) {
+	simtest.CheckWith(t, few, func(r *check.Run) {
+		play(r, nil, func(s *stage) {
+			code := check.Draw(r, "the refusal", rpc.Invalid, rpc.NotPermitted)
+			s.refusal = rpc.Errorf(code, "no")
+			s.subscribe(s.submit("k", func(*protocol.JobSpec) {}).Job)
+			s.sleep(time.Second)
+			require.Contains(r, s.final.Message, "datacenter dc refused: ")
+			require.Equal(r, code == rpc.Invalid, s.final.Workflows[0].Datacenters[0].Invalid)
+		})
+	})
+}
+
 // A firewall may let the manager call the gate, but not the gate the manager.
 func TestAJobSaysWhyItWaitsForADatacenterThatSendsHeartbeats(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {

@@ -207,6 +207,8 @@ type DatacenterEnd struct {
 	Error      string
 	Whole      bool
 	Totals     stats.Counts
+	// Invalid is set if the datacenter has refused the workflow as invalid, as when one of its nodes is too old for it.
+	Invalid bool
 }
 
 // Fields implements wire.Message.
@@ -216,6 +218,7 @@ func (m *DatacenterEnd) Fields(c *wire.Coder) {
 	c.String(3, &m.Error)
 	c.Bool(4, &m.Whole)
 	wire.Nested(c, 5, &m.Totals)
+	c.Bool(6, &m.Invalid)
 }
 
 // DatacenterCauses is how the arrivals of one workflow in one datacenter ended, the most frequent cause first. It is a

@@ -52,11 +52,13 @@ func isByGate(message string) bool {
 		strings.HasPrefix(message, "the gate was stopped")
 }
 
-// NeedsUpgrade reports whether the job has failed because a manager or worker is too old for it. Gates and managers of
-// all versions send this message.
-func (e *Ending) NeedsUpgrade() bool {
-	return e.Result.State == protocol.JobFailed &&
-		strings.Contains(e.Result.Message, "has an older version of windtunnel, which would ignore")
+// IsRefused reports whether the job has failed because a datacenter has refused it as invalid, as when a manager or
+// worker is too old for it.
+func (e *Ending) IsRefused() bool {
+	isRefused := func(w protocol.WorkflowResult) bool {
+		return slices.ContainsFunc(w.Datacenters, func(dc protocol.DatacenterEnd) bool { return dc.Invalid })
+	}
+	return e.Result.State == protocol.JobFailed && slices.ContainsFunc(e.Result.Workflows, isRefused)
 }
 
 // verdict returns the exit code and its reason. Evidence against the target comes before any doubt about the run.
@@ -73,7 +75,7 @@ func (e *Ending) verdict() (code int, reason string) {
 	if why := e.targetFailure(); why != "" {
 		return exitcode.Failed, why
 	}
-	if e.NeedsUpgrade() {
+	if e.IsRefused() {
 		return exitcode.Usage, r.Message
 	}
 	if isCancelled && e.Aborted != nil {

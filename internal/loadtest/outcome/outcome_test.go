@@ -83,6 +83,8 @@ func TestExitCodes(t *testing.T) {
 	forgotten.Message = "cancelled: no client has followed it for 30s"
 	shutDown := result(protocol.JobCancelled)
 	shutDown.Message = "the gate was stopped"
+	refused := result(protocol.JobFailed)
+	refused.Workflows[0].Datacenters[0].Invalid = true
 	accepted := func(r *protocol.JobResult) *protocol.JobResult {
 		r.AcceptLost = true
 		return r
@@ -113,6 +115,7 @@ func TestExitCodes(t *testing.T) {
 		{"partial, counts do not add up", unbalanced(protocol.JobPartial), held, exitcode.Incomplete},
 		{"partial, lost accepted", accepted(unbalanced(protocol.JobPartial)), held, exitcode.OK},
 		{"failed", result(protocol.JobFailed), held, exitcode.Incomplete},
+		{"failed, since a datacenter has refused it", refused, held, exitcode.Usage},
 		{"failed, counts do not add up", unbalanced(protocol.JobFailed), held, exitcode.Incomplete},
 		{"failed, lost accepted", accepted(unbalanced(protocol.JobFailed)), held, exitcode.Incomplete},
 		{"timeout", result(protocol.JobTimeout), held, exitcode.Incomplete},

@@ -187,7 +187,7 @@ func (v *viewFlags) finish(c *commandIO, end ending) error {
 	c.KeepOutput()
 	end.unwritten = append(end.unwritten, v.write(c, document)...) // first, since showing the summary may block
 	c.closeScreen()
-	if end.NeedsUpgrade() && end.Result.Books.Sum.Applied.Sent() == 0 { // there are no figures to show
+	if end.IsRefused() && end.Result.Books.Sum.Applied.Sent() == 0 { // there are no figures to show
 		return exitcode.With(exitcode.Usage, errors.New(end.Result.Message))
 	}
 	c.sayf("\n%s", end.Summary(v.Verbose))

@@ -189,9 +189,12 @@ func checkSplit(spec *protocol.WorkflowSpec, split *protocol.Split) error {
 	return nil
 }
 
+// ErrInvalid is matched by the refusal of a datacenter that cannot run a workflow as it is written.
+var ErrInvalid = errors.New("refused")
+
 // giveUp records why a share is not dispatched.
 func (j *Job) giveUp(x *share, why error) {
-	x.refused = why.Error()
+	x.refused, x.invalid = why.Error(), errors.Is(why, ErrInvalid)
 	j.degrade(x.refused)
 	j.config.Log().Warn("share not dispatched", "job", j.id, "datacenter", x.datacenter, "why", x.refused)
 }

@@ -192,7 +192,7 @@ func (j *Job) workflowResult(w *workflow) protocol.WorkflowResult {
 			r.Missing = append(r.Missing, x.datacenter)
 		}
 		r.Datacenters = append(r.Datacenters, protocol.DatacenterEnd{
-			Datacenter: x.datacenter, State: x.result.State, Error: x.result.Error, Whole: x.whole,
+			Datacenter: x.datacenter, State: x.result.State, Error: x.result.Error, Whole: x.whole, Invalid: x.invalid,
 		})
 	}
 	return r

@@ -49,6 +49,7 @@ type share struct {
 	involved bool            // its manager may have allocated cores for it
 	split    *protocol.Split // the manager's answer
 	refused  string          // why it was not dispatched, once that is final
+	invalid  bool            // it was refused as invalid
 	attempts []uint64        // number of each shard's current attempt; empty until attempts are opened
 	statement
 	whole    bool // the result names the current attempts, and each has its final entry or is closed
@@ -70,6 +71,7 @@ func (x *share) Fields(c *wire.Coder) {
 	wire.Nested(c, 6, &x.result)
 	c.Bool(7, &x.whole)
 	c.Bool(8, &x.included)
+	c.Bool(9, &x.invalid)
 }
 
 func (j *Job) all() iter.Seq2[int, *workflow]   { return pointers(j.workflows) }
