@@ -66,7 +66,10 @@ func (p *part) countInArrivals() {
 		name, own := p.result.Workflows[i].Workflow, *p
 		own.lines = slices.DeleteFunc(slices.Clone(p.lines), func(l stats.Line) bool { return l.Workflow != name })
 		_, ownSent, ownPlanned := own.arrivals()
-		n := p.requestsPerArrival(name)
+		n := p.plannedSteps(name)
+		if n == 0 {
+			n = p.requestsPerArrival(name)
+		}
 		sent, planned = sent+float64(n*float64(ownSent)), planned+float64(n*float64(ownPlanned))
 	}
 	p.Counts, p.Planned = stats.Counts{OK: uint64(sent)}, planned
@@ -91,12 +94,7 @@ func (p *part) requestsPerArrival(workflow string) float64 {
 	if p.condition.Iteration {
 		return 1
 	}
-	steps, planned, most := p.condition.StepsIn(workflow), 0.0, 1.0
-	for _, s := range p.course.Steps(workflow) {
-		if steps.Has(s.Name) {
-			planned++
-		}
-	}
+	steps, most := p.condition.StepsIn(workflow), 1.0
 	for _, w := range workflowsOf(p.result, workflow) {
 		seen, sent := 0.0, w.InRequests().Counts.Sent()
 		for i := range w.Steps {
@@ -108,7 +106,18 @@ func (p *part) requestsPerArrival(workflow string) float64 {
 		}
 		most = max(most, seen, math.Ceil(float64(sent)/float64(max(w.Totals.Sent(), 1))))
 	}
-	return max(most, planned)
+	return max(most, p.plannedSteps(workflow))
+}
+
+// plannedSteps returns how many steps of a workflow's plan belong to the part. A function has no planned steps.
+func (p *part) plannedSteps(workflow string) (n float64) {
+	steps := p.condition.StepsIn(workflow)
+	for _, s := range p.course.Steps(workflow) {
+		if steps.Has(s.Name) {
+			n++
+		}
+	}
+	return n
 }
 
 // unsent returns the arrivals that were not sent because their worker was lost, was cut off, or never started them.

@@ -165,7 +165,11 @@ func interrupted(p *part) (g threshold.Gap, isTolerated bool) {
 func endedEarly(p *part) (g threshold.Gap, isTolerated bool) {
 	r := p.result
 	g.Untimed = r.State != protocol.JobCompleted
-	if r.State == protocol.JobCompleted || r.State == protocol.JobPartial && r.AcceptLost {
+	if r.State == protocol.JobCompleted {
+		return g, true
+	}
+	if r.State == protocol.JobPartial && r.AcceptLost { // The gate may have given up a workflow.
+		_, g.Sent = p.sum(func(l *stats.Line) uint64 { return l.Applied.NotSent[stats.Cancelled] })
 		return g, true
 	}
 	if !r.State.Terminal() && (p.condition.Selector != "" || r.HasIterations()) {
