@@ -94,6 +94,9 @@ func maximumAge() limit {
 		func(s *settings, d time.Duration) { s.gate.Windows.MaximumAge = d }}
 }
 
+// shortStuck returns a value of the limit job.Stuck that only backpressure may exceed without cost.
+func shortStuck() limit { return limit{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck} }
+
 // limits returns every limit that an outage can reach. A test requires a stated reason for each setting that is not in
 // this list.
 func limits() []limit {
@@ -120,7 +123,7 @@ func limits() []limit {
 		{"job.QueueWait gate.QueueWait", measurements, 24, redeliver,
 			func(s *settings, d time.Duration) { s.job.QueueWait = d }},
 		{"job.Stuck gate.Stuck", workerLink | gateLink, 24, redeliver, setStuck},
-		{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck}, // only backpressure may exceed this shorter value
+		shortStuck(),
 
 		{"gate.Lease", gateLink, 10, 0, nil},
 		{"gate.Heartbeat gate.Windows.LiveWithin", gateLink, 3, 0, nil},

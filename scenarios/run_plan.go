@@ -199,6 +199,9 @@ func (p planner) drawJob() {
 		if f.Model == generate.BusyUsers {
 			p.target.Latency = 300 * ms
 		}
+		if f.HasTwin && !f.HasSequel && !f.IsShared && f.Model == generate.ConstantRate {
+			f.TwinWaits = seconds(drawOr(p, "the twin begins after", p.preset.twinWaits, 0))
+		}
 	}
 	stall := check.Draw(p.run, "the target stalls", load.Stall{}, load.Stall{For: 1500 * ms},
 		load.Stall{From: 5 * second, For: 2 * second}, load.Stall{From: duration - 4*second, For: 2 * second})
@@ -243,7 +246,8 @@ func (p planner) drawJob() {
 // drawTrouble draws which requests the target fails quickly, and when.
 func (p planner) drawTrouble() {
 	t := check.Draw(p.run, "the trouble is of", harness.Trouble{}, harness.Trouble{}, harness.Trouble{Step: "enter"},
-		harness.Trouble{Step: "browse"}, harness.Trouble{OfOneUser: true}, harness.Trouble{Workflow: "sequel"})
+		harness.Trouble{Step: "browse"}, harness.Trouble{OfOneUser: true}, harness.Trouble{Workflow: "sequel"},
+		harness.Trouble{Workflow: "twin"})
 	t.Kind = check.Draw(p.run, "the troubled target", harness.FailsFast, harness.Refuses, harness.Crashes)
 	if f := p.file; len(f.Steps) == 0 && !f.HasLogin && !f.Model.IsClosed() && p.oneIn("workers lack sockets", 3) {
 		t.Kind = harness.NoSockets

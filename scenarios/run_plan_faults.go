@@ -105,6 +105,8 @@ func (p planner) approachLimit(isHarsh bool) {
 	// If the limit leaves no time for a recovery, inject a fault that the limit does not count, which must not change
 	// the result either.
 	switch {
+	case len(p.preset.lengths) > 0:
+		length = check.Draw(p.run, "fault 1 lasts", p.preset.lengths...)
 	case length <= 0 && aimsAt == oneWorker:
 		dead := limits()[1].in(p.shape)
 		length, aimsAt = dead.value-dead.margin, straggling

@@ -22,12 +22,14 @@ type preset struct {
 	odds     map[feature]int
 	wideOdds int              // in one run of so many, the job file has any keys and thresholds; 0: in no run
 	models   []generate.Model // of such a job file
-	targets  []target
-	isCalm   bool        // there is no fault
-	first    []faultName // of the first fault
-	begins   []float64   // when the first fault begins, after the load; by default also near the start or the end
-	anchor   anchor      // of the faults; by default the start of the load, or any if the first fault begins at 0
-	lengths  []float64   // of the first fault
+	// twinWaits is when the load of a parallel workflow begins, in such a job file. It is at most the duration.
+	twinWaits []float64
+	targets   []target
+	isCalm    bool        // there is no fault
+	first     []faultName // of the first fault
+	begins    []float64   // when the first fault begins, after the load; by default also near the start or the end
+	anchor    anchor      // of the faults; by default the start of the load, or any if the first fault begins at 0
+	lengths   []float64   // of the first fault
 	// near has the limits that the first fault may approach. All other limits are then widened. If near is empty, the
 	// cluster has its default limits.
 	near       []limit
@@ -79,10 +81,10 @@ func generatedJobFiles() *Scenario {
 		ID:         "generated-job-files",
 		Line:       "a job file with any keys meets a target that queues, fails or crashes: each threshold is true",
 		Invariants: []string{invariant.TrueVerdict},
-		Sometimes:  []string{"a run passed", "a run failed", "a run had no verdict"},
+		Sometimes:  []string{"a run passed", "a run failed", "a run had no verdict", "a workflow was stuck"},
 	}).drawnFrom(func() []preset {
 		calm := preset{
-			name: "no outage", durations: []float64{8}, wideOdds: 1, isCalm: true,
+			name: "no outage", durations: []float64{8}, wideOdds: 1, isCalm: true, twinWaits: []float64{0, 3, 6},
 			odds:    map[feature]int{sequel: 3, twin: 3, largeData: 0, otherJob: 0, idleTime: 0, standbyGates: 0},
 			targets: []target{usualTarget, troubled, troubled, troubled, troubled, overloaded, fewInFlight},
 		}
@@ -97,8 +99,13 @@ func generatedJobFiles() *Scenario {
 		users := []generate.Model{generate.Users, generate.Spike}
 		late := outage("a late worker", workerPause, nil, 0)
 		late.anchor, late.odds = atOpening, map[feature]int{sequel: 1, oneWorkerEach: 0, largeData: 0, otherJob: 0}
+		stuck := outage("a stuck workflow", workerPause, []generate.Model{generate.ConstantRate})
+		stuck.odds = map[feature]int{twin: 1, oneWorkerEach: 1, twoDatacenters: 0, sequel: 0, largeData: 0, otherJob: 0}
+		stuck.near, stuck.durations, stuck.twinWaits = []limit{shortStuck()}, []float64{18}, []float64{18}
+		stuck.changes, stuck.actionAims = []userAction{noAction, pausesForGood}, []aim{inRecovery}
+		stuck.lengths = []float64{8}
 		return []preset{
-			calm, calm, calm, login, late, outage("a worker stands still", workerPause, nil, 3, 5),
+			calm, calm, calm, login, late, stuck, outage("a worker stands still", workerPause, nil, 3, 5),
 			outage("users stand still", workerPause, []generate.Model{generate.BusyUsers}, 1, 2),
 			outage("a lost worker", workerLosses, nil, 1, 5), outage("lost users", workerLosses, users, 1, 4),
 		}

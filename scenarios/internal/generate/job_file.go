@@ -26,12 +26,16 @@ type JobFile struct {
 	HasSequel   bool          // the short workflow "sequel" runs after "wf"
 	HasTwin     bool          // the short workflow "twin" runs beside "wf", on as many cores
 	HasLogin    bool          // the workflow "login" runs first, and provides a token to the others
+	// TwinWaits is the length of a stage without load with which "twin" begins. It needs a ConstantRate.
+	TwinWaits time.Duration
 
 	// Widen draws the fields below.
 	Model    Model
 	Pause    time.Duration      // of each user, between two iterations
 	Spread   load.Spread        // of Pause
 	Steps    []load.Step        // without their requests
+	Timeout  time.Duration      // of a request; 0: one second
+	IsBrief  bool               // "twin" and "sequel" lack the last of three Steps
 	IsShared bool               // "wf" and "twin" share one load, by the weights 3 and 1
 	Limits   map[string]float64 // the built-in thresholds that the file states, as shares of 1
 	Settings protocol.JobSpec   // without workflows
@@ -54,8 +58,8 @@ const (
 // IsClosed reports whether the load has users, and no rate.
 func (m Model) IsClosed() bool { return m != ConstantRate && m != Ramp && m != Poisson }
 
-// RequestTimeout is how long a request of a JobFile waits for its response.
-const RequestTimeout = time.Second
+// RequestTimeout returns how long a request waits for its response.
+func (f *JobFile) RequestTimeout() time.Duration { return cmp.Or(f.Timeout, time.Second) }
 
 // NewJobFile draws a job with a constant rate and one to three thresholds, of which none aborts.
 func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.Duration) *JobFile {
@@ -94,6 +98,7 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 			{Name: "browse", Pause: think, Spread: load.Spread{Width: check.Draw(run, "steps vary by", 0, think/2)}},
 			{Name: "pay", Pause: think / 2, Tags: []load.Tag{{Name: "team", Value: "billing"}}},
 		}
+		f.IsBrief = check.Draw(run, "only the main workflow pays", false, true)
 		if f.Steps[0].Once {
 			f.Steps[0].Every = check.Draw(run, "they enter again every", 0, 3*s)
 		}
@@ -101,6 +106,7 @@ func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
 			f.Steps[0].RenewOn, f.Steps[2].Tries, f.Steps[2].TryPause = "401", 3, think
 		}
 	}
+	f.Timeout = check.Draw(run, "requests time out after", s, 1250*ms) // The middle of its bin is below the second.
 	f.IsShared = f.HasTwin && f.Model != Iterations && check.Draw(run, "workflows share their load", false, true)
 	f.MaxDelay = check.Draw(run, "the generator may be late by", 10*s, 2*s, 2*s)
 	f.Limits = check.Draw(run, "the file states", nil, nil, nil, map[string]float64{"failed": 0.05},
@@ -147,7 +153,7 @@ func (f *JobFile) Limit(name string) float64 {
 }
 
 func (f *JobFile) workflows() []protocol.WorkflowSpec {
-	request := load.Target{Method: "GET", URL: "http://shop/", Timeout: RequestTimeout}
+	request := load.Target{Method: "GET", URL: "http://shop/", Timeout: f.RequestTimeout()}
 	login := protocol.WorkflowSpec{Name: "login", Engine: "scripted", Cores: 1, Target: request}
 	login.Plan = load.WithUsers(load.Stage{From: 1, To: 1, For: shortDuration})
 	login.Plan.Iterations, login.Target.Provide = 1, []load.Provide{{Name: "token", Header: "X-Token"}}
@@ -157,7 +163,11 @@ func (f *JobFile) workflows() []protocol.WorkflowSpec {
 		first, request.URL = []string{login.Name}, request.URL+"${login.token}"
 	}
 	workflow := func(name, team string, duration time.Duration, after []string) protocol.WorkflowSpec {
-		target := f.journey(request)
+		steps := f.Steps
+		if f.IsBrief && name != "wf" && len(steps) == 3 {
+			steps = steps[:2]
+		}
+		target := journey(request, steps)
 		target.OwnConnections = f.Model.IsClosed()
 		return protocol.WorkflowSpec{
 			Name: name, Engine: "scripted", Cores: uint32(f.Cores), Plan: f.plan(duration), After: after,
@@ -167,6 +177,10 @@ func (f *JobFile) workflows() []protocol.WorkflowSpec {
 	all := []protocol.WorkflowSpec{workflow("wf", "shop", f.Duration, first)}
 	if f.HasTwin {
 		all = append(all, workflow("twin", "ads", shortDuration, first))
+	}
+	if rate := uint64(f.Rate); f.TwinWaits > 0 {
+		all[1].Plan = load.WithStages(time.Second, load.Stage{For: f.TwinWaits},
+			load.Stage{From: rate, To: rate, For: shortDuration})
 	}
 	if f.IsShared {
 		parts, _ := all[0].Plan.Mix([]uint32{3, 1}) // the weights are valid
@@ -205,13 +219,13 @@ func (f *JobFile) plan(d time.Duration) load.Plan {
 }
 
 // journey returns the target of a workflow whose steps, if it has any, all send one request.
-func (f *JobFile) journey(request load.Target) load.Target {
-	if len(f.Steps) == 0 {
+func journey(request load.Target, steps []load.Step) load.Target {
+	if len(steps) == 0 {
 		return request
 	}
 	whole := request
-	whole.Timeout, whole.Iteration = 0, &load.Iteration{Steps: slices.Clone(f.Steps)}
-	for i, s := range f.Steps {
+	whole.Timeout, whole.Iteration = 0, &load.Iteration{Steps: slices.Clone(steps)}
+	for i, s := range steps {
 		whole.Iteration.Steps[i].Target = request
 		whole.Timeout += time.Duration(max(s.Tries, 1))*(request.Timeout+s.TryPause) + s.Pause + s.Spread.Width
 	}

@@ -44,6 +44,9 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 			file.HasTwin, file.HasSequel, file.HasLogin = seed%2 == 0, seed%3 == 0, seed%5 == 0
 			file.Widen(r, nil, true)
 		})
+		if file.HasTwin && file.Model == ConstantRate && !file.IsShared {
+			file.TwinWaits = time.Duration(seed%4) * time.Second
+		}
 		file.Thresholds[0].Aborts = file.Thresholds[0].Figure == errorCount && file.Thresholds[0].Operator == ""
 		text := fileText(file)
 		read, err := jobfile.Parse("job.yaml", []byte(text))

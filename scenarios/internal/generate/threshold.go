@@ -69,12 +69,14 @@ func (f *JobFile) drawUsualThresholds(run *check.Run) {
 
 // drawAnyThresholds draws any figures of any parts. Each threshold is checked by itself, so many find more than a few.
 func (f *JobFile) drawAnyThresholds(run *check.Run) {
+	timeout := float64(f.RequestTimeout().Milliseconds())
 	figures := []Threshold{
 		{Figure: errorRate, Limit: 1}, {Figure: errorCount, Limit: 20}, {Figure: requests, Limit: 5},
 		{Figure: Figure{"success_rate", threshold.SuccessRate, 0, "%", ">"}, Limit: 90},
 		{Figure: Figure{"rate", threshold.SentRate, 0, "%", ">"}, Limit: 95},
 		{Figure: perSecond, Limit: 1}, {Figure: perSecond, Limit: float64(f.Rate*9) / 10},
 		{Figure: slowest, Limit: 1500}, {Figure: p95, Limit: 500}, {Figure: mean, Limit: 400},
+		{Figure: Figure{"p85", threshold.Quantile, 0.85, "ms", "<"}, Limit: timeout},
 		{Figure: Figure{"med", threshold.Quantile, 0.5, "ms", "<"}, Limit: 400},
 		{Figure: Figure{"min", threshold.Quantile, 0, "ms", "<"}, Limit: 100},
 	}

@@ -186,6 +186,22 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 	}
 }
 
+// timesOutAtLimit reports whether the quantile of a threshold is a timeout that has reached the limit. Such a threshold
+// must not hold, although the limit is within the error of the quantile.
+func (l *targetLog) timesOutAtLimit(t generate.Threshold, requests []*Request) bool {
+	operator, limit := t.Bound()
+	if t.Figure.Kind != threshold.Quantile || operator != "<" || len(requests) == 0 {
+		return false
+	}
+	times := make([]float64, len(requests))
+	for i, r := range requests {
+		if r.Outcome == stats.Unknown && r.Takes == l.file.RequestTimeout() && !r.IsInterrupted {
+			times[i] = float64(r.Takes.Milliseconds())
+		}
+	}
+	return timeOf(t.Figure, times) >= limit
+}
+
 // timeOf returns the mean of some times, or their quantile by the nearest rank.
 func timeOf(figure generate.Figure, times []float64) (mean float64) {
 	if figure.Kind == threshold.Quantile {
@@ -228,6 +244,10 @@ func (l *targetLog) span(t generate.Threshold, tail bool) (longest bounds) {
 		}
 		ends[w.Name], longest = end, bounds{max(longest.low, end.low), max(longest.high, end.high)}
 	}
+	if len(covered) == 1 && covered[0].Name == "twin" { // Beside the twin, "wf" has load from the start.
+		idle := max(l.file.TwinWaits-l.warmUp(&covered[0]), 0).Seconds()
+		return bounds{max(longest.low-idle, 0), longest.high - idle}
+	}
 	return longest
 }
 
@@ -242,7 +262,7 @@ func (l *targetLog) depth(w *protocol.WorkflowSpec) int {
 
 // sentShare returns which share of the load of a threshold was sent after the warm-up: of the arrivals, or of the time
 // of users who have no number of iterations. With byTime, it takes the time of all users. With bySteps, an arrival
-// counts once for each of its steps.
+// counts once for each of its steps, and the time of users counts as it is.
 func (l *targetLog) sentShare(t generate.Threshold, byTime, bySteps bool) bounds {
 	var planned float64
 	var sent bounds
@@ -251,7 +271,7 @@ func (l *targetLog) sentShare(t generate.Threshold, byTime, bySteps bool) bounds
 			w.Plan.Iterations = 0
 		}
 		weight := 1.0
-		if steps := generate.Steps(&w.Target); bySteps {
+		if steps := generate.Steps(&w.Target); bySteps && !w.Plan.Uncounted() {
 			isOther := func(s load.Step) bool { return !t.Covers(&w, s) }
 			weight = float64(len(slices.DeleteFunc(slices.Clone(steps), isOther)))
 		}

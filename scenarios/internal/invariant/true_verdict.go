@@ -133,6 +133,7 @@ func (x *exit) checkDefault(seen *targetLog) error {
 func (x *exit) checkLine(seen *targetLog, t generate.Threshold, requests []*Request, line *results.Threshold) error {
 	truth := seen.figure(t, requests)
 	mayHold, mayCross := truth.judge(t)
+	mayHold = mayHold && !seen.timesOutAtLimit(t, requests)
 	// Load that a late change has displaced counts as lost, although the target has had it.
 	unknown := float64(len(seen.requests)) - float64(x.document.Requests) + float64(x.document.NotSent["cut_off"])
 	for _, r := range seen.requests {
@@ -207,13 +208,17 @@ func (x *exit) checkPauses(seen *targetLog) error {
 	if !x.file.Model.IsClosed() {
 		return nil
 	}
-	least := x.file.Pause - x.file.Spread.Width
-	for _, step := range x.file.Steps {
-		if !step.Once {
-			least += step.Pause - step.Spread.Width
+	least := map[string]time.Duration{} // by workflow
+	for _, w := range seen.workflows {
+		least[w.Name] = w.Plan.Pause - w.Plan.Spread.Width
+		for _, step := range generate.Steps(&w.Target) {
+			if !step.Once {
+				least[w.Name] += step.Pause - step.Spread.Width
+			}
 		}
 	}
 	for _, e := range seen.attempts {
+		least := least[e.Stream.Workflow]
 		latest := map[uint32]*Request{} // by user
 		for _, r := range e.Requests {
 			if before := latest[r.User]; r.IsFirst && before != nil && r.Planned-before.Planned < least {
@@ -251,7 +256,7 @@ func (l *targetLog) crossedAt(t generate.Threshold, certainly bool) time.Duratio
 	if !certainly { // A report may show a crossing of a moment.
 		from, step = from-l.file.Window-step, 5*time.Millisecond
 	}
-	for at := from; at < max(from, l.last)+generate.RequestTimeout+time.Second/2; at += step {
+	for at := from; at < max(from, l.last)+l.file.RequestTimeout()+time.Second/2; at += step {
 		ended := slices.DeleteFunc(slices.Clone(all), func(r *Request) bool { return r.Received+r.Takes > at })
 		truth := l.figure(t, ended)
 		mayHold, mayCross := truth.judge(t)
