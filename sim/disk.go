@@ -104,12 +104,9 @@ func (d *Disk) Corrupt(name string, offset int64) {
 		return
 	}
 	d.trace(fmt.Sprintf("corrupts %s at %d", name, offset))
-	from := offset - offset%sectorSize
-	for _, content := range [][]byte{file.data, file.stored} {
-		for i := from; i < min(from+sectorSize, int64(len(content))); i++ {
-			content[i] ^= 0xff
-		}
-	}
+	at := int(min(offset, maxDiskCapacity))
+	file.data.invert(at)
+	file.stored.invert(at)
 }
 
 func (d *Disk) trace(what string) {

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -55,8 +54,8 @@ func (d *Disk) describeUnsynced() string {
 		switch writes := f.inode.writes; {
 		case len(writes) > 0:
 			all = append(all, fmt.Sprintf("%s to %s, which keeps %d of %d bytes", textfmt.Plural(len(writes), "write"),
-				f.name, len(f.inode.stored), len(f.inode.data)))
-		case !bytes.Equal(f.inode.data, f.inode.stored):
+				f.name, f.inode.stored.size, f.inode.data.size))
+		case !f.inode.data.equal(f.inode.stored):
 			all = append(all, "the writes to "+f.name+" whose sync has failed")
 		}
 	}
@@ -71,7 +70,7 @@ func (d *Disk) describeUnsynced() string {
 
 func (d *Disk) hasUnsynced() bool {
 	return len(d.names.changes) > 0 || slices.ContainsFunc(d.files(), func(f namedInode) bool {
-		return len(f.inode.writes) > 0 || !bytes.Equal(f.inode.data, f.inode.stored)
+		return len(f.inode.writes) > 0 || !f.inode.data.equal(f.inode.stored)
 	})
 }
 
@@ -154,13 +153,13 @@ func (d *Disk) keepSome(name string, file *inode, number uint64) {
 		file.writes = file.writes[1:]
 		switch d.choose("writes of "+name, w.describeLoss(name), w.outcomes()...) {
 		case writeKept:
-			file.stored = w.apply(file.stored, 0, w.sectorCount())
+			w.apply(&file.stored, 0, w.sectorCount())
 		case writeBegun:
-			file.stored = w.apply(file.stored, 0, d.cut(name, w))
+			w.apply(&file.stored, 0, d.cut(name, w))
 		case writeEnded:
-			file.stored = w.apply(file.stored, d.cut(name, w), w.sectorCount())
+			w.apply(&file.stored, d.cut(name, w), w.sectorCount())
 		case writeEmpty:
-			file.stored = resize(file.stored, max(len(file.stored), w.at+len(w.sectors)))
+			file.stored.resize(max(file.stored.size, w.at+w.touched.size))
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 // inode is the content of a file, whatever its name.
 type inode struct {
-	data   []byte      // the content that processes read
-	stored []byte      // the durable content, which is left if a crash loses all unsynced writes
+	data   content     // the content that processes read
+	stored content     // the durable content, which is left if a crash loses all unsynced writes
 	writes []diskWrite // the writes that are not durable yet, the oldest first
 	made   uint64      // writes so far
 	named  bool        // processes see it under a name, so it counts in directory.used
@@ -21,20 +21,18 @@ type inode struct {
 
 // diskWrite is one write, or one change of the size.
 type diskWrite struct {
-	number  uint64 // from 1
-	size    int    // the new size of the file; -1 if this is no change of the size
-	at      int    // the offset of its first sector
-	sectors []byte // the content of the touched sectors after the write
+	number  uint64  // from 1
+	size    int     // the new size of the file; -1 if this is no change of the size
+	at      int     // the offset of its first sector
+	touched content // the touched sectors after the write
 }
 
 // write overwrites a part of the file, which must be long enough.
 func (i *inode) write(p []byte, offset int) {
-	end := offset + len(p)
-	copy(i.data[offset:], p)
-	from := offset - offset%sectorSize
-	to := min((end+sectorSize-1)/sectorSize*sectorSize, len(i.data))
+	i.data.write(p, offset)
+	first := offset / sectorSize
 	i.made++
-	i.writes = append(i.writes, diskWrite{i.made, -1, from, slices.Clone(i.data[from:to])})
+	i.writes = append(i.writes, diskWrite{i.made, -1, first * sectorSize, i.data.cut(first, sectorsFor(offset+len(p)))})
 }
 
 func (d *directory) truncate(file *inode, size int) {
@@ -46,40 +44,27 @@ func (d *directory) truncate(file *inode, size int) {
 // resize changes the size of a file that processes see.
 func (d *directory) resize(file *inode, size int) {
 	if file.named {
-		d.used += int64(size - len(file.data))
+		d.used += int64(size - file.data.size)
 	}
-	file.data = resize(file.data, size)
+	file.data.resize(size)
 }
 
-// resize returns content with this size. It pads with zeros.
-func resize(content []byte, size int) []byte {
-	if size <= len(content) {
-		return content[:size] // With its capacity kept, the next append need not copy the content.
-	}
-	return append(content, make([]byte, size-len(content))...)
-}
-
-// apply writes the sectors from first to end, counted from the write's own first one, to content.
-func (w diskWrite) apply(content []byte, first, end int) []byte {
+// apply writes the sectors from first to end, counted from the write's own first one, to a content.
+func (w diskWrite) apply(to *content, first, end int) {
 	if w.size >= 0 {
-		return resize(content, w.size)
+		to.resize(w.size)
+	} else {
+		to.paste(w.at/sectorSize+first, w.touched.cut(first, end))
 	}
-	from, to := min(first*sectorSize, len(w.sectors)), min(end*sectorSize, len(w.sectors))
-	if from == to {
-		return content
-	}
-	content = resize(content, max(len(content), w.at+to))
-	copy(content[w.at+from:], w.sectors[from:to])
-	return content
 }
 
-func (w diskWrite) sectorCount() int { return (len(w.sectors) + sectorSize - 1) / sectorSize }
+func (w diskWrite) sectorCount() int { return len(w.touched.sectors) }
 
 // store makes the writes up to the given write number durable.
 func (i *inode) store(number uint64) {
 	n := 0
 	for ; n < len(i.writes) && i.writes[n].number <= number; n++ {
-		i.stored = i.writes[n].apply(i.stored, 0, i.writes[n].sectorCount())
+		i.writes[n].apply(&i.stored, 0, i.writes[n].sectorCount())
 	}
 	i.writes = slices.Clone(i.writes[n:])
 }
@@ -113,9 +98,7 @@ func (f *openFile) ReadAt(p []byte, offset int64) (n int, err error) {
 		return 0, fmt.Errorf("disk: read %s at %d: %w", f.name, offset, fs.ErrInvalid)
 	}
 	err = f.perform(f.disk.reading(fmt.Sprintf("read %s at %d", f.name, offset), func() error {
-		if offset < int64(len(f.inode.data)) {
-			n = copy(p, f.inode.data[offset:])
-		}
+		n = f.inode.data.read(p, int(min(offset, maxDiskCapacity)))
 		return nil
 	}))
 	if err == nil && n < len(p) {
@@ -133,7 +116,7 @@ func (f *openFile) WriteAt(p []byte, offset int64) (n int, err error) {
 		size, err := f.disk.extend(f.inode, offset+int64(len(p)))
 		n = int(max(size-offset, 0))
 		if n > 0 {
-			f.disk.names.resize(f.inode, max(len(f.inode.data), int(offset)+n))
+			f.disk.names.resize(f.inode, max(f.inode.data.size, int(offset)+n))
 			f.inode.write(p[:n], int(offset))
 		}
 		return err
@@ -157,7 +140,7 @@ func (f *openFile) Truncate(size int64) error {
 
 func (f *openFile) Size() (size int64, err error) {
 	err = f.perform(f.disk.reading("size of "+f.name, func() error {
-		size = int64(len(f.inode.data))
+		size = int64(f.inode.data.size)
 		return nil
 	}))
 	return size, err
@@ -182,7 +165,7 @@ func (f *openFile) Close() error {
 // extend returns the offset, at most end, up to which a file has room. If that is below end, it also returns
 // core.ErrNoSpace.
 func (d *Disk) extend(file *inode, end int64) (int64, error) {
-	room := int64(len(file.data))
+	room := int64(file.data.size)
 	if end <= room {
 		return end, nil
 	}

@@ -57,9 +57,9 @@ func (d *directory) setNamed(file *inode, named bool) {
 	}
 	file.named = named
 	if named {
-		d.used += int64(len(file.data))
+		d.used += int64(file.data.size)
 	} else {
-		d.used -= int64(len(file.data))
+		d.used -= int64(file.data.size)
 	}
 }
 
@@ -67,7 +67,7 @@ func (d *directory) setNamed(file *inode, named bool) {
 func (d *directory) revert(files []namedInode) {
 	for _, f := range files {
 		d.setNamed(f.inode, false)
-		f.inode.data, f.inode.writes = slices.Clone(f.inode.stored), nil
+		f.inode.data, f.inode.writes = f.inode.stored.clone(), nil
 	}
 	d.now, d.changes = maps.Clone(d.stored), nil
 	for _, file := range d.now { //simvet:allow order: a sum

@@ -155,7 +155,7 @@ func appendSectors(env core.Env, confirmed map[*Disk]int, lost *bool) error {
 		disk.names.change(nameChange{to: "log", file: &inode{}})
 		disk.names.store(1)
 	}
-	data := disk.names.now["log"].data
+	data := disk.names.now["log"].data.bytes()
 	size := len(data)
 	*lost = *lost || size < confirmed[disk] || slices.Contains(data[:confirmed[disk]], 0)
 	file, err := disk.Open("log")
