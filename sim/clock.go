@@ -77,7 +77,17 @@ func (c *wallClock) set(offset time.Duration, ppm int64, now time.Duration) {
 
 func (e *env) Now() core.Instant {
 	e.checkAlive()
+	e.countDrift()
 	return e.steady.read(e.world.now)
+}
+
+// countDrift counts a reading or a timer of the monotonic clock, if that clock drifts.
+//
+//go:norace
+func (e *env) countDrift() {
+	if e.steady.drift != 0 {
+		e.node.drifted++
+	}
 }
 
 func (e *env) Wall() time.Time {
@@ -97,6 +107,9 @@ func (e *env) dueAfter(d time.Duration) time.Duration {
 		return now
 	case e.steady.drift == 0 && e.steady.at <= now:
 		return addTime(now, d)
+	}
+	if d != core.Forever {
+		e.countDrift()
 	}
 	return e.steady.timeOf(e.steady.read(now).Add(d), now)
 }

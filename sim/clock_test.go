@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -105,4 +106,30 @@ func TestWallClockSurvivesACrash(t *testing.T) {
 		_ = env.Sleep(env.Context(), ms)
 	})
 	require.Equal(t, time.Hour+ms, walls[1].Sub(walls[0]))
+}
+
+func TestAClockFaultIsEffectiveOnlyIfTheNodeUsesThatClock(t *testing.T) {
+	wall := []FaultKind{FaultWallSkew, FaultWallDrift, FaultWallJump}
+	kinds := append(slices.Clone(wall), FaultSteadyDrift)
+	effectiveFor := func(use func(core.Env)) (effective []FaultKind) {
+		w := NewWorld(Config{Limit: time.Minute})
+		w.AddNode("a", use)
+		require.NoError(t, w.Inject(Faults{Kinds: kinds, NoSwarm: true, Intensity: 20}))
+		require.Nil(t, w.Run())
+		for _, count := range w.FaultCounts() {
+			if count.Biting > 0 {
+				effective = append(effective, count.Kind)
+			}
+		}
+		return effective
+	}
+	require.Empty(t, effectiveFor(func(env core.Env) { _ = env.Sleep(env.Context(), core.Forever) }))
+	require.Equal(t, []FaultKind{FaultSteadyDrift}, effectiveFor(func(env core.Env) {
+		_ = env.Sleep(env.Context(), time.Hour)
+	}))
+	require.Equal(t, kinds, effectiveFor(func(env core.Env) {
+		for env.Sleep(env.Context(), time.Second/10) == nil {
+			env.Wall()
+		}
+	}))
 }

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -76,7 +77,7 @@ func TestADiskKeepsTheSumOfItsFiles(t *testing.T) {
 			}
 			sum := 0
 			for _, file := range d.names.now {
-				sum += len(file.data)
+				sum += file.data.size
 			}
 			require.EqualValues(t, sum, d.names.used, "seed %d", seed)
 		}
@@ -86,4 +87,30 @@ func TestADiskKeepsTheSumOfItsFiles(t *testing.T) {
 func TestAWaitForALockFormatsNoText(t *testing.T) {
 	waiter := &task{lock: &locker{owner: &task{}}}
 	require.Zero(t, testing.AllocsPerRun(10, func() { _ = lockCycle(waiter) }))
+}
+
+func TestATurnOfALockTakesFewStepsHoweverManyWait(t *testing.T) {
+	stepsPerTurn := func(chooser choice.Chooser, tasks int) int {
+		w := NewWorld(Config{Chooser: chooser})
+		turns := 0
+		w.Workload(w.AddNode("a", nil), "contend", func(env core.Env) {
+			lock, done := env.NewLocker(), env.NewSignal()
+			for range tasks {
+				env.Go("task", func() {
+					lock.Lock()
+					defer lock.Unlock()
+					_ = env.Sleep(env.Context(), time.Second)
+					turns++
+					done.Notify()
+				})
+			}
+			for turns < tasks {
+				_ = done.Wait(env.Context(), core.Forever)
+			}
+		})
+		require.Nil(t, w.Run())
+		return int(w.step) / tasks
+	}
+	require.Less(t, stepsPerTurn(choice.NewSeeded(1), 1000), 2*maxWoken)
+	require.Greater(t, stepsPerTurn(choice.NewReplayer(nil, nil), 100), 50, "a stored run that wakes all waiters")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// locker is a lock that the World can observe. Unlock makes all waiters ready: which one gets the lock is a
-// choice, and another task may take it before any of them, as with sync.Mutex.
+// locker is a lock that the World can observe. Unlock makes the longest waiters ready: which one gets the lock is
+// a choice, and another task may take it before any of them, as with sync.Mutex.
 type locker struct {
 	unlocked detector.Edge
 	env      *env
@@ -54,11 +54,27 @@ func (l *locker) Unlock() {
 	w.touch(w.resourceBit(&l.resource))
 	l.locked, l.owner = false, nil
 	l.unlocked.Release()
-	waiters := l.waiters
-	l.waiters = nil
-	for _, t := range waiters {
+	woken := len(l.waiters)
+	if woken > maxWoken && w.boundsWakeUps() {
+		woken = maxWoken
+	}
+	for _, t := range l.waiters[:woken] {
 		w.wake(t, w.event)
 	}
+	clear(l.waiters[:woken])
+	l.waiters = l.waiters[woken:]
+}
+
+// maxWoken is the number of waiters that an Unlock wakes at most. All but one of them take a step only to wait again.
+const maxWoken = 8
+
+// boundsWakeUps reports whether maxWoken applies. It does for each seed. It is a choice so that a stored run without
+// that choice, in which Unlock wakes all waiters, replays exactly.
+func (w *World) boundsWakeUps() bool {
+	if w.wakeUpsBounded == nil {
+		w.wakeUpsBounded = new(w.Chance(choice.Config, "locks wake few waiters", 1, 1))
+	}
+	return *w.wakeUpsBounded
 }
 
 // lockCycle follows the owners of locks, starting with the lock that a task waits for. If this leads back to

@@ -46,29 +46,29 @@ func skewWall(_ *nemesis, e *episode, node *Node) {
 		10 * time.Millisecond, 100 * time.Millisecond, time.Second, 30 * time.Second,
 	}[e.strength]
 	node.JumpWall(skew)
-	e.countWallReads(node)
+	stopCounting := e.count(&node.wall.reads)
 	e.undo = func() {
-		reads := e.affected()
-		e.affected = func() uint64 { return reads }
+		stopCounting()
 		node.JumpWall(-skew)
 	}
 }
 
-// countWallReads makes an episode affect each later reading of a wall clock.
-func (e *episode) countWallReads(node *Node) {
-	before := node.wall.reads
-	e.affected = func() uint64 { return node.wall.reads - before }
+// count makes an episode affect what a counter counts from now on, until stop is called.
+func (e *episode) count(counter *uint64) (stop func()) {
+	before := *counter
+	e.affected = func() uint64 { return *counter - before }
+	return func() { counter = new(*counter) }
 }
 
 func jumpWall(_ *nemesis, e *episode, node *Node) {
-	e.countWallReads(node)
+	e.count(&node.wall.reads)
 	node.JumpWall(time.Duration(e.sign()) * [strengths]time.Duration{
 		100 * time.Millisecond, time.Second, 10 * time.Second, 5 * time.Minute,
 	}[e.strength])
 }
 
 func driftWall(_ *nemesis, e *episode, node *Node) {
-	e.countWallReads(node)
+	e.count(&node.wall.reads)
 	before := node.wall.drift
 	node.DriftWall(e.sign() * [strengths]int64{50, 500, 5000, 50_000}[e.strength]) // parts per million
 	e.undo = func() { node.DriftWall(before) }
@@ -80,8 +80,12 @@ var steadyDrifts = [strengths]int64{500, 5000, 20_000, 45_000}
 
 func driftSteady(_ *nemesis, e *episode, node *Node) {
 	before := node.steady
+	stopCounting := e.count(&node.drifted)
 	node.DriftSteady(e.sign() * steadyDrifts[e.strength])
-	e.undo = func() { node.DriftSteady(before) }
+	e.undo = func() {
+		stopCounting()
+		node.DriftSteady(before)
+	}
 }
 
 // crash takes a node down until the episode ends. In one of four cases the machine crashes: the peers get no notice.

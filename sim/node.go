@@ -28,6 +28,7 @@ type Node struct {
 	stalls      *StallWeights   // nil: tasks are never late
 	wall        wallClock
 	stalled     uint64 // steps of its tasks that were late
+	drifted     uint64 // see countDrift
 	steady      int64  // drift of the monotonic clock, in parts per million
 	disk        *Disk  // nil until the disk is first used
 	identity    *core.Peer
@@ -273,12 +274,14 @@ func (e *env) rescheduleTimers(old steadyClock) {
 			cause := t.ticket.cause
 			w.cancel(&t.ticket)
 			stall, rank := w.drawReady(t)
+			e.countDrift()
 			t.due = e.steady.timeOf(old.read(t.due), w.now)
 			w.scheduleAt(&t.ticket, addTime(t.due, stall), rank, cause)
 		}
 	}
 	e.removeExpiredTimers()
 	for _, c := range e.timed {
+		e.countDrift()
 		c.due = e.steady.timeOf(old.read(c.due), w.now)
 		w.scheduleAt(&c.timer, c.due, 0, c.timer.cause)
 	}

@@ -50,6 +50,8 @@ type World struct {
 	blocked    *Failure    // set if the watchdog has aborted the World; no other field may be read then
 	fetched    uint64      // a sink that keeps the reads of prefetch from being optimized away
 
+	wakeUpsBounded *bool // nil until boundsWakeUps is called
+
 	nodes         []*Node
 	byName        map[string]*Node
 	workloads     []*task
