@@ -133,18 +133,23 @@ func (f finding) reportTo(t *testing.T) {
 		t.Log("highest: " + marks)
 	}
 	runs := f.account()
-	for _, line := range runs.Lines() {
-		t.Log(line)
-	}
-	for _, gap := range runs.NotReached { // for windtunnel test, which shows no log of a test that passes
-		records.Gap.Send(gap.What, gap.Remedy)
-	}
+	logAccount(t, runs)
 	if len(f.failures) == 0 && runs.IsVacuous() {
 		t.Log(runs.Conclusion(false))
 	}
 	for _, text := range f.failures {
 		fmt.Fprint(t.Output(), text)
 		t.Fail()
+	}
+}
+
+func logAccount(t testing.TB, runs account.Account) {
+	t.Helper()
+	for _, line := range runs.Lines() {
+		t.Log(line)
+	}
+	for _, gap := range runs.NotReached { // for windtunnel test, which shows no log of a test that passes
+		records.Gap.Send(gap.What, gap.Remedy)
 	}
 }
 
@@ -219,9 +224,7 @@ func (m *member) conclude(t *testing.T) {
 	t.Helper()
 	if m.holds() {
 		m.races.addGap(&m.other)
-		if m.unprobed != "" {
-			m.other.AddGap("real timers, and goroutines that nobody awaits", m.unprobed)
-		}
+		m.addProbeGap(&m.other)
 	}
 	m.failures = append(m.failures, m.leaks()...)
 	// Only options such as AllowUnjudged let a test get here without a run that has passed.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -120,6 +121,13 @@ func (s *suite) reports() (all []explore.Report) {
 	return all
 }
 
+// isIdleDatagramFault reports whether a kind that the test does not ask for affects only UDP, and has affected nothing.
+// The default kinds include such faults, but most systems use no UDP.
+func (m *member) isIdleDatagramFault(f explore.Fault) bool {
+	isOfUDP := func(k sim.FaultKind) bool { return k.Datagrams() && k.String() == f.Kind }
+	return f.Biting == 0 && !slices.Contains(m.demands.Faults, f.Kind) && slices.ContainsFunc(sim.EveryFault(), isOfUDP)
+}
+
 // logDemands logs what the runs reached. It does so only under go test -v, because go test also prints the log
 // of every failing test.
 func (s *suite) logDemands(t *testing.T) {
@@ -128,7 +136,8 @@ func (s *suite) logDemands(t *testing.T) {
 		return
 	}
 	reports, demands := s.reports(), []explore.Demands{}
-	for _, m := range s.members {
+	for i, m := range s.members {
+		reports[i].Faults = slices.DeleteFunc(slices.Clone(m.report.Faults), m.isIdleDatagramFault)
 		listed := explore.Demands{Sometimes: slices.Clone(m.demands.Sometimes), Faults: m.demands.Faults}
 		for _, state := range m.report.Reached {
 			if !slices.Contains(listed.Sometimes, state.Name) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
+	"github.com/windtunnel/windtunnel/internal/simlib/probe"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -31,11 +32,18 @@ func FuzzScenarios(f *testing.F, scenarios []Scenario) {
 		f.Fatal("simtest: FuzzScenarios has no scenarios")
 	}
 	z := newFuzzer(f, scenarios)
-	f.Add(uint(0), []byte{1})
-	for i := 1; i < len(scenarios) && fuzzing(); i++ { // without -fuzz, other tests cover these scenarios
+	for i := range seededScenarios(scenarios) {
 		f.Add(uint(i), []byte{1})
 	}
 	f.Fuzz(func(t *testing.T, scenario uint, data []byte) { z.run(t, int(scenario%uint(len(scenarios))), data) })
+}
+
+// seededScenarios returns how many of the scenarios get a first input. Without -fuzz, other tests cover the rest.
+func seededScenarios(scenarios []Scenario) int {
+	if fuzzing() {
+		return len(scenarios)
+	}
+	return 1
 }
 
 // fuzzer runs the inputs of a fuzz test, one at a time.
@@ -46,21 +54,28 @@ type fuzzer struct {
 	reported findings.ByCause[[]string]
 }
 
-// newFuzzer also replays the kept failures, unless the fuzzer or -sim.replay decides what runs.
+// newFuzzer also replays the kept failures, unless the fuzzer or -sim.replay decides what runs, and probes the
+// scenarios that get a first input.
 func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	f.Helper()
-	if _, err := (Options{}).apply(); err != nil {
+	o, err := (Options{}).apply()
+	if err != nil {
 		f.Fatal(err)
 	}
-	z := &fuzzer{suite: newSuite(Options{})}
+	z := &fuzzer{suite: newSuite(Options{Base: o.Base})}
+	_, isProbe := probe.Requested()
+	isSearch := !isProbe && *simFlags.replay == ""
 	for _, scenario := range scenarios {
 		m := z.add(f.Name(), scenario)
-		if !fuzzing() && *simFlags.replay == "" {
+		if isSearch && !fuzzing() {
 			z.replayKept(f, m)
 		}
 		if !m.holds() {
 			f.Fatal(strings.Join(m.failures, "\n"))
 		}
+	}
+	if isSearch && flagValue("test.fuzzworker") != "true" {
+		z.requireProbed(f, z.members[:seededScenarios(scenarios)])
 	}
 	return z
 }
@@ -68,6 +83,9 @@ func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 // run runs one scenario on the schedule that data encodes.
 func (z *fuzzer) run(t *testing.T, i int, data []byte) {
 	t.Helper()
+	if request, isProbe := probe.Requested(); isProbe {
+		z.serveProbe(t, request)
+	}
 	if *simFlags.replay != "" {
 		z.replay(t)
 		return

@@ -14,9 +14,11 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	_ "unsafe" // for go:linkname
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
@@ -95,7 +97,15 @@ var harmful = map[string]struct {
 		return hasExpired.Load()
 	}},
 	"clock": {"reads the machine's clock", true, readsClock},
+	"linked": {"reads the machine's clock", true, func(env core.Env) bool {
+		began := nanotime() // linked
+		nap(env, 2*time.Hour)
+		return nanotime()-began > int64(time.Hour)
+	}},
 }
+
+//go:linkname nanotime runtime.nanotime
+func nanotime() int64
 
 func readsClock(env core.Env) bool {
 	began := time.Now() // clock
@@ -116,6 +126,39 @@ func TestFixtureNative(t *testing.T) {
 	for name, program := range harmful {
 		if fixture("native " + name) {
 			simtest.Check(t, inWorld(sim.Config{}, program.hasBug))
+		}
+	}
+}
+
+func TestFixtureNativeUnderRapid(t *testing.T) {
+	if fixture("native timer") {
+		simtest.Rapid(t, func(rt *rapid.T, r *check.Run) {
+			if rapid.IntRange(0, 3).Draw(rt, "size") > 0 {
+				inWorld(sim.Config{}, harmful["timer"].hasBug)(r)
+			}
+		})
+	}
+}
+
+func FuzzFixtureNative(f *testing.F) {
+	if !fixture("native timer") {
+		f.Skip("a fixture")
+	}
+	simtest.FuzzCheck(f, inWorld(sim.Config{}, harmful["timer"].hasBug))
+}
+
+func TestRapidAndFuzzTestsAreProbed(t *testing.T) {
+	for _, args := range [][]string{
+		{"-test.run=^TestFixtureNativeUnderRapid$"},
+		{"-test.run=^FuzzFixtureNative$"},
+		{"-test.run=^$", "-test.fuzz=^FuzzFixtureNative$", "-test.fuzztime=1x", "-test.fuzzcachedir=" + t.TempDir()},
+	} {
+		output, passed := goTest(t, ".", "native timer", append(args, "-test.v")...)
+		assert.Equal(t, !canProbe(), passed, output)
+		if canProbe() {
+			assert.Regexp(t, `natives_test.go:\d+ starts a timer`, output)
+		} else {
+			assert.Contains(t, output, "not checked: real timers")
 		}
 	}
 }
@@ -180,7 +223,14 @@ func TestFixtureHarmless(t *testing.T) {
 		_, ok := next()
 		return !ok
 	}
-	for _, program := range []func(core.Env) bool{logger, pool, iterator} {
+	var busy atomic.Int64
+	metric := func(env core.Env) bool {
+		began := nanotime()
+		nap(env, time.Minute)
+		busy.Add(nanotime() - began)
+		return false
+	}
+	for _, program := range []func(core.Env) bool{logger, pool, iterator, metric} {
 		simtest.Check(t, inWorld(sim.Config{}, program))
 	}
 	for _, name := range []string{"deadline", "timer"} {
@@ -216,6 +266,25 @@ func TestAProbeRepeatsNoSideEffect(t *testing.T) {
 	log, err := os.ReadFile(filepath.Join(folder, "log"))
 	require.NoError(t, err)
 	assert.Equal(t, "set up\n", string(log))
+}
+
+func TestFixtureDefaultFaults(t *testing.T) {
+	if fixture("default faults") {
+		simtest.Check(t, func(r *check.Run) {
+			w := r.World(sim.Config{})
+			w.AddNode("n2", nil)
+			w.Workload(w.AddNode("n1", nil), "work", func(env core.Env) { nap(env, time.Minute) })
+			require.NoError(r, w.Inject(sim.Faults{}))
+			w.Run()
+		})
+	}
+}
+
+func TestFaultsOfUDPAreNotListedForASystemWithoutIt(t *testing.T) {
+	output, passed := goTest(t, module(t), "default faults", "-test.run=^TestFixtureDefaultFaults$", "-test.v")
+	assert.True(t, passed, output)
+	assert.Contains(t, output, "partition 0 of")
+	assert.NotRegexp(t, "loss|duplicates|reordering", output)
 }
 
 func TestFixtureLate(t *testing.T) {

@@ -3,11 +3,13 @@ package simtest
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
+	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 	"github.com/windtunnel/windtunnel/internal/simlib/probe"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/explore"
@@ -28,13 +30,39 @@ func (s *suite) beginCheck(t *testing.T) (shouldRun bool) {
 	checksOf.Store(t, s.number+1)
 	request, isProbe := probe.Requested()
 	if isProbe && request.Test == t.Name() && request.Check == s.number {
-		request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).play })
+		s.serveProbe(t, request)
 	}
 	return !isProbe
 }
 
+// serveProbe does not return.
+func (s *suite) serveProbe(t *testing.T, request probe.Request) {
+	request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).play })
+}
+
+// requireProbed probes scenarios that no campaign searches. It ends the test if one fails.
+func (s *suite) requireProbed(t testing.TB, members []*member) {
+	t.Helper()
+	s.probe(t, members)
+	for _, m := range members {
+		if !m.holds() {
+			fmt.Fprint(t.Output(), strings.Join(m.failures, ""))
+			t.FailNow()
+		}
+		var runs account.Account
+		m.addProbeGap(&runs)
+		logAccount(t, runs)
+	}
+}
+
+func (m *member) addProbeGap(to *account.Account) {
+	if m.unprobed != "" {
+		to.AddGap("real timers, and goroutines that nobody awaits", m.unprobed)
+	}
+}
+
 // probe fails the scenarios that depend on timers, clocks or goroutines outside of their Worlds.
-func (s *suite) probe(t *testing.T, members []*member) {
+func (s *suite) probe(t testing.TB, members []*member) {
 	t.Helper()
 	seeds := cmp.Or(s.options.Probed, defaultProbed)
 	if seeds < 0 || len(members) == 0 || records.Supported() { // Under windtunnel test, all time is virtual.

@@ -17,6 +17,16 @@ import (
 // there is no failure file.
 func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	t.Helper()
+	o, err := (Options{}).apply()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newSuite(o)
+	s.add(t.Name(), Scenario{Name: t.Name(), Body: withExampleDraws(body)})
+	if !s.beginCheck(t) {
+		return
+	}
+	s.requireProbed(t, s.members)
 	rapid.Check(t, func(rt *rapid.T) {
 		if blocked := rapidRun(rt, t.Name(), body); blocked != "" {
 			t.Fatal("\n" + blocked) // not rt.Fatal: rapid would shrink the run, which takes seconds per attempt
@@ -24,6 +34,17 @@ func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	})
 	if left := describeLeak(t.Name()); left != "" {
 		finding{failures: []string{left}}.reportTo(t)
+	}
+}
+
+// withExampleDraws returns a body whose draws depend only on the seed of its run, which a probe repeats.
+func withExampleDraws(body func(rt *rapid.T, r *check.Run)) func(*check.Run) {
+	return func(r *check.Run) {
+		rapid.Custom(func(rt *rapid.T) bool {
+			drawn := rapid.Bool().Draw(rt, "any") // rapid rejects a generator that draws nothing.
+			body(rt, r)
+			return drawn
+		}).Example(int(check.DrawSeed(r, "rapid")))
 	}
 }
 

@@ -7,9 +7,11 @@
 // That needs another process: a timer or channel that a library keeps from a bubble is a fatal error for its next user.
 // The process runs the test up to its check again, so package readonly keeps it from repeating any side effect.
 //
-//	process.go    the request, the process and its answers
-//	compare.go    the runs in the bubble
-//	suspects.go   the lines that may have made a difference
+//	process.go         the request, the process and its answers
+//	compare.go         the runs in the bubble
+//	suspects.go        the lines that may have made a difference
+//	linked_clock_*.go  the bubble's clock for code that calls the runtime's clock by go:linkname
+//	call_*.go          the machine code of a call
 //
 //simvet:outside it runs Worlds in another process
 package probe

@@ -114,6 +114,12 @@ func Requested() (r Request, is bool) {
 
 // Serve probes the scenarios, and ends the process. All runs share one bubble, because they may share timers.
 func (r Request) Serve(t *testing.T, bodyOf func(scenario string) func(*check.Run)) {
+	if err := redirectLinkedClocks(); err != nil {
+		for range r.Scenarios {
+			respond(Answer{Unchecked: "the probe cannot replace a clock that is read by go:linkname: " + err.Error()})
+		}
+		syscall.Exit(0)
+	}
 	var began atomic.Int64 // the CPU time before the present scenario
 	began.Store(int64(cputime.Used()))
 	blockFinalizers()

@@ -8,10 +8,12 @@ import (
 	"maps"
 	"path"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"runtime/metrics"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing/synctest"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/frames"
@@ -43,6 +45,7 @@ func findSuspects(run func(settle func())) (all []string, isGuess bool) {
 	ran := map[string][]int{} // the lines of the user's files
 	for _, stack := range stacks {
 		s.addTimer(stack)
+		s.addLinkedRead(stack)
 		s.addLibrary(stack)
 		for _, line := range stack {
 			if natives.OwnerOf(line) == natives.User {
@@ -99,6 +102,25 @@ func (s suspects) addTimer(stack natives.Stack) {
 	}
 	if line, ok := stack.Culprit(); ok {
 		s.add(line, "starts a timer"+through(stack, line))
+	}
+}
+
+// linkedRead keeps the allocation of noteLinkedRead on the heap.
+var linkedRead atomic.Pointer[string]
+
+// noteLinkedRead makes a call of the runtime's clock appear in the memory profile.
+func noteLinkedRead() { linkedRead.Store(new(string)) }
+
+// addLinkedRead examines the stack of an allocation.
+func (s suspects) addLinkedRead(stack natives.Stack) {
+	if !stack.Has(runtime.FuncForPC(reflect.ValueOf(noteLinkedRead).Pointer()).Name()) {
+		return
+	}
+	stack = slices.DeleteFunc(slices.Clone(stack), func(l frames.Line) bool {
+		return natives.OwnerOf(l) < natives.Dependency
+	})
+	if line, ok := stack.Culprit(); ok {
+		s.add(line, "reads the machine's clock"+through(stack, line))
 	}
 }
 

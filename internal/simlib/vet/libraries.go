@@ -15,7 +15,6 @@ func libraries() (bans []ban) {
 		"Limiter).Tokens", "Limiter).SetLimit", "Limiter).SetBurst", "Reservation).Delay", "Reservation).Cancel")
 	add(rate, "ReserveN with env.Wall, and env.Sleep", reasonTimers, "Limiter).Wait", "Limiter).WaitN")
 	add(rate, "arithmetic on env.Now", reasonClock, "Sometimes).Do")
-	// It reads the clock by go:linkname, which package probe cannot see.
 	add("github.com/sethvargo/go-limiter/memorystore.", "a store of your own on env.Now", reasonClock, "New")
 	for _, version := range []string{"", "/v3", "/v4", "/v5"} {
 		backoff := "github.com/cenkalti/backoff" + version + "."
